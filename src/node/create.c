@@ -8,6 +8,7 @@
 
 #include "node/absent.h"
 #include "node/codec.h"
+#include "node/event_spread.h"
 #include "node/greet.h"
 #include "node/leader.h"
 #include "node/messages.h"
@@ -65,7 +66,7 @@ static int make_engine(selkie_node *node, const struct options *options) {
                                     .runtime = &runtime,
                                     .codec = &codec,
                                     .config = &options->config,
-                                    .broadcasts = events_handler(&broadcasts, node),
+                                    .broadcasts = event_spread_handler(&broadcasts, node),
                                     .max_broadcasts = EVENTS_MAX,
                                     .max_broadcast_bytes = EVENTS_BYTES,
                                     .max_members = options->given.max_members};

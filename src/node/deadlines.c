@@ -6,6 +6,7 @@
 
 #include "node/absent.h"
 #include "node/event_exchange.h"
+#include "node/event_spread.h"
 #include "node/leader.h"
 #include "node/messages.h"
 #include "node/state.h"
@@ -50,7 +51,7 @@ static void (*const work[DEADLINE_COUNT])(selkie_node *node) = {
     [DEADLINE_LEFT] = leave_give_up,      [DEADLINE_ANNOUNCE] = changes_announce,
     [DEADLINE_ABSENT] = absent_list,      [DEADLINE_NAME] = changes_check_name,
     [DEADLINE_FORGET] = namesakes_forget, [DEADLINE_REVIVE] = revive,
-    [DEADLINE_SPREAD] = events_spread,    [DEADLINE_COMPARE] = event_exchange_run,
+    [DEADLINE_SPREAD] = event_spread_run, [DEADLINE_COMPARE] = event_exchange_run,
     [DEADLINE_QUERY] = queries_repeat,    [DEADLINE_MESSAGES] = messages_run,
     [DEADLINE_LEADER] = leader_run,       [DEADLINE_REACH] = queries_reach,
 };

@@ -1,49 +1,18 @@
 #include "node/events.h"
 
-#include <sodium.h>
 #include <string.h>
 
-#include "node/codec.h"
 #include "node/query_text.h"
 #include "node/state.h"
 #include "node/tags.h"
 
-#define SPREAD_PAUSE SELKIE_MS(20)
 #define ORDER_WAIT SELKIE_S(1)             /* so long an event waits for those before it */
 #define REPAIR_TIME SELKIE_S(20)           /* so long each event has to be remembered for others */
 #define CLOCK_STEP_MAX (UINT64_C(1) << 20) /* the clock goes on by so much at any time, */
 #define CLOCK_LEAP_MAX (UINT64_C(1) << 48) /* and by so much after each pause */
 #define CLOCK_LEAP_PAUSE SELKIE_S(600)
 
-enum { EVENT_V6 = 1, EVENT_KIND_SHIFT = 1, SPREADS = 3, BURST = 64, BURSTS_MAX = 8 };
-
-_Static_assert(crypto_shorthash_BYTES == sizeof(uint64_t), "an id is a hash");
-
 /* ---- Bytes ---- */
-
-static uint64_t hash(const void *bytes, size_t size) {
-    static const unsigned char key[crypto_shorthash_KEYBYTES] = {0};
-    unsigned char hashed[crypto_shorthash_BYTES];
-    struct selkie_reader reader = {hashed, sizeof hashed, false};
-    uint64_t id = 0;
-    crypto_shorthash(hashed, bytes, size, key);
-    selkie_get_u64(&reader, &id);
-    return id;
-}
-
-static bool read_head(const void *bytes, size_t size, struct event_head *head) {
-    struct selkie_reader reader = {bytes, size, false};
-    uint8_t flags = 0;
-    if (size > EVENT_MAX || !selkie_get_u8(&reader, &flags) || !selkie_get_u64(&reader, &head->time) ||
-        !codec_get_identity(&reader, &head->sender, (flags & EVENT_V6) != 0)) {
-        return false;
-    }
-    head->kind = flags >> EVENT_KIND_SHIFT;
-    head->id = hash(bytes, size - reader.left);
-    head->text = reader.next;
-    head->text_size = reader.left;
-    return true;
-}
 
 /* Returns true if this is an event as we know it. */
 static bool is_valid(const struct event_head *head, uint64_t *lifetime_us) {
@@ -107,8 +76,7 @@ enum selkie_verdict events_hear(selkie_node *node, const void *bytes, size_t siz
     struct event_head head;
     struct event *added;
     uint64_t lifetime_us;
-    if (!read_head(bytes, size, &head) || !is_valid(&head, &lifetime_us) || head.time == 0 ||
-        !events_advance(node, head.time)) {
+    if (!event_head_read(bytes, size, &head) || !is_valid(&head, &lifetime_us) || !events_advance(node, head.time)) {
         return SELKIE_REFUSED;
     }
     bool is_old = events->knows_clock && head.time <= events->base;
@@ -130,74 +98,17 @@ enum selkie_verdict events_hear(selkie_node *node, const void *bytes, size_t siz
     return SELKIE_NEW;
 }
 
-/* Passes events on at once, instead of with the packets that the engine sends anyway. After some times those do. */
-static void plan_spread(selkie_node *node, unsigned times) {
-    uint64_t next = node->events.spread_at + SPREAD_PAUSE;
-    node->events.spreads = times;
-    if (node->deadlines[DEADLINE_SPREAD] == NEVER) {
-        node->deadlines[DEADLINE_SPREAD] = next > node->now ? next : node->now;
-    }
-}
-
-static enum selkie_verdict on_broadcast(void *ctx, const void *bytes, size_t size, const void *sender, void *key) {
-    selkie_node *node = ctx;
-    struct event_head head;
-    uint64_t id = 0;
-    enum selkie_verdict verdict = SELKIE_NEW;
-    if (sender != NULL) {
-        verdict = events_hear(node, bytes, size, &id);
-    } else if (read_head(bytes, size, &head)) { /* our own one, which is in the log already */
-        id = head.id;
-    }
-    memcpy(key, &id, sizeof id);
-    if (verdict == SELKIE_NEW) {
-        plan_spread(node, SPREADS);
-    }
-    return verdict;
-}
-
-static bool wants_broadcasts(void *ctx, const void *identity) {
-    const selkie_node *node = ctx;
-    (void)identity;
-    return node->engine != NULL && selkie_broadcasts_backlog(node->engine) > 0;
-}
-
-const struct selkie_broadcasts *events_handler(struct selkie_broadcasts *handler, selkie_node *node) {
-    *handler = (struct selkie_broadcasts){.struct_size = sizeof *handler,
-                                          .ctx = node,
-                                          .key_size = sizeof(uint64_t),
-                                          .receive = on_broadcast,
-                                          .wants = wants_broadcasts};
-    return handler;
-}
-
-void events_spread(selkie_node *node) {
-    uint32_t waiting = selkie_broadcasts_backlog(node->engine);
-    unsigned left = node->events.spreads - 1;
-    for (uint32_t i = 0; i <= waiting / BURST && i < BURSTS_MAX; i++) {
-        node_check(node, selkie_send_broadcasts(node->engine));
-    }
-    node->events.spread_at = node->now;
-    if (left > 0) {
-        plan_spread(node, left);
-    }
-}
-
 /* ---- Sending ---- */
 
 static int send_now(selkie_node *node, enum event_kind kind, const void *text, size_t size, uint64_t lifetime_us) {
     struct events *events = &node->events;
     unsigned char bytes[EVENT_MAX];
     struct selkie_writer writer = {bytes, sizeof bytes, false};
-    struct selkie_inet self = *node_self(node);
     struct event *added;
     bool alone = selkie_active_count(node->engine) == 0;
-    selkie_put_u8(&writer, (uint8_t)((unsigned)kind << EVENT_KIND_SHIFT | (selkie_inet_is_v4(&self) ? 0u : EVENT_V6)));
-    selkie_put_u64(&writer, events->clock + 1);
-    codec_put_identity(&writer, &self);
-    size_t head = sizeof bytes - writer.left;
+    uint64_t id = event_head_put(&writer, kind, events->clock + 1, node_self(node));
     selkie_put(&writer, text, size);
-    size += head;
+    size = sizeof bytes - writer.left;
     if (writer.failed || size > selkie_broadcast_limit(node->engine)) {
         return SELKIE_NODE_E_EVENT_TOO_LARGE;
     }
@@ -205,7 +116,7 @@ static int send_now(selkie_node *node, enum event_kind kind, const void *text, s
         return SELKIE_NODE_E_BUSY;
     }
     struct event event = {.time = events->clock + 1,
-                          .id = hash(bytes, head),
+                          .id = id,
                           .heard_at = node->now,
                           .ends_at = end_of(node, lifetime_us),
                           .size = (uint16_t)size};
@@ -383,7 +294,7 @@ bool events_next(selkie_node *node, struct event_copy *next) {
     event_log_tell(&events->log, event);
     next->ends_at = event->ends_at;
     memcpy(next->bytes, event->bytes, event->size + 1u);
-    return read_head(next->bytes, event->size, &next->head);
+    return event_head_read(next->bytes, event->size, &next->head);
 }
 
 void events_free(selkie_node *node) {

@@ -1,33 +1,18 @@
 /* Events: a name and a payload that every live member gets once, in the order of a Lamport clock.
  *
- * The engine spreads them with its broadcasts. Gossip misses a member now and then, so members also compare what
- * they know (event_exchange.h). A member that arrives first asks for the cluster's clock: what is older is not for
- * it. */
+ * The engine spreads them with its broadcasts (event_spread.h). Gossip misses a member now and then, so members also
+ * compare what they know (event_exchange.h). A member that arrives first asks for the cluster's clock: what is older
+ * is not for it. */
 #ifndef SELKIE_NODE_EVENTS_H
 #define SELKIE_NODE_EVENTS_H
 
+#include "node/event_head.h"
 #include "node/event_log.h"
 
 #define EVENTS_COMPARE_PAUSE SELKIE_S(1) /* between two comparisons with other members */
 #define EVENTS_ASK_PAUSE SELKIE_MS(100)  /* between two questions for the clock */
 
-enum {
-    EVENT_TEXT_MAX = 1024,       /* name and payload together */
-    EVENT_HEAD_MAX = 1 + 8 + 24, /* what stands before the name */
-    EVENT_MAX = EVENT_HEAD_MAX + 1 + EVENT_TEXT_MAX,
-    EVENTS_WAITING_MAX = 64
-};
-
-/* The kind of an event, in its first byte. Kinds that we do not know are passed on, and not told. */
-enum event_kind { EVENT_KIND_PLAIN, EVENT_KIND_QUERY };
-
-struct event_head {
-    uint8_t kind;
-    uint64_t time, id;
-    struct selkie_inet sender;
-    const unsigned char *text; /* the rest: the name, a zero, and what the kind has */
-    size_t text_size;
-};
+enum { EVENTS_WAITING_MAX = 64 };
 
 /* One to tell the host, which may send events meanwhile, so that the log forgets this one. */
 struct event_copy {
@@ -67,9 +52,6 @@ struct events {
 /* Begins with the clock of the run before. */
 void events_begin(selkie_node *node, uint64_t clock, bool replay);
 
-/* The engine's handler for broadcasts. */
-const struct selkie_broadcasts *events_handler(struct selkie_broadcasts *handler, selkie_node *node);
-
 /* Sends an event. `lifetime_us`: how long it counts; NEVER: always. The errors are those of selkie_node_send_event. */
 int events_send(selkie_node *node, enum event_kind kind, const void *text, size_t size, uint64_t lifetime_us);
 
@@ -93,9 +75,6 @@ void events_learn_clock(selkie_node *node, uint64_t base);
 
 /* The engine's notification, before the contacts follow it. */
 void events_notify(selkie_node *node, const struct selkie_notification *notification);
-
-/* The deadline: pass events on. */
-void events_spread(selkie_node *node);
 
 /* Takes the next event that the host is to be told of. Returns false if there is none, or it has to wait. */
 bool events_next(selkie_node *node, struct event_copy *next);
