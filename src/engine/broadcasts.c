@@ -278,6 +278,14 @@ enum selkie_verdict broadcasts_offer(struct broadcasts *broadcasts, const void *
     return SELKIE_NEW;
 }
 
+void broadcasts_withdraw(struct broadcasts *broadcasts, const void *key) {
+    uint64_t aligned[SELKIE_BROADCAST_KEY_MAX / sizeof(uint64_t)] = {0};
+    if (broadcasts->handler.key_size > 0) {
+        memcpy(aligned, key, broadcasts->handler.key_size);
+    }
+    remove_invalidated(broadcasts, aligned);
+}
+
 bool broadcasts_wanted(const struct broadcasts *broadcasts, const void *identity) {
     return !broadcasts->handler.wants || broadcasts->handler.wants(broadcasts->handler.ctx, identity);
 }

@@ -52,6 +52,9 @@ bool broadcasts_reserve_all(struct broadcasts *broadcasts);
 enum selkie_verdict broadcasts_offer(struct broadcasts *broadcasts, const void *bytes, size_t size, const void *sender,
                                      unsigned priority, unsigned transmissions, bool *queued);
 
+/* Removes those that a new broadcast with this key makes obsolete. The key need not be aligned. */
+void broadcasts_withdraw(struct broadcasts *broadcasts, const void *key);
+
 /* Returns true if broadcasts may be sent to this member. `identity` is aligned. */
 bool broadcasts_wanted(const struct broadcasts *broadcasts, const void *identity);
 

@@ -100,6 +100,26 @@ static void the_unwilling_do_not_count_among_those_sent_to(void **state) {
     }
 }
 
+/* Rules: P14.20 */
+static void a_withdrawn_broadcast_is_not_sent_and_the_others_are(void **state) {
+    struct fixture *f = *state;
+    assert_int_equal(selkie_withdraw_broadcast(f->engine, NULL), SELKIE_OK); /* it has no handler */
+    f->with_broadcasts = f->trace_done = true;
+    restart(f);
+    know(f, "B1@0 alive");
+    assert_int_equal(selkie_withdraw_broadcast(f->engine, "x"), SELKIE_OK);
+    assert_int_equal(broadcast(f, "x-ray"), 1);
+    assert_int_equal(broadcast(f, "yarn"), 1);
+    forget(f);
+    assert_int_equal(selkie_withdraw_broadcast(f->engine, "z"), SELKIE_OK);
+    expect_nothing(f);
+    assert_int_equal(selkie_withdraw_broadcast(f->engine, "x"), SELKIE_OK);
+    expect(f, "done x replaced");
+    assert_int_equal(selkie_send_broadcasts(f->engine), SELKIE_OK);
+    assert_int_equal(count_lines_with(f, "x-ray"), 0);
+    assert_int_equal(count_lines_with(f, "yarn"), 1);
+}
+
 /* A codec with headers that are too long for some packets: those to C1. */
 static bool encode_header_but_to_c1(const struct selkie_codec *codec, struct selkie_writer *writer,
                                     const struct selkie_header *header) {
@@ -128,6 +148,7 @@ int main(void) {
         test_of_one(each_active_member_is_as_likely_as_any_other),
         test_of_one(broadcasting_stops_when_the_queue_runs_dry),
         test_of_one(the_unwilling_do_not_count_among_those_sent_to),
+        test_of_one(a_withdrawn_broadcast_is_not_sent_and_the_others_are),
         test_of_one(a_packet_that_cannot_be_written_does_not_keep_the_others_from_going_out),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -50,6 +50,11 @@ static int call_broadcast(struct world *world) {
     return selkie_send_broadcasts(world->engine);
 }
 
+static int call_withdraw_broadcast(struct world *world) {
+    static const unsigned char key[SELKIE_BROADCAST_KEY_MAX];
+    return selkie_withdraw_broadcast(world->engine, key);
+}
+
 static int call_set_data(struct world *world) {
     return selkie_set_data(world->engine, "data", 4);
 }
@@ -105,6 +110,7 @@ static const struct {
     {"selkie_gossip", call_gossip},
     {"selkie_add_broadcast", call_add_broadcast},
     {"selkie_send_broadcasts", call_broadcast},
+    {"selkie_withdraw_broadcast", call_withdraw_broadcast},
     {"selkie_set_data", call_set_data},
     {"selkie_leave", call_leave},
     {"selkie_change_identity", call_change_identity},
