@@ -30,6 +30,7 @@
 #include "selkie/messages.h"
 #include "selkie/node_stats.h"
 #include "selkie/owners.h"
+#include "selkie/propagation.h"
 #include "selkie/schedule.h" /* selkie_clock_us */
 #include "selkie/selkie.h"
 
@@ -433,6 +434,10 @@ struct selkie_node_options {
     /* Memory for messages, in bytes. 0: 16 MiB; at least 128 KiB. */
     uint64_t max_outgoing_bytes; /* that wait for one member: more are BUSY */
     uint64_t max_incoming_bytes; /* that wait for this program, from all members together: then senders wait */
+
+    /* How often to measure how long events take (selkie/propagation.h): a second to an hour. Once a minute costs each
+     * member some 15 bytes a second. 0: this node only takes part when others measure. */
+    uint64_t propagation_every_us;
 };
 
 #define SELKIE_NODE_FAILED_AFTER_MAX SELKIE_S(3600)
@@ -610,9 +615,9 @@ SELKIE_API bool selkie_node_next_seed_(const selkie_node *node, struct selkie_cu
 #define selkie_node_get_stats(node, stats) selkie_node_get_stats_((node), (stats), sizeof *(stats))
 SELKIE_API void selkie_node_get_stats_(const selkie_node *node, struct selkie_node_stats *stats, size_t struct_size);
 
-/* Writes all metrics as text for Prometheus: members by status, and the counters of the node and its engine. Returns
- * the length of the whole text, without the final zero. As with snprintf, text that does not fit into `size` bytes is
- * cut off. */
+/* Writes all metrics as text for Prometheus: members by status, how long events take, and the counters of the node and
+ * its engine. Returns the length of the whole text, without the final zero. As with snprintf, text that does not fit
+ * into `size` bytes is cut off. */
 SELKIE_API size_t selkie_node_metrics(const selkie_node *node, char *text, size_t size);
 
 /* Returns the engine of the node, for the functions of chapter 9 of selkie/selkie.h: counters, digest, health. */

@@ -122,6 +122,7 @@ static int make(selkie_node **made, const struct options *options) {
         problem_report(node, PROBLEM_NOT_LOCKED, NULL, NULL);
     }
     leader_begin(node);
+    propagation_begin(node, options->given.propagation_every_us);
     snapshot_begin(node);
     absent_begin(node);
     *made = node;

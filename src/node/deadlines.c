@@ -54,6 +54,7 @@ static void (*const work[DEADLINE_COUNT])(selkie_node *node) = {
     [DEADLINE_SPREAD] = event_spread_run, [DEADLINE_COMPARE] = event_exchange_run,
     [DEADLINE_QUERY] = queries_repeat,    [DEADLINE_MESSAGES] = messages_run,
     [DEADLINE_LEADER] = leader_run,       [DEADLINE_REACH] = queries_reach,
+    [DEADLINE_MARKER] = propagation_run,
 };
 
 void deadlines_run(selkie_node *node) {

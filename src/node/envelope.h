@@ -25,7 +25,8 @@ enum payload_kind {
     PAYLOAD_PART,                      /* see messages_wire.h: a part of messages */
     PAYLOAD_PART_REPORT,               /* which parts came */
     PAYLOAD_LEADER,                    /* see leader_poll.h: which leader do you know? */
-    PAYLOAD_LEADER_ANSWER
+    PAYLOAD_LEADER_ANSWER,             /* the one that I know */
+    PAYLOAD_CONFIRMATION               /* see propagation.h: a marker came */
 };
 
 /* Sends a payload of 1 to PAYLOAD_MAX bytes. */

@@ -119,6 +119,7 @@ static void hear_known(selkie_node *node, const struct selkie_inet *from, struct
     for (uint32_t i = 0; i < events->log.count; i++) {
         set(&ours, shorten(events->log.events[i]->id, ours.salt));
     }
+    set(&ours, shorten(node->propagation.latest.id, ours.salt)); /* members of earlier versions name it, too */
     selkie_put_u8(&writer, PAYLOAD_WANT);
     selkie_put_u64(&writer, ours.salt);
     size_t head = writer.left;
@@ -180,11 +181,13 @@ static void hear_want(selkie_node *node, const struct selkie_inet *from, struct 
     send_parcel(node, from, &parcel);
 }
 
+/* Members of earlier versions also keep markers. These are too old to measure anything. */
 static void hear_events(selkie_node *node, struct selkie_reader *reader) {
+    struct event_head head;
     uint16_t size;
-    uint64_t id;
     while (selkie_get_u16(reader, &size) && size <= reader->left) {
-        if (events_hear(node, reader->next, size, &id) == SELKIE_NEW) {
+        if (event_head_read(reader->next, size, &head) && head.kind != EVENT_KIND_MARKER &&
+            events_hear(node, &head, reader->next, size) == SELKIE_NEW) {
             node->stats.events_repaired++;
         }
         reader->next += size;

@@ -12,7 +12,12 @@ enum {
 };
 
 /* The kind of an event, in its first byte. Kinds that we do not know are passed on, and not told. */
-enum event_kind { EVENT_KIND_PLAIN, EVENT_KIND_QUERY };
+enum event_kind {
+    EVENT_KIND_PLAIN,
+    EVENT_KIND_QUERY,
+    EVENT_KIND_MARKER, /* see propagation.h */
+    EVENT_KIND_EMPTY   /* only advances the clock */
+};
 
 struct event_head {
     uint8_t kind;

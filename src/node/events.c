@@ -71,16 +71,15 @@ bool events_advance(selkie_node *node, uint64_t clock) {
     return true;
 }
 
-enum selkie_verdict events_hear(selkie_node *node, const void *bytes, size_t size, uint64_t *id) {
+enum selkie_verdict events_hear(selkie_node *node, const struct event_head *head, const void *bytes, size_t size) {
     struct events *events = &node->events;
-    struct event_head head;
     struct event *added;
     uint64_t lifetime_us;
-    if (!event_head_read(bytes, size, &head) || !is_valid(&head, &lifetime_us) || !events_advance(node, head.time)) {
+    if (!is_valid(head, &lifetime_us) || !events_advance(node, head->time)) {
         return SELKIE_REFUSED;
     }
-    bool is_old = events->knows_clock && head.time <= events->base;
-    struct event event = {.time = head.time, .id = *id = head.id, .size = (uint16_t)size, .told = is_old};
+    bool is_old = events->knows_clock && head->time <= events->base;
+    struct event event = {.time = head->time, .id = head->id, .size = (uint16_t)size, .told = is_old};
     event.heard_at = is_old ? 0 : node->now;
     event.ends_at = end_of(node, lifetime_us);
     enum event_news news = event_log_add(node, &event, bytes, &added);
@@ -128,7 +127,7 @@ static int send_now(selkie_node *node, enum event_kind kind, const void *text, s
     node->stats.events_sent++;
     snapshot_change(node, false);
     if (!alone) {
-        int error = selkie_add_broadcast(node->engine, bytes, size, 3); /* if it is FULL, others ask for the event */
+        int error = selkie_add_broadcast(node->engine, bytes, size, EVENT_PRIORITY); /* FULL: others ask for it */
         node_check(node, error);
         compare_soon(node);
     }

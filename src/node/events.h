@@ -12,7 +12,10 @@
 #define EVENTS_COMPARE_PAUSE SELKIE_S(1) /* between two comparisons with other members */
 #define EVENTS_ASK_PAUSE SELKIE_MS(100)  /* between two questions for the clock */
 
-enum { EVENTS_WAITING_MAX = 64 };
+enum {
+    EVENTS_WAITING_MAX = 64,
+    EVENT_PRIORITY = 3 /* of our own among the broadcasts */
+};
 
 /* One to tell the host, which may send events meanwhile, so that the log forgets this one. */
 struct event_copy {
@@ -23,18 +26,19 @@ struct event_copy {
 
 struct events {
     struct event_log log;
-    uint64_t clock;       /* the highest time that we know */
-    uint64_t leapt_at;    /* when it last went far ahead */
-    uint64_t base;        /* events up to this time are old, and not told */
-    uint64_t old;         /* they are older than our membership: the same, or more if we replay events */
-    uint64_t told_time;   /* of the latest one that was told */
-    uint64_t heard_at;    /* when the last one came; 0: none */
-    uint64_t spread_at;   /* when we passed some on */
-    unsigned spreads;     /* how often we will do so */
-    bool knows_clock;     /* we know the cluster's clock, or are the first member */
-    uint64_t joined_at;   /* when we first knew another member, if we did not know the clock then; 0: not yet */
-    uint64_t asked_at;    /* when we last asked for the clock */
-    uint64_t answered_at; /* when another member that does not know the clock first answered; 0: not yet */
+    uint64_t clock;          /* the highest time that we know */
+    uint64_t leapt_at;       /* when it last went far ahead */
+    uint64_t base;           /* events up to this time are old, and not told */
+    uint64_t old;            /* they are older than our membership: the same, or more if we replay events */
+    uint64_t told_time;      /* of the latest one that was told */
+    uint64_t heard_at;       /* when the last one came; 0: none */
+    uint64_t spread_at;      /* when we passed some on */
+    unsigned spreads;        /* how often we will do so */
+    unsigned marker_spreads; /* how often with the latest marker */
+    bool knows_clock;        /* we know the cluster's clock, or are the first member */
+    uint64_t joined_at;      /* when we first knew another member, if we did not know the clock then; 0: not yet */
+    uint64_t asked_at;       /* when we last asked for the clock */
+    uint64_t answered_at;    /* when another member that does not know the clock first answered; 0: not yet */
     uint64_t answered_base;
     bool replays;           /* the program wants old events, too */
     uint64_t absence_us;    /* how long members were away that came back lately, */
@@ -61,8 +65,8 @@ int events_send_plain(selkie_node *node, const char *name, const void *payload, 
 /* Follows the clock of another member. Returns false if that is too far ahead for now. */
 bool events_advance(selkie_node *node, uint64_t clock);
 
-/* An event came, from gossip or from a member that we asked. */
-enum selkie_verdict events_hear(selkie_node *node, const void *bytes, size_t size, uint64_t *id);
+/* An event with this head came, from gossip or from a member that we asked. It is no marker. */
+enum selkie_verdict events_hear(selkie_node *node, const struct event_head *head, const void *bytes, size_t size);
 
 /* We are about to join a cluster that has a clock already. */
 void events_arrive(selkie_node *node);

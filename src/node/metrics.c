@@ -32,6 +32,10 @@ static void print_head(struct text *text, const char *name, const char *suffix, 
     print(text, "# HELP selkie_%s%s %s\n# TYPE selkie_%s%s %s\n", name, suffix, help, name, suffix, type);
 }
 
+static void print_seconds(struct text *text, const char *name, const char *suffix, uint64_t us) {
+    print(text, "selkie_%s%s %" PRIu64 ".%06" PRIu64 "\n", name, suffix, us / 1000000, us % 1000000);
+}
+
 struct counter {
     const char *name, *help;
     size_t offset; /* in its struct */
@@ -83,7 +87,7 @@ static void print_counter(struct text *text, const struct counter *counter, uint
     const char *name = metric_name(counter->name), *suffix = is_gauge(counter->name) ? "" : "_total";
     print_head(text, name, suffix, counter->help, is_gauge(counter->name) ? "gauge" : "counter");
     if (strstr(name, "_seconds") != NULL) {
-        print(text, "selkie_%s%s %" PRIu64 ".%06" PRIu64 "\n", name, suffix, value / 1000000, value % 1000000);
+        print_seconds(text, name, suffix, value);
     } else {
         print(text, "selkie_%s%s %" PRIu64 "\n", name, suffix, value);
     }
@@ -132,12 +136,41 @@ static void print_services(struct text *text, const selkie_node *node) {
     }
 }
 
+/* Labels have no zeros at their end, as those of other programs. printf would take the point from the locale. */
+static void print_limit(struct text *text, uint64_t us) {
+    uint64_t fraction = us % 1000000;
+    int digits = 6;
+    if (us == UINT64_MAX) {
+        print(text, "+Inf");
+        return;
+    }
+    for (; digits > 0 && fraction % 10 == 0; digits--) {
+        fraction /= 10;
+    }
+    print(text, "%" PRIu64 "%s%.*" PRIu64, us / 1000000, digits > 0 ? "." : "", digits, fraction);
+}
+
+static void print_propagation(struct text *text, const struct selkie_node_propagation *histogram) {
+    uint64_t count = 0;
+    print_head(text, "propagation_seconds", "",
+               "how long an event took to reach a member, and its confirmation to return", "histogram");
+    for (unsigned i = 0; i < SELKIE_PROPAGATION_BUCKETS; i++) {
+        count += histogram->counts[i];
+        print(text, "selkie_propagation_seconds_bucket{le=\"");
+        print_limit(text, histogram->up_to_us[i]);
+        print(text, "\"} %" PRIu64 "\n", count);
+    }
+    print_seconds(text, "propagation_seconds", "_sum", histogram->sum_us);
+    print(text, "selkie_propagation_seconds_count %" PRIu64 "\n", count);
+}
+
 size_t selkie_node_metrics(const selkie_node *node, char *bytes, size_t size) {
     struct text text = {.bytes = bytes, .room = size};
     struct selkie_stats engine;
     selkie_get_stats(node->engine, &engine);
     print_members(&text, node);
     print_services(&text, node);
+    print_propagation(&text, &node->propagation.histogram);
     print_counters(&text, node_counters, sizeof node_counters / sizeof *node_counters, &node->stats);
     print_counters(&text, engine_counters, sizeof engine_counters / sizeof *engine_counters, &engine);
     return text.size;

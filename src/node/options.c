@@ -115,6 +115,10 @@ static const char *complain(struct options *options) {
     if (complain_about_keys(&options->given) != NULL) {
         return complain_about_keys(&options->given);
     }
+    uint64_t every_us = options->given.propagation_every_us;
+    if (every_us != 0 && (every_us < SELKIE_PROPAGATION_EVERY_MIN || every_us > SELKIE_PROPAGATION_EVERY_MAX)) {
+        return "propagation_every_us: expected a second to an hour, or 0";
+    }
     complete_config(options);
     uint64_t failed_after_us = options->given.failed_after_us;
     if (failed_after_us != 0 &&

@@ -17,6 +17,7 @@
 #include "node/messages_peers.h"
 #include "node/namesakes.h"
 #include "node/problems.h"
+#include "node/propagation.h"
 #include "node/queries.h"
 #include "node/seeds.h"
 #include "node/sent.h"
@@ -38,6 +39,7 @@ enum deadline {
     DEADLINE_REVIVE,   /* the engine lost a timer */
     DEADLINE_SPREAD,   /* pass events on */
     DEADLINE_COMPARE,  /* compare events with another member */
+    DEADLINE_MARKER,   /* measure how long events take */
     DEADLINE_QUERY,    /* answer again, or end a query */
     DEADLINE_REACH,    /* ask more members whether they answer */
     DEADLINE_ORDER,    /* do not wait any longer for the events before one */
@@ -75,6 +77,7 @@ struct selkie_node {
     struct tags tags; /* ours */
     struct changes changes;
     struct events events;
+    struct propagation propagation;
     struct queries queries;
     struct messages messages;
     struct seeds seeds;

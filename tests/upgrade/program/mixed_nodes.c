@@ -170,6 +170,7 @@ static void stop(unsigned member) {
 
 static void start(unsigned member, bool with_old) {
     is_old[member] = with_old;
+    network.options.propagation_every_us = with_old ? 0 : SELKIE_S(5);
     network_start(&network, member, "10.0.0.1,10.0.0.2");
 }
 
