@@ -207,6 +207,9 @@ static const struct setting cluster_settings[] = {
      "value decides (5s; 10s with the profile wan)",
      SETTING_FIELD(struct agent_options, failed_after_us, SETTING_DURATION, PROFILE_LEAST_PROBE_PERIOD,
                    SELKIE_NODE_FAILED_AFTER_MAX)},
+    {"propagation-every", "TIME",
+     "how often one member measures how long events take to reach the others; 0: never, if all members have that (1m)",
+     SETTING_FIELD(struct agent_options, propagation_every_us, SETTING_DURATION, 0, SELKIE_PROPAGATION_EVERY_MAX)},
     SETTING_END};
 
 static const struct setting member_settings[] = {
@@ -344,6 +347,14 @@ static bool check_quorum(const struct agent_options *options, struct error *erro
            error_set(error, "--quorum is for members that can lead: add --lead");
 }
 
+static bool check_propagation(const struct agent_options *options, struct error *error) {
+    char given[VALUE_TEXT_SIZE], least[VALUE_TEXT_SIZE];
+    uint64_t us = options->propagation_every_us;
+    return us == 0 || us >= SELKIE_PROPAGATION_EVERY_MIN ||
+           error_set(error, "--propagation-every %s is too short: at least %s is expected, or 0 for never",
+                     format_duration(given, us), format_duration(least, SELKIE_PROPAGATION_EVERY_MIN));
+}
+
 static const char *config_path(const struct arguments *arguments) {
     const char *path = getenv("SELKIE_CONFIG");
     for (size_t i = 0; i < arguments->flag_count; i++) {
@@ -372,12 +383,13 @@ static bool read_all(struct agent_options *options, const struct arguments *argu
     options->source = SOURCE_FLAGS;
     return arguments_read_flags(arguments, options, error) && check_key(options, error) &&
            profile_check(options, error) && handler_list_check(&options->handlers, options->serf_handlers, error) &&
-           check_checks(options, error) && check_quorum(options, error);
+           check_checks(options, error) && check_quorum(options, error) && check_propagation(options, error);
 }
 
 bool agent_options_read(struct agent_options *options, int argc, char **argv, struct error *error) {
     struct arguments arguments;
-    *options = (struct agent_options){.log = {.level = SELKIE_LOG_INFO}, .check_every_us = SELKIE_S(10)};
+    *options = (struct agent_options){
+        .log = {.level = SELKIE_LOG_INFO}, .check_every_us = SELKIE_S(10), .propagation_every_us = SELKIE_S(60)};
     size_t name_size = sizeof options->name;
     memcpy(options->cluster, "selkie", sizeof "selkie");
     (void)uv_os_gethostname(options->name, &name_size);
@@ -390,8 +402,18 @@ bool agent_options_read(struct agent_options *options, int argc, char **argv, st
 
 /* ---- Settings that take effect when the agent starts ---- */
 
-static const char *const fixed[] = {"name",    "bind",         "advertise",       "cluster", "socket", "snapshot",
-                                    "profile", "failed-after", "trusted-network", "http",    NULL};
+static const char *const fixed[] = {"name",
+                                    "bind",
+                                    "advertise",
+                                    "cluster",
+                                    "socket",
+                                    "snapshot",
+                                    "profile",
+                                    "failed-after",
+                                    "trusted-network",
+                                    "http",
+                                    "propagation-every",
+                                    NULL};
 
 static const struct setting *find(const char *name) {
     return setting_groups_find(&agent_settings, name).setting;

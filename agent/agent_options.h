@@ -33,7 +33,8 @@ struct agent_options {
     char http[ADDRESS_SIZE], http_token[PATH_SIZE];
     char dns[DNS_SIZE]; /* addresses, separated by commas */
     enum agent_profile profile;
-    uint64_t failed_after_us; /* 0: that of the profile */
+    uint64_t failed_after_us;      /* 0: that of the profile */
+    uint64_t propagation_every_us; /* 0: never */
     enum selkie_clear clear;
     bool replay;
     bool lead;

@@ -51,7 +51,8 @@ static bool start_node(struct agent *agent, struct error *error) {
                                        .trusted_network = options->trusted_network,
                                        .config = &config,
                                        .replay_events = options->replay,
-                                       .failed_after_us = options->failed_after_us};
+                                       .failed_after_us = options->failed_after_us,
+                                       .propagation_every_us = options->propagation_every_us};
     struct selkie_uv_options member = {.struct_size = sizeof member,
                                        .bind = given(options->bind),
                                        .advertise = given(options->advertise),

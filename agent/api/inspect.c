@@ -73,6 +73,33 @@ static uint64_t failed_after_us(const selkie *engine) {
     return config.confirmed_down_after_us;
 }
 
+static json_t *describe_latest_delays(const selkie_node *node, const struct selkie_node_propagation *histogram) {
+    json_t *object = json_object();
+    json_put(object, "count", json_count(histogram->latest_count));
+    json_put(object, "slowest_s", json_seconds(histogram->latest_slowest_us));
+    json_put(object, "age_s", json_seconds(selkie_node_now(node) - histogram->latest_at_us));
+    return object;
+}
+
+static json_t *describe_propagation(const struct agent *agent) {
+    const selkie_node *node = agent->member.node;
+    uint64_t every_us = agent->options.propagation_every_us;
+    struct selkie_node_propagation histogram;
+    selkie_node_get_propagation(node, &histogram);
+    json_t *object = json_object(), *buckets = json_array();
+    for (unsigned i = 0; i < SELKIE_PROPAGATION_BUCKETS; i++) {
+        json_t *bucket = json_object();
+        uint64_t limit_us = histogram.up_to_us[i];
+        json_put(bucket, "up_to_s", limit_us != UINT64_MAX ? json_seconds(limit_us) : json_null());
+        json_put(bucket, "count", json_count(histogram.counts[i]));
+        json_append(buckets, bucket);
+    }
+    json_put(object, "every_s", every_us != 0 ? json_seconds(every_us) : json_null());
+    json_put(object, "buckets", buckets);
+    json_put(object, "latest", histogram.latest_count > 0 ? describe_latest_delays(node, &histogram) : json_null());
+    return object;
+}
+
 void get_agent(struct agent *agent, struct http_request *request) {
     const selkie_node *node = agent->member.node;
     const selkie *engine = selkie_node_engine(node);
@@ -92,6 +119,7 @@ void get_agent(struct agent *agent, struct http_request *request) {
     json_put(object, "impairment", json_count(selkie_awareness(engine)));
     json_put(object, "uptime_s", json_seconds((uv_now(&agent->loop) - agent->start_ms) * 1000));
     json_put(object, "failed_after_s", json_seconds(failed_after_us(engine)));
+    json_put(object, "propagation", describe_propagation(agent));
     json_put(object, "version", json_string(selkie_version()));
     json_put(object, "http", agent->options.http[0] != '\0' ? describe_address(&agent->visitors_at) : json_null());
     json_put(object, "dns", list_dns(agent->dns));

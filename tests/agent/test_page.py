@@ -63,7 +63,7 @@ class InBrowser(unittest.TestCase):
         token.write_text(TOKEN)
 
         def start(name, *flags, **options):
-            return agents.start("--profile", "local", "--name", name, *flags, **options)
+            return agents.start("--profile", "local", "--propagation-every", "1s", "--name", name, *flags, **options)
 
         first = start("web-1", "--http", "127.0.0.1:0", "--http-token", token, "--tag", "zone=a", "--service", "web:80")
         second = start("db-1", "--tag", "zone=b", join=first)
@@ -80,6 +80,8 @@ class InBrowser(unittest.TestCase):
         browser.until_says("all 4 answered", selector="#reached")
         browser.until_says("5 of 5 members reach all others", selector="#paths")
         browser.until_says("db-1", "yes", selector="#matrix")
+        browser.until_says("4 members confirmed a test event within", "took up to", selector="#propagation")
+        self.assertTrue(browser.value("[...document.querySelectorAll('#delays i')].some((bar) => bar.offsetHeight)"))
         browser.check_widths("calm")
 
         second.signal(signal.SIGKILL)

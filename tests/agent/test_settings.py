@@ -58,6 +58,18 @@ class Settings(unittest.TestCase):
             self.assertEqual(code, 2)
             self.assertIn(f"--failed-after {time}: {time} is out of range: 250ms to 3600s is expected", err)
 
+    def test_how_often_propagation_is_measured(self):
+        self.config.write_text("name one\n")
+        agent = self.agents.start("--config", self.config)
+        propagation = agent.json("info")["propagation"]
+        self.assertEqual((propagation["every_s"], propagation["latest"]), (60, None))
+        self.assertIsNone(self.agents.start("--propagation-every", "0").json("info")["propagation"]["every_s"])
+        self.config.write_text("name one\npropagation-every 5m\n")
+        self.assertEqual(agent.json("reload"), {"waiting_for_restart": ["propagation-every"]})
+        self.config.write_text("propagation-every 100ms\n")
+        limit = "--propagation-every 100ms is too short: at least 1s is expected, or 0 for never"
+        self.assertIn(limit, agent.run("reload")[2])
+
     def test_sighup_changes_tags_seeds_and_the_log(self):
         seed = self.agents.start("--name", "seed")
         self.config.write_text("name one\ntag role=web\ntag old=1\n")

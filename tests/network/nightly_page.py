@@ -27,8 +27,8 @@ class Partition(unittest.TestCase):
             host = network.add_host(f"10.0.0.{number}/24")
             name = f"{NAMES[(number - 1) // 3]}-{zone}"
             flags = ("--join", "10.0.0.1") if number > 1 else ()
-            tags = ("--tag", f"zone={zone}", "--service", f"{name[:-2]}:80")
-            network.start_member(host, "--http", "127.0.0.1:9746", *tags, *flags, name=name)
+            flags += ("--tag", f"zone={zone}", "--service", f"{name[:-2]}:80", "--propagation-every", "2s")
+            network.start_member(host, "--http", "127.0.0.1:9746", *flags, name=name)
         network.agree("all joined")
         parts = network.members[2::3], [member for i, member in enumerate(network.members) if i % 3 != 2]
         larger, smaller = (self.enterContext(_browser.Browser(part[0].namespace)) for part in reversed(parts))
@@ -39,6 +39,7 @@ class Partition(unittest.TestCase):
         network.divide(*parts)
         larger.until_says("All 3 members with zone=c failed together", "perhaps the network is split")
         larger.until_says("3 members failed", selector="#events")
+        larger.until_says("5 members confirmed a test event", selector="#propagation")
         larger.check_widths("partition")
         larger.resize(1280, 384)
         larger.draw("page")
@@ -85,6 +86,15 @@ class Mock(http.server.ThreadingHTTPServer):
             "since": now(),
         }
 
+    def describe_agent(self):
+        counts = {0.005: 0, 0.01: 300, 0.025: 400, 0.05: 289, 2.5: 10, None: 1}
+        propagation = {
+            "every_s": 60,
+            "buckets": [{"up_to_s": limit, "count": count} for limit, count in counts.items()],
+            "latest": {"count": 5, "slowest_s": 0.042, "age_s": 20},
+        }
+        return {**self.members[0], "cluster": "mock", "impairment": 0, "propagation": propagation}
+
     def describe_view(self, member):
         return {"address": member["address"], "view": "2" if member["tags"]["zone"] == self.other_view else "1"}
 
@@ -118,7 +128,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
             members = self.server.members
             answers = {
                 "/v1/members": {"members": members},
-                "/v1/agent": {"name": "web-0", "address": members[0]["address"], "cluster": "mock", "impairment": 0},
+                "/v1/agent": self.server.describe_agent(),
                 "/v1/reachability": {"members": [{**member, "reachable": True} for member in members[1:]]},
                 "/v1/views": {"members": [self.server.describe_view(member) for member in members]},
             }
@@ -168,6 +178,8 @@ class Large(unittest.TestCase):
         browser.value("document.getElementById('ask').click()")
         browser.until_says("666 of 1000 members reach all others.", selector="#paths")
         browser.until_says("zone=a", "all", "none", selector="#matrix")
+        browser.until_says("within 42 ms", "half took up to 25 ms", "% up to 2.5 s", selector="#propagation")
+        browser.until_says("more than 2.5 s: 1", selector="#delays")
         browser.check_widths("thousand")
         mock.fail([2])
         browser.until_says("web-2 failed", "web-0 got no answer")

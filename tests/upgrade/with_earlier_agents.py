@@ -96,6 +96,30 @@ class Reachability(unittest.TestCase):
             _agents.until(is_told, *present)
 
 
+class Propagation(unittest.TestCase):
+    def test_earlier_members_pass_markers_on_silently(self):
+        network = self.enterContext(_network.Network())
+        hosts = [network.add_host(f"10.0.0.{number}/24") for number in range(1, 4)]
+        told = network.agents.folder / "told"
+        handler = ("--on", f"event,query=touch {told}")
+        earlier = network.start_member(hosts[0], *handler, name="earlier", program=os.environ["SELKIE_EARLIER"])
+        sender = network.start_member(hosts[1], "--join", "10.0.0.1", "--propagation-every", "1s")
+        other = network.start_member(hosts[2], "--join", "10.0.0.1", "--propagation-every", "0")
+        network.agree("all joined")
+        network.cut(([sender], [other]))  # markers take the way through the earlier member
+
+        def count():
+            return sum(bucket["count"] for bucket in other.json("info")["propagation"]["buckets"])
+
+        enough = count() + 5
+        _agents.until(lambda: count() >= enough, sender, other)
+        self.assertFalse(told.exists())
+        counters = earlier.json("stats")["node"]
+        self.assertEqual((counters["events_told"], counters["ignored_invalid"]), (0, 0))
+        self.assertEqual(other.run("event", "deploy")[0], 0)
+        _agents.until(told.exists, earlier)
+
+
 class Services(unittest.TestCase):
     def test_earlier_members_keep_their_tags_and_ignore_services(self):
         network = self.enterContext(_network.Network())

@@ -46,6 +46,7 @@ function draw() {
   drawTable(all);
   drawEvents();
   drawViews(all);
+  drawPropagation();
   performance.measure('selkie: draw', {start});
 }
 
