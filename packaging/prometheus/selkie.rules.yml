@@ -1,5 +1,6 @@
 # Alarms for clusters of `selkie agent`. docs/agent.md says how Prometheus reaches the agents, and what to do.
-# Each cluster is a job of its own, whose name begins with "selkie".
+# Each cluster is a job of its own, whose name begins with "selkie". Scrape it at least once a minute.
+# A rolling restart causes no alarm, if each agent leaves (SIGTERM) and is back within ten minutes.
 #
 # Each agent has a line selkie_member_status for each member. In a large cluster, let Prometheus keep those of a few:
 #
@@ -28,15 +29,18 @@ groups:
 
       - alert: SelkieAgentDown
         expr: up{job=~"selkie.*"} == 0
-        for: 2m
+        for: 10m
         labels: {severity: warning}
         annotations:
           summary: 'the agent at {{ $labels.instance }} gives no metrics'
           description: Look at `systemctl status selkie` there, and whether Prometheus reaches the port of --http.
 
+      # Agents are scraped at different moments. So one has to know fewer members than another for minutes on end.
       - alert: SelkieMembersDisagree
-        expr: max by (job) (selkie_members{status="alive"}) > min by (job) (selkie_members{status="alive"})
-        for: 5m
+        expr: >-
+          max by (job) (min_over_time(selkie_members{status="alive"}[3m]))
+          > min by (job) (max_over_time(selkie_members{status="alive"}[3m]))
+        for: 2m
         labels: {severity: critical}
         annotations:
           summary: agents see different numbers of live members
@@ -62,15 +66,16 @@ groups:
             and reload the agents.
 
       - alert: SelkieNoLeader
-        expr: sum by (job) (selkie_leader) == 0 and max by (job) (selkie_leader_candidates) > 0
+        expr: max by (job) (selkie_leader_term) == 0 and max by (job) (selkie_leader_candidates) > 0
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: no member leads the cluster
           description: '`selkie leader` says whether a quorum is missing: then start the members that failed.'
 
+      # When the leader changes, the last scrapes can show both.
       - alert: SelkieTwoLeaders
-        expr: sum by (job) (selkie_leader) > 1
+        expr: count by (job) (selkie_leader == 1 and selkie_leader offset 1m == 1) > 1
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -87,6 +92,16 @@ groups:
           description: >-
             Their programs crash, or healthy members are taken for failed. The log names them: `selkie monitor --last 100
             member-failed member-join`. For slow networks there is `profile wan`.
+
+      - alert: SelkieEventsSlow
+        expr: >-
+          sum by (job) (rate(selkie_propagation_seconds_bucket{le="2.5"}[15m]))
+          / sum by (job) (rate(selkie_propagation_seconds_count[15m])) < 0.8
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: events take more than 2.5 seconds to reach many members
+          description: Their machines or the network are overloaded. Look at `selkie rtt`, and at the load.
 
       - alert: SelkieAgentImpaired
         expr: selkie_awareness > 0

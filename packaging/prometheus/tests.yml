@@ -42,6 +42,8 @@ tests:
     input_series:
       - {series: 'selkie_leader{instance="a"}', values: 1x9 0x9 1x20}
       - {series: 'selkie_leader{instance="b"}', values: 0x9 0x9 1x20}
+      - {series: 'selkie_leader_term{instance="a"}', values: 7x9 0x9 8x20}
+      - {series: 'selkie_leader_term{instance="b"}', values: 7x9 0x9 9x20}
       - {series: 'selkie_leader_candidates{instance="a"}', values: 2x40}
     promql_expr_test:
       - {expr: 'ALERTS{alertstate="firing"}', eval_time: 9m}
@@ -51,6 +53,37 @@ tests:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 30m
         exp_samples: [{labels: '{alertname="SelkieTwoLeaders"}', value: 1}]
+
+  # Prometheus asks the agents at different moments, so they never seem to agree. The leader changes all the time, and
+  # shows at none of them or at two. One machine takes five minutes to boot.
+  - name: a planned rolling restart
+    interval: 1m
+    input_series:
+      - {series: 'selkie_members{status="alive", instance="a"}', values: 9 8 9 8 9 8 9 8 9 8 9 8 1 9 9 9}
+      - {series: 'selkie_members{status="alive", instance="b"}', values: 9 9 8 9 8 9 8 9 8 9 8 9 8 9 9 9}
+      - {series: 'selkie_members{status="alive", instance="c"}', values: 9 9 9 stale _x4 1 8 8 8 8 9 9 9}
+      - {series: 'up{job="selkie", instance="c"}', values: 1 1 1 0x4 1x7}
+      - {series: 'selkie_member_status{name="c", status="left", instance="a"}', values: _x3 1x4 stale}
+      - {series: 'selkie_leader{instance="a"}', values: 1 0 0 0 0 0 0 1 0 0 0 0 0 0 0 0}
+      - {series: 'selkie_leader{instance="b"}', values: 0 0 0 0 0 0 0 1 1 0 0 0 0 0 0 0}
+      - {series: 'selkie_leader{instance="d"}', values: 0 0 0 0 0 0 0 0 1 1 1 1 1 1 1 1}
+      - {series: 'selkie_leader_term{instance="a"}', values: 1+1x8 9x6}
+      - {series: 'selkie_leader_candidates{instance="a"}', values: 8x15}
+      - {series: 'selkie_service_state{service="web", state="failing", instance="c"}', values: _x8 1 1 stale}
+    promql_expr_test:
+      - {expr: 'count_over_time(ALERTS{alertstate="firing"}[1h])', eval_time: 15m}
+
+  - name: events are slow in one cluster, and now and then in another
+    interval: 1m
+    input_series:
+      - {series: 'selkie_propagation_seconds_count{job="slow", instance="a"}', values: 0+5x40}
+      - {series: 'selkie_propagation_seconds_bucket{job="slow", instance="a", le="2.5"}', values: 0+2x40}
+      - {series: 'selkie_propagation_seconds_count{job="good", instance="b"}', values: 0+5x40}
+      - {series: 'selkie_propagation_seconds_bucket{job="good", instance="b", le="2.5"}', values: 0+5x19 95+5x20}
+    promql_expr_test:
+      - expr: count by (alertname, job) (count_over_time(ALERTS{alertstate="firing"}[1h]))
+        eval_time: 40m
+        exp_samples: [{labels: '{alertname="SelkieEventsSlow", job="slow"}', value: 1}]
 
   - name: one alarm for each kind of trouble, and none for the healthy agent
     interval: 1m

@@ -81,6 +81,19 @@ class Metrics(unittest.TestCase):
         started = int(re.search(r"\nselkie_start_time_seconds (\d+)\n", text)[1])
         self.assertTrue(before - 1 <= started <= time.time())
 
+    def test_all_agents_know_how_long_events_take(self):
+        first = self.agents.start("--propagation-every", "1s")
+        second = self.agents.start("--propagation-every", "0", join=first)
+        for agent in (first, second):
+            until(lambda agent=agent: agent.json("info")["propagation"]["latest"], agent)
+            text = agent.run("stats", "--prometheus")[1]
+            self.assertRegex(text, r'\nselkie_propagation_seconds_bucket{le="\+Inf"} [1-9]')
+            self.assertIn("\nselkie_events_told_total 0\n", text)
+        propagation = second.json("info")["propagation"]
+        self.assertEqual([bucket["up_to_s"] for bucket in propagation["buckets"]][-3:], [2.5, 5, None])
+        self.assertGreater(sum(bucket["count"] for bucket in propagation["buckets"]), 0)
+        self.assertEqual(propagation["latest"]["count"], 1)
+
 
 class ManualPage(unittest.TestCase):
     """selkie-stats(1) has each metric, with the text that Prometheus gets."""
@@ -124,7 +137,9 @@ class Rules(unittest.TestCase):
         with _agents.Agents() as agents:
             text = agents.start("--join", "127.0.0.1:1").run("stats", "--prometheus")[1]
         for name in set(re.findall(r"\bselkie_[a-z_]+", rules)):
-            self.assertIn(f"# TYPE {name} ", text)
+            self.assertIn(f"# TYPE {re.sub('_(bucket|count)$', '', name)} ", text)
+        for bucket in re.findall(r"selkie_\w+_bucket{.*?}", rules):
+            self.assertIn(f"\n{bucket} ", text)
 
 
 class Visitors(unittest.TestCase):
