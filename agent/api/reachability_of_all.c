@@ -84,7 +84,7 @@ static bool is_active(const struct agent *agent, const struct selkie_inet *addre
            (member.status == SELKIE_MEMBER_ALIVE || member.status == SELKIE_MEMBER_SUSPECT);
 }
 
-/* Returns null for the answer of another program: members of earlier versions give their handlers the question. */
+/* Returns null for another answer: a member whose version is not known yet may give its handlers the question. */
 static json_t *read_misses(const struct agent *agent, const struct selkie_node_reply *reply) {
     struct selkie_inet address;
     char *text = memory_zeroed(1, reply->answer_size + 1), *rest;

@@ -67,7 +67,7 @@ static void on_tick(uv_timer_t *timer) {
     }
 }
 
-/* Members of earlier versions do not know the question, and may answer anything. */
+/* A member whose version is not known yet may give its handlers the question, and they may answer anything. */
 static bool is_view(const struct selkie_node_reply *reply) {
     return reply->kind == SELKIE_REPLY_ANSWER && reply->answer_size == VIEW_LENGTH &&
            strspn(reply->answer, "0123456789abcdef") == VIEW_LENGTH;

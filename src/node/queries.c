@@ -29,6 +29,7 @@ struct query {
         struct selkie_inet address;
         uint32_t slot; /* in ascending order */
         bool answered;
+        bool is_spared; /* it does not get the question, and has no answer */
     } members[];
 };
 
@@ -60,6 +61,27 @@ static uint32_t list_members(const selkie_node *node, const struct query_text *t
     return count;
 }
 
+/* Queries that nodes answer themselves. */
+static bool is_reserved(const char *name) {
+    static const char prefix[] = "selkie:";
+    return strncmp(name, prefix, sizeof prefix - 1) == 0;
+}
+
+/* Members of 86b5a87 know only one of the reserved queries. They would give the others to their programs. */
+static void spare_earlier(const selkie_node *node, struct query_text *text, struct query *query) {
+    if (!is_reserved(text->name) || strcmp(text->name, KEY_QUERY) == 0) {
+        return;
+    }
+    for (struct asked *asked = query->members; asked < query->members + query->count; asked++) {
+        size_t size = 0;
+        const void *data = selkie_member_data(node->engine, &asked->address, &size);
+        if (asked->slot != SELKIE_NO_SLOT && tags_are_of_86b5a87(data, size)) {
+            asked->is_spared = text->spares_earlier = true;
+            query->left--;
+        }
+    }
+}
+
 static int send_query(selkie_node *node, const struct query_text *query, uint64_t lifetime_us) {
     unsigned char text[1 + EVENT_TEXT_MAX];
     struct selkie_writer writer = {text, sizeof text, false};
@@ -83,9 +105,10 @@ static int ask(selkie_node *node, struct query_text *text, uint64_t lifetime_us,
     *query = (struct query){.ends_at = node->now + lifetime_us, .count = count, .left = count};
     node_random(node, &query->id, sizeof query->id);
     (void)list_members(node, text, query);
+    spare_earlier(node, text, query);
     text->id = query->id;
     text->lifetime_ms = (uint32_t)(lifetime_us / 1000);
-    int error = count > 0 ? send_query(node, text, lifetime_us) : 0;
+    int error = query->left > 0 ? send_query(node, text, lifetime_us) : 0;
     if (error != 0) {
         node_release(node, query, memory_of(count));
         return error;
@@ -96,12 +119,6 @@ static int ask(selkie_node *node, struct query_text *text, uint64_t lifetime_us,
     node_lower_deadline(node, DEADLINE_QUERY, query->ends_at);
     *id = query->id;
     return 0;
-}
-
-/* Queries that nodes answer themselves. */
-static bool is_reserved(const char *name) {
-    static const char prefix[] = "selkie:";
-    return strncmp(name, prefix, sizeof prefix - 1) == 0;
 }
 
 /* Returns true for the queries that nodes answer themselves. */
@@ -162,7 +179,7 @@ static void hear_answer(selkie_node *node, uint64_t id, const struct selkie_inet
         return;
     }
     struct asked *asked = find_asked(query, found.slot, member);
-    if (asked == NULL || asked->answered) {
+    if (asked == NULL || asked->answered || asked->is_spared) {
         return;
     }
     asked->answered = true;
@@ -215,8 +232,9 @@ bool queries_tell(selkie_node *node) {
         query->told++;
     }
     if (query->told < query->count) {
-        reply.kind = SELKIE_REPLY_SILENT;
-        reply.member = query->members[query->told++].address;
+        const struct asked *asked = &query->members[query->told++];
+        reply.kind = asked->is_spared ? SELKIE_REPLY_NONE : SELKIE_REPLY_SILENT;
+        reply.member = asked->address;
     } else {
         remove_query(node, query);
     }

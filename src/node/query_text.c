@@ -2,6 +2,9 @@
 
 #include <string.h>
 
+/* As the first tag, it is skipped. Members of 86b5a87 look for it, and no member has it. */
+static const char sparing_tag[] = "=";
+
 static const char *after(const char *text) {
     return text + strlen(text) + 1;
 }
@@ -42,6 +45,9 @@ void query_text_put(struct selkie_writer *writer, const struct query_text *query
     selkie_put_u64(writer, query->id);
     selkie_put_u32(writer, query->lifetime_ms);
     selkie_put(writer, query->names, size_of_list(query->names));
+    if (query->spares_earlier) {
+        selkie_put(writer, sparing_tag, sizeof sparing_tag);
+    }
     selkie_put(writer, query->tags, size_of_list(query->tags));
     selkie_put(writer, query->payload, query->payload_size);
 }
@@ -69,6 +75,10 @@ bool query_text_read(struct query_text *query, const void *text, size_t size) {
     struct selkie_reader reader = {(const unsigned char *)text + name_size, size - name_size, false};
     bool good = selkie_get_u64(&reader, &query->id) && selkie_get_u32(&reader, &query->lifetime_ms) &&
                 get_list(&reader, &query->names) && get_list(&reader, &query->tags);
+    query->spares_earlier = good && strcmp(query->tags, sparing_tag) == 0;
+    if (query->spares_earlier) {
+        query->tags = after(query->tags);
+    }
     query->payload = reader.next;
     query->payload_size = reader.left;
     return good && query->lifetime_ms <= QUERY_LIFETIME_MAX / 1000;

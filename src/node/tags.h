@@ -29,6 +29,9 @@ uint32_t tags_hash_bytes(uint32_t hash, const void *bytes, size_t size);
 /* Returns true if the member with this data understands datagrams that are authenticated with its address. */
 bool tags_know_receivers(const void *data, size_t size);
 
+/* Returns true if the member with this data is of commit 86b5a87. */
+bool tags_are_of_86b5a87(const void *data, size_t size);
+
 /* Returns true if the program of the member with this data takes messages. */
 bool tags_take_messages(const void *data, size_t size);
 

@@ -4,14 +4,22 @@
 
 #include <string.h>
 
-enum { KNOWS_ANSWERS = 8 };
+enum { KNOWS_RECEIVERS = 2, KNOWS_ANSWERS = 8 };
 
-void earlier_takes_no_long_answers(selkie_node *node) {
+static void clear_flags(selkie_node *node, int flags) {
     struct tags *own = &node->tags;
     const char *tag = tags_read(own->data, own->size).tags;
     while (*tag != '\0') {
         tag += strlen(tag) + 1;
     }
-    own->data[tag + 1 - own->data] &= ~KNOWS_ANSWERS;
+    own->data[tag + 1 - own->data] &= (char)~flags;
     (void)!selkie_set_data(node->engine, own->data, own->size);
+}
+
+void earlier_takes_no_long_answers(selkie_node *node) {
+    clear_flags(node, KNOWS_ANSWERS);
+}
+
+void earlier_is_of_86b5a87(selkie_node *node) {
+    clear_flags(node, KNOWS_RECEIVERS | KNOWS_ANSWERS);
 }

@@ -8,4 +8,7 @@
  * a second. */
 void earlier_takes_no_long_answers(selkie_node *node);
 
+/* The same with the flags of commit 86b5a87. */
+void earlier_is_of_86b5a87(selkie_node *node);
+
 #endif

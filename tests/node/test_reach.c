@@ -1,6 +1,8 @@
 /* Members tell which others they do not reach. */
 #include "common/network.h"
+#include "earlier.h"
 
+#include "node/query_text.h"
 #include "node/state.h"
 
 #include <setjmp.h>
@@ -16,12 +18,13 @@ enum { MEMBERS = 5 };
 
 static struct network network;
 static char answers[MEMBERS][200];
-static unsigned answer_count;
+static unsigned answer_count, none_count;
 static bool is_over;
 
 static void note(struct member *member, const struct selkie_node_reply *reply) {
     (void)member;
     is_over = reply->kind == SELKIE_REPLY_END;
+    none_count += reply->kind == SELKIE_REPLY_NONE;
     if (reply->kind == SELKIE_REPLY_ANSWER) {
         answer_count++;
     }
@@ -45,7 +48,7 @@ static void ask(void) {
         .struct_size = sizeof query, .name = "selkie:reach", .timeout_us = SELKIE_S(15)};
     uint64_t number;
     memset(answers, 0, sizeof answers);
-    answer_count = 0;
+    answer_count = none_count = 0;
     is_over = false;
     assert_int_equal(selkie_node_send_query(network.members[0].node, &query, &number), 0);
     for (unsigned i = 0; i < 15 && !is_over; i++) {
@@ -107,8 +110,36 @@ static void a_node_that_ends_meanwhile_frees_all(void **state) {
     network_end(&network);
 }
 
+static bool last_query_spares_earlier(void) {
+    const struct event_log *log = &network.members[1].node->events.log;
+    const struct event *event = log->events[log->count - 1];
+    struct event_head head;
+    struct query_text text;
+    assert_true(event_head_read(event->bytes, event->size, &head));
+    assert_true(query_text_read(&text, head.text, head.text_size));
+    return text.spares_earlier;
+}
+
+/* They would give the question to their programs. */
+static void members_of_86b5a87_are_not_asked_and_have_no_answer(void **state) {
+    (void)state;
+    form(MEMBERS, 7);
+    ask();
+    assert_false(last_query_spares_earlier());
+    earlier_is_of_86b5a87(network.members[3].node);
+    network_run(&network, SELKIE_S(2));
+    uint64_t asked_at = network.now;
+    ask();
+    assert_true(last_query_spares_earlier());
+    assert_int_equal(answer_count, MEMBERS - 1);
+    assert_int_equal(none_count, 1);
+    assert_true(network.now - asked_at < SELKIE_S(5));
+    network_end(&network);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(members_of_86b5a87_are_not_asked_and_have_no_answer),
         cmocka_unit_test(both_ends_tell_which_direction_is_cut),
         cmocka_unit_test(a_failed_member_is_asked_and_one_that_left_is_not),
         cmocka_unit_test(a_node_that_ends_meanwhile_frees_all),

@@ -82,9 +82,11 @@ class Reachability(unittest.TestCase):
         network = self.enterContext(_network.Network())
         hosts = [network.add_host(f"10.0.0.{number}/24") for number in range(1, 4)]
         program = os.environ["SELKIE_EARLIER"]
-        network.start_member(hosts[0], "--on", "query=echo silent", name="earlier", program=program)
+        told = network.agents.folder / "told"
+        network.start_member(hosts[0], "--on", f"query=touch {told}", name="earlier", program=program)
         present = [network.start_member(host, "--join", "10.0.0.1") for host in hosts[1:]]
         network.agree("all joined")
+        present[1].until_prints("earlier", "members")  # its data tells its version
         for senders, missed in (([], []), (present[:1], ["10.0.0.1:7946"])):
             network.cut((senders, network.members[:1])) if senders else network.filter()
             expected = {"10.0.0.1:7946": None, "10.0.0.2:7946": missed, "10.0.0.3:7946": []}
@@ -94,6 +96,7 @@ class Reachability(unittest.TestCase):
                 return {one["address"]: one["misses"] for one in answer["members"]} == expected
 
             _agents.until(is_told, *present)
+        self.assertFalse(told.exists(), "a question for nodes ran a handler")
 
 
 class Propagation(unittest.TestCase):
