@@ -120,6 +120,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         if path == "/v1/events":
             self.send_events()
         elif self.path == "/v1/reachability?from=all":
+            time.sleep(len(self.server.members) / 100)  # as an agent that waits for a silent member
             paths = [self.server.describe_paths(member) for member in self.server.members]
             self.answer("application/json", json.dumps({"members": paths}).encode())
         elif path == "/":

@@ -13,8 +13,8 @@ function noteClock(response) {
 }
 
 /* A connection can die without a word, as when a laptop sleeps. So an answer that takes this long counts as none. */
-async function get(path) {
-  const response = await fetch(BASE + path, {signal: AbortSignal.timeout(8000)});
+async function get(path, timeoutMs = 8000) {
+  const response = await fetch(BASE + path, {signal: AbortSignal.timeout(timeoutMs)});
   if (!response.ok) throw new Error(`${path}: ${response.status}`);
   noteClock(response);
   return response.json();

@@ -1,6 +1,7 @@
 /* On request: who answers this member right now, and then who reaches whom. */
 
 const MOST_SINGLES = 12;    /* a larger cluster is shown by groups */
+const MATRIX_MS = 25000;    /* in a large cluster, the agent waits 15 s for silent members */
 
 async function askAll() {
   $('ask').disabled = true;
@@ -9,7 +10,7 @@ async function askAll() {
     const {members: asked} = await get('v1/reachability');
     setContent($('reached'), describeAnswers(asked));
     setText($('paths'), 'All members are asking each other');
-    drawMatrix((await get('v1/reachability?from=all')).members);
+    drawMatrix((await get('v1/reachability?from=all', MATRIX_MS)).members);
   } catch (error) {
     setText($('paths'), 'The agent did not answer. Try again.');
   }
