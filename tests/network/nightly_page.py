@@ -40,6 +40,7 @@ class Partition(unittest.TestCase):
         larger.until_says("All 3 members with zone=c failed together", "perhaps the network is split")
         larger.until_says("3 members failed", selector="#events")
         larger.until_says("5 members confirmed a test event", selector="#propagation")
+        self.assertEqual(larger.value("parseInt(document.querySelector('#views span').style.width)"), 66)
         larger.check_widths("partition")
         larger.resize(1280, 384)
         larger.draw("page")

@@ -65,6 +65,6 @@ function drawShare(item, {digest, mine, some, share}) {
   setClass(item, mine ? '' : 'other');
   setContent(item.firstChild,
     [...who, sees, !mine ? 'different members' : share === 1 ? 'the same members' : 'the same members as this one']);
-  item.lastChild.style.width = `${100 * share}%`;
+  item.lastChild.style.width = `${100 * some.length / presentMembers().length}%`;    /* not full while some fail */
   item.title = `view ${digest}`;
 }

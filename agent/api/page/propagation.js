@@ -15,12 +15,12 @@ function describeDelays(buckets) {
     return buckets.find(({count}) => (seen += count) >= part * sum).words;
   });
   const took = half === most ? `99\u00a0% took ${most}` : `half took ${half}, and 99\u00a0% ${most}`;
-  return `Of ${sum} since this agent started, ${took}.`;
+  return `Of ${sum} confirmations since this agent started, ${took}.`;
 }
 
 function describeLatestDelays({count, slowest_s: slowest, age_s: seconds}) {
   const who = count === 1 ? '1 member' : `${count} members`;
-  return `Latest result, ${ago(heardAt - 1000 * seconds)}: ${who} confirmed a test event within ${shortTime(slowest)}.`;
+  return `Latest sample, ${ago(heardAt - 1000 * seconds)}: ${who} confirmed a test event within ${shortTime(slowest)}.`;
 }
 
 function drawPropagation() {
