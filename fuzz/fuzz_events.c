@@ -26,6 +26,7 @@ static struct {
     uint64_t clock;   /* the highest time that a node told of */
     uint64_t queries; /* that node 1 has sent and that are not over */
     uint64_t query;   /* the last one of those */
+    bool measures;    /* the nodes send markers */
 } world;
 
 /* ---- What must hold ---- */
@@ -112,6 +113,16 @@ static void put_update(struct selkie_writer *writer, struct input *input) {
     }
 }
 
+/* An event as gossip brings it, which is the only way for markers. */
+static void put_broadcast(struct selkie_writer *writer, struct input *input) {
+    unsigned char event[128];
+    struct selkie_writer inner = {event, sizeof event, false};
+    put_event(&inner, input);
+    selkie_put_u8(writer, 0);
+    selkie_put_u8(writer, (uint8_t)(sizeof event - inner.left));
+    selkie_put(writer, event, sizeof event - inner.left);
+}
+
 /* A packet of the engine, with updates. */
 static void put_packet(struct selkie_writer *writer, struct input *input, unsigned to) {
     unsigned message = input_u8(input) % SELKIE_MESSAGE_COUNT, updates = input_u8(input) % 8;
@@ -130,6 +141,9 @@ static void put_packet(struct selkie_writer *writer, struct input *input, unsign
     selkie_put_u8(writer, (uint8_t)updates);
     for (; updates > 0; updates--) {
         put_update(writer, input);
+    }
+    if (world.measures) {
+        put_broadcast(writer, input);
     }
     put_text(writer, input);
 }
@@ -198,7 +212,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size) {
     SELKIE_INIT(&options);
     options.trusted_network = true;
     options.name = "a";
-    options.replay_events = (input_u8(&input) & 1) != 0;
+    unsigned flags = input_u8(&input);
+    options.replay_events = (flags & 1) != 0;
+    world.measures = (flags & 2) != 0;
+    options.propagation_every_us = world.measures ? SELKIE_S(1) : 0;
     for (unsigned i = 0; i < WIRE_NODES; i++) {
         world.wire.hosts[i].heard = hear;
         world.wire.hosts[i].replied = see_reply;
