@@ -47,6 +47,7 @@ static void read_data(const unsigned char *data, size_t size) {
         FUZZ_MUST(tag[0] != '=' && strchr(tag, '='));
     }
     FUZZ_MUST(tags_know_receivers(data, size) == ((labels.flags & 2) != 0));
+    FUZZ_MUST(!tags_are_of_86b5a87(data, size) || !tags_know_receivers(data, size));
     read_services(labels.services, data, size);
 }
 
