@@ -397,6 +397,22 @@ static void a_member_does_not_ask_earlier_ones_for_the_latest_marker(void **stat
     network_end(&network);
 }
 
+/* Later versions understand these bytes, too. */
+static void a_marker_of_this_version_is_understood(void **state) {
+    (void)state;
+    static const unsigned char marker[] = {4,    1,   0, 0,    0,    0,    0, 0, 0,          /* kind and time */
+                                           10,   0,   0, 2,    0x1f, 0x0a, 0, 0, 0, 0, 0, 9, /* sender and date */
+                                           2,    7,   0, 0x2c, 1,                            /* 7 and 300 ms */
+                                           0xff, 0xff};                                      /* of a later version */
+    network_begin(&network, 2, 19);
+    start_all();
+    assert_int_equal(selkie_add_broadcast(network.members[1].node->engine, marker, sizeof marker, 0), 1);
+    network_run(&network, SELKIE_S(2));
+    assert_int_equal(delays_of(0), 2);
+    assert_int_equal(histogram_of(0).sum_us, SELKIE_MS(307));
+    network_end(&network);
+}
+
 static bool expect_member(struct network *where, struct datagram *datagram) {
     assert_in_range(datagram->to.ip[15], 1, where->count);
     return true;
@@ -437,6 +453,7 @@ int main(void) {
         cmocka_unit_test(only_confirmations_of_the_latest_marker_count_and_not_too_many),
         cmocka_unit_test(a_marker_that_repair_brings_is_ignored),
         cmocka_unit_test(a_member_does_not_ask_earlier_ones_for_the_latest_marker),
+        cmocka_unit_test(a_marker_of_this_version_is_understood),
         cmocka_unit_test(a_forged_marker_reaches_no_stranger_and_does_not_end_the_measuring),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
