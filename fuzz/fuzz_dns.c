@@ -52,7 +52,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size) {
     size_t left = input.left;
     uint8_t *question = malloc(left > 0 ? left : 1); /* so that each byte too many is noticed */
     FUZZ_MUST(question);
-    memcpy(question, input_bytes(&input, &left), left);
+    left = input_copy(&input, question, left);
     dns_answer(&responder, &client, question, left, &reply);
     FUZZ_MUST(client.uses_tcp || reply.size <= (client.is_local ? 8192 : 4 * left));
     if (reply.size > 0) {

@@ -66,8 +66,8 @@ static void repeat(struct input *input, bool damaged) {
 }
 
 static void invent(struct input *input) {
-    struct datagram datagram = {.from = host_address(input_u8(input)), .to = host_address(1), .size = input_u8(input)};
-    memcpy(datagram.bytes, input_bytes(input, &datagram.size), datagram.size);
+    struct datagram datagram = {.from = host_address(input_u8(input)), .to = host_address(1)};
+    datagram.size = input_copy(input, datagram.bytes, input_u8(input));
     wire_deliver(&world.wire, &datagram);
 }
 

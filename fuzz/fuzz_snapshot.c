@@ -48,7 +48,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size) {
     struct input input = {bytes, size};
     bool is_whole = input_u8(&input) & 1;
     given.size = input.left < FILE_ROOM - CHECKSUM ? input.left : FILE_ROOM - CHECKSUM;
-    memcpy(given.bytes, input_bytes(&input, &given.size), given.size);
+    given.size = input_copy(&input, given.bytes, given.size);
     FUZZ_MUST(sodium_init() >= 0);
     if (is_whole) {
         crypto_generichash(given.bytes + given.size, CHECKSUM, given.bytes, given.size, NULL, 0);

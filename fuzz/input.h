@@ -7,6 +7,7 @@
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 /* What must hold whatever the input. Stops the fuzzer, which then keeps the input. */
 #define FUZZ_MUST(what)                                                                                                \
@@ -48,5 +49,12 @@ static inline const uint8_t *input_bytes(struct input *input, size_t *size) {
 
 /* What libFuzzer calls, and fuzz/replay.c. */
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
+
+/* Copies up to `size` bytes, and returns how many there were. */
+static inline size_t input_copy(struct input *input, void *to, size_t size) {
+    const uint8_t *bytes = input_bytes(input, &size);
+    memcpy(to, bytes, size);
+    return size;
+}
 
 #endif
