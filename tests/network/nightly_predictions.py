@@ -11,7 +11,8 @@ from _slow_network import SlowNetwork
 
 SEEDS = "--seeds 1..200"
 SETTLED = 15  # seconds before the fault: all have joined, and have snapshots
-WATCHED = 10  # seconds after it
+SIMULATED_JOIN = 60  # the same in the simulator, where losses also hit the members while they join
+WATCHED = 10  # seconds after the fault
 MARGIN = 1.5  # seconds by which agents may differ from all seeds, because the machine is busy
 DEADLINE = 60
 CHANGE = re.compile(r'(10[.0-9]+):7946 (joined|restarted|left|failed)"')
@@ -19,8 +20,9 @@ CHANGE = re.compile(r'(10[.0-9]+):7946 (joined|restarted|left|failed)"')
 
 def predict(fault, seconds, flags):
     """The least and the most time until all noticed the fault, and until all agreed after its end."""
-    end = SETTLED + seconds
-    flags = f"--nodes --members 10 --duration {end + WATCHED}s --{fault}@{SETTLED}s,for={seconds}s {flags} {SEEDS}"
+    end = SIMULATED_JOIN + seconds
+    flags = f"--duration {end + WATCHED}s --{fault}@{SIMULATED_JOIN}s,for={seconds}s {flags} {SEEDS}"
+    flags = f"--nodes --members 10 --refuse yes {flags}"  # the hosts of killed agents refuse packets
     found = _selkie.result(flags)["points"][0]["distributions"]
     if found["healthy_false_downs"]["max"] > 0 or found["all_down_s"]["never"] + found["agreed_s"]["never"] > 0:
         raise AssertionError(f"selkie sim {flags}: {found}")
