@@ -28,6 +28,11 @@ struct dns_connection {
 
 /* ---- The list of connections ---- */
 
+/* A closing connection is not on the list. */
+static bool is_closing(const struct dns_connection *connection) {
+    return uv_is_closing((const uv_handle_t *)&connection->stream) != 0;
+}
+
 static void take_out(struct dns_connection *connection) {
     struct dns_connection **at = &connection->tcp->connections;
     while (*at != NULL && *at != connection) {
@@ -57,7 +62,7 @@ static void on_stream_closed(uv_handle_t *stream) {
 }
 
 static void disconnect(struct dns_connection *connection) {
-    if (!uv_is_closing((uv_handle_t *)&connection->stream)) {
+    if (!is_closing(connection)) {
         take_out(connection);
         uv_close((uv_handle_t *)&connection->stream, on_stream_closed);
     }
@@ -153,10 +158,15 @@ static void proceed(struct dns_connection *connection) {
     }
 }
 
+/* libuv also reports a write that succeeded before the connection was closed, with status 0. Proceeding would then put
+ * the connection back on the list just before it is freed. */
 static void on_written(uv_write_t *write, int status) {
     struct dns_connection *connection = write->data;
     free(connection->answer);
     connection->answer = NULL;
+    if (is_closing(connection)) {
+        return;
+    }
     if (status != 0) {
         disconnect(connection);
     } else {

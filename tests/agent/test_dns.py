@@ -87,6 +87,35 @@ class Dns(unittest.TestCase):
         self.assertEqual(agent.run("leave"), (0, "", ""))
         self.assertEqual(agent.exit_code(), 0)
 
+    def pause_with_busy_connections(self, agent, address):
+        """Fill all 100 slots, pause the agent, and pipeline queries on each connection. After SIGCONT, every connection
+        has a write whose callback is pending during the next 20 passes of the loop."""
+        query = _dns.framed(_dns.question("web.service.selkie"))
+        clients = [self.enterContext(_dns.tcp(address)) for _ in range(100)]
+        for client in clients:
+            client.sendall(query)
+            self.assertEqual(_dns.read(_dns.receive(client)), (1, "NOERROR", 1))
+        agent.signal(signal.SIGSTOP)
+        for client in clients:
+            client.sendall(20 * query)
+
+    def test_busy_connections_can_be_dropped(self):
+        agent, address = self.start(*WEB)
+        self.pause_with_busy_connections(agent, address)
+        newcomers = [self.enterContext(_dns.tcp(address)) for _ in range(10)]
+        agent.signal(signal.SIGCONT)
+        newcomers[-1].sendall(_dns.framed(_dns.question("web.service.selkie")))
+        self.assertEqual(_dns.read(_dns.receive(newcomers[-1])), (1, "NOERROR", 1))
+        self.assertEqual(agent.run("leave"), (0, "", ""))
+        self.assertEqual(agent.exit_code(), 0)
+
+    def test_the_agent_can_stop_while_connections_are_busy(self):
+        agent, address = self.start(*WEB)
+        self.pause_with_busy_connections(agent, address)
+        agent.signal(signal.SIGTERM)
+        agent.signal(signal.SIGCONT)
+        self.assertEqual(agent.exit_code(), 0)
+
     def test_whatever_comes_answers_go_on(self):
         seed = random.randrange(1 << 32)
         print("seed", seed)
