@@ -8,6 +8,7 @@
 #include "agent/reserve.h"
 #include "agent/start.h"
 #include "agent/systemd.h"
+#include "agent/watchdog.h"
 #include "cli/help.h"
 
 #include <signal.h>
@@ -63,6 +64,7 @@ static int run(struct agent *agent, struct error *error) {
     invite_others(agent);
     handlers_use_settings(agent);
     checks_use_settings(agent);
+    agent->watchdog = watchdog_start(&agent->loop);
     systemd_notify("READY=1");
     (void)uv_run(&agent->loop, UV_RUN_DEFAULT);
     (void)uv_loop_close(&agent->loop);

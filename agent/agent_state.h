@@ -24,6 +24,7 @@ struct monitor;
 struct dns;
 struct seed_search;
 struct service_reason;
+struct watchdog;
 
 struct agent {
     int argc; /* of the command line, which is read again to reload it */
@@ -43,6 +44,7 @@ struct agent {
     struct dns *dns;                  /* NULL: off */
     struct seed_search *searches;     /* for hosts to join */
     struct service_reason *service_reasons;
+    struct watchdog *watchdog; /* NULL: systemd does not watch the agent */
     uv_signal_t signals[SIGNAL_COUNT];
     bool is_leaving;
     struct http_request *leave_requests[LEAVE_REQUESTS_MOST]; /* answered when the agent has left */

@@ -6,6 +6,7 @@
 #include "agent/member_keys.h"
 #include "agent/serve.h"
 #include "agent/tell.h"
+#include "agent/watchdog.h"
 
 #include <stdlib.h>
 
@@ -76,6 +77,7 @@ static void on_left(void *ctx, bool heard) {
     seed_search_stop(agent);
     accusers_clear(&agent->accused);
     serve_stop(agent);
+    watchdog_stop(agent->watchdog);
     for (size_t i = 0; i < SIGNAL_COUNT; i++) {
         uv_close((uv_handle_t *)&agent->signals[i], NULL);
     }

@@ -1,5 +1,6 @@
 #include "agent/systemd.h"
 
+#include <fcntl.h>
 #include <limits.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -42,7 +43,17 @@ bool systemd_reads_log(void) {
     return strcmp(own, journal) == 0;
 }
 
-void systemd_notify(const char *state) {
+/* ---- Notifications ---- */
+
+int systemd_socket(void) {
+    int file = getenv("NOTIFY_SOCKET") != NULL ? socket(AF_UNIX, SOCK_DGRAM, 0) : -1;
+    if (file >= 0) {
+        (void)fcntl(file, F_SETFD, FD_CLOEXEC);
+    }
+    return file;
+}
+
+void systemd_send(int file, const char *state, int flags) {
     const char *path = getenv("NOTIFY_SOCKET");
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     size_t length = path != NULL ? strlen(path) : 0;
@@ -53,10 +64,20 @@ void systemd_notify(const char *state) {
     if (path[0] == '@') { /* an abstract socket */
         address.sun_path[0] = '\0';
     }
-    int file = socket(AF_UNIX, SOCK_DGRAM, 0);
+    socklen_t size = (socklen_t)(offsetof(struct sockaddr_un, sun_path) + length);
+    (void)sendto(file, state, strlen(state), flags, (struct sockaddr *)&address, size);
+}
+
+void systemd_notify(const char *state) {
+    int file = systemd_socket();
     if (file >= 0) {
-        socklen_t size = (socklen_t)(offsetof(struct sockaddr_un, sun_path) + length);
-        (void)sendto(file, state, strlen(state), 0, (struct sockaddr *)&address, size);
+        systemd_send(file, state, 0);
         close(file);
     }
+}
+
+uint64_t systemd_watchdog_timeout_us(void) {
+    const char *timeout = getenv("WATCHDOG_USEC"), *pid = getenv("WATCHDOG_PID");
+    bool is_watched = timeout != NULL && (pid == NULL || strtol(pid, NULL, 10) == getpid());
+    return is_watched ? strtoull(timeout, NULL, 10) : 0;
 }

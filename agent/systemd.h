@@ -4,6 +4,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 /* Write the path of a file in a folder that systemd made for the service: RUNTIME_DIRECTORY or STATE_DIRECTORY, see
  * systemd.exec(5). Returns false and changes nothing if there is no such folder, or if the path is too long. */
@@ -17,5 +18,12 @@ bool systemd_reads_log(void);
 
 /* "READY=1", "STOPPING=1": see sd_notify(3). */
 void systemd_notify(const char *state);
+
+/* The same in two steps, for a caller that keeps the socket. It is -1 without systemd. `flags`: those of sendto. */
+int systemd_socket(void);
+void systemd_send(int file, const char *state, int flags);
+
+/* Returns how long systemd waits for "WATCHDOG=1" from this process, or 0: see sd_watchdog_enabled(3). */
+uint64_t systemd_watchdog_timeout_us(void);
 
 #endif

@@ -2,6 +2,7 @@
 
 #include "cli/memory.h"
 
+#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,10 +16,21 @@ static void add(struct environment *environment, char *variable) {
     environment->variables[environment->count] = NULL;
 }
 
+/* The agent's settings are not for its children, and only the agent reports to systemd. */
+static bool is_inherited(const char *variable) {
+    static const char *const prefixes[] = {"SELKIE_", "NOTIFY_SOCKET=", "WATCHDOG_USEC=", "WATCHDOG_PID="};
+    for (size_t i = 0; i < sizeof prefixes / sizeof *prefixes; i++) {
+        if (strncmp(variable, prefixes[i], strlen(prefixes[i])) == 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
 struct environment environment_make(const char *socket) {
     struct environment environment = {.variables = NULL};
     for (char **variable = environ; *variable != NULL; variable++) {
-        if (strncmp(*variable, "SELKIE_", 7) != 0) {
+        if (is_inherited(*variable)) {
             add(&environment, memory_copy(*variable));
         }
     }

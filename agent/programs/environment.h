@@ -9,7 +9,8 @@ struct environment {
     size_t count, room;
 };
 
-/* Returns that of the agent, without the agent's settings. `socket`: of the agent, so that `selkie members` asks it. */
+/* Returns the agent's environment, without its settings and its link to systemd. `socket`: the agent's, so that
+ * `selkie members` asks this agent. */
 struct environment environment_make(const char *socket);
 
 /* Whatever the value has, the program gets it as it is. */

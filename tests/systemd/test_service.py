@@ -76,6 +76,18 @@ class Service(unittest.TestCase):
         self.assertLess(time.monotonic() - start, 10)
         self.assertEqual(debian.run("systemctl is-failed selkie")[1].strip(), "inactive")
 
+    def test_an_agent_that_hangs_is_restarted_and_a_healthy_one_is_not(self):
+        debian = self.boot(LOCAL)
+        self.assertIn("30s", self.succeed(debian, "systemctl show selkie -p WatchdogUSec"))
+        folder = "/etc/systemd/system/selkie.service.d"
+        self.succeed(debian, f"mkdir -p {folder} && printf '[Service]\\nWatchdogSec=5s\\n' >{folder}/short.conf")
+        self.succeed(debian, "systemctl daemon-reload && systemctl restart selkie")
+        time.sleep(8)
+        self.assertIn("NRestarts=0", self.succeed(debian, "systemctl show selkie -p NRestarts"))
+        self.succeed(debian, "systemctl kill --kill-who main --signal STOP selkie")
+        debian.until("systemctl show selkie -p NRestarts", "NRestarts=1")
+        debian.until("selkie members", "alive")
+
     def test_its_settings_choose_socket_and_snapshot(self):
         debian = self.boot(LOCAL + "socket /run/selkie/other.sock\nsnapshot /var/lib/selkie/other\n")
         self.assertIn("alive", self.succeed(debian, "selkie members --socket /run/selkie/other.sock"))
