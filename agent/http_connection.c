@@ -399,6 +399,12 @@ void http_connection_stop(struct http_connection *connection) {
     }
 }
 
+void http_connection_abort_pending(struct http_connection *connection) {
+    if (connection->phase == PHASE_HANDLER) {
+        close_connection(connection);
+    }
+}
+
 struct http_connection *http_connection_next(const struct http_connection *connection) {
     return connection->next;
 }

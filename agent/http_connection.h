@@ -10,6 +10,9 @@ void http_connection_open(struct http_server *server, int client);
 /* The server stops: close the connection, unless a response is due. */
 void http_connection_stop(struct http_connection *connection);
 
+/* Close the connection if its response is a stream, or has not begun. */
+void http_connection_abort_pending(struct http_connection *connection);
+
 struct http_connection *http_connection_next(const struct http_connection *connection);
 
 /* Accept further clients if there are places. */

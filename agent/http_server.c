@@ -25,12 +25,21 @@ int http_server_start(struct http_server *server, uv_loop_t *loop, int socket) {
     return acceptor_start(&server->clients, loop, socket);
 }
 
-void http_server_stop(struct http_server *server) {
-    server->has_stopped = true;
-    acceptor_stop(&server->clients);
+/* `action` may free the connection. */
+static void for_each_connection(struct http_server *server, void (*action)(struct http_connection *connection)) {
     struct http_connection *next;
     for (struct http_connection *connection = server->connections; connection != NULL; connection = next) {
         next = http_connection_next(connection);
-        http_connection_stop(connection);
+        action(connection);
     }
+}
+
+void http_server_abort_pending(struct http_server *server) {
+    for_each_connection(server, http_connection_abort_pending);
+}
+
+void http_server_stop(struct http_server *server) {
+    server->has_stopped = true;
+    acceptor_stop(&server->clients);
+    for_each_connection(server, http_connection_stop);
 }

@@ -45,6 +45,10 @@ struct http_server {
  * error of libuv. */
 int http_server_start(struct http_server *server, uv_loop_t *loop, int socket);
 
+/* Disconnect the clients that have a stream, or still wait for their response. Their handlers see them go like any
+ * other client. */
+void http_server_abort_pending(struct http_server *server);
+
 /* Take no more requests. Those that came get their responses. */
 void http_server_stop(struct http_server *server);
 
@@ -60,8 +64,8 @@ void http_refuse(struct http_request *request, unsigned status, const char *reas
  * The caller limits how many there are at a time. */
 
 /* Begin with this text, whole lines of any size; "": none yet. `type` is that of the response: "application/x-ndjson".
- * `ended` is called once, when the client has gone or has all lines, or when the server stops; then the request is gone.
- * After http_end_lines it is not called. */
+ * `ended` is called once, when the client has gone or has all lines, or when the server stops; then the request is
+ * gone. After http_end_lines it is not called. */
 void http_begin_lines(struct http_request *request, const char *type, const char *text, void (*ended)(void *context),
                       void *context);
 

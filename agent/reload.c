@@ -79,6 +79,17 @@ static bool change_node(struct agent *agent, const struct agent_options *options
     return good;
 }
 
+/* ---- The HTTP token ---- */
+
+/* Every pending request was authorized by the old token, or by the lack of one. /metrics and /healthz need no token,
+ * but are answered at once and so never pending. */
+static void set_http_token(struct agent *agent, const char *token) {
+    if (strcmp(agent->http_token, token) != 0) {
+        memcpy(agent->http_token, token, strlen(token) + 1);
+        http_server_abort_pending(&agent->visitors);
+    }
+}
+
 /* ---- All ---- */
 
 /* The names of settings that the agent cannot change while it runs. */
@@ -101,7 +112,7 @@ static json_t *use(struct agent *agent, struct agent_options *options, struct er
         waiting = list_waiting(agent, options);
         agent_options_keep(options, &agent->options);
         agent->options = *options;
-        memcpy(agent->http_token, http_token, sizeof http_token);
+        set_http_token(agent, http_token);
         handlers_use_settings(agent);
     }
     dns_close_others(agent);

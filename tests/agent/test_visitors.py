@@ -144,6 +144,68 @@ class Stream:
         return kind, number, data.get("payload")
 
 
+class TokenRotation(unittest.TestCase):
+    def setUp(self):
+        self.agents = self.enterContext(_agents.Agents())
+        self.token = self.agents.folder / "token"
+        self.token.write_text(TOKEN)
+        self.config = self.agents.folder / "agent.conf"
+
+    def start(self, settings):
+        self.config.write_text(settings)
+        self.agent = self.agents.start("--config", self.config)
+
+    def open(self, token=TOKEN):
+        stream = Stream(self.agent, "?event=event:test", Authorization=f"Bearer {token}")
+        self.assertEqual(stream.status, 200)
+        return self.enterContext(contextlib.closing(stream))
+
+    def gets_events(self, stream):
+        """Whether the stream delivers an event that is sent now. Otherwise it has ended."""
+        self.assertEqual(self.agent.run("event", "test")[0], 0)
+        while (event := stream.next()) is not None and event[0] == "heartbeat":
+            pass
+        return event is not None
+
+    def test_a_new_token_closes_the_streams_of_the_old_one(self):
+        self.start(f"http 127.0.0.1:0\nhttp-token {self.token}\n")
+        streams = [self.open() for _ in range(3)]
+        self.token.write_text("another-token-of-today")
+        self.assertEqual(self.agent.run("reload")[0], 0)
+        self.assertEqual([self.gets_events(stream) for stream in streams], [False] * 3)
+        self.assertTrue(self.gets_events(self.open("another-token-of-today")))
+
+    def test_a_first_token_closes_the_streams_that_needed_none(self):
+        self.start("http 127.0.0.1:0\n")
+        stream = self.open("none")
+        self.config.write_text(f"http 127.0.0.1:0\nhttp-token {self.token}\n")
+        self.assertEqual(self.agent.run("reload")[0], 0)
+        self.assertFalse(self.gets_events(stream))
+
+    def test_a_request_that_still_waits_gets_no_response(self):
+        self.start(f"http 127.0.0.1:0\nhttp-token {self.token}\nfailed-after 1h\n")
+        other = self.agents.start("--failed-after", "1h", join=self.agent)
+        until(lambda: len(self.agent.members()) == 2, self.agent)
+        other.signal(signal.SIGSTOP)  # so the request waits for 5 s
+        connection = http.client.HTTPConnection(self.agent.json("info")["http"], timeout=_agents.DEADLINE)
+        self.addCleanup(connection.close)
+        connection.request("GET", "/v1/reachability?from=all", headers={"Authorization": f"Bearer {TOKEN}"})
+        self.open()  # the agent has read the earlier request by now
+        self.token.write_text("another-token-of-today")
+        self.agent.signal(signal.SIGHUP)
+        self.assertRaises(ConnectionError, connection.getresponse)
+        self.agent.signal(signal.SIGTERM)
+        self.assertEqual(self.agent.exit_code(), 0)
+
+    def test_streams_go_on_while_the_token_stays(self):
+        self.start(f"http 127.0.0.1:0\nhttp-token {self.token}\n")
+        stream = self.open()
+        self.assertEqual(self.agent.run("reload")[0], 0)
+        self.token.write_text("too-short")
+        self.assertEqual(self.agent.run("reload")[0], 1)
+        self.assertTrue(self.gets_events(stream))
+
+
 class Events(unittest.TestCase):
     """Server-sent events, as browsers read them."""
 
