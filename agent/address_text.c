@@ -1,5 +1,6 @@
 #include "agent/address_text.h"
 
+#include "agent/redact.h"
 #include "cli/memory.h"
 
 #include <stdio.h>
@@ -54,6 +55,10 @@ static bool check_host(const char *seed, struct error *error) {
     const char *advice = ((unsigned char)*unknown & 0x80) != 0
                              ? ". DNS has another form of names with other letters, which begins with xn--"
                              : "";
+    if (strstr(seed, "://") != NULL) {
+        return error_set(error, "\"%.*s\" is a URL: the name or address of a host is expected", redact_length(seed),
+                         seed);
+    }
     if (*unknown != '\0') {
         return error_set(error, "\"%s\" is not the name of a host: letters from a to z, digits, - and . are expected%s",
                          seed, advice);

@@ -2,6 +2,7 @@
 
 #include "agent/address_text.h"
 #include "agent/profile.h"
+#include "agent/redact.h"
 #include "agent/systemd.h"
 #include "cli/arguments.h"
 #include "cli/config_file.h"
@@ -320,6 +321,22 @@ static bool read_environment(struct agent_options *options, struct error *error)
     return true;
 }
 
+/* Like arguments_read_flags, but an error does not repeat a command or URL that may hold a secret. */
+static bool read_flags(struct agent_options *options, const struct arguments *arguments, struct error *error) {
+    for (size_t i = 0; i < arguments->flag_count; i++) {
+        const struct argument_flag *flag = &arguments->flags[i];
+        const struct setting *setting = flag->found.setting;
+        const char *value = flag->value != NULL ? flag->value : "";
+        if (!found_setting_read(&flag->found, options, value, error)) {
+            bool is_secret = setting->kind == SETTING_COMMAND_FUNCTION && value[redact_length(value)] != '\0';
+            const char *shown = is_secret ? "" : value;
+            error_prefix(error, "--%s%s%s: ", setting->name, *shown != '\0' ? " " : "", shown);
+            return false;
+        }
+    }
+    return true;
+}
+
 /* An empty SELKIE_KEY is a mistake in most cases, and the packets of this member could be read by all. */
 static bool check_key(const struct agent_options *options, struct error *error) {
     const char *key = getenv("SELKIE_KEY");
@@ -335,8 +352,8 @@ static bool check_checks(const struct agent_options *options, struct error *erro
         while ((service = service_settings_next(options, service)) != NULL && !check_is_for(text, service)) {
         }
         if (service == NULL) {
-            return error_set(error, "--check %s: this member has no such service: add --service %.*s:PORT", text,
-                             length, text);
+            return error_set(error, "--check %.*s: this member has no such service: add --service %.*s:PORT", length,
+                             text, length, text);
         }
     }
     return true;
@@ -365,11 +382,24 @@ static const char *config_path(const struct arguments *arguments) {
     return path != NULL && !is_blank(path) ? path : NULL;
 }
 
+/* Without quotes, the arguments of a program become words of the agent's command line. They may be secrets. */
+static bool refuse_word(const struct arguments *arguments, const struct argument_word *word, struct error *error) {
+    for (size_t i = 0; i < arguments->flag_count && word->value_before != NULL; i++) {
+        const struct argument_flag *flag = &arguments->flags[i];
+        const struct setting *setting = flag->found.setting;
+        if (flag->value == word->value_before && setting->kind == SETTING_COMMAND_FUNCTION &&
+            (setting->read != read_seeds || seed_command_of(flag->value) != NULL)) {
+            return error_set(error, "unexpected word after --%s: put a program and its arguments in quotes",
+                             setting->name);
+        }
+    }
+    return error_set(error, "unexpected \"%s\": did you mean --join %s?", word->text, word->text);
+}
+
 static bool read_all(struct agent_options *options, const struct arguments *arguments, struct error *error) {
     const char *path = config_path(arguments);
     if (arguments->word_count > 0) {
-        const char *word = arguments->words[0].text;
-        return error_set(error, "unexpected \"%s\": did you mean --join %s?", word, word);
+        return refuse_word(arguments, &arguments->words[0], error);
     }
     options->source = SOURCE_FILE;
     if (path != NULL && !config_file_read(path, &agent_settings, options, error)) {
@@ -381,9 +411,9 @@ static bool read_all(struct agent_options *options, const struct arguments *argu
         return false;
     }
     options->source = SOURCE_FLAGS;
-    return arguments_read_flags(arguments, options, error) && check_key(options, error) &&
-           profile_check(options, error) && handler_list_check(&options->handlers, options->serf_handlers, error) &&
-           check_checks(options, error) && check_quorum(options, error) && check_propagation(options, error);
+    return read_flags(options, arguments, error) && check_key(options, error) && profile_check(options, error) &&
+           handler_list_check(&options->handlers, options->serf_handlers, error) && check_checks(options, error) &&
+           check_quorum(options, error) && check_propagation(options, error);
 }
 
 bool agent_options_read(struct agent_options *options, int argc, char **argv, struct error *error) {

@@ -44,14 +44,26 @@ static json_t *list_dns(const struct dns *dns) {
     return list;
 }
 
-static json_t *list_seeds(const struct agent *agent) {
+static json_t *describe_seed_error(const struct seed_commands *commands, const struct selkie_node_seed *seed) {
+    if (seed->complaint == NULL) {
+        return json_null();
+    }
+    char *text = seed_commands_redact_error(commands, seed->text, seed->complaint);
+    json_t *error = json_text(text);
+    free(text);
+    return error;
+}
+
+static json_t *list_seeds(const struct agent *agent, bool with_arguments) {
+    const struct seed_commands *commands = &agent->options.seed_commands;
     const selkie_node *node = agent->member.node;
     struct selkie_cursor cursor = {0};
     struct selkie_node_seed seed;
     json_t *list = json_array();
     while (selkie_node_next_seed(node, &cursor, &seed)) {
         json_t *object = json_object();
-        char *text = seed_commands_explain(&agent->options.seed_commands, seed.text);
+        char *text =
+            with_arguments ? seed_commands_as_given(commands, seed.text) : seed_commands_explain(commands, seed.text);
         json_put(object, "seed", json_text(text));
         free(text);
         json_put(object, "address",
@@ -60,7 +72,7 @@ static json_t *list_seeds(const struct agent *agent) {
         json_put(object, "self", json_boolean(seed.is_self));
         json_put(object, "member", json_boolean(seed.is_member));
         json_put(object, "silent_s", seed.silent_for_us > 0 ? json_seconds(seed.silent_for_us) : json_null());
-        json_put(object, "error", seed.complaint != NULL ? json_text(seed.complaint) : json_null());
+        json_put(object, "error", describe_seed_error(commands, &seed));
         json_append(list, object);
     }
     return list;
@@ -126,7 +138,7 @@ void get_agent(struct agent *agent, struct http_request *request) {
     if (!request->is_tcp) { /* they may contain passwords */
         json_put(object, "handlers", list_handlers(agent));
     }
-    json_put(object, "seeds", list_seeds(agent));
+    json_put(object, "seeds", list_seeds(agent, !request->is_tcp));
     respond(request, 200, object);
 }
 

@@ -39,7 +39,7 @@ static char *first_line(const struct output *output) {
 
 static void explain(char complaint[COMPLAINT_SIZE], const struct invocation *invocation,
                     const struct program_end *end) {
-    char *line = first_line(end->output);
+    char *printed = first_line(end->output), *line = invocation_redact(invocation, printed);
     const char *separator = line[0] != '\0' ? ": " : "";
     if (end->error != 0) {
         snprintf(complaint, COMPLAINT_SIZE, "%s", invocation_error(invocation, end->error));
@@ -49,6 +49,7 @@ static void explain(char complaint[COMPLAINT_SIZE], const struct invocation *inv
         snprintf(complaint, COMPLAINT_SIZE, "exit code %" PRId64 "%s%s", end->exit_code, separator, line);
     }
     free(line);
+    free(printed);
 }
 
 static void on_program_ended(void *context, const struct program_end *end) {

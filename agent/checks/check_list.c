@@ -1,6 +1,7 @@
 #include "agent/checks/check_list.h"
 
 #include "agent/checks/target.h"
+#include "agent/redact.h"
 #include "agent/text_list.h"
 
 #include <string.h>
@@ -26,8 +27,9 @@ bool check_list_has(const struct check_list *list, const char *service) {
 bool check_list_add(struct check_list *list, const char *text, struct error *error) {
     struct target target;
     const char *equals = strchr(text, '=');
-    if (equals == NULL || equals == text) {
-        return error_set(error, "\"%s\" is not a check: SERVICE=CHECK is expected, as in web=tcp:8080", text);
+    if (equals == NULL || equals == text || equals != text + redact_length(text)) {
+        return error_set(error, "\"%.*s\" is not a check: SERVICE=CHECK is expected, as in web=tcp:8080",
+                         redact_length(text), text);
     }
     return target_read(&target, equals + 1, error) &&
            (text_list_append(list->texts, sizeof list->texts, text) ||

@@ -61,11 +61,23 @@ static void log_change(const struct check *check) {
     }
 }
 
-/* "tcp:8080: connection refused". Of programs, the name is enough. */
+/* Returns what the check looks at, without the arguments of a program or the query of a URL. The caller frees it. */
+static char *public_name(const struct check *check) {
+    const char *text = check_target(check->text);
+    if (check->target.kind != TARGET_PROGRAM) {
+        return memory_copy_part(text, strcspn(text, "?#")); /* target_read refuses a password */
+    }
+    struct invocation invocation = invocation_make(text, false);
+    char *name = memory_copy(invocation.name);
+    invocation_free(&invocation);
+    return name;
+}
+
+/* "tcp:8080: connection refused". The log, clients over TCP and other members see it. */
 static void explain(const struct check *check, const char *complaint, char reason[REASON_SIZE]) {
-    const char *what = check_target(check->text);
-    int length = (int)strcspn(what, check->target.kind == TARGET_PROGRAM ? " " : "");
-    snprintf(reason, REASON_SIZE, "%.*s: %s", length < REASON_SIZE / 2 ? length : REASON_SIZE / 2, what, complaint);
+    char *name = public_name(check);
+    snprintf(reason, REASON_SIZE, "%.*s: %s", REASON_SIZE / 2, name, complaint);
+    free(name);
 }
 
 static void decide(struct check *check, enum health_result result, const char *complaint) {

@@ -2,6 +2,7 @@
 
 #include "agent/background.h"
 #include "agent/http_message.h"
+#include "agent/redact.h"
 #include "cli/memory.h"
 #include "selkie/selkie.h"
 
@@ -72,20 +73,26 @@ static void fail(struct connection *connection, const char *complaint) {
 
 /* ---- HTTP ---- */
 
-/* The first line of the body, unless that is a page for browsers. */
-static int length_of_reason(const char *body) {
-    size_t length = strcspn(body, "\r\n");
-    return body[0] == '<' ? 0 : length < LINE_MOST ? (int)length : LINE_MOST;
+/* Returns the first line of the body, unless that is a page for browsers. Servers repeat the URL in their errors, so
+ * its query is masked. The caller frees the line. */
+static char *reason_in_body(const struct target *target, const char *body) {
+    size_t length = body[0] == '<' ? 0 : strcspn(body, "\r\n"), query_at = strcspn(target->path, "?#");
+    char *line = memory_copy_part(body, length < LINE_MOST ? length : LINE_MOST);
+    char *query[] = {memory_copy_part(target->path + query_at, target->path_length - query_at), NULL};
+    char *reason = redact_output(line, query);
+    free(query[0]);
+    free(line);
+    return reason;
 }
 
 static void judge(struct connection *connection) {
     size_t size;
     unsigned status = http_message_status(connection->response);
-    const char *body = http_message_body(connection->response, &size);
-    int length = length_of_reason(body);
+    char *reason = reason_in_body(connection->target, http_message_body(connection->response, &size));
     connection->has_passed = status >= 200 && status < 300;
-    snprintf(connection->complaint, sizeof connection->complaint, "HTTP %u%s%.*s", status, length > 0 ? ": " : "",
-             length, body);
+    snprintf(connection->complaint, sizeof connection->complaint, "HTTP %u%s%s", status, *reason != '\0' ? ": " : "",
+             reason);
+    free(reason);
     finish(connection);
 }
 

@@ -2,6 +2,7 @@
 
 #include "agent/address_text.h"
 #include "agent/programs/invocation.h"
+#include "agent/redact.h"
 #include "cli/memory.h"
 
 #include <stdlib.h>
@@ -38,6 +39,9 @@ static bool read_host(const char *text, char host[TARGET_HOST_SIZE], struct erro
 /* `localhost:8080`. `default_port`: if there is none; 0: one is expected. */
 static bool read_place(struct target *target, const char *text, size_t length, uint16_t default_port,
                        struct error *error) {
+    if (strcspn(text, " \t?#=") < length) { /* not quoted, because the rest may be a secret */
+        return error_set(error, "unexpected text after \"%.*s\": HOST:PORT is expected", redact_length(text), text);
+    }
     char *host = memory_copy_part(text, length);
     const char *port = address_text_port(host);
     bool good = true;
@@ -61,6 +65,9 @@ static bool read_tcp(struct target *target, const char *place, struct error *err
         memcpy(target->host, "localhost", sizeof "localhost");
         return address_text_read_port(place, &target->port, error);
     }
+    if (strchr(place, '@') != NULL) {
+        return error_set(error, "a TCP check has no user: tcp:PORT or tcp:HOST:PORT is expected");
+    }
     return read_place(target, place, strlen(place), 0, error);
 }
 
@@ -75,10 +82,13 @@ static bool read_http(struct target *target, const char *place, struct error *er
             return error_set(error, "the URL has a character that needs a percent sign, such as %%20 for a space");
         }
     }
-    if (memchr(place, '@', length) != NULL) {
+    if (memchr(place, '@', length) == NULL && read_place(target, place, length, HTTP_PORT_OF_URLS, error)) {
+        return true;
+    }
+    if (strchr(place, '@') != NULL) { /* a password with a slash looks like a wrong port, which the error would quote */
         return error_set(error, "the URL has a user: use a program for that, such as curl -fsS URL");
     }
-    return read_place(target, place, length, HTTP_PORT_OF_URLS, error);
+    return false;
 }
 
 static bool read_program(struct target *target, const char *text, struct error *error) {
@@ -105,7 +115,7 @@ bool target_read(struct target *target, const char *text, struct error *error) {
         return error_set(error, "a program, tcp:PORT or http://HOST:PORT/PATH is expected");
     }
     if (behind(text, "https://") != NULL) {
-        return error_set(error, "checks have no TLS: use a program, such as curl -fsS %s", text);
+        return error_set(error, "checks have no TLS: use a program, such as curl -fsS %.*s", redact_length(text), text);
     }
     if ((place = behind(text, "http://")) != NULL) {
         return read_http(target, place, error);

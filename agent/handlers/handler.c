@@ -1,6 +1,7 @@
 #include "agent/handlers/handler.h"
 
 #include "agent/programs/invocation.h"
+#include "agent/redact.h"
 #include "agent/text_list.h"
 #include "cli/memory.h"
 #include "cli/suggestion.h"
@@ -114,7 +115,7 @@ static bool check_kind(const struct item *item, struct error *error) {
         }
     }
     if (!is_known) {
-        error_set(error, "unknown event \"%s\"", name);
+        error_set(error, "unknown event \"%.*s\"", redact_length(name), name);
         suggestion_complete(&suggestion, "", "see `selkie help agent`", error);
     } else if (strcmp(name, "leader") == 0 && item->filter != NULL) {
         is_known = error_set(error, "leader takes no tag: its handlers have to hear of all leaders");
@@ -140,7 +141,8 @@ static bool check(const char *text, struct error *error) {
         return false;
     }
     return (program != NULL && program[strspn(program, " ")] != '\0') ||
-           error_set(error, "\"%s\" is not a handler: EVENT=PROGRAM is expected, as in member-join=./program", text);
+           error_set(error, "\"%.*s\" is not a handler: EVENT=PROGRAM is expected, as in member-join=./program",
+                     redact_length(text), text);
 }
 
 bool handler_list_add(struct handler_list *list, const char *text, struct error *error) {

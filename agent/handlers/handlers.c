@@ -5,6 +5,7 @@
 #include "agent/handlers/run.h"
 #include "agent/own_member.h"
 #include "agent/programs/reaper.h"
+#include "agent/redact.h"
 #include "cli/memory.h"
 
 #include <inttypes.h>
@@ -68,9 +69,10 @@ static void answer(const struct run *run, const struct program_end *end, bool is
 
 static void complain(struct agent *agent, struct handler *handler) {
     if (handler->dropped > 0) {
+        const char *program = handler_program(handler->text);
         log_write(&agent->options.log, SELKIE_LOG_ERROR,
-                  "dropped %" PRIu64 " events for the handler %s: over 1 MiB of them waited for it", handler->dropped,
-                  handler_program(handler->text));
+                  "dropped %" PRIu64 " events for the handler %.*s: over 1 MiB of them waited for it", handler->dropped,
+                  redact_length(program), program);
         handler->dropped = 0;
         handler->complained_ms = uv_now(&agent->loop);
     }

@@ -11,8 +11,9 @@ enum { LINES_LOGGED = 5 };
 
 /* ---- The log ---- */
 
-static void log_output(const struct log *log, const struct output *output) {
-    char *text = memory_copy_part(output->last, output->last_size), *line = text + strlen(text);
+static void log_output(const struct log *log, const struct invocation *invocation, const struct output *output) {
+    char *printed = memory_copy_part(output->last, output->last_size);
+    char *text = invocation_redact(invocation, printed), *line = text + strlen(text);
     while (line > text && line[-1] == '\n') {
         *--line = '\0';
     }
@@ -29,6 +30,7 @@ static void log_output(const struct log *log, const struct output *output) {
         log_write(log, SELKIE_LOG_WARNING, "  %s", line);
     }
     free(text);
+    free(printed);
 }
 
 void run_log_failure(const struct run *run, const struct program_end *end) {
@@ -44,7 +46,7 @@ void run_log_failure(const struct run *run, const struct program_end *end) {
     } else {
         log_write(log, SELKIE_LOG_WARNING, "the handler %s failed with exit code %" PRId64, name, end->exit_code);
     }
-    log_output(log, end->output);
+    log_output(log, &run->invocation, end->output);
 }
 
 /* ---- The run ---- */

@@ -25,7 +25,16 @@ const char *seed_commands_find(const struct seed_commands *commands, const char 
  * socket could run programs as the user of the agent. */
 bool seed_commands_refuse(const char *hosts, struct error *error);
 
-/* Copy a text for people, with the command in the place of its name. The caller frees it. */
+/* The following return a copy, which the caller frees. `seed` is the text that the node has for a seed of any kind. */
+
+/* A seed or a line of the log, with `exec:PROGRAM` in place of the node's name for the command. The program's arguments
+ * are left out, so anybody may see the result. */
 char *seed_commands_explain(const struct seed_commands *commands, const char *text);
+
+/* The node's error for a seed, without any of the program's arguments. */
+char *seed_commands_redact_error(const struct seed_commands *commands, const char *seed, const char *error);
+
+/* A seed with all arguments of its program: only for the control socket. */
+char *seed_commands_as_given(const struct seed_commands *commands, const char *seed);
 
 #endif

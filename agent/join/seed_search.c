@@ -42,8 +42,10 @@ static bool check(char complaint[COMPLAINT_SIZE], const struct invocation *invoc
     } else if (end->signal != 0) {
         snprintf(complaint, COMPLAINT_SIZE, "it was ended by signal %d", end->signal);
     } else if (end->exit_code != 0) {
-        snprintf(complaint, COMPLAINT_SIZE, "exit code %" PRId64 "%s%s", end->exit_code,
-                 end->output->error[0] != '\0' ? ": " : "", end->output->error);
+        char *line = invocation_redact(invocation, end->output->error);
+        snprintf(complaint, COMPLAINT_SIZE, "exit code %" PRId64 "%s%s", end->exit_code, *line != '\0' ? ": " : "",
+                 line);
+        free(line);
     } else if (end->output->size > HOSTS_MOST) {
         snprintf(complaint, COMPLAINT_SIZE, "it printed more than %d KiB", HOSTS_MOST / 1024);
     } else {

@@ -1,5 +1,6 @@
 #include "agent/programs/invocation.h"
 
+#include "agent/redact.h"
 #include "cli/memory.h"
 
 #include <errno.h>
@@ -42,24 +43,35 @@ size_t invocation_argument_count(const char *program) {
 }
 
 struct invocation invocation_make(const char *program, bool for_serf) {
-    struct invocation invocation = {.text = memory_copy(program)};
+    struct invocation invocation = {.text = memory_copy(program), .uses_shell = for_serf};
     char *rest = invocation.text;
     if (for_serf) {
         invocation.words[0] = "/bin/sh";
         invocation.words[1] = "-c";
         invocation.words[2] = invocation.text;
-        invocation.name = invocation.text;
-        return invocation;
+    } else {
+        size_t count = 0;
+        do {
+            invocation.words[count++] = next_word(&rest);
+        } while (count <= ARGUMENTS_MOST && rest[strspn(rest, " ")] != '\0');
     }
-    for (size_t i = 0; i <= ARGUMENTS_MOST && rest[strspn(rest, " ")] != '\0'; i++) {
-        invocation.words[i] = next_word(&rest);
-    }
-    invocation.name = invocation.words[0];
+    const char *name = for_serf ? invocation.text : invocation.words[0];
+    invocation.name = memory_copy_part(name, (size_t)redact_length(name));
     return invocation;
 }
 
 void invocation_free(struct invocation *invocation) {
+    free(invocation->name);
     free(invocation->text);
+}
+
+char *invocation_redact(const struct invocation *invocation, const char *output) {
+    if (invocation->uses_shell) {
+        char *rest = invocation->text + strlen(invocation->name);
+        char *const arguments[] = {rest + strspn(rest, " "), NULL};
+        return redact_output(output, arguments);
+    }
+    return redact_output(output, invocation->words + 1);
 }
 
 /* ---- Missing programs ---- */
@@ -102,8 +114,8 @@ static int check_command(const char *command) {
 const char *invocation_complaint(const struct invocation *invocation) {
     const char *program = invocation->words[0];
     int why;
-    if (invocation->name != program) {
-        why = check_command(invocation->name);
+    if (invocation->uses_shell) {
+        why = check_command(invocation->text);
     } else if (strchr(program, '/') != NULL) {
         why = check_file(program);
     } else {

@@ -8,14 +8,18 @@
 enum { ARGUMENTS_MOST = 63 };
 
 struct invocation {
-    const char *name;                /* for people: the program, or what a shell runs */
+    char *name;                      /* for the log and other members: the program, without any secret */
     char *words[ARGUMENTS_MOST + 2]; /* the program and its arguments; end with NULL */
     char *text;                      /* that has the words */
+    bool uses_shell;
 };
 
 /* Programs written for Serf get a shell, as Serf gives it. It sees only what the operator wrote, not what others sent. */
 struct invocation invocation_make(const char *program, bool for_serf);
 void invocation_free(struct invocation *invocation);
+
+/* Copy what the program printed, with its arguments masked (redact.h). The caller frees the copy. */
+char *invocation_redact(const struct invocation *invocation, const char *output);
 
 /* Returns the number of arguments of a program. */
 size_t invocation_argument_count(const char *program);

@@ -71,7 +71,7 @@ static void mistakes_are_explained(void **state) {
         {"web=tcp:db-1:5432x", "\"5432x\" is not a port"},
         {"web=tcp:99999999999999999999", "is not a port"},
         {"web=tcp::80", "\"\" is not a host"},
-        {"web=tcp:a b:80", "\"a b\" is not a host"},
+        {"web=tcp:a b:80", "unexpected text after \"a\""},
         {"web=tcp:[]:80", "\"[]\" is not a host"},
         {long_host, "at most 253 bytes"},
         {"web=https://localhost", "use a program, such as curl -fsS https://localhost"},

@@ -95,8 +95,8 @@ class Checks(unittest.TestCase):
         threading.Thread(target=server.serve_forever, daemon=True).start()
         self.addCleanup(server.server_close)
         self.addCleanup(server.shutdown)
-        url = f"http://127.0.0.1:{server.server_port}/health?x"
-        flags = ("--service", "db:1,web:2", "--check", f"db=tcp:127.0.0.1:{port}", "--check", f"web={url}")
+        url = f"http://127.0.0.1:{server.server_port}/health"
+        flags = ("--service", "db:1,web:2", "--check", f"db=tcp:127.0.0.1:{port}", "--check", f"web={url}?x")
         agent = self.agents.start(*flags, "--check-every", "1s")
         until(lambda: states(agent) == {"db": "passing", "web": "passing"}, agent)
         page.status = 503
@@ -170,7 +170,7 @@ class Checks(unittest.TestCase):
 
     def test_a_check_needs_a_service(self):
         for flags, complaint in (
-            (("--check", "web=true"), "--check web=true: this member has no such service: add --service web:PORT"),
+            (("--check", "web=true"), "--check web: this member has no such service: add --service web:PORT"),
             (("--service", "web:80", "--check", "web=8080"), "did you mean tcp:8080?"),
             (("--service", "web:80", "--check", "tcp:8080"), "SERVICE=CHECK is expected, as in web=tcp:8080"),
             (("--check-every", "10ms"), "100ms to"),

@@ -336,9 +336,9 @@ class HandlersOfSerf(Case):
 
     def test_the_log_names_the_script(self):
         agent = self.agents.start("--serf-handlers", "--on", "user=/no/such script", "--on", "user=exit 7")
-        self.assertIn("the handler /no/such script will fail: no such file or directory", agent.text())
+        self.assertIn("the handler /no/such will fail: no such file or directory", agent.text())
         agent.run("event", "any")
-        until(lambda: "the handler exit 7 failed with exit code 7" in agent.text(), agent)
+        until(lambda: "the handler exit failed with exit code 7" in agent.text(), agent)
 
 
 class Queries(Case):

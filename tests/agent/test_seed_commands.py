@@ -35,13 +35,13 @@ class SeedCommands(unittest.TestCase):
         agent = self.start("--join", seed)
         self.expect_join(agent)
         self.assertEqual([self.seed(agent)[field] for field in ("seed", "addresses", "error")], [seed, 2, None])
-        self.assertIn(f"{seed}: found 127.0.0.1:", agent.text())
+        self.assertIn("exec:cat: found 127.0.0.1:", agent.text())
         self.assertIn(f"{seed}: ", agent.run("info")[1])
 
     def test_it_runs_again_until_it_works(self):
         agent = self.start("--join", f"exec:cat {self.hosts}")
         until(lambda: "No such file" in (self.seed(agent)["error"] or ""), agent)
-        complaint = f"found no address of a seed: exec:cat {self.hosts}: exit code 1: cat: .*No such file"
+        complaint = "found no address of a seed: exec:cat: exit code 1: cat: .*No such file"
         self.assertRegex(agent.text(), complaint)
         self.hosts.write_text("# nothing yet\n")
         until(lambda: self.seed(agent)["error"] == "no host is named", agent)

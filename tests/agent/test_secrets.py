@@ -1,0 +1,149 @@
+"""The arguments of programs, and the query and password of URLs, reach no log, metric, TCP client or other member."""
+
+import contextlib
+import http.client
+import http.server
+import json
+import re
+import threading
+import unittest
+
+import _agents
+from _agents import _selkie, until
+
+SECRET = "hunter2hunter2"
+ROUTES = ("/metrics", "/v1/metrics", "/v1/agent", "/v1/members", "/v1/services", "/v1/stats", "/v1/why?member=one")
+
+
+class NotFound(http.server.BaseHTTPRequestHandler):
+    """Repeats the URL in its error, as web frameworks do."""
+
+    def do_GET(self):
+        self.send_response(404)
+        self.end_headers()
+        self.wfile.write(f"Cannot GET {self.path}\n".encode())
+
+    def log_message(self, *_):
+        pass
+
+
+def get(agent, path):
+    with contextlib.closing(http.client.HTTPConnection(agent.json("info")["http"], timeout=_agents.DEADLINE)) as client:
+        client.request("GET", path)
+        return client.getresponse().read().decode()
+
+
+class Secrets(unittest.TestCase):
+    def setUp(self):
+        self.agents = self.enterContext(_agents.Agents())
+        self.usage = self.agents.folder / "usage"
+        self.usage.write_text('#!/bin/sh\necho "cannot use $*" >&2\nexit 2\n')
+        self.usage.chmod(0o755)
+
+    def start(self, *flags):
+        return self.agents.start("--name", "one", "--http", "127.0.0.1:0", "--check-every", "200ms", *flags)
+
+    def wait_for_log(self, agent, *texts):
+        until(lambda: all(text in agent.text() for text in texts), agent)
+
+    def assert_hidden(self, agent):
+        """`selkie monitor` prints what /v1/events sends."""
+        outputs = {path: get(agent, path) for path in ROUTES}
+        outputs.update(log=agent.text(), events=agent.run("monitor", "--last", "1000")[1])
+        for where, text in outputs.items():
+            self.assertNotEqual(text, "", where)
+            self.assertNotIn(SECRET, text, where)
+
+    def test_a_seed_is_named_by_its_program(self):
+        seeds = [f"exec:{self.usage} --token {SECRET}", f"exec:{self.usage} --token={SECRET}"]
+        agent = self.start("--join", seeds[0], "--join", seeds[1])
+        names = [f"exec:{self.usage}", f"exec:{self.usage}#2"]
+        until(lambda: all(seed["error"] for seed in agent.json("info")["seeds"]), agent)
+        self.wait_for_log(agent, ": exit code 2: cannot use ")
+        self.assert_hidden(agent)
+        self.assertEqual([seed["seed"] for seed in json.loads(get(agent, "/v1/agent"))["seeds"]], names)
+        self.assertEqual(re.findall(r'seed="(.*)"', get(agent, "/metrics")), names)
+        self.assertEqual([seed["seed"] for seed in agent.json("info")["seeds"]], seeds)
+
+    def test_an_argument_that_is_printed_as_a_host_is_masked(self):
+        digits = "918273645546"  # refused without a DNS query
+        agent = self.start("--join", f"exec:echo {digits}")
+        self.wait_for_log(agent, "found no address of a seed: exec:echo")
+        self.assertNotIn(digits, agent.text() + get(agent, "/v1/agent"))
+
+    def test_the_reason_of_a_failing_check_has_none(self):
+        server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), NotFound)
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        self.addCleanup(server.server_close)
+        self.addCleanup(server.shutdown)
+        url = f"http://127.0.0.1:{server.server_port}/health"
+        checks = {
+            "url": (f"{url}?key={SECRET}", f"{url}: HTTP 404: Cannot GET /health***"),
+            "output": (f"{self.usage} -p{SECRET}", f"{self.usage}: exit code 2: cannot use ***"),
+            "script": (f"sh -c '{self.usage} {SECRET}'", "sh: exit code 2: cannot use ***"),
+            "variable": (f"PASSWORD={SECRET} true", "PASSWORD: no such file or directory"),
+            "quoted": (f"'true {SECRET}'", "true: no such file or directory"),
+            "scheme": (f"redis://:{SECRET}@db-1", "redis: no such file or directory"),
+        }
+        flags = [f"--service={name}:1" for name in checks] + [f"--check={n}={c}" for n, (c, _) in checks.items()]
+        agent = self.start(*flags)
+        other = self.agents.start(join=agent)
+
+        def reasons():
+            """The other member asks this one for them."""
+            return {service["name"]: service["reason"] or "" for service in other.json("services")["services"]}
+
+        def is_final(found):
+            self.assertNotIn(SECRET, str(found))
+            return found == {name: reason for name, (_, reason) in checks.items()}
+
+        until(lambda: is_final(reasons()), agent, other)
+        self.assert_hidden(agent)
+
+    def test_a_failing_handler_is_named_by_its_program(self):
+        for mode, kind in (((), "event"), (("--serf-handlers",), "user")):
+            agent = self.start("--on", f"{kind}={self.usage} --token {SECRET}", *mode)
+            agent.run("event", "test")
+            self.wait_for_log(agent, "failed with exit code 2", "cannot use ")
+            self.assert_hidden(agent)
+
+    def test_errors_in_settings_quote_none(self):
+        config = self.agents.folder / "agent.conf"
+        config.write_text("service web:1\n")
+        agent = self.start("--config", config)
+        for setting, value in (
+            ("check", f"db=curl -u me:{SECRET}"),
+            ("check", f"curl -u me:{SECRET}"),
+            ("check", f"curl -u me:{SECRET} http://db-1/?a=b"),
+            ("check", f"http://db-1/?key={SECRET}"),
+            ("check", f"web=https://db-1/?key={SECRET}"),
+            ("check", f"web=https://me:{SECRET}@db-1/"),
+            ("check", f"web=http://me:{SECRET}@db-1/"),
+            ("check", f"web=http://me:{SECRET}/more@db-1/"),
+            ("check", f"web=http://db-1 --token {SECRET}"),
+            ("check", f"web=http://db-1:0/?key={SECRET}"),
+            ("check", f"web=tcp:me:{SECRET}@db-1:1"),
+            ("check", f"web=tcp:db-1:1?key={SECRET}"),
+            ("check", f"web=true {SECRET}" + 70 * " x"),
+            ("join", f"db-1,exec:list {SECRET}"),
+            ("join", f"https://db-1/hosts?key={SECRET}"),
+            ("on", f"./notify {SECRET}"),
+            ("on", f"./notify {SECRET} --channel=ops"),
+            ("on", f"member-joined=./notify {SECRET}"),
+        ):
+            with self.subTest(f"{setting} {value}"):
+                code, _, err = _selkie.run("agent", "--service", "web:1", f"--{setting}", value)
+                self.assertEqual((code, SECRET in err), (2, False), err)
+                config.write_text(f"service web:1\n{setting} {value}\n")
+                code, _, err = agent.run("reload")
+                self.assertEqual((code, SECRET in err), (1, False), err)
+        self.assert_hidden(agent)
+
+    def test_arguments_that_lack_their_quotes_are_not_repeated(self):
+        for flags in (("--join", "exec:list"), ("--check", "web=check"), ("--on", "event=notify")):
+            code, _, err = _selkie.run("agent", *flags, SECRET)
+            self.assertEqual((code, SECRET in err, "in quotes" in err), (2, False, True), err)
+
+
+if __name__ == "__main__":
+    unittest.main()
