@@ -52,6 +52,7 @@ static bool start_node(struct agent *agent, struct error *error) {
                                        .config = &config,
                                        .replay_events = options->replay,
                                        .failed_after_us = options->failed_after_us,
+                                       .runs_jobs = true,
                                        .propagation_every_us = options->propagation_every_us};
     struct selkie_uv_options member = {.struct_size = sizeof member,
                                        .bind = given(options->bind),

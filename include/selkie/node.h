@@ -438,6 +438,10 @@ struct selkie_node_options {
     /* How often to measure how long events take (selkie/propagation.h): a second to an hour. Once a minute costs each
      * member some 15 bytes a second. 0: this node only takes part when others measure. */
     uint64_t propagation_every_us;
+
+    /* This member runs the jobs that selkie_node_job_owners assigns to it, as agents do. Other members never own jobs.
+     * Not for a host that takes messages. */
+    bool runs_jobs;
 };
 
 #define SELKIE_NODE_FAILED_AFTER_MAX SELKIE_S(3600)

@@ -35,8 +35,9 @@ typedef struct selkie_node selkie_node;
 SELKIE_API size_t selkie_node_owners(const selkie_node *node, const void *key, size_t key_size, const char *among,
                                      struct selkie_inet *owners, size_t most);
 
-/* The same for a job that agents run, as `selkie run` does: programs that take messages cannot own it, and neither can
- * agents of 86b5a87. *alive becomes the number of members that are alive and can own it, for a quorum. */
+/* The same for a job, as `selkie run` does. Only members with the option `runs_jobs`, such as agents, can own it. In
+ * version 0.2 every member that takes no messages counts as an agent. *alive becomes the number of members that are alive
+ * and can own the job, for a quorum. */
 SELKIE_API size_t selkie_node_job_owners(const selkie_node *node, const void *job, size_t job_size, const char *among,
                                          struct selkie_inet *owners, size_t most, size_t *alive);
 

@@ -81,7 +81,7 @@ static int make_parts(selkie_node *node, const struct options *options) {
     bool made = keys_begin(node, given->cluster) && snapshot_read(node, given->snapshot, given->snapshot_size) &&
                 selkie_schedule_new(&node->timers, &node->allocator, 0) == 0 && make_engine(node, options) == 0;
     events_begin(node, node->snapshot.clock, given->replay_events);
-    int error = made ? tags_begin(node, given->name) : SELKIE_NODE_E_NO_MEMORY;
+    int error = made ? tags_begin(node, given->name, given->runs_jobs) : SELKIE_NODE_E_NO_MEMORY;
     if (error == 0) {
         error = services_begin(node);
     }

@@ -58,12 +58,11 @@ static unsigned weight_of(const struct selkie_node_member *member) {
     return weight < WEIGHT_MAX ? (unsigned)weight : WEIGHT_MAX;
 }
 
-/* Is it an agent that knows `selkie run`? Programs take messages, and agents of 86b5a87 lack the other flag. If its data
- * is still on its way, it most likely is one. */
+/* A member whose data has not arrived yet is most likely an agent. */
 static bool runs_jobs(const selkie_node *node, const struct selkie_node_member *member) {
     size_t size = node->tags.size;
     const void *data = member->is_self ? node->tags.data : selkie_member_data(node->engine, &member->address, &size);
-    return data != NULL ? tags_know_receivers(data, size) && !tags_take_messages(data, size)
+    return data != NULL ? tags_run_jobs(data, size)
                         : peers_take_messages(node, &member->address); /* true: it is on its way */
 }
 

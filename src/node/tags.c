@@ -12,7 +12,8 @@ enum {
     KNOWS_EVENTS = 1, /* all do, but members of 86b5a87 send events only to those that say so */
     KNOWS_RECEIVERS = 2,
     KNOWS_MESSAGES = 4, /* its program takes them */
-    KNOWS_ANSWERS = 8   /* that come like messages */
+    KNOWS_ANSWERS = 8,  /* that come like messages */
+    RUNS_NO_JOBS = 64   /* negative, because agents of version 0.2 have no flag that says that they do */
 };
 
 /* ---- Text: UTF-8 without control characters, so that it can be logged and shown as it is ---- */
@@ -96,6 +97,11 @@ bool tags_take_answers(const void *data, size_t size) {
     return (tags_read(data, size).flags & KNOWS_ANSWERS) != 0;
 }
 
+/* Agents of version 0.1, which have no `selkie run`, lack KNOWS_RECEIVERS. */
+bool tags_run_jobs(const void *data, size_t size) {
+    return (tags_read(data, size).flags & (KNOWS_RECEIVERS | KNOWS_MESSAGES | RUNS_NO_JOBS)) == KNOWS_RECEIVERS;
+}
+
 const char *selkie_node_tag(const struct selkie_node_member *member, const char *key) {
     size_t size = strlen(key);
     for (const char *tag = member->tags; *tag != '\0'; tag = after(tag)) {
@@ -121,8 +127,8 @@ static bool append(struct tags *tags, const char *bytes, size_t size) {
 /* Ends name and tags with the flags and the services, and lets the others know. Without services and messages, the flags
  * may be missing: name and tags can take all bytes, as in 86b5a87. */
 static int publish(selkie_node *node, struct tags *tags, const char *services) {
-    bool has_services = *services != '\0', takes_messages = node->host.message != NULL;
-    const char flags = (char)(KNOWS_EVENTS | KNOWS_RECEIVERS | KNOWS_ANSWERS | (takes_messages ? KNOWS_MESSAGES : 0));
+    bool has_services = *services != '\0', takes_messages = (tags->flags & KNOWS_MESSAGES) != 0;
+    const char flags = (char)tags->flags;
     bool has_flags = append(tags, &flags, 1);
     if ((!has_flags && (has_services || takes_messages)) ||
         (has_services && !append(tags, services, service_list_size(services)))) {
@@ -136,8 +142,10 @@ static int publish(selkie_node *node, struct tags *tags, const char *services) {
     return 0;
 }
 
-int tags_begin(selkie_node *node, const char *name) {
+int tags_begin(selkie_node *node, const char *name, bool runs_jobs) {
     struct tags tags = {.data = {VERSION}, .size = 1 + strlen(name) + 1 + 1};
+    tags.flags = KNOWS_EVENTS | KNOWS_RECEIVERS | KNOWS_ANSWERS;
+    tags.flags |= (node->host.message != NULL ? KNOWS_MESSAGES : 0) | (runs_jobs ? 0 : RUNS_NO_JOBS);
     memcpy(tags.data + 1, name, strlen(name));
     return publish(node, &tags, "");
 }
@@ -147,6 +155,7 @@ static bool change(const struct tags *before, struct tags *tags, const char *key
     const char *first = tags_read(before->data, before->size).tags;
     size_t size = strlen(key);
     tags->size = 0;
+    tags->flags = before->flags;
     bool fits = append(tags, before->data, (size_t)(first - before->data));
     for (const char *tag = first; *tag != '\0'; tag = after(tag)) {
         if (strncmp(tag, key, size) != 0 || tag[size] != '=') {

@@ -9,6 +9,7 @@
 struct tags {
     char data[SELKIE_DATA_MAX]; /* ours, with flags and services */
     size_t size;
+    unsigned flags; /* what this node can do; fixed when it is created */
 };
 
 /* What data says: never NULL. They point into the data, or to an empty text if that is no name and tags. */
@@ -38,6 +39,9 @@ bool tags_take_messages(const void *data, size_t size);
 /* Returns true if the member with this data takes answers like messages, whether its program takes any or not. */
 bool tags_take_answers(const void *data, size_t size);
 
+/* Returns true if the member with this data can own jobs. */
+bool tags_run_jobs(const void *data, size_t size);
+
 /* Returns true if this is UTF-8 without control characters. */
 bool tags_is_text(const char *text);
 
@@ -45,7 +49,7 @@ bool tags_is_text(const char *text);
 bool tags_is_name(const char *name);
 
 /* Begins with a name, and without tags. Returns 0 or NO_MEMORY. */
-int tags_begin(selkie_node *node, const char *name);
+int tags_begin(selkie_node *node, const char *name, bool runs_jobs);
 
 /* See selkie_node_set_tag. */
 int tags_set(selkie_node *node, const char *key, const char *value);

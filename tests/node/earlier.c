@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-enum { KNOWS_RECEIVERS = 2, KNOWS_ANSWERS = 8 };
+enum { KNOWS_RECEIVERS = 2, KNOWS_ANSWERS = 8, RUNS_NO_JOBS = 64 };
 
 static void clear_flags(selkie_node *node, int flags) {
     struct tags *own = &node->tags;
@@ -21,5 +21,5 @@ void earlier_takes_no_long_answers(selkie_node *node) {
 }
 
 void earlier_is_of_86b5a87(selkie_node *node) {
-    clear_flags(node, KNOWS_RECEIVERS | KNOWS_ANSWERS);
+    clear_flags(node, KNOWS_RECEIVERS | KNOWS_ANSWERS | RUNS_NO_JOBS);
 }

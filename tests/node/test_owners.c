@@ -112,16 +112,27 @@ static void check_job(const char *among, const char *expected, size_t expected_a
     }
 }
 
-static void jobs_belong_to_members_that_take_no_messages(void **state) {
-    (void)state;
-    form(5, 5);
-    check_job(NULL, "", 0);
+static void restart_without_messages(bool runs_jobs) {
+    network.on_message = NULL;
+    network.options.runs_jobs = runs_jobs;
     for (unsigned i = 1; i < 4; i++) {
         network_crash(&network, i);
-        network.on_message = NULL;
         network_start(&network, i, "10.0.0.1");
     }
     network_run(&network, SELKIE_S(3));
+}
+
+static void only_members_that_run_jobs_own_them(void **state) {
+    (void)state;
+    form(5, 5);
+    check_job(NULL, "", 0);
+    restart_without_messages(false);
+    check_job(NULL, "", 0);
+    network.options.runs_jobs = true;
+    network.on_message = ignore;
+    network_crash(&network, 1);
+    assert_int_equal(network_try(&network, 1, NULL), SELKIE_NODE_E_INVALID);
+    restart_without_messages(true);
     check_job(NULL, "243", 3);
     set_tag(1, "weight", "0");
     set_tag(2, "role", "db");
@@ -150,7 +161,7 @@ int main(void) {
         cmocka_unit_test(keys_have_the_owners_of_the_protocol),
         cmocka_unit_test(owners_are_among_those_with_a_tag_or_service),
         cmocka_unit_test(members_that_take_no_messages_come_last),
-        cmocka_unit_test(jobs_belong_to_members_that_take_no_messages),
+        cmocka_unit_test(only_members_that_run_jobs_own_them),
         cmocka_unit_test(a_suspect_member_keeps_its_keys_until_it_fails),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

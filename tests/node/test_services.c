@@ -235,6 +235,7 @@ static void data_with_services_stays_as_it_is(void **state) {
                                  "db\0\2\x15\x38web\0\1\x1f\x90";
     network_begin(&network, 1, 8);
     network.options.name = "name";
+    network.options.runs_jobs = true;
     network_start(&network, 0, "");
     selkie_node *node = node_of(0);
     assert_int_equal(selkie_node_set_tag(node, "a", "b"), 0);

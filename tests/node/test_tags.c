@@ -202,6 +202,7 @@ static void data_stays_as_it_is(void **state) {
     static const char sample[] = "\1name\0key=value\0other=\0\0\x0b";
     network_begin(&network, 1, 8);
     network.options.name = "name";
+    network.options.runs_jobs = true;
     network_start(&network, 0, "");
     assert_int_equal(set("key", "value"), 0);
     assert_int_equal(set("other", ""), 0);
