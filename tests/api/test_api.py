@@ -13,6 +13,7 @@ import tempfile
 import time
 import unittest
 
+import _layout
 from _loopback import free_address
 
 FOLDER = pathlib.Path(__file__).resolve().parent
@@ -22,20 +23,25 @@ SECONDS = 120  # far more than anything here takes
 
 # What a program links because it includes a header.
 LIBRARIES = {
+    '"selkie/thread.h"': "selkie-thread selkie-uv selkie-node",
     '"selkie/uv.h"': "selkie-uv selkie-node",
+    '"selkie/file.h"': "selkie-uv selkie-node",
+    '"selkie/sim_node.h"': "selkie-sim-node selkie-node selkie-sim",
     '"selkie/node.h"': "selkie-node",
+    '"selkie/key_file.h"': "selkie-node",
     '"selkie/sim.h"': "selkie-sim",
     '"selkie/': "selkie",
 }
-SONAMES = {"86b5a87": "0.1"}  # of versions whose headers are in include/
-SYSTEM_LIBRARIES = {'"selkie/uv.h"': "-luv", '"selkie/': "-lsodium"}
+SYSTEM_LIBRARIES = {"selkie-uv": "-luv -lresolv -pthread", "selkie": "-lsodium"}  # what ours need
+SONAMES = {"86b5a87": "0.1", "cf4a4946": "0.2"}  # of versions whose headers are in include/
+ONLY_BUILT = {"simulated_cache"}  # takes 10 s, and headers/ covers its calls
 
 
-def must(*command, environment=None):
+def must(*command, environment=None, cwd=None):
     """Run a command that has to end well, and return what it printed."""
     words = [str(word) for word in command]
     done = subprocess.run(
-        words, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=SECONDS, env=environment
+        words, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=SECONDS, env=environment, cwd=cwd
     )
     if done.returncode != 0:
         raise AssertionError(f"{' '.join(words)}\nexit code {done.returncode}\n{done.stdout}")
@@ -57,9 +63,11 @@ class Api(unittest.TestCase):
         linked with the shared libraries."""
         program = self.work / f"{source.parent.parent.name}_{source.parent.name}_{source.stem}"
         text = source.read_text()
-        names = dict.fromkeys(" ".join(name for header, name in LIBRARIES.items() if header in text).split())
+        text += "".join(path.read_text() for path in source.parent.glob("*.h") if f'"{path.name}"' in text)
+        names = " ".join(name for header, name in LIBRARIES.items() if header in text).split()
+        names = list(dict.fromkeys(reversed(names)))[::-1]  # each library after those that need it
         libraries = [next(self.prefix.rglob(f"lib{name}.{'so' if headers else 'a'}")) for name in names]
-        libraries += " ".join(flags for header, flags in SYSTEM_LIBRARIES.items() if header in text).split()
+        libraries += " ".join(flags for name, flags in SYSTEM_LIBRARIES.items() if name in names).split()
         headers = headers or self.prefix / "include"
         must(os.environ.get("SELKIE_CC", "cc"), *FLAGS, "-I", headers, source, *libraries, "-o", program)
         return program
@@ -76,20 +84,41 @@ class Api(unittest.TestCase):
 
 class Headers(Api):
     def test_all_that_the_headers_declared_works(self):
-        self.for_each("headers/*.c", lambda program, _: must(program))
+        self.for_each("headers/*.c", lambda program, source: must(program, cwd=source.parents[1]))
 
 
 class Binaries(Api):
+    """A linked program asks the loader for the SONAME of its version. A SONAME that is gone is no longer promised."""
+
+    def setUp(self):
+        self.libdir = next(self.prefix.rglob("libselkie.so")).parent
+        kept = [name for name, soname in SONAMES.items() if (self.libdir / f"libselkie.so.{soname}").exists()]
+        self.versions = [FOLDER / name for name in kept]
+        if not self.versions:
+            self.skipTest("no earlier version has this SONAME")
+
     def test_programs_that_were_compiled_before_run(self):
-        """They ask the loader for the SONAME of their version. One that is gone is no longer promised."""
-        for version, soname in SONAMES.items():
-            folder = next(self.prefix.rglob("libselkie.so")).parent
-            if not (folder / f"libselkie.so.{soname}").exists():
-                continue
-            for source in sorted((FOLDER / version / "headers").glob("*.c")):
-                with self.subTest(version=version, source=source.name):
-                    program = self.build(source, FOLDER / version / "include")
-                    must(program, environment={**os.environ, "LD_LIBRARY_PATH": str(folder)})
+        for version in self.versions:
+            for source in sorted(version.glob("headers/*.c")):
+                with self.subTest(version=version.name, source=source.name):
+                    program = self.build(source, version / "include")
+                    must(program, environment={**os.environ, "LD_LIBRARY_PATH": str(self.libdir)}, cwd=version)
+
+    def test_fields_and_constants_keep_their_offsets_and_values(self):
+        for version in self.versions:
+            source = self.work / "layout.c"
+            source.write_text(_layout.program(version / "include"))
+            layouts = []
+            for headers in (version / "include", self.prefix / "include"):
+                must(os.environ.get("SELKIE_CC", "cc"), "-w", "-I", headers, source, "-o", self.work / "layout")
+                layouts.append(must(self.work / "layout").splitlines())
+            self.assertGreater(len(layouts[0]), 500)
+            self.assertEqual([f"{old} is now {new}" for old, new in zip(*layouts) if old != new], [])
+
+    def test_functions_are_still_exported(self):
+        exported = set(must("nm", "--dynamic", "--defined-only", *self.libdir.glob("*.so")).split())
+        for version in self.versions:
+            self.assertEqual(_layout.functions(version / "include") - exported, set())
 
 
 class Examples(Api):
@@ -106,15 +135,18 @@ class Examples(Api):
         agent.output, agent.printed = ours, ""
         return agent
 
+    def read_output(self, agent):
+        try:
+            agent.printed += os.read(agent.output, 65536).decode(errors="replace")
+        except OSError:  # nothing there now, or the agent has ended
+            time.sleep(0.02)
+
     def until_printed(self, agent, pattern):
         """Wait until an agent has printed a line like this."""
         end = time.monotonic() + SECONDS
         while not re.search(pattern, agent.printed, re.M):
             self.assertLess(time.monotonic(), end, f"no {pattern} in\n{agent.printed}")
-            try:
-                agent.printed += os.read(agent.output, 65536).decode(errors="replace")
-            except OSError:  # nothing there now, or the agent has ended
-                time.sleep(0.02)
+            self.read_output(agent)
 
     def drive_poll40(self, program):
         a, b = free_address(), free_address()
@@ -147,6 +179,50 @@ class Examples(Api):
         second.send_signal(signal.SIGINT)
         self.until_printed(first, f"^left {b}")
         self.assertEqual(second.wait(SECONDS), 0)
+
+    def start_pair(self, program):
+        """Start two members that take a key file, an address and a seed. Returns both, and the second's address."""
+        key = self.work / "cluster.key"
+        key.write_text(os.urandom(32).hex() + "\n")
+        a, b = free_address(), free_address()
+        return self.start(program, key, a), self.start(program, key, b, a), b
+
+    def drive_member(self, program):
+        first, _, address = self.start_pair(program)
+        self.until_printed(first, f"^{address} joined")
+
+    def drive_threaded(self, program):
+        first, _, address = self.start_pair(program)
+        self.until_printed(first, address)
+
+    def drive_cache(self, program):
+        first, second, address = self.start_pair(program)
+        self.until_printed(first, address)
+        end = time.monotonic() + SECONDS
+        while "colour=blue" not in second.printed:  # the members may still disagree on the owner
+            self.assertLess(time.monotonic(), end, second.printed)
+            for member, line in ((first, b"colour=blue\n"), (second, b"colour\n")):
+                member.stdin.write(line)
+                member.stdin.flush()
+                time.sleep(0.1)
+            self.read_output(second)
+        second.stdin.close()
+        self.assertEqual(second.wait(SECONDS), 0)
+
+    def drive_keyed_node(self, program):
+        """An agent installs a key, and the program stores it."""
+        selkie, socket = self.prefix / "bin" / "selkie", ("--socket", self.work / "agent.sock")
+        own, agents, new = (self.work / f"{name}.key" for name in ("own", "agent", "new"))
+        for path, digit in ((own, "1"), (agents, "1"), (new, "2")):
+            path.write_text(digit * 64 + "\n")
+        address = free_address()
+        member = self.start(program, own, address)
+        self.start(selkie, "agent", *socket, "--key", agents, "--bind", free_address(), "--join", address)
+        must(selkie, "wait", *socket, "--members", 2, "--timeout", "100s")
+        must(selkie, "keys", *socket, "install", new)
+        self.assertIn("2" * 64, own.read_text())
+        member.send_signal(signal.SIGINT)
+        self.assertEqual(member.wait(SECONDS), 0)
 
     def drive_tutorial(self, program):
         a, b = free_address(), free_address()
@@ -186,7 +262,7 @@ class Examples(Api):
         expected = source.parent.parent / "output" / f"{source.stem}.txt"
         if expected.exists():
             self.compare_output(program, expected)
-        else:
+        elif source.stem not in ONLY_BUILT:
             getattr(self, f"drive_{source.stem}")(program)
 
     def test_each_example_does_what_it_did(self):

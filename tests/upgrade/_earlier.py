@@ -7,6 +7,7 @@ import subprocess
 import sys
 
 ROOT = pathlib.Path(os.environ.get("SELKIE_SOURCE_DIR", pathlib.Path(__file__).resolve().parents[2]))
+PREVIOUS = "cf4a4946"  # the last release, version 0.2
 SKIPPED = 77
 
 

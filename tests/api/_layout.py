@@ -1,0 +1,52 @@
+"""What a compiled program has taken from the headers: offsets and sizes of fields, constants, names of functions."""
+
+from __future__ import annotations
+
+import os
+import pathlib
+import re
+import subprocess
+from collections.abc import Iterator
+
+ALLOCATED_BY_LIBRARY = {"selkie_news", "selkie_members"}  # so they can grow, although they have no struct_size
+
+
+def includes(headers: pathlib.Path) -> str:
+    return "".join(f'#include "selkie/{path.name}"\n' for path in sorted(headers.glob("selkie/*.h")))
+
+
+def preprocessed(headers: pathlib.Path) -> str:
+    command = [os.environ.get("SELKIE_CC", "cc"), "-E", "-P", "-I", str(headers), "-x", "c", "-"]
+    return subprocess.run(command, input=includes(headers), stdout=subprocess.PIPE, text=True, check=True).stdout
+
+
+def functions(headers: pathlib.Path) -> set[str]:
+    return set(re.findall(r'visibility\("default"\)\)\)[^;]*?\b(selkie_\w+)\(', preprocessed(headers)))
+
+
+def fields(body: str) -> Iterator[str]:
+    for declaration in body.split(";")[:-1]:
+        pointer_to_function = re.search(r"\(\*(\w+)\)", declaration)
+        if pointer_to_function:
+            yield pointer_to_function[1]
+        else:
+            yield from re.findall(r"(\w+)\s*(?:,|$)", re.sub(r"\[.*?\]", "", declaration.strip()))
+
+
+def expressions(text: str) -> Iterator[str]:
+    for name, body in re.findall(r"struct (selkie_\w+) \{([^{}]*)\}", text):
+        can_grow = name in ALLOCATED_BY_LIBRARY or ("struct_size" in body and "reserved_" not in body)
+        if not can_grow:
+            yield f"sizeof(struct {name})"
+        for field in fields(body):
+            if not field.startswith("reserved_"):
+                yield f"offsetof(struct {name}, {field})"
+                yield f"sizeof ((struct {name} *)0)->{field}"
+    for body in re.findall(r"enum selkie_\w+ \{([^{}]*)\}", text):
+        yield from (name for name in re.findall(r"\bSELKIE_\w+", body) if not name.endswith("_COUNT"))
+
+
+def program(headers: pathlib.Path) -> str:
+    """A C program that prints the layout of all that these headers declare, with the headers that it is built with."""
+    lines = (f'printf("{value} = %lld\\n", (long long)({value}));\n' for value in expressions(preprocessed(headers)))
+    return f"{includes(headers)}#include <stdio.h>\nint main(void) {{\n{''.join(lines)}}}\n"

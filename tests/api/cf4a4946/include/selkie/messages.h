@@ -1,0 +1,73 @@
+/* Messages from one node to others. selkie/node.h includes this file.
+ *
+ * A message goes to one member, to the owner of a key, or to all. It is sent again until the receiver has it, and each
+ * receiver gets the messages of a sender once and in the order in which they were sent:
+ *
+ *     const struct selkie_node_message message = {.struct_size = sizeof message, .name = "hello"};
+ *     int error = selkie_node_send(node, &other->address, &message);
+ *
+ * A node takes messages if its host has the function `message` (struct selkie_host). When that returns, the sender is
+ * told that the message was handled. If the receiver leaves or fails before that, host.lost has the message. The
+ * receiver may have handled it all the same. No function of the host is called for a message that was handled: let the
+ * receiver answer with one of its own if your program has to know.
+ *
+ * Messages that are on their way when this node ends are lost. So before it leaves, wait until messages_sent of its
+ * counters (selkie_node_get_stats) is as large as messages_handled and messages_lost together. */
+#ifndef SELKIE_MESSAGES_H
+#define SELKIE_MESSAGES_H
+
+#include "selkie/inet.h"
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+typedef struct selkie_node selkie_node;
+
+/* Most bytes of name and payload together. */
+#define SELKIE_NODE_MESSAGE_MAX 65536u
+
+struct selkie_node_message {
+    size_t struct_size;
+    const char *name;    /* yours, as the number: text. NULL: "" */
+    const void *payload; /* any bytes, and a zero behind them when it comes */
+    size_t payload_size; /* without that zero */
+    uint32_t number;
+
+    /* What the node adds when a message comes. Not used in one that you send. */
+    bool is_for_all;           /* selkie_node_send_to_all sent it */
+    struct selkie_inet sender; /* and its generation */
+    uint64_t id;               /* for selkie_node_confirm */
+
+    /* Room for later fields. Must be zero. */
+    const void *reserved_pointers[2];
+    uint64_t reserved_numbers[4];
+};
+
+/* Send a message. It is copied, and on its way when the call returns.
+ *
+ * Errors: INVALID, LEAVING, NO_MEMORY. MESSAGE_TOO_LARGE: name and payload take more than SELKIE_NODE_MESSAGE_MAX.
+ *
+ *   send           to the member at this address, which can be this node. UNKNOWN_MEMBER: there is none, or it left or
+ *                  failed. NO_MESSAGES: it takes none. BUSY: it is slow, and max_outgoing_bytes of the options wait for
+ *                  it
+ *   send_to_owner  to the member that a key belongs to, which can be this node: selkie/owners.h says who it is, and what
+ *                  `among` means. If that member leaves or fails before it handled the message, the next owner gets it,
+ *                  and may repeat what the other one did. NO_OWNER: no member can own the key. BUSY as above
+ *   send_to_all    to all other live members that take messages. If one is so slow that it is BUSY, only this one does not
+ *                  get the message: host.lost tells that once, until it has caught up. Members that join later do not
+ *                  get the message either, so send them what they need when they join */
+SELKIE_API int selkie_node_send(selkie_node *node, const struct selkie_inet *to,
+                                const struct selkie_node_message *message) SELKIE_CHECK;
+SELKIE_API int selkie_node_send_to_owner(selkie_node *node, const void *key, size_t key_size, const char *among,
+                                         const struct selkie_node_message *message) SELKIE_CHECK;
+SELKIE_API int selkie_node_send_to_all(selkie_node *node, const struct selkie_node_message *message) SELKIE_CHECK;
+
+/* Tells the sender that this program has handled a message, for hosts with `confirms_messages`. What the message points to
+ * is not valid any more. Unknown numbers have no effect. */
+SELKIE_API void selkie_node_confirm(selkie_node *node, uint64_t message);
+
+#ifdef __cplusplus
+}
+#endif
+#endif
