@@ -15,7 +15,6 @@ enum {
     KNOWN_GUESS = 2,  /* but the sender is new, too */
     ASK_MEMBERS = 3,  /* so many at once */
     ASK_ALL = 1,      /* name all events, not only young ones */
-    LISTS_MAX = 8,    /* payloads with hashes, one after the other */
     GIVEN_MAX = 32768 /* bytes of events in answer to one payload */
 };
 
@@ -68,7 +67,7 @@ static uint64_t young_since(const selkie_node *node) {
 static void send_known(selkie_node *node, const struct selkie_inet *to, uint8_t flags, uint64_t base, uint64_t since) {
     const struct event_log *log = &node->events.log;
     uint32_t left = log->count;
-    for (unsigned i = 0; i < LISTS_MAX && (i == 0 || left > 0); i++) {
+    do {
         unsigned char payload[PAYLOAD_MAX];
         struct selkie_writer writer = {payload, node->payload_most, false};
         uint64_t salt;
@@ -85,7 +84,7 @@ static void send_known(selkie_node *node, const struct selkie_inet *to, uint8_t 
             }
         }
         envelope_send(node, to, payload, (size_t)(writer.next - payload));
-    }
+    } while (left > 0);
 }
 
 /* Where all members start at once, nobody knows the clock. */
@@ -97,6 +96,14 @@ static void hear_answer(selkie_node *node, uint64_t base, bool is_guess) {
     }
     events->answered_at = events->answered_at == 0 ? node->now : events->answered_at;
     events->answered_base = base > events->answered_base ? base : events->answered_base;
+}
+
+/* The member that came up last has one pause to answer. Then any member will do, because that one may be gone. */
+static void finish_clock_check(selkie_node *node, const struct selkie_inet *from) {
+    struct clock_check *check = &node->events.clock_check;
+    if (events_is_clock_check_overdue(node) || selkie_inet_same_address(from, &check->member)) {
+        *check = (struct clock_check){.is_needed = false};
+    }
 }
 
 static void hear_known(selkie_node *node, const struct selkie_inet *from, struct selkie_reader *reader) {
@@ -116,6 +123,9 @@ static void hear_known(selkie_node *node, const struct selkie_inet *from, struct
     if ((flags & KNOWN_ANSWER) != 0 && events_are_arriving(events)) {
         hear_answer(node, base, (flags & KNOWN_GUESS) != 0);
     }
+    if ((flags & (KNOWN_ANSWER | KNOWN_GUESS)) == KNOWN_ANSWER) {
+        finish_clock_check(node, from);
+    }
     for (uint32_t i = 0; i < events->log.count; i++) {
         set(&ours, shorten(events->log.events[i]->id, ours.salt));
     }
@@ -129,6 +139,7 @@ static void hear_known(selkie_node *node, const struct selkie_inet *from, struct
         }
     }
     if (writer.left < head) {
+        events_note_missing(node);
         envelope_send(node, from, payload, (size_t)(writer.next - payload));
     }
 }
@@ -247,15 +258,46 @@ static void arrive(selkie_node *node) {
     node_lower_deadline(node, DEADLINE_COMPARE, node->now + EVENTS_ASK_PAUSE);
 }
 
-void event_exchange_run(selkie_node *node) {
+/* Only a member with events to publish needs a current clock, so the check costs nothing at rest. */
+static void check_clock(selkie_node *node) {
+    struct clock_check *check = &node->events.clock_check;
+    struct selkie_inet other;
+    if (!check->is_needed || node->events.queue.count == 0) {
+        check->began = 0;
+        return;
+    }
+    if (check->began == 0 || node->now - node->events.asked_at >= EVENTS_ASK_PAUSE) {
+        send_ask(node, &check->member);
+        for (unsigned i = 0; check->began != 0 && i < ASK_MEMBERS && choose(node, &other); i++) {
+            send_ask(node, &other);
+        }
+        check->began = check->began != 0 ? check->began : node->now;
+    }
+}
+
+/* Waiting for others to compare with us would take several seconds for each attempt, and events are kept only for 20. */
+static void pull(selkie_node *node) {
     const struct events *events = &node->events;
     struct selkie_inet other;
-    if (events_are_arriving(events)) {
-        arrive(node);
+    if (node->now >= events->pulls_until) {
+        return;
     }
+    if (node->now - events->asked_at >= EVENTS_PULL_PAUSE && choose(node, &other)) {
+        send_ask(node, &other);
+    }
+    node_lower_deadline(node, DEADLINE_COMPARE, node->now + EVENTS_PULL_PAUSE);
+}
+
+static void compare_periodically(selkie_node *node) {
+    struct events *events = &node->events;
+    struct selkie_inet other;
     bool replays = events->replays && events->joined_at != 0 && node->now - events->joined_at < REPLAY_US;
     bool compares = events->heard_at >= young_since(node);
-    if ((replays || compares) && choose(node, &other)) {
+    if (!replays && !compares) {
+        return;
+    }
+    if (node->now - events->compared_at >= EVENTS_COMPARE_PAUSE && choose(node, &other)) {
+        events->compared_at = node->now;
         if (replays) {
             send_ask(node, &other);
         }
@@ -263,9 +305,18 @@ void event_exchange_run(selkie_node *node) {
             send_known(node, &other, 0, 0, young_since(node));
         }
     }
-    if (replays || compares) {
-        node_lower_deadline(node, DEADLINE_COMPARE, node->now + EVENTS_COMPARE_PAUSE);
+    uint64_t next = events->compared_at + EVENTS_COMPARE_PAUSE;
+    node_lower_deadline(node, DEADLINE_COMPARE, next > node->now ? next : node->now + EVENTS_COMPARE_PAUSE);
+}
+
+void event_exchange_run(selkie_node *node) {
+    if (events_are_arriving(&node->events)) {
+        arrive(node);
+    } else {
+        check_clock(node);
+        pull(node);
     }
+    compare_periodically(node);
 }
 
 bool event_exchange_hear(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload, size_t size) {

@@ -1,7 +1,12 @@
-/* How members find the events that gossip did not bring them.
+/* Repair: how members find the events that gossip did not bring them.
  *
- * While there are young events, each member tells another one every second which it knows, as a short hash of each. Who
- * misses some asks for them. Section 32 of docs/protocol.md has the payloads. */
+ *     A                       B
+ *     |<-------- Ask ---------|   only if B needs the clock, or has a sign that it missed an event
+ *     |-------- Known ------->|   otherwise once a second, while there are young events: a short hash of each
+ *     |<-------- Want --------|   the hashes that B lacks
+ *     |------- Events ------->|
+ *
+ * Section 32 of docs/protocol.md has the payloads. */
 #ifndef SELKIE_NODE_EVENT_EXCHANGE_H
 #define SELKIE_NODE_EVENT_EXCHANGE_H
 

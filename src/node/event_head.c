@@ -4,7 +4,7 @@
 
 #include "node/codec.h"
 
-enum { EVENT_V6 = 1, EVENT_KIND_SHIFT = 1 };
+enum { EVENT_V6 = 1, EVENT_KIND_SHIFT = 1, EVENT_HEAD_V4 = 1 + 8 + 12 };
 
 _Static_assert(crypto_shorthash_BYTES == sizeof(uint64_t), "an id is a hash");
 
@@ -16,6 +16,10 @@ static uint64_t hash(const void *bytes, size_t size) {
     crypto_shorthash(hashed, bytes, size, key);
     selkie_get_u64(&reader, &id);
     return id;
+}
+
+size_t event_head_size(const struct selkie_inet *sender) {
+    return selkie_inet_is_v4(sender) ? EVENT_HEAD_V4 : EVENT_HEAD_MAX;
 }
 
 uint64_t event_head_put(struct selkie_writer *writer, enum event_kind kind, uint64_t time,

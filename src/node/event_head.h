@@ -27,6 +27,9 @@ struct event_head {
     size_t text_size;
 };
 
+/* Returns the size of a head with this sender. */
+size_t event_head_size(const struct selkie_inet *sender);
+
 /* Writes a head, and returns the id of its event. */
 uint64_t event_head_put(struct selkie_writer *writer, enum event_kind kind, uint64_t time,
                         const struct selkie_inet *sender);

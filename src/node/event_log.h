@@ -1,43 +1,52 @@
-/* The latest events, ordered by Lamport time: to know each one again, and to give it to members that missed it. Both
- * their number and their bytes are bounded. What is older than all of them counts as known. */
+/* The event log: recent events, ordered by Lamport time. It recognises duplicates, and supplies members that missed an
+ * event. An event that sorts at or below the latest evicted one, the watermark, counts as a duplicate.
+ *
+ * Evicting an event too early therefore loses the events before it that are still in flight. So the log keeps each
+ * event for EVENT_RETENTION, and senders stop when that fills the log's capacity. Since they notice this with a delay,
+ * the log has a reserve of the same size again. Only when that is full too does it evict young events. */
 #ifndef SELKIE_NODE_EVENT_LOG_H
 #define SELKIE_NODE_EVENT_LOG_H
 
 #include "selkie/node.h"
 
-enum { EVENTS_MAX = 4096, EVENTS_BYTES = 1 << 20 };
+#define EVENT_RETENTION SELKIE_S(20)
+
+enum { EVENTS_MAX = 4096, EVENTS_BYTES = 1 << 20 }; /* the capacity, without the reserve */
 
 struct event {
-    uint64_t time; /* of the Lamport clock */
-    uint64_t id;   /* a hash that no two events share */
-    uint64_t heard_at;
-    uint64_t ends_at; /* afterwards, nobody needs it any more; NEVER: it stays valid */
-    bool told;        /* the host knows it, or is not to know it */
+    uint64_t time;     /* of the Lamport clock */
+    uint64_t id;       /* a hash that no two events share */
+    uint64_t heard_at; /* 0: it is older than this node's membership */
+    uint64_t ends_at;  /* afterwards, nobody needs it any more; NEVER: it stays valid */
+    bool delivered;    /* to the host, or it is not for the host */
     uint16_t size;
-    unsigned char bytes[]; /* as they are sent, and a zero behind them */
+    unsigned char bytes[]; /* as they are sent, followed by a zero */
 };
 
 struct event_log {
     struct event **events; /* ordered by time, then by id */
-    uint32_t count, room;
-    uint32_t untold; /* so many of them were not told */
+    uint32_t count, slots;
+    uint32_t undelivered;
     size_t bytes;
-    uint64_t last_time, last_id; /* of the latest one that was forgotten */
+    uint64_t last_time, last_id; /* the watermark */
 };
 
-enum event_news { EVENT_KNOWN, EVENT_NEW, EVENT_NO_MEMORY };
+enum event_added { EVENT_DUPLICATE, EVENT_ADDED, EVENT_NO_MEMORY };
 
-/* Keeps a copy of an event if it is new, and forgets the oldest ones if there is no room. *added is valid then. */
-enum event_news event_log_add(selkie_node *node, const struct event *event, const void *bytes, struct event **added);
+/* The bytes of the capacity that an event of this size takes. */
+size_t event_log_footprint(size_t size);
 
-/* Returns the oldest one that was not told, or NULL. */
-struct event *event_log_untold(const struct event_log *log);
+/* Evicts events that have been kept for `retention_us`, until `count` more events with a footprint of `bytes` fit into
+ * the capacity. Returns false if they do not. */
+bool event_log_make_space(selkie_node *node, uint32_t count, size_t bytes, uint64_t retention_us);
 
-/* This one is told, or is not to be told. */
-void event_log_tell(struct event_log *log, struct event *event);
+/* Keeps a copy of an event, unless it is a duplicate. */
+enum event_added event_log_add(selkie_node *node, const struct event *event, const void *bytes);
 
-/* Returns true if an event of this size would take the place of one that was heard after `time`. */
-bool event_log_is_busy(const struct event_log *log, size_t size, uint64_t time);
+/* Returns the first event that was not delivered, or NULL. */
+struct event *event_log_next_undelivered(const struct event_log *log);
+
+void event_log_mark_delivered(struct event_log *log, struct event *event);
 
 void event_log_free(selkie_node *node);
 

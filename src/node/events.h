@@ -1,21 +1,25 @@
-/* Events: a name and a payload that every live member gets once, in the order of a Lamport clock.
+/* Events: a name and a payload that every connected member gets exactly once, in the order of a Lamport clock.
  *
- * The engine spreads them with its broadcasts (event_spread.h). Gossip misses a member now and then, so members also
- * compare what they know (event_exchange.h). A member that arrives first asks for the cluster's clock: what is older
- * is not for it. */
+ *     accept --> send queue --> publish --> event log --> deliver to the host
+ *                                              |  ^
+ *                                              v  |
+ *                                 gossip (event_spread.h) and repair (event_exchange.h)
+ *
+ * Receivers ignore an event whose time is below their watermark or older than their membership, and repair works only
+ * while the event is in the logs. So a sender publishes only when its clock is current and the logs have space. Until
+ * then its events wait in the send queue, and when that is full it refuses more. */
 #ifndef SELKIE_NODE_EVENTS_H
 #define SELKIE_NODE_EVENTS_H
 
 #include "node/event_head.h"
 #include "node/event_log.h"
+#include "node/event_queue.h"
 
 #define EVENTS_COMPARE_PAUSE SELKIE_S(1) /* between two comparisons with other members */
+#define EVENTS_PULL_PAUSE SELKIE_MS(250) /* between two Asks for missing events */
 #define EVENTS_ASK_PAUSE SELKIE_MS(100)  /* between two questions for the clock */
 
-enum {
-    EVENTS_WAITING_MAX = 64,
-    EVENT_PRIORITY = 3 /* of our own among the broadcasts */
-};
+enum { EVENT_PRIORITY = 3 }; /* of our own events among the broadcasts */
 
 /* One to tell the host, which may send events meanwhile, so that the log forgets this one. */
 struct event_copy {
@@ -26,6 +30,7 @@ struct event_copy {
 
 struct events {
     struct event_log log;
+    struct event_queue queue;
     uint64_t clock;          /* the highest time that we know */
     uint64_t leapt_at;       /* when it last went far ahead */
     uint64_t base;           /* events up to this time are old, and not told */
@@ -35,6 +40,9 @@ struct events {
     uint64_t spread_at;      /* when we passed some on */
     unsigned spreads;        /* how often we will do so */
     unsigned marker_spreads; /* how often with the latest marker */
+    size_t backlog_bytes;    /* of the events that the engine is spreading; too high rather than too low */
+    uint64_t compared_at;    /* when the last periodic comparison was */
+    uint64_t pulls_until;    /* an event was missing lately: ask other members often, until this time */
     bool knows_clock;        /* we know the cluster's clock, or are the first member */
     uint64_t joined_at;      /* when we first knew another member, if we did not know the clock then; 0: not yet */
     uint64_t asked_at;       /* when we last asked for the clock */
@@ -43,21 +51,23 @@ struct events {
     bool replays;           /* the program wants old events, too */
     uint64_t absence_us;    /* how long members were away that came back lately, */
     uint64_t absence_until; /* and how long that matters */
-    struct waiting {        /* our own events, until we know the clock */
-        struct waiting *next;
-        uint64_t lifetime_us;
-        uint8_t kind;
-        uint16_t size;
-        unsigned char text[]; /* name, zero, payload */
-    } * waiting, **waiting_end;
-    unsigned waiting_count;
+
+    /* A member that came up may bring a clock that is ahead of ours: it may be from another partition or cluster. */
+    struct clock_check {
+        bool is_needed;            /* before the next event is published */
+        struct selkie_inet member; /* that came up last */
+        uint64_t began;            /* when the first Ask was sent; 0: not yet */
+    } clock_check;
 };
 
 /* Begins with the clock of the run before. */
 void events_begin(selkie_node *node, uint64_t clock, bool replay);
 
-/* Sends an event. `lifetime_us`: how long it counts; NEVER: always. The errors are those of selkie_node_send_event. */
+/* Accepts an event. `lifetime_us`: how long it counts; NEVER: always. Errors are those of selkie_node_send_event. */
 int events_send(selkie_node *node, enum event_kind kind, const void *text, size_t size, uint64_t lifetime_us);
+
+/* Makes the clock leave 0, with an empty event if necessary. Returns false if there is no memory. */
+bool events_start_clock(selkie_node *node);
 
 /* See selkie_node_send_event. */
 int events_send_plain(selkie_node *node, const char *name, const void *payload, size_t size);
@@ -67,6 +77,12 @@ bool events_advance(selkie_node *node, uint64_t clock);
 
 /* An event with this head came, from gossip or from a member that we asked. It is no marker. */
 enum selkie_verdict events_hear(selkie_node *node, const struct event_head *head, const void *bytes, size_t size);
+
+/* Returns true if the member that the clock check asked first has had its time to answer. */
+bool events_is_clock_check_overdue(const selkie_node *node);
+
+/* There is a sign that we have missed an event: starts to pull, or goes on. */
+void events_note_missing(selkie_node *node);
 
 /* We are about to join a cluster that has a clock already. */
 void events_arrive(selkie_node *node);
@@ -80,7 +96,8 @@ void events_learn_clock(selkie_node *node, uint64_t base);
 /* The engine's notification, before the contacts follow it. */
 void events_notify(selkie_node *node, const struct selkie_notification *notification);
 
-/* Takes the next event that the host is to be told of. Returns false if there is none, or it has to wait. */
+/* Publishes what may leave the send queue, and takes the next event for the host. Returns false if there is none, or it
+ * has to wait. */
 bool events_next(selkie_node *node, struct event_copy *next);
 
 /* Tells the host of an event that is no query. */

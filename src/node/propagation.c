@@ -97,11 +97,6 @@ void propagation_begin(selkie_node *node, uint64_t every_us) {
 
 /* ---- Sending markers ---- */
 
-/* A marker has the time of the latest event, and members refuse the time 0. */
-static bool start_clock(selkie_node *node) {
-    return node->events.clock > 0 || events_send(node, EVENT_KIND_EMPTY, "", 0, NEVER) == 0;
-}
-
 /* The date takes the place of the generation, because members of earlier versions tell events apart by their heads. */
 static void send_marker(selkie_node *node) {
     struct propagation *propagation = &node->propagation;
@@ -120,7 +115,7 @@ static void send_marker(selkie_node *node) {
 
 void propagation_run(selkie_node *node) {
     bool is_member = selkie_active_count(node->engine) > 0 && !node->leave.begun && !events_are_arriving(&node->events);
-    if (is_member && start_clock(node)) {
+    if (is_member && events_start_clock(node)) { /* a marker has the time of the latest event, and 0 is not valid */
         send_marker(node);
         node_set_deadline(node, DEADLINE_MARKER, node->propagation.every_us);
     } else {

@@ -136,7 +136,12 @@ static void a_few_of_many_members_tell_how_long_real_events_take(void **state) {
     network.delay_us = SELKIE_MS(10);
     network.on_event = time_event;
     start_all();
-    network_run(&network, 2 * MINUTE);
+    network_run(&network, MINUTE);
+    for (unsigned i = 0; i < MINUTES; i++) { /* a sender's first event also waits for the clock check */
+        assert_int_equal(selkie_node_send_event(network.members[i].node, "first", NULL, 0), 0);
+    }
+    network_run(&network, MINUTE);
+    events_took_us = 0;
     for (unsigned i = 0; i < MINUTES; i++) {
         event_sent_at = network.now;
         assert_int_equal(selkie_node_send_event(network.members[i].node, "real", NULL, 0), 0);
