@@ -1,0 +1,34 @@
+/* What all files of the swarm share. Processes and addresses are numbered, so that a set of them fits into 64 bits. */
+#ifndef NODE_SWARM_BASICS_H
+#define NODE_SWARM_BASICS_H
+
+#include "selkie/node.h"
+#include "swarm/draw.h"
+
+#define NEVER UINT64_MAX
+#define COUNT_OF(array) (sizeof(array) / sizeof *(array))
+#define PRINTF_LIKE(format_index) __attribute__((format(printf, format_index, format_index + 1)))
+
+enum { MACHINES_MAX = 7, PROCESSES_MAX = 64, ADDRESSES_MAX = 64, KEY_COUNT = 6 };
+
+struct world;
+struct machine;
+struct process;
+
+static inline uint64_t bit(unsigned index) {
+    return UINT64_C(1) << index;
+}
+
+/* Like realloc, but ends the program if the test itself runs out of memory. */
+void *must_resize(void *memory, size_t size);
+
+/* Returns the array `items` with capacity for one more than `count` items. */
+void *grow_array(void *items, size_t count, size_t *capacity, size_t item_size);
+
+uint64_t hash_number(uint64_t hash, uint64_t number);
+uint64_t hash_bytes(uint64_t hash, const void *bytes, size_t size);
+
+/* Returns the payload of the message or event with this number, so that a receiver can verify every byte. */
+const unsigned char *payload_of(uint32_t number);
+
+#endif

@@ -1,0 +1,190 @@
+/* Builds each process's member list from the reported changes; check_members.h states the invariants. */
+#include "check_members.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "world.h"
+
+/* The documented ten seconds, and a second for a slow clock and for the retry after a failed allocation. */
+#define REPORT_DELAY_MAX_US SELKIE_S(11)
+
+bool members_is_live(enum selkie_member_status status) {
+    return status == SELKIE_MEMBER_ALIVE || status == SELKIE_MEMBER_SUSPECT;
+}
+
+static uint64_t hash_text(uint64_t hash, const char *text) {
+    return hash_bytes(hash, text, strlen(text) + 1);
+}
+
+static uint64_t hash_data(const struct selkie_node_member *member) {
+    struct selkie_cursor cursor = {0};
+    struct selkie_node_service service;
+    uint64_t hash = hash_text(1, member->name);
+    for (const char *tag = member->tags; *tag != '\0'; tag += strlen(tag) + 1) {
+        hash = hash_text(hash, tag);
+    }
+    while (selkie_node_next_service(member, &cursor, &service)) {
+        const uint64_t fields[] = {service.state, service.port, service.is_passing};
+        hash = hash_bytes(hash_text(hash, service.name), fields, sizeof fields);
+    }
+    return hash;
+}
+
+uint64_t members_hash_list(const struct process *process) {
+    struct selkie_cursor cursor = {0};
+    struct selkie_node_member member;
+    uint64_t sum = 0;
+    while (selkie_node_next(process->node, &cursor, &member)) {
+        sum +=
+            members_is_live(member.status) ? hash_bytes(hash_data(&member), &member.address, sizeof member.address) : 0;
+    }
+    return sum;
+}
+
+/* ---- Reported changes ---- */
+
+static bool is_reported_live(const struct reported_member *reported) {
+    return reported->is_listed && members_is_live(reported->status);
+}
+
+static bool is_possible(enum selkie_node_change change, const struct reported_member *before) {
+    switch (change) {
+    case SELKIE_NODE_JOINED:
+        return !is_reported_live(before);
+    case SELKIE_NODE_RESTARTED:
+    case SELKIE_NODE_UPDATED:
+    case SELKIE_NODE_SERVICES:
+    case SELKIE_NODE_SUSPECTED: /* these two may repeat the known status, which does not change the sum */
+    case SELKIE_NODE_RECOVERED:
+        return is_reported_live(before);
+
+    case SELKIE_NODE_FAILED: /* also for a member of the snapshot, which this process was never told of */
+        return !before->is_listed || members_is_live(before->status);
+    default:
+        return true;
+    }
+}
+
+/* The status follows from the kinds of changes alone, as in a program that keeps its own list. */
+static enum selkie_member_status status_after(enum selkie_node_change change, enum selkie_member_status before) {
+    switch (change) {
+    case SELKIE_NODE_JOINED:
+    case SELKIE_NODE_RESTARTED:
+    case SELKIE_NODE_RECOVERED:
+        return SELKIE_MEMBER_ALIVE;
+    case SELKIE_NODE_SUSPECTED:
+        return SELKIE_MEMBER_SUSPECT;
+    case SELKIE_NODE_LEFT:
+        return SELKIE_MEMBER_LEFT;
+    case SELKIE_NODE_FAILED:
+        return SELKIE_MEMBER_FAILED;
+    default:
+        return before;
+    }
+}
+
+static void apply_change(struct member_view *view, enum selkie_node_change change,
+                         const struct selkie_node_member *member) {
+    struct reported_member *reported = &view->reported[network_address(&member->address)];
+    if (change == SELKIE_NODE_MOVED) {
+        view->reported[network_address(&member->former)].is_listed = false;
+    } else if (change != SELKIE_NODE_NAME_TAKEN && change != SELKIE_NODE_ACCUSED) {
+        *reported = (struct reported_member){.is_listed = change != SELKIE_NODE_FORGOTTEN,
+                                             .status = status_after(change, reported->status),
+                                             .generation = selkie_inet_generation(&member->address),
+                                             .data_hash = hash_data(member)};
+    }
+}
+
+void members_on_change(struct process *process, enum selkie_node_change change,
+                       const struct selkie_node_member *member) {
+    struct world *world = process->world;
+    unsigned address = network_address(&member->address);
+    const struct reported_member *before = &process->members.reported[address];
+    bool is_about_data = change == SELKIE_NODE_UPDATED || change == SELKIE_NODE_SERVICES;
+    trace(world, is_about_data ? TOPIC_TAGS : TOPIC_MEMBERS, process, "%s: %s (generation ..%06" PRIu64 ")",
+          selkie_node_change_name(change), network_name(world, address),
+          selkie_inet_generation(&member->address) % 1000000);
+    count_check(world, MEMBERS_SEQUENCE);
+    if (!is_possible(change, before)) {
+        violate(world, MEMBERS_SEQUENCE, NO_SUBJECTS, "%s is told \"%s\" of %s, which it knew as %s", process->name,
+                selkie_node_change_name(change), network_name(world, address),
+                before->is_listed ? selkie_member_status_name(before->status) : "no member");
+    }
+    if (change == SELKIE_NODE_FAILED && network_process_at(world, address) != NULL) {
+        count_situation(world, LIVE_MEMBER_FAILED);
+    }
+    apply_change(&process->members, change, member);
+}
+
+/* ---- The list ---- */
+
+/* Returns how the reports on an address differ from the list, or NULL if they agree. */
+static const char *find_difference(const struct process *process, unsigned address) {
+    const struct reported_member *reported = &process->members.reported[address];
+    const struct selkie_inet inet = network_inet(process->world, address);
+    struct selkie_node_member member;
+    if (!selkie_node_find(process->node, &inet, &member) || member.is_self || !members_is_live(member.status)) {
+        return is_reported_live(reported) ? "it is no longer live" : NULL;
+    }
+    if (!is_reported_live(reported)) {
+        return "it is live";
+    }
+    if (reported->status != member.status) {
+        return "its status changed";
+    }
+    if (reported->generation != selkie_inet_generation(&member.address)) {
+        return "its generation changed";
+    }
+    return reported->data_hash != hash_data(&member) ? "its name, tags or services changed" : NULL;
+}
+
+void members_check_process(struct process *process) {
+    struct world *world = process->world;
+    bool can_report = process_is_responsive(process) && world->now_us >= process->machine->allocations_fail_until_us;
+    count_check(world, MEMBERS_ADD_UP);
+    for (unsigned address = 0; address < world->network.address_count; address++) {
+        uint64_t *since_us = &process->members.reported[address].differs_since_us;
+        const char *difference = can_report ? find_difference(process, address) : NULL;
+        if (difference == NULL || *since_us == 0) {
+            *since_us = difference == NULL ? 0 : world->now_us;
+        } else if (world->now_us - *since_us > REPORT_DELAY_MAX_US) {
+            violate(world, MEMBERS_ADD_UP, NO_SUBJECTS, "%s was not told of %s since %.3f s: %s", process->name,
+                    network_name(world, address), seconds(*since_us), difference);
+        }
+    }
+}
+
+static void check_address_settled(const struct process *process, unsigned address) {
+    struct world *world = process->world;
+    const struct selkie_inet inet = network_inet(world, address);
+    struct selkie_node_member member;
+    bool is_listed = selkie_node_find(process->node, &inet, &member);
+    bool runs = network_process_at(world, address) != NULL;
+    if (runs ? !is_listed || member.status != SELKIE_MEMBER_ALIVE : is_listed && members_is_live(member.status)) {
+        report_unsettled(world, MEMBERS_CONVERGE, NO_SUBJECTS, "%s lists %s, which %s, as %s", process->name,
+                         network_name(world, address), runs ? "runs" : "does not run",
+                         is_listed ? selkie_member_status_name(member.status) : "no member");
+    }
+    const char *difference = find_difference(process, address);
+    if (difference != NULL) {
+        report_unsettled(world, MEMBERS_ADD_UP, NO_SUBJECTS, "%s was never told of %s: %s", process->name,
+                         network_name(world, address), difference);
+    }
+}
+
+void members_check_settled(struct world *world) {
+    const struct process *first = world_next_process(world, 0);
+    uint64_t first_hash = members_hash_list(first);
+    count_check(world, MEMBERS_CONVERGE);
+    FOR_EACH_PROCESS(world, process) {
+        for (unsigned address = 0; address < world->network.address_count; address++) {
+            check_address_settled(process, address);
+        }
+        if (members_hash_list(process) != first_hash) {
+            report_unsettled(world, MEMBERS_CONVERGE, NO_SUBJECTS, "the member lists of %s and %s differ", first->name,
+                             process->name);
+        }
+    }
+}

@@ -1,0 +1,35 @@
+/* The invariants of the member list.
+ *
+ *   members-sequence  Each change that host.changed reports is possible after those before it.
+ *   members-add-up    The reported changes add up to the list of selkie_node_next: the live members with their
+ *                     generation, status, name, tags and services. Reports may wait ten seconds for a member's data,
+ *                     and for as long as allocations fail.
+ *   members-converge  After the faults, all processes list exactly the running ones as alive, with the same data. */
+#ifndef NODE_SWARM_CHECK_MEMBERS_H
+#define NODE_SWARM_CHECK_MEMBERS_H
+
+#include "basics.h"
+
+struct reported_member {
+    bool is_listed;
+    enum selkie_member_status status;
+    uint64_t generation, data_hash;
+    uint64_t differs_since_us; /* from the list; 0: it does not */
+};
+
+/* The member list of one process, built from host.changed alone. */
+struct member_view {
+    struct reported_member reported[ADDRESSES_MAX];
+};
+
+bool members_is_live(enum selkie_member_status status);
+
+/* Returns a hash of the live members of a process's list, with their data. Suspicions and the order do not count. */
+uint64_t members_hash_list(const struct process *process);
+
+void members_on_change(struct process *process, enum selkie_node_change change,
+                       const struct selkie_node_member *member);
+void members_check_process(struct process *process);
+void members_check_settled(struct world *world);
+
+#endif

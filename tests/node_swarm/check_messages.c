@@ -1,0 +1,249 @@
+/* Keeps the history of all messages, and checks it; check_messages.h states the invariants. */
+#include "check_messages.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "world.h"
+
+#define ANY_ADDRESS UINT64_MAX
+
+enum { OWNERS_MAX = 3 }; /* the default limit of owners that get one message */
+
+static struct subjects about(uint32_t number) {
+    return (struct subjects){number, 0};
+}
+
+struct message *messages_find(const struct world *world, uint32_t number) {
+    return number >= 1 && number <= world->messages.count ? &world->messages.items[number - 1] : NULL;
+}
+
+/* ---- Sending ---- */
+
+/* Returns the addresses of the other members that the sender considers live, and that take messages. */
+static uint64_t live_receivers(const struct process *sender) {
+    struct selkie_cursor cursor = {0};
+    struct selkie_node_member member;
+    uint64_t addresses = 0;
+    while (selkie_node_next(sender->node, &cursor, &member)) {
+        unsigned address = network_address(&member.address);
+        const struct machine *machine = sender->world->network.machine_at[address];
+        if (!member.is_self && members_is_live(member.status) && machine->plan->role == ROLE_RECEIVER) {
+            addresses |= bit(address);
+        }
+    }
+    return addresses;
+}
+
+uint32_t messages_before_send(struct process *sender, struct message message) {
+    struct message_history *history = &sender->world->messages;
+    uint32_t number = (uint32_t)history->count + 1;
+    message.sender = sender;
+    if (message.kind == MESSAGE_DIRECT) {
+        message.outstanding = bit(message.address);
+        trace_about(sender, TOPIC_MESSAGES, number, "sends message %" PRIu32 " (%" PRIu32 " bytes) to %s", number,
+                    message.size, network_name(sender->world, message.address));
+    } else if (message.kind == MESSAGE_TO_OWNER) {
+        message.outstanding = ANY_ADDRESS;
+        message.previous_for_key = sender->messages.sent_for_key[message.key];
+        sender->messages.sent_for_key[message.key] = number;
+        trace_about(sender, TOPIC_MESSAGES, number, "sends message %" PRIu32 " (%" PRIu32 " bytes) for key %" PRIu32,
+                    number, message.size, message.key);
+    } else {
+        message.outstanding = live_receivers(sender);
+        trace_about(sender, TOPIC_MESSAGES, number, "sends message %" PRIu32 " (%" PRIu32 " bytes) to all", number,
+                    message.size);
+    }
+    history->items = grow_array(history->items, history->count, &history->capacity, sizeof message);
+    history->items[history->count++] = message;
+    history->bytes += message.size;
+    history->largest_size = message.size > history->largest_size ? message.size : history->largest_size;
+    sender->messages.destinations |= message.outstanding;
+    return number;
+}
+
+void messages_after_send(struct process *sender, uint32_t number, int error) {
+    struct world *world = sender->world;
+    struct message *message = messages_find(world, number);
+    if (world->phase == PHASE_CALM) {
+        count_check(world, MESSAGE_CALM);
+    }
+    if (error == 0) {
+        return;
+    }
+    trace_about(sender, TOPIC_MESSAGES, number, "message %" PRIu32 " is refused: %s", number,
+                selkie_node_error_name(error));
+    message->is_refused = true;
+    message->outstanding = 0;
+    if (message->kind == MESSAGE_TO_OWNER && sender->messages.sent_for_key[message->key] == number) {
+        sender->messages.sent_for_key[message->key] = message->previous_for_key;
+    }
+    if (message->receivers != 0) {
+        violate(world, MESSAGE_INTACT, about(number), "message %" PRIu32 " arrived, but was refused", number);
+    }
+    if (error == SELKIE_NODE_E_BUSY) {
+        count_situation(world, QUEUE_FULL);
+    }
+    if (error == SELKIE_NODE_E_BUSY && world->phase == PHASE_CALM) {
+        violate(world, MESSAGE_CALM, about(number), "%s is still BUSY although nothing waits", sender->name);
+    }
+}
+
+/* ---- Receiving ---- */
+
+static bool is_intact(const struct message *sent, const struct selkie_node_message *message) {
+    return sent != NULL && !sent->is_refused && message->payload_size == sent->size &&
+           memcmp(message->payload, payload_of(message->number), sent->size) == 0 &&
+           ((const char *)message->payload)[sent->size] == '\0' &&
+           message->is_for_all == (sent->kind == MESSAGE_TO_ALL) &&
+           (sent->sender->addresses & bit(network_address(&message->sender))) != 0;
+}
+
+static void check_order(struct process *receiver, enum invariant invariant, uint32_t number, uint32_t latest) {
+    count_check(receiver->world, invariant);
+    if (number < latest) {
+        violate(receiver->world, invariant, (struct subjects){number, latest},
+                "%s gets message %" PRIu32 " after message %" PRIu32, receiver->name, number, latest);
+    }
+}
+
+static void check_sender_order(struct process *receiver, const struct message *sent, uint32_t number) {
+    uint32_t *latest = &receiver->messages.latest[sent->sender->index];
+    if (sent->kind != MESSAGE_TO_OWNER || receiver->world->phase == PHASE_CALM) {
+        check_order(receiver, MESSAGE_ORDER, number, *latest);
+    }
+    *latest = number > *latest ? number : *latest;
+}
+
+static void check_key_order(struct process *receiver, const struct message *sent, uint32_t number) {
+    uint32_t *latest = &receiver->messages.latest_for_key[sent->sender->index][sent->key];
+    const struct message *previous = messages_find(receiver->world, sent->previous_for_key);
+    check_order(receiver, MESSAGE_KEY_ORDER, number, *latest);
+    *latest = number > *latest ? number : *latest;
+    if (previous != NULL && previous->outstanding != 0 && (previous->receivers & bit(receiver->index)) == 0) {
+        violate(receiver->world, MESSAGE_KEY_ORDER, (struct subjects){number, sent->previous_for_key},
+                "%s gets message %" PRIu32 " while message %" PRIu32 " is pending elsewhere", receiver->name, number,
+                sent->previous_for_key);
+    }
+}
+
+static void check_owner_limit(struct process *receiver, const struct message *sent, uint32_t number) {
+    int owners = __builtin_popcountll(sent->receivers);
+    count_check(receiver->world, MESSAGE_OWNERS);
+    if (owners > 1) {
+        count_situation(receiver->world, MESSAGE_REDELIVERED);
+    }
+    if (owners > OWNERS_MAX) {
+        violate(receiver->world, MESSAGE_OWNERS, about(number), "%s is owner number %d that gets message %" PRIu32,
+                receiver->name, owners, number);
+    }
+}
+
+bool messages_on_message(struct process *receiver, const struct selkie_node_message *message) {
+    struct world *world = receiver->world;
+    uint32_t number = message->number;
+    struct message *sent = messages_find(world, number);
+    trace_about(receiver, TOPIC_MESSAGES, number, "gets message %" PRIu32, number);
+    count_check(world, MESSAGE_INTACT);
+    if (!is_intact(sent, message) ||
+        (sent->kind == MESSAGE_DIRECT && (receiver->addresses & bit(sent->address)) == 0)) {
+        violate(world, MESSAGE_INTACT, about(number), "%s gets message %" PRIu32 ", which was not sent to it like this",
+                receiver->name, number);
+        return false;
+    }
+    count_check(world, MESSAGE_ONCE);
+    if ((sent->receivers & bit(receiver->index)) != 0) {
+        violate(world, MESSAGE_ONCE, about(number), "%s gets message %" PRIu32 " of %s twice", receiver->name, number,
+                sent->sender->name);
+        return true;
+    }
+    sent->receivers |= bit(receiver->index);
+    check_sender_order(receiver, sent, number);
+    if (sent->kind == MESSAGE_TO_OWNER) {
+        check_key_order(receiver, sent, number);
+        check_owner_limit(receiver, sent, number);
+    }
+    return true;
+}
+
+/* ---- Accounting ---- */
+
+static void account_for(struct message *message, uint64_t addresses) {
+    message->outstanding &= message->kind == MESSAGE_TO_OWNER ? 0 : ~addresses;
+}
+
+void messages_on_handled(struct process *receiver, uint32_t number) {
+    trace_about(receiver, TOPIC_MESSAGES, number, "has handled message %" PRIu32, number);
+    account_for(messages_find(receiver->world, number), receiver->addresses);
+}
+
+/* BUSY is reported once for a message to all "and those after it". Those that the receiver got do not count. */
+static void account_for_skipped(struct process *sender, uint32_t first_number, unsigned address) {
+    struct world *world = sender->world;
+    for (uint32_t number = first_number; number <= world->messages.count; number++) {
+        struct message *message = messages_find(world, number);
+        if (message->sender == sender && message->kind == MESSAGE_TO_ALL) {
+            account_for(message, bit(address));
+        }
+    }
+}
+
+void messages_on_lost(struct process *sender, unsigned address, int why, const struct selkie_node_message *message) {
+    struct world *world = sender->world;
+    uint32_t number = message->number;
+    struct message *sent = messages_find(world, number);
+    trace_about(sender, TOPIC_MESSAGES, number, "is told that message %" PRIu32 " to %s is lost: %s", number,
+                network_name(world, address), selkie_node_error_name(why));
+    count_situation(world, MESSAGE_LOST);
+    if (!is_intact(sent, message) || sent->sender != sender) {
+        violate(world, MESSAGE_INTACT, about(number), "%s is told of message %" PRIu32 ", which it did not send",
+                sender->name, number);
+        return;
+    }
+    if (world->phase == PHASE_CALM) {
+        violate(world, MESSAGE_CALM, about(number), "%s loses message %" PRIu32 " without any fault: %s", sender->name,
+                number, selkie_node_error_name(why));
+    }
+    account_for(sent, bit(address));
+    if (why == SELKIE_NODE_E_BUSY && sent->kind == MESSAGE_TO_ALL) {
+        account_for_skipped(sender, number, address);
+    }
+}
+
+static void check_accounted(struct world *world) {
+    struct message_history *history = &world->messages;
+    for (; history->accounted < history->count; history->accounted++) {
+        const struct message *message = &history->items[history->accounted];
+        uint32_t number = (uint32_t)history->accounted + 1;
+        if (message->sender->node == NULL) {
+            continue;
+        }
+        count_check(world, MESSAGE_ACCOUNTED);
+        if (message->outstanding != 0) {
+            unsigned address = (unsigned)__builtin_ctzll(message->outstanding);
+            report_unsettled(world, MESSAGE_ACCOUNTED, about(number),
+                             "message %" PRIu32 " of %s to %s is neither handled nor reported as lost", number,
+                             message->sender->name,
+                             message->kind == MESSAGE_TO_OWNER ? "an owner" : network_name(world, address));
+            return;
+        }
+    }
+}
+
+static void check_counters(const struct process *process) {
+    struct selkie_node_stats stats;
+    selkie_node_get_stats(process->node, &stats);
+    count_check(process->world, MESSAGE_COUNTERS);
+    if (stats.messages_sent != stats.messages_handled + stats.messages_lost) {
+        report_unsettled(process->world, MESSAGE_COUNTERS, NO_SUBJECTS,
+                         "%s counts %" PRIu64 " messages as sent, %" PRIu64 " as handled and %" PRIu64 " as lost",
+                         process->name, stats.messages_sent, stats.messages_handled, stats.messages_lost);
+    }
+}
+
+void messages_check_settled(struct world *world) {
+    check_accounted(world);
+    FOR_EACH_PROCESS(world, process) {
+        check_counters(process);
+    }
+}

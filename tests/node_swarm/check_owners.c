@@ -1,0 +1,73 @@
+/* Compares the owners that processes name; check_owners.h states the invariants. */
+#include "check_owners.h"
+
+#include <string.h>
+
+#include "workload.h"
+#include "world.h"
+
+struct ownership {
+    const struct process *process;
+    uint64_t list_hash;
+    struct selkie_inet key_owners[3], job_owners[3]; /* zero where there are fewer */
+};
+
+static bool is_agent(const struct world *world, const struct selkie_inet *address) {
+    return world->network.machine_at[network_address(address)]->plan->role == ROLE_AGENT;
+}
+
+static void check_job_owner(const struct process *process, const struct selkie_inet *owner) {
+    struct selkie_cursor cursor = {0};
+    struct selkie_node_member member;
+    bool has_agent = false;
+    while (selkie_node_next(process->node, &cursor, &member)) {
+        if (!members_is_live(member.status)) {
+            continue;
+        }
+        if (member.name[0] == '\0') {
+            return; /* until a member's data has arrived, nobody knows whether it is an agent */
+        }
+        const char *weight = selkie_node_tag(&member, "weight");
+        has_agent |= is_agent(process->world, &member.address) && (weight == NULL || strcmp(weight, "0") != 0);
+    }
+    count_check(process->world, OWNERS_JOBS);
+    if (owner != NULL ? !is_agent(process->world, owner) : has_agent) {
+        violate(process->world, OWNERS_JOBS, NO_SUBJECTS, "%s gives a job to %s, and not to an agent", process->name,
+                owner != NULL ? network_name(process->world, network_address(owner)) : "nobody");
+    }
+}
+
+static struct ownership find_owners(const struct process *process, unsigned char key) {
+    struct ownership found = {.process = process, .list_hash = members_hash_list(process)};
+    size_t alive;
+    selkie_node_owners(process->node, &key, 1, workload_among(key), found.key_owners, COUNT_OF(found.key_owners));
+    size_t count =
+        selkie_node_job_owners(process->node, &key, 1, NULL, found.job_owners, COUNT_OF(found.job_owners), &alive);
+    check_job_owner(process, count > 0 ? &found.job_owners[0] : NULL);
+    return found;
+}
+
+static void check_agreement(struct world *world, const struct ownership *a, const struct ownership *b) {
+    bool same_for_key = memcmp(a->key_owners, b->key_owners, sizeof a->key_owners) == 0;
+    bool same_for_job = memcmp(a->job_owners, b->job_owners, sizeof a->job_owners) == 0;
+    count_check(world, OWNERS_AGREE);
+    if (!same_for_key || !same_for_job) {
+        violate(world, OWNERS_AGREE, NO_SUBJECTS, "%s and %s have the same member list, but other owners for a %s",
+                a->process->name, b->process->name, same_for_key ? "job" : "key");
+    }
+}
+
+void owners_check(struct world *world) {
+    struct ownership found[MACHINES_MAX];
+    size_t count = 0;
+    unsigned char key = (unsigned char)draw_number(&world->host_draw);
+    FOR_EACH_PROCESS(world, process) {
+        found[count] = find_owners(process, key);
+        for (size_t i = 0; i < count; i++) {
+            if (found[i].list_hash == found[count].list_hash) {
+                check_agreement(world, &found[i], &found[count]);
+            }
+        }
+        count++;
+    }
+}

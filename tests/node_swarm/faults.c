@@ -1,0 +1,532 @@
+/* Injects faults at random times. No schedule is scripted, but the dice are loaded: faults prefer the leader, come in
+ * quick succession, and often last about as long as a lease or a failure detection. */
+#include "faults.h"
+
+#include <inttypes.h>
+
+#include "workload.h"
+#include "world.h"
+
+#define DELAY_MAX_US SELKIE_S(4)
+
+/* The extreme rates of clocks. They differ by 3 %, which is the most that the leader's lease allows. */
+enum { CLOCK_RATE_MIN = 985000, CLOCK_RATE_MAX = 1014550 };
+
+/* A fault that is about to be injected. */
+struct fault {
+    struct world *world;
+    struct draw *draw;
+    struct machine *machine; /* the victim */
+    struct process *process; /* its process, or NULL */
+    uint64_t until_us;       /* for faults that last */
+};
+
+/* ---- Dice ---- */
+
+static uint64_t draw_end(struct world *world) {
+    static const uint32_t ranges_ms[][2] = {{1, 300}, {300, 2500}, {2500, 4500}, {4500, 10000}, {8000, 20000}};
+    const uint32_t *range_ms = ranges_ms[draw_below(&world->fault_draw, COUNT_OF(ranges_ms))];
+    uint64_t end_us = world->now_us + draw_between(&world->fault_draw, SELKIE_MS(range_ms[0]), SELKIE_MS(range_ms[1]));
+    uint64_t last_us =
+        world->plan->faults_until_us > world->now_us ? world->plan->faults_until_us : world->now_us + 1000;
+    return end_us < last_us ? end_us : last_us;
+}
+
+static struct machine *draw_machine(struct world *world) {
+    return &world->machines[draw_below(&world->fault_draw, world->plan->machine_count)];
+}
+
+static struct machine *draw_other_machine(const struct fault *fault) {
+    unsigned count = fault->world->plan->machine_count;
+    return &fault->world->machines[(fault->machine->index + 1 + draw_below(fault->draw, count - 1)) % count];
+}
+
+static struct machine *draw_victim(struct world *world) {
+    const struct process *leader = world->leaders.latest;
+    return leader != NULL && draw_chance(&world->fault_draw, 40) ? leader->machine : draw_machine(world);
+}
+
+static uint64_t all_machines(const struct fault *fault) {
+    return bit(fault->world->plan->machine_count) - 1;
+}
+
+/* Returns a set of machines with the victim, and without at least one other machine. */
+static uint64_t draw_side(const struct fault *fault) {
+    uint64_t side = draw_chance(fault->draw, 50) ? 0 : draw_number(fault->draw) & all_machines(fault);
+    return (side | bit(fault->machine->index)) & ~bit(draw_other_machine(fault)->index);
+}
+
+/* ---- Processes ---- */
+
+bool faults_can_end_process(const struct world *world) {
+    return world->process_count + MACHINES_MAX < PROCESSES_MAX;
+}
+
+void faults_schedule_restart(struct world *world, struct machine *machine) {
+    process_start_at(world, machine, draw_end(world));
+}
+
+static bool end_process(const struct fault *fault, const char *how, bool machine_stays_up) {
+    if (fault->process == NULL || !faults_can_end_process(fault->world)) {
+        return false;
+    }
+    trace(fault->world, TOPIC_FAULTS, fault->process, "%s", how);
+    fault->machine->refuses_datagrams = machine_stays_up;
+    process_end(fault->process);
+    return true;
+}
+
+static bool restart_process(const struct fault *fault, const char *how, bool machine_stays_up) {
+    bool ended = end_process(fault, how, machine_stays_up);
+    if (ended) {
+        faults_schedule_restart(fault->world, fault->machine);
+    }
+    return ended;
+}
+
+static bool inject_crash(const struct fault *fault) {
+    return restart_process(fault, "crashes with its machine", false);
+}
+
+static bool inject_kill(const struct fault *fault) {
+    return restart_process(fault, "is killed", true);
+}
+
+static bool inject_mass_restart(const struct fault *fault) {
+    uint64_t spared = draw_chance(fault->draw, 70) ? draw_side(fault) : 0;
+    bool any = false;
+    FOR_EACH_PROCESS(fault->world, process) {
+        const struct fault one = {fault->world, fault->draw, process->machine, process, 0};
+        if ((spared & bit(one.machine->index)) == 0 && end_process(&one, "is killed in a mass restart", true)) {
+            process_start_at(one.world, one.machine, one.world->now_us + draw_between(one.draw, 1000, SELKIE_MS(300)));
+            any = true;
+        }
+    }
+    return any;
+}
+
+static bool inject_lost_snapshot(const struct fault *fault) {
+    if (!restart_process(fault, "is killed, and its snapshot is deleted", true)) {
+        return false;
+    }
+    fault->machine->snapshot.size = 0;
+    fault->world->leaders.snapshot_was_wrong = true;
+    return true;
+}
+
+static bool inject_old_snapshot(const struct fault *fault) {
+    struct machine *machine = fault->machine;
+    if (machine->backup.size == 0 || !restart_process(fault, "is killed, and an old snapshot is restored", true)) {
+        return false;
+    }
+    snapshot_set(&machine->snapshot, machine->backup.bytes, machine->backup.size);
+    fault->world->leaders.snapshot_was_wrong = true;
+    return true;
+}
+
+static bool has_free_address(const struct fault *fault) {
+    return fault->world->network.address_count < ADDRESSES_MAX;
+}
+
+static bool inject_new_address(const struct fault *fault) {
+    if (!has_free_address(fault) || !restart_process(fault, "is killed, and its machine gets a new address", true)) {
+        return false;
+    }
+    network_assign_address(fault->world, fault->machine);
+    return true;
+}
+
+/* Enough machines remain for a cluster and for a quorum, so the liveness invariants still apply. */
+static bool inject_lost_machine(const struct fault *fault) {
+    const struct plan *plan = fault->world->plan;
+    unsigned machines = 0, candidates = 0;
+    for (unsigned i = 0; i < plan->machine_count; i++) {
+        bool remains = i != fault->machine->index && !fault->world->machines[i].is_lost;
+        machines += remains;
+        candidates += remains && plan->machines[i].is_candidate;
+    }
+    if (machines < 2 || candidates == 0 || candidates < plan->quorum ||
+        !end_process(fault, "is gone for good", false)) {
+        return false;
+    }
+    fault->machine->is_lost = true;
+    return true;
+}
+
+static bool can_be_called(const struct process *process) {
+    return process_is_responsive(process) && !process->is_leaving;
+}
+
+static bool inject_leave(const struct fault *fault) {
+    if (!can_be_called(fault->process) || !faults_can_end_process(fault->world)) {
+        return false;
+    }
+    trace(fault->world, TOPIC_FAULTS, fault->process, "leaves");
+    process_leave(fault->process, draw_between(fault->draw, SELKIE_MS(100), SELKIE_S(5)));
+    return true;
+}
+
+static bool inject_move(const struct fault *fault) {
+    if (!can_be_called(fault->process) || !has_free_address(fault)) {
+        return false;
+    }
+    process_move(fault->process);
+    return true;
+}
+
+static bool inject_pause(const struct fault *fault) {
+    if (!process_is_responsive(fault->process)) {
+        return false;
+    }
+    trace(fault->world, TOPIC_FAULTS, fault->process, "is paused until %.3f", seconds(fault->until_us));
+    fault->process->paused_until_us = fault->until_us;
+    return true;
+}
+
+/* ---- Operators ---- */
+
+static bool inject_force_leave(const struct fault *fault) {
+    struct process *caller = draw_other_machine(fault)->process;
+    const struct selkie_inet victim = network_inet(fault->world, fault->machine->address);
+    if (!can_be_called(caller)) {
+        return false;
+    }
+    trace(fault->world, TOPIC_FAULTS, caller, "declares that %s left",
+          network_name(fault->world, fault->machine->address));
+    int error = selkie_node_force_leave(caller->node, &victim);
+    process_after_call(caller);
+    return error == 0;
+}
+
+static void restore_candidate(struct world *world, const struct action *action) {
+    struct process *process = action->process;
+    if (process->node == NULL || process->is_leaving) {
+        return;
+    }
+    if (!process_is_responsive(process) || selkie_node_set_can_lead(process->node, true, world->plan->quorum) != 0) {
+        world_schedule(world, world->now_us + SELKIE_MS(100), *action);
+        return;
+    }
+    trace(world, TOPIC_FAULTS, process, "is a candidate again");
+    process_after_call(process);
+}
+
+static bool inject_step_down(const struct fault *fault) {
+    if (!can_be_called(fault->process) || !fault->machine->plan->is_candidate) {
+        return false;
+    }
+    trace(fault->world, TOPIC_FAULTS, fault->process, "stops being a candidate");
+    int error = selkie_node_set_can_lead(fault->process->node, false, fault->world->plan->quorum);
+    process_after_call(fault->process);
+    world_schedule(fault->world, fault->until_us, (struct action){.run = restore_candidate, .process = fault->process});
+    return error == 0;
+}
+
+enum rotation_stage { ADD_KEY, USE_KEY, REMOVE_KEY, ROTATION_STAGE_COUNT };
+
+/* Changes the keys of a machine's node and key file. Returns false if it has to be tried again. */
+static bool rotate_machine(struct world *world, struct machine *machine, enum rotation_stage stage) {
+    static int (*const calls[])(selkie_node *, const unsigned char *) = {selkie_node_add_key, selkie_node_use_key,
+                                                                         selkie_node_remove_key};
+    uint32_t new_key = world->rotations, old_key = new_key - 1;
+    if (machine->process != NULL) {
+        unsigned char key[SELKIE_KEY_SIZE];
+        process_make_key(stage == REMOVE_KEY ? old_key : new_key, key);
+        if (!process_is_responsive(machine->process) || calls[stage](machine->process->node, key) != 0) {
+            return false;
+        }
+    }
+    machine->keys[0] = stage == ADD_KEY ? old_key : new_key;
+    machine->keys[1] = stage == ADD_KEY ? new_key : old_key;
+    machine->key_count = stage == REMOVE_KEY ? 1 : 2;
+    return true;
+}
+
+/* action.number counts the steps: each stage visits all machines. */
+static void continue_rotation(struct world *world, const struct action *action) {
+    uint64_t count = world->plan->machine_count, step = action->number;
+    step += rotate_machine(world, &world->machines[step % count], (enum rotation_stage)(step / count));
+    if (step < ROTATION_STAGE_COUNT * count) {
+        world_schedule(world, world->now_us + draw_between(&world->fault_draw, 1, SELKIE_MS(400)),
+                       (struct action){.run = continue_rotation, .number = step});
+        return;
+    }
+    trace(world, TOPIC_FAULTS, NULL, "the key rotation is complete");
+    count_situation(world, KEY_ROTATED);
+    world->is_rotating = false;
+}
+
+static bool inject_key_rotation(const struct fault *fault) {
+    struct world *world = fault->world;
+    if (!world->plan->is_encrypted || world->is_rotating) {
+        return false;
+    }
+    trace(world, TOPIC_FAULTS, NULL, "a key rotation begins");
+    world->is_rotating = true;
+    world->rotations++;
+    world_schedule(world, world->now_us, (struct action){.run = continue_rotation});
+    return true;
+}
+
+/* ---- The network ---- */
+
+static const char *name_machines(uint64_t machines, char text[MACHINES_MAX + 1]) {
+    size_t length = 0;
+    for (unsigned i = 0; i < MACHINES_MAX; i++) {
+        if ((machines & bit(i)) != 0) {
+            text[length++] = (char)('a' + i);
+        }
+    }
+    text[length] = '\0';
+    return text;
+}
+
+/* Impairs the links from one set of machines to another. It never shortens an earlier fault. */
+static void impair(const struct fault *fault, uint64_t from, uint64_t to, enum impairment_kind kind, uint32_t amount) {
+    static const char *const texts[] = {"cut", "loss in %", "duplicates in %", "delay in us up to", "MTU"};
+    char from_text[MACHINES_MAX + 1], to_text[MACHINES_MAX + 1];
+    trace(fault->world, TOPIC_FAULTS, NULL, "links %s -> %s until %.3f: %s %.0" PRIu32, name_machines(from, from_text),
+          name_machines(to, to_text), seconds(fault->until_us), texts[kind], kind == LINK_CUT ? 0 : amount);
+    for (unsigned i = 0; i < MACHINES_MAX; i++) {
+        for (unsigned j = 0; j < MACHINES_MAX; j++) {
+            if (i != j && (from & bit(i)) != 0 && (to & bit(j)) != 0) {
+                struct impairment *link = &fault->world->network.links[i][j][kind];
+                *link =
+                    (struct impairment){fault->until_us > link->until_us ? fault->until_us : link->until_us, amount};
+            }
+        }
+    }
+}
+
+static void cut_both_ways(const struct fault *fault, uint64_t one, uint64_t other) {
+    impair(fault, one, other, LINK_CUT, 1);
+    impair(fault, other, one, LINK_CUT, 1);
+}
+
+/* Impairs all links, those from the victim, or those to the victim. */
+static bool impair_some_links(const struct fault *fault, enum impairment_kind kind, uint32_t least, uint32_t most) {
+    uint64_t all = all_machines(fault), victim = bit(fault->machine->index);
+    uint32_t choice = draw_below(fault->draw, 3);
+    uint32_t amount = (uint32_t)draw_between(fault->draw, least, most);
+    impair(fault, choice == 1 ? victim : all, choice == 2 ? victim : all, kind, amount);
+    return true;
+}
+
+static bool inject_partition(const struct fault *fault) {
+    uint64_t side = draw_side(fault);
+    cut_both_ways(fault, side, all_machines(fault) & ~side);
+    return true;
+}
+
+static bool inject_one_way_partition(const struct fault *fault) {
+    uint64_t side = draw_side(fault);
+    uint64_t from = draw_chance(fault->draw, 50) ? side : all_machines(fault) & ~side;
+    impair(fault, from, all_machines(fault) & ~from, LINK_CUT, 1);
+    return true;
+}
+
+/* Two sides cannot reach each other, but both reach the bridge. */
+static bool inject_bridged_partition(const struct fault *fault) {
+    uint64_t bridge = bit(draw_other_machine(fault)->index);
+    uint64_t side = draw_side(fault) & ~bridge, other_side = all_machines(fault) & ~side & ~bridge;
+    if (other_side == 0) {
+        return false;
+    }
+    cut_both_ways(fault, side, other_side);
+    return true;
+}
+
+static bool inject_loss(const struct fault *fault) {
+    return impair_some_links(fault, LINK_LOSS, 2, 60);
+}
+
+static bool inject_duplicates(const struct fault *fault) {
+    return impair_some_links(fault, LINK_DUPLICATES, 10, 100);
+}
+
+static bool inject_reordering(const struct fault *fault) {
+    return impair_some_links(fault, LINK_DELAY, 1000, draw_chance(fault->draw, 50) ? SELKIE_MS(200) : DELAY_MAX_US);
+}
+
+static bool inject_small_mtu(const struct fault *fault) {
+    return impair_some_links(fault, LINK_MTU, 300, fault->world->plan->max_datagram_size - 1);
+}
+
+static void replay_datagram(struct world *world, const struct action *action) {
+    (void)action;
+    replay_recorded_datagram(world);
+}
+
+static bool inject_replay(const struct fault *fault) {
+    struct world *world = fault->world;
+    if (!world->plan->is_encrypted) {
+        return false; /* replay protection needs a key */
+    }
+    trace(world, TOPIC_FAULTS, NULL, "recorded datagrams are replayed until %.3f", seconds(fault->until_us));
+    for (unsigned i = 0; i < 40; i++) {
+        world_schedule(world, draw_between(fault->draw, world->now_us, fault->until_us),
+                       (struct action){.run = replay_datagram});
+    }
+    return true;
+}
+
+/* ---- Clocks ---- */
+
+/* A node reads the wall clock only when it starts or moves, so this fault usually comes with a restart. */
+static bool inject_wrong_clock(const struct fault *fault) {
+    static const uint32_t ranges_ms[] = {0, 2000, 60000, 86400000};
+    uint64_t range_ms = ranges_ms[draw_below(fault->draw, COUNT_OF(ranges_ms))];
+    int64_t error_ms = (int64_t)draw_between(fault->draw, 0, 2 * range_ms) - (int64_t)range_ms;
+    fault->machine->wall_clock_error_ms = error_ms;
+    fault->world->leaders.wall_clock_was_wrong |= error_ms != 0;
+    trace(fault->world, TOPIC_FAULTS, NULL, "the wall clock of %s is off by %" PRId64 " ms", fault->machine->name,
+          error_ms);
+    if (draw_chance(fault->draw, 70)) {
+        (void)restart_process(fault, "is killed", true);
+    }
+    return true;
+}
+
+/* The worst case for a lease is a slow leader among fast voters. Clocks keep their rates when the faults end. */
+static bool inject_clock_drift(const struct fault *fault) {
+    struct world *world = fault->world;
+    bool is_worst_case = draw_chance(fault->draw, 60);
+    for (unsigned i = 0; i < world->plan->machine_count; i++) {
+        struct clock *clock = &world->machines[i].clock;
+        uint64_t extreme_rate = i == fault->machine->index ? CLOCK_RATE_MIN : CLOCK_RATE_MAX;
+        uint64_t rate = is_worst_case ? extreme_rate : draw_between(fault->draw, CLOCK_RATE_MIN, CLOCK_RATE_MAX);
+        *clock = (struct clock){clock_local_time(clock, world->now_us), world->now_us, rate};
+        trace(world, TOPIC_FAULTS, NULL, "the clock of %s runs at %.4f", world->machines[i].name, seconds(rate));
+    }
+    return true;
+}
+
+/* ---- Load ---- */
+
+static bool inject_slow_receiver(const struct fault *fault) {
+    if (fault->machine->plan->confirm_within_us == 0) {
+        return false;
+    }
+    trace(fault->world, TOPIC_FAULTS, NULL, "%s confirms no messages until %.3f", fault->machine->name,
+          seconds(fault->until_us));
+    fault->machine->slow_until_us = fault->until_us;
+    return true;
+}
+
+/* Some members send to the victim until their queues are full, often while the victim is slow. */
+static bool inject_full_queues(const struct fault *fault) {
+    if (fault->machine->plan->role != ROLE_RECEIVER) {
+        return false;
+    }
+    if (draw_chance(fault->draw, 70)) {
+        (void)inject_slow_receiver(fault);
+    }
+    bool any = false;
+    FOR_EACH_PROCESS(fault->world, sender) {
+        if (can_be_called(sender) && draw_chance(fault->draw, 50)) {
+            any |= workload_flood_messages(sender, fault->machine->address);
+        }
+    }
+    return any;
+}
+
+static bool inject_event_storm(const struct fault *fault) {
+    return can_be_called(fault->process) && workload_flood_events(fault->process);
+}
+
+static bool inject_poison_message(const struct fault *fault) {
+    return can_be_called(fault->process) && workload_send_poison(fault->process);
+}
+
+static bool inject_failing_allocations(const struct fault *fault) {
+    struct machine *machine = fault->machine;
+    machine->allocations_fail_until_us = fault->until_us;
+    machine->allocation_failure_percent = (unsigned)draw_between(fault->draw, 2, 70);
+    trace(fault->world, TOPIC_FAULTS, NULL, "%u %% of the allocations on %s fail until %.3f",
+          machine->allocation_failure_percent, machine->name, seconds(fault->until_us));
+    return true;
+}
+
+/* ---- The schedule ---- */
+
+static const struct {
+    const char *name;
+    unsigned weight;
+    bool (*inject)(const struct fault *fault); /* false: the fault is not possible now */
+} kinds[] = {
+    {"crash", 1, inject_crash},
+    {"kill", 1, inject_kill},
+    {"mass-restart", 1, inject_mass_restart},
+    {"lost-snapshot", 1, inject_lost_snapshot},
+    {"old-snapshot", 1, inject_old_snapshot},
+    {"new-address", 1, inject_new_address},
+    {"lost-machine", 1, inject_lost_machine},
+    {"leave", 2, inject_leave},
+    {"move", 1, inject_move},
+    {"pause", 3, inject_pause},
+    {"force-leave", 1, inject_force_leave},
+    {"step-down", 1, inject_step_down},
+    {"key-rotation", 1, inject_key_rotation},
+    {"partition", 2, inject_partition},
+    {"one-way-partition", 1, inject_one_way_partition},
+    {"bridged-partition", 2, inject_bridged_partition},
+    {"loss", 1, inject_loss},
+    {"duplicates", 1, inject_duplicates},
+    {"reordering", 1, inject_reordering},
+    {"small-mtu", 1, inject_small_mtu},
+    {"replay", 1, inject_replay},
+    {"wrong-clock", 1, inject_wrong_clock},
+    {"clock-drift", 1, inject_clock_drift},
+    {"slow-receiver", 1, inject_slow_receiver},
+    {"full-queues", 2, inject_full_queues},
+    {"event-storm", 1, inject_event_storm},
+    {"poison-message", 1, inject_poison_message},
+    {"failing-allocations", 1, inject_failing_allocations},
+};
+
+_Static_assert(COUNT_OF(kinds) == FAULT_KIND_COUNT, "FAULT_KIND_COUNT is the size of this table");
+
+const char *fault_name(unsigned kind) {
+    return kinds[kind].name;
+}
+
+unsigned fault_weight(unsigned kind) {
+    return kinds[kind].weight;
+}
+
+static unsigned draw_kind(struct world *world) {
+    for (;;) {
+        unsigned kind = draw_below(&world->fault_draw, FAULT_KIND_COUNT);
+        if ((world->plan->fault_kinds & bit(kind)) != 0 && draw_chance(&world->fault_draw, 25 * kinds[kind].weight)) {
+            return kind;
+        }
+    }
+}
+
+static void inject_fault(struct world *world, const struct action *action) {
+    struct draw *draw = &world->fault_draw;
+    struct fault fault = {.world = world, .draw = draw, .machine = draw_victim(world)};
+    fault.process = fault.machine->process;
+    fault.until_us = draw_end(world);
+    unsigned kind = draw_kind(world);
+    world->result->coverage.faults[kind] += kinds[kind].inject(&fault);
+
+    uint64_t longest_gap_us = draw_chance(draw, 30) ? SELKIE_MS(100) : 3 * world->plan->fault_every_us;
+    uint64_t next_us = world->now_us + draw_between(draw, 0, longest_gap_us);
+    if (next_us < world->plan->faults_until_us) {
+        world_schedule(world, next_us, *action);
+    }
+}
+
+void faults_start(struct world *world) {
+    world_schedule(world, world->plan->faults_from_us, (struct action){.run = inject_fault});
+}
+
+bool faults_have_ended(struct world *world) {
+    for (unsigned i = 0; i < world->plan->machine_count; i++) {
+        if (!world->machines[i].is_lost && !can_be_called(world->machines[i].process)) {
+            return false;
+        }
+    }
+    return !world->is_rotating && world->now_us >= world->plan->faults_until_us + DELAY_MAX_US;
+}

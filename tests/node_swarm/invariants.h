@@ -1,0 +1,91 @@
+/* The list of invariants, and how the files check_*.c report that one was checked or violated. */
+#ifndef NODE_SWARM_INVARIANTS_H
+#define NODE_SWARM_INVARIANTS_H
+
+#include "trace.h"
+
+/* Identifier, name, and the topics of the trace that explain a violation. */
+#define INVARIANTS(X)                                                                                                  \
+    X(LEADER_LEASE, "leader-lease", TOPIC_LEADER)                                                                      \
+    X(LEADER_TERMS, "leader-terms", TOPIC_LEADER)                                                                      \
+    X(LEADER_NOTIFIED, "leader-notified", TOPIC_LEADER)                                                                \
+    X(LEADER_ELECTED, "leader-elected", TOPIC_LEADER | TOPIC_MEMBERS)                                                  \
+    X(LEADER_HIGHEST, "leader-highest-term", TOPIC_LEADER)                                                             \
+    X(LEADER_STABLE, "leader-stable", TOPIC_LEADER | TOPIC_TAGS)                                                       \
+    X(MESSAGE_INTACT, "message-intact", TOPIC_MESSAGES)                                                                \
+    X(MESSAGE_ONCE, "message-once", TOPIC_MESSAGES | TOPIC_MEMBERS)                                                    \
+    X(MESSAGE_ORDER, "message-order", TOPIC_MESSAGES | TOPIC_MEMBERS)                                                  \
+    X(MESSAGE_KEY_ORDER, "message-key-order", TOPIC_MESSAGES | TOPIC_MEMBERS | TOPIC_TAGS)                             \
+    X(MESSAGE_OWNERS, "message-owner-limit", TOPIC_MESSAGES | TOPIC_MEMBERS)                                           \
+    X(MESSAGE_ACCOUNTED, "message-accounted", TOPIC_MESSAGES | TOPIC_MEMBERS)                                          \
+    X(MESSAGE_COUNTERS, "message-counters", TOPIC_MEMBERS | TOPIC_LOG)                                                 \
+    X(MESSAGE_CALM, "message-calm", TOPIC_MESSAGES | TOPIC_MEMBERS)                                                    \
+    X(EVENT_INTACT, "event-intact", TOPIC_EVENTS)                                                                      \
+    X(EVENT_ONCE, "event-once", TOPIC_EVENTS | TOPIC_MEMBERS)                                                          \
+    X(EVENT_DELIVERED, "event-delivered", TOPIC_EVENTS | TOPIC_MEMBERS)                                                \
+    X(REPLAY_INERT, "replay-inert", TOPIC_REPLAY)                                                                      \
+    X(MEMBERS_SEQUENCE, "members-sequence", TOPIC_MEMBERS)                                                             \
+    X(MEMBERS_ADD_UP, "members-add-up", TOPIC_MEMBERS | TOPIC_TAGS)                                                    \
+    X(MEMBERS_CONVERGE, "members-converge", TOPIC_MEMBERS | TOPIC_TAGS | TOPIC_LOG)                                    \
+    X(OWNERS_AGREE, "owners-agree", TOPIC_MEMBERS | TOPIC_TAGS)                                                        \
+    X(OWNERS_JOBS, "owners-jobs", TOPIC_MEMBERS | TOPIC_TAGS)                                                          \
+    X(MEMORY_LIMIT, "memory-limit", TOPIC_MEMBERS)                                                                     \
+    X(MEMORY_FREED, "memory-freed", TOPIC_MEMBERS)                                                                     \
+    X(NODE_CONTRACT, "node-contract", TOPIC_MEMBERS | TOPIC_LOG)                                                       \
+    X(DETERMINISM, "determinism", 0)
+
+enum invariant {
+#define X(identifier, name, topics) identifier,
+    INVARIANTS(X)
+#undef X
+        INVARIANT_COUNT
+};
+
+/* Rare situations without which the invariants would hold trivially. */
+#define SITUATIONS(X)                                                                                                  \
+    X(LEADER_CHANGED, "leader-changed")                                                                                \
+    X(LEADER_REPLACED_WHILE_PAUSED, "leader-replaced-while-paused")                                                    \
+    X(TERMS_RELY_ON_SNAPSHOTS, "terms-rely-on-snapshots")                                                              \
+    X(TERMS_RELY_ON_CLOCKS, "terms-rely-on-clocks")                                                                    \
+    X(QUEUE_FULL, "queue-full")                                                                                        \
+    X(MESSAGE_LOST, "message-lost")                                                                                    \
+    X(MESSAGE_REDELIVERED, "message-redelivered")                                                                      \
+    X(EVENT_REPAIRED, "event-repaired")                                                                                \
+    X(LIVE_MEMBER_FAILED, "live-member-failed")                                                                        \
+    X(REPLAY_TO_OTHER_PROCESS, "replay-to-other-process")                                                              \
+    X(ALLOCATION_FAILED, "allocation-failed")                                                                          \
+    X(DATAGRAM_OVER_MTU, "datagram-over-mtu")                                                                          \
+    X(KEY_ROTATED, "key-rotated")
+
+enum situation {
+#define X(identifier, name) identifier,
+    SITUATIONS(X)
+#undef X
+        SITUATION_COUNT
+};
+
+/* The first violation of an invariant in a run. */
+struct violation {
+    bool happened;
+    uint64_t at_us;
+    struct subjects subjects;
+    char text[240];
+};
+
+const char *invariant_name(enum invariant invariant);
+unsigned invariant_topics(enum invariant invariant);
+const char *situation_name(enum situation situation);
+
+/* Counts that the precondition of an invariant held, so that a check could have failed. */
+void count_check(struct world *world, enum invariant invariant);
+void count_situation(struct world *world, enum situation situation);
+
+/* Reports that a safety invariant is violated. The run goes on. */
+void violate(struct world *world, enum invariant invariant, struct subjects subjects, const char *format, ...)
+    PRINTF_LIKE(4);
+
+/* Reports that a liveness invariant does not hold yet. That is a violation once the time to settle is over. */
+void report_unsettled(struct world *world, enum invariant invariant, struct subjects subjects, const char *format, ...)
+    PRINTF_LIKE(4);
+
+#endif

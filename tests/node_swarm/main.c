@@ -1,0 +1,278 @@
+/* The command line of the swarm: it runs seeds, explains failures, and prints a summary. README.md has an overview. */
+#include <errno.h>
+#include <inttypes.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "run.h"
+
+enum { EXIT_VIOLATION = 1, EXIT_USAGE = 2, LISTED_SEEDS_MAX = 8 };
+
+static const char usage[] =
+    "usage: node_swarm (--seed N | --seeds FROM COUNT | --file FILE) [OPTION...]\n"
+    "  --only PREFIX       report only the invariants whose names begin with PREFIX; may be repeated\n"
+    "  --trace             print everything that happens, apart from datagrams\n"
+    "  --datagrams         print everything that happens\n"
+    "  --quiet             print one line for each violation instead of a trace for the first, and no coverage\n"
+    "  --twice             run each seed twice, and compare the hashes of the traces\n"
+    "  --require-coverage  fail if a fault, an invariant or a rare situation was never exercised\n";
+
+struct arguments {
+    uint64_t first_seed, seed_count;
+    const char *file;
+    uint64_t invariants; /* the set of those that are reported */
+    unsigned topics;
+    bool is_quiet, runs_twice, requires_coverage;
+};
+
+struct summary {
+    uint64_t seeds, failed_seeds, duration_us;
+    uint64_t failures[INVARIANT_COUNT];
+    uint64_t first_failures[INVARIANT_COUNT][LISTED_SEEDS_MAX];
+    struct coverage coverage;
+};
+
+/* ---- One seed ---- */
+
+static char crash_report[80];
+
+static void report_crash(int signal_number) {
+    (void)!write(STDERR_FILENO, crash_report, strlen(crash_report));
+    signal(signal_number, SIG_DFL);
+    raise(signal_number);
+}
+
+/* Runs the seed again, and prints the part of its trace that leads to a violation. */
+static void explain_violation(const struct plan *plan, enum invariant invariant, const struct violation *violation) {
+    const struct trace_filter filter = {invariant_topics(invariant), violation->subjects, violation->at_us};
+    struct result result;
+    plan_print(plan);
+    run_plan(plan, &filter, &result);
+    printf("repeat with: node_swarm --seed %" PRIu64 " --only %s\n", plan->seed, invariant_name(invariant));
+}
+
+static void check_determinism(const struct plan *plan, struct result *result) {
+    struct result second;
+    run_plan(plan, &(struct trace_filter){0}, &second);
+    result->coverage.checks[DETERMINISM]++;
+    if (second.trace_hash != result->trace_hash) {
+        result->violations[DETERMINISM] = (struct violation){.happened = true, .text = "two runs differ"};
+    }
+}
+
+static void add_counts(uint64_t *sums, const uint64_t *counts, size_t count) {
+    for (size_t i = 0; i < count; i++) {
+        sums[i] += counts[i];
+    }
+}
+
+static void add_result(struct summary *summary, const struct result *result) {
+    summary->seeds++;
+    summary->duration_us += result->duration_us;
+    add_counts(summary->coverage.faults, result->coverage.faults, FAULT_KIND_COUNT);
+    add_counts(summary->coverage.checks, result->coverage.checks, INVARIANT_COUNT);
+    add_counts(summary->coverage.situations, result->coverage.situations, SITUATION_COUNT);
+}
+
+static void report_violations(const struct plan *plan, const struct result *result, const struct arguments *arguments,
+                              struct summary *summary) {
+    enum invariant earliest = INVARIANT_COUNT;
+    for (enum invariant i = 0; i < INVARIANT_COUNT; i++) {
+        const struct violation *violation = &result->violations[i];
+        if (!violation->happened || (arguments->invariants & bit(i)) == 0) {
+            continue;
+        }
+        printf("FAILED seed %" PRIu64 ", %s at %.3f s: %s\n", plan->seed, invariant_name(i), seconds(violation->at_us),
+               violation->text);
+        if (summary->failures[i] < LISTED_SEEDS_MAX) {
+            summary->first_failures[i][summary->failures[i]] = plan->seed;
+        }
+        summary->failures[i]++;
+        if (earliest == INVARIANT_COUNT || violation->at_us < result->violations[earliest].at_us) {
+            earliest = i;
+        }
+    }
+    if (earliest != INVARIANT_COUNT && summary->failed_seeds++ == 0 && !arguments->is_quiet && arguments->topics == 0) {
+        explain_violation(plan, earliest, &result->violations[earliest]);
+    }
+}
+
+static void run_seed(uint64_t seed, const struct arguments *arguments, struct summary *summary) {
+    struct plan plan;
+    struct result result;
+    snprintf(crash_report, sizeof crash_report, "FAILED seed %" PRIu64 ": ended by a signal\n", seed);
+    plan_draw(&plan, seed);
+    if (arguments->topics != 0) {
+        plan_print(&plan);
+    }
+    run_plan(&plan, &(struct trace_filter){.topics = arguments->topics, .until_us = NEVER}, &result);
+    if (arguments->runs_twice) {
+        check_determinism(&plan, &result);
+    }
+    if (arguments->seed_count == 1 || arguments->runs_twice) {
+        printf("seed %" PRIu64 ": trace hash %016" PRIx64 "\n", seed, result.trace_hash);
+    }
+    add_result(summary, &result);
+    report_violations(&plan, &result, arguments, summary);
+    fflush(stdout);
+}
+
+/* ---- The summary ---- */
+
+/* Returns 1 if the count is missing. */
+static unsigned print_count(const char *group, const char *name, uint64_t count) {
+    printf("  %-10s %-30s %10" PRIu64 "\n", group, name, count);
+    return count == 0;
+}
+
+/* Returns how many things were never exercised. */
+static unsigned print_coverage(const struct coverage *coverage) {
+    unsigned missing = 0;
+    for (unsigned i = 0; i < FAULT_KIND_COUNT; i++) {
+        missing += print_count("fault", fault_name(i), coverage->faults[i]);
+    }
+    for (enum invariant i = 0; i < INVARIANT_COUNT; i++) {
+        if (i != DETERMINISM) { /* which only --twice checks */
+            missing += print_count("invariant", invariant_name(i), coverage->checks[i]);
+        }
+    }
+    for (enum situation i = 0; i < SITUATION_COUNT; i++) {
+        missing += print_count("situation", situation_name(i), coverage->situations[i]);
+    }
+    return missing;
+}
+
+static void print_failures(const struct summary *summary) {
+    printf("%" PRIu64 " of %" PRIu64 " seeds failed; %.0f s simulated\n", summary->failed_seeds, summary->seeds,
+           seconds(summary->duration_us));
+    for (enum invariant i = 0; i < INVARIANT_COUNT; i++) {
+        if (summary->failures[i] == 0) {
+            continue;
+        }
+        printf("  %-22s %6" PRIu64 ", first:", invariant_name(i), summary->failures[i]);
+        for (uint64_t k = 0; k < summary->failures[i] && k < LISTED_SEEDS_MAX; k++) {
+            printf(" %" PRIu64, summary->first_failures[i][k]);
+        }
+        putchar('\n');
+    }
+}
+
+/* ---- The command line ---- */
+
+/* Parses a number that is followed by the end of the text or by white space. */
+static bool parse_number(const char *text, uint64_t *number) {
+    char *end;
+    errno = 0;
+    *number = strtoull(text, &end, 10);
+    return text[0] >= '0' && text[0] <= '9' && errno == 0 && (*end == '\0' || *end == ' ' || *end == '\n');
+}
+
+static bool select_invariants(const char *prefix, uint64_t *invariants) {
+    uint64_t selected = 0;
+    for (enum invariant i = 0; i < INVARIANT_COUNT; i++) {
+        selected |= strncmp(invariant_name(i), prefix, strlen(prefix)) == 0 ? bit(i) : 0;
+    }
+    *invariants |= selected;
+    return selected != 0;
+}
+
+static bool parse_switch(const char *word, struct arguments *arguments) {
+    if (strcmp(word, "--trace") == 0) {
+        arguments->topics |= TOPICS_ALL & ~TOPIC_DATAGRAMS;
+    } else if (strcmp(word, "--datagrams") == 0) {
+        arguments->topics = TOPICS_ALL;
+    } else if (strcmp(word, "--quiet") == 0) {
+        arguments->is_quiet = true;
+    } else if (strcmp(word, "--twice") == 0) {
+        arguments->runs_twice = true;
+    } else if (strcmp(word, "--require-coverage") == 0) {
+        arguments->requires_coverage = true;
+    } else {
+        return false;
+    }
+    return true;
+}
+
+/* Returns how many of the `count` words the option takes, or 0 if it is not valid. */
+static int parse_option(char **words, int count, struct arguments *arguments) {
+    if (count >= 3 && strcmp(words[0], "--seeds") == 0) {
+        return parse_number(words[1], &arguments->first_seed) && parse_number(words[2], &arguments->seed_count) ? 3 : 0;
+    }
+    if (count >= 2 && strcmp(words[0], "--seed") == 0) {
+        arguments->seed_count = 1;
+        return parse_number(words[1], &arguments->first_seed) ? 2 : 0;
+    }
+    if (count >= 2 && strcmp(words[0], "--file") == 0) {
+        arguments->file = words[1];
+        return 2;
+    }
+    if (count >= 2 && strcmp(words[0], "--only") == 0) {
+        return select_invariants(words[1], &arguments->invariants) ? 2 : 0;
+    }
+    return parse_switch(words[0], arguments) ? 1 : 0;
+}
+
+static bool parse_arguments(int argc, char **argv, struct arguments *arguments) {
+    for (int i = 1, taken; i < argc; i += taken) {
+        taken = parse_option(argv + i, argc - i, arguments);
+        if (taken == 0) {
+            fprintf(stderr, "node_swarm: %s is unknown, or its value is missing or not valid\n", argv[i]);
+            return false;
+        }
+    }
+    if (arguments->invariants == 0) {
+        arguments->invariants = bit(INVARIANT_COUNT) - 1;
+    }
+    return arguments->seed_count > 0 || arguments->file != NULL;
+}
+
+/* Each line of the file is a comment (#), or begins with a seed. */
+static bool run_file(const struct arguments *arguments, struct summary *summary) {
+    FILE *file = fopen(arguments->file, "r");
+    if (file == NULL) {
+        perror(arguments->file);
+        return false;
+    }
+    char line[512];
+    bool is_valid = true;
+    while (is_valid && fgets(line, sizeof line, file) != NULL) {
+        uint64_t seed;
+        if (parse_number(line, &seed)) {
+            run_seed(seed, arguments, summary);
+        } else if (line[0] != '#') {
+            fprintf(stderr, "node_swarm: %s: expected a seed or a comment: %s", arguments->file, line);
+            is_valid = false;
+        }
+    }
+    fclose(file);
+    return is_valid;
+}
+
+int main(int argc, char **argv) {
+    struct arguments arguments = {0};
+    struct summary summary = {0};
+    if (!parse_arguments(argc, argv, &arguments)) {
+        fputs(usage, stderr);
+        return EXIT_USAGE;
+    }
+    signal(SIGABRT, report_crash);
+    signal(SIGSEGV, report_crash);
+    signal(SIGTERM, report_crash); /* from a timeout: the seed hangs */
+    if (arguments.file != NULL && !run_file(&arguments, &summary)) {
+        return EXIT_USAGE;
+    }
+    for (uint64_t i = 0; i < arguments.seed_count; i++) {
+        run_seed(arguments.first_seed + i, &arguments, &summary);
+    }
+    bool shows_coverage = arguments.requires_coverage || (!arguments.is_quiet && summary.seeds > 1);
+    unsigned missing = shows_coverage ? print_coverage(&summary.coverage) : 0;
+    print_failures(&summary);
+    if (arguments.requires_coverage && missing > 0) {
+        printf("FAILED: %u of the counts above are 0\n", missing);
+        return EXIT_VIOLATION;
+    }
+    return summary.failed_seeds > 0 ? EXIT_VIOLATION : EXIT_SUCCESS;
+}

@@ -1,0 +1,140 @@
+/* Carries datagrams and ICMP errors between machines, and applies the faults of the links. */
+#include "network.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "world.h"
+
+enum { PORT = 7946, SOCKET_BUFFER_DATAGRAMS = 200 };
+
+/* ---- Addresses ---- */
+
+void network_assign_address(struct world *world, struct machine *machine) {
+    struct network *network = &world->network;
+    machine->address = network->address_count++;
+    network->machine_at[machine->address] = machine;
+    snprintf(network->address_names[machine->address], sizeof *network->address_names, "%s@%u", machine->name,
+             (unsigned char)(machine->address + 1));
+}
+
+struct selkie_inet network_inet(const struct world *world, unsigned address) {
+    static const struct selkie_inet ipv4 = {.ip = {[10] = 0xff, 0xff, 10}}, ipv6 = {.ip = {0xfd}};
+    struct selkie_inet inet = world->plan->is_ipv6 ? ipv6 : ipv4;
+    inet.ip[15] = (uint8_t)(address + 1);
+    selkie_inet_set_port(&inet, PORT);
+    return inet;
+}
+
+unsigned network_address(const struct selkie_inet *inet) {
+    return (inet->ip[15] - 1u) % ADDRESSES_MAX;
+}
+
+const char *network_name(const struct world *world, unsigned address) {
+    return world->network.address_names[address];
+}
+
+struct process *network_process_at(const struct world *world, unsigned address) {
+    const struct machine *machine = world->network.machine_at[address];
+    return machine->address == address ? machine->process : NULL;
+}
+
+/* ---- Links ---- */
+
+/* Returns the amount of a fault on the link between two addresses, or 0 if the link does not have the fault now. */
+static uint32_t impairment(const struct world *world, unsigned from, unsigned to, enum impairment_kind kind) {
+    const struct network *network = &world->network;
+    const struct impairment *link = network->links[network->machine_at[from]->index][network->machine_at[to]->index];
+    return world->now_us < link[kind].until_us ? link[kind].amount : 0;
+}
+
+static bool is_dropped(struct world *world, unsigned from, unsigned to, size_t size) {
+    uint32_t mtu = impairment(world, from, to, LINK_MTU);
+    if (mtu != 0 && size > mtu) {
+        count_situation(world, DATAGRAM_OVER_MTU);
+        return true;
+    }
+    return impairment(world, from, to, LINK_CUT) != 0 ||
+           draw_chance(&world->network.draw, impairment(world, from, to, LINK_LOSS));
+}
+
+static uint64_t draw_arrival(struct world *world, unsigned from, unsigned to) {
+    struct draw *draw = &world->network.draw;
+    uint64_t delay_us = draw_between(draw, world->plan->latency_us, 2 * world->plan->latency_us);
+    if (draw_chance(draw, 50)) {
+        delay_us += draw_between(draw, 0, impairment(world, from, to, LINK_DELAY));
+    }
+    return world->now_us + delay_us;
+}
+
+/* ---- Arrival ---- */
+
+static void deliver_refusal(struct world *world, const struct action *action) {
+    if (process_is_responsive(action->process)) {
+        const struct selkie_inet address = network_inet(world, (unsigned)action->number);
+        selkie_node_unreachable(action->process->node, &address);
+        process_after_call(action->process);
+    }
+}
+
+static void refuse(struct world *world, const struct datagram *datagram) {
+    const struct machine *machine = world->network.machine_at[datagram->to];
+    struct process *sender = network_process_at(world, datagram->from);
+    if (machine->address == datagram->to && machine->refuses_datagrams && sender != NULL &&
+        !is_dropped(world, datagram->to, datagram->from, 0)) {
+        world_schedule(world, draw_arrival(world, datagram->to, datagram->from),
+                       (struct action){.run = deliver_refusal, .process = sender, .number = datagram->to});
+    }
+}
+
+static void deliver_datagram(struct world *world, const struct action *action) {
+    struct datagram *datagram = action->datagram;
+    struct process *receiver = network_process_at(world, datagram->to);
+    if (receiver == NULL) {
+        refuse(world, datagram);
+    } else if (process_is_responsive(receiver)) {
+        receiver->buffered_datagrams = 0;
+        trace(world, TOPIC_DATAGRAMS, receiver, "receives %zu bytes from %s, first byte %u", datagram->size,
+              network_name(world, datagram->from), datagram->bytes[0]);
+        replay_receive_and_record(receiver, datagram);
+    } else if (receiver->buffered_datagrams++ < SOCKET_BUFFER_DATAGRAMS) {
+        world_schedule(world, receiver->paused_until_us, *action);
+        return;
+    }
+    free(datagram);
+}
+
+/* ---- Sending ---- */
+
+static void transmit(struct world *world, unsigned from, unsigned to, const void *bytes, size_t size) {
+    struct datagram *datagram = must_resize(NULL, sizeof *datagram + size);
+    *datagram = (struct datagram){.from = from, .to = to, .size = size};
+    memcpy(datagram->bytes, bytes, size);
+    world_schedule(world, draw_arrival(world, from, to),
+                   (struct action){.run = deliver_datagram, .datagram = datagram});
+}
+
+void network_send(struct process *sender, const struct selkie_inet *to_inet, const void *bytes, size_t size) {
+    struct world *world = sender->world;
+    unsigned from = sender->machine->address, to = network_address(to_inet);
+    const struct selkie_inet known = network_inet(world, to);
+    count_check(world, NODE_CONTRACT);
+    if (size == 0 || size > world->plan->max_datagram_size || to >= world->network.address_count ||
+        !selkie_inet_same_address(to_inet, &known)) {
+        violate(world, NODE_CONTRACT, NO_SUBJECTS, "%s sends %zu bytes: a wrong size, or to an invented address",
+                sender->name, size);
+        return;
+    }
+    bool dropped = is_dropped(world, from, to, size);
+    world->trace.hash = hash_bytes(world->trace.hash, bytes, size);
+    trace(world, TOPIC_DATAGRAMS, sender, "sends %zu bytes to %s%s", size, network_name(world, to),
+          dropped ? ": dropped" : "");
+    if (dropped) {
+        return;
+    }
+    transmit(world, from, to, bytes, size);
+    if (draw_chance(&world->network.draw, impairment(world, from, to, LINK_DUPLICATES))) {
+        transmit(world, from, to, bytes, size);
+    }
+}

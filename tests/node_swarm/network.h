@@ -1,0 +1,51 @@
+/* The simulated network: numbered addresses, and a link with its own faults for each direction between two machines. */
+#ifndef NODE_SWARM_NETWORK_H
+#define NODE_SWARM_NETWORK_H
+
+#include "basics.h"
+
+enum { DATAGRAM_SIZE_MAX = 1400 };
+
+struct datagram {
+    unsigned from, to; /* addresses */
+    size_t size;
+    unsigned char bytes[];
+};
+
+/* A fault of a link: `amount` applies until `until_us`. */
+struct impairment {
+    uint64_t until_us;
+    uint32_t amount;
+};
+
+enum impairment_kind {
+    LINK_CUT,
+    LINK_LOSS,       /* percent */
+    LINK_DUPLICATES, /* percent */
+    LINK_DELAY,      /* the highest extra delay in microseconds; datagrams overtake each other */
+    LINK_MTU,        /* larger datagrams are dropped */
+    IMPAIRMENT_KIND_COUNT
+};
+
+struct network {
+    struct draw draw;
+    struct impairment links[MACHINES_MAX][MACHINES_MAX][IMPAIRMENT_KIND_COUNT]; /* from, to */
+    struct machine *machine_at[ADDRESSES_MAX];
+    char address_names[ADDRESSES_MAX][8]; /* "b@4": address 4, which machine b has or had */
+    unsigned address_count;
+};
+
+/* Gives a machine an address that nobody had before. */
+void network_assign_address(struct world *world, struct machine *machine);
+
+/* Convert between the number of an address and its struct, which has generation 0. */
+struct selkie_inet network_inet(const struct world *world, unsigned address);
+unsigned network_address(const struct selkie_inet *inet);
+const char *network_name(const struct world *world, unsigned address);
+
+/* Returns the process that receives at an address now, or NULL. */
+struct process *network_process_at(const struct world *world, unsigned address);
+
+void network_send(struct process *sender, const struct selkie_inet *to, const void *bytes, size_t size);
+
+#endif

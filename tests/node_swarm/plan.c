@@ -1,0 +1,116 @@
+/* Draws the plan of a run, and prints it. */
+#include "plan.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "faults.h"
+#include "trace.h"
+
+#define DRAW_ONE_OF(draw, ...)                                                                                         \
+    ((const uint32_t[]){__VA_ARGS__})[draw_below(draw, COUNT_OF(((const uint32_t[]){__VA_ARGS__})))]
+
+bool plan_has_majority_quorum(const struct plan *plan) {
+    return 2 * plan->quorum > plan->candidate_count;
+}
+
+static void draw_machines(struct plan *plan, struct draw *draw) {
+    plan->machine_count = DRAW_ONE_OF(draw, 2, 3, 3, 3, 3, 4, 4, 5, 5, MACHINES_MAX);
+    plan->candidate_count = draw_chance(draw, 60) ? plan->machine_count : 1 + draw_below(draw, plan->machine_count);
+    unsigned receiver_percent = DRAW_ONE_OF(draw, 40, 80, 100, 100);
+    unsigned first_candidate = draw_below(draw, plan->machine_count);
+    for (unsigned i = 0; i < plan->machine_count; i++) {
+        struct machine_plan *machine = &plan->machines[i];
+        enum role other_role = draw_chance(draw, 70) ? ROLE_AGENT : ROLE_OBSERVER;
+        machine->role = draw_chance(draw, receiver_percent) ? ROLE_RECEIVER : other_role;
+        machine->is_candidate = (first_candidate + i) % plan->machine_count < plan->candidate_count;
+        machine->wants_moves = draw_chance(draw, 50);
+        machine->confirm_within_us = machine->role == ROLE_RECEIVER ? SELKIE_MS(DRAW_ONE_OF(draw, 0, 5, 300, 2000)) : 0;
+    }
+}
+
+static uint32_t draw_quorum(const struct plan *plan, struct draw *draw) {
+    uint32_t percentile = draw_below(draw, 100);
+    if (percentile < 70) {
+        return plan->candidate_count / 2 + 1;
+    }
+    return percentile < 90 ? 0 : 1 + draw_below(draw, plan->candidate_count);
+}
+
+static void draw_options(struct plan *plan, struct draw *draw) {
+    plan->quorum = draw_quorum(plan, draw);
+    plan->is_encrypted = draw_chance(draw, 50);
+    plan->is_ipv6 = draw_chance(draw, 20);
+    plan->max_datagram_size = DRAW_ONE_OF(draw, 500, 800, 1232, 1232, 1400);
+    plan->max_outgoing_bytes = DRAW_ONE_OF(draw, 128 << 10, 128 << 10, 256 << 10, 1 << 20);
+    plan->max_incoming_bytes = DRAW_ONE_OF(draw, 128 << 10, 128 << 10, 256 << 10, 1 << 20);
+    plan->failed_after_us = SELKIE_S(DRAW_ONE_OF(draw, 0, 0, 0, 1, 2, 10));
+    plan->latency_us = DRAW_ONE_OF(draw, 100, 1000, 10000, 10000, 40000);
+}
+
+static void draw_workload(struct plan *plan, struct draw *draw) {
+    plan->call_every_us = SELKIE_MS(DRAW_ONE_OF(draw, 40, 100, 100, 400));
+    plan->direct_weight = DRAW_ONE_OF(draw, 0, 5, 20);
+    plan->owner_weight = DRAW_ONE_OF(draw, 0, 10, 40);
+    plan->all_weight = DRAW_ONE_OF(draw, 0, 2, 10);
+    plan->event_weight = DRAW_ONE_OF(draw, 0, 1, 4);
+    plan->tag_weight = DRAW_ONE_OF(draw, 0, 1, 2);
+    plan->max_message_size = DRAW_ONE_OF(draw, 16, 200, 3000, 20000, SELKIE_NODE_MESSAGE_MAX);
+    plan->max_event_size = DRAW_ONE_OF(draw, 16, 200, 1000);
+    plan->sends_from_callbacks = draw_chance(draw, 30);
+}
+
+static void draw_faults(struct plan *plan, struct draw *draw) {
+    unsigned percent = DRAW_ONE_OF(draw, 8, 15, 20, 30, 70);
+    for (unsigned kind = 0; kind < FAULT_KIND_COUNT; kind++) {
+        plan->fault_kinds |= draw_chance(draw, percent * fault_weight(kind)) ? bit(kind) : 0;
+    }
+    plan->fault_kinds |= bit(draw_below(draw, FAULT_KIND_COUNT));
+    plan->fault_every_us = SELKIE_MS(DRAW_ONE_OF(draw, 700, 1500, 3000, 6000));
+    plan->faults_from_us = SELKIE_S(DRAW_ONE_OF(draw, 1, 8, 8, 8)); /* 1: while the cluster forms */
+    plan->faults_until_us = plan->faults_from_us + SELKIE_S(DRAW_ONE_OF(draw, 15, 30, 30, 45, 45, 90));
+}
+
+void plan_draw(struct plan *plan, uint64_t seed) {
+    struct draw draw = draw_stream(seed, STREAM_PLAN);
+    *plan = (struct plan){.seed = seed};
+    draw_machines(plan, &draw);
+    draw_options(plan, &draw);
+    draw_workload(plan, &draw);
+    draw_faults(plan, &draw);
+}
+
+static void print_machine(const struct machine_plan *machine, unsigned index) {
+    static const char *const roles[] = {"takes messages", "takes no messages", "agent"};
+    printf("  %c: %s%s%s", 'a' + index, roles[machine->role], machine->is_candidate ? ", candidate" : "",
+           machine->wants_moves ? ", wants moves" : "");
+    if (machine->confirm_within_us != 0) {
+        printf(", confirms within %.3f s", seconds(machine->confirm_within_us));
+    }
+    putchar('\n');
+}
+
+void plan_print(const struct plan *plan) {
+    printf("seed %" PRIu64 ": quorum %" PRIu32 " of %u, %s, %s, latency %.4f s\n", plan->seed, plan->quorum,
+           plan->candidate_count, plan->is_encrypted ? "encrypted" : "plaintext", plan->is_ipv6 ? "IPv6" : "IPv4",
+           seconds(plan->latency_us));
+    for (unsigned i = 0; i < plan->machine_count; i++) {
+        print_machine(&plan->machines[i], i);
+    }
+    printf("  options: max_datagram_size %" PRIu32 ", max_outgoing_bytes %" PRIu64 ", max_incoming_bytes %" PRIu64
+           ", failed_after %.0f s\n",
+           plan->max_datagram_size, plan->max_outgoing_bytes, plan->max_incoming_bytes, seconds(plan->failed_after_us));
+    printf("  workload: a call every %.3f s; direct %u : owner %u : all %u : event %u : tag %u; messages up to %" PRIu32
+           " bytes, events up to %" PRIu32 "%s\n",
+           seconds(plan->call_every_us), plan->direct_weight, plan->owner_weight, plan->all_weight, plan->event_weight,
+           plan->tag_weight, plan->max_message_size, plan->max_event_size,
+           plan->sends_from_callbacks ? "; also from callbacks" : "");
+    printf("  faults every %.1f s from %.0f to %.0f s:", seconds(plan->fault_every_us), seconds(plan->faults_from_us),
+           seconds(plan->faults_until_us));
+    for (unsigned kind = 0; kind < FAULT_KIND_COUNT; kind++) {
+        if ((plan->fault_kinds & bit(kind)) != 0) {
+            printf(" %s", fault_name(kind));
+        }
+    }
+    putchar('\n');
+}

@@ -1,0 +1,53 @@
+/* What a seed decides before the run begins: the cluster, the workload, and which kinds of faults occur.
+ *
+ * Each run leaves out many features and faults, so that the others meet often (Groce et al., "Swarm Testing", 2012). */
+#ifndef NODE_SWARM_PLAN_H
+#define NODE_SWARM_PLAN_H
+
+#include "basics.h"
+
+/* The independent streams of random numbers of a seed. */
+enum stream { STREAM_PLAN = 1, STREAM_FAULTS, STREAM_WORKLOAD, STREAM_NETWORK, STREAM_HOSTS };
+
+enum role {
+    ROLE_RECEIVER, /* a program that takes messages */
+    ROLE_OBSERVER, /* a program that takes none */
+    ROLE_AGENT     /* runs jobs, and takes no messages */
+};
+
+struct machine_plan {
+    enum role role;
+    bool is_candidate;
+    bool wants_moves;
+    uint64_t confirm_within_us; /* 0: a message is handled when host.message returns */
+};
+
+struct plan {
+    uint64_t seed;
+
+    unsigned machine_count, candidate_count;
+    struct machine_plan machines[MACHINES_MAX];
+    uint32_t quorum;
+    bool is_encrypted, is_ipv6;
+    uint32_t max_datagram_size;
+    uint64_t max_outgoing_bytes, max_incoming_bytes;
+    uint64_t failed_after_us;
+    uint64_t latency_us; /* a datagram takes this long, or up to twice as long */
+
+    /* The workload: the mean time between two calls, and the relative frequency of each kind. */
+    uint64_t call_every_us;
+    unsigned direct_weight, owner_weight, all_weight, event_weight, tag_weight;
+    uint32_t max_message_size, max_event_size;
+    bool sends_from_callbacks;
+
+    uint64_t fault_kinds; /* a bit for each enum fault_kind */
+    uint64_t fault_every_us, faults_from_us, faults_until_us;
+};
+
+void plan_draw(struct plan *plan, uint64_t seed);
+void plan_print(const struct plan *plan);
+
+/* The precondition of the leader's safety. A machine is one voter, whatever addresses its processes have. */
+bool plan_has_majority_quorum(const struct plan *plan);
+
+#endif

@@ -1,0 +1,288 @@
+/* Starts, moves and ends processes, and implements struct selkie_host for their nodes. */
+#include "process.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "workload.h"
+#include "world.h"
+
+#define WALL_CLOCK_START_MS INT64_C(1800000000000)
+#define START_RETRY_US SELKIE_MS(300)
+#define SEED_NAME "cluster.test" /* resolves to the current address of every machine */
+
+/* ---- What the machine gives the node ---- */
+
+static uint64_t read_clock(void *ctx) {
+    const struct process *process = ctx;
+    return clock_local_time(&process->machine->clock, process->world->now_us);
+}
+
+static int send_datagram(void *ctx, const struct selkie_inet *to, const void *bytes, size_t size) {
+    struct process *process = ctx;
+    process->datagrams_sent++;
+    process->bytes_sent += size;
+    network_send(process, to, bytes, size);
+    return 0;
+}
+
+static void set_timer(void *ctx, uint64_t local_us) {
+    struct process *process = ctx;
+    process->wake_at_local_us = local_us;
+}
+
+static void resolve_seed(void *ctx, uint32_t lookup, const char *name) {
+    const struct process *process = ctx;
+    const struct world *world = process->world;
+    struct selkie_inet addresses[MACHINES_MAX];
+    (void)name;
+    for (unsigned i = 0; i < world->plan->machine_count; i++) {
+        addresses[i] = network_inet(world, world->machines[i].address);
+    }
+    selkie_node_found(process->node, lookup, addresses, world->plan->machine_count);
+}
+
+static void fill_random(struct draw *draw, unsigned char *bytes, size_t size) {
+    uint64_t number = 0;
+    for (size_t i = 0; i < size; i++, number >>= 8) {
+        number = i % 8 == 0 ? draw_number(draw) : number;
+        bytes[i] = (unsigned char)number;
+    }
+}
+
+static void draw_random(void *ctx, void *bytes, size_t size) {
+    const struct process *process = ctx;
+    fill_random(&process->world->host_draw, bytes, size);
+}
+
+static void store_snapshot(void *ctx, const void *bytes, size_t size) {
+    struct process *process = ctx;
+    struct machine *machine = process->machine;
+    process->notifications++;
+    snapshot_set(&machine->snapshot, bytes, size);
+    if (draw_chance(&process->world->host_draw, 20)) {
+        snapshot_set(&machine->backup, bytes, size);
+    }
+}
+
+static void write_log(void *ctx, enum selkie_log_level level, const char *line) {
+    const struct process *process = ctx;
+    (void)level;
+    trace(process->world, TOPIC_LOG, process, "logs: %s", line);
+}
+
+/* ---- What the node tells the program ---- */
+
+static void on_changed(void *ctx, enum selkie_node_change change, const struct selkie_node_member *member) {
+    struct process *process = ctx;
+    process->notifications++;
+    members_on_change(process, change, member);
+    events_on_change(process, change, member);
+}
+
+static void on_leader(void *ctx, const struct selkie_node_leader *leader) {
+    struct process *process = ctx;
+    process->notifications++;
+    leader_on_notification(process, leader);
+}
+
+static void on_event(void *ctx, const struct selkie_node_event *event) {
+    struct process *process = ctx;
+    process->notifications++;
+    events_on_event(process, event);
+}
+
+static void on_message(void *ctx, const struct selkie_node_message *message) {
+    struct process *process = ctx;
+    process->notifications++;
+    if (messages_on_message(process, message)) {
+        workload_handle_message(process, message);
+    }
+}
+
+static void on_lost(void *ctx, const struct selkie_inet *receiver, int why, const struct selkie_node_message *message) {
+    struct process *process = ctx;
+    process->notifications++;
+    messages_on_lost(process, network_address(receiver), why, message);
+    workload_call_from_callback(process);
+}
+
+static void on_left(void *ctx, bool heard) {
+    struct process *process = ctx;
+    trace(process->world, TOPIC_FAULTS, process, "has left%s", heard ? "" : ", but nobody confirmed it");
+    process->machine->refuses_datagrams = true;
+    process_end(process);
+    faults_schedule_restart(process->world, process->machine);
+}
+
+static struct selkie_host host_of(struct process *process) {
+    const struct machine_plan *plan = process->machine->plan;
+    return (struct selkie_host){.struct_size = sizeof(struct selkie_host),
+                                .ctx = process,
+                                .now = read_clock,
+                                .send = send_datagram,
+                                .wake_at = set_timer,
+                                .look_up = resolve_seed,
+                                .random = draw_random,
+                                .store = store_snapshot,
+                                .log = write_log,
+                                .changed = on_changed,
+                                .wants_moves = plan->wants_moves,
+                                .leader = on_leader,
+                                .event = on_event,
+                                .message = plan->role == ROLE_RECEIVER ? on_message : NULL,
+                                .confirms_messages = plan->confirm_within_us != 0,
+                                .lost = on_lost,
+                                .left = on_left};
+}
+
+/* ---- Starting ---- */
+
+void process_make_key(uint32_t number, unsigned char key[SELKIE_KEY_SIZE]) {
+    struct draw draw = draw_stream(number, 0);
+    fill_random(&draw, key, SELKIE_KEY_SIZE);
+}
+
+/* The generation is the machine's wall clock. */
+static struct selkie_inet identity_of(const struct process *process) {
+    const struct machine *machine = process->machine;
+    struct selkie_inet identity = network_inet(process->world, machine->address);
+    int64_t wall_clock_ms = WALL_CLOCK_START_MS + (int64_t)(process->world->now_us / 1000);
+    selkie_inet_set_generation(&identity, (uint64_t)(wall_clock_ms + machine->wall_clock_error_ms));
+    return identity;
+}
+
+static int create_node(struct process *process) {
+    const struct plan *plan = process->world->plan;
+    const struct machine *machine = process->machine;
+    const struct selkie_host host = host_of(process);
+    const struct selkie_allocator allocator = memory_allocator(process);
+    unsigned char keys[COUNT_OF(machine->keys) * SELKIE_KEY_SIZE];
+    for (size_t i = 0; i < machine->key_count; i++) {
+        process_make_key(machine->keys[i], keys + i * SELKIE_KEY_SIZE);
+    }
+    const struct selkie_node_options options = {.struct_size = sizeof options,
+                                                .host = &host,
+                                                .address = identity_of(process),
+                                                .name = machine->name,
+                                                .snapshot = machine->snapshot.bytes,
+                                                .snapshot_size = machine->snapshot.size,
+                                                .keys = keys,
+                                                .key_count = machine->key_count,
+                                                .trusted_network = true,
+                                                .max_datagram_size = plan->max_datagram_size,
+                                                .allocator = &allocator,
+                                                .failed_after_us = plan->failed_after_us,
+                                                .max_outgoing_bytes = plan->max_outgoing_bytes,
+                                                .max_incoming_bytes = plan->max_incoming_bytes,
+                                                .runs_jobs = machine->plan->role == ROLE_AGENT};
+    return selkie_node_new(&process->node, &options);
+}
+
+/* Repeats a call until the node has memory for it. */
+#define UNTIL_MEMORY_SUFFICES(process, call)                                                                           \
+    for (int error_ = SELKIE_NODE_E_NO_MEMORY; error_ == SELKIE_NODE_E_NO_MEMORY && (process)->node != NULL;)          \
+    expect_success(process, #call, error_ = (call))
+
+static void expect_success(struct process *process, const char *call, int error) {
+    if (error != 0 && error != SELKIE_NODE_E_NO_MEMORY) {
+        violate(process->world, NODE_CONTRACT, NO_SUBJECTS, "%s: %s fails with %s", process->name, call,
+                selkie_node_error_name(error));
+    }
+}
+
+static void join_cluster(struct process *process) {
+    selkie_node *node = process->node;
+    UNTIL_MEMORY_SUFFICES(process, selkie_node_set_tag(node, "role", "cache"));
+    UNTIL_MEMORY_SUFFICES(process, selkie_node_set_service(node, "web", 80, true));
+    if (process->machine->plan->is_candidate) {
+        UNTIL_MEMORY_SUFFICES(process, selkie_node_set_can_lead(node, true, process->world->plan->quorum));
+    }
+    UNTIL_MEMORY_SUFFICES(process, selkie_node_join(node, SEED_NAME));
+    process_after_call(process);
+}
+
+static void start_process(struct world *world, const struct action *action) {
+    struct machine *machine = action->machine;
+    struct process *process = &world->processes[world->process_count];
+    *process = (struct process){.world = world,
+                                .machine = machine,
+                                .index = world->process_count,
+                                .addresses = bit(machine->address),
+                                .wake_at_local_us = NEVER};
+    snprintf(process->name, sizeof process->name, "%s%u", machine->name, (unsigned char)(machine->start_count + 1));
+
+    /* The monotonic clock starts anew, as after a reboot: near zero, or anywhere. */
+    uint64_t highest_base_us = draw_chance(&world->host_draw, 30) ? SELKIE_S(2) : SELKIE_S(1000000);
+    machine->clock.base_us = draw_between(&world->host_draw, 1, highest_base_us);
+    machine->clock.since_us = world->now_us;
+
+    int error = create_node(process);
+    if (error != 0) {
+        expect_success(process, "selkie_node_new", error);
+        memory_check_freed(process);
+        process_start_at(world, machine, world->now_us + START_RETRY_US);
+        return;
+    }
+    world->process_count++;
+    machine->start_count++;
+    machine->process = process;
+    trace(world, TOPIC_FAULTS, process, "starts at %s %s a snapshot", network_name(world, machine->address),
+          machine->snapshot.size > 0 ? "with" : "without");
+    join_cluster(process);
+}
+
+void process_start_at(struct world *world, struct machine *machine, uint64_t at_us) {
+    world_schedule(world, at_us, (struct action){.run = start_process, .machine = machine});
+}
+
+/* ---- Running ---- */
+
+bool process_is_responsive(const struct process *process) {
+    return process != NULL && process->node != NULL && process->world->now_us >= process->paused_until_us;
+}
+
+uint64_t process_wake_time(const struct process *process) {
+    uint64_t due_us = clock_real_time(&process->machine->clock, process->wake_at_local_us);
+    uint64_t earliest_us = process_is_responsive(process) ? process->world->now_us : process->paused_until_us;
+    return due_us > earliest_us ? due_us : earliest_us;
+}
+
+void process_wake(struct process *process) {
+    process->wake_at_local_us = NEVER;
+    selkie_node_wake(process->node);
+    process_after_call(process);
+}
+
+void process_after_call(struct process *process) {
+    if (process->node != NULL) {
+        leader_check_process(process);
+    }
+}
+
+void process_move(struct process *process) {
+    network_assign_address(process->world, process->machine);
+    process->addresses |= bit(process->machine->address);
+    trace(process->world, TOPIC_FAULTS, process, "moves to %s",
+          network_name(process->world, process->machine->address));
+    const struct selkie_inet identity = identity_of(process);
+    UNTIL_MEMORY_SUFFICES(process, selkie_node_move(process->node, &identity));
+    process_after_call(process);
+}
+
+/* ---- Ending ---- */
+
+void process_leave(struct process *process, uint64_t timeout_us) {
+    process->is_leaving = true;
+    expect_success(process, "selkie_node_leave", selkie_node_leave(process->node, timeout_us));
+    process_after_call(process);
+}
+
+void process_end(struct process *process) {
+    selkie_node *node = process->node;
+    events_on_end(process);
+    process->node = NULL;
+    process->machine->process = NULL;
+    selkie_node_free(node);
+}

@@ -1,0 +1,57 @@
+/* A process: one node from its start to its end, and the host that connects it to the world and to the checks. */
+#ifndef NODE_SWARM_PROCESS_H
+#define NODE_SWARM_PROCESS_H
+
+#include "check_events.h"
+#include "check_leader.h"
+#include "check_members.h"
+#include "check_memory.h"
+#include "check_messages.h"
+#include "check_replay.h"
+
+struct process {
+    struct world *world;
+    struct machine *machine;
+    unsigned index;
+    char name[8];       /* "b2": the second process of machine b */
+    selkie_node *node;  /* NULL: it has ended */
+    uint64_t addresses; /* the set of all that it has had */
+    bool is_leaving;
+    uint64_t paused_until_us;
+    unsigned buffered_datagrams;
+    uint64_t wake_at_local_us;
+
+    /* What the node did to its host, for the check of replays. */
+    uint64_t notifications, datagrams_sent, bytes_sent;
+
+    struct leader_view leader;
+    struct member_view members;
+    struct message_view messages;
+    struct memory_use memory;
+};
+
+/* Starts a process on a machine at this time. If the node has no memory to start, it is tried again. */
+void process_start_at(struct world *world, struct machine *machine, uint64_t at_us);
+
+/* Frees the node without a farewell. May be called from the node's callbacks. */
+void process_end(struct process *process);
+
+/* Leaves the cluster, ends, and starts again after a while. */
+void process_leave(struct process *process, uint64_t timeout_us);
+
+/* Goes on at a new address. */
+void process_move(struct process *process);
+
+/* Returns true if the process runs and is not paused. `process` may be NULL. */
+bool process_is_responsive(const struct process *process);
+
+uint64_t process_wake_time(const struct process *process);
+void process_wake(struct process *process);
+
+/* Has to follow every call that may change the node. */
+void process_after_call(struct process *process);
+
+/* Writes the encryption key with this number. */
+void process_make_key(uint32_t number, unsigned char key[SELKIE_KEY_SIZE]);
+
+#endif

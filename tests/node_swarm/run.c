@@ -1,0 +1,118 @@
+/* The phases of a run:
+ *
+ *   faults and workload  ->  recovery, until the cluster has settled  ->  calm workload, until it has settled again
+ *
+ * Safety invariants are checked all the time, and liveness invariants define what "settled" means. */
+#include "run.h"
+
+#include <setjmp.h>
+
+#include "check_owners.h"
+#include "workload.h"
+#include "world.h"
+
+#define SAMPLE_EVERY_US SELKIE_MS(500)
+
+/* The slowest repair is the announcement to failed members every 65 s, and it may take two. */
+#define RECOVERY_LIMIT_US SELKIE_S(150)
+
+/* A cluster has settled if the liveness invariants hold for longer than a suspicion or a lease can last unseen. */
+#define RECOVERY_HOLD_US SELKIE_S(6)
+
+#define CALM_LIMIT_US SELKIE_S(20)
+#define CALM_HOLD_US SELKIE_S(2)
+
+static struct world *current_world;
+static jmp_buf after_panic;
+
+/* Replaces the library's handler, so that a failed assertion ends only this seed. Its nodes are never freed. */
+void selkie_panic(const char *what) {
+    violate(current_world, NODE_CONTRACT, NO_SUBJECTS, "an assertion failed: %s", what);
+    longjmp(after_panic, 1);
+}
+
+/* Checks what would be too expensive after every call. */
+static void sample_nodes(struct world *world, const struct action *action) {
+    FOR_EACH_PROCESS(world, process) {
+        leader_check_idle_process(process);
+        members_check_process(process);
+    }
+    owners_check(world);
+    world_schedule(world, world->now_us + SAMPLE_EVERY_US, *action);
+}
+
+static bool has_settled(struct world *world) {
+    world->is_settled = true;
+    if (!faults_have_ended(world)) {
+        report_unsettled(world, NODE_CONTRACT, NO_SUBJECTS, "a start, a leave or a key rotation does not finish");
+        return false;
+    }
+    members_check_settled(world);
+    leader_check_settled(world);
+    messages_check_settled(world);
+    events_check_settled(world);
+    return world->is_settled;
+}
+
+/* Runs until the liveness invariants have held for `hold_us`. Returns false if one is violated after `limit_us`. */
+static bool settle(struct world *world, uint64_t hold_us, uint64_t limit_us) {
+    world->settle_by_us = world->now_us + limit_us;
+    for (uint64_t unsettled_at_us = world->now_us; world->now_us < unsettled_at_us + hold_us;) {
+        world_run_until(world, world->now_us + SAMPLE_EVERY_US);
+        if (world->is_stuck) {
+            return false;
+        }
+        if (!has_settled(world)) {
+            unsettled_at_us = world->now_us;
+        }
+        if (unsettled_at_us >= world->settle_by_us) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static void run_phases(struct world *world) {
+    const struct plan *plan = world->plan;
+    for (unsigned i = 0; i < plan->machine_count; i++) {
+        process_start_at(world, &world->machines[i], draw_between(&world->fault_draw, 0, SELKIE_S(2)));
+    }
+    world_schedule(world, SAMPLE_EVERY_US, (struct action){.run = sample_nodes});
+    workload_start(world, plan->faults_until_us);
+    faults_start(world);
+    world_run_until(world, plan->faults_until_us);
+
+    world->phase = PHASE_RECOVERY;
+    trace(world, TOPIC_FAULTS, NULL, "the faults and the workload end");
+    if (!settle(world, RECOVERY_HOLD_US, RECOVERY_LIMIT_US)) {
+        return;
+    }
+
+    world->phase = PHASE_CALM;
+    trace(world, TOPIC_FAULTS, NULL, "the cluster has settled; every member sends and changes its tags");
+    count_check(world, LEADER_STABLE);
+    workload_call_everything(world);
+    (void)settle(world, CALM_HOLD_US, CALM_LIMIT_US);
+}
+
+static void end_processes(struct world *world) {
+    FOR_EACH_PROCESS(world, process) {
+        process_end(process);
+    }
+    for (unsigned i = 0; i < world->process_count; i++) {
+        memory_check_freed(&world->processes[i]);
+    }
+}
+
+void run_plan(const struct plan *plan, const struct trace_filter *filter, struct result *result) {
+    *result = (struct result){0};
+    current_world = world_new(plan, filter, result);
+    if (setjmp(after_panic) == 0) {
+        run_phases(current_world);
+        end_processes(current_world);
+    }
+    result->trace_hash = current_world->trace.hash;
+    result->duration_us = current_world->now_us;
+    world_free(current_world);
+    current_world = NULL;
+}

@@ -1,0 +1,26 @@
+/* One run: a seed goes in, and violations, coverage and a hash come out. */
+#ifndef NODE_SWARM_RUN_H
+#define NODE_SWARM_RUN_H
+
+#include "faults.h"
+#include "invariants.h"
+#include "plan.h"
+
+/* How often things were exercised. */
+struct coverage {
+    uint64_t faults[FAULT_KIND_COUNT];
+    uint64_t checks[INVARIANT_COUNT];
+    uint64_t situations[SITUATION_COUNT];
+};
+
+struct result {
+    struct violation violations[INVARIANT_COUNT];
+    struct coverage coverage;
+    uint64_t trace_hash;
+    uint64_t duration_us;
+};
+
+/* Runs a plan, and prints the lines of the trace that pass the filter. */
+void run_plan(const struct plan *plan, const struct trace_filter *filter, struct result *result);
+
+#endif

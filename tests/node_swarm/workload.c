@@ -1,0 +1,258 @@
+/* Makes the calls of the simulated programs, and records each one in the history that the checks use. */
+#include "workload.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "world.h"
+
+/* Floods stop at these totals, which keeps a run within milliseconds. */
+enum { FLOOD_MESSAGES_MAX = 8000, FLOOD_BYTES_MAX = 3 << 20, FLOOD_EVENTS_MAX = 400 };
+
+const char *workload_among(uint32_t key) {
+    static const char *const among[] = {NULL, "role=cache", "service=web"};
+    return among[key % COUNT_OF(among)];
+}
+
+static bool can_call(const struct process *process) {
+    return process_is_responsive(process) && !process->is_leaving;
+}
+
+/* Most sizes are far below the maximum. */
+static uint32_t draw_size(struct draw *draw, uint32_t most) {
+    uint32_t limit = draw_chance(draw, 10) ? most : most / 16;
+    return draw_chance(draw, 10) ? limit : draw_below(draw, limit + 1);
+}
+
+/* ---- Messages ---- */
+
+static int send_message(struct process *sender, struct message plan) {
+    uint32_t number = messages_before_send(sender, plan);
+    const struct selkie_node_message message = {
+        .struct_size = sizeof message, .number = number, .payload = payload_of(number), .payload_size = plan.size};
+    const struct selkie_inet to = network_inet(sender->world, plan.address);
+    const unsigned char key = (unsigned char)plan.key;
+    int error;
+    if (plan.kind == MESSAGE_DIRECT) {
+        error = selkie_node_send(sender->node, &to, &message);
+    } else if (plan.kind == MESSAGE_TO_OWNER) {
+        error = selkie_node_send_to_owner(sender->node, &key, sizeof key, workload_among(key), &message);
+    } else {
+        error = selkie_node_send_to_all(sender->node, &message);
+    }
+    messages_after_send(sender, number, error);
+    return error;
+}
+
+static struct message draw_message(struct world *world, enum message_kind kind) {
+    struct draw *draw = &world->workload_draw;
+    struct message message = {.kind = kind, .size = draw_size(draw, world->plan->max_message_size)};
+    message.key = draw_below(draw, KEY_COUNT);
+    message.address = draw_chance(draw, 90) ? world->machines[draw_below(draw, world->plan->machine_count)].address
+                                            : draw_below(draw, world->network.address_count);
+    return message;
+}
+
+static bool has_flood_budget(const struct world *world) {
+    return world->messages.count < FLOOD_MESSAGES_MAX && world->messages.bytes < FLOOD_BYTES_MAX;
+}
+
+bool workload_flood_messages(struct process *sender, unsigned address) {
+    static const uint32_t sizes[] = {0, 1000, 20000, 20000, 60000};
+    struct world *world = sender->world;
+    struct draw *draw = &world->workload_draw;
+    if (!has_flood_budget(world)) {
+        return false;
+    }
+    uint32_t size = sizes[draw_below(draw, COUNT_OF(sizes))];
+    bool is_mixed = draw_chance(draw, 50);
+    trace(world, TOPIC_FAULTS, sender, "floods %s with messages of %" PRIu32 " bytes",
+          is_mixed ? "the cluster" : network_name(world, address), size);
+    for (unsigned errors = 0; errors < 3 && has_flood_budget(world) && can_call(sender);) {
+        struct message message = draw_message(world, is_mixed ? draw_below(draw, MESSAGE_KIND_COUNT) : MESSAGE_DIRECT);
+        message.size = size;
+        message.address = address;
+        errors += send_message(sender, message) != 0;
+    }
+    process_after_call(sender);
+    return true;
+}
+
+bool workload_send_poison(struct process *sender) {
+    struct message message = draw_message(sender->world, MESSAGE_TO_OWNER);
+    message.is_poison = true;
+    int error = send_message(sender, message);
+    process_after_call(sender);
+    return error == 0;
+}
+
+static void confirm_message(struct world *world, const struct action *action) {
+    struct process *process = action->process;
+    if (process->node == NULL) {
+        return;
+    }
+    uint64_t slow_until_us = process->machine->slow_until_us;
+    uint64_t ready_us = slow_until_us > process->paused_until_us ? slow_until_us : process->paused_until_us;
+    if (world->now_us < ready_us) {
+        world_schedule(world, ready_us, *action);
+        return;
+    }
+    messages_on_handled(process, action->subject);
+    selkie_node_confirm(process->node, action->number);
+    process_after_call(process);
+}
+
+void workload_handle_message(struct process *process, const struct selkie_node_message *message) {
+    struct world *world = process->world;
+    uint64_t confirm_within_us = process->machine->plan->confirm_within_us;
+    if (messages_find(world, message->number)->is_poison && world->phase == PHASE_FAULTS &&
+        faults_can_end_process(world)) {
+        trace(world, TOPIC_FAULTS, process, "crashes in the handler of message %" PRIu32, message->number);
+        process->machine->refuses_datagrams = true;
+        process_end(process);
+        faults_schedule_restart(world, process->machine);
+        return;
+    }
+    if (confirm_within_us == 0) {
+        messages_on_handled(process, message->number);
+    } else {
+        world_schedule(
+            world, world->now_us + draw_between(&world->workload_draw, 0, confirm_within_us),
+            (struct action){
+                .run = confirm_message, .process = process, .number = message->id, .subject = message->number});
+    }
+    workload_call_from_callback(process);
+}
+
+/* ---- Events ---- */
+
+static void send_event(struct process *sender, uint32_t size) {
+    char name[12];
+    uint32_t number = events_before_send(sender, size);
+    snprintf(name, sizeof name, "%" PRIu32, number);
+    events_after_send(sender, number, selkie_node_send_event(sender->node, name, payload_of(number), size));
+}
+
+/* action.number events remain. They follow each other at the documented rate of 200 a second. */
+static void continue_event_flood(struct world *world, const struct action *action) {
+    if (action->number == 0 || world->phase != PHASE_FAULTS || !can_call(action->process)) {
+        return;
+    }
+    struct action next = *action;
+    next.number--;
+    world_schedule(world, world->now_us + SELKIE_MS(5), next);
+    send_event(action->process, world->plan->max_event_size);
+    process_after_call(action->process);
+}
+
+bool workload_flood_events(struct process *sender) {
+    struct world *world = sender->world;
+    if (world->events.count >= FLOOD_EVENTS_MAX) {
+        return false;
+    }
+    uint64_t count = draw_between(&world->workload_draw, 10, draw_chance(&world->workload_draw, 10) ? 600 : 80);
+    trace(world, TOPIC_FAULTS, sender, "sends a storm of %" PRIu64 " events", count);
+    world_schedule(world, world->now_us,
+                   (struct action){.run = continue_event_flood, .process = sender, .number = count});
+    return true;
+}
+
+/* ---- Tags and services ---- */
+
+enum tag_change { SET_VERSION, SET_WEIGHT, SET_ROLE, SET_HEALTH, SET_DRAINING, SET_OTHER_SERVICE, TAG_CHANGE_COUNT };
+
+static int apply_tag_change(selkie_node *node, enum tag_change change, uint32_t value) {
+    char text[12];
+    snprintf(text, sizeof text, "%" PRIu32, value);
+    switch (change) {
+    case SET_VERSION:
+        return selkie_node_set_tag(node, "version", text);
+    case SET_WEIGHT:
+        return selkie_node_set_tag(node, "weight", text);
+    case SET_ROLE:
+        return selkie_node_set_tag(node, "role", value != 0 ? "cache" : NULL);
+    case SET_HEALTH:
+        return selkie_node_set_service(node, "web", 80, value != 0);
+    case SET_DRAINING:
+        return selkie_node_drain_service(node, "web", value == 0);
+    default:
+        return selkie_node_set_service(node, "db", (uint16_t)(5000 + value), true);
+    }
+}
+
+static void change_tags(struct process *process, enum tag_change change, uint32_t value) {
+    static const char *const names[] = {"version", "weight", "role", "health", "in rotation", "other service"};
+    trace(process->world, TOPIC_TAGS, process, "sets %s to %" PRIu32, names[change], value);
+    (void)apply_tag_change(process->node, change, value); /* the checks compare with the node's own view */
+}
+
+/* ---- The mix ---- */
+
+/* Draws from weights in turn: returns true if *ticket falls into this one. */
+static bool wins(uint32_t *ticket, unsigned weight) {
+    bool has_won = *ticket < weight;
+    *ticket -= weight;
+    return has_won;
+}
+
+static void make_random_call(struct process *process) {
+    struct world *world = process->world;
+    const struct plan *plan = world->plan;
+    struct draw *draw = &world->workload_draw;
+    const unsigned idle_weight = 5;
+    uint32_t ticket = draw_below(draw, plan->direct_weight + plan->owner_weight + plan->all_weight +
+                                           plan->event_weight + plan->tag_weight + idle_weight);
+    if (wins(&ticket, plan->direct_weight)) {
+        (void)send_message(process, draw_message(world, MESSAGE_DIRECT));
+    } else if (wins(&ticket, plan->owner_weight)) {
+        (void)send_message(process, draw_message(world, MESSAGE_TO_OWNER));
+    } else if (wins(&ticket, plan->all_weight)) {
+        (void)send_message(process, draw_message(world, MESSAGE_TO_ALL));
+    } else if (wins(&ticket, plan->event_weight)) {
+        send_event(process, draw_size(draw, plan->max_event_size));
+    } else if (wins(&ticket, plan->tag_weight)) {
+        enum tag_change change = draw_below(draw, TAG_CHANGE_COUNT);
+        change_tags(process, change, draw_below(draw, 4));
+    }
+}
+
+void workload_call_from_callback(struct process *process) {
+    struct world *world = process->world;
+    if (world->plan->sends_from_callbacks && world->phase == PHASE_FAULTS && can_call(process) &&
+        has_flood_budget(world) && draw_chance(&world->workload_draw, 10)) {
+        make_random_call(process);
+    }
+}
+
+/* action.number is the time at which the workload ends. */
+static void continue_workload(struct world *world, const struct action *action) {
+    struct draw *draw = &world->workload_draw;
+    struct process *process = world->machines[draw_below(draw, world->plan->machine_count)].process;
+    if (can_call(process)) {
+        make_random_call(process);
+        process_after_call(process);
+    }
+    uint64_t next_us = world->now_us + draw_between(draw, 0, 2 * world->plan->call_every_us);
+    if (next_us < action->number) {
+        world_schedule(world, next_us, *action);
+    }
+}
+
+void workload_start(struct world *world, uint64_t until_us) {
+    world_schedule(world, world->now_us, (struct action){.run = continue_workload, .number = until_us});
+}
+
+void workload_call_everything(struct world *world) {
+    const uint32_t unused_value = 9;
+    FOR_EACH_PROCESS(world, process) {
+        for (enum message_kind kind = 0; kind < MESSAGE_KIND_COUNT; kind++) {
+            struct message message = draw_message(world, kind);
+            message.size %= 2000; /* these must not fill a queue */
+            (void)send_message(process, message);
+        }
+        send_event(process, 10);
+        change_tags(process, SET_VERSION, unused_value);
+        change_tags(process, SET_OTHER_SERVICE, unused_value);
+        process_after_call(process);
+    }
+}

@@ -1,0 +1,115 @@
+/* The simulated world: real time, a queue of scheduled actions, and machines with clocks and disks.
+ *
+ * A machine (a, b, ...) runs one process at a time (a1, a2, ...). Times are microseconds of real time since the start
+ * of the run, unless they are called local. A fault that lasts is a field `..._until_us`, so it ends by itself. */
+#ifndef NODE_SWARM_WORLD_H
+#define NODE_SWARM_WORLD_H
+
+#include "network.h"
+#include "plan.h"
+#include "process.h"
+#include "run.h"
+
+enum { CLOCK_RATE_EXACT = 1000000 };
+
+/* A monotonic clock that showed `base_us` at the real time `since_us`. */
+struct clock {
+    uint64_t base_us, since_us;
+    uint64_t rate; /* local microseconds in a real second */
+};
+
+struct snapshot {
+    void *bytes;
+    size_t size;
+};
+
+struct machine {
+    unsigned index;
+    char name[2];
+    const struct machine_plan *plan;
+    struct process *process; /* NULL: none runs */
+    unsigned start_count;
+    unsigned address;
+    bool refuses_datagrams; /* while no process runs: the machine is up and answers with ICMP errors */
+    bool is_lost;           /* it never starts again */
+
+    struct clock clock;
+    int64_t wall_clock_error_ms;
+
+    struct snapshot snapshot, backup; /* the latest that host.store got, and an older one */
+    uint32_t keys[2];                 /* the numbers of its keys; the first one encrypts */
+    unsigned key_count;
+
+    uint64_t slow_until_us; /* it confirms no messages */
+    uint64_t allocations_fail_until_us;
+    unsigned allocation_failure_percent;
+};
+
+/* Something that happens at a time. Actions with the same time run in the order in which they were scheduled. */
+struct action {
+    void (*run)(struct world *world, const struct action *action);
+    struct machine *machine;
+    struct process *process;
+    struct datagram *datagram; /* owned by the action */
+    uint64_t number;
+    uint32_t subject;
+    uint64_t at_us, sequence; /* set by world_schedule */
+};
+
+enum phase {
+    PHASE_FAULTS,   /* the workload runs, and faults are injected */
+    PHASE_RECOVERY, /* neither; the cluster has to settle */
+    PHASE_CALM      /* the workload runs in the settled cluster, which must not be disturbed by it */
+};
+
+struct world {
+    const struct plan *plan;
+    struct result *result;
+    struct trace trace;
+    struct draw fault_draw, workload_draw, host_draw;
+
+    uint64_t now_us;
+    enum phase phase;
+    uint64_t settle_by_us;
+    bool is_settled;
+    bool is_stuck;      /* time no longer advances, so the run is over */
+    unsigned rotations; /* key rotations that have begun */
+    bool is_rotating;
+
+    struct action *actions; /* a binary heap */
+    size_t action_count, action_capacity;
+    uint64_t next_sequence;
+
+    struct machine machines[MACHINES_MAX];
+    struct process processes[PROCESSES_MAX];
+    unsigned process_count;
+    struct network network;
+
+    struct leader_history leaders;
+    struct message_history messages;
+    struct event_history events;
+    struct recordings recordings;
+};
+
+/* Iterates over the running processes, including those that are paused or leaving. */
+#define FOR_EACH_PROCESS(world, name)                                                                                  \
+    for (struct process *name = world_next_process(world, 0); name != NULL;                                            \
+         name = world_next_process(world, name->machine->index + 1))
+
+struct world *world_new(const struct plan *plan, const struct trace_filter *filter, struct result *result);
+void world_free(struct world *world);
+
+void world_schedule(struct world *world, uint64_t at_us, struct action action);
+void world_run_until(struct world *world, uint64_t end_us);
+
+/* Returns the process of the first machine from this index on that has one, or NULL. */
+struct process *world_next_process(struct world *world, unsigned machine_index);
+
+uint64_t clock_local_time(const struct clock *clock, uint64_t real_us);
+
+/* Returns the first real time at which the clock shows at least `local_us`. */
+uint64_t clock_real_time(const struct clock *clock, uint64_t local_us);
+
+void snapshot_set(struct snapshot *snapshot, const void *bytes, size_t size);
+
+#endif
