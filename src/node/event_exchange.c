@@ -102,7 +102,8 @@ static void hear_answer(selkie_node *node, uint64_t base, bool is_guess) {
 static void finish_clock_check(selkie_node *node, const struct selkie_inet *from) {
     struct clock_check *check = &node->events.clock_check;
     if (events_is_clock_check_overdue(node) || selkie_inet_same_address(from, &check->member)) {
-        *check = (struct clock_check){.is_needed = false};
+        check->is_needed = false;
+        check->began = 0;
     }
 }
 

@@ -9,6 +9,7 @@
 
 #define ORDER_WAIT SELKIE_S(1)             /* so long an event waits for those before it */
 #define PULL_TIME SELKIE_S(3)              /* so long a member pulls after a sign of a missing event */
+#define ABSENCE_MIN SELKIE_S(2)            /* without any call, after which the clock may be behind */
 #define CLOCK_STEP_MAX (UINT64_C(1) << 20) /* the clock goes on by so much at any time, */
 #define CLOCK_LEAP_MAX (UINT64_C(1) << 48) /* and by so much after each pause */
 #define CLOCK_LEAP_PAUSE SELKIE_S(600)
@@ -122,6 +123,13 @@ static bool is_gossip_congested(const selkie_node *node) {
     return count >= BACKLOG_COUNT_MAX || (count > 0 && node->events.backlog_bytes >= BACKLOG_BYTES_MAX);
 }
 
+/* Every call ends in events_next, so no pause goes unnoticed. A false alarm costs the next event one round trip. */
+static void notice_own_pause(selkie_node *node) {
+    if (node->last != NEVER && node->now - node->last >= ABSENCE_MIN) {
+        node->events.clock_check.is_needed = true;
+    }
+}
+
 bool events_is_clock_check_overdue(const selkie_node *node) {
     const struct clock_check *check = &node->events.clock_check;
     return check->began != 0 && node->now - check->began >= EVENTS_ASK_PAUSE;
@@ -209,6 +217,7 @@ int events_send(selkie_node *node, enum event_kind kind, const void *text, size_
     if (!make_log_space(node, queue->count + 1, queue->bytes + event_log_footprint(draft.size))) {
         return SELKIE_NODE_E_BUSY;
     }
+    notice_own_pause(node);
     bool is_next = queue->count == 0 && clear_to_publish(node, &draft);
     return (is_next ? publish(node, &draft) : event_queue_push(node, &draft)) ? 0 : SELKIE_NODE_E_NO_MEMORY;
 }
@@ -271,6 +280,9 @@ void events_learn_clock(selkie_node *node, uint64_t base) {
             event_log_mark_delivered(&events->log, events->log.events[i]);
         }
     }
+    if (events->base > base) { /* we would ignore the others' next events; an event of ours advances their clocks */
+        (void)events_send(node, EVENT_KIND_EMPTY, "", 0, NEVER);
+    }
 }
 
 void events_notify(selkie_node *node, const struct selkie_notification *notification) {
@@ -284,7 +296,8 @@ void events_notify(selkie_node *node, const struct selkie_notification *notifica
         events->absence_until = node->now + EVENT_RETENTION;
         compare_soon(node);
     }
-    if (notification->kind == SELKIE_NOTIFY_MEMBER_UP || notification->kind == SELKIE_NOTIFY_RENAME) {
+    if (notification->kind == SELKIE_NOTIFY_MEMBER_UP || notification->kind == SELKIE_NOTIFY_RENAME ||
+        notification->kind == SELKIE_NOTIFY_MEMBER_REFUTED) {
         events->clock_check.is_needed = true;
         events->clock_check.member = node_identity_of(&notification->member);
     }
@@ -316,6 +329,7 @@ void events_tell(selkie_node *node, const struct event_head *head) {
 bool events_next(selkie_node *node, struct event_copy *next) {
     struct events *events = &node->events;
     node->deadlines[DEADLINE_ORDER] = NEVER;
+    notice_own_pause(node);
     publish_queued(node);
     if (events_are_arriving(events)) {
         return false;
