@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/panic.h"
 #include "node/service_list.h"
 #include "node/state.h"
 
@@ -83,6 +84,7 @@ static bool append(selkie_node *node, enum selkie_node_change change, const stru
         memcpy(&item.member.former, former->identity, sizeof item.member.former);
         item.member.former_tags = tags_read(item.former_data.bytes, item.former_data.size).tags;
     }
+    SELKIE_ASSERT(node->changes.first <= node->changes.end && node->changes.end < node->changes.room);
     node->changes.items[node->changes.end++] = item;
     return true;
 }

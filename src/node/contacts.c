@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/panic.h"
 #include "node/codec.h"
 #include "node/state.h"
 
@@ -44,6 +45,7 @@ static void remove_from_list(struct contacts *contacts, uint32_t slot) {
     }
     uint32_t *link = list_of(contacts, contact->name_hash);
     while (*link != slot + 1) {
+        SELKIE_ASSERT(*link != 0); /* a member with a name is in the list of that name */
         link = &contacts->contacts[*link - 1].next_named;
     }
     *link = contact->next_named;

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/panic.h"
 #include "node/messages_wire.h"
 #include "node/state.h"
 #include "node/tags.h"
@@ -53,6 +54,7 @@ static size_t wrap(const selkie_node *node, unsigned char *datagram, const unsig
 void envelope_send(selkie_node *node, const struct selkie_inet *to, const void *payload, size_t size) {
     unsigned char datagram[DATAGRAM_MAX];
     const unsigned char *bytes = payload;
+    SELKIE_ASSERT(size > 0 && size <= PAYLOAD_MAX);
     bool sealed = node->keys.count > 0 && (node->clear != SELKIE_CLEAR_SEND || bytes[0] == PAYLOAD_GREETING);
     size_t total = sealed ? seal(node, datagram, to, bytes, size) : wrap(node, datagram, bytes, size);
     node->stats.datagrams_sent++;

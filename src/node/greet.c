@@ -3,6 +3,7 @@
 #include <sodium.h>
 #include <string.h>
 
+#include "base/panic.h"
 #include "node/codec.h"
 #include "node/envelope.h"
 #include "node/state.h"
@@ -72,7 +73,7 @@ static bool read_greeting(struct greeting *greeting, struct selkie_reader *reade
 }
 
 /* The place of the answer, which this is not, has the session of the packet. No challenge is larger than the packet.
- * Members of 86b5a87 need a whole one, but their packets do not name the receiver. */
+ * Members of version 0.1 need a whole one, but their packets do not name the receiver. */
 void greet_challenge(selkie_node *node, const struct selkie_inet *to, const struct opened *opened) {
     const struct nonce *nonce = &opened->nonce;
     const struct greeting greeting = {.flags = GREET_CHALLENGE,
@@ -94,7 +95,7 @@ uint64_t greet_missed(const selkie_node *node, const struct opened *opened) {
     return is_challenge && greeting.answer == node->sent.session ? greeting.missed : 0;
 }
 
-/* Returns true if a greeting from this address names a packet of ours. Nodes of 86b5a87 do not say of which session it
+/* Returns true if a greeting from this address names a packet of ours. Nodes of version 0.1 do not say of which session it
  * is. If a later version is there now, such a greeting was recorded. */
 static bool misses_packet(const selkie_node *node, const struct selkie_inet *from, const struct greeting *greeting) {
     const struct session *there = sessions_at(&node->sessions, from);
@@ -131,7 +132,8 @@ static struct session *remember(selkie_node *node, const struct nonce *nonce) {
 }
 
 static void take(const selkie_node *node, struct session *session, uint64_t counter) {
-    (void)session_take(session, counter);
+    bool is_new = session_take(session, counter);
+    SELKIE_ASSERT(is_new); /* greet_admit has refused replays */
     session->used_at = node->now;
 }
 

@@ -3,6 +3,7 @@
 #include <sodium.h>
 #include <string.h>
 
+#include "base/panic.h"
 #include "node/options.h"
 #include "node/state.h"
 
@@ -75,6 +76,7 @@ int keys_add(struct keys *keys, const void *key) {
 }
 
 static void swap(struct keys *keys, uint32_t a, uint32_t b) {
+    SELKIE_ASSERT(a < keys->count && b < keys->count);
     unsigned char secret[SELKIE_KEY_SIZE], hint = keys->hints[a];
     struct key_dates dates = keys->dates[a];
     memcpy(secret, keys->secret[a], sizeof secret);
@@ -165,6 +167,7 @@ static size_t authenticate(struct keys *keys, const unsigned char *datagram, con
 static void seal(struct keys *keys, uint8_t form, unsigned char *datagram, const struct nonce *nonce,
                  const struct selkie_inet *receiver, const void *payload, size_t size) {
     struct selkie_writer writer = {datagram, SEALED_HEAD, false};
+    SELKIE_ASSERT(keys->count > 0);
     selkie_put_u8(&writer, form);
     selkie_put_u8(&writer, keys->hints[0]);
     selkie_put_u64(&writer, nonce->session);

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/panic.h"
 #include "base/versioned.h"
 #include "node/answers.h"
 #include "node/codec.h"
@@ -67,7 +68,7 @@ static bool is_reserved(const char *name) {
     return strncmp(name, prefix, sizeof prefix - 1) == 0;
 }
 
-/* Members of 86b5a87 know only one of the reserved queries. They would give the others to their programs. */
+/* Members of version 0.1 know only one of the reserved queries. They would give the others to their programs. */
 static void spare_earlier(const selkie_node *node, struct query_text *text, struct query *query) {
     if (!is_reserved(text->name) || strcmp(text->name, KEY_QUERY) == 0) {
         return;
@@ -104,7 +105,8 @@ static int ask(selkie_node *node, struct query_text *text, uint64_t lifetime_us,
     }
     *query = (struct query){.ends_at = node->now + lifetime_us, .count = count, .left = count};
     node_random(node, &query->id, sizeof query->id);
-    (void)list_members(node, text, query);
+    uint32_t listed = list_members(node, text, query);
+    SELKIE_ASSERT(listed == count);
     spare_earlier(node, text, query);
     text->id = query->id;
     text->lifetime_ms = (uint32_t)(lifetime_us / 1000);
@@ -182,6 +184,7 @@ static void hear_answer(selkie_node *node, uint64_t id, const struct selkie_inet
     if (asked == NULL || asked->answered || asked->is_spared) {
         return;
     }
+    SELKIE_ASSERT(query->left > 0);
     asked->answered = true;
     query->left--;
     tell(node, &(struct selkie_node_reply){.struct_size = sizeof(struct selkie_node_reply),

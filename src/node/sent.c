@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/panic.h"
 #include "node/state.h"
 
 void sent_new_session(selkie_node *node, uint64_t age_us) {
@@ -24,6 +25,7 @@ struct nonce sent_next_nonce(selkie_node *node) {
 }
 
 void sent_keep(struct sent *sent, uint64_t counter, const struct selkie_inet *to, const void *payload, size_t size) {
+    SELKIE_ASSERT(counter != 0 && size <= SENT_BYTES);
     size_t at = sent->written % SENT_BYTES;
     if (size > SENT_BYTES - at) { /* it has to lie in one piece */
         sent->written += SENT_BYTES - at;

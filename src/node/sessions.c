@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/panic.h"
 #include "node/state.h"
 
 enum { ROOM_FIRST = 16, TRIM_TRIES = 8 };
@@ -17,10 +18,11 @@ static bool test_and_set(struct session *session, uint64_t counter) {
 
 /* Forgets what stood in the places of the counters up to this one. */
 static void advance(struct session *session, uint64_t counter) {
+    SELKIE_ASSERT(counter > session->highest);
     if (counter - session->highest >= SESSION_WINDOW) {
         memset(session->seen, 0, sizeof session->seen);
     } else {
-        for (uint64_t passed = session->highest + 1; passed <= counter; passed++) {
+        for (uint64_t passed = counter; passed > session->highest; passed--) { /* upwards, it could wrap */
             session->seen[passed % SESSION_WINDOW / 64] &= ~(UINT64_C(1) << passed % 64);
         }
     }
@@ -67,6 +69,7 @@ static void add_to_list(const struct sessions *sessions, struct session *session
 static void displace(const struct sessions *sessions, struct session *session) {
     struct session **at = list_of(sessions, &session->address);
     while (*at != session) {
+        SELKIE_ASSERT(*at != NULL); /* a session with an address is in the list of that address */
         at = &(*at)->next;
     }
     *at = session->next;
@@ -156,8 +159,11 @@ struct session *sessions_add(selkie_node *node, uint64_t id, uint64_t base) {
         return NULL;
     }
     *session = (struct session){.id = id, .base = base, .highest = base, .used_at = node->now};
-    node->sessions.table[place_of(&node->sessions, id)] = session;
+    struct session **slot = &node->sessions.table[place_of(&node->sessions, id)];
+    SELKIE_ASSERT(*slot == NULL); /* a second entry would have an empty window */
+    *slot = session;
     node->sessions.count++;
+    SELKIE_ASSERT(node->sessions.count < node->sessions.room); /* a search ends at a free slot */
     return session;
 }
 
