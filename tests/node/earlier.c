@@ -17,7 +17,7 @@ static void clear_flags(selkie_node *node, int flags) {
 }
 
 void earlier_takes_no_long_answers(selkie_node *node) {
-    clear_flags(node, KNOWS_ANSWERS);
+    clear_flags(node, KNOWS_ANSWERS | RUNS_NO_JOBS);
 }
 
 void earlier_is_of_86b5a87(selkie_node *node) {

@@ -58,6 +58,7 @@ static void expect_failed(unsigned told) {
     }
 }
 
+/* Rules: P33.9 */
 static void a_member_that_does_not_come_back_has_failed(void **state) {
     (void)state;
     form_and_restart(1);
@@ -97,6 +98,7 @@ static void one_that_left_is_not_listed(void **state) {
     network_end(&network);
 }
 
+/* Rules: P31.8, P33.9 */
 static void one_that_left_while_the_node_was_off_has_not_failed(void **state) {
     (void)state;
     struct selkie_node_member member;
@@ -120,6 +122,7 @@ static void one_that_left_while_the_node_was_off_has_not_failed(void **state) {
     network_end(&network);
 }
 
+/* Rules: P33.9 */
 static void a_node_that_stays_alone_lists_all_others(void **state) {
     (void)state;
     form_and_restart(3);

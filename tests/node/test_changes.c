@@ -8,6 +8,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include <cmocka.h>
@@ -41,6 +42,7 @@ static void set_round(const char *value) {
     assert_int_equal(selkie_node_set_tag(network.members[0].node, "round", value), 0);
 }
 
+/* Rules: P31.43 */
 static void each_change_of_tags_is_told_once(void **state) {
     (void)state;
     form(12, 1, 1);
@@ -54,6 +56,7 @@ static void each_change_of_tags_is_told_once(void **state) {
     network_end(&network);
 }
 
+/* Rules: P31.43 */
 static void a_partition_or_a_pause_changes_no_tags(void **state) {
     (void)state;
     form(12, 1, 2);
@@ -81,6 +84,7 @@ static void count_names(struct member *member, enum selkie_node_change change) {
 }
 
 /* It takes seconds until all data is here: much data, and a slow network that loses packets. */
+/* Rules: P31.42 */
 static void all_members_join_with_their_names(void **state) {
     (void)state;
     form(100, 15, 3);
@@ -114,6 +118,7 @@ static void hear(enum selkie_state said, uint16_t incarnation) {
     assert_int_equal(selkie_apply_many(network.members[0].node->engine, &member, 1, false), 0);
 }
 
+/* Rules: P31.42 */
 static void a_suspicion_waits_for_the_name_too(void **state) {
     (void)state;
     for (int refuted = 0; refuted < 2; refuted++) {
@@ -143,12 +148,85 @@ static void a_suspicion_waits_for_the_name_too(void **state) {
     }
 }
 
+/* ---- The changes add up to the member list ---- */
+
+enum { LEDGER_MEMBERS = 6, UNLISTED = -1 };
+
+static int ledger[LEDGER_MEMBERS]; /* the status of each member, as the changes reported to member 0 have it */
+static bool lacks_memory;
+
+static void *resize(void *ctx, void *memory, size_t old_size, size_t new_size) {
+    (void)ctx, (void)old_size;
+    if (new_size == 0) {
+        free(memory);
+        return NULL;
+    }
+    return lacks_memory ? NULL : realloc(memory, new_size);
+}
+
+static void keep_ledger(struct member *member, enum selkie_node_change change) {
+    if (member != &network.members[0] || change == SELKIE_NODE_CHANGE_COUNT) {
+        return;
+    }
+    int *status = &ledger[member->last.address.ip[15] - 1];
+    bool is_active = *status == SELKIE_MEMBER_ALIVE || *status == SELKIE_MEMBER_SUSPECT;
+    assert_int_equal(is_active, change != SELKIE_NODE_JOINED && change != SELKIE_NODE_FORGOTTEN);
+    if (change == SELKIE_NODE_FORGOTTEN) {
+        *status = UNLISTED;
+    } else if (change != SELKIE_NODE_ACCUSED) {
+        *status = (int)member->last.status;
+    }
+}
+
+static void disturb(unsigned member, unsigned how) {
+    if (network.members[member].node == NULL) {
+        network_start(&network, member, "10.0.0.1");
+    } else if (how == 0 && !network.members[member].left) {
+        (void)!selkie_node_leave(network.members[member].node, SELKIE_S(1));
+    } else if (how == 1) {
+        network.members[member].paused_until = network.now + SELKIE_S(3);
+    } else {
+        network_crash(&network, member);
+    }
+}
+
+/* Rules: P31.45, P31.47 */
+static void the_changes_add_up_to_the_list_even_after_a_lack_of_memory(void **state) {
+    (void)state;
+    static const struct selkie_allocator allocator = {.struct_size = sizeof allocator, .resize = resize};
+    uint64_t random = 1;
+    network_begin(&network, LEDGER_MEMBERS, 5);
+    memset(ledger, UNLISTED, sizeof ledger);
+    network.on_change = keep_ledger;
+    network.options.allocator = &allocator;
+    network_start(&network, 0, "");
+    network.options.allocator = NULL;
+    for (unsigned round = 0; round < 60; round++) {
+        lacks_memory = round % 2 == 1;
+        for (unsigned i = 0; i < 4; i++) {
+            random = random * UINT64_C(6364136223846793005) + 1442695040888963407;
+            disturb(1 + (unsigned)(random >> 33) % (LEDGER_MEMBERS - 1), (unsigned)(random >> 50) % 3);
+            network_run(&network, SELKIE_MS((random >> 20) % 6000));
+        }
+        lacks_memory = false;
+        network_run(&network, SELKIE_S(60));
+        for (unsigned i = 1; i < LEDGER_MEMBERS; i++) {
+            int status = network_status(&network, 0, i);
+            bool is_down = status == SELKIE_MEMBER_LEFT || status == SELKIE_MEMBER_FAILED;
+            assert_true(is_down ? ledger[i] != SELKIE_MEMBER_ALIVE && ledger[i] != SELKIE_MEMBER_SUSPECT
+                                : ledger[i] == status);
+        }
+    }
+    network_end(&network);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_change_of_tags_is_told_once),
         cmocka_unit_test(a_partition_or_a_pause_changes_no_tags),
         cmocka_unit_test(all_members_join_with_their_names),
         cmocka_unit_test(a_suspicion_waits_for_the_name_too),
+        cmocka_unit_test(the_changes_add_up_to_the_list_even_after_a_lack_of_memory),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -20,6 +20,7 @@ static struct selkie_inet identity(const char *text, uint64_t generation) {
 
 /* ---- Recorded samples: a later version has to read and write just these ---- */
 
+/* Rules: P31.34 */
 static void headers_stay_as_they_are(void **state) {
     (void)state;
     static const unsigned char ping_req[] = {
@@ -56,6 +57,7 @@ static void headers_stay_as_they_are(void **state) {
     assert_int_equal(decoded.flags, SELKIE_NACK_WANTED);
 }
 
+/* Rules: P31.34 */
 static void members_stay_as_they_are(void **state) {
     (void)state;
     static const unsigned char suspect[] = {0x09, 10, 0, 0, 1, 0x1f, 0x0a, 0x01, 0x8b, 0xcf, 0xe5, 0x68, 0x00, 0x34,
@@ -85,6 +87,7 @@ static void members_stay_as_they_are(void **state) {
 }
 
 /* What a later version adds does not stop this one from reading the rest. */
+/* Rules: P31.35 */
 static void extensions_are_skipped(void **state) {
     (void)state;
     static const unsigned char member[] = {0x40, 10, 0, 0, 1, 0x1f, 0x0a, 0, 0, 0, 0, 0, 7, 0, 0, 3, 0, 'a', 'b', 'c'};

@@ -228,6 +228,7 @@ static void run(void) {
     must_have_counted_once();
 }
 
+/* Rules: P31.28 */
 static void copies_from_elsewhere_draw_no_more_bytes_than_they_have(void **state) {
     (void)state;
     source = FOREIGN;
@@ -244,6 +245,7 @@ static void copies_from_elsewhere_draw_no_more_bytes_than_they_have(void **state
     network_end(&network);
 }
 
+/* Rules: P31.23, P31.28 */
 static void copies_in_the_name_of_members_change_nothing(void **state) {
     (void)state;
     for (source = SENDER; source <= ANOTHER; source++) {

@@ -33,6 +33,7 @@ static bool drop_for_the_deaf(struct network *of, struct datagram *datagram) {
     return !selkie_inet_same_address(&datagram->to, &of->members[DEAF].address);
 }
 
+/* Rules: P31.1 */
 static void a_member_with_small_datagrams_asks_for_many_events(void **state) {
     (void)state;
     for (unsigned is_encrypted = 0; is_encrypted < 2; is_encrypted++) {
@@ -50,6 +51,19 @@ static void a_member_with_small_datagrams_asks_for_many_events(void **state) {
         }
         network_end(&network);
     }
+}
+
+/* Rules: P31.1 */
+static void a_member_receives_larger_datagrams_than_it_sends(void **state) {
+    (void)state;
+    static const char payload[1000];
+    form(true);
+    assert_int_equal(selkie_node_send_event(network.members[1].node, "e", payload, sizeof payload),
+                     SELKIE_NODE_E_EVENT_TOO_LARGE);
+    assert_int_equal(selkie_node_send_event(network.members[0].node, "e", payload, sizeof payload), 0);
+    network_run(&network, SELKIE_S(5));
+    assert_int_equal(network.members[1].events, 1);
+    network_end(&network);
 }
 
 static size_t whole_size; /* of the longest answer that a member with small datagrams may give */
@@ -110,6 +124,7 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_member_with_small_datagrams_asks_for_many_events),
         cmocka_unit_test(an_answer_is_as_long_as_a_datagram_allows),
+        cmocka_unit_test(a_member_receives_larger_datagrams_than_it_sends),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -129,6 +129,7 @@ static void expect_exactly_once(unsigned within_s) {
 
 /* ---- Load ---- */
 
+/* Rules: P32.1, P32.12 */
 static void large_events_at_a_high_rate_all_arrive(void **state) {
     (void)state;
     form(20);
@@ -137,6 +138,7 @@ static void large_events_at_a_high_rate_all_arrive(void **state) {
     expect_exactly_once(20);
 }
 
+/* Rules: P32.12 */
 static void a_few_large_events_arrive_by_gossip(void **state) {
     (void)state;
     form(20);
@@ -148,6 +150,7 @@ static void a_few_large_events_arrive_by_gossip(void **state) {
 }
 
 /* No sender knows of the other bursts when it accepts its own. */
+/* Rules: P32.1, P32.10 */
 static void simultaneous_bursts_of_all_members_arrive(void **state) {
     (void)state;
     static const size_t sizes[] = {4, LARGEST};
@@ -161,6 +164,7 @@ static void simultaneous_bursts_of_all_members_arrive(void **state) {
     }
 }
 
+/* Rules: P32.6 */
 static void the_documented_rates_are_never_refused(void **state) {
     (void)state;
     static const unsigned rates[][2] = {{180, 200}, {512, 85}, {LARGEST, 45}};
@@ -172,6 +176,7 @@ static void the_documented_rates_are_never_refused(void **state) {
     }
 }
 
+/* Rules: P32.6 */
 static void a_host_clock_that_starts_at_zero_does_not_lift_the_limit(void **state) {
     (void)state;
     prepare(3);
@@ -207,6 +212,7 @@ static uint64_t seed_count(void) {
     return text != NULL ? strtoul(text, NULL, 10) : 1;
 }
 
+/* Rules: P32.1 */
 static void events_survive_loss_duplicates_and_failing_allocations(void **state) {
     (void)state;
     for (seed = 0; seed < seed_count(); seed++) {
@@ -223,6 +229,7 @@ static void events_survive_loss_duplicates_and_failing_allocations(void **state)
 }
 
 /* Gossip is over when the member is reachable again, so it gets all events by repair. */
+/* Rules: P32.1 */
 static void a_member_catches_up_on_a_full_log_after_an_outage(void **state) {
     (void)state;
     static const unsigned cases[][2] = {{1232, LARGEST}, {500, 4}, {500, 360}};
@@ -249,6 +256,7 @@ static void start_until_joined(unsigned member, const char *seeds) {
     }
 }
 
+/* Rules: P32.5 */
 static void a_joining_sender_refuses_what_it_cannot_send(void **state) {
     (void)state;
     static const char payload[LARGEST];
@@ -261,6 +269,7 @@ static void a_joining_sender_refuses_what_it_cannot_send(void **state) {
     network_end(&network);
 }
 
+/* Rules: P32.8 */
 static void a_queued_event_outlasts_a_lack_of_memory(void **state) {
     (void)state;
     prepare(2);
@@ -288,6 +297,7 @@ static void a_sender_that_joins_a_busy_cluster_loses_nothing(void **state) {
     expect_exactly_once_from(first, 60);
 }
 
+/* Rules: P32.11 */
 static void an_event_sent_just_before_leaving_arrives(void **state) {
     (void)state;
     form(5);
@@ -310,6 +320,7 @@ static void let_member_1_join_late(void) {
     network_run(&network, SELKIE_S(60));
 }
 
+/* Rules: P32.9 */
 static void a_first_member_that_restarts_without_seeds_is_heard(void **state) {
     (void)state;
     prepare(2);
@@ -322,6 +333,7 @@ static void a_first_member_that_restarts_without_seeds_is_heard(void **state) {
     expect_exactly_once_from(10, 2);
 }
 
+/* Rules: P32.9 */
 static void members_of_merged_clusters_hear_each_other(void **state) {
     (void)state;
     prepare(4);
@@ -340,6 +352,7 @@ static bool drop_clock_answers(struct network *where, struct datagram *datagram)
     return datagram->bytes[SELKIE_CLUSTER_PREFIX] != PAYLOAD_KNOWN;
 }
 
+/* Rules: P32.9 */
 static void a_sender_waits_for_the_clock_however_long_it_takes(void **state) {
     (void)state;
     prepare(3);
@@ -350,6 +363,45 @@ static void a_sender_waits_for_the_clock_however_long_it_takes(void **state) {
     network_run(&network, SELKIE_S(5));
     network.on_datagram = NULL;
     expect_exactly_once_from(10, 2);
+}
+
+/* Member 2 sends as soon as it runs again, before it has read what came meanwhile. */
+/* Rules: P32.9 */
+static void a_sender_that_was_paused_is_heard_by_members_that_joined_meanwhile(void **state) {
+    (void)state;
+    prepare(3);
+    network_start(&network, 0, "");
+    start_until_joined(2, "10.0.0.1");
+    network_run(&network, SELKIE_S(3));
+    assert_int_equal(offer(0, 4), 0); /* these two get the clock checks done */
+    assert_int_equal(offer(2, 4), 0);
+    network_run(&network, SELKIE_S(3));
+    network.members[2].paused_until = network.now + SELKIE_S(5);
+    offer_steadily(1, 4, 10, 1);
+    start_until_joined(1, "10.0.0.1");
+    network_run(&network, network.members[2].paused_until - network.now - 1);
+    assert_int_equal(offer(2, 4), 0);
+    expect_exactly_once_from(12, 3);
+}
+
+/* The others have restarted without snapshots. Member 2 comes up after member 1, so the sender checks with member 2. */
+/* Rules: P32.25 */
+static void a_member_whose_snapshot_is_ahead_of_the_cluster_gets_events(void **state) {
+    (void)state;
+    prepare(3);
+    network_start(&network, 1, "");
+    for (unsigned i = 0; i < 10; i++) {
+        assert_int_equal(offer(1, 4), 0);
+    }
+    network_run(&network, SELKIE_S(15));
+    network_crash(&network, 1);
+    network_start(&network, 0, "");
+    start_until_joined(1, "10.0.0.1");
+    network_run(&network, SELKIE_S(3));
+    start_until_joined(2, "10.0.0.1");
+    network_run(&network, SELKIE_S(3));
+    assert_int_equal(offer(0, 4), 0);
+    expect_exactly_once_from(10, 3);
 }
 
 /* ---- The figures of the docs ---- */
@@ -383,6 +435,8 @@ int main(void) {
         cmocka_unit_test(a_first_member_that_restarts_without_seeds_is_heard),
         cmocka_unit_test(members_of_merged_clusters_hear_each_other),
         cmocka_unit_test(a_sender_waits_for_the_clock_however_long_it_takes),
+        cmocka_unit_test(a_sender_that_was_paused_is_heard_by_members_that_joined_meanwhile),
+        cmocka_unit_test(a_member_whose_snapshot_is_ahead_of_the_cluster_gets_events),
     };
     return getenv("SELKIE_EVENT_RATES") != NULL ? cmocka_run_group_tests(measurements, NULL, NULL)
                                                 : cmocka_run_group_tests(tests, NULL, NULL);

@@ -74,6 +74,7 @@ static unsigned long number_from(const char *variable, unsigned long otherwise) 
     return text != NULL ? strtoul(text, NULL, 10) : otherwise;
 }
 
+/* Rules: P32.1 */
 static void every_member_gets_each_event_once(void **state) {
     (void)state;
     static const unsigned sizes[] = {2, 5, 40};
@@ -108,6 +109,7 @@ static void run_events(unsigned member, uint32_t from, uint32_t to) {
     }
 }
 
+/* Rules: P32.23, P32.24 */
 static void a_new_member_gets_old_events_only_if_it_asks(void **state) {
     (void)state;
     form(6, 2);
@@ -138,6 +140,7 @@ static void a_new_member_gets_old_events_only_if_it_asks(void **state) {
 }
 
 /* Most of those whom a new member can ask are as new as itself. */
+/* Rules: P32.23 */
 static void many_new_members_get_no_old_events(void **state) {
     (void)state;
     for (uint64_t seed = 0; seed < 100; seed++) {
@@ -179,6 +182,7 @@ static void a_lone_member_does_not_tell_the_next_one_of_its_events(void **state)
     network_end(&network);
 }
 
+/* Rules: P32.24, P33.7 */
 static void a_restarted_member_gets_what_it_missed_if_it_asks(void **state) {
     (void)state;
     form(4, 4);
@@ -219,6 +223,7 @@ static void a_new_member_is_heard_at_once(void **state) {
     network_end(&network);
 }
 
+/* Rules: P32.22 */
 static void both_sides_of_a_partition_hear_each_other_after_it(void **state) {
     (void)state;
     form(10, 6);
@@ -254,6 +259,7 @@ static void answer_event(struct member *member, const struct selkie_node_event *
     }
 }
 
+/* Rules: P32.17 */
 static void an_event_comes_after_those_that_its_sender_knew(void **state) {
     (void)state;
     form(3, 7);
@@ -312,6 +318,7 @@ static void a_flood_is_refused_and_takes_bounded_memory(void **state) {
     assert_int_equal(allocated, 0);
 }
 
+/* Rules: P32.5 */
 static void name_and_payload_are_checked(void **state) {
     (void)state;
     static const char payload[1025];

@@ -175,6 +175,7 @@ static void a_change_reaches_all_nodes_and_their_hosts(void **state) {
     network_end(&network);
 }
 
+/* Rules: P31.14 */
 static void a_node_keeps_its_keys_if_they_are_not_stored(void **state) {
     (void)state;
     begin(3, 2);
@@ -251,6 +252,7 @@ static void requests_are_flat_objects_of_texts(void **state) {
     }
 }
 
+/* Rules: P32.33 */
 static void reserved_names_are_not_for_programs(void **state) {
     (void)state;
     const struct selkie_node_query query = {.struct_size = sizeof query, .name = "selkie:other"};

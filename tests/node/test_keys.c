@@ -76,6 +76,7 @@ static void must_stay_alone(const char *reason) {
     network_crash(&network, 2);
 }
 
+/* Rules: P31.5, P31.6 */
 static void packets_without_the_key_are_ignored(void **state) {
     (void)state;
     begin(3, 3);
@@ -106,6 +107,7 @@ static void for_all(int (*change)(selkie_node *node, const unsigned char *key), 
     }
 }
 
+/* Rules: P31.13 */
 static void the_key_changes_while_a_cluster_runs(void **state) {
     (void)state;
     begin(6, 4);
@@ -143,6 +145,7 @@ static void a_stolen_key_is_replaced_at_one_member_after_the_other(void **state)
 }
 
 /* The first key encrypts, and the others decrypt. */
+/* Rules: P31.10 */
 static void nodes_start_with_several_keys(void **state) {
     (void)state;
     begin(2, 12);
@@ -156,6 +159,7 @@ static void nodes_start_with_several_keys(void **state) {
 }
 
 /* The first half gets as far as it can without the others; what is left is done when they are back. */
+/* Rules: P31.13 */
 static void the_key_changes_during_a_partition(void **state) {
     (void)state;
     begin(6, 5);
@@ -173,6 +177,7 @@ static void the_key_changes_during_a_partition(void **state) {
     network_end(&network);
 }
 
+/* Rules: P31.10, P31.11 */
 static void keys_are_checked(void **state) {
     (void)state;
     begin(1, 6);
@@ -195,6 +200,7 @@ static void keys_are_checked(void **state) {
     network_end(&network);
 }
 
+/* Rules: P31.6 */
 static void a_clear_cluster_becomes_encrypted(void **state) {
     (void)state;
     begin(5, 7);
@@ -253,6 +259,7 @@ static void replay(void) {
     }
 }
 
+/* Rules: P31.19, P31.28 */
 static void packets_count_once(void **state) {
     (void)state;
     record = calloc(RECORDED, sizeof *record);
@@ -292,6 +299,7 @@ static bool double_each(struct network *where, struct datagram *datagram) {
     return true;
 }
 
+/* Rules: P31.26 */
 static void a_network_that_doubles_packets_draws_no_others(void **state) {
     (void)state;
     uint64_t greetings[2] = {0, 0};
@@ -316,6 +324,7 @@ static uint64_t last_use(unsigned member, uint64_t session) {
 }
 
 /* Sessions that were not used for long are the first that a node forgets. */
+/* Rules: P31.19 */
 static void a_repeated_packet_does_not_keep_its_session(void **state) {
     (void)state;
     record = calloc(RECORDED, sizeof *record);
@@ -336,6 +345,7 @@ static void a_repeated_packet_does_not_keep_its_session(void **state) {
 
 /* As after the snapshot of a virtual machine was restored: its packets look like old ones. The first member that sees one
  * says so. */
+/* Rules: P31.26, P31.27 */
 static void a_node_whose_session_counter_was_set_back_does_not_fail(void **state) {
     (void)state;
     begin(5, 9);
@@ -376,6 +386,7 @@ static void must_be_sealed_as(const unsigned char sample[SEALED_SIZE], const str
     }
 }
 
+/* Rules: P31.2, P31.3 */
 static void sealed_datagrams_stay_as_they_are(void **state) {
     (void)state;
     static const unsigned char for_all[SEALED_SIZE] = {
@@ -403,6 +414,7 @@ static bool keep_answer(struct network *where, struct datagram *datagram) {
 }
 
 /* A challenge that names a packet gets an answer with the payload of that packet, once. */
+/* Rules: P31.17 */
 static void a_challenge_is_answered_in_the_stored_format(void **state) {
     (void)state;
     static const unsigned char challenge[26] = {34, 1, 1, 2, 3, 4, 5, 6, 7, 8, 0, 0, 0, 0, 0, 0, 0, 0, 1};

@@ -32,6 +32,7 @@ static unsigned active(unsigned member) {
 
 /* ---- Joining ---- */
 
+/* Rules: P31.30 */
 static void a_newcomer_finds_the_cluster(void **state) {
     (void)state;
     begin(20, 1);
@@ -92,6 +93,7 @@ static bool is_heard(struct network *with, struct datagram *datagram) {
     return datagram->bytes[0] != QUESTION || datagram->to.ip[14] == 1;
 }
 
+/* Rules: P31.31 */
 static void a_newcomer_finds_the_few_members_on_its_network(void **state) {
     (void)state;
     begin(NEWCOMER + 1, 1);
@@ -110,8 +112,58 @@ static void a_newcomer_finds_the_few_members_on_its_network(void **state) {
     network_end(&network);
 }
 
+/* ---- When nodes ask, and who answers ---- */
+
+/* Rules: P31.33 */
+static void a_node_asks_often_while_alone_and_rarely_afterwards(void **state) {
+    (void)state;
+    static const unsigned pauses_s[] = {3, 12, 48, 192, 300, 300};
+    begin(2, 1);
+    start(0, 1, "lan");
+    network_run(&network, SELKIE_S(100));
+    network.searches = 0;
+    network_run(&network, SELKIE_S(90));
+    assert_in_range(network.searches, 10, 18);
+    start(1, 2, "10.0.0.1");
+    network_run(&network, SELKIE_S(1));
+    assert_int_equal(selkie_node_join(network.members[0].node, "lan"), 0);
+    network.searches = 0;
+    for (unsigned i = 0; i < sizeof pauses_s / sizeof *pauses_s; i++) {
+        network_run(&network, SELKIE_S(pauses_s[i]) - SELKIE_MS(100));
+        assert_int_equal(network.searches, i);
+        network_run(&network, SELKIE_MS(100));
+        assert_int_equal(network.searches, i + 1);
+    }
+    network_end(&network);
+}
+
+static uint64_t greetings_sent(void) {
+    uint64_t sum = 0;
+    for (unsigned i = 0; i < network.count; i++) {
+        struct selkie_node_stats stats;
+        selkie_node_get_stats(network.members[i].node, &stats);
+        sum += stats.greetings_sent;
+    }
+    return sum;
+}
+
+/* Rules: P31.32 */
+static void members_do_not_answer_each_other(void **state) {
+    (void)state;
+    begin(3, 1);
+    start(0, 3, "lan");
+    network_run(&network, SELKIE_S(30));
+    uint64_t greetings = greetings_sent();
+    network.searches = 0;
+    network_run(&network, SELKIE_S(600));
+    assert_true(network.searches > 0);
+    assert_int_equal(greetings_sent(), greetings);
+    network_end(&network);
+}
+
 /* ---- Others on the network ---- */
 
+/* Rules: P31.29 */
 static void clusters_with_other_keys_ignore_each_other(void **state) {
     (void)state;
     begin(6, 1);
@@ -126,6 +178,7 @@ static void clusters_with_other_keys_ignore_each_other(void **state) {
     network_end(&network);
 }
 
+/* Rules: P31.29 */
 static void without_a_key_lan_is_refused(void **state) {
     (void)state;
     network_begin(&network, 1, 1);
@@ -133,6 +186,7 @@ static void without_a_key_lan_is_refused(void **state) {
     network_end(&network);
 }
 
+/* Rules: P31.29 */
 static void nodes_without_this_seed_neither_ask_nor_answer(void **state) {
     (void)state;
     begin(3, 1);
@@ -177,6 +231,7 @@ static struct selkie_inet victim(unsigned number) {
 }
 
 /* Somebody sends it again, in the name of others. */
+/* Rules: P31.31 */
 static void a_recorded_question_draws_fewer_bytes_than_it_has(void **state) {
     (void)state;
     begin(100, 1);
@@ -203,6 +258,7 @@ static void a_recorded_question_draws_fewer_bytes_than_it_has(void **state) {
 }
 
 /* The only answer of member 1 is recorded on its way, and comes from others at once. */
+/* Rules: P31.30 */
 static void a_recorded_answer_draws_no_more_bytes_than_it_has(void **state) {
     (void)state;
     begin(2, 1);
@@ -236,6 +292,8 @@ int main(void) {
         cmocka_unit_test(nodes_without_this_seed_neither_ask_nor_answer),
         cmocka_unit_test(a_recorded_question_draws_fewer_bytes_than_it_has),
         cmocka_unit_test(a_recorded_answer_draws_no_more_bytes_than_it_has),
+        cmocka_unit_test(a_node_asks_often_while_alone_and_rarely_afterwards),
+        cmocka_unit_test(members_do_not_answer_each_other),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

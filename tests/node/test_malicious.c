@@ -284,6 +284,7 @@ static void tell_clock(unsigned to, uint64_t clock) {
     tell(&lie, to);
 }
 
+/* Rules: P32.16 */
 static void a_clock_that_was_moved_forward_stops_no_events(void **state) {
     (void)state;
     begin(8);
@@ -301,6 +302,7 @@ static void a_clock_that_was_moved_forward_stops_no_events(void **state) {
 }
 
 /* Events end with the clock. */
+/* Rules: P32.16 */
 static void nobody_can_move_a_clock_to_its_end(void **state) {
     (void)state;
     begin(9);
@@ -323,6 +325,7 @@ static bool count_drawn(struct network *all, struct datagram *datagram) {
 }
 
 /* Members answer again and again until the asker has it, but not to somebody who is no member. */
+/* Rules: P32.32 */
 static void a_query_draws_one_answer_from_each_member_to_a_stranger(void **state) {
     (void)state;
     struct lie lie;

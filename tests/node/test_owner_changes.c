@@ -89,6 +89,7 @@ static void disturb(unsigned step) {
     }
 }
 
+/* Rules: P35.8 */
 static void members_disagree_about_owners_no_longer_than_about_members(void **state) {
     unsigned about_members = 0, about_owners = 0, only_about_owners = 0;
     (void)state;

@@ -49,6 +49,7 @@ static void check(const char *key, const char *among, const char *expected) {
 }
 
 /* These never change: docs/protocol.md has them, too. */
+/* Rules: P35.1, P35.2, P35.3 */
 static void keys_have_the_owners_of_the_protocol(void **state) {
     (void)state;
     form(5, 1);
@@ -65,6 +66,7 @@ static void keys_have_the_owners_of_the_protocol(void **state) {
     network_end(&network);
 }
 
+/* Rules: P35.6 */
 static void owners_are_among_those_with_a_tag_or_service(void **state) {
     (void)state;
     form(5, 2);
@@ -86,6 +88,7 @@ static void owners_are_among_those_with_a_tag_or_service(void **state) {
     network_end(&network);
 }
 
+/* Rules: P35.5 */
 static void members_that_take_no_messages_come_last(void **state) {
     (void)state;
     form(5, 3);
@@ -122,6 +125,7 @@ static void restart_without_messages(bool runs_jobs) {
     network_run(&network, SELKIE_S(3));
 }
 
+/* Rules: P35.7 */
 static void only_members_that_run_jobs_own_them(void **state) {
     (void)state;
     form(5, 5);
@@ -141,6 +145,7 @@ static void only_members_that_run_jobs_own_them(void **state) {
     network_end(&network);
 }
 
+/* Rules: P35.4 */
 static void a_suspect_member_keeps_its_keys_until_it_fails(void **state) {
     bool was_suspect = false;
     (void)state;

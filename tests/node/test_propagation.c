@@ -106,6 +106,7 @@ static void all_members_have_the_same_delays_and_no_program_gets_an_event(void *
     network_end(&network);
 }
 
+/* Rules: P32.36 */
 static void a_delay_is_the_way_there_and_back(void **state) {
     (void)state;
     begin(2, 2);
@@ -129,6 +130,7 @@ static void time_event(struct member *member, const struct selkie_node_event *ev
     events_took_us += network.now - event_sent_at;
 }
 
+/* Rules: P32.35 */
 static void a_few_of_many_members_tell_how_long_real_events_take(void **state) {
     (void)state;
     enum { MEMBERS = 60, MINUTES = 15 };
@@ -206,6 +208,7 @@ static void only_nodes_that_are_told_to_measure_send_markers(void **state) {
 }
 
 /* Members that started later have clocks that are hours behind. */
+/* Rules: P32.38 */
 static void another_member_takes_over_whatever_its_clock_says(void **state) {
     (void)state;
     begin(6, 7);
@@ -244,6 +247,7 @@ static void members_that_only_take_part_follow_a_sender_whose_clock_is_behind(vo
     network_end(&network);
 }
 
+/* Rules: P32.38 */
 static void a_member_that_misses_one_marker_does_not_take_over(void **state) {
     (void)state;
     form(4, 18);
@@ -272,6 +276,7 @@ static void each_part_of_a_partition_measures_and_afterwards_one_sender_remains(
     network_end(&network);
 }
 
+/* Rules: P32.37 */
 static void of_members_that_send_at_once_one_remains(void **state) {
     (void)state;
     form(20, 9);
@@ -316,11 +321,13 @@ static uint64_t bytes_a_second_at_rest(uint64_t every_us) {
     return bytes / 600;
 }
 
+/* Rules: P32.39, P32.40 */
 static void markers_cost_few_bytes_and_neither_memory_nor_snapshots(void **state) {
     (void)state;
     assert_in_range(bytes_a_second_at_rest(MINUTE) - bytes_a_second_at_rest(0), 5, 12);
 }
 
+/* Rules: P32.39 */
 static void events_do_not_wait_for_markers_that_a_member_missed(void **state) {
     (void)state;
     form(5, 12);
@@ -350,6 +357,7 @@ static void confirm(unsigned to, uint64_t id, size_t size) {
     send_payload(to, payload, size);
 }
 
+/* Rules: P32.36 */
 static void only_confirmations_of_the_latest_marker_count_and_not_too_many(void **state) {
     (void)state;
     form(3, 13);
@@ -366,6 +374,7 @@ static void only_confirmations_of_the_latest_marker_count_and_not_too_many(void 
 }
 
 /* Members of earlier versions keep markers among their events. */
+/* Rules: P32.39 */
 static void a_marker_that_repair_brings_is_ignored(void **state) {
     (void)state;
     unsigned char payload[3 + 21] = {PAYLOAD_EVENTS, 21, 0};
@@ -403,6 +412,7 @@ static void a_member_does_not_ask_earlier_ones_for_the_latest_marker(void **stat
 }
 
 /* Later versions understand these bytes, too. */
+/* Rules: P32.36 */
 static void a_marker_of_this_version_is_understood(void **state) {
     (void)state;
     static const unsigned char marker[] = {4,    1,   0, 0,    0,    0,    0, 0, 0,          /* kind and time */
@@ -423,6 +433,7 @@ static bool expect_member(struct network *where, struct datagram *datagram) {
     return true;
 }
 
+/* Rules: P32.35, P32.37 */
 static void a_forged_marker_reaches_no_stranger_and_does_not_end_the_measuring(void **state) {
     (void)state;
     unsigned char bytes[EVENT_MAX];

@@ -96,6 +96,7 @@ static void check(unsigned answers, unsigned none, unsigned silent_ones) {
     assert_int_equal(replies[SELKIE_REPLY_END], 1);
 }
 
+/* Rules: P32.28 */
 static void all_members_answer_once(void **state) {
     (void)state;
     for (unsigned loss = 0; loss <= 20; loss += 10) {
@@ -113,6 +114,7 @@ static void all_members_answer_once(void **state) {
     }
 }
 
+/* Rules: P32.27 */
 static void names_and_tags_choose_members(void **state) {
     (void)state;
     form(10, 2);
@@ -130,6 +132,7 @@ static void names_and_tags_choose_members(void **state) {
     network_end(&network);
 }
 
+/* Rules: P32.28 */
 static void a_member_that_crashed_is_silent(void **state) {
     (void)state;
     form(10, 3);
@@ -149,6 +152,7 @@ static void keep_silent(struct member *member, const struct selkie_node_question
     questions++;
 }
 
+/* Rules: P32.29 */
 static void questions_are_bounded(void **state) {
     (void)state;
     form(3, 4);
@@ -171,6 +175,7 @@ static void questions_are_bounded(void **state) {
     network_end(&network);
 }
 
+/* Rules: P32.30 */
 static void an_old_query_is_asked_nobody(void **state) {
     (void)state;
     form(4, 5);
@@ -187,6 +192,7 @@ static void an_old_query_is_asked_nobody(void **state) {
     network_end(&network);
 }
 
+/* Rules: P32.30 */
 static void a_query_is_checked(void **state) {
     (void)state;
     static const char large[1000];
@@ -230,6 +236,7 @@ static void note_cut(struct member *member, const struct selkie_node_reply *repl
     }
 }
 
+/* Rules: P32.31 */
 static void an_asker_of_an_earlier_version_knows_that_an_answer_is_cut(void **state) {
     (void)state;
     const struct selkie_node_query query = {.struct_size = sizeof query, .name = "who"};
@@ -293,6 +300,7 @@ static void give(const char *event, size_t size) {
                         (size_t)(writer.next - datagram));
 }
 
+/* Rules: P32.2, P32.26, P32.31 */
 static void formats_stay_as_they_are(void **state) {
     (void)state;
     for (unsigned is_earlier = 0; is_earlier < 2; is_earlier++) {

@@ -121,6 +121,7 @@ static bool last_query_spares_earlier(void) {
 }
 
 /* They would give the question to their programs. */
+/* Rules: P32.34 */
 static void members_of_86b5a87_are_not_asked_and_have_no_answer(void **state) {
     (void)state;
     form(MEMBERS, 7);

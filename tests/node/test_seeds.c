@@ -279,6 +279,7 @@ static void a_seed_that_answers_many_requests_at_once_is_no_reason_to_complain(v
     network_end(&network);
 }
 
+/* Rules: P31.5 */
 static void clusters_with_other_names_stay_apart(void **state) {
     (void)state;
     network_begin(&network, 2, 6);
@@ -439,6 +440,7 @@ static bool keep_answer(struct network *where, struct datagram *datagram) {
     return false;
 }
 
+/* Rules: P31.7 */
 static void a_request_for_the_identity_is_answered_in_the_stored_format(void **state) {
     (void)state;
     static const unsigned char who[] = {0xff, 0x55, 0x3e, 0x81, 0x6d, 32,  0,   1,   2,  3,

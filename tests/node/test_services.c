@@ -98,6 +98,7 @@ static void all_members_know_a_change_within_a_second(void **state) {
     }
 }
 
+/* Rules: P31.44 */
 static void the_host_is_told_when_only_services_change(void **state) {
     (void)state;
     form(2, 2);
@@ -130,6 +131,7 @@ static void a_service_shows_its_health_when_draining_ends(void **state) {
     network_end(&network);
 }
 
+/* Rules: P31.41 */
 static void tags_describe_a_service(void **state) {
     (void)state;
     form(1, 4);
@@ -163,6 +165,7 @@ static bool is_stored(unsigned member, const void *bytes, size_t size) {
     return at + size <= stored->snapshot_size;
 }
 
+/* Rules: P33.10 */
 static void a_service_still_drains_after_a_restart(void **state) {
     (void)state;
     form(2, 5);
@@ -188,6 +191,7 @@ static void a_service_still_drains_after_a_restart(void **state) {
     network_end(&network);
 }
 
+/* Rules: P31.39 */
 static void names_are_labels_of_dns(void **state) {
     (void)state;
     static const char *const bad[] = {
@@ -229,6 +233,7 @@ static void a_change_that_does_not_fit_changes_nothing(void **state) {
     network_end(&network);
 }
 
+/* Rules: P31.38 */
 static void data_with_services_stays_as_it_is(void **state) {
     (void)state;
     static const char sample[] = "\1name\0a=b\0\0\x0b"
@@ -254,6 +259,7 @@ static void data_with_services_stays_as_it_is(void **state) {
     network_end(&network);
 }
 
+/* Rules: P31.40 */
 static void a_list_that_is_wrong_is_empty(void **state) {
     (void)state;
 #define CHECK_LIST(bytes) service_list_check(bytes, sizeof(bytes))

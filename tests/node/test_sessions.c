@@ -19,6 +19,7 @@ static selkie_node *begin(void) {
     return network.members[0].node;
 }
 
+/* Rules: P31.19 */
 static void each_counter_is_taken_once(void **state) {
     (void)state;
     struct session *session = sessions_add(begin(), 1, 100);
@@ -33,6 +34,7 @@ static void each_counter_is_taken_once(void **state) {
     assert_true(session_take(session, 10 * SESSION_WINDOW));
     assert_true(session_take(session, 9 * SESSION_WINDOW + 1));
     assert_false(session_take(session, 9 * SESSION_WINDOW));
+    assert_true(session_take(session, UINT64_MAX - 5)); /* the window then slides to the very end */
     assert_true(session_take(session, UINT64_MAX));
     assert_false(session_take(session, UINT64_MAX));
     assert_true(session_take(session, UINT64_MAX - 1));
@@ -40,6 +42,7 @@ static void each_counter_is_taken_once(void **state) {
 }
 
 /* The same as remembering all counters that ever came. */
+/* Rules: P31.19 */
 static void the_window_forgets_nothing(void **state) {
     (void)state;
     enum { COUNTERS = 200000, FIRST = 1000 };
@@ -99,6 +102,7 @@ static void sessions_are_found_until_they_are_trimmed(void **state) {
     network_end(&network);
 }
 
+/* Rules: P31.21 */
 static void an_address_has_one_session(void **state) {
     (void)state;
     enum { SESSIONS = 300 }; /* the table grows meanwhile */

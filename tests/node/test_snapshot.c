@@ -6,6 +6,7 @@
 #include "node/state.h"
 
 #include <setjmp.h>
+#include <sodium.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -27,6 +28,7 @@ static uint64_t generation(unsigned member) {
 }
 
 /* The clock was set back by an hour, and there is no seed. */
+/* Rules: P33.4, P33.5 */
 static void a_restart_finds_the_cluster_again(void **state) {
     (void)state;
     form(10, 1);
@@ -52,6 +54,7 @@ static void move(unsigned from, unsigned to) {
 }
 
 /* The second time it crashes before it receives a packet. */
+/* Rules: P33.5 */
 static void a_crash_soon_after_joining_does_not_lose_the_cluster(void **state) {
     (void)state;
     network_begin(&network, 6, 8);
@@ -66,6 +69,7 @@ static void a_crash_soon_after_joining_does_not_lose_the_cluster(void **state) {
 }
 
 /* It was cut off until it held all others for failed, and then it restarts. */
+/* Rules: P33.5 */
 static void a_partition_does_not_lose_the_cluster(void **state) {
     (void)state;
     network_begin(&network, 5, 9);
@@ -122,6 +126,7 @@ static void a_restart_long_after_all_others_changed_address_makes_no_member_fail
     network_end(&network);
 }
 
+/* Rules: P33.4 */
 static void the_generation_is_stored_before_it_is_used_again(void **state) {
     (void)state;
     network_begin(&network, 1, 3);
@@ -198,6 +203,7 @@ static void leave(unsigned member) {
     network_crash(&network, member);
 }
 
+/* Rules: P33.8 */
 static void a_restarted_node_remembers_members_with_name_and_status(void **state) {
     (void)state;
     static const char *const names[] = {"a", "left", "failed", "alive"};
@@ -256,12 +262,14 @@ static void force_to_leave(bool is_deaf) {
     network_end(&network);
 }
 
+/* Rules: P33.8 */
 static void a_member_that_was_forced_to_leave_is_not_remembered(void **state) {
     (void)state;
     force_to_leave(false);
     force_to_leave(true);
 }
 
+/* Rules: P33.6 */
 static void storing_is_not_done_all_the_time(void **state) {
     (void)state;
     form(10, 4);
@@ -278,6 +286,7 @@ static void storing_is_not_done_all_the_time(void **state) {
     network_end(&network);
 }
 
+/* Rules: P33.2 */
 static void a_damaged_snapshot_is_ignored(void **state) {
     (void)state;
     form(3, 5);
@@ -302,6 +311,24 @@ static void a_damaged_snapshot_is_ignored(void **state) {
     network_end(&network);
 }
 
+/* Rules: P33.3 */
+static void a_section_of_an_unknown_kind_is_skipped(void **state) {
+    (void)state;
+    static const unsigned char section[] = {200, 3, 0, 0, 0, 1, 2, 3};
+    enum { HEAD = 8, CHECKSUM = 16 };
+    form(3, 5);
+    struct member *member = &network.members[0];
+    network_crash(&network, 0);
+    memmove(member->snapshot + HEAD + sizeof section, member->snapshot + HEAD, member->snapshot_size - HEAD);
+    memcpy(member->snapshot + HEAD, section, sizeof section);
+    member->snapshot_size += sizeof section;
+    size_t summed = member->snapshot_size - CHECKSUM;
+    crypto_generichash(member->snapshot + summed, CHECKSUM, member->snapshot, summed, NULL, 0);
+    network_start(&network, 0, "");
+    assert_int_equal(member->node->snapshot.count, 2);
+    network_end(&network);
+}
+
 /* Without dates and names. Versions since then also read it. */
 static const unsigned char first_version[] = {
     0x73, 0x65, 0x6c, 0x6b, 0x69, 0x65, 0x00, 0x01, 0x01, 0x0d, 0x00, 0x00, 0x00, 0x00, 0x0a, 0x00, 0x00, 0x01,
@@ -309,6 +336,7 @@ static const unsigned char first_version[] = {
     0x00, 0x00, 0x00, 0x00, 0x00, 0x00, 0x00, 0x00, 0x00, 0x00, 0x00, 0x01, 0x1f, 0x0a, 0x00, 0x00, 0x00, 0x00,
     0x03, 0xe8, 0x00, 0x21, 0xb2, 0xd5, 0xaf, 0x5a, 0xaa, 0x35, 0xfe, 0x84, 0x13, 0x27, 0x2d, 0x17, 0x6c, 0x3c};
 
+/* Rules: P33.1 */
 static void snapshots_of_the_first_version_count(void **state) {
     (void)state;
     network_begin(&network, 2, 6);
@@ -323,6 +351,7 @@ static void snapshots_of_the_first_version_count(void **state) {
     network_end(&network);
 }
 
+/* Rules: P33.1 */
 static void snapshots_stay_as_they_are(void **state) {
     (void)state;
     static const unsigned char sample[] = {
@@ -361,6 +390,7 @@ int main(void) {
         cmocka_unit_test(a_member_that_was_forced_to_leave_is_not_remembered),
         cmocka_unit_test(snapshots_of_the_first_version_count),
         cmocka_unit_test(snapshots_stay_as_they_are),
+        cmocka_unit_test(a_section_of_an_unknown_kind_is_skipped),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -130,6 +130,7 @@ static bool drop_data(struct network *where, struct datagram *datagram) {
     return datagram->bytes[SELKIE_CLUSTER_PREFIX] != SELKIE_MEMBER_DATA;
 }
 
+/* Rules: P31.42 */
 static void a_member_without_data_joins_after_a_second(void **state) {
     (void)state;
     network_begin(&network, 2, 5);
@@ -155,6 +156,7 @@ static int set(const char *key, const char *value) {
     return selkie_node_set_tag(network.members[0].node, key, value);
 }
 
+/* Rules: P31.37 */
 static void names_and_tags_that_are_not_text_are_refused(void **state) {
     (void)state;
     static const char *const bad[] = {"\n",       "a\tb",         "\x7f",         "\xff",         "\xc3",
@@ -178,6 +180,7 @@ static void names_and_tags_that_are_not_text_are_refused(void **state) {
     network_end(&network);
 }
 
+/* Rules: P31.37 */
 static void name_and_tags_take_up_to_1000_bytes(void **state) {
     (void)state;
     char value[SELKIE_DATA_MAX + 1];
@@ -197,6 +200,7 @@ static void name_and_tags_take_up_to_1000_bytes(void **state) {
     network_end(&network);
 }
 
+/* Rules: P31.36 */
 static void data_stays_as_it_is(void **state) {
     (void)state;
     static const char sample[] = "\1name\0key=value\0other=\0\0\x0b";
