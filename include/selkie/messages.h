@@ -1,17 +1,19 @@
 /* Messages from one node to others. selkie/node.h includes this file.
  *
- * A message goes to one member, to the owner of a key, or to all. It is sent again until the receiver has it, and each
- * receiver gets the messages of a sender once and in the order in which they were sent:
+ * A message goes to one member, to the owner of a key, or to all. It is retransmitted until the receiver has it:
  *
  *     const struct selkie_node_message message = {.struct_size = sizeof message, .name = "hello"};
  *     int error = selkie_node_send(node, &other->address, &message);
  *
- * A node takes messages if its host has the function `message` (struct selkie_host). When that returns, the sender is
- * told that the message was handled. If the receiver leaves or fails before that, host.lost has the message. The
- * receiver may have handled it all the same. No function of the host is called for a message that was handled: let the
- * receiver answer with one of its own if your program has to know.
+ * A node takes messages if its host has the function `message` (struct selkie_host). When that returns, the message is
+ * handled. The guarantees, whose limits docs/programs.md explains:
+ * - No process gets a message twice. A message for an owner can reach several processes: see `redeliveries`.
+ * - A receiver gets the messages of a sender in the order in which they were sent. When the owner of a key changes, the
+ *   messages for this key keep their order among themselves, but other messages can overtake them.
+ * - While the sender runs, each message is handled or host.lost reports it. A lost message may have been handled all
+ *   the same. No function of the host is called for a handled message: let the receiver reply if you have to know.
  *
- * Messages that are on their way when this node ends are lost. So before it leaves, wait until messages_sent of its
+ * Messages that are in flight when this node ends are lost. So before it leaves, wait until messages_sent of its
  * counters (selkie_node_get_stats) is as large as messages_handled and messages_lost together. */
 #ifndef SELKIE_MESSAGES_H
 #define SELKIE_MESSAGES_H
@@ -27,6 +29,10 @@ typedef struct selkie_node selkie_node;
 /* Most bytes of name and payload together. */
 #define SELKIE_NODE_MESSAGE_MAX 65536u
 
+/* The limits of max_deliveries and message_timeout_us in struct selkie_node_options. */
+#define SELKIE_NODE_DELIVERIES_MAX 16u
+#define SELKIE_NODE_MESSAGE_TIMEOUT_MIN SELKIE_S(5)
+
 struct selkie_node_message {
     size_t struct_size;
     const char *name;    /* yours, as the number: text. NULL: "" */
@@ -38,10 +44,15 @@ struct selkie_node_message {
     bool is_for_all;           /* selkie_node_send_to_all sent it */
     struct selkie_inet sender; /* and its generation */
     uint64_t id;               /* for selkie_node_confirm */
+    void *scratch;             /* host.message_scratch_size bytes for your program, aligned and not initialised */
 
     /* Room for later fields. Must be zero. */
-    const void *reserved_pointers[2];
-    uint64_t reserved_numbers[4];
+    const void *reserved_pointers[1];
+
+    /* How many earlier owners of the key may have received this message, and may have handled it in part or in full.
+     * 0: this is its first delivery, or its sender runs version 0.2. */
+    uint64_t redeliveries;
+    uint64_t reserved_numbers[3]; /* as reserved_pointers */
 };
 
 /* Send a message. It is copied, and on its way when the call returns.
@@ -53,10 +64,12 @@ struct selkie_node_message {
  *                  it
  *   send_to_owner  to the member that a key belongs to, which can be this node: selkie/owners.h says who it is, and what
  *                  `among` means. If that member leaves or fails before it handled the message, the next owner gets it,
- *                  and may repeat what the other one did. NO_OWNER: no member can own the key. BUSY as above
- *   send_to_all    to all other live members that take messages. If one is so slow that it is BUSY, only this one does not
- *                  get the message: host.lost tells that once, until it has caught up. Members that join later do not
- *                  get the message either, so send them what they need when they join */
+ *                  up to max_deliveries owners in all. When a key moves between live members, its messages wait until
+ *                  the former owner has handled the earlier ones. NO_OWNER: no member can own the key. BUSY as above
+ *   send_to_all    to all other live members that take messages. host.lost reports each receiver that does not confirm
+ *                  it. A receiver that is BUSY misses the messages to all until it has handled its backlog, and then
+ *                  host.lost reports the first of them. Members that join or return later do not get the message, so
+ *                  send them what they need when they join */
 SELKIE_API int selkie_node_send(selkie_node *node, const struct selkie_inet *to,
                                 const struct selkie_node_message *message) SELKIE_CHECK;
 SELKIE_API int selkie_node_send_to_owner(selkie_node *node, const void *key, size_t key_size, const char *among,

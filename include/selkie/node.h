@@ -56,7 +56,7 @@ typedef struct selkie_node selkie_node;
     X(TOO_LARGE, -11, "name, tags and services take more than 1,000 bytes together")                                   \
     X(UNKNOWN_MEMBER, -12, "no other member has this address")                                                         \
     X(EVENT_TOO_LARGE, -13, "an event takes more than 1,024 bytes with its name, or an answer more than 64 KiB")       \
-    X(BUSY, -14, "the cluster is busy with events: try again in a moment")                                             \
+    X(BUSY, -14, "too many events or messages are waiting: try again in a moment")                                     \
     X(UNKNOWN_QUERY, -15, "this query is over, or answered already")                                                   \
     X(UNKNOWN_SERVICE, -16, "this node has no service with this name")                                                 \
     X(FORKED, -17, "another process started this node: after fork, start another one in the child")                    \
@@ -64,6 +64,9 @@ typedef struct selkie_node selkie_node;
     X(NO_MESSAGES, -19, "this member takes no messages")                                                               \
     X(MEMBER_DOWN, -20, "the member left, failed or restarted")                                                        \
     X(NO_OWNER, -21, "no member that takes messages can own this key")                                                 \
+    X(DELIVERY_LIMIT, -22, "too many owners in a row left or failed before they had handled the message")              \
+    X(TIMEOUT, -23, "the member did not acknowledge messages in time")                                                 \
+    X(RESET, -24, "the channel to the member was reset")                                                               \
     X(NO_KEY, -30, "the seed lan needs a key, which keeps clusters on one network apart")
 
 enum selkie_node_error {
@@ -348,13 +351,16 @@ struct selkie_host {
      * during the call, and with `confirms_messages` until selkie_node_confirm. */
     void (*message)(void *ctx, const struct selkie_node_message *message);
 
-    /* A message of this node did not arrive, or its receiver did not say that it has handled it. *message and what it
-     * points to are valid during the call. `why`:
-     *   MEMBER_DOWN  the member left, failed or restarted first. It may have the message
-     *   NO_MESSAGES  it takes no messages
-     *   BUSY         it was slow, and did not get this message to all and those after it. Now it can take messages again
-     *   NO_OWNER     nobody is left who could own the key
-     *   NO_MEMORY    there was none for the message to the next owner */
+    /* A message of this node was not confirmed, and will not be sent again. *message and what it points to are valid
+     * during the call. After the first four reasons, and for a redelivery, a receiver may have it all the same. `why`:
+     *   MEMBER_DOWN     the member left, failed or restarted first
+     *   TIMEOUT         it acknowledged nothing for message_timeout_us. The log names the likely cause
+     *   RESET           this node moved, or the member dropped the channel, for example while it considered us failed
+     *   DELIVERY_LIMIT  max_deliveries owners left or failed before they had handled it. It may crash their handlers
+     *   NO_MESSAGES     the member takes no messages
+     *   BUSY            it was slow, and did not get this message to all, nor the others to all up to this call
+     *   NO_OWNER        nobody is left who could own the key
+     *   NO_MEMORY       there was none for the message to the next owner */
     void (*lost)(void *ctx, const struct selkie_inet *receiver, int why, const struct selkie_node_message *message);
 
     bool confirms_messages; /* a message is handled when the program calls selkie_node_confirm, and not when `message`
@@ -366,6 +372,10 @@ struct selkie_host {
     /* Another member leads, perhaps this node, or none does (NULL). Also called when this node begins another term.
      * *leader is valid during the call. */
     void (*leader)(void *ctx, const struct selkie_node_leader *leader);
+
+    /* Bytes of `scratch` that come with each message, up to 64 KiB: for a program that queues its messages. They count
+     * in max_incoming_bytes, and senders wait while there is no memory for them. */
+    size_t message_scratch_size;
 };
 
 /* ---- 4 Life ------------------------------------------------------------------------------------------------------ */
@@ -431,13 +441,23 @@ struct selkie_node_options {
      * SELKIE_NODE_FAILED_AFTER_MAX. 0: confirmed_down_after_us of `config`. */
     uint64_t failed_after_us;
 
-    /* Memory for messages, in bytes. 0: 16 MiB; at least 128 KiB. */
+    /* Memory for messages, in bytes, including some 100 to 400 bytes of bookkeeping for each. 0: 16 MiB; at least
+     * 128 KiB. docs/programs.md has the total. */
     uint64_t max_outgoing_bytes; /* that wait for one member: more are BUSY */
     uint64_t max_incoming_bytes; /* that wait for this program, from all members together: then senders wait */
 
     /* How often to measure how long events take (selkie/propagation.h): a second to an hour. Once a minute costs each
      * member some 15 bytes a second. 0: this node only takes part when others measure. */
     uint64_t propagation_every_us;
+
+    /* Messages are lost with TIMEOUT when their receiver has acknowledged nothing for so long. A slow receiver does
+     * acknowledge. At least SELKIE_NODE_MESSAGE_TIMEOUT_MIN; UINT64_MAX: never. 0: 60 s, or twice failed_after_us if
+     * that is longer. */
+    uint64_t message_timeout_us;
+
+    /* How many owners in a row may get one message, before it is lost with DELIVERY_LIMIT. Up to
+     * SELKIE_NODE_DELIVERIES_MAX; 1: no redelivery. 0: 3. */
+    uint32_t max_deliveries;
 
     /* This member runs the jobs that selkie_node_job_owners assigns to it, as agents do. Other members never own jobs.
      * Not for a host that takes messages. */
@@ -472,7 +492,7 @@ SELKIE_API int selkie_node_join(selkie_node *node, const char *seeds) SELKIE_CHE
 
 /* Goes on at another address, where other members reach this node from now on. They see that the member at the old
  * address left, and that one with its name and tags joined. The generation counts as in selkie_node_options. With
- * the address that the node has, nothing happens. INVALID, LEAVING. NO_MEMORY: call it again. INSECURE: others
+ * the address that the node has, nothing happens. Messages in flight are lost with RESET. INVALID, LEAVING. NO_MEMORY: call it again. INSECURE: others
  * can reach the new address, packets are not encrypted, and the network was not declared trusted. */
 SELKIE_API int selkie_node_move(selkie_node *node, const struct selkie_inet *address) SELKIE_CHECK;
 
@@ -495,7 +515,8 @@ SELKIE_API int selkie_node_remove_service(selkie_node *node, const char *name) S
 SELKIE_API int selkie_node_drain_service(selkie_node *node, const char *name, bool is_draining) SELKIE_CHECK;
 
 /* Tells the other members that this node leaves. Keep the loop running until host.left is called: when others know, or
- * after timeout_us (UINT64_MAX: no limit). LEAVING: it is leaving already. */
+ * after timeout_us (UINT64_MAX: no limit). Unconfirmed messages that this node sent to its own keys first go to their
+ * next owners, which may take half of timeout_us and at most a minute. LEAVING: it is leaving already. NO_MEMORY. */
 SELKIE_API int selkie_node_leave(selkie_node *node, uint64_t timeout_us);
 
 /* Declares that another member has left, and tells all others, because its machine is gone for good. If it failed, it

@@ -39,9 +39,11 @@
     X(seeds_in_vain, "times that a seed answered for a while, but did not become a member: others may not reach us")   \
     X(messages_sent, "messages that this node sent, one for each receiver")                                            \
     X(messages_handled, "those of them that the receiver has handled")                                                 \
-    X(messages_lost, "those that it did not handle before it left or failed; the next owner of a key gets them")       \
+    X(messages_lost, "those that it did not confirm: it left, failed or timed out. A next owner may get them")         \
     X(messages_received, "messages that the program was told of")                                                      \
-    X(message_parts_repeated, "parts of messages that were sent again, because they were lost or late")
+    X(message_parts_repeated, "parts of messages that were sent again, because they were lost or late")                \
+    X(messages_redelivered, "messages sent to the next owner of a key that an earlier owner may have received")        \
+    X(message_stalls, "times that a member acknowledged no messages for 10 s: the log names the likely cause")
 
 struct selkie_node_stats {
     size_t struct_size;

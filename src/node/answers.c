@@ -141,7 +141,7 @@ static void send_in_channel(selkie_node *node, const struct question *question) 
         asker.state != SELKIE_DOWN) {
         struct outbox *outbox = outbox_for(node, &asker, CHANNEL_ANSWERS);
         if (outbox != NULL) {
-            (void)outbox_add(node, outbox, question->answer, false);
+            (void)outbox_add(node, outbox, question->answer);
         }
     }
 }

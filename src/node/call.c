@@ -29,6 +29,7 @@ static bool tell_event(selkie_node *node) {
 
 /* Returns false if there is nothing to tell the host. */
 static bool tell_next(selkie_node *node) {
+    messages_reroute(node);
     return snapshot_tell(node) || leader_tell(node) || changes_tell(node) || tell_event(node) || queries_tell(node) ||
            messages_tell(node) || leave_tell(node);
 }

@@ -102,7 +102,7 @@ static int make(selkie_node **made, const struct options *options) {
     node->clear = options->given.clear;
     node->trusted_network = options->given.trusted_network;
     node->payload_most = options->config.max_packet_size;
-    messages_begin(node, options->given.max_outgoing_bytes, options->given.max_incoming_bytes);
+    messages_begin(node, &options->given);
     node->seeds.default_port = (uint16_t)options->given.seed_port;
     node->woken_at = node->last = NEVER;
     for (unsigned i = 0; i < DEADLINE_COUNT; i++) {

@@ -2,11 +2,13 @@
 
 #include <string.h>
 
+#include "node/messages.h"
 #include "node/messages_inbox.h"
 #include "node/state.h"
 
 #define REPEAT_US SELKIE_MS(100)
 #define SILENCE_US SELKIE_S(1)
+#define HANDOVER_MAX SELKIE_S(60)
 
 enum { PATIENT_REPEATS = 5 };
 
@@ -32,7 +34,7 @@ static void finish(selkie_node *node, bool heard) {
     node->deadlines[DEADLINE_LEAVE] = node->deadlines[DEADLINE_LEFT] = NEVER;
 }
 
-void leave_repeat(selkie_node *node) {
+static void repeat_farewell(selkie_node *node) {
     if (is_heard(node)) {
         finish(node, true);
     } else {
@@ -42,8 +44,28 @@ void leave_repeat(selkie_node *node) {
     }
 }
 
+/* Returns false if there is no memory. */
+static bool say_farewell(selkie_node *node) {
+    int error = selkie_leave(node->engine);
+    if (error == SELKIE_E_NO_MEMORY) {
+        return false;
+    }
+    node_check(node, error);
+    node->leave.is_handing_over = false;
+    repeat_farewell(node);
+    return true;
+}
+
+void leave_repeat(selkie_node *node) {
+    if (!node->leave.is_handing_over) {
+        repeat_farewell(node);
+    } else if (!say_farewell(node)) {
+        node_set_deadline(node, DEADLINE_LEAVE, REPEAT_US);
+    }
+}
+
 void leave_give_up(selkie_node *node) {
-    finish(node, is_heard(node));
+    finish(node, !node->leave.is_handing_over && is_heard(node));
 }
 
 static void add_witness(selkie_node *node, const struct selkie_inet *witness) {
@@ -63,6 +85,9 @@ static void add_witness(selkie_node *node, const struct selkie_inet *witness) {
 }
 
 void leave_hear(selkie_node *node, const struct notice *notice) {
+    if (node->leave.is_handing_over) {
+        return;
+    }
     node->leave.answered_at = node->now;
     if (memcmp(&notice->about, node_self(node), sizeof notice->about) == 0) {
         add_witness(node, &notice->source);
@@ -74,6 +99,9 @@ void leave_hear(selkie_node *node, const struct notice *notice) {
 }
 
 bool leave_tell(selkie_node *node) {
+    if (node->leave.is_handing_over && !node->leave.done && !messages_wait_for_owners(node) && say_farewell(node)) {
+        return true; /* the host may have to be told of what follows from it */
+    }
     if (!node->leave.done || node->leave.told) {
         return false;
     }
@@ -90,16 +118,17 @@ int leave_begin(selkie_node *node, uint64_t timeout_us) {
     }
     inbox_report_all(node, true);
     node->leave.begun = true;
-    int error = selkie_leave(node->engine);
-    if (error == SELKIE_E_NO_MEMORY) {
+    node_set_deadline(node, DEADLINE_LEFT, timeout_us);
+    if (messages_hand_over(node)) {
+        node->leave.is_handing_over = true;
+        node_set_deadline(node, DEADLINE_LEAVE, timeout_us / 2 < HANDOVER_MAX ? timeout_us / 2 : HANDOVER_MAX);
+    } else if (!say_farewell(node)) {
         node->leave.begun = false;
+        node->deadlines[DEADLINE_LEFT] = NEVER;
         return SELKIE_NODE_E_NO_MEMORY;
     }
-    node_check(node, error);
     node->deadlines[DEADLINE_JOIN] = NEVER;
     snapshot_change(node, true); /* with the clock of events */
-    node_set_deadline(node, DEADLINE_LEFT, timeout_us);
-    leave_repeat(node);
     return 0;
 }
 

@@ -1,4 +1,5 @@
-/* Leaving: the engine's farewell is repeated until others show that they know of it. */
+/* Leaving: the node hands the messages for its own keys over to their next owners. Then it repeats the engine's farewell
+ * until others show that they know of it. */
 #ifndef SELKIE_NODE_LEAVE_H
 #define SELKIE_NODE_LEAVE_H
 
@@ -8,8 +9,9 @@ enum { LEAVE_WITNESSES = 3 };
 
 struct leave {
     bool begun;
-    bool done; /* host.left is to be called */
-    bool told; /* it was */
+    bool is_handing_over; /* the farewell waits, because only a member learns when a next owner fails */
+    bool done;            /* host.left is to be called */
+    bool told;            /* it was */
     bool heard;
     bool others_leave;    /* some of them told us so */
     uint64_t answered_at; /* when gossip came last */

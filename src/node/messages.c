@@ -2,23 +2,37 @@
 
 #include <string.h>
 
+#include "base/panic.h"
 #include "base/versioned.h"
 #include "node/envelope.h"
 #include "node/messages_inbox.h"
 #include "node/messages_outbox.h"
-#include "node/owners.h"
 #include "node/state.h"
 
-enum { BYTES_DEFAULT = 16 << 20, BYTES_MIN = 128 << 10 };
+#define TIMEOUT_DEFAULT SELKIE_S(60)
+
+enum { BYTES_DEFAULT = 16 << 20, BYTES_MIN = 128 << 10, DELIVERIES_DEFAULT = 3 };
 
 static size_t limit_of(uint64_t given) {
     uint64_t limit = given == 0 ? BYTES_DEFAULT : given > BYTES_MIN ? given : BYTES_MIN;
     return limit < SIZE_MAX ? (size_t)limit : SIZE_MAX;
 }
 
-void messages_begin(selkie_node *node, uint64_t max_outgoing, uint64_t max_incoming) {
-    node->messages.outgoing_max = limit_of(max_outgoing);
-    node->messages.incoming_max = limit_of(max_incoming);
+/* By default a member that is down is considered failed before its messages time out, so the next owner gets them. */
+static uint64_t timeout_of(const struct selkie_node_options *options) {
+    if (options->message_timeout_us != 0) {
+        return options->message_timeout_us;
+    }
+    return 2 * options->failed_after_us > TIMEOUT_DEFAULT ? 2 * options->failed_after_us : TIMEOUT_DEFAULT;
+}
+
+void messages_begin(selkie_node *node, const struct selkie_node_options *options) {
+    struct messages *messages = &node->messages;
+    messages->outgoing_max = limit_of(options->max_outgoing_bytes);
+    messages->incoming_max = limit_of(options->max_incoming_bytes);
+    messages->scratch_size = node->host.message_scratch_size;
+    messages->timeout_us = timeout_of(options);
+    messages->deliveries_max = (uint8_t)(options->max_deliveries != 0 ? options->max_deliveries : DELIVERIES_DEFAULT);
 }
 
 /* ---- What the program gives ---- */
@@ -38,17 +52,18 @@ static struct message *make_message(const selkie_node *node, const struct selkie
     const struct frame_head head = {.size = (uint32_t)(name_size + given->payload_size),
                                     .is_for_all = receivers->is_for_all,
                                     .number = given->number};
-    size_t frame_size = FRAME_HEAD + head.size;
-    struct message *message = node_allocate(node, sizeof *message + frame_size + 1 + receivers->key_size + among_size);
+    const struct message fields = {.created_at = node->now,
+                                   .references = 1,
+                                   .frame_size = FRAME_HEAD + head.size,
+                                   .key_size = (uint32_t)receivers->key_size,
+                                   .among_size = (uint32_t)among_size,
+                                   .owners_max = receivers->is_for_owner ? node->messages.deliveries_max : 0,
+                                   .is_for_all = receivers->is_for_all};
+    struct message *message = node_allocate(node, message_size(&fields));
     if (message == NULL) {
         return NULL;
     }
-    *message = (struct message){.references = 1,
-                                .frame_size = (uint32_t)frame_size,
-                                .key_size = (uint32_t)receivers->key_size,
-                                .among_size = (uint32_t)among_size,
-                                .is_for_owner = receivers->is_for_owner,
-                                .is_for_all = receivers->is_for_all};
+    *message = fields;
     wire_put_frame(message->frame, &head);
     struct selkie_writer writer = {message->frame + FRAME_HEAD, head.size + 1 + receivers->key_size + among_size,
                                    false};
@@ -85,21 +100,25 @@ static int take(const selkie_node *node, const struct selkie_node_message *given
 
 /* ---- Sending ---- */
 
-static int send_to_self(selkie_node *node, const struct message *message, bool must) {
+static int send_to_self(selkie_node *node, struct message *message) {
     if (node->host.message == NULL) {
         return SELKIE_NODE_E_NO_MESSAGES;
     }
-    if (!must && node->messages.intakes[CHANNEL_MESSAGES].bytes >= node->messages.incoming_max) {
+    if (!intake_takes_own(node)) {
         return SELKIE_NODE_E_BUSY;
     }
-    return inbox_add_own(node, message->frame, message->frame_size);
+    struct delivery *delivery = delivery_new(node, message, node_self(node));
+    if (delivery == NULL) {
+        return SELKIE_NODE_E_NO_MEMORY;
+    }
+    delivery_queue_push(&node->messages.own, delivery);
+    return 0;
 }
 
-/* `must`: also if there is no room, because the memory of this message is in use anyway. */
-static int send_to(selkie_node *node, const struct selkie_inet *to, struct message *message, bool must) {
+static int send_to(selkie_node *node, const struct selkie_inet *to, struct message *message) {
     struct selkie_member member;
     if (selkie_inet_same_address(to, node_self(node))) {
-        return send_to_self(node, message, must);
+        return send_to_self(node, message);
     }
     if (!selkie_find(node->engine, to, &member) || member.state == SELKIE_DOWN) {
         return SELKIE_NODE_E_UNKNOWN_MEMBER;
@@ -108,25 +127,17 @@ static int send_to(selkie_node *node, const struct selkie_inet *to, struct messa
         return SELKIE_NODE_E_NO_MESSAGES;
     }
     struct outbox *outbox = outbox_for(node, &member, CHANNEL_MESSAGES);
-    return outbox != NULL ? outbox_add(node, outbox, message, must) : SELKIE_NODE_E_NO_MEMORY;
+    return outbox != NULL ? outbox_add(node, outbox, message) : SELKIE_NODE_E_NO_MEMORY;
 }
 
 int messages_send(selkie_node *node, const struct selkie_inet *to, const struct selkie_node_message *given) {
     struct message *message;
     int error = take(node, given, &(struct receivers){0}, &message);
     if (error == 0) {
-        error = send_to(node, to, message, false);
+        error = send_to(node, to, message);
         message_release(node, message);
     }
     return error;
-}
-
-static int send_to_owner(selkie_node *node, struct message *message, bool must) {
-    const unsigned char *key = message->frame + message->frame_size + 1;
-    const char *among = message->among_size > 0 ? (const char *)key + message->key_size : NULL;
-    struct selkie_inet owner;
-    return owners_find(node, key, message->key_size, among, &owner) ? send_to(node, &owner, message, must)
-                                                                    : SELKIE_NODE_E_NO_OWNER;
 }
 
 int messages_send_to_owner(selkie_node *node, const void *key, size_t key_size, const char *among,
@@ -135,27 +146,51 @@ int messages_send_to_owner(selkie_node *node, const void *key, size_t key_size, 
     struct message *message;
     int error = take(node, given, &receivers, &message);
     if (error == 0) {
-        error = send_to_owner(node, message, false);
+        error = routes_send(node, message);
         message_release(node, message);
     }
     return error;
 }
 
-int messages_send_to_all(selkie_node *node, const struct selkie_node_message *given) {
+/* Makes an outbox and a delivery for each receiver of a message to all. Returns false if there is no memory. */
+static bool prepare_deliveries(selkie_node *node, struct message *message, struct delivery_queue *deliveries) {
     struct selkie_cursor cursor = {0};
     struct selkie_member member;
-    struct message *message;
-    int error = take(node, given, &(struct receivers){.is_for_all = true}, &message);
-    while (error == 0 && selkie_next(node->engine, &cursor, &member)) {
+    while (selkie_next(node->engine, &cursor, &member)) {
         if (member.state == SELKIE_DOWN || !peers_take_messages(node, member.identity)) {
             continue;
         }
-        struct outbox *outbox = outbox_for(node, &member, CHANNEL_MESSAGES);
-        if (outbox != NULL && (outbox->missed != NULL || outbox_add(node, outbox, message, false) != 0)) {
-            outbox_miss(node, outbox, message);
+        const struct outbox *outbox = outbox_for(node, &member, CHANNEL_MESSAGES);
+        struct delivery *delivery = outbox != NULL ? delivery_new(node, message, &outbox->to) : NULL;
+        if (delivery == NULL) {
+            return false;
         }
+        delivery_queue_push(deliveries, delivery);
     }
+    return true;
+}
+
+/* All memory is taken first, because no member must miss a message unnoticed. */
+static int send_to_all(selkie_node *node, struct message *message) {
+    struct delivery_queue deliveries = {0};
+    struct selkie_member member;
+    if (!prepare_deliveries(node, message, &deliveries)) {
+        delivery_queue_free(node, &deliveries);
+        return SELKIE_NODE_E_NO_MEMORY;
+    }
+    for (struct delivery *delivery; (delivery = delivery_queue_pop(&deliveries)) != NULL;) {
+        bool is_member = selkie_find(node->engine, &delivery->to, &member);
+        SELKIE_ASSERT(is_member);
+        outbox_offer(node, peers_find(node, member.slot)->outboxes[CHANNEL_MESSAGES], delivery);
+    }
+    return 0;
+}
+
+int messages_send_to_all(selkie_node *node, const struct selkie_node_message *given) {
+    struct message *message;
+    int error = take(node, given, &(struct receivers){.is_for_all = true}, &message);
     if (error == 0) {
+        error = send_to_all(node, message);
         message_release(node, message);
     }
     return error;
@@ -202,6 +237,9 @@ void messages_notify(selkie_node *node, const struct selkie_notification *notifi
     default:
         break;
     }
+    if (notification->kind == SELKIE_NOTIFY_MEMBER_DOWN && peer->inboxes[CHANNEL_MESSAGES] != NULL) {
+        node_lower_deadline(node, DEADLINE_MESSAGES, node->now + RECLAIM_EVERY); /* own messages may need its memory */
+    }
     if (notification->kind == SELKIE_NOTIFY_MEMBER_REMOVED) {
         inbox_forget(node, slot);
     }
@@ -210,6 +248,29 @@ void messages_notify(selkie_node *node, const struct selkie_notification *notifi
 void messages_run(selkie_node *node) {
     outbox_run_all(node);
     inbox_report_all(node, false);
+    inbox_reclaim(node, CHANNEL_MESSAGES);
+}
+
+/* ---- Moving and leaving ---- */
+
+/* A receiver that has not acknowledged anything would take the same channel from the new address for a new one, and get
+ * its messages twice. */
+void messages_moved(selkie_node *node) {
+    outbox_reset_all(node);
+}
+
+/* Other hosts handle their messages before the present call returns. */
+bool messages_hand_over(selkie_node *node) {
+    SELKIE_ASSERT(node->leave.begun); /* so this node owns no keys */
+    return node->host.confirms_messages && intake_return_own(node);
+}
+
+bool messages_wait_for_owners(const selkie_node *node) {
+    return node->messages.routes.count > 0;
+}
+
+void messages_reroute(selkie_node *node) {
+    routes_run(node);
 }
 
 /* ---- Telling the host ---- */
@@ -222,31 +283,29 @@ static struct selkie_node_message describe(const unsigned char *bytes, size_t si
                                         .payload_size = size - name_size};
 }
 
-/* The next owner of a key gets what the last one did not handle. */
 static void tell_lost(selkie_node *node, struct delivery *delivery) {
     struct message *message = delivery->message;
-    if (message->is_for_owner && !node->leave.begun) {
-        delivery->why = send_to_owner(node, message, true);
+    const struct frame_head head = wire_get_frame(message->frame);
+    struct selkie_node_message told = describe(message->frame + FRAME_HEAD, head.size);
+    SELKIE_ASSERT(delivery->why < 0 && message->route == NULL);
+    told.number = head.number;
+    told.is_for_all = head.is_for_all;
+    told.redeliveries = head.redeliveries;
+    told.sender = *node_self(node);
+    if (node->host.lost != NULL) {
+        node->host.lost(node->host.ctx, &delivery->to, delivery->why, &told);
     }
-    if (delivery->why != 0) {
-        const struct frame_head head = wire_get_frame(message->frame);
-        struct selkie_node_message told = describe(message->frame + FRAME_HEAD, head.size);
-        told.number = head.number;
-        told.is_for_all = head.is_for_all;
-        told.sender = *node_self(node);
-        if (node->host.lost != NULL) {
-            node->host.lost(node->host.ctx, &delivery->to, delivery->why, &told);
-        }
-    }
-    outbox_free_delivery(node, delivery);
+    delivery_free(node, delivery);
 }
 
-static void tell_received(selkie_node *node, const struct received *received) {
+static void tell_received(selkie_node *node, struct received *received) {
     struct selkie_node_message told = describe((const unsigned char *)received->bytes, received->size);
     told.number = received->number;
     told.is_for_all = received->is_for_all;
     told.sender = received->sender;
     told.id = received->id;
+    told.redeliveries = received->redeliveries;
+    told.scratch = node->messages.scratch_size > 0 ? received->scratch : NULL;
     node->stats.messages_received++;
     node->host.message(node->host.ctx, &told);
     if (!node->host.confirms_messages) {
@@ -255,8 +314,8 @@ static void tell_received(selkie_node *node, const struct received *received) {
 }
 
 bool messages_tell(selkie_node *node) {
-    struct delivery *lost = outbox_take_lost(node);
-    const struct received *received = lost == NULL ? inbox_next_untold(node, CHANNEL_MESSAGES) : NULL;
+    struct delivery *lost = delivery_queue_pop(&node->messages.lost);
+    struct received *received = lost == NULL ? intake_next_untold(node, CHANNEL_MESSAGES) : NULL;
     if (lost != NULL) {
         tell_lost(node, lost);
     } else if (received != NULL) {
@@ -268,5 +327,7 @@ bool messages_tell(selkie_node *node) {
 void messages_free(selkie_node *node) {
     outbox_free_all(node);
     inbox_free_all(node);
+    routes_free(node);
+    delivery_queue_free(node, &node->messages.lost);
     node_release(node, node->messages.peers, node->messages.room * sizeof *node->messages.peers);
 }

@@ -2,20 +2,21 @@
 
 #include <string.h>
 
+#include "base/panic.h"
 #include "node/envelope.h"
 #include "node/messages_wire.h"
 #include "node/state.h"
 #include "node/tags.h"
 
 #define REPORT_AFTER SELKIE_MS(10) /* or after REPORT_PARTS */
-#define RECLAIM_EVERY SELKIE_S(1)
+#define STALE_US SELKIE_S(60)      /* how long datagrams of a former process may be on the network */
 #define ROUND_US SELKIE_MS(100)
 #define FAR_US SELKIE_MS(20)
 
 enum {
     REPORT_PARTS = 2,
     SOCKET_PARTS = 32,    /* so many fit into half of the buffer of a socket on Linux */
-    CLOSED_MAX = 4,       /* former channels of a sender, whose parts may still be on their way */
+    CLOSED_MAX = 4,       /* former channels of a sender without epochs, whose parts may still be on their way */
     ROOM_FIRST = 1024,    /* bytes of a message */
     PARTS_TO_FINISH = 192 /* of the largest message in the smallest datagrams */
 };
@@ -39,9 +40,11 @@ struct inbox {
     uint64_t channel; /* 0: none */
     uint64_t closed[CLOSED_MAX];
     unsigned closed_count;
-    uint64_t up_to; /* all parts up to this one are taken in */
-    uint32_t hash;  /* of the channel up to there */
-    uint32_t taken; /* bytes of the next part, if there was no memory for the rest */
+    uint32_t epoch;          /* of the latest channel of this generation of the sender; 0: none */
+    uint64_t own_generation; /* of this node, when the channel began */
+    uint64_t up_to;          /* all parts up to this one are taken in */
+    uint32_t hash;           /* of the channel up to there */
+    uint32_t taken;          /* bytes of the next part, if there was no memory for the rest */
     struct early *early;
     unsigned char head[FRAME_HEAD]; /* of the next message */
     uint32_t head_size;             /* how much of it came */
@@ -53,61 +56,7 @@ struct inbox {
     uint64_t round;                /* in which it sent parts last */
 };
 
-/* ---- Messages that wait for the host ---- */
-
-static size_t cost_of(const struct received *received) {
-    return sizeof *received + received->size;
-}
-
-static void free_received(selkie_node *node, struct received *received) {
-    node->messages.intakes[received->kind].bytes -= cost_of(received);
-    node_release(node, received->bytes, received->room);
-    node_release(node, received, sizeof *received);
-}
-
-static void remove_received(selkie_node *node, struct received *received) {
-    struct intake *intake = &node->messages.intakes[received->kind];
-    *(received->previous != NULL ? &received->previous->next : &intake->first) = received->next;
-    *(received->next != NULL ? &received->next->previous : &intake->last) = received->previous;
-    free_received(node, received);
-}
-
-static void add_received(selkie_node *node, struct inbox *inbox, struct received *received) {
-    struct intake *intake = &node->messages.intakes[received->kind];
-    received->id = ++node->messages.last_id;
-    received->previous = intake->last;
-    *(intake->last != NULL ? &intake->last->next : &intake->first) = received;
-    intake->last = received;
-    if (intake->untold == NULL) {
-        intake->untold = received;
-    }
-    *(inbox->first != NULL ? &inbox->last->next_here : &inbox->first) = received;
-    inbox->last = received;
-}
-
-struct received *inbox_next_untold(selkie_node *node, enum channel_kind kind) {
-    struct received *received = node->messages.intakes[kind].untold;
-    if (received != NULL) {
-        node->messages.intakes[kind].untold = received->next;
-    }
-    return received;
-}
-
 /* ---- Making messages of bytes ---- */
-
-static struct received *make_received(selkie_node *node, struct inbox *inbox, const struct frame_head *head) {
-    struct received *received = node_allocate(node, sizeof *received);
-    if (received != NULL) {
-        *received = (struct received){.inbox = inbox,
-                                      .kind = inbox->kind,
-                                      .sender = inbox->sender,
-                                      .number = head->number,
-                                      .is_for_all = head->is_for_all,
-                                      .size = head->size};
-        node->messages.intakes[received->kind].bytes += cost_of(received);
-    }
-    return received;
-}
 
 /* Appends bytes, and keeps room for a zero. Memory at most doubles, whatever size the sender has promised. */
 static bool fill(selkie_node *node, struct received *received, const unsigned char *bytes, size_t size) {
@@ -126,6 +75,7 @@ static bool fill(selkie_node *node, struct received *received, const unsigned ch
         received->bytes = larger;
         received->room = (uint32_t)room;
     }
+    SELKIE_ASSERT(received->came + size <= received->size && needed <= received->room);
     memcpy(received->bytes + received->came, bytes, size);
     received->came += (uint32_t)size;
     received->bytes[received->came] = '\0';
@@ -134,14 +84,22 @@ static bool fill(selkie_node *node, struct received *received, const unsigned ch
 
 enum progress { ALL_TAKEN, NO_ROOM, NOT_VALID };
 
+/* Returns true if this process may have received messages under another identity. Each identity has a new generation. */
+static bool was_renamed(const selkie_node *node) {
+    return node->messages.first_generation != selkie_inet_generation(node_self(node));
+}
+
 static enum progress begin_message(selkie_node *node, struct inbox *inbox) {
     const struct frame_head head = wire_get_frame(inbox->head);
     uint32_t least = inbox->kind == CHANNEL_ANSWERS ? 1 + FRAME_QUERY : 1;
     if (head.size < least || head.size - least > SELKIE_NODE_MESSAGE_MAX) {
         return NOT_VALID;
     }
+    if (head.may_be_renamed && was_renamed(node)) { /* the reset tells the sender, and nothing arrives twice */
+        return NOT_VALID;
+    }
     if (node->messages.intakes[inbox->kind].bytes < node->messages.incoming_max) {
-        inbox->unfinished = make_received(node, inbox, &head);
+        inbox->unfinished = intake_make_message(node, inbox->kind, &inbox->sender, &head);
     }
     return inbox->unfinished != NULL ? ALL_TAKEN : NO_ROOM;
 }
@@ -151,7 +109,10 @@ static bool finish_message(selkie_node *node, struct inbox *inbox) {
     if (memchr(received->bytes, '\0', received->size) == NULL || !tags_is_text(received->bytes)) {
         return false;
     }
-    add_received(node, inbox, received);
+    received->inbox = inbox;
+    *(inbox->first != NULL ? &inbox->last->next_here : &inbox->first) = received;
+    inbox->last = received;
+    intake_add(node, received);
     inbox->unfinished = NULL;
     inbox->head_size = 0;
     return true;
@@ -180,28 +141,6 @@ static enum progress take_bytes(selkie_node *node, struct inbox *inbox, const un
         }
     }
     return ALL_TAKEN;
-}
-
-int inbox_add_own(selkie_node *node, const unsigned char *frame, size_t size) {
-    struct messages *messages = &node->messages;
-    const struct frame_head head = wire_get_frame(frame);
-    if (messages->own == NULL) {
-        messages->own = node_allocate(node, sizeof *messages->own);
-        if (messages->own == NULL) {
-            return SELKIE_NODE_E_NO_MEMORY;
-        }
-        *messages->own = (struct inbox){.slot = SELKIE_NO_SLOT, .report_at = NEVER};
-    }
-    messages->own->sender = *node_self(node);
-    struct received *received = make_received(node, messages->own, &head);
-    if (received == NULL || !fill(node, received, frame + FRAME_HEAD, size - FRAME_HEAD)) {
-        if (received != NULL) {
-            free_received(node, received);
-        }
-        return SELKIE_NODE_E_NO_MEMORY;
-    }
-    add_received(node, messages->own, received);
-    return 0;
 }
 
 /* ---- Reports ---- */
@@ -258,9 +197,13 @@ static void report(selkie_node *node, struct inbox *inbox) {
     if (inbox->channel == 0 || inbox->up_to == 0) {
         return;
     }
+    if (report.room == 0) { /* the sender waits until it hears of room */
+        node->messages.intakes[inbox->kind].is_short = true;
+    }
     report.delay_us = delay_us < UINT32_MAX ? (uint32_t)delay_us : UINT32_MAX;
     for (const struct early *early = inbox->early; early != NULL; early = early->next) {
         uint64_t place = early->number - inbox->up_to - 1;
+        SELKIE_ASSERT(place < PARTS_MAX);
         report.others[place / 8] |= (unsigned char)(1u << place % 8);
     }
     send_report(node, inbox, &report);
@@ -297,10 +240,16 @@ void inbox_report_all(selkie_node *node, bool at_once) {
 
 /* ---- Channels ---- */
 
+static size_t cost_of_early(size_t size) {
+    return heap_cost(sizeof(struct early) + size);
+}
+
 static void free_early(selkie_node *node, struct inbox *inbox) {
+    struct intake *intake = &node->messages.intakes[inbox->kind];
     struct early *early = inbox->early;
+    SELKIE_ASSERT(intake->early >= cost_of_early(early->size));
     inbox->early = early->next;
-    node->messages.intakes[inbox->kind].early -= early->size;
+    intake->early -= cost_of_early(early->size);
     node_release(node, early, sizeof *early + early->size);
 }
 
@@ -310,7 +259,7 @@ static void close_channel(selkie_node *node, struct inbox *inbox) {
         free_early(node, inbox);
     }
     if (inbox->unfinished != NULL) {
-        free_received(node, inbox->unfinished);
+        intake_free_message(node, inbox->unfinished);
         inbox->unfinished = NULL;
     }
     while (inbox->first != NULL) {
@@ -318,61 +267,106 @@ static void close_channel(selkie_node *node, struct inbox *inbox) {
         inbox->first = received->next_here;
         received->inbox = NULL;
         if (received->is_handled) {
-            remove_received(node, received);
+            intake_remove(node, received);
         }
     }
-    inbox->closed[inbox->closed_count++ % CLOSED_MAX] = inbox->channel;
+    if (inbox->channel != 0) {
+        inbox->closed[inbox->closed_count++ % CLOSED_MAX] = inbox->channel;
+    }
     inbox->channel = 0;
 }
 
-static bool is_closed(const struct inbox *inbox, uint64_t channel) {
+/* Returns true if a part is of a channel that has ended, even if none of its parts arrived before. */
+static bool is_obsolete(const struct inbox *inbox, const struct part_head *head) {
+    if (head->has_epoch && inbox->epoch != 0 && !wire_epoch_is_after(wire_epoch(head->channel), inbox->epoch)) {
+        return true;
+    }
     for (unsigned i = 0; i < CLOSED_MAX; i++) {
-        if (inbox->closed[i] == channel) {
+        if (inbox->closed[i] == head->channel) {
             return true;
         }
     }
-    return false;
+    return head->channel == 0;
 }
 
 static void refuse(selkie_node *node, const struct inbox *inbox, uint64_t channel) {
-    send_report(node, inbox, &(struct part_report){.channel = channel, .is_unknown = true});
+    const struct part_report reset = {
+        .channel = channel, .is_unknown = true, .up_to = inbox->epoch, .hash = wire_hash_begin(node_self(node))};
+    send_report(node, inbox, &reset);
 }
 
-/* Returns false if the part is of another channel that does not begin with it. */
-static bool find_channel(selkie_node *node, struct inbox *inbox, const struct part_head *head) {
-    if (head->channel == inbox->channel && head->channel != 0) {
-        return true;
-    }
-    if (!head->is_at_start || is_closed(inbox, head->channel)) {
-        refuse(node, inbox, head->channel);
-        return false;
-    }
+static void open_channel(selkie_node *node, struct inbox *inbox, const struct part_head *head) {
+    struct messages *messages = &node->messages;
     close_channel(node, inbox);
     inbox->channel = head->channel;
+    inbox->epoch = head->has_epoch ? wire_epoch(head->channel) : 0;
+    inbox->own_generation = selkie_inet_generation(node_self(node));
     inbox->hash = wire_hash_begin(node_self(node));
     inbox->up_to = inbox->handled = 0;
     inbox->taken = inbox->head_size = inbox->unreported = 0;
+    if (inbox->kind == CHANNEL_MESSAGES && !messages->has_received) {
+        messages->has_received = true;
+        messages->first_generation = inbox->own_generation;
+    }
+}
+
+/* Returns false if the part is of another channel that does not begin with it. A channel is for one identity of this
+ * node, because the sender reroutes its messages when it learns of the next one. */
+static bool find_channel(selkie_node *node, struct inbox *inbox, const struct part_head *head) {
+    if (inbox->own_generation != selkie_inet_generation(node_self(node))) {
+        close_channel(node, inbox);
+    }
+    if (head->channel == inbox->channel && head->channel != 0) {
+        inbox->epoch = head->has_epoch ? wire_epoch(head->channel) : 0; /* the sender may have renewed its identity */
+        return true;
+    }
+    if (!head->is_at_start || is_obsolete(inbox, head)) {
+        refuse(node, inbox, head->channel);
+        return false;
+    }
+    open_channel(node, inbox, head);
     return true;
 }
 
-/* ---- Parts ---- */
+/* ---- Memory that failed senders hold ---- */
 
-/* Members that are down may never finish what they began. */
-static void reclaim(selkie_node *node) {
-    struct messages *messages = &node->messages;
+/* Returns the memory in unfinished messages and kept parts, if the sender is down. */
+static size_t abandoned_bytes(const selkie_node *node, const struct inbox *inbox) {
     struct selkie_member member;
-    if (node->now - messages->reclaimed_at < RECLAIM_EVERY) {
+    if (inbox == NULL || (inbox->unfinished == NULL && inbox->early == NULL) ||
+        !selkie_find(node->engine, &inbox->sender, &member) || member.state != SELKIE_DOWN) {
+        return 0;
+    }
+    size_t bytes = inbox->unfinished != NULL ? intake_cost(node, inbox->unfinished) : 0;
+    for (const struct early *early = inbox->early; early != NULL; early = early->next) {
+        bytes += cost_of_early(early->size);
+    }
+    return bytes;
+}
+
+/* Senders that are down may never finish what they began. But they may only be paused, and a closed channel loses their
+ * messages. So channels are closed only while they hold more than an eighth of the limit together. */
+void inbox_reclaim(selkie_node *node, enum channel_kind kind) {
+    struct messages *messages = &node->messages;
+    struct intake *intake = &messages->intakes[kind];
+    size_t kept = 0;
+    bool is_needed = intake->bytes >= messages->incoming_max / 2 || intake->early >= messages->incoming_max / 8;
+    if (!is_needed || node->now - intake->reclaimed_at < RECLAIM_EVERY) {
         return;
     }
-    messages->reclaimed_at = node->now;
-    for (uint32_t i = 0; i < messages->room * CHANNEL_KINDS; i++) {
-        struct inbox *inbox = messages->peers[i / CHANNEL_KINDS].inboxes[i % CHANNEL_KINDS];
-        if (inbox != NULL && (inbox->unfinished != NULL || inbox->early != NULL) &&
-            selkie_find(node->engine, &inbox->sender, &member) && member.state == SELKIE_DOWN) {
+    intake->reclaimed_at = node->now;
+    for (uint32_t slot = 0; slot < messages->room; slot++) {
+        struct inbox *inbox = messages->peers[slot].inboxes[kind];
+        size_t bytes = abandoned_bytes(node, inbox);
+        if (kept + bytes > messages->incoming_max / 8) {
             close_channel(node, inbox);
+        } else {
+            kept += bytes;
         }
     }
 }
+
+/* ---- Parts ---- */
 
 /* Keeps a part for later. Returns false if there is no room, or it came before. */
 static bool keep(selkie_node *node, struct inbox *inbox, const struct part_head *head, const unsigned char *bytes,
@@ -382,7 +376,10 @@ static bool keep(selkie_node *node, struct inbox *inbox, const struct part_head 
     while (*at != NULL && (*at)->number < head->number) {
         at = &(*at)->next;
     }
-    if ((*at != NULL && (*at)->number == head->number) || intake->early + size > node->messages.incoming_max / 4) {
+    if (*at != NULL && (*at)->number == head->number) {
+        return false;
+    }
+    if (intake->early + cost_of_early(size) > node->messages.incoming_max / 4) {
         return false;
     }
     struct early *early = node_allocate(node, sizeof *early + size);
@@ -391,7 +388,7 @@ static bool keep(selkie_node *node, struct inbox *inbox, const struct part_head 
     }
     *early = (struct early){.next = *at, .number = head->number, .before = head->before, .size = (uint16_t)size};
     memcpy(early->bytes, bytes, size);
-    intake->early += size;
+    intake->early += cost_of_early(size);
     *at = early;
     return true;
 }
@@ -452,9 +449,7 @@ static void hear_part(selkie_node *node, struct inbox *inbox, const struct part_
     } else {
         report_later(node, inbox, REPORT_AFTER);
     }
-    if (progress == NO_ROOM) {
-        reclaim(node);
-    }
+    inbox_reclaim(node, inbox->kind);
 }
 
 /* Returns NULL for a sender that is no member, and for what an earlier process at its address has sent. */
@@ -476,6 +471,19 @@ static struct inbox *find_inbox(selkie_node *node, const struct selkie_inet *sen
     return inbox;
 }
 
+/* Returns false for a late part of a process whose successor has sent parts already. */
+static bool accept_sender(const selkie_node *node, struct inbox *inbox, const struct selkie_inet *sender) {
+    uint64_t generation = selkie_inet_generation(sender), latest = selkie_inet_generation(&inbox->sender);
+    if (generation < latest && node->now - inbox->came_at < STALE_US) {
+        return false;
+    }
+    if (generation != latest) {
+        inbox->epoch = 0;
+    }
+    inbox->sender = *sender;
+    return true;
+}
+
 void inbox_hear(selkie_node *node, const unsigned char *payload, size_t size) {
     struct selkie_reader reader = {payload, size, false};
     struct part_head head;
@@ -483,10 +491,9 @@ void inbox_hear(selkie_node *node, const unsigned char *payload, size_t size) {
         return;
     }
     struct inbox *inbox = find_inbox(node, &head.sender, head.kind);
-    if (inbox == NULL) {
+    if (inbox == NULL || !accept_sender(node, inbox, &head.sender)) {
         return;
     }
-    inbox->sender = head.sender;
     count_sender(&node->messages, inbox, node->now);
     if (find_channel(node, inbox, &head)) {
         hear_part(node, inbox, &head, reader.next, reader.left);
@@ -517,7 +524,7 @@ static void take_handled(selkie_node *node, struct inbox *inbox) {
         struct received *received = inbox->first;
         inbox->first = received->next_here;
         inbox->handled++;
-        remove_received(node, received);
+        intake_remove(node, received);
     }
     if (inbox->channel != 0 && node->leave.begun) { /* the program may end soon */
         report(node, inbox);
@@ -536,10 +543,13 @@ void inbox_confirm(selkie_node *node, enum channel_kind kind, uint64_t id) {
         return;
     }
     received->is_handled = true;
+    if (received->delivery != NULL && received->own->route != NULL) {
+        routes_finish(node, received->own);
+    }
     if (received->inbox != NULL) {
         take_handled(node, received->inbox);
     } else {
-        remove_received(node, received);
+        intake_remove(node, received);
     }
     if (intake->is_short && intake->bytes < node->messages.incoming_max / 2) {
         resume(node, kind);
@@ -574,12 +584,11 @@ void inbox_free_all(selkie_node *node) {
     for (uint32_t slot = 0; slot < node->messages.room; slot++) {
         inbox_forget(node, slot);
     }
-    if (node->messages.own != NULL) {
-        free_inbox(node, node->messages.own);
-    }
+    delivery_queue_free(node, &node->messages.own);
     for (unsigned kind = 0; kind < CHANNEL_KINDS; kind++) {
         while (node->messages.intakes[kind].first != NULL) {
-            remove_received(node, node->messages.intakes[kind].first);
+            intake_remove(node, node->messages.intakes[kind].first);
         }
+        SELKIE_ASSERT(node->messages.intakes[kind].bytes == 0 && node->messages.intakes[kind].early == 0);
     }
 }

@@ -1,14 +1,15 @@
 #include "node/messages_outbox.h"
 
+#include "base/panic.h"
 #include "node/envelope.h"
 #include "node/state.h"
 
 /* So many parts are sent at once to all receivers together, so that messages never fill the buffers of the system and of
  * the network, which the packets of the engine need, too. */
 #define TURN_US SELKIE_MS(1)
-#define AWAIT_US SELKIE_S(1)   /* so often we look whether the data of a new member came */
 #define IDLE_US SELKIE_S(60)   /* so long a channel is kept without use */
 #define LEFT_US SELKIE_MS(100) /* and so long when its receiver left */
+#define RENAME_US SELKIE_S(10) /* how long the update that a member has restarted may take */
 
 /* If it is not known: answers are short for the most part, and worth a part too many, because somebody waits for them. */
 #define ANSWER_ROUND_TRIP SELKIE_MS(50)
@@ -29,54 +30,6 @@ struct part {
 
 static struct part *part_at(const struct outbox *outbox, uint64_t number) {
     return &outbox->parts[number & (outbox->room - 1)];
-}
-
-/* ---- Memory ---- */
-
-static size_t memory_of(const struct message *message) {
-    return sizeof *message + message->frame_size + 1 + message->key_size + message->among_size;
-}
-
-void message_release(selkie_node *node, struct message *message) {
-    if (--message->references == 0) {
-        node_release(node, message, memory_of(message));
-    }
-}
-
-void outbox_free_delivery(selkie_node *node, struct delivery *delivery) {
-    message_release(node, delivery->message);
-    node_release(node, delivery, sizeof *delivery);
-}
-
-static struct delivery *make_delivery(selkie_node *node, const struct outbox *outbox, struct message *message) {
-    struct delivery *delivery = node_allocate(node, sizeof *delivery);
-    if (delivery != NULL) {
-        *delivery = (struct delivery){.message = message, .to = outbox->to};
-        message->references++;
-    }
-    return delivery;
-}
-
-static void append(struct delivery **first, struct delivery **last, struct delivery *delivery) {
-    delivery->next = NULL;
-    if (*first == NULL) {
-        *first = delivery;
-    } else {
-        (*last)->next = delivery;
-    }
-    *last = delivery;
-}
-
-void outbox_add_lost(selkie_node *node, struct delivery *delivery) {
-    append(&node->messages.lost, &node->messages.lost_end, delivery);
-}
-
-struct delivery *outbox_take_lost(selkie_node *node) {
-    struct delivery *delivery = node->messages.lost;
-    if (delivery != NULL) {
-        node->messages.lost = delivery->next;
-    }
-    return delivery;
 }
 
 /* ---- The list of outboxes ---- */
@@ -103,7 +56,29 @@ static void remove_from_list(struct messages *messages, const struct outbox *out
     }
 }
 
+/* The first epoch is random, so that a restarted process does not repeat the channels of its predecessor. */
+static uint32_t next_epoch(selkie_node *node) {
+    struct messages *messages = &node->messages;
+    if (messages->epoch == 0) {
+        node_random(node, &messages->epoch, sizeof messages->epoch);
+    }
+    messages->epoch = messages->epoch == UINT32_MAX ? 1 : messages->epoch + 1;
+    return messages->epoch;
+}
+
 /* The slot in the number of the channel leads reports back here. */
+static void begin_channel(selkie_node *node, struct outbox *outbox) {
+    outbox->state = outbox->kind == CHANNEL_ANSWERS ? OUTBOX_OPEN : OUTBOX_WAITING;
+    outbox->channel = (uint64_t)next_epoch(node) << 32 | outbox->slot;
+    outbox->hash_sent = wire_hash_begin(&outbox->to);
+    outbox->arrived = outbox->sent = outbox->handled = 0;
+    outbox->on_way = outbox->lost = outbox->unsent_from = 0;
+    outbox->allowed = PARTS_MAX;
+    outbox->lost_at = outbox->closes_at = NEVER;
+    outbox->active_at = node->now;
+    stall_restart(&outbox->stall, node->now);
+}
+
 struct outbox *outbox_for(selkie_node *node, const struct selkie_member *member, enum channel_kind kind) {
     struct peer *peer = peers_at(node, member->slot);
     if (peer == NULL || peer->outboxes[kind] != NULL) {
@@ -113,45 +88,52 @@ struct outbox *outbox_for(selkie_node *node, const struct selkie_member *member,
     if (outbox == NULL) {
         return NULL;
     }
-    uint32_t random;
-    node_random(node, &random, sizeof random);
-    *outbox = (struct outbox){.slot = member->slot,
-                              .kind = kind,
-                              .to = node_identity_of(member),
-                              .channel = (uint64_t)random << 32 | member->slot,
-                              .allowed = PARTS_MAX,
-                              .lost_at = NEVER,
-                              .ends_at = NEVER,
-                              .active_at = node->now,
-                              .is_ready = kind == CHANNEL_ANSWERS};
+    *outbox = (struct outbox){.slot = member->slot, .kind = kind, .to = node_identity_of(member)};
+    begin_channel(node, outbox);
     const struct contact *contact = contacts_find(&node->contacts, member->slot);
     uint64_t round_trip_us = contact != NULL ? contact->round_trip_us : 0;
-    outbox->hash_sent = wire_hash_begin(&outbox->to);
     pace_begin(&outbox->pace, round_trip_us == 0 && kind == CHANNEL_ANSWERS ? ANSWER_ROUND_TRIP : round_trip_us);
     add_to_list(&node->messages, outbox);
     peer->outboxes[kind] = outbox;
+    node_lower_deadline(node, DEADLINE_MESSAGES, node->now + IDLE_US); /* in case nothing is added */
     return outbox;
 }
 
-/* Nobody wants to hear of each message to all that a failed member did not get. Answers are kept by their questions. */
-static void lose(selkie_node *node, const struct outbox *outbox, struct delivery *delivery, int why) {
-    if (outbox->kind == CHANNEL_ANSWERS || (delivery->message->is_for_all && why != SELKIE_NODE_E_BUSY)) {
-        outbox_free_delivery(node, delivery);
-        return;
+/* ---- Closing ---- */
+
+static struct delivery *pop_delivery(selkie_node *node, struct outbox *outbox) {
+    struct delivery *delivery = delivery_queue_pop(&outbox->queue);
+    if (delivery != NULL && outbox->kind == CHANNEL_ANSWERS) {
+        SELKIE_ASSERT(node->messages.answer_bytes >= message_cost(delivery->message));
+        node->messages.answer_bytes -= message_cost(delivery->message);
     }
-    delivery->why = why;
-    outbox_add_lost(node, delivery);
+    return delivery;
 }
 
-void outbox_close(selkie_node *node, struct outbox *outbox, int why) {
-    while (outbox->first != NULL) {
-        struct delivery *delivery = outbox->first;
-        outbox->first = delivery->next;
-        node->stats.messages_lost += outbox->kind == CHANNEL_MESSAGES;
-        lose(node, outbox, delivery, why);
+/* Answers are kept by their questions. A message to all was not meant for a member that takes no messages. */
+static void lose(selkie_node *node, const struct outbox *outbox, struct delivery *delivery, int why) {
+    if (outbox->kind == CHANNEL_ANSWERS || (delivery->message->is_for_all && why == SELKIE_NODE_E_NO_MESSAGES)) {
+        delivery_free(node, delivery);
+        return;
     }
+    if (delivery->message->route != NULL) {
+        routes_finish(node, delivery->message);
+    }
+    delivery->why = why;
+    delivery_queue_push(&node->messages.lost, delivery);
+}
+
+static void tell_missed_if_due(selkie_node *node, struct outbox *outbox) {
+    if (outbox->missed != NULL && outbox->handled >= outbox->missed_after) {
+        lose(node, outbox, outbox->missed, SELKIE_NODE_E_BUSY);
+        outbox->missed = NULL;
+    }
+}
+
+static void free_outbox(selkie_node *node, struct outbox *outbox) {
+    delivery_queue_free(node, &outbox->queue);
     if (outbox->missed != NULL) {
-        outbox_free_delivery(node, outbox->missed);
+        delivery_free(node, outbox->missed);
     }
     remove_from_list(&node->messages, outbox);
     peers_find(node, outbox->slot)->outboxes[outbox->kind] = NULL;
@@ -159,17 +141,71 @@ void outbox_close(selkie_node *node, struct outbox *outbox, int why) {
     node_release(node, outbox, sizeof *outbox);
 }
 
+/* Returns how many messages at the front of the queue were sent, at least in part. */
+static size_t count_sent(const struct outbox *outbox) {
+    size_t count = outbox->unsent != NULL && outbox->unsent_from > 0;
+    for (const struct delivery *at = outbox->queue.first; at != outbox->unsent; at = at->next) {
+        count++;
+    }
+    return count;
+}
+
+/* After a timeout the owner is still a member, and may yet handle its messages: no other member gets them. */
+void outbox_close(selkie_node *node, struct outbox *outbox, int why) {
+    size_t sent = count_sent(outbox);
+    for (size_t i = 0; outbox->queue.first != NULL; i++) {
+        struct delivery *delivery = pop_delivery(node, outbox);
+        node->stats.messages_lost += outbox->kind == CHANNEL_MESSAGES;
+        if (delivery->message->route != NULL && why != SELKIE_NODE_E_TIMEOUT) {
+            delivery->why = why;
+            routes_return(node, delivery, i < sent);
+        } else {
+            lose(node, outbox, delivery, why);
+        }
+    }
+    if (outbox->missed != NULL && why != SELKIE_NODE_E_NO_MESSAGES) {
+        lose(node, outbox, outbox->missed, SELKIE_NODE_E_BUSY);
+        outbox->missed = NULL;
+    }
+    free_outbox(node, outbox);
+}
+
+/* Goes on in a new channel to the same process. What was sent is lost, because sending it again might deliver it twice. */
+static void reset_channel(selkie_node *node, struct outbox *outbox) {
+    size_t sent = count_sent(outbox);
+    for (size_t i = 0; i < sent; i++) {
+        node->stats.messages_lost += outbox->kind == CHANNEL_MESSAGES;
+        lose(node, outbox, pop_delivery(node, outbox), SELKIE_NODE_E_RESET);
+    }
+    outbox->handled += sent;
+    tell_missed_if_due(node, outbox);
+    outbox->missed_after -= outbox->missed != NULL ? outbox->handled : 0;
+    outbox->unsent = outbox->queue.first;
+    begin_channel(node, outbox);
+    node_lower_deadline(node, DEADLINE_MESSAGES, node->now);
+}
+
+void outbox_reset_all(selkie_node *node) {
+    for (struct outbox *outbox = node->messages.outboxes; outbox != NULL; outbox = outbox->next) {
+        if (outbox->state == OUTBOX_OPEN) {
+            reset_channel(node, outbox);
+        }
+    }
+}
+
+static void stop_sending(selkie_node *node, struct outbox *outbox, enum outbox_state state, uint64_t delay_us) {
+    outbox->state = state;
+    outbox->closes_at = node->now + delay_us;
+    node_lower_deadline(node, DEADLINE_MESSAGES, outbox->closes_at);
+}
+
 void outbox_close_soon(selkie_node *node, struct outbox *outbox) {
-    outbox->ends_at = node->now + LEFT_US;
-    node_lower_deadline(node, DEADLINE_MESSAGES, outbox->ends_at);
+    stop_sending(node, outbox, OUTBOX_CLOSING, LEFT_US);
 }
 
 void outbox_free_all(selkie_node *node) {
     while (node->messages.outboxes != NULL) {
-        outbox_close(node, node->messages.outboxes, 0);
-    }
-    for (struct delivery *delivery; (delivery = outbox_take_lost(node)) != NULL;) {
-        outbox_free_delivery(node, delivery);
+        free_outbox(node, node->messages.outboxes);
     }
 }
 
@@ -215,6 +251,7 @@ static struct selkie_writer begin_part(const selkie_node *node, const struct out
                                    .number = number,
                                    .before = before,
                                    .is_at_start = outbox->arrived == 0,
+                                   .has_epoch = true,
                                    .kind = outbox->kind};
     wire_put_part(&writer, &head);
     return writer;
@@ -246,12 +283,18 @@ static bool make_room(selkie_node *node, struct outbox *outbox) {
     return true;
 }
 
+/* Receivers acknowledge nothing before they have taken in the first part. So that part holds only the head of a message,
+ * which needs neither space in their queue nor a large datagram: a full queue never looks like a broken path. */
 static void send_new(selkie_node *node, struct outbox *outbox) {
     unsigned char payload[PAYLOAD_MAX];
+    SELKIE_ASSERT(outbox->sent - outbox->arrived < outbox->room && outbox->room <= PARTS_MAX);
     struct part *part = part_at(outbox, ++outbox->sent);
     *part = (struct part){.delivery = outbox->unsent, .from = outbox->unsent_from, .before = outbox->hash_sent};
     struct selkie_writer writer = begin_part(node, outbox, outbox->sent, part->before, payload);
     const unsigned char *contents = writer.next;
+    if (outbox->sent == 1 && outbox->kind == CHANNEL_MESSAGES) {
+        writer.left = FRAME_HEAD;
+    }
     copy(&writer, &outbox->unsent, &outbox->unsent_from);
     part->size = (uint16_t)(writer.next - contents);
     outbox->hash_sent = wire_hash(part->before, contents, part->size);
@@ -266,6 +309,7 @@ static void send_again(selkie_node *node, struct outbox *outbox, uint64_t number
     uint32_t from = part->from;
     writer.left = part->size;
     copy(&writer, &delivery, &from);
+    SELKIE_ASSERT(writer.left == 0);
     part->is_repeated = true;
     node->stats.message_parts_repeated++;
     transmit(node, outbox, part, payload, &writer);
@@ -280,13 +324,25 @@ static void send_question(selkie_node *node, struct outbox *outbox) {
 
 /* ---- What to send ---- */
 
-static void schedule(selkie_node *node, struct outbox *outbox) {
-    uint64_t wait_us = outbox->first != NULL ? pace_ask_after(&outbox->pace) : IDLE_US;
-    uint64_t due = outbox->active_at + wait_us, soon = node->now + TURN_US;
-    due = outbox->lost_at < due ? outbox->lost_at : due;
-    due = outbox->ends_at < due ? outbox->ends_at : due;
-    outbox->due = due > soon ? due : soon; /* even if something that is due has to wait for the window */
-    node_lower_deadline(node, DEADLINE_MESSAGES, outbox->due);
+static uint64_t earlier(uint64_t one, uint64_t other) {
+    return one < other ? one : other;
+}
+
+static uint64_t next_due(const selkie_node *node, const struct outbox *outbox) {
+    if (outbox->state == OUTBOX_REFUSED || outbox->state == OUTBOX_CLOSING) {
+        return outbox->closes_at;
+    }
+    if (outbox->queue.first == NULL) {
+        return outbox->active_at + IDLE_US;
+    }
+    uint64_t due = earlier(stall_due(node, &outbox->stall), outbox->lost_at);
+    return outbox->state == OUTBOX_OPEN ? earlier(due, outbox->active_at + pace_ask_after(&outbox->pace)) : due;
+}
+
+/* Not before the next turn, because something that is due may have to wait for the window. */
+static void schedule(selkie_node *node, const struct outbox *outbox) {
+    uint64_t due = next_due(node, outbox), soon = node->now + TURN_US;
+    node_lower_deadline(node, DEADLINE_MESSAGES, due > soon ? due : soon);
 }
 
 static void send_lost(selkie_node *node, struct outbox *outbox) {
@@ -307,56 +363,76 @@ static bool may_send_new(const struct outbox *outbox) {
     return outbox->unsent != NULL && outbox->lost == 0 && outbox->sent - outbox->arrived < most;
 }
 
-/* Returns false if the member takes no messages, or its data did not come yet. */
-static bool check_ready(selkie_node *node, struct outbox *outbox) {
+static void open_if_ready(const selkie_node *node, struct outbox *outbox) {
     size_t size;
-    if (!outbox->is_ready && !peers_take_messages(node, &outbox->to)) {
-        outbox_close(node, outbox, SELKIE_NODE_E_NO_MESSAGES);
-        return false;
+    const void *data = outbox->state == OUTBOX_WAITING ? selkie_member_data(node->engine, &outbox->to, &size) : NULL;
+    if (data != NULL && tags_take_messages(data, size)) {
+        outbox->state = OUTBOX_OPEN;
     }
-    outbox->is_ready = outbox->is_ready || selkie_member_data(node->engine, &outbox->to, &size) != NULL;
-    if (!outbox->is_ready) {
-        node_lower_deadline(node, DEADLINE_MESSAGES, node->now + AWAIT_US);
-    }
-    return outbox->is_ready;
 }
 
 static void send_parts(selkie_node *node, struct outbox *outbox) {
-    if (!check_ready(node, outbox)) {
-        return;
+    open_if_ready(node, outbox);
+    if (outbox->state == OUTBOX_OPEN) {
+        send_lost(node, outbox);
+        while (may_send_new(outbox) && outbox->on_way < outbox->pace.window && make_room(node, outbox) &&
+               take_turn(node)) {
+            send_new(node, outbox);
+        }
+        outbox->was_full = outbox->on_way >= outbox->pace.window;
     }
-    send_lost(node, outbox);
-    while (may_send_new(outbox) && outbox->on_way < outbox->pace.window && make_room(node, outbox) && take_turn(node)) {
-        send_new(node, outbox);
-    }
-    outbox->was_full = outbox->on_way >= outbox->pace.window;
+    SELKIE_ASSERT(outbox->arrived <= outbox->sent && outbox->on_way + outbox->lost <= outbox->sent - outbox->arrived);
     schedule(node, outbox);
 }
 
 /* ---- Adding ---- */
 
-int outbox_add(selkie_node *node, struct outbox *outbox, struct message *message, bool must) {
-    if (!must && outbox->bytes + message->frame_size > node->messages.outgoing_max) {
-        return SELKIE_NODE_E_BUSY;
+/* Any member can ask for answers, so all askers share one limit, of which none can take more than a quarter. */
+bool outbox_has_capacity(const selkie_node *node, const struct outbox *outbox, size_t cost) {
+    const struct messages *messages = &node->messages;
+    if (outbox->kind == CHANNEL_ANSWERS) {
+        return messages->answer_bytes < messages->outgoing_max && outbox->queue.bytes < messages->outgoing_max / 4;
     }
-    struct delivery *delivery = make_delivery(node, outbox, message);
-    if (delivery == NULL) {
-        return SELKIE_NODE_E_NO_MEMORY;
+    return outbox->queue.first == NULL || outbox->queue.bytes + cost <= messages->outgoing_max;
+}
+
+void outbox_push(selkie_node *node, struct outbox *outbox, struct delivery *delivery) {
+    if (outbox->queue.first == NULL) {
+        stall_restart(&outbox->stall, node->now);
     }
-    append(&outbox->first, &outbox->last, delivery);
-    outbox->bytes += message->frame_size;
+    delivery_queue_push(&outbox->queue, delivery);
     if (outbox->unsent == NULL) {
         outbox->unsent = delivery;
         outbox->unsent_from = 0;
     }
-    node->stats.messages_sent += outbox->kind == CHANNEL_MESSAGES;
+    if (outbox->kind == CHANNEL_ANSWERS) {
+        node->messages.answer_bytes += message_cost(delivery->message);
+    } else {
+        node->stats.messages_sent++;
+    }
     send_parts(node, outbox);
+}
+
+int outbox_add(selkie_node *node, struct outbox *outbox, struct message *message) {
+    if (!outbox_has_capacity(node, outbox, message_cost(message))) {
+        return SELKIE_NODE_E_BUSY;
+    }
+    struct delivery *delivery = delivery_new(node, message, &outbox->to);
+    if (delivery == NULL) {
+        return SELKIE_NODE_E_NO_MEMORY;
+    }
+    outbox_push(node, outbox, delivery);
     return 0;
 }
 
-void outbox_miss(selkie_node *node, struct outbox *outbox, struct message *message) {
-    if (outbox->missed == NULL) {
-        outbox->missed = make_delivery(node, outbox, message);
+void outbox_offer(selkie_node *node, struct outbox *outbox, struct delivery *delivery) {
+    if (outbox->missed != NULL) {
+        delivery_free(node, delivery);
+    } else if (outbox_has_capacity(node, outbox, message_cost(delivery->message))) {
+        outbox_push(node, outbox, delivery);
+    } else {
+        outbox->missed = delivery;
+        outbox->missed_after = outbox->handled + outbox->queue.count;
     }
 }
 
@@ -426,20 +502,27 @@ static struct arrivals take_arrivals(struct outbox *outbox, const struct part_re
 static void take_handled(selkie_node *node, struct outbox *outbox, uint64_t handled) {
     const struct delivery *needed =
         outbox->arrived < outbox->sent ? part_at(outbox, outbox->arrived + 1)->delivery : outbox->unsent;
-    while (outbox->handled < handled && outbox->first != NULL && outbox->first != needed) {
-        struct delivery *delivery = outbox->first;
-        outbox->first = delivery->next;
-        outbox->bytes -= delivery->message->frame_size;
+    while (outbox->handled < handled && outbox->queue.first != NULL && outbox->queue.first != needed) {
+        struct delivery *delivery = pop_delivery(node, outbox);
         outbox->handled++;
         outbox->pace.timeouts = 0;
         delivery->message->is_handled = true;
         node->stats.messages_handled += outbox->kind == CHANNEL_MESSAGES;
-        outbox_free_delivery(node, delivery);
+        if (delivery->message->route != NULL) {
+            routes_finish(node, delivery->message);
+        }
+        delivery_free(node, delivery);
     }
-    if (outbox->first == NULL && outbox->missed != NULL) {
-        lose(node, outbox, outbox->missed, SELKIE_NODE_E_BUSY);
-        outbox->missed = NULL;
+    tell_missed_if_due(node, outbox);
+}
+
+/* Acks for later parts are no progress while the oldest part never arrives, for example because it is too large. */
+static void note_ack(const selkie_node *node, struct outbox *outbox, bool has_advanced) {
+    bool has_gap = outbox->arrived < outbox->sent && part_at(outbox, outbox->arrived + 1)->state != PART_CAME;
+    if (has_advanced || !has_gap || outbox->allowed == 0) {
+        stall_restart(&outbox->stall, node->now);
     }
+    outbox->stall.acked_at = node->now;
 }
 
 static struct outbox *find_channel(const selkie_node *node, uint64_t channel) {
@@ -452,8 +535,27 @@ static struct outbox *find_channel(const selkie_node *node, uint64_t channel) {
     return NULL;
 }
 
-/* Where a receiver has other parts than we sent, it restarted, or one of the two machines was set back to an earlier
- * state. */
+/* After this machine was set back to an earlier state, receivers know later epochs of this node than it does. */
+static void skip_epochs(selkie_node *node, uint32_t latest) {
+    if (latest != 0 && wire_epoch_is_after(latest, node->messages.epoch)) {
+        node->messages.epoch = latest;
+    }
+}
+
+/* A process that does not identify itself as our receiver may be its successor, which should get the messages for its
+ * keys. So the outbox waits for the update on the member. Answers are sent again by their questions. */
+static void receive_reset(selkie_node *node, struct outbox *outbox, bool is_same_process) {
+    if (outbox->state != OUTBOX_OPEN) {
+        return;
+    }
+    if (is_same_process || outbox->kind == CHANNEL_ANSWERS) {
+        reset_channel(node, outbox);
+    } else {
+        stop_sending(node, outbox, OUTBOX_REFUSED, RENAME_US);
+    }
+}
+
+/* Where a receiver has other parts than we sent, one of the two machines was set back to an earlier state. */
 void outbox_hear(selkie_node *node, const unsigned char *payload, size_t size) {
     struct selkie_reader reader = {payload, size, false};
     struct part_report report;
@@ -461,10 +563,19 @@ void outbox_hear(selkie_node *node, const unsigned char *payload, size_t size) {
     if (outbox == NULL || (report.up_to < outbox->arrived && !report.is_unknown)) {
         return;
     }
-    if (report.is_unknown || report.up_to > outbox->sent || hash_after(outbox, report.up_to) != report.hash) {
-        outbox_close(node, outbox, SELKIE_NODE_E_MEMBER_DOWN);
+    if (report.is_unknown) {
+        bool is_same_process = report.hash == wire_hash_begin(&outbox->to);
+        if (is_same_process) {
+            skip_epochs(node, (uint32_t)report.up_to);
+        }
+        receive_reset(node, outbox, is_same_process);
         return;
     }
+    if (report.up_to > outbox->sent || hash_after(outbox, report.up_to) != report.hash) {
+        receive_reset(node, outbox, true);
+        return;
+    }
+    bool has_advanced = report.up_to > outbox->arrived;
     struct arrivals arrivals = take_arrivals(outbox, &report);
     uint64_t took_us = node->now - arrivals.latest;
     if (arrivals.count > 0 && !arrivals.is_repeated && took_us >= report.delay_us) {
@@ -475,6 +586,7 @@ void outbox_hear(selkie_node *node, const unsigned char *payload, size_t size) {
     }
     take_handled(node, outbox, report.handled);
     outbox->allowed = report.room;
+    note_ack(node, outbox, has_advanced);
     find_lost(node, outbox);
     send_parts(node, outbox);
 }
@@ -495,17 +607,49 @@ static void ask(selkie_node *node, struct outbox *outbox) {
     pace_time_out(&outbox->pace);
     outbox->on_way--;
     send_again(node, outbox, number);
+    if (stall_wants_probe(&outbox->stall)) {
+        send_question(node, outbox);
+    }
+}
+
+/* Pauses of this process count before the first ack, because a retransmission would then open the channel again at a
+ * receiver that has forgotten it meanwhile. */
+static bool has_timed_out(selkie_node *node, struct outbox *outbox) {
+    stall_measure(&outbox->stall, node->now, outbox->arrived > 0);
+    if (outbox->kind == CHANNEL_MESSAGES) {
+        stall_log(node, &outbox->stall, &outbox->to, outbox->state != OUTBOX_WAITING);
+    }
+    return outbox->stall.duration_us >= node->messages.timeout_us;
+}
+
+/* Returns why an outbox has to be closed now, or 0. */
+static int reason_to_close(selkie_node *node, struct outbox *outbox) {
+    if (outbox->state == OUTBOX_REFUSED || outbox->state == OUTBOX_CLOSING) {
+        return outbox->closes_at <= node->now ? SELKIE_NODE_E_MEMBER_DOWN : 0;
+    }
+    if (outbox->queue.first == NULL) {
+        return outbox->active_at + IDLE_US <= node->now ? SELKIE_NODE_E_RESET : 0;
+    }
+    if (outbox->state == OUTBOX_WAITING && !peers_take_messages(node, &outbox->to)) {
+        return SELKIE_NODE_E_NO_MESSAGES;
+    }
+    return has_timed_out(node, outbox) ? SELKIE_NODE_E_TIMEOUT : 0;
 }
 
 static void run(selkie_node *node, struct outbox *outbox) {
-    if (outbox->ends_at <= node->now || (outbox->due <= node->now && outbox->first == NULL)) {
-        outbox_close(node, outbox, SELKIE_NODE_E_MEMBER_DOWN);
+    if (outbox->state == OUTBOX_REFUSED && outbox->closes_at <= node->now) {
+        reset_channel(node, outbox);
+    }
+    int why = reason_to_close(node, outbox);
+    if (why != 0) {
+        outbox_close(node, outbox, why);
         return;
     }
     if (outbox->lost_at <= node->now) {
         find_lost(node, outbox);
     }
-    if (outbox->is_ready && (outbox->on_way > 0 || outbox->lost == 0) &&
+    bool awaits_ack = outbox->state == OUTBOX_OPEN && outbox->queue.first != NULL;
+    if (awaits_ack && (outbox->on_way > 0 || outbox->lost == 0) &&
         outbox->active_at + pace_ask_after(&outbox->pace) <= node->now) {
         ask(node, outbox);
     }

@@ -1,29 +1,24 @@
 /* Messages to one member: they wait here until it has handled them, and are sent in parts, again if necessary.
  *
- * Receivers share the memory of a message that goes to several. */
+ *     WAITING --its data arrives--> OPEN --an unknown process resets the channel--> REFUSED
+ *        ^                           |                                                |
+ *        |                           | the member resets it                           | the member has not restarted
+ *        +------- new channel -------+------------------------------------------------+
+ *
+ * In each state the outbox is closed when the member fails or restarts, and is CLOSING when the member has left. It is
+ * also closed when the channel stalls for too long, or is idle. */
 #ifndef SELKIE_NODE_MESSAGES_OUTBOX_H
 #define SELKIE_NODE_MESSAGES_OUTBOX_H
 
 #include "node/messages_pace.h"
 #include "node/messages_peers.h"
-#include "node/messages_wire.h"
+#include "node/messages_stall.h"
 
-struct message {
-    uint32_t references;
-    uint32_t frame_size;
-    uint32_t key_size;   /* of the owner that it is for */
-    uint32_t among_size; /* 0: any member can own it */
-    bool is_for_owner, is_for_all;
-    bool is_handled;       /* by a receiver */
-    unsigned char frame[]; /* as it is sent; then a zero, the key, and among with a zero */
-};
-
-/* One receiver of a message. */
-struct delivery {
-    struct delivery *next;
-    struct message *message;
-    struct selkie_inet to;
-    int why; /* it is lost: enum selkie_node_error */
+enum outbox_state {
+    OUTBOX_WAITING, /* for the member's data, which says whether it takes messages */
+    OUTBOX_OPEN,
+    OUTBOX_REFUSED, /* sends nothing, and waits for the update that the member has restarted */
+    OUTBOX_CLOSING  /* sends nothing, and waits for late acks */
 };
 
 struct outbox {
@@ -32,9 +27,10 @@ struct outbox {
     enum channel_kind kind;
     struct selkie_inet to;
     uint64_t channel;
-    struct delivery *first, *last; /* what was not handled */
-    size_t bytes;                  /* of these messages */
-    struct delivery *missed;       /* the first message to all that there was no room for */
+    enum outbox_state state;
+    struct delivery_queue queue; /* what was not handled */
+    struct delivery *missed;     /* the first message to all that did not fit */
+    uint64_t missed_after;       /* the host is told of that when `handled` has reached this */
 
     /* What was not sent yet begins here. */
     struct delivery *unsent;
@@ -52,40 +48,42 @@ struct outbox {
     uint64_t latest;    /* when the latest part was sent that came */
     uint64_t lost_at;   /* when the next part counts as lost, because later ones came; NEVER: none */
     uint64_t active_at; /* when something was sent last */
-    uint64_t due;
-    uint64_t ends_at; /* the member left. NEVER: it did not */
-    bool is_ready;    /* the member takes messages, or answers: before, its data had not come */
-    bool was_full;    /* the window held parts back */
-};
+    bool was_full;      /* the window held parts back */
 
-void message_release(selkie_node *node, struct message *message);
+    struct stall stall;
+    uint64_t closes_at; /* when REFUSED or CLOSING ends */
+};
 
 /* Returns the outbox for a member, or makes it. Returns NULL if there is no memory. */
 struct outbox *outbox_for(selkie_node *node, const struct selkie_member *member, enum channel_kind kind);
 
-/* Adds a message, and a reference to it, and sends as much as may be sent now. Returns 0, BUSY or NO_MEMORY.
- * `must`: also if there is no room, because the memory of this message is in use anyway. */
-int outbox_add(selkie_node *node, struct outbox *outbox, struct message *message, bool must);
+/* Returns true if a message with this message_cost is within the limits. */
+bool outbox_has_capacity(const selkie_node *node, const struct outbox *outbox, size_t cost);
 
-/* There is no room for a message to all. The host is told when the member has caught up. */
-void outbox_miss(selkie_node *node, struct outbox *outbox, struct message *message);
+/* Adds a message, and a reference to it, and sends as much as may be sent now. Returns 0, BUSY or NO_MEMORY. */
+int outbox_add(selkie_node *node, struct outbox *outbox, struct message *message);
 
-/* The member failed or restarted, or does not take messages: everything here is lost. */
+/* The same regardless of the limits. The outbox takes the delivery. */
+void outbox_push(selkie_node *node, struct outbox *outbox, struct delivery *delivery);
+
+/* Takes the delivery of a message to all. If it does not fit, the member misses this and the following messages to all
+ * until it has handled its backlog, and then the host is told. */
+void outbox_offer(selkie_node *node, struct outbox *outbox, struct delivery *delivery);
+
+/* Frees an outbox. Its messages for owners go back to their routes, and the others are lost. */
 void outbox_close(selkie_node *node, struct outbox *outbox, int why);
 
 /* The member left. It may still confirm what it handled before. */
 void outbox_close_soon(selkie_node *node, struct outbox *outbox);
+
+/* Begins new channels to all members. The messages that were in flight are lost. */
+void outbox_reset_all(selkie_node *node);
 
 /* A payload with a report came. */
 void outbox_hear(selkie_node *node, const unsigned char *payload, size_t size);
 
 /* The deadline. */
 void outbox_run_all(selkie_node *node);
-
-/* Appends to the list of what is lost, and takes the first of that list; NULL: it is empty. */
-void outbox_add_lost(selkie_node *node, struct delivery *delivery);
-struct delivery *outbox_take_lost(selkie_node *node);
-void outbox_free_delivery(selkie_node *node, struct delivery *delivery);
 
 void outbox_free_all(selkie_node *node);
 

@@ -5,13 +5,15 @@
 #include "node/codec.h"
 #include "node/envelope.h"
 
-enum { REPORT_UNKNOWN = 1, FRAME_FOR_ALL = 1 };
+enum { REPORT_UNKNOWN = 1, FRAME_FOR_ALL = 1, FRAME_MAY_BE_RENAMED = 2, FRAME_REDELIVERIES_SHIFT = 4 };
+
+_Static_assert(SELKIE_NODE_DELIVERIES_MAX - 1 <= UINT8_MAX >> FRAME_REDELIVERIES_SHIFT, "redeliveries fit the flags");
 
 /* ---- Parts ---- */
 
 void wire_put_part(struct selkie_writer *writer, const struct part_head *head) {
     unsigned flags = (selkie_inet_is_v4(&head->sender) ? 0u : PART_V6) | (head->is_at_start ? PART_AT_START : 0u) |
-                     (head->kind == CHANNEL_ANSWERS ? PART_OF_ANSWERS : 0u);
+                     (head->kind == CHANNEL_ANSWERS ? PART_OF_ANSWERS : 0u) | (head->has_epoch ? PART_HAS_EPOCH : 0u);
     selkie_put_u8(writer, PAYLOAD_PART);
     selkie_put_u8(writer, (uint8_t)flags);
     codec_put_identity(writer, &head->sender);
@@ -26,6 +28,7 @@ bool wire_get_part(struct selkie_reader *reader, struct part_head *head) {
         return false;
     }
     head->is_at_start = (flags & PART_AT_START) != 0;
+    head->has_epoch = (flags & PART_HAS_EPOCH) != 0;
     head->kind = (flags & PART_OF_ANSWERS) != 0 ? CHANNEL_ANSWERS : CHANNEL_MESSAGES;
     return codec_get_identity(reader, &head->sender, (flags & PART_V6) != 0) &&
            selkie_get_u64(reader, &head->channel) && selkie_get_u64(reader, &head->number) &&
@@ -90,8 +93,10 @@ uint32_t wire_hash_begin(const struct selkie_inet *receiver) {
 
 void wire_put_frame(unsigned char bytes[FRAME_HEAD], const struct frame_head *head) {
     struct selkie_writer writer = {bytes, FRAME_HEAD, false};
+    unsigned flags = (head->is_for_all ? FRAME_FOR_ALL : 0u) | (head->may_be_renamed ? FRAME_MAY_BE_RENAMED : 0u) |
+                     (unsigned)head->redeliveries << FRAME_REDELIVERIES_SHIFT;
     selkie_put_u32(&writer, head->size);
-    selkie_put_u8(&writer, head->is_for_all ? FRAME_FOR_ALL : 0);
+    selkie_put_u8(&writer, (uint8_t)flags);
     selkie_put_u32(&writer, head->number);
 }
 
@@ -103,5 +108,7 @@ struct frame_head wire_get_frame(const unsigned char bytes[FRAME_HEAD]) {
     selkie_get_u8(&reader, &flags);
     selkie_get_u32(&reader, &head.number);
     head.is_for_all = (flags & FRAME_FOR_ALL) != 0;
+    head.may_be_renamed = (flags & FRAME_MAY_BE_RENAMED) != 0;
+    head.redeliveries = (uint8_t)(flags >> FRAME_REDELIVERIES_SHIFT);
     return head;
 }

@@ -24,10 +24,12 @@ struct part_head {
     uint64_t number;  /* from 1; 0: this is no part, and only asks what came */
     uint32_t before;  /* hash of the channel up to here */
     bool is_at_start; /* the sender does not know that any part came */
+    bool has_epoch;   /* later channels of this sender have a higher wire_epoch. Version 0.2 draws it at random */
     enum channel_kind kind;
 };
 
-/* What came of a channel. */
+/* What came of a channel. In a reset (`is_unknown`), `up_to` is the sender's latest epoch and `hash` is wire_hash_begin
+ * of the member that answers. Version 0.2 leaves both 0. */
 struct part_report {
     uint64_t channel;
     bool is_unknown;                     /* the receiver does not have this channel any more */
@@ -39,7 +41,17 @@ struct part_report {
     unsigned char others[PARTS_MAX / 8]; /* bit i: part up_to + 1 + i came, too */
 };
 
-enum { PART_V6 = 1, PART_AT_START = 2, PART_OF_ANSWERS = 4 };
+enum { PART_V6 = 1, PART_AT_START = 2, PART_OF_ANSWERS = 4, PART_HAS_EPOCH = 8 };
+
+/* The number of a channel is its epoch, and then the sender's slot of the receiver. */
+static inline uint32_t wire_epoch(uint64_t channel) {
+    return (uint32_t)(channel >> 32);
+}
+
+/* Epochs wrap around, and compare as the serial numbers of RFC 1982. */
+static inline bool wire_epoch_is_after(uint32_t epoch, uint32_t other) {
+    return epoch != other && epoch - other < UINT32_C(1) << 31;
+}
 
 void wire_put_part(struct selkie_writer *writer, const struct part_head *head);
 bool wire_get_part(struct selkie_reader *reader, struct part_head *head);
@@ -69,6 +81,8 @@ enum { FRAME_HEAD = 4 + 1 + 4, FRAME_QUERY = 8 };
 struct frame_head {
     uint32_t size; /* of what follows */
     bool is_for_all;
+    bool may_be_renamed;  /* an earlier owner may be the receiver itself, under a former identity */
+    uint8_t redeliveries; /* earlier owners that may have received it, up to 15 */
     uint32_t number;
 };
 

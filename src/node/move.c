@@ -3,6 +3,8 @@
 #include <string.h>
 
 #include "node/codec.h"
+#include "node/messages.h"
+#include "node/messages_inbox.h"
 #include "node/options.h"
 #include "node/state.h"
 #include "node/suspects.h"
@@ -33,6 +35,7 @@ static int reserve(selkie_node *node) {
 
 /* Without the farewell, others would report that the old identity failed. */
 static int take(selkie_node *node, const struct selkie_inet *identity) {
+    inbox_report_all(node, true);
     node->moving = true;
     int error = reserve(node);
     if (error == 0) {
@@ -49,6 +52,7 @@ static int take(selkie_node *node, const struct selkie_inet *identity) {
     if (error != 0) {
         return SELKIE_NODE_E_NO_MEMORY;
     }
+    messages_moved(node);
     snapshot_change(node, true);
     suspects_begin(node);
     seeds_hurry(node);

@@ -89,6 +89,20 @@ static const char *complain_about_keys(const struct selkie_node_options *given) 
     return NULL;
 }
 
+static const char *complain_about_messages(const struct options *options) {
+    uint64_t timeout_us = options->given.message_timeout_us;
+    if (timeout_us != 0 && timeout_us < SELKIE_NODE_MESSAGE_TIMEOUT_MIN) {
+        return "message_timeout_us: expected at least 5 s, or 0";
+    }
+    if (options->given.max_deliveries > SELKIE_NODE_DELIVERIES_MAX) {
+        return "max_deliveries: expected up to 16";
+    }
+    if (options->host.message_scratch_size > SELKIE_NODE_MESSAGE_MAX) {
+        return "host: message_scratch_size: expected up to 65536";
+    }
+    return NULL;
+}
+
 static const char *complain(struct options *options) {
     const struct selkie_inet *address = &options->given.address;
     if (options->host.now == NULL || options->host.send == NULL) {
@@ -117,6 +131,9 @@ static const char *complain(struct options *options) {
     }
     if (complain_about_keys(&options->given) != NULL) {
         return complain_about_keys(&options->given);
+    }
+    if (complain_about_messages(options) != NULL) {
+        return complain_about_messages(options);
     }
     uint64_t every_us = options->given.propagation_every_us;
     if (every_us != 0 && (every_us < SELKIE_PROPAGATION_EVERY_MIN || every_us > SELKIE_PROPAGATION_EVERY_MAX)) {

@@ -25,7 +25,8 @@
     X(CLOCK, clock_behind, WARNING, "the clock is behind the last run of this node")                                   \
     X(DEFUNCT, failures, ERROR,                                                                                        \
       "the others hold this node for failed, and it has no higher generation to come back with")                       \
-    X(PAUSE, pauses, WARNING, "this process did not run for a while")
+    X(PAUSE, pauses, WARNING, "this process did not run for a while")                                                  \
+    X(STALL, message_stalls, WARNING, "messages are not acknowledged by")
 
 enum problem {
 #define SELKIE_X(name, counter, level, text) PROBLEM_##name,

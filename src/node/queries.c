@@ -217,7 +217,7 @@ static void remove_query(selkie_node *node, struct query *query) {
 }
 
 bool queries_tell(selkie_node *node) {
-    const struct received *received = inbox_next_untold(node, CHANNEL_ANSWERS);
+    const struct received *received = intake_next_untold(node, CHANNEL_ANSWERS);
     if (received != NULL) {
         take_answer(node, received);
         return true;

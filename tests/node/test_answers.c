@@ -209,6 +209,7 @@ static void keep(struct member *member, const struct selkie_node_message *messag
 }
 
 /* Its program asks something before it handles the next message. */
+/* Rules: P34.25 */
 static void answers_do_not_wait_for_messages(void **state) {
     (void)state;
     begin(2, 7);

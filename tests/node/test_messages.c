@@ -134,6 +134,7 @@ static uint64_t run_until_handled(uint64_t within_us) {
 
 /* ---- One member to another ---- */
 
+/* Rules: P34.1 */
 static void messages_of_all_sizes_arrive(void **state) {
     static const size_t sizes[] = {0, 1, 1000, 1130, 1131, 1132, 3000, 65535 - 4, SIZE_MOST - 4};
     (void)state;
@@ -153,6 +154,7 @@ static void messages_of_all_sizes_arrive(void **state) {
     network_end(&network);
 }
 
+/* Rules: P34.1, P34.23 */
 static void messages_arrive_in_order_despite_loss(void **state) {
     (void)state;
     for (unsigned loss = 0; loss <= 30; loss += 10) {
@@ -218,6 +220,7 @@ static void a_sender_that_was_held_for_failed_goes_on(void **state) {
     network_end(&network);
 }
 
+/* Rules: P34.10 */
 static void messages_to_a_failed_member_are_lost_and_later_ones_arrive(void **state) {
     (void)state;
     form(5, 5);
@@ -240,6 +243,7 @@ static void messages_to_a_failed_member_are_lost_and_later_ones_arrive(void **st
     network_end(&network);
 }
 
+/* Rules: P34.3, P34.10 */
 static void a_restarted_member_gets_new_messages_only(void **state) {
     (void)state;
     for (unsigned restarted = 0; restarted < 2; restarted++) {
@@ -266,6 +270,7 @@ static void a_restarted_member_gets_new_messages_only(void **state) {
 }
 
 /* A machine that is set back to an earlier state repeats numbers, with other messages. */
+/* Rules: P34.5, P34.6 */
 static void a_channel_that_does_not_follow_begins_anew(void **state) {
     (void)state;
     form(2, 8);
@@ -301,6 +306,7 @@ static void a_member_can_send_to_itself(void **state) {
 }
 
 /* The key belongs to 10.0.0.2, then to 10.0.0.4, and then to the sender. */
+/* Rules: P34.14 */
 static void the_next_owner_gets_what_a_failed_one_did_not_handle(void **state) {
     (void)state;
     form(5, 12);
@@ -331,6 +337,7 @@ static bool drop_messages(struct network *on, struct datagram *datagram) {
     return true;
 }
 
+/* Rules: P34.2 */
 static void members_that_take_no_messages_get_none(void **state) {
     (void)state;
     network_begin(&network, 3, 9);
@@ -348,6 +355,7 @@ static void members_that_take_no_messages_get_none(void **state) {
     network_end(&network);
 }
 
+/* Rules: P34.2 */
 static void a_newcomer_gets_messages_when_its_data_comes(void **state) {
     (void)state;
     form(2, 14);
@@ -382,6 +390,7 @@ static void receive_and_leave(struct member *member, const struct selkie_node_me
     }
 }
 
+/* Rules: P34.12 */
 static void a_member_that_leaves_confirms_what_it_handled(void **state) {
     (void)state;
     for (unsigned seed = 0; seed < 40; seed++) {
@@ -418,6 +427,7 @@ static void keep(struct member *member, const struct selkie_node_message *messag
     ids[waiting++] = message->id;
 }
 
+/* Rules: P34.12, P34.22 */
 static void a_slow_receiver_holds_its_senders_back(void **state) {
     (void)state;
     waiting = 0;
@@ -470,6 +480,7 @@ static bool count_for_first(struct network *on, struct datagram *datagram) {
 }
 
 /* Linux keeps 90 parts for a process that waits for the processor. More of them would push out packets of the engine. */
+/* Rules: P34.24 */
 static void all_senders_together_leave_room_for_other_packets(void **state) {
     (void)state;
     form(20, 13);

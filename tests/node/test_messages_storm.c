@@ -118,7 +118,7 @@ static bool is_done(void) {
         const selkie_node *node = network.members[i].node;
         for (const struct outbox *outbox = node != NULL ? node->messages.outboxes : NULL; outbox != NULL;
              outbox = outbox->next) {
-            if (outbox->first != NULL) {
+            if (outbox->queue.first != NULL) {
                 return false;
             }
         }

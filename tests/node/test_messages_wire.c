@@ -85,11 +85,28 @@ static void messages_and_hashes_have_their_format(void **state) {
     assert_int_equal(wire_hash(wire_hash_begin(&receiver), message_sample, sizeof message_sample), 0x0fa16b34);
 }
 
+static void the_flags_of_version_0_3_have_their_format(void **state) {
+    const struct frame_head head = {.size = 8, .may_be_renamed = true, .redeliveries = 15};
+    unsigned char bytes[64];
+    struct selkie_writer writer = {bytes, sizeof bytes, false};
+    (void)state;
+    wire_put_part(&writer, &(struct part_head){.sender = sender, .has_epoch = true});
+    assert_int_equal(bytes[1], 8);
+    assert_int_equal(wire_epoch(0x0203040506070809), 0x02030405);
+    assert_true(wire_epoch_is_after(1, UINT32_MAX));
+    assert_false(wire_epoch_is_after(UINT32_MAX, 1) || wire_epoch_is_after(1, 1));
+    wire_put_frame(bytes, &head);
+    assert_int_equal(bytes[4], 0xf2);
+    assert_true(wire_get_frame(bytes).may_be_renamed && !wire_get_frame(bytes).is_for_all);
+    assert_int_equal(wire_get_frame(bytes).redeliveries, 15);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(parts_have_their_format),
         cmocka_unit_test(reports_have_their_format),
         cmocka_unit_test(messages_and_hashes_have_their_format),
+        cmocka_unit_test(the_flags_of_version_0_3_have_their_format),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

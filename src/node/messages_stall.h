@@ -1,0 +1,31 @@
+/* Notices that a channel makes no progress, and tells the operator the likely cause.
+ *
+ * Membership does not notice this: probes are small, and other members relay them when the direct path is broken. */
+#ifndef SELKIE_NODE_MESSAGES_STALL_H
+#define SELKIE_NODE_MESSAGES_STALL_H
+
+#include "selkie/node.h"
+
+struct stall {
+    uint64_t duration_us; /* for how long messages have waited without an ack that shows progress or a full queue */
+    uint64_t measured_at;
+    uint64_t acked_at; /* when any ack arrived last; 0: never */
+    bool is_logged;
+};
+
+/* Messages begin to wait, or the receiver has shown that it gets them. */
+void stall_restart(struct stall *stall, uint64_t now);
+
+/* Adds the time since the last call. `skips_pauses`: without the time in which this process did not run. */
+void stall_measure(struct stall *stall, uint64_t now, bool skips_pauses);
+
+/* Returns when stall_measure is due. */
+uint64_t stall_due(const selkie_node *node, const struct stall *stall);
+
+/* Returns true if small datagrams should accompany retransmissions, to find out whether the size matters. */
+bool stall_wants_probe(const struct stall *stall);
+
+/* Logs a stall once, when it has lasted long enough. `has_data`: the receiver's member data has arrived. */
+void stall_log(selkie_node *node, struct stall *stall, const struct selkie_inet *receiver, bool has_data);
+
+#endif
