@@ -51,8 +51,10 @@ SELKIE_API selkie_thread *selkie_thread_start(const struct selkie_thread_options
                                               char complaint[SELKIE_THREAD_COMPLAINT_SIZE]) SELKIE_CHECK;
 
 /* Waits until the messages of this node were handled, leaves the cluster, waits until other members know it, and frees the
- * node. All that takes at most timeout_us, and the messages half of it. NULL is allowed. It is the last call: free all
- * news before. */
+ * node. Messages for keys that this node owns itself go to their next owners, unless your program has freed their news.
+ * All that takes at most timeout_us, and the messages up to three quarters of it; what is not handled by then is lost
+ * without notice. NULL is allowed. It is the last call: free all news before, except messages that you have not handled,
+ * which are freed with the node. */
 SELKIE_API void selkie_thread_stop(selkie_thread *thread, uint64_t timeout_us);
 
 /* ---- News -------------------------------------------------------------------------------------------------------- */
@@ -64,8 +66,8 @@ enum selkie_news_kind {
     SELKIE_NEWS_QUESTION, /* a query came: question. Call selkie_thread_answer before you free the news, or the asker is
                              told that this member has no answer */
     SELKIE_NEWS_REPLY,    /* something became of a query of this node: reply */
-    SELKIE_NEWS_MISSED, /* 16 MiB of news waited, so some are missing here: missed. Look at the members again. Messages
-                             are never missing: their senders wait */
+    SELKIE_NEWS_MISSED,   /* 16 MiB of news waited, so some are missing here: missed. They may include LOST. Look at the
+                             members again. Messages are never missing: their senders wait */
     SELKIE_NEWS_MESSAGE, /* a message came: message. Its sender is told that you have handled it when you free the news */
     SELKIE_NEWS_LOST,    /* a message of this node was lost: message, receiver and error, as in `lost` of the host */
     SELKIE_NEWS_LEADER   /* another member leads, or none does: leader */

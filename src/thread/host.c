@@ -117,21 +117,30 @@ static void on_replied(void *ctx, const struct selkie_node_reply *reply) {
 
 /* ---- Messages ---- */
 
-/* The node keeps a message until it is confirmed, and limits how many wait. So it is not copied, and never missing. */
-static void on_message(void *ctx, const struct selkie_node_message *message) {
-    selkie_thread *thread = thread_of(ctx);
-    char sender[SELKIE_INET_TEXT_SIZE];
-    struct news_item *item = describe(SELKIE_NEWS_MESSAGE, SELKIE_LOG_INFO, 0, "message %s from %s", message->name,
-                                      selkie_inet_format(&message->sender, sender));
-    if (item != NULL) {
-        item->size = 0;
-        item->thread = thread;
-        item->message = *message;
-        item->news.message = &item->message;
-    } else {
-        selkie_node_confirm(thread->member.node, message->id); /* or its sender would wait forever */
+enum { MESSAGE_TEXT_SIZE = 200, MESSAGE_NAME_SHOWN = 128 };
+
+/* Returns how many bytes of a message's name fit into its text, without splitting a character. */
+static int shown_size(const char *name) {
+    size_t size = strnlen(name, MESSAGE_NAME_SHOWN);
+    while (((unsigned char)name[size] & 0xc0) == 0x80) {
+        size--;
     }
-    news_add(&thread->news, item);
+    return (int)size;
+}
+
+/* The item lies in the message's scratch space, which the node keeps until the message is confirmed. So it counts in
+ * max_incoming_bytes, needs no allocation that could fail, and is never missing. */
+static void on_message(void *ctx, const struct selkie_node_message *message) {
+    char sender[SELKIE_INET_TEXT_SIZE];
+    struct news_item *item = message->scratch;
+    *item = (struct news_item){
+        .news = {.kind = SELKIE_NEWS_MESSAGE, .level = SELKIE_LOG_INFO, .text = item->bytes, .message = &item->message},
+        .thread = thread_of(ctx),
+        .message = *message};
+    item->message.scratch = NULL;
+    snprintf(item->bytes, MESSAGE_TEXT_SIZE, "message %.*s from %s", shown_size(message->name), message->name,
+             selkie_inet_format(&message->sender, sender));
+    news_add(&item->thread->news, item);
 }
 
 static void on_lost(void *ctx, const struct selkie_inet *receiver, int why, const struct selkie_node_message *message) {
@@ -169,16 +178,20 @@ static void on_leader(void *ctx, const struct selkie_node_leader *leader) {
 /* ---- Freeing ---- */
 
 void host_free_item(struct news_item *item) {
-    selkie_node *node = item->thread != NULL ? call_begin(item->thread) : NULL;
-    if (node != NULL && item->news.kind == SELKIE_NEWS_QUESTION) {
+    selkie_thread *thread = item->thread;
+    bool is_message = item->news.kind == SELKIE_NEWS_MESSAGE;
+    selkie_node *node = thread != NULL ? call_begin(thread) : NULL;
+    if (node != NULL && is_message) {
+        selkie_node_confirm(node, item->message.id); /* which frees the item */
+    } else if (node != NULL) {
         (void)selkie_node_answer(node, item->question.query, NULL, 0); /* fails if it was answered */
-    } else if (node != NULL && item->news.kind == SELKIE_NEWS_MESSAGE) {
-        selkie_node_confirm(node, item->message.id);
     }
     if (node != NULL) {
-        (void)call_end(item->thread, 0);
+        (void)call_end(thread, 0);
     }
-    free(item);
+    if (!is_message) {
+        free(item);
+    }
 }
 
 /* ---- Everything else ---- */
@@ -210,4 +223,5 @@ const struct selkie_host host_of_thread = {
     .lost = on_lost,
     .leader = on_leader,
     .confirms_messages = true,
+    .message_scratch_size = sizeof(struct news_item) + MESSAGE_TEXT_SIZE,
 };

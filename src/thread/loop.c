@@ -71,6 +71,7 @@ void *loop_run(void *argument) {
 void loop_close(selkie_thread *thread) {
     if (!uv_is_closing((uv_handle_t *)&thread->wake)) {
         uv_close((uv_handle_t *)&thread->wake, NULL);
+        news_discard(&thread->news);
         selkie_uv_close(&thread->member, NULL);
     }
 }

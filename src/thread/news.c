@@ -53,7 +53,9 @@ static struct news_item *remove_first(struct news_list *list) {
 
 static void free_list(struct news_list *list) {
     for (struct news_item *item; (item = remove_first(list)) != NULL;) {
-        free(item);
+        if (item->news.kind != SELKIE_NEWS_MESSAGE) {
+            free(item);
+        }
     }
 }
 
@@ -95,9 +97,15 @@ int news_open(struct news *news) {
     return error;
 }
 
-void news_close(struct news *news) {
+void news_discard(struct news *news) {
     free_list(&news->added);
+    pthread_mutex_lock(&news->lock);
     free_list(&news->waiting);
+    pthread_mutex_unlock(&news->lock);
+}
+
+void news_close(struct news *news) {
+    news_discard(news);
     close(news->files[0]);
     close(news->files[1]);
     pthread_mutex_destroy(&news->lock);

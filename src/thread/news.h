@@ -49,6 +49,9 @@ struct news {
 int news_open(struct news *news);
 void news_close(struct news *news);
 
+/* Drops all items. The items of messages belong to the node, so this comes before the node is freed. */
+void news_discard(struct news *news);
+
 /* Makes an item with this text, and room for more bytes. Returns NULL if there is no memory. */
 struct news_item *news_item_new(enum selkie_news_kind kind, enum selkie_log_level level, const char *text,
                                 size_t more_bytes);

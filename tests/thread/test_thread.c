@@ -363,6 +363,55 @@ static void a_node_stops_after_its_messages_arrived(void **state) {
     selkie_thread_stop(pair.second, ENOUGH);
 }
 
+/* The program of the first node stops without asking for the messages that it sent to its own keys. */
+static void a_node_that_stops_hands_its_own_messages_over(void **state) {
+    struct pair pair = start_pair();
+    const struct selkie_node_message message = message_with("put", "x");
+    pthread_t reader;
+    void *count;
+    (void)state;
+    for (int key = 0; key < 100; key++) {
+        assert_int_equal(selkie_thread_send_to_owner(pair.first, &key, sizeof key, NULL, &message), 0);
+    }
+    assert_int_equal(pthread_create(&reader, NULL, count_messages_until_the_other_leaves, pair.second), 0);
+    selkie_thread_stop(pair.first, DEADLINE);
+    pthread_join(reader, &count);
+    assert_int_equal((uintptr_t)count, 100);
+    selkie_thread_stop(pair.second, ENOUGH);
+}
+
+static void the_news_of_messages_count_in_the_limit(void **state) {
+    const struct selkie_node_options node = {.struct_size = sizeof node, .max_incoming_bytes = 1 << 20};
+    struct selkie_thread_options options = options_with(NULL);
+    const struct selkie_node_message message = message_with("", "");
+    size_t count = 0;
+    (void)state;
+    options.node = &node;
+    selkie_thread *thread = start_with(&options);
+    const struct selkie_inet self = inet_of(thread);
+    while (selkie_thread_send(thread, &self, &message) == 0) {
+        count++;
+    }
+    assert_in_range(count, 1000, node.max_incoming_bytes / sizeof(struct news_item));
+    selkie_thread_stop(thread, ENOUGH);
+}
+
+static void the_text_of_a_message_cuts_a_long_name_between_characters(void **state) {
+    char name[1 + 2 * 200 + 1] = "x";
+    selkie_thread *thread = start(NULL);
+    (void)state;
+    for (unsigned i = 0; i < 200; i++) {
+        strcat(name, "\xc3\xa4");
+    }
+    const struct selkie_node_message message = message_with(name, "");
+    send_to(thread, thread, &message);
+    struct selkie_news *news = await(thread, SELKIE_NEWS_MESSAGE);
+    assert_string_equal(news->message->name, name);
+    assert_non_null(strstr(news->text, "\xc3\xa4 from 127.0.0.1:"));
+    selkie_news_free(news);
+    selkie_thread_stop(thread, ENOUGH);
+}
+
 /* ---- A blocked program ---- */
 
 static int count_received(selkie_node *node, void *ctx) {
@@ -603,6 +652,9 @@ int main(void) {
         cmocka_unit_test(each_key_belongs_to_one_node),
         cmocka_unit_test(both_hear_who_leads),
         cmocka_unit_test(a_node_stops_after_its_messages_arrived),
+        cmocka_unit_test(a_node_that_stops_hands_its_own_messages_over),
+        cmocka_unit_test(the_news_of_messages_count_in_the_limit),
+        cmocka_unit_test(the_text_of_a_message_cuts_a_long_name_between_characters),
         cmocka_unit_test(a_program_that_does_not_ask_stays_a_member),
         cmocka_unit_test(calls_return_what_the_function_returns),
         cmocka_unit_test(a_program_may_leave_before_it_stops),
