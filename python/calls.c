@@ -6,9 +6,13 @@
 
 static selkie_thread *start(const char *seeds, const char *key_file, const char *bind, const char *advertise,
                             const char *snapshot, const char *name, const char *tags, const char *cluster,
-                            bool trusted_network, char *complaint) {
-    const struct selkie_node_options node = {
-        .struct_size = sizeof node, .cluster = cluster, .trusted_network = trusted_network};
+                            bool trusted_network, uint64_t message_timeout_us, uint32_t max_deliveries,
+                            char *complaint) {
+    const struct selkie_node_options node = {.struct_size = sizeof node,
+                                             .cluster = cluster,
+                                             .trusted_network = trusted_network,
+                                             .message_timeout_us = message_timeout_us,
+                                             .max_deliveries = max_deliveries};
     const struct selkie_thread_options options = {.struct_size = sizeof options,
                                                   .bind = bind,
                                                   .advertise = advertise,

@@ -56,6 +56,7 @@ ffi.cdef(
         size_t payload_size;
         uint32_t number;
         bool is_for_all;
+        uint64_t redeliveries;
         struct selkie_inet sender;
         ...;
     };
@@ -114,7 +115,7 @@ ffi.cdef(
     /* Of calls.c. */
     selkie_thread *start(const char *seeds, const char *key_file, const char *bind, const char *advertise,
                          const char *snapshot, const char *name, const char *tags, const char *cluster,
-                         bool trusted_network, char *complaint);
+                         bool trusted_network, uint64_t message_timeout_us, uint32_t max_deliveries, char *complaint);
     int send_query(selkie_thread *thread, const char *name, const char *payload, size_t size, const char *names,
                    const char *tags, uint64_t timeout_us, uint64_t *number);
     int send_to(selkie_thread *thread, const char *address, const char *name, const char *payload, size_t size,

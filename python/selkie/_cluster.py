@@ -63,7 +63,9 @@ class Cluster:
     name, tags       what other members see of it
     cluster          clusters with different names ignore each other
     trusted_network  allow members on other machines without a key
-    leave_timeout    at most how many seconds leaving takes"""
+    leave_timeout    at most how many seconds leaving takes
+    message_timeout  after how many seconds without an ack messages are lost, at least 5. None: 60
+    max_deliveries   how many owners in a row may get one message, 1 to 16"""
 
     def __init__(
         self,
@@ -78,7 +80,13 @@ class Cluster:
         cluster: Optional[str] = None,
         trusted_network: bool = False,
         leave_timeout: float = 5,
+        message_timeout: Optional[float] = None,
+        max_deliveries: int = 3,
     ) -> None:
+        if message_timeout is not None and not message_timeout >= 5:
+            raise ValueError(f"message_timeout is {message_timeout!r}: expected at least 5 seconds, or None")
+        if not 1 <= max_deliveries <= 16:
+            raise ValueError(f"max_deliveries is {max_deliveries!r}: expected 1 to 16")
         self._options = (
             c_text(seeds),
             c_path(key_file),
@@ -89,6 +97,8 @@ class Cluster:
             c_tags(tags or {}),
             c_text(cluster),
             trusted_network,
+            0 if message_timeout is None else int(min(message_timeout * 1e6, 2**64 - 1)),
+            max_deliveries,
         )
         self._leave_timeout = leave_timeout
         self._native: Any = None  # while it is a member
@@ -235,8 +245,8 @@ class Cluster:
     # ---- Messages ----
 
     def send(self, to: Address, name: str, payload: Content = b"", number: int = 0) -> None:
-        """Sends a message of up to 64 KiB to a member. It arrives once, and in the order of sending. If it gets lost,
-        selkie.Lost tells. `name` and `number` are yours."""
+        """Sends a message of up to 64 KiB to a member. It arrives at most once, and in the order of sending. If it is
+        not confirmed, selkie.Lost tells. `name` and `number` are yours."""
         content = c_bytes(payload)
         if not isinstance(to, Address):
             raise TypeError("messages go to the address of a member")
@@ -246,7 +256,7 @@ class Cluster:
         self, key: Content, name: str, payload: Content = b"", number: int = 0, *, among: Optional[str] = None
     ) -> None:
         """Sends one to the member that a key belongs to, which can be this one. If it fails before it handled that,
-        the next owner gets it."""
+        the next owner gets it, up to `max_deliveries` owners in all. The messages for one key keep their order."""
         owned, content = c_bytes(key), c_bytes(payload)
         check(
             lib.send_to_owner(

@@ -129,11 +129,13 @@ class Message(News):
     number: int
     sender: Address
     is_for_all: bool
+    redeliveries: int = 0  # earlier owners of its key that may have received it, and may have crashed on it
 
 
 @dataclasses.dataclass(frozen=True)
 class Lost(News):
-    """A message of this member did not arrive, or its receiver failed before it had handled it."""
+    """A message of this member was not confirmed, and is not sent again. `error.name` says why: "MEMBER_DOWN",
+    "TIMEOUT", "DELIVERY_LIMIT" and more, which selkie/node.h explains. The receiver may have handled it all the same."""
 
     name: str
     payload: bytes
@@ -215,6 +217,7 @@ def news_of(news: Any) -> News:
         message = news.message
         name, payload = text_of(message.name), bytes_of(message.payload, message.payload_size)
         if news.kind == lib.SELKIE_NEWS_MESSAGE:
-            return Message(text, name, payload, message.number, Address.of(message.sender), message.is_for_all)
+            sender = Address.of(message.sender)
+            return Message(text, name, payload, message.number, sender, message.is_for_all, message.redeliveries)
         return Lost(text, name, payload, message.number, Address.of(news.receiver[0]), Error.of(news.error))
     return News(text)

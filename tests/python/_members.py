@@ -114,7 +114,17 @@ class Members(unittest.IsolatedAsyncioTestCase):
             self.assertEqual((await self.wait_for(second, selkie.Message)).name, "work")
             second.send(ours, "begun")  # with which a confirmation would travel
             self.assertEqual((await self.wait_for(first, selkie.Message)).name, "begun")
-        self.assertEqual((await self.wait_for(first, selkie.Message)).name, "work")
+        message = await self.wait_for(first, selkie.Message)
+        self.assertEqual((message.name, message.redeliveries), ("work", 1))
+
+    async def test_a_message_is_given_up_after_max_deliveries(self):
+        first = await self.start(max_deliveries=1, message_timeout=float("inf"))
+        async with selkie.Cluster(str(first.members[0].address), bind="127.0.0.1:0", tags={"role": "w"}) as second:
+            await self.wait_for(first, selkie.Change, lambda news: news.member.tags)
+            first.send_to_owner("job", "poison", among="role=w")
+            self.assertEqual((await self.wait_for(second, selkie.Message)).redeliveries, 0)
+        lost = await self.wait_for(first, selkie.Lost)
+        self.assertEqual((lost.name, lost.error.name), ("poison", "DELIVERY_LIMIT"))
 
     async def test_one_member_leads(self):
         first, second = await self.start_two()
@@ -139,6 +149,10 @@ class Members(unittest.IsolatedAsyncioTestCase):
             selkie.Address(b"127.0.0.1:7000")
         with self.assertRaises(ValueError):
             selkie.Cluster(name="a\0b")
+        with self.assertRaisesRegex(ValueError, "max_deliveries"):
+            selkie.Cluster(max_deliveries=0)
+        with self.assertRaisesRegex(ValueError, "message_timeout"):
+            selkie.Cluster(message_timeout=0)
         cluster = selkie.Cluster(bind="127.0.0.1:0")
         with self.assertRaises(RuntimeError):
             cluster.send_event("early")
