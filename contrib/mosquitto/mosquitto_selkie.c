@@ -91,6 +91,7 @@ static void finish_published(struct plugin *plugin) {
 static int on_tick(int event, void *data, void *ctx) {
     struct plugin *plugin = ctx;
     struct selkie_news *news;
+    size_t lost = 0; /* a failed broker can take thousands of messages with it: one line is enough */
     (void)event, (void)data;
     finish_published(plugin);
     while (plugin->count < TICK_MAX && (news = selkie_thread_next(plugin->cluster)) != NULL) {
@@ -98,9 +99,14 @@ static int on_tick(int event, void *data, void *ctx) {
             publish(news->message);
             plugin->published[plugin->count++] = news;
         } else {
-            write_log(news);
+            if (news->kind != SELKIE_NEWS_LOST || lost++ == 0) {
+                write_log(news);
+            }
             selkie_news_free(news);
         }
+    }
+    if (lost > 1) {
+        mosquitto_log_printf(MOSQ_LOG_WARNING, "selkie: %zu more messages were lost", lost - 1);
     }
     return MOSQ_ERR_SUCCESS;
 }
