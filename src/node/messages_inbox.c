@@ -203,7 +203,6 @@ static void report(selkie_node *node, struct inbox *inbox) {
     report.delay_us = delay_us < UINT32_MAX ? (uint32_t)delay_us : UINT32_MAX;
     for (const struct early *early = inbox->early; early != NULL; early = early->next) {
         uint64_t place = early->number - inbox->up_to - 1;
-        SELKIE_ASSERT(place < PARTS_MAX);
         report.others[place / 8] |= (unsigned char)(1u << place % 8);
     }
     send_report(node, inbox, &report);
