@@ -1,13 +1,18 @@
-"""Builds of earlier versions, from the history of this clone."""
+"""Builds of earlier versions, from the history of this clone, and programs that are linked with either version.
 
+SELKIE_EARLIER names a prefix where the previous release is installed already."""
+
+import fcntl
 import os
 import pathlib
 import shutil
 import subprocess
 import sys
+import tempfile
 
 ROOT = pathlib.Path(os.environ.get("SELKIE_SOURCE_DIR", pathlib.Path(__file__).resolve().parents[2]))
 PREVIOUS = "cf4a4946"  # the last release, version 0.2
+PROGRAMS = ROOT / "tests/upgrade/program"
 SKIPPED = 77
 
 
@@ -33,3 +38,40 @@ def build(folder, tree, target, *flags):
     flags = ("-DCMAKE_BUILD_TYPE=Release", "-DSELKIE_BUILD_TESTS=OFF", "-DSELKIE_BUILD_EXAMPLES=OFF", *flags)
     run("cmake", "-S", tree, "-B", folder, *flags, stdout=subprocess.DEVNULL)
     run("cmake", "--build", folder, "--target", target, "-j", str(os.cpu_count()), stdout=subprocess.DEVNULL)
+
+
+def previous():
+    """The prefix where the previous release is installed. The tests of one build directory share it."""
+    if "SELKIE_EARLIER" in os.environ:
+        return pathlib.Path(os.environ["SELKIE_EARLIER"])
+    prefix = pathlib.Path(os.environ["SELKIE_BUILD_DIR"], f"release-{PREVIOUS}")
+    with open(prefix.with_suffix(".lock"), "w") as lock, tempfile.TemporaryDirectory(dir=prefix.parent) as name:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not prefix.exists():
+            folder = pathlib.Path(name)
+            build(folder / "build", source(folder, PREVIOUS), "all", "-DSELKIE_BUILD_LAB=OFF")
+            install(folder / "build", folder / "prefix").rename(prefix)  # complete, or not there
+    return prefix
+
+
+def current(folder):
+    """Install the build that is being tested in this folder, and return its prefix."""
+    return install(os.environ["SELKIE_BUILD_DIR"], folder / "current")
+
+
+def install(build_folder, prefix):
+    run("cmake", "--install", build_folder, "--prefix", prefix, stdout=subprocess.DEVNULL)
+    return prefix
+
+
+def library(prefix, name):
+    return next(prefix.glob(f"lib*/**/{name}"))
+
+
+def link(program, prefix, libraries, *arguments):
+    """Compile a program with the headers and static libraries of a prefix. Arguments are sources and flags."""
+    flags = ["-std=c11", "-D_POSIX_C_SOURCE=200809L", "-O1", "-I", prefix / "include", "-I", ROOT / "tests"]
+    archives = [library(prefix, f"lib{name}.a") for name in libraries]
+    system = ["-luv", "-lresolv", "-pthread"] if "selkie-uv" in libraries else []
+    run(os.environ.get("SELKIE_CC", "cc"), *flags, *arguments, *archives, *system, "-lsodium", "-ldl", "-o", program)
+    return program

@@ -1,7 +1,5 @@
-"""Engines of commit 86b5a87 and of this version form one cluster: builds the earlier library, and lets both run in
-program/mixed_cluster.c."""
+"""Engines of the previous release and of this version form one cluster: runs both in program/mixed_cluster.c."""
 
-import os
 import pathlib
 import subprocess
 import sys
@@ -9,14 +7,7 @@ import tempfile
 
 import _earlier
 
-COMMIT = "86b5a87"
 SEEDS = range(1, 301)
-
-
-def library_of(folder, tree):
-    """Build the shared library from this source tree."""
-    _earlier.build(folder, tree, "selkie_shared", "-DSELKIE_BUILD_COMMAND=OFF")
-    return next(path for path in folder.rglob("libselkie.so") if path.exists())
 
 
 def agrees(program, old, new, seed):
@@ -30,12 +21,9 @@ def agrees(program, old, new, seed):
 def main():
     with tempfile.TemporaryDirectory() as name:
         folder = pathlib.Path(name)
-        old = library_of(folder / "old", _earlier.source(folder, COMMIT))
-        new = library_of(folder / "new", _earlier.ROOT)
-        program = folder / "mixed_cluster"
-        flags = ["-std=c11", "-D_POSIX_C_SOURCE=200809L", "-O1", "-I", _earlier.ROOT / "include"]
-        source = _earlier.ROOT / "tests/upgrade/program/mixed_cluster.c"
-        _earlier.run(os.environ.get("SELKIE_CC", "cc"), *flags, source, "-o", program, "-ldl")
+        prefix = _earlier.current(folder)
+        old, new = (_earlier.library(version, "libselkie.so") for version in (_earlier.previous(), prefix))
+        program = _earlier.link(folder / "mixed_cluster", prefix, [], _earlier.PROGRAMS / "mixed_cluster.c")
         failures = [seed for seed in SEEDS if not agrees(program, old, new, seed)]
     print(f"{len(failures)} of {len(SEEDS)} seeds failed")
     return 1 if failures else 0

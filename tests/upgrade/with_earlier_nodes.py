@@ -1,42 +1,49 @@
-"""Nodes of commit 86b5a87 and of this version form one encrypted cluster: builds both, and lets them run in
-program/mixed_nodes.c."""
+"""Nodes of the previous release and of this version form one cluster, in simulated time: runs the programs that use
+program/versions.h."""
 
-import os
 import pathlib
+import re
+import statistics
 import subprocess
-import sys
 import tempfile
+import unittest
 
 import _earlier
 
-COMMIT = "86b5a87"
-SEEDS = range(1, 21)
 
-# Calls that go to the version of their node.
-CALLS = "new join receive wake free leave found find_ add_key use_key send_event send_query answer".split()
+class MixedCluster(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.previous = _earlier.library(_earlier.previous(), "libselkie-node.so")
+        cls.folder = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
+        cls.prefix = _earlier.current(cls.folder)
 
+    def run_seeds(self, name, seeds):
+        """Build a program, run it with each seed, and return what all runs printed."""
+        versions = _earlier.PROGRAMS / "versions.c"
+        calls = re.findall(r"\bX\(\w+, (\w+),", versions.read_text())
+        wrapped = ["selkie_schedule_push", *(f"selkie_node_{call}" for call in calls)]
+        sources = [_earlier.PROGRAMS / f"{name}.c", versions, _earlier.ROOT / "tests/common/network.c"]
+        flags = [f"-Wl,--wrap={function}" for function in wrapped]
+        program = _earlier.link(self.folder / name, self.prefix, ["selkie-node", "selkie"], *sources, *flags)
+        output = ""
+        for seed in seeds:
+            done = subprocess.run([program, self.previous, str(seed)], stdout=subprocess.PIPE, text=True)
+            with self.subTest(seed=seed):
+                self.assertEqual(done.returncode, 0, done.stdout)
+            output += done.stdout
+        return output
 
-def compile_node(source, output, *arguments):
-    """Compile all that a node needs from this source tree, with further arguments for the compiler."""
-    files = [path for part in ("base", "engine", "codec", "parts", "node") for path in source.glob(f"src/{part}/*.c")]
-    flags = ["-std=c11", "-D_GNU_SOURCE", "-O1", "-I", source / "include", "-I", source / "src", "-I", source / "tests"]
-    command = [os.environ.get("SELKIE_CC", "cc"), *flags, *files, *arguments, "-lsodium", "-lm", "-ldl", "-o", output]
-    _earlier.run(*command)
+    def test_events_queries_and_messages_arrive(self):
+        self.run_seeds("mixed_nodes", range(1, 21))
 
+    def test_there_is_a_leader_apart_from_handovers(self):
+        gaps = [int(gap) for gap in re.findall(r"handover (\d+) ms", self.run_seeds("mixed_leader", range(1, 201)))]
+        print(f"{len(gaps)} handovers: median {statistics.median(gaps)} ms, longest {max(gaps)} ms")
 
-def main():
-    with tempfile.TemporaryDirectory() as name:
-        folder = pathlib.Path(name)
-        library, program = folder / "old.so", folder / "mixed_nodes"
-        compile_node(_earlier.source(folder, COMMIT), library, "-shared", "-fPIC", "-Wl,-Bsymbolic")
-        root = _earlier.ROOT
-        wrapped = ["selkie_schedule_push", *(f"selkie_node_{call}" for call in CALLS)]
-        compile_node(root, program, root / "tests/upgrade/program/mixed_nodes.c", root / "tests/common/network.c",
-                     *(f"-Wl,--wrap={name}" for name in wrapped))
-        failures = [seed for seed in SEEDS if subprocess.run([program, library, str(seed)], check=False).returncode]
-    print(f"{len(failures)} of {len(SEEDS)} seeds failed")
-    return 1 if failures else 0
+    def test_traffic_at_rest_has_not_grown(self):
+        print(self.run_seeds("traffic_at_rest", [1]), end="")
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    unittest.main()

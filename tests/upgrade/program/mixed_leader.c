@@ -1,0 +1,144 @@
+/* The leader through a rolling upgrade and a rollback (versions.h).
+ *
+ * The seed chooses the number of candidates, the quorum, the delay and the order of the restarts. A restart of the
+ * leader must lead to a short handover, and a restart of another member must not disturb the leader. At each mix of
+ * versions the leader also crashes, or the network is partitioned; then all must agree on a leader again. The
+ * previous version can have two leaders during such faults, so only restarts are checked for that. */
+#include "versions.h"
+
+#include <stdio.h>
+
+enum { MEMBERS = 6, NOBODY = MEMBERS };
+
+#define STEP_US SELKIE_MS(5)
+#define HANDOVER_MAX_US SELKIE_S(3)
+#define RESTART_PAUSE_US SELKIE_S(8) /* an operator's pause between two machines */
+#define RECOVERY_US SELKIE_S(60)
+
+static unsigned candidates;
+static uint32_t quorum;
+static uint64_t random_state;
+
+/* What observe() has seen since the last reset. */
+static struct observation {
+    unsigned leader;
+    uint64_t term;
+    unsigned changes;
+    uint64_t leaderless_us;
+} seen;
+
+static unsigned draw(unsigned bound) {
+    random_state = random_state * UINT64_C(6364136223846793005) + UINT64_C(1442695040888963407);
+    return (unsigned)(random_state >> 33) % bound;
+}
+
+static bool leader_in_view_of(unsigned member, struct selkie_node_leader *leader) {
+    return network.members[member].node != NULL && selkie_node_leader(network.members[member].node, leader);
+}
+
+/* Runs the cluster, and checks that at most one member leads, in a term that never falls. */
+static void observe(uint64_t duration_us) {
+    for (uint64_t end = network.now + duration_us; network.now < end; network_run(&network, STEP_US)) {
+        unsigned leaders = 0;
+        for (unsigned i = 0; i < MEMBERS; i++) {
+            struct selkie_node_leader leader;
+            if (!leader_in_view_of(i, &leader) || !leader.is_self) {
+                continue;
+            }
+            must(++leaders == 1, "two members lead");
+            must(leader.term > seen.term || (leader.term == seen.term && i == seen.leader), "the term did not rise");
+            seen.changes += leader.term != seen.term;
+            seen.term = leader.term;
+            seen.leader = i;
+        }
+        seen.leaderless_us += leaders == 0 ? STEP_US : 0;
+    }
+}
+
+static void must_agree_on_leader(void) {
+    observe(STEP_US);
+    for (unsigned i = 0; i < MEMBERS; i++) {
+        struct selkie_node_leader leader;
+        must(network.members[i].node == NULL || (leader_in_view_of(i, &leader) && leader.term == seen.term),
+             "a member does not know the leader");
+    }
+}
+
+static void start(unsigned member, enum version version) {
+    versions_start(member, version);
+    must(selkie_node_set_can_lead(network.members[member].node, member < candidates, quorum) == 0, "cannot lead");
+}
+
+static void restart(unsigned member, enum version version) {
+    bool was_leader = member == seen.leader;
+    seen.changes = 0;
+    seen.leaderless_us = 0;
+    must(selkie_node_leave(network.members[member].node, SELKIE_S(5)) == 0, "a member cannot leave");
+    while (!network.members[member].left) {
+        observe(STEP_US);
+    }
+    network_crash(&network, member);
+    observe(SELKIE_MS(draw(3000)));
+    start(member, version);
+    observe(RESTART_PAUSE_US);
+    must_agree_on_leader();
+    if (!was_leader) {
+        must(seen.changes == 0 && seen.leaderless_us == 0, "the restart of another member disturbed the leader");
+        return;
+    }
+    printf("handover %u ms\n", (unsigned)(seen.leaderless_us / 1000));
+    must(seen.changes == 1 && seen.leaderless_us <= HANDOVER_MAX_US, "the handover was slow, or had several terms");
+}
+
+static void crash_leader(void) {
+    unsigned crashed = seen.leader;
+    network_crash(&network, crashed);
+    network_run(&network, RECOVERY_US);
+    must_agree_on_leader();
+    start(crashed, versions_of(crashed));
+}
+
+static void partition(void) {
+    network.partition = 1 + draw(candidates - 1);
+    network_run(&network, RECOVERY_US);
+    if (quorum != 0) {
+        seen.leaderless_us = 0;
+        observe(SELKIE_S(1));
+        must(seen.leaderless_us == 0, "the majority has no leader");
+    }
+    network.partition = 0;
+}
+
+static void change_all_to(enum version version) {
+    for (unsigned changed = 0; changed < MEMBERS; changed++) {
+        unsigned member = draw(3) == 0 ? seen.leader : draw(MEMBERS);
+        while (versions_of(member) == version) {
+            member = draw(MEMBERS);
+        }
+        restart(member, version);
+        if (draw(2) == 0) {
+            (draw(2) == 0 ? crash_leader : partition)();
+            network_run(&network, RECOVERY_US);
+            must_agree_on_leader();
+        }
+    }
+}
+
+int main(int argc, char **argv) {
+    versions_init(argc, argv);
+    random_state = seed;
+    network_begin(&network, MEMBERS, seed);
+    network.delay_us = draw(2) == 0 ? 500 : SELKIE_MS(10);
+    candidates = draw(3) == 0 ? 5 : 3;
+    quorum = draw(3) == 0 ? 0 : candidates / 2 + 1;
+    seen.leader = NOBODY;
+    for (unsigned i = 0; i < MEMBERS; i++) {
+        start(i, PREVIOUS);
+    }
+    network_run(&network, RECOVERY_US);
+    must_agree_on_leader();
+    change_all_to(CURRENT);
+    change_all_to(PREVIOUS);
+    network_end(&network);
+    return 0;
+}

@@ -1,0 +1,52 @@
+/* A cluster at rest sends no more with the current version than with the previous one (versions.h). */
+#include "versions.h"
+
+#include <stdio.h>
+
+enum { MEMBERS = 5, IP_AND_UDP_HEADERS = 28, SECONDS = 3600 };
+
+#define NOISE 1.005 /* the versions draw other random numbers for their timers */
+
+static uint64_t bytes_sent(void) {
+    uint64_t bytes = 0;
+    for (unsigned i = 0; i < MEMBERS; i++) {
+        bytes += network.members[i].sent_bytes + network.members[i].sent * IP_AND_UDP_HEADERS;
+    }
+    return bytes;
+}
+
+/* Returns the bytes per second and member of an encrypted cluster with the defaults of agents. */
+static double measure(enum version version, unsigned candidates, uint32_t quorum) {
+    static const unsigned char key[SELKIE_KEY_SIZE] = {1};
+    network_begin(&network, MEMBERS, seed);
+    network.options.keys = key;
+    network.options.key_count = 1;
+    network.options.propagation_every_us = SELKIE_S(60);
+    for (unsigned i = 0; i < MEMBERS; i++) {
+        versions_start(i, version);
+        must(selkie_node_set_can_lead(network.members[i].node, i < candidates, quorum) == 0, "cannot lead");
+    }
+    network_run(&network, SELKIE_S(300));
+    uint64_t before = bytes_sent();
+    network_run(&network, SELKIE_S(SECONDS));
+    double rate = (double)(bytes_sent() - before) / SECONDS / MEMBERS;
+    struct selkie_node_leader leader;
+    must(selkie_node_leader(network.members[0].node, &leader) == (candidates > 0), "the candidates have no leader");
+    network_end(&network);
+    return rate;
+}
+
+static bool has_not_grown(unsigned candidates, uint32_t quorum) {
+    double previous = measure(PREVIOUS, candidates, quorum), current = measure(CURRENT, candidates, quorum);
+    printf("%d members, %u candidates, quorum %u: %.1f bytes/s per member, previously %.1f\n", MEMBERS, candidates,
+           (unsigned)quorum, current, previous);
+    return current <= previous * NOISE;
+}
+
+int main(int argc, char **argv) {
+    versions_init(argc, argv);
+    bool is_good = has_not_grown(0, 0);
+    is_good = has_not_grown(3, 0) && is_good;
+    is_good = has_not_grown(3, 2) && is_good;
+    return is_good ? 0 : 1;
+}
