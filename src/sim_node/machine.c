@@ -104,7 +104,7 @@ static void on_leader(void *ctx, const struct selkie_node_leader *leader) {
 
 /* ---- The host ---- */
 
-_Static_assert(sizeof(struct selkie_host) == offsetof(struct selkie_host, leader) + sizeof(void (*)(void)),
+_Static_assert(sizeof(struct selkie_host) == offsetof(struct selkie_host, message_scratch_size) + sizeof(size_t),
                "struct selkie_host has a new field: pass it on below");
 
 /* A node sees from a missing function what its program does not do. */
@@ -131,7 +131,8 @@ static struct selkie_host host_of(selkie_sim_machine *machine) {
                                 .lost = program->lost != NULL ? lost : NULL,
                                 .confirms_messages = program->confirms_messages,
                                 .explain_service = program->explain_service != NULL ? explain_service : NULL,
-                                .leader = program->leader != NULL ? on_leader : NULL};
+                                .leader = program->leader != NULL ? on_leader : NULL,
+                                .message_scratch_size = program->message_scratch_size};
 }
 
 int selkie_sim_start_node(selkie_sim_machine *machine, selkie_node **node, const struct selkie_node_options *options) {
