@@ -1,5 +1,6 @@
-/* Injects faults at random times. No schedule is scripted, but the dice are loaded: faults prefer the leader, come in
- * quick succession, and often last about as long as a lease or a failure detection. */
+/* Injects faults at random times. No schedule is scripted, but the dice are loaded: faults prefer the leader and the
+ * machine of the latest fault, come in quick succession, and often last about as long as a lease or a failure
+ * detection. */
 #include "faults.h"
 
 #include <inttypes.h>
@@ -43,7 +44,11 @@ static struct machine *draw_other_machine(const struct fault *fault) {
 
 static struct machine *draw_victim(struct world *world) {
     const struct process *leader = world->leaders.latest;
-    return leader != NULL && draw_chance(&world->fault_draw, 40) ? leader->machine : draw_machine(world);
+    uint32_t percentile = draw_below(&world->fault_draw, 100);
+    if (percentile < 40 && leader != NULL) {
+        return leader->machine;
+    }
+    return percentile >= 80 && world->involved != NULL ? world->involved : draw_machine(world);
 }
 
 static uint64_t all_machines(const struct fault *fault) {
@@ -404,12 +409,15 @@ static bool inject_clock_drift(const struct fault *fault) {
 /* ---- Load ---- */
 
 static bool inject_slow_receiver(const struct fault *fault) {
-    if (fault->machine->plan->confirm_within_us == 0) {
+    static const uint32_t paces_ms[] = {50, 300, 1000, 3000, 60000};
+    struct machine *machine = fault->machine;
+    if (machine->plan->confirm_within_us == 0) {
         return false;
     }
-    trace(fault->world, TOPIC_FAULTS, NULL, "%s confirms no messages until %.3f", fault->machine->name,
-          seconds(fault->until_us));
-    fault->machine->slow_until_us = fault->until_us;
+    machine->slow_pace_us = SELKIE_MS(paces_ms[draw_below(fault->draw, COUNT_OF(paces_ms))]);
+    machine->slow_until_us = draw_chance(fault->draw, 50) ? fault->until_us : fault->world->plan->faults_until_us;
+    trace(fault->world, TOPIC_FAULTS, NULL, "%s confirms one message every %.3f s until %.3f", machine->name,
+          seconds(machine->slow_pace_us), seconds(machine->slow_until_us));
     return true;
 }
 
@@ -425,6 +433,7 @@ static bool inject_full_queues(const struct fault *fault) {
     FOR_EACH_PROCESS(fault->world, sender) {
         if (can_be_called(sender) && draw_chance(fault->draw, 50)) {
             any |= workload_flood_messages(sender, fault->machine->address);
+            fault->world->involved = sender->machine;
         }
     }
     return any;
@@ -506,6 +515,7 @@ static unsigned draw_kind(struct world *world) {
 static void inject_fault(struct world *world, const struct action *action) {
     struct draw *draw = &world->fault_draw;
     struct fault fault = {.world = world, .draw = draw, .machine = draw_victim(world)};
+    world->involved = fault.machine;
     fault.process = fault.machine->process;
     fault.until_us = draw_end(world);
     unsigned kind = draw_kind(world);

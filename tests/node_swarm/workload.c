@@ -65,7 +65,7 @@ bool workload_flood_messages(struct process *sender, unsigned address) {
         return false;
     }
     uint32_t size = sizes[draw_below(draw, COUNT_OF(sizes))];
-    bool is_mixed = draw_chance(draw, 50);
+    bool is_mixed = draw_chance(draw, 60);
     trace(world, TOPIC_FAULTS, sender, "floods %s with messages of %" PRIu32 " bytes",
           is_mixed ? "the cluster" : network_name(world, address), size);
     for (unsigned errors = 0; errors < 3 && has_flood_budget(world) && can_call(sender);) {
@@ -88,23 +88,27 @@ bool workload_send_poison(struct process *sender) {
 
 static void confirm_message(struct world *world, const struct action *action) {
     struct process *process = action->process;
-    if (process->node == NULL) {
-        return;
+    if (process_is_responsive(process)) {
+        messages_on_handled(process, action->subject);
+        selkie_node_confirm(process->node, action->number);
+        process_after_call(process);
+    } else if (process->node != NULL) {
+        world_schedule(world, process->paused_until_us, *action);
     }
-    uint64_t slow_until_us = process->machine->slow_until_us;
-    uint64_t ready_us = slow_until_us > process->paused_until_us ? slow_until_us : process->paused_until_us;
-    if (world->now_us < ready_us) {
-        world_schedule(world, ready_us, *action);
-        return;
+}
+
+static uint64_t draw_confirmation_time(struct world *world, struct machine *machine) {
+    if (world->now_us >= machine->slow_until_us) {
+        return world->now_us + draw_between(&world->workload_draw, 0, machine->plan->confirm_within_us);
     }
-    messages_on_handled(process, action->subject);
-    selkie_node_confirm(process->node, action->number);
-    process_after_call(process);
+    uint64_t *next_us = &machine->next_confirmation_us;
+    *next_us = (*next_us > world->now_us ? *next_us : world->now_us) + machine->slow_pace_us;
+    *next_us = *next_us < machine->slow_until_us ? *next_us : machine->slow_until_us;
+    return *next_us;
 }
 
 void workload_handle_message(struct process *process, const struct selkie_node_message *message) {
     struct world *world = process->world;
-    uint64_t confirm_within_us = process->machine->plan->confirm_within_us;
     if (messages_find(world, message->number)->is_poison && world->phase == PHASE_FAULTS &&
         faults_can_end_process(world)) {
         trace(world, TOPIC_FAULTS, process, "crashes in the handler of message %" PRIu32, message->number);
@@ -113,11 +117,11 @@ void workload_handle_message(struct process *process, const struct selkie_node_m
         faults_schedule_restart(world, process->machine);
         return;
     }
-    if (confirm_within_us == 0) {
+    if (process->machine->plan->confirm_within_us == 0) {
         messages_on_handled(process, message->number);
     } else {
         world_schedule(
-            world, world->now_us + draw_between(&world->workload_draw, 0, confirm_within_us),
+            world, draw_confirmation_time(world, process->machine),
             (struct action){
                 .run = confirm_message, .process = process, .number = message->id, .subject = message->number});
     }

@@ -40,7 +40,8 @@ struct machine {
     uint32_t keys[2];                 /* the numbers of its keys; the first one encrypts */
     unsigned key_count;
 
-    uint64_t slow_until_us; /* it confirms no messages */
+    uint64_t slow_until_us, slow_pace_us; /* until then, it confirms only one message in this time */
+    uint64_t next_confirmation_us;
     uint64_t allocations_fail_until_us;
     unsigned allocation_failure_percent;
 };
@@ -72,8 +73,9 @@ struct world {
     enum phase phase;
     uint64_t settle_by_us;
     bool is_settled;
-    bool is_stuck;      /* time no longer advances, so the run is over */
-    unsigned rotations; /* key rotations that have begun */
+    bool is_stuck;            /* time no longer advances, so the run is over */
+    struct machine *involved; /* in the latest fault */
+    unsigned rotations;       /* key rotations that have begun */
     bool is_rotating;
 
     struct action *actions; /* a binary heap */
