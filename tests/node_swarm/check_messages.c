@@ -8,7 +8,8 @@
 
 #define ANY_ADDRESS UINT64_MAX
 
-enum { OWNERS_MAX = 3 }; /* the default limit of owners that get one message */
+/* For a slow clock, a timer that is checked once a second, and acks that were in flight. */
+#define TIMEOUT_SLACK_US SELKIE_S(2)
 
 static struct subjects about(uint32_t number) {
     return (struct subjects){number, 0};
@@ -16,6 +17,48 @@ static struct subjects about(uint32_t number) {
 
 struct message *messages_find(const struct world *world, uint32_t number) {
     return number >= 1 && number <= world->messages.count ? &world->messages.items[number - 1] : NULL;
+}
+
+/* ---- Timeouts ---- */
+
+static bool was_healthy_since(const struct process *process, uint64_t since_us) {
+    return process != NULL && process->node != NULL && process->started_us <= since_us &&
+           process->paused_until_us <= since_us && process->machine->allocations_fail_until_us <= since_us;
+}
+
+/* action.number is the time at which the message was sent. */
+static void check_timed_out(struct world *world, const struct action *action) {
+    const struct message *message = messages_find(world, action->subject);
+    if (!was_healthy_since(message->sender, action->number)) {
+        return;
+    }
+    count_check(world, MESSAGE_TIMEOUT);
+    if (message->outstanding != 0) {
+        violate(world, MESSAGE_TIMEOUT, about(action->subject), "message %" PRIu32 " of %s still waits for %s",
+                action->subject, message->sender->name, network_name(world, message->address));
+    }
+}
+
+static void expect_timeout(struct world *world, const struct message *message, uint32_t number) {
+    unsigned from = message->sender->machine->address;
+    uint64_t deadline_us = world->now_us + world->plan->message_timeout_us + TIMEOUT_SLACK_US;
+    if (network_is_silent_until(world, message->address, from, deadline_us)) {
+        world_schedule(world, deadline_us,
+                       (struct action){.run = check_timed_out, .subject = number, .number = world->now_us});
+    }
+}
+
+static void check_timeout_has_cause(struct process *sender, unsigned address, uint32_t number) {
+    struct world *world = sender->world;
+    uint64_t period_us = world->plan->message_timeout_us + TIMEOUT_SLACK_US;
+    uint64_t since_us = world->now_us > period_us ? world->now_us - period_us : 0;
+    count_check(world, MESSAGE_NO_FALSE_TIMEOUT);
+    if (was_healthy_since(sender, since_us) && was_healthy_since(network_process_at(world, address), since_us) &&
+        network_was_reliable_since(world, sender->machine->address, address, since_us)) {
+        violate(world, MESSAGE_NO_FALSE_TIMEOUT, about(number),
+                "message %" PRIu32 " of %s times out, but %s is reachable", number, sender->name,
+                network_name(world, address));
+    }
 }
 
 /* ---- Sending ---- */
@@ -69,6 +112,9 @@ void messages_after_send(struct process *sender, uint32_t number, int error) {
         count_check(world, MESSAGE_CALM);
     }
     if (error == 0) {
+        if (message->kind == MESSAGE_DIRECT) {
+            expect_timeout(world, message, number);
+        }
         return;
     }
     trace_about(sender, TOPIC_MESSAGES, number, "message %" PRIu32 " is refused: %s", number,
@@ -89,7 +135,16 @@ void messages_after_send(struct process *sender, uint32_t number, int error) {
     }
 }
 
+void messages_on_move(struct process *process) {
+    process->messages.last_before_move = (uint32_t)process->world->messages.count;
+}
+
 /* ---- Receiving ---- */
+
+/* A sender that changes its address is a new sender, so its earlier messages may arrive after later ones. */
+static bool is_of_former_sender(const struct world *world, uint32_t number) {
+    return number <= messages_find(world, number)->sender->messages.last_before_move;
+}
 
 static bool is_intact(const struct message *sent, const struct selkie_node_message *message) {
     return sent != NULL && !sent->is_refused && message->payload_size == sent->size &&
@@ -101,7 +156,7 @@ static bool is_intact(const struct message *sent, const struct selkie_node_messa
 
 static void check_order(struct process *receiver, enum invariant invariant, uint32_t number, uint32_t latest) {
     count_check(receiver->world, invariant);
-    if (number < latest) {
+    if (number < latest && !is_of_former_sender(receiver->world, number)) {
         violate(receiver->world, invariant, (struct subjects){number, latest},
                 "%s gets message %" PRIu32 " after message %" PRIu32, receiver->name, number, latest);
     }
@@ -127,16 +182,22 @@ static void check_key_order(struct process *receiver, const struct message *sent
     }
 }
 
-static void check_owner_limit(struct process *receiver, const struct message *sent, uint32_t number) {
-    int owners = __builtin_popcountll(sent->receivers);
-    count_check(receiver->world, MESSAGE_OWNERS);
-    if (owners > 1) {
-        count_situation(receiver->world, MESSAGE_REDELIVERED);
+static void check_owner_limit(struct process *receiver, struct message *sent,
+                              const struct selkie_node_message *message) {
+    struct world *world = receiver->world;
+    uint32_t number = message->number;
+    uint64_t redeliveries = message->redeliveries;
+    count_check(world, MESSAGE_OWNERS);
+    if (sent->deliveries != 0) {
+        count_situation(world, MESSAGE_REDELIVERED);
     }
-    if (owners > OWNERS_MAX) {
-        violate(receiver->world, MESSAGE_OWNERS, about(number), "%s is owner number %d that gets message %" PRIu32,
-                receiver->name, owners, number);
+    if (redeliveries >= world->plan->max_deliveries || (sent->deliveries & bit((unsigned)redeliveries)) != 0) {
+        violate(world, MESSAGE_OWNERS, about(number),
+                "%s is owner number %d that gets message %" PRIu32 ", and sees %" PRIu64 " redeliveries",
+                receiver->name, __builtin_popcountll(sent->receivers), number, redeliveries);
+        return;
     }
+    sent->deliveries |= bit((unsigned)redeliveries);
 }
 
 bool messages_on_message(struct process *receiver, const struct selkie_node_message *message) {
@@ -161,7 +222,7 @@ bool messages_on_message(struct process *receiver, const struct selkie_node_mess
     check_sender_order(receiver, sent, number);
     if (sent->kind == MESSAGE_TO_OWNER) {
         check_key_order(receiver, sent, number);
-        check_owner_limit(receiver, sent, number);
+        check_owner_limit(receiver, sent, message);
     }
     return true;
 }
@@ -203,6 +264,9 @@ void messages_on_lost(struct process *sender, unsigned address, int why, const s
     if (world->phase == PHASE_CALM) {
         violate(world, MESSAGE_CALM, about(number), "%s loses message %" PRIu32 " without any fault: %s", sender->name,
                 number, selkie_node_error_name(why));
+    }
+    if (why == SELKIE_NODE_E_TIMEOUT) {
+        check_timeout_has_cause(sender, address, number);
     }
     account_for(sent, bit(address));
     if (why == SELKIE_NODE_E_BUSY && sent->kind == MESSAGE_TO_ALL) {

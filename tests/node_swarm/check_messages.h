@@ -6,8 +6,11 @@
  *                        overtaken, because it waits when the owner changes.
  *   message-key-order    A process gets the messages of a sender for one key in order, and gets none while the one
  *                        before it is still pending at another owner.
- *   message-owner-limit  At most three processes get a message for the owner of a key.
+ *   message-owner-limit  At most max_deliveries processes get a message for the owner of a key, each with another
+ *                        value of `redeliveries`.
  *   message-accounted    While a sender lives, each of its messages is handled, or host.lost reports it.
+ *   message-timeout      If the direct path is cut, a message is reported after message_timeout_us.
+ *   message-no-false-timeout  No TIMEOUT is reported for a receiver that is only slow.
  *   message-counters     In the end, messages_sent is messages_handled plus messages_lost.
  *   message-calm         In a settled cluster no message is lost. */
 #ifndef NODE_SWARM_CHECK_MESSAGES_H
@@ -30,6 +33,7 @@ struct message {
     bool is_refused;           /* the call returned an error */
     uint64_t outstanding;      /* the set of addresses for which it is neither handled nor reported as lost */
     uint64_t receivers;        /* the set of processes that got it */
+    uint64_t deliveries;       /* the set of the values of `redeliveries` that they saw */
 };
 
 /* What one process has received and sent. */
@@ -37,7 +41,8 @@ struct message_view {
     uint32_t latest[PROCESSES_MAX]; /* the highest number from each sender */
     uint32_t latest_for_key[PROCESSES_MAX][KEY_COUNT];
     uint32_t sent_for_key[KEY_COUNT];
-    uint64_t destinations; /* the set of addresses for which it may have queued messages */
+    uint32_t last_before_move; /* the number of the cluster's last message when the process moved */
+    uint64_t destinations;     /* the set of addresses for which it may have queued messages */
 };
 
 struct message_history {
@@ -54,6 +59,8 @@ struct message *messages_find(const struct world *world, uint32_t number);
 /* Surround a call that sends, because a message to the sender itself arrives during the call. Returns the number. */
 uint32_t messages_before_send(struct process *sender, struct message message);
 void messages_after_send(struct process *sender, uint32_t number, int error);
+
+void messages_on_move(struct process *process);
 
 /* Returns false if the message is not one that was sent. */
 bool messages_on_message(struct process *receiver, const struct selkie_node_message *message);

@@ -8,8 +8,6 @@
 #include "workload.h"
 #include "world.h"
 
-#define DELAY_MAX_US SELKIE_S(4)
-
 /* The extreme rates of clocks. They differ by 3 %, which is the most that the leader's lease allows. */
 enum { CLOCK_RATE_MIN = 985000, CLOCK_RATE_MAX = 1014550 };
 
@@ -350,7 +348,8 @@ static bool inject_duplicates(const struct fault *fault) {
 }
 
 static bool inject_reordering(const struct fault *fault) {
-    return impair_some_links(fault, LINK_DELAY, 1000, draw_chance(fault->draw, 50) ? SELKIE_MS(200) : DELAY_MAX_US);
+    return impair_some_links(fault, LINK_DELAY, 1000,
+                             draw_chance(fault->draw, 50) ? SELKIE_MS(200) : LINK_DELAY_MAX_US);
 }
 
 static bool inject_small_mtu(const struct fault *fault) {
@@ -538,5 +537,5 @@ bool faults_have_ended(struct world *world) {
             return false;
         }
     }
-    return !world->is_rotating && world->now_us >= world->plan->faults_until_us + DELAY_MAX_US;
+    return !world->is_rotating && world->now_us >= world->plan->faults_until_us + LINK_DELAY_MAX_US;
 }

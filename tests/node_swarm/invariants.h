@@ -18,6 +18,8 @@
     X(MESSAGE_KEY_ORDER, "message-key-order", TOPIC_MESSAGES | TOPIC_MEMBERS | TOPIC_TAGS)                             \
     X(MESSAGE_OWNERS, "message-owner-limit", TOPIC_MESSAGES | TOPIC_MEMBERS)                                           \
     X(MESSAGE_ACCOUNTED, "message-accounted", TOPIC_MESSAGES | TOPIC_MEMBERS)                                          \
+    X(MESSAGE_TIMEOUT, "message-timeout", TOPIC_MESSAGES | TOPIC_MEMBERS)                                              \
+    X(MESSAGE_NO_FALSE_TIMEOUT, "message-no-false-timeout", TOPIC_MESSAGES | TOPIC_MEMBERS)                            \
     X(MESSAGE_COUNTERS, "message-counters", TOPIC_MEMBERS | TOPIC_LOG)                                                 \
     X(MESSAGE_CALM, "message-calm", TOPIC_MESSAGES | TOPIC_MEMBERS)                                                    \
     X(EVENT_INTACT, "event-intact", TOPIC_EVENTS)                                                                      \

@@ -42,11 +42,30 @@ struct process *network_process_at(const struct world *world, unsigned address) 
 
 /* ---- Links ---- */
 
+static const struct impairment *link_between(const struct world *world, unsigned from, unsigned to) {
+    const struct network *network = &world->network;
+    return network->links[network->machine_at[from]->index][network->machine_at[to]->index];
+}
+
 /* Returns the amount of a fault on the link between two addresses, or 0 if the link does not have the fault now. */
 static uint32_t impairment(const struct world *world, unsigned from, unsigned to, enum impairment_kind kind) {
-    const struct network *network = &world->network;
-    const struct impairment *link = network->links[network->machine_at[from]->index][network->machine_at[to]->index];
+    const struct impairment *link = link_between(world, from, to);
     return world->now_us < link[kind].until_us ? link[kind].amount : 0;
+}
+
+bool network_is_silent_until(const struct world *world, unsigned from, unsigned to, uint64_t until_us) {
+    const struct impairment *link = link_between(world, from, to);
+    return link[LINK_CUT].until_us >= until_us && link[LINK_DELAY].until_us + LINK_DELAY_MAX_US <= world->now_us;
+}
+
+bool network_was_reliable_since(const struct world *world, unsigned one, unsigned other, uint64_t since_us) {
+    const struct impairment *there = link_between(world, one, other), *back = link_between(world, other, one);
+    for (enum impairment_kind kind = 0; kind < IMPAIRMENT_KIND_COUNT; kind++) {
+        if (kind != LINK_DUPLICATES && (there[kind].until_us > since_us || back[kind].until_us > since_us)) {
+            return false;
+        }
+    }
+    return true;
 }
 
 static bool is_dropped(struct world *world, unsigned from, unsigned to, size_t size) {

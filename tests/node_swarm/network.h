@@ -4,6 +4,8 @@
 
 #include "basics.h"
 
+#define LINK_DELAY_MAX_US SELKIE_S(4)
+
 enum { DATAGRAM_SIZE_MAX = 1400 };
 
 struct datagram {
@@ -45,6 +47,12 @@ const char *network_name(const struct world *world, unsigned address);
 
 /* Returns the process that receives at an address now, or NULL. */
 struct process *network_process_at(const struct world *world, unsigned address);
+
+/* Returns true if no datagram from one address can arrive at the other between now and `until_us`. */
+bool network_is_silent_until(const struct world *world, unsigned from, unsigned to, uint64_t until_us);
+
+/* Returns true if the links between two addresses have neither dropped nor delayed datagrams since `since_us`. */
+bool network_was_reliable_since(const struct world *world, unsigned one, unsigned other, uint64_t since_us);
 
 void network_send(struct process *sender, const struct selkie_inet *to, const void *bytes, size_t size);
 

@@ -45,6 +45,8 @@ static void draw_options(struct plan *plan, struct draw *draw) {
     plan->max_outgoing_bytes = DRAW_ONE_OF(draw, 128 << 10, 128 << 10, 256 << 10, 1 << 20);
     plan->max_incoming_bytes = DRAW_ONE_OF(draw, 128 << 10, 128 << 10, 256 << 10, 1 << 20);
     plan->failed_after_us = SELKIE_S(DRAW_ONE_OF(draw, 0, 0, 0, 1, 2, 10));
+    plan->message_timeout_us = SELKIE_S(DRAW_ONE_OF(draw, 5, 5, 10, 60));
+    plan->max_deliveries = DRAW_ONE_OF(draw, 1, 2, 3, 3, 5);
     plan->latency_us = DRAW_ONE_OF(draw, 100, 1000, 10000, 10000, 40000);
 }
 
@@ -100,6 +102,8 @@ void plan_print(const struct plan *plan) {
     printf("  options: max_datagram_size %" PRIu32 ", max_outgoing_bytes %" PRIu64 ", max_incoming_bytes %" PRIu64
            ", failed_after %.0f s\n",
            plan->max_datagram_size, plan->max_outgoing_bytes, plan->max_incoming_bytes, seconds(plan->failed_after_us));
+    printf("  options: message_timeout %.0f s, max_deliveries %" PRIu32 "\n", seconds(plan->message_timeout_us),
+           plan->max_deliveries);
     printf("  workload: a call every %.3f s; direct %u : owner %u : all %u : event %u : tag %u; messages up to %" PRIu32
            " bytes, events up to %" PRIu32 "%s\n",
            seconds(plan->call_every_us), plan->direct_weight, plan->owner_weight, plan->all_weight, plan->event_weight,

@@ -32,6 +32,8 @@ struct plan {
     uint32_t max_datagram_size;
     uint64_t max_outgoing_bytes, max_incoming_bytes;
     uint64_t failed_after_us;
+    uint64_t message_timeout_us;
+    uint32_t max_deliveries;
     uint64_t latency_us; /* a datagram takes this long, or up to twice as long */
 
     /* The workload: the mean time between two calls, and the relative frequency of each kind. */

@@ -176,6 +176,8 @@ static int create_node(struct process *process) {
                                                 .failed_after_us = plan->failed_after_us,
                                                 .max_outgoing_bytes = plan->max_outgoing_bytes,
                                                 .max_incoming_bytes = plan->max_incoming_bytes,
+                                                .message_timeout_us = plan->message_timeout_us,
+                                                .max_deliveries = plan->max_deliveries,
                                                 .runs_jobs = machine->plan->role == ROLE_AGENT};
     return selkie_node_new(&process->node, &options);
 }
@@ -210,6 +212,7 @@ static void start_process(struct world *world, const struct action *action) {
                                 .machine = machine,
                                 .index = world->process_count,
                                 .addresses = bit(machine->address),
+                                .started_us = world->now_us,
                                 .wake_at_local_us = NEVER};
     snprintf(process->name, sizeof process->name, "%s%u", machine->name, (unsigned char)(machine->start_count + 1));
 
@@ -264,6 +267,8 @@ void process_after_call(struct process *process) {
 void process_move(struct process *process) {
     network_assign_address(process->world, process->machine);
     process->addresses |= bit(process->machine->address);
+    process->started_us = process->world->now_us;
+    messages_on_move(process);
     trace(process->world, TOPIC_FAULTS, process, "moves to %s",
           network_name(process->world, process->machine->address));
     const struct selkie_inet identity = identity_of(process);

@@ -13,9 +13,10 @@ struct process {
     struct world *world;
     struct machine *machine;
     unsigned index;
-    char name[8];       /* "b2": the second process of machine b */
-    selkie_node *node;  /* NULL: it has ended */
-    uint64_t addresses; /* the set of all that it has had */
+    char name[8];        /* "b2": the second process of machine b */
+    selkie_node *node;   /* NULL: it has ended */
+    uint64_t addresses;  /* the set of all that it has had */
+    uint64_t started_us; /* at its present address */
     bool is_leaving;
     uint64_t paused_until_us;
     unsigned buffered_datagrams;
