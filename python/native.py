@@ -100,6 +100,7 @@ ffi.cdef(
     bool selkie_thread_owns(selkie_thread *thread, const char *key, size_t key_size, const char *among);
 
     int selkie_thread_set_can_lead(selkie_thread *thread, bool can_lead, uint32_t quorum);
+    int selkie_thread_raise_term(selkie_thread *thread, uint64_t term);
     bool selkie_thread_leader_(selkie_thread *thread, struct selkie_node_leader *leader, size_t struct_size);
 
     const char *selkie_node_strerror(int error);

@@ -310,8 +310,9 @@ struct selkie_host {
     void (*left)(void *ctx, bool heard);
 
     /* Stores the snapshot, in place of the last one: selkie/file.h replaces files safely. Pass it to the next run in
-     * selkie_node_options.snapshot. Called after changes, at most every 10 s, except when the generation of this node
-     * changes. */
+     * selkie_node_options.snapshot. Called after changes, at most every 10 s, but at once when the generation of this node
+     * changes or it votes in an election. A vote is sent when this function returns, so write the snapshot to disk by then,
+     * or set `confirms_stores`. */
     void (*store)(void *ctx, const void *snapshot, size_t size);
 
     /* Logs a line, which has no line end. There is at most one a second for each kind of problem, and the same one is
@@ -369,13 +370,16 @@ struct selkie_host {
     /* Returns why a service of this node fails, for people who ask another member, or NULL if that is not known. */
     const char *(*explain_service)(void *ctx, const char *service);
 
-    /* Another member leads, perhaps this node, or none does (NULL). Also called when this node begins another term.
-     * *leader is valid during the call. */
+    /* The leader has changed: to another member, to this node, to another term, or to none (NULL). *leader is valid during
+     * the call. */
     void (*leader)(void *ctx, const struct selkie_node_leader *leader);
 
     /* Bytes of `scratch` that come with each message, up to 64 KiB: for a program that queues its messages. They count
      * in max_incoming_bytes, and senders wait while there is no memory for them. */
     size_t message_scratch_size;
+
+    /* `store` only starts to write the snapshot, and the program calls selkie_node_stored later. */
+    bool confirms_stores;
 };
 
 /* ---- 4 Life ------------------------------------------------------------------------------------------------------ */
@@ -577,6 +581,10 @@ SELKIE_API void selkie_node_receive(selkie_node *node, const struct selkie_inet 
  * optional, and lets all members know within seconds that a process was killed. A refusal counts as a failed probe, not
  * as proof: a process that starts again at once does not fail. */
 SELKIE_API void selkie_node_unreachable(selkie_node *node, const struct selkie_inet *address);
+
+/* For hosts with `confirms_stores`: the latest snapshot that `store` got is on disk, or writing it has failed. Until then
+ * the node holds back its vote in an election. After a failure it votes, and terms depend on the wall clocks. */
+SELKIE_API void selkie_node_stored(selkie_node *node);
 
 /* Handles everything that is due. Extra calls do no harm. */
 SELKIE_API void selkie_node_wake(selkie_node *node);

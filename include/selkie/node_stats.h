@@ -43,7 +43,8 @@
     X(messages_received, "messages that the program was told of")                                                      \
     X(message_parts_repeated, "parts of messages that were sent again, because they were lost or late")                \
     X(messages_redelivered, "messages sent to the next owner of a key that an earlier owner may have received")        \
-    X(message_stalls, "times that a member acknowledged no messages for 10 s: the log names the likely cause")
+    X(message_stalls, "times that a member acknowledged no messages for 10 s: the log names the likely cause")         \
+    X(quorum_warnings, "checks that found that the quorum is not a majority of the voters")
 
 struct selkie_node_stats {
     size_t struct_size;

@@ -132,9 +132,10 @@ SELKIE_API size_t selkie_thread_owners(selkie_thread *thread, const void *key, s
 SELKIE_API bool selkie_thread_owns(selkie_thread *thread, const void *key, size_t key_size, const char *among);
 
 SELKIE_API int selkie_thread_set_can_lead(selkie_thread *thread, bool can_lead, uint32_t quorum) SELKIE_CHECK;
+SELKIE_API int selkie_thread_raise_term(selkie_thread *thread, uint64_t term) SELKIE_CHECK;
 
-/* Returns false if there is no leader. A leader that asks before it does something may learn that it does not lead any
- * more, before it gets that as news. */
+/* Returns false if there is no leader. This checks the lease, whereas SELKIE_NEWS_LEADER waits in the queue and can be out of
+ * date when the program reads it. So a leader calls this before each action. */
 #define selkie_thread_leader(thread, leader) selkie_thread_leader_((thread), (leader), sizeof *(leader))
 SELKIE_API bool selkie_thread_leader_(selkie_thread *thread, struct selkie_node_leader *leader, size_t struct_size);
 

@@ -288,9 +288,13 @@ class Cluster:
     # ---- The leader ----
 
     def set_can_lead(self, can_lead: bool = True, quorum: int = 0) -> None:
-        """Lets this member lead the cluster, or no longer. With a quorum, it leads only while so many members that can
-        lead are alive: more than half of them, and everywhere the same number."""
+        """Lets this member lead and vote, or no longer. With a quorum, it leads only while that many voters vote for
+        it. Pass more than half of the voters, and the same number everywhere."""
         check(lib.selkie_thread_set_can_lead(self._running(), can_lead, quorum))
+
+    def raise_term(self, term: int) -> None:
+        """Makes all future terms higher than `term`. A leader whose term is not higher steps down."""
+        check(lib.selkie_thread_raise_term(self._running(), term))
 
     @property
     def leader(self) -> Optional[Leader]:

@@ -150,7 +150,7 @@ class Leader:
 
     address: Address
     is_self: bool
-    term: int  # higher each time that somebody becomes the leader
+    term: int  # with a quorum, higher than that of every earlier leader
 
     @classmethod
     def of(cls, leader: Any) -> Leader:

@@ -68,7 +68,3 @@ void selkie_node_free(selkie_node *node) {
         destroy_node(node);
     }
 }
-
-int selkie_node_set_can_lead(selkie_node *node, bool can_lead, uint32_t quorum) {
-    return call_end(node, leader_set(call_begin(node), can_lead, quorum));
-}

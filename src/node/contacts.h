@@ -17,7 +17,6 @@ struct contact {
     uint64_t since_us;              /* when it got its status; 0: not known */
     uint64_t known_since;           /* when this identity became a member here */
     uint64_t silent_since;          /* when it became suspect, or down without that; 0: it is alive */
-    uint64_t answered_at;           /* when the last question of leader_poll.h was sent that it answered; 0: none */
     bool failed;                    /* it was down without a farewell, and has not been back since */
     bool replaced;                  /* it failed, and a later member has its name: namesakes.h */
     uint32_t name_hash, next_named; /* for the index by name; name_hash 0: it has no name */

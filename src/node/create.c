@@ -30,6 +30,7 @@ void destroy_node(selkie_node *node) {
     events_free(node);
     queries_free(node);
     messages_free(node);
+    leader_free(node);
     contacts_free(node);
     snapshot_free(node);
     sessions_end(node);
@@ -121,7 +122,7 @@ static int make(selkie_node **made, const struct options *options) {
     if (node->keys.count > 0 && !node->keys.locked) {
         problem_report(node, PROBLEM_NOT_LOCKED, NULL, NULL);
     }
-    leader_begin(node);
+    leader_init(node);
     propagation_begin(node, options->given.propagation_every_us);
     snapshot_begin(node);
     absent_begin(node);

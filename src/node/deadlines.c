@@ -8,6 +8,7 @@
 #include "node/event_exchange.h"
 #include "node/event_spread.h"
 #include "node/leader.h"
+#include "node/leader_voters.h"
 #include "node/messages.h"
 #include "node/state.h"
 
@@ -47,13 +48,22 @@ static void revive(selkie_node *node) {
 
 /* The call in which an event or the snapshot is due ends by telling the host, so these deadlines need no function. */
 static void (*const work[DEADLINE_COUNT])(selkie_node *node) = {
-    [DEADLINE_JOIN] = seeds_ask,          [DEADLINE_LEAVE] = leave_repeat,
-    [DEADLINE_LEFT] = leave_give_up,      [DEADLINE_ANNOUNCE] = changes_announce,
-    [DEADLINE_ABSENT] = absent_list,      [DEADLINE_NAME] = changes_check_name,
-    [DEADLINE_FORGET] = namesakes_forget, [DEADLINE_REVIVE] = revive,
-    [DEADLINE_SPREAD] = event_spread_run, [DEADLINE_COMPARE] = event_exchange_run,
-    [DEADLINE_QUERY] = queries_repeat,    [DEADLINE_MESSAGES] = messages_run,
-    [DEADLINE_LEADER] = leader_run,       [DEADLINE_REACH] = queries_reach,
+    [DEADLINE_JOIN] = seeds_ask,
+    [DEADLINE_LEAVE] = leave_repeat,
+    [DEADLINE_LEFT] = leave_give_up,
+    [DEADLINE_ANNOUNCE] = changes_announce,
+    [DEADLINE_ABSENT] = absent_list,
+    [DEADLINE_NAME] = changes_check_name,
+    [DEADLINE_FORGET] = namesakes_forget,
+    [DEADLINE_REVIVE] = revive,
+    [DEADLINE_SPREAD] = event_spread_run,
+    [DEADLINE_COMPARE] = event_exchange_run,
+    [DEADLINE_QUERY] = queries_repeat,
+    [DEADLINE_MESSAGES] = messages_run,
+    [DEADLINE_LEADER] = election_run,
+    [DEADLINE_STALE] = known_depose_stale,
+    [DEADLINE_QUORUM] = voters_check_quorum,
+    [DEADLINE_REACH] = queries_reach,
     [DEADLINE_MARKER] = propagation_run,
 };
 

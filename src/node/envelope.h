@@ -24,9 +24,11 @@ enum payload_kind {
     PAYLOAD_RECEIPT,                   /* the answer came */
     PAYLOAD_PART,                      /* see messages_wire.h: a part of messages */
     PAYLOAD_PART_REPORT,               /* which parts came */
-    PAYLOAD_LEADER,                    /* see leader_poll.h: which leader do you know? */
-    PAYLOAD_LEADER_ANSWER,             /* the one that I know */
-    PAYLOAD_CONFIRMATION               /* see propagation.h: a marker came */
+    PAYLOAD_LEGACY_LEADER_REQUEST,     /* see leader_wire.h: which leader do you know? */
+    PAYLOAD_LEGACY_LEADER_REPLY,
+    PAYLOAD_CONFIRMATION, /* see propagation.h: a marker came */
+    PAYLOAD_VOTE_REQUEST, /* see leader_wire.h */
+    PAYLOAD_VOTE_REPLY
 };
 
 /* Sends a payload of 1 to PAYLOAD_MAX bytes. */

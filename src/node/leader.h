@@ -1,31 +1,43 @@
-/* Who leads the cluster, and whether this node does: selkie/leader.h. Section 36 of docs/protocol.md has the rules. */
+/* Leader election, as the rest of the node sees it: the calls of selkie/leader.h, the payloads, and what the host is told.
+ * Read leader_election.h for the roles, and leader_vote.h for why leases never overlap. */
 #ifndef SELKIE_NODE_LEADER_H
 #define SELKIE_NODE_LEADER_H
 
+#include "node/leader_election.h"
 #include "node/leader_known.h"
-#include "node/leader_poll.h"
+#include "node/leader_round.h"
+#include "node/leader_terms.h"
+#include "node/leader_turn.h"
+#include "node/leader_vote.h"
 
-struct leader {
-    bool can_lead; /* this node */
-    uint32_t quorum;
-    uint64_t term;           /* of this node; 0: it does not lead */
-    bool is_unpublished;     /* others do not know that it withdrew */
-    uint64_t sure_until;     /* until then it leads without further answers of others */
-    uint64_t met_at;         /* when it met others for the first time; 0: it did not */
-    uint64_t waits_since;    /* when it could have led for the first time; NEVER: it cannot */
-    uint64_t vacant_since;   /* when it noticed that nobody leads; NEVER: somebody does */
-    uint64_t stands_since;   /* when it began to ask the others, to become the leader; NEVER: it does not ask */
-    uint64_t objected_at;    /* when the last question was sent whose answer named another leader */
-    uint64_t former_ends_at; /* until then a leader that failed may believe that it has its quorum */
-    struct leader_known known;
-    struct leader_poll poll;
-    struct selkie_node_leader told; /* the host was told of this one; term 0: of none */
+/* A vote that was cast, and whose reply waits until the snapshot is stored. */
+struct deferred_reply {
+    uint64_t campaign; /* 0: there is none */
+    uint64_t token;
+    struct selkie_inet to;
 };
 
-void leader_begin(selkie_node *node);
+struct leader {
+    bool can_lead;
+    uint32_t quorum; /* 0: none is set */
+    bool is_quorum_too_small;
+    struct election election;
+    struct round round;
+    struct turn turn;
+    struct vote vote;
+    struct deferred_reply deferred;
+    struct terms terms;
+    struct known_leader known;
+    uint64_t publish_at;            /* after the member data could not be changed: when to try again */
+    struct selkie_node_leader told; /* the leader that the host knows; term 0: none */
+};
 
-/* See selkie_node_set_can_lead. */
+void leader_init(selkie_node *node);
+void leader_free(selkie_node *node);
+
+/* See selkie_node_set_can_lead and selkie_node_raise_term. */
 int leader_set(selkie_node *node, bool can_lead, uint32_t quorum);
+int leader_raise_term(selkie_node *node, uint64_t term);
 
 /* Follows the engine. */
 void leader_notify(selkie_node *node, const struct selkie_notification *notification);
@@ -33,13 +45,14 @@ void leader_notify(selkie_node *node, const struct selkie_notification *notifica
 /* This process was paused for so long. */
 void leader_paused(selkie_node *node, uint64_t duration_us);
 
-/* A payload came. Returns false if it is none of a leader. */
-bool leader_hear(selkie_node *node, const struct selkie_inet *from, const void *payload, size_t size);
+/* This node has got another address. */
+void leader_moved(selkie_node *node);
 
-/* The deadline: ask others, lead or withdraw. */
-void leader_run(selkie_node *node);
+/* Handles a payload. Returns false if it is not about the leader. */
+bool leader_receive(selkie_node *node, const struct selkie_inet *from, const void *payload, size_t size);
 
-/* Tells the host if another member leads. Returns false if there is nothing to tell. */
+/* At the end of a call: tells the host if the leader has changed, and then the other members. Returns false if the host
+ * was not called. */
 bool leader_tell(selkie_node *node);
 
 #endif

@@ -54,6 +54,7 @@ static int take(selkie_node *node, const struct selkie_inet *identity) {
     }
     messages_moved(node);
     snapshot_change(node, true);
+    leader_moved(node);
     suspects_begin(node);
     seeds_hurry(node);
     return 0;

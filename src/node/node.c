@@ -5,6 +5,7 @@
 #include "node/deadlines.h"
 #include "node/events.h"
 #include "node/keys.h"
+#include "node/leader.h"
 #include "node/leave.h"
 #include "node/messages.h"
 #include "node/messages_inbox.h"
@@ -14,6 +15,7 @@
 #include "node/receive.h"
 #include "node/seeds.h"
 #include "node/services.h"
+#include "node/snapshot.h"
 #include "node/tags.h"
 
 /* ---- The cluster ---- */
@@ -92,6 +94,16 @@ void selkie_node_confirm(selkie_node *node, uint64_t message) {
     call_end(node, 0);
 }
 
+/* ---- The leader ---- */
+
+int selkie_node_set_can_lead(selkie_node *node, bool can_lead, uint32_t quorum) {
+    return call_end(node, leader_set(call_begin(node), can_lead, quorum));
+}
+
+int selkie_node_raise_term(selkie_node *node, uint64_t term) {
+    return call_end(node, leader_raise_term(call_begin(node), term));
+}
+
 /* ---- Keys ---- */
 
 int selkie_node_add_key(selkie_node *node, const unsigned char *key) {
@@ -120,6 +132,11 @@ void selkie_node_unreachable(selkie_node *node, const struct selkie_inet *addres
 
 void selkie_node_wake(selkie_node *node) {
     deadlines_run(call_begin(node));
+    call_end(node, 0);
+}
+
+void selkie_node_stored(selkie_node *node) {
+    snapshot_stored(call_begin(node));
     call_end(node, 0);
 }
 

@@ -26,7 +26,8 @@
     X(DEFUNCT, failures, ERROR,                                                                                        \
       "the others hold this node for failed, and it has no higher generation to come back with")                       \
     X(PAUSE, pauses, WARNING, "this process did not run for a while")                                                  \
-    X(STALL, message_stalls, WARNING, "messages are not acknowledged by")
+    X(STALL, message_stalls, WARNING, "messages are not acknowledged by")                                              \
+    X(QUORUM, quorum_warnings, WARNING, "the quorum is not a majority, so a network partition can cause two leaders")
 
 enum problem {
 #define SELKIE_X(name, counter, level, text) PROBLEM_##name,

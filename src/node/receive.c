@@ -75,7 +75,7 @@ void receive_datagram(selkie_node *node, const struct selkie_inet *from, const v
                !queries_hear_payload(node, from, opened.payload, opened.size) &&
                !messages_hear(node, opened.payload, opened.size) &&
                !propagation_hear(node, opened.payload, opened.size) &&
-               !leader_hear(node, from, opened.payload, opened.size)) {
+               !leader_receive(node, from, opened.payload, opened.size)) {
         receive_for_engine(node, from, &opened);
     }
 }

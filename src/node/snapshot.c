@@ -22,11 +22,13 @@ enum {
     SECTION_KEYS = 4,    /* see key_dates.h */
     SECTION_REMEMBERED = 5,
     SECTION_DRAINING = 6, /* a list of services */
+    SECTION_TERMS = 7,    /* for each election: its number, the floor and the highest term of leader_terms.h */
+    TERMS_SIZE = 4 + 8 + 8,
     SECTION_HEAD = 5,
     IDENTITY_MIN = 13,
     IDENTITY_MAX = 25,
-    TOTAL_MAX = HEAD + 6 * SECTION_HEAD + 8 + (SNAPSHOT_MEMBERS_MAX + 1) * IDENTITY_MAX + KEY_DATES_SIZE_MAX +
-                SELKIE_DATA_MAX + CHECKSUM /* without those that are remembered */
+    TOTAL_MAX = HEAD + 7 * SECTION_HEAD + 8 + TERMS_SIZE + (SNAPSHOT_MEMBERS_MAX + 1) * IDENTITY_MAX +
+                KEY_DATES_SIZE_MAX + SELKIE_DATA_MAX + CHECKSUM /* without those that are remembered */
 };
 
 static const unsigned char head[HEAD] = {'s', 'e', 'l', 'k', 'i', 'e', 0, 1};
@@ -103,6 +105,17 @@ static void put_draining(const selkie_node *node, struct selkie_writer *writer) 
     }
 }
 
+static void put_terms(const selkie_node *node, struct selkie_writer *writer) {
+    const struct terms *terms = &node->leader.terms;
+    if (terms->floor != 0) {
+        struct selkie_writer place = begin_section(writer, SECTION_TERMS);
+        selkie_put_u32(writer, UNNAMED_ELECTION);
+        selkie_put_u64(writer, terms->floor);
+        selkie_put_u64(writer, terms->highest);
+        end_section(writer, place);
+    }
+}
+
 static void put_sections(selkie_node *node, struct selkie_writer *writer) {
     struct selkie_writer place = begin_section(writer, SECTION_SELF);
     codec_put_marked_identity(writer, node_self(node));
@@ -124,6 +137,7 @@ static void put_sections(selkie_node *node, struct selkie_writer *writer) {
     remembered_put(node, writer);
     end_section(writer, place);
     put_draining(node, writer);
+    put_terms(node, writer);
 }
 
 static void store(selkie_node *node) {
@@ -139,7 +153,11 @@ static void store(selkie_node *node) {
     put_sections(node, &writer);
     sum(bytes, size - writer.left, checksum);
     selkie_put(&writer, checksum, sizeof checksum);
+    node->snapshot.term_given = node->leader.terms.floor;
     node->host.store(node->host.ctx, bytes, size - writer.left);
+    if (!node->host.confirms_stores) {
+        snapshot_stored(node);
+    }
     node_release(node, bytes, size);
 }
 
@@ -166,7 +184,38 @@ void snapshot_change(selkie_node *node, bool now) {
     *deadline = now ? node->now : soon > node->snapshot.pause_until ? soon : node->snapshot.pause_until;
 }
 
+/* ---- Terms, which have to be on disk before a vote counts ---- */
+
+void snapshot_store_term(selkie_node *node, uint64_t term) {
+    if (term > node->snapshot.term_given) {
+        snapshot_change(node, true);
+    }
+}
+
+void snapshot_stored(selkie_node *node) {
+    struct snapshot *snapshot = &node->snapshot;
+    if (snapshot->term_stored != snapshot->term_given) {
+        snapshot->term_stored = snapshot->term_given;
+        node_lower_deadline(node, DEADLINE_LEADER, node->now);
+    }
+}
+
+bool snapshot_has_term(const selkie_node *node, uint64_t term) {
+    return node->host.store == NULL || term <= node->snapshot.term_stored;
+}
+
 /* ---- Reading ---- */
+
+static void read_terms(selkie_node *node, struct selkie_reader reader) {
+    uint32_t election;
+    uint64_t floor, highest;
+    while (selkie_get_u32(&reader, &election) && selkie_get_u64(&reader, &floor) && selkie_get_u64(&reader, &highest)) {
+        if (election == UNNAMED_ELECTION && highest <= floor && floor <= SELKIE_NODE_TERM_MAX) {
+            node->leader.terms.floor = floor;
+            node->leader.terms.highest = highest;
+        }
+    }
+}
 
 static bool read_members(selkie_node *node, struct selkie_reader reader) {
     struct snapshot *snapshot = &node->snapshot;
@@ -192,6 +241,9 @@ static bool read_section(selkie_node *node, uint8_t kind, struct selkie_reader r
     }
     if (kind == SECTION_KEYS) {
         key_dates_read(node, reader);
+    }
+    if (kind == SECTION_TERMS) {
+        read_terms(node, reader);
     }
     if (kind == SECTION_DRAINING) {
         node->snapshot.draining = reader.next;

@@ -1,8 +1,8 @@
 /* The snapshot: what a node remembers from one run to the next, as bytes for its host to keep.
  *
  * It holds the node's own generation, so that the next one is higher even if the clock was set back, members to ask
- * when no seed answers, the Lamport clock of events, since when the node has its keys, and what remembered.h says.
- * Section 33 of docs/protocol.md draws it. */
+ * when no seed answers, the Lamport clock of events, since when the node has its keys, the terms of leaders, and what
+ * remembered.h says. Section 33 of docs/protocol.md draws it. */
 #ifndef SELKIE_NODE_SNAPSHOT_H
 #define SELKIE_NODE_SNAPSHOT_H
 
@@ -21,6 +21,7 @@ struct snapshot {
     size_t remembered_size;
     const void *draining; /* services of this node, in the bytes that were read: valid until the node is made */
     size_t draining_size;
+    uint64_t term_given, term_stored; /* the term floor in the latest snapshot that the host has got, and has stored */
 };
 
 /* Reads the snapshot of an earlier run. One that is damaged is logged and ignored. Returns false if there is no memory.
@@ -32,6 +33,15 @@ void snapshot_begin(selkie_node *node);
 
 /* Something changed that the snapshot holds. `now`: it must not wait. */
 void snapshot_change(selkie_node *node, bool now);
+
+/* Makes sure that a snapshot with a term floor of at least this term is being stored. */
+void snapshot_store_term(selkie_node *node, uint64_t term);
+
+/* Returns true once such a snapshot is stored, or if the host keeps no snapshots. */
+bool snapshot_has_term(const selkie_node *node, uint64_t term);
+
+/* See selkie_node_stored. */
+void snapshot_stored(selkie_node *node);
 
 /* Gives it to the host if it is time. Returns false if it is not. */
 bool snapshot_tell(selkie_node *node);

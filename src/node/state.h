@@ -43,7 +43,9 @@ enum deadline {
     DEADLINE_QUERY,    /* answer again, or end a query */
     DEADLINE_REACH,    /* ask more members whether they answer */
     DEADLINE_ORDER,    /* do not wait any longer for the events before one */
-    DEADLINE_LEADER,   /* ask about the leader, lead, or withdraw */
+    DEADLINE_LEADER,   /* stand for election, or renew the lease */
+    DEADLINE_STALE,    /* tell a stale leader that there is a higher term */
+    DEADLINE_QUORUM,   /* check that the quorum is a majority */
     DEADLINE_MESSAGES, /* send messages, again if necessary, and tell what came */
     DEADLINE_STORE,    /* store the snapshot, when the call ends */
     DEADLINE_COUNT

@@ -13,7 +13,9 @@ enum {
     KNOWS_RECEIVERS = 2,
     KNOWS_MESSAGES = 4, /* its program takes them */
     KNOWS_ANSWERS = 8,  /* that come like messages */
-    RUNS_NO_JOBS = 64   /* negative, because agents of version 0.2 have no flag that says that they do */
+    CAN_LEAD = 16,
+    CASTS_VOTES = 32, /* only with CAN_LEAD */
+    RUNS_NO_JOBS = 64 /* negative, because agents of version 0.2 have no flag that says that they do */
 };
 
 /* ---- Text: UTF-8 without control characters, so that it can be logged and shown as it is ---- */
@@ -67,6 +69,29 @@ struct labels tags_read(const void *data, size_t size) {
     }
     const char *services = service_list_check(flags + 1, (size_t)(end - flags - 1));
     return (struct labels){name, tags, (unsigned char)*flags, services};
+}
+
+struct candidacy tags_read_candidacy(const void *data, size_t size) {
+    const struct labels labels = tags_read(data, size);
+    struct candidacy found = {.can_lead = (labels.flags & CAN_LEAD) != 0};
+    if (!found.can_lead) {
+        return found;
+    }
+    found.is_legacy = (labels.flags & CASTS_VOTES) == 0;
+    const char *list = labels.tags;
+    while (*list != '\0') {
+        list = after(list);
+    }
+    list += 2;                     /* the end of the tags, and the flags */
+    if (labels.services != list) { /* the list is missing or not valid, so its end is not known */
+        return found;
+    }
+    const char *term = list + service_list_size(list);
+    struct selkie_reader reader = {(const unsigned char *)term, (size_t)((const char *)data + size - term), false};
+    if (!selkie_get_u64(&reader, &found.term) || found.term > SELKIE_NODE_TERM_MAX) {
+        found.term = 0;
+    }
+    return found;
 }
 
 /* FNV-1a. */
@@ -124,14 +149,28 @@ static bool append(struct tags *tags, const char *bytes, size_t size) {
     return true;
 }
 
-/* Ends name and tags with the flags and the services, and lets the others know. Without services and messages, the flags
- * may be missing: name and tags can take all bytes, as in 86b5a87. */
+/* Appends what follows name and tags. Each part is left out if nothing needs it, so that name and tags can take all bytes,
+ * as in version 0.1. */
+static bool append_rest(struct tags *tags, const char *services) {
+    bool can_lead = tags->candidacy.can_lead, has_list = can_lead || *services != '\0';
+    struct selkie_writer writer = {(unsigned char *)tags->data + tags->size, sizeof tags->data - tags->size, false};
+    if (writer.left == 0 && !has_list && (tags->flags & KNOWS_MESSAGES) == 0) {
+        return true;
+    }
+    selkie_put_u8(&writer, (uint8_t)(tags->flags | (can_lead ? CAN_LEAD | CASTS_VOTES : 0)));
+    if (has_list) {
+        selkie_put(&writer, services, service_list_size(services));
+    }
+    if (can_lead) {
+        selkie_put_u64(&writer, tags->candidacy.term);
+    }
+    tags->size = sizeof tags->data - writer.left;
+    return !writer.failed;
+}
+
+/* Completes the data, and gives it to the engine. */
 static int publish(selkie_node *node, struct tags *tags, const char *services) {
-    bool has_services = *services != '\0', takes_messages = (tags->flags & KNOWS_MESSAGES) != 0;
-    const char flags = (char)tags->flags;
-    bool has_flags = append(tags, &flags, 1);
-    if ((!has_flags && (has_services || takes_messages)) ||
-        (has_services && !append(tags, services, service_list_size(services)))) {
+    if (!append_rest(tags, services)) {
         return SELKIE_NODE_E_TOO_LARGE;
     }
     int error = selkie_set_data(node->engine, tags->data, tags->size);
@@ -156,6 +195,7 @@ static bool change(const struct tags *before, struct tags *tags, const char *key
     size_t size = strlen(key);
     tags->size = 0;
     tags->flags = before->flags;
+    tags->candidacy = before->candidacy;
     bool fits = append(tags, before->data, (size_t)(first - before->data));
     for (const char *tag = first; *tag != '\0'; tag = after(tag)) {
         if (strncmp(tag, key, size) != 0 || tag[size] != '=') {
@@ -187,4 +227,13 @@ int tags_set(selkie_node *node, const char *key, const char *value) {
 int tags_set_services(selkie_node *node, const char *list) {
     struct tags tags;
     return change(&node->tags, &tags, "", NULL) ? publish(node, &tags, list) : SELKIE_NODE_E_TOO_LARGE;
+}
+
+int tags_set_candidacy(selkie_node *node, bool can_lead, uint64_t term) {
+    struct tags tags;
+    if (!change(&node->tags, &tags, "", NULL)) {
+        return SELKIE_NODE_E_TOO_LARGE;
+    }
+    tags.candidacy = (struct candidacy){.can_lead = can_lead, .term = term};
+    return publish(node, &tags, tags_read(node->tags.data, node->tags.size).services);
 }

@@ -104,7 +104,7 @@ static void on_leader(void *ctx, const struct selkie_node_leader *leader) {
 
 /* ---- The host ---- */
 
-_Static_assert(sizeof(struct selkie_host) == offsetof(struct selkie_host, message_scratch_size) + sizeof(size_t),
+_Static_assert(sizeof(struct selkie_host) == offsetof(struct selkie_host, confirms_stores) + sizeof(void *),
                "struct selkie_host has a new field: pass it on below");
 
 /* A node sees from a missing function what its program does not do. */
@@ -132,7 +132,8 @@ static struct selkie_host host_of(selkie_sim_machine *machine) {
                                 .confirms_messages = program->confirms_messages,
                                 .explain_service = program->explain_service != NULL ? explain_service : NULL,
                                 .leader = program->leader != NULL ? on_leader : NULL,
-                                .message_scratch_size = program->message_scratch_size};
+                                .message_scratch_size = program->message_scratch_size,
+                                .confirms_stores = program->confirms_stores};
 }
 
 int selkie_sim_start_node(selkie_sim_machine *machine, selkie_node **node, const struct selkie_node_options *options) {

@@ -91,6 +91,11 @@ int selkie_thread_set_can_lead(selkie_thread *thread, bool can_lead, uint32_t qu
     return node != NULL ? call_end(thread, selkie_node_set_can_lead(node, can_lead, quorum)) : SELKIE_NODE_E_FORKED;
 }
 
+int selkie_thread_raise_term(selkie_thread *thread, uint64_t term) {
+    selkie_node *node = call_begin(thread);
+    return node != NULL ? call_end(thread, selkie_node_raise_term(node, term)) : SELKIE_NODE_E_FORKED;
+}
+
 bool selkie_thread_leader_(selkie_thread *thread, struct selkie_node_leader *leader, size_t struct_size) {
     const selkie_node *node = call_begin(thread);
     if (node == NULL) {

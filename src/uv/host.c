@@ -134,6 +134,7 @@ void host_fill(struct selkie_uv_inner *inner, struct selkie_host *host) {
     host->search = search;
     if (host->store == NULL && inner->snapshot.path != NULL) {
         host->store = store;
+        host->confirms_stores = true;
     }
     inner->log = host->log;
 }

@@ -101,6 +101,13 @@ static void keep_for_retry(struct selkie_uv_inner *inner) {
     (void)uv_timer_start(&inner->retry, on_retry, RETRY_MS, 0);
 }
 
+/* A failure counts too: a full disk must not keep the cluster from electing a leader. */
+static void confirm_store(const struct selkie_uv_inner *inner) {
+    if (!inner->closing && inner->handle->node != NULL) {
+        selkie_node_stored(inner->handle->node);
+    }
+}
+
 static void on_written(uv_work_t *work, int status) {
     struct selkie_uv_inner *inner = work->data;
     struct snapshot_file *file = &inner->snapshot;
@@ -108,7 +115,7 @@ static void on_written(uv_work_t *work, int status) {
     file->busy = false;
     file->errors += error != 0;
     report(inner, error);
-    bool is_retried = error != 0 && !inner->closing;
+    bool was_latest = file->next.bytes == NULL, is_retried = error != 0 && !inner->closing;
     if (is_retried) {
         keep_for_retry(inner);
     }
@@ -116,6 +123,9 @@ static void on_written(uv_work_t *work, int status) {
     file->writing = (struct snapshot_content){NULL, 0};
     if (!is_retried) {
         begin_next(inner);
+    }
+    if (was_latest || error != 0) {
+        confirm_store(inner);
     }
     inner_finish_close(inner);
 }
@@ -137,6 +147,7 @@ void snapshot_file_store(struct selkie_uv_inner *inner, const void *bytes, size_
     void *copy = malloc(size);
     if (copy == NULL) {
         inner_log(inner, SELKIE_LOG_ERROR, "cannot write the snapshot %s: out of memory", file->path);
+        confirm_store(inner);
         return;
     }
     memcpy(copy, bytes, size);

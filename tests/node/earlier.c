@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-enum { KNOWS_RECEIVERS = 2, KNOWS_ANSWERS = 8, RUNS_NO_JOBS = 64 };
+enum { KNOWS_RECEIVERS = 2, KNOWS_ANSWERS = 8, CASTS_VOTES = 32, RUNS_NO_JOBS = 64 };
 
 static void clear_flags(selkie_node *node, int flags) {
     struct tags *own = &node->tags;
@@ -22,4 +22,8 @@ void earlier_takes_no_long_answers(selkie_node *node) {
 
 void earlier_is_of_86b5a87(selkie_node *node) {
     clear_flags(node, KNOWS_RECEIVERS | KNOWS_ANSWERS | RUNS_NO_JOBS);
+}
+
+void earlier_casts_no_votes(selkie_node *node) {
+    clear_flags(node, CASTS_VOTES);
 }

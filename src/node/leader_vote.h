@@ -1,0 +1,48 @@
+/* The voter. A vote binds this node to one campaign, and for longer than the lease that the campaign can derive from the
+ * vote. Any two majorities share a voter, so two leases never overlap. A node votes for its own campaigns by the same rules.
+ *
+ *     candidate   round starts |------------- lease, 3 s -------------|
+ *                               \          /
+ *     voter                      |--------------- vote, 3.2 s ---------------|
+ *                             request    reply
+ *
+ * The margin covers a candidate's clock that is 3 % slow together with a voter's that is 3 % fast. */
+#ifndef SELKIE_NODE_LEADER_VOTE_H
+#define SELKIE_NODE_LEADER_VOTE_H
+
+#include "selkie/node.h"
+
+#define LEASE_US SELKIE_S(3)
+#define VOTE_US SELKIE_MS(3200)
+
+struct vote {
+    uint64_t campaign; /* that got the latest vote; 0: none did */
+    uint64_t term;     /* of that campaign */
+    uint64_t expires_at;
+    bool is_released;          /* that campaign has ended */
+    uint64_t quarantine_until; /* see vote_quarantine */
+};
+
+/* Casts no vote until every earlier vote has expired. Called when the node becomes a voter or gets another address: it may
+ * have forgotten the vote of a former process, or be counted at two addresses. */
+void vote_quarantine(selkie_node *node);
+
+bool vote_is_quarantined(const selkie_node *node);
+
+/* Returns the time from which this node could vote for a new campaign. */
+uint64_t vote_free_at(const selkie_node *node);
+
+/* Returns the term of the campaign to which this node is bound, or 0. */
+uint64_t vote_bound_term(const selkie_node *node);
+
+/* Votes in an election. Returns false if the rules forbid it. The vote must not be counted or sent before
+ * snapshot_has_term is true for the term. */
+bool vote_cast(selkie_node *node, uint64_t campaign, uint64_t term);
+
+/* Votes for the lease of a campaign that has won. Returns false if the rules forbid it. */
+bool vote_renew(selkie_node *node, uint64_t campaign, uint64_t term);
+
+/* The campaign has ended, and will never lead again. */
+void vote_release(selkie_node *node, uint64_t campaign);
+
+#endif

@@ -1,0 +1,126 @@
+#include "election.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "selkie/codec.h"
+
+struct network cluster;
+struct election_record elected;
+
+selkie_node *election_node(unsigned member) {
+    return cluster.members[member].node;
+}
+
+static struct selkie_node_leader leader_at(unsigned member) {
+    struct selkie_node_leader leader = {.term = 0};
+    if (election_node(member) != NULL) {
+        (void)selkie_node_leader(election_node(member), &leader);
+    }
+    return leader;
+}
+
+bool election_leads(unsigned member) {
+    return leader_at(member).is_self;
+}
+
+uint64_t election_term_at(unsigned member) {
+    return leader_at(member).term;
+}
+
+int election_leader_at(unsigned member) {
+    const struct selkie_node_leader leader = leader_at(member);
+    for (unsigned i = 0; i < cluster.count && leader.term != 0; i++) {
+        if (selkie_inet_same_address(&leader.address, &cluster.members[i].address)) {
+            assert_int_equal(leader.is_self, i == member);
+            return (int)i;
+        }
+    }
+    return NOBODY;
+}
+
+static void check_notification(struct member *member, const struct selkie_node_leader *leader) {
+    elected.told[member - cluster.members]++;
+    if (leader == NULL || !leader->is_self) {
+        return;
+    }
+    for (unsigned i = 0; i < cluster.count && elected.quorum != 0; i++) {
+        assert_true(&cluster.members[i] == member || !election_leads(i));
+    }
+    assert_true(elected.quorum == 0 || leader->term > elected.highest_term);
+    elected.highest_term = leader->term > elected.highest_term ? leader->term : elected.highest_term;
+    elected.terms++;
+}
+
+void election_start(unsigned member) {
+    network_start(&cluster, member, "10.0.0.1,10.0.0.2");
+    assert_int_equal(selkie_node_set_can_lead(election_node(member), true, elected.quorum), 0);
+}
+
+void election_form(unsigned members, uint32_t quorum, uint64_t seed) {
+    network_begin(&cluster, members, seed);
+    cluster.on_leader = check_notification;
+    elected = (struct election_record){.quorum = quorum};
+    for (unsigned i = 0; i < members; i++) {
+        election_start(i);
+    }
+}
+
+int election_agreed(unsigned first, unsigned end) {
+    int leader = NOBODY;
+    for (unsigned i = first; i < end; i++) {
+        if (election_node(i) == NULL) {
+            continue;
+        }
+        if (election_leader_at(i) == NOBODY || (leader != NOBODY && election_leader_at(i) != leader)) {
+            return NOBODY;
+        }
+        leader = election_leader_at(i);
+    }
+    return leader != NOBODY && election_leads((unsigned)leader) ? leader : NOBODY;
+}
+
+unsigned election_wait(unsigned first, unsigned end, uint64_t within_us) {
+    for (uint64_t limit = cluster.now + within_us; cluster.now < limit && election_agreed(first, end) == NOBODY;) {
+        network_run(&cluster, SELKIE_MS(10));
+    }
+    assert_int_not_equal(election_agreed(first, end), NOBODY);
+    return (unsigned)election_agreed(first, end);
+}
+
+unsigned election_settle(unsigned members, uint32_t quorum, uint64_t seed) {
+    election_form(members, quorum, seed);
+    unsigned leader = election_wait(0, members, SELKIE_S(10));
+    network_run(&cluster, SELKIE_S(5));
+    return leader;
+}
+
+/* ---- Payloads ---- */
+
+bool election_is_request(const struct datagram *datagram, unsigned type) {
+    return datagram->bytes[AT_KIND] == KIND_REQUEST && datagram->bytes[AT_TYPE] == type;
+}
+
+uint64_t election_number_at(const struct datagram *datagram, size_t offset) {
+    struct selkie_reader reader = {datagram->bytes + offset, datagram->size - offset, false};
+    uint64_t number = 0;
+    assert_true(selkie_get_u64(&reader, &number));
+    return number;
+}
+
+struct datagram election_request(unsigned type, uint64_t campaign, uint64_t term) {
+    struct datagram request = {.size = ELECTION_DATAGRAM_SIZE};
+    struct selkie_writer writer = {request.bytes + AT_KIND, sizeof request.bytes - AT_KIND, false};
+    selkie_cluster_prefix("selkie", request.bytes);
+    selkie_put_u8(&writer, KIND_REQUEST);
+    selkie_put_u8(&writer, (uint8_t)type);
+    selkie_put_u32(&writer, 0);
+    selkie_put_u64(&writer, 0x1122334455667788);
+    selkie_put_u64(&writer, campaign);
+    selkie_put_u64(&writer, term);
+    return request;
+}

@@ -1,0 +1,67 @@
+/* What the tests of leader election share: a cluster of voters in which every notification is checked, and the payloads of
+ * section 36 of docs/protocol.md, read and written without the node's own code. The network is not encrypted. */
+#ifndef ELECTION_H
+#define ELECTION_H
+
+#include "common/network.h"
+
+enum { ELECTION_MEMBERS_MAX = 20, NOBODY = -1 };
+
+struct election_record {
+    uint32_t quorum;
+    uint64_t highest_term;               /* that has begun */
+    unsigned terms;                      /* that have begun */
+    unsigned told[ELECTION_MEMBERS_MAX]; /* calls of host.leader */
+};
+
+extern struct network cluster;
+extern struct election_record elected;
+
+/* Starts a cluster in which all members can lead. With a quorum, the test fails as soon as two members lead or a term does
+ * not rise. */
+void election_form(unsigned members, uint32_t quorum, uint64_t seed);
+void election_start(unsigned member);
+
+/* The same, and waits until all know the leader and its first lease has been renewed. Returns the leader. */
+unsigned election_settle(unsigned members, uint32_t quorum, uint64_t seed);
+
+selkie_node *election_node(unsigned member);
+bool election_leads(unsigned member);
+
+/* Returns the leader in the view of this member, or NOBODY, and its term or 0. */
+int election_leader_at(unsigned member);
+uint64_t election_term_at(unsigned member);
+
+/* Returns the leader on which the running members of this range agree, or NOBODY. */
+int election_agreed(unsigned first, unsigned end);
+
+/* Runs until they agree on one, and returns it. Fails the test if that takes longer. */
+unsigned election_wait(unsigned first, unsigned end, uint64_t within_us);
+
+/* ---- Payloads ---- */
+
+enum { KIND_LEGACY_REQUEST = 43, KIND_LEGACY_REPLY = 44, KIND_REQUEST = 46, KIND_REPLY = 47 };
+enum { PRE_VOTE, VOTE, RENEW, RELEASE };
+enum { IS_GRANTED = 2, KNOWS_LEADER = 4 };
+
+/* Offsets in a datagram. */
+enum {
+    AT_KIND = 5,
+    AT_TYPE = AT_KIND + 1, /* the flags of a reply */
+    AT_ELECTION = AT_TYPE + 1,
+    AT_TOKEN = AT_ELECTION + 4,
+    AT_CAMPAIGN = AT_TOKEN + 8,
+    AT_TERM = AT_CAMPAIGN + 8,
+    AT_HIGHEST = AT_CAMPAIGN,
+    AT_FLOOR = AT_TERM,
+    AT_VOTER = AT_FLOOR + 8,
+    ELECTION_DATAGRAM_SIZE = AT_VOTER + 12
+};
+
+bool election_is_request(const struct datagram *datagram, unsigned type);
+uint64_t election_number_at(const struct datagram *datagram, size_t offset);
+
+/* Returns a request, without addresses. */
+struct datagram election_request(unsigned type, uint64_t campaign, uint64_t term);
+
+#endif
