@@ -33,23 +33,21 @@ static int reserve(selkie_node *node) {
     return selkie_apply_many(node->engine, updates, UPDATES, true);
 }
 
+/* A call that lost a timer has done its work all the same, and the timers are restarted later. */
+static bool took_effect(selkie_node *node, int engine_error) {
+    node_check(node, engine_error);
+    return engine_error == 0 || engine_error == SELKIE_E_TIMER_LOST;
+}
+
 /* Without the farewell, others would report that the old identity failed. */
 static int take(selkie_node *node, const struct selkie_inet *identity) {
     inbox_report_all(node, true);
     node->moving = true;
-    int error = reserve(node);
-    if (error == 0) {
-        error = replace(node, identity);
-    }
-    if (error == 0) {
-        error = selkie_leave(node->engine);
-    }
-    if (error == 0) {
-        error = selkie_change_identity(node->engine, identity);
-    }
+    bool has_moved = took_effect(node, reserve(node)) && took_effect(node, replace(node, identity)) &&
+                     took_effect(node, selkie_leave(node->engine)) &&
+                     took_effect(node, selkie_change_identity(node->engine, identity));
     node->moving = false;
-    node_check(node, error);
-    if (error != 0) {
+    if (!has_moved) {
         return SELKIE_NODE_E_NO_MEMORY;
     }
     messages_moved(node);

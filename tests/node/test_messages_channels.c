@@ -211,6 +211,22 @@ static void a_sender_that_moves_delivers_nothing_twice(void **state) {
     ledger_free();
 }
 
+/* Rules: P34.8 */
+static void a_move_is_complete_although_the_engine_loses_a_timer(void **state) {
+    (void)state;
+    form(3);
+    send_one(1, 100);
+    ledger_run(SELKIE_S(1));
+    network_refuses_timers = true;
+    ledger_move(0, "10.0.0.99:7946");
+    network_refuses_timers = false;
+    ledger_run(SELKIE_S(5));
+    send_one(1, 100);
+    ledger_run(SELKIE_S(1));
+    assert_string_equal(ledger_received(1), "1 2");
+    ledger_free();
+}
+
 /* Rules: P34.3 */
 static void a_channel_ends_with_the_identity_of_its_receiver(void **state) {
     (void)state;
@@ -472,6 +488,7 @@ int main(void) {
         cmocka_unit_test(a_paused_sender_loses_nothing_at_a_full_queue),
         cmocka_unit_test(a_sender_is_told_when_its_memory_was_reclaimed),
         cmocka_unit_test(a_sender_that_moves_delivers_nothing_twice),
+        cmocka_unit_test(a_move_is_complete_although_the_engine_loses_a_timer),
         cmocka_unit_test(a_channel_ends_with_the_identity_of_its_receiver),
         cmocka_unit_test(late_segments_of_an_earlier_channel_change_nothing),
         cmocka_unit_test(a_sender_that_was_set_back_skips_the_epochs_it_has_used),
