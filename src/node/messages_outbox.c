@@ -32,6 +32,19 @@ static struct part *part_at(const struct outbox *outbox, uint64_t number) {
     return &outbox->parts[number & (outbox->room - 1)];
 }
 
+/* An asker decides how large the table of its parts gets, so a table that has grown counts in the limit for answers. */
+static size_t table_cost(const struct outbox *outbox) {
+    return outbox->kind == CHANNEL_ANSWERS && outbox->room > ROOM_FIRST ? outbox->room * sizeof *outbox->parts : 0;
+}
+
+static void free_table(selkie_node *node, struct outbox *outbox) {
+    SELKIE_ASSERT(node->messages.answer_bytes >= table_cost(outbox));
+    node->messages.answer_bytes -= table_cost(outbox);
+    node_release(node, outbox->parts, outbox->room * sizeof *outbox->parts);
+    outbox->parts = NULL;
+    outbox->room = 0;
+}
+
 /* ---- The list of outboxes ---- */
 
 static void add_to_list(struct messages *messages, struct outbox *outbox) {
@@ -137,7 +150,7 @@ static void free_outbox(selkie_node *node, struct outbox *outbox) {
     }
     remove_from_list(&node->messages, outbox);
     peers_find(node, outbox->slot)->outboxes[outbox->kind] = NULL;
-    node_release(node, outbox->parts, outbox->room * sizeof *outbox->parts);
+    free_table(node, outbox);
     node_release(node, outbox, sizeof *outbox);
 }
 
@@ -278,8 +291,9 @@ static bool make_room(selkie_node *node, struct outbox *outbox) {
     for (uint64_t number = outbox->arrived + 1; number <= outbox->sent; number++) {
         *part_at(&larger, number) = *part_at(outbox, number);
     }
-    node_release(node, outbox->parts, outbox->room * sizeof *outbox->parts);
+    free_table(node, outbox);
     *outbox = larger;
+    node->messages.answer_bytes += table_cost(outbox);
     return true;
 }
 
@@ -514,6 +528,10 @@ static void take_handled(selkie_node *node, struct outbox *outbox, uint64_t hand
         delivery_free(node, delivery);
     }
     tell_missed_if_due(node, outbox);
+    if (outbox->queue.first == NULL && table_cost(outbox) > 0) {
+        SELKIE_ASSERT(outbox->arrived == outbox->sent);
+        free_table(node, outbox);
+    }
 }
 
 /* Acks for later parts are no progress while the oldest part never arrives, for example because it is too large. */

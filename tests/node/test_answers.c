@@ -203,6 +203,31 @@ static void many_long_answers_take_bounded_memory(void **state) {
     network_end(&network);
 }
 
+static bool drop_large(struct network *on, struct datagram *datagram) {
+    (void)on;
+    return datagram->size < 1000;
+}
+
+/* Rules: P34.25 */
+static void all_askers_share_the_memory_for_answers(void **state) {
+    (void)state;
+    begin(8, 6);
+    network.options.max_outgoing_bytes = 128 << 10;
+    network_start_all(&network, "10.0.0.1");
+    network_run(&network, SELKIE_S(10));
+    network.on_datagram = drop_large;
+    for (unsigned asker = 0; asker < 8; asker++) {
+        ask(asker, MOST, SELKIE_S(60));
+    }
+    network_run(&network, SELKIE_S(5));
+    assert_in_range(network.members[0].node->messages.answer_bytes, 128 << 10, (128 << 10) + MOST + 1000);
+    network.on_datagram = NULL;
+    network_run(&network, SELKIE_S(20));
+    assert_int_equal(whole, 8 * 8);
+    assert_int_equal(network.members[0].node->messages.answer_bytes, 0);
+    network_end(&network);
+}
+
 static void keep(struct member *member, const struct selkie_node_message *message) {
     (void)member;
     (void)message;
@@ -300,6 +325,7 @@ int main(void) {
         cmocka_unit_test(a_member_that_restarts_while_it_answers_is_silent),
         cmocka_unit_test(an_asker_that_was_held_for_failed_gets_its_answers),
         cmocka_unit_test(many_long_answers_take_bounded_memory),
+        cmocka_unit_test(all_askers_share_the_memory_for_answers),
         cmocka_unit_test(answers_do_not_wait_for_messages),
         cmocka_unit_test(answers_that_arrived_make_room_for_questions),
         cmocka_unit_test(members_of_earlier_versions_get_the_beginning),
