@@ -103,6 +103,26 @@ static uint32_t hash_services(const selkie_node *node, const struct selkie_membe
     return tags_hash_bytes(TAGS_HASH_BEGIN, services, service_list_size(services));
 }
 
+/* A host follows the status by the kinds of changes, so an update must not hide a suspicion that is still unreported. */
+static void note_reported(const selkie_node *node, struct contact *contact, enum selkie_node_change change,
+                          const struct selkie_member *member) {
+    struct selkie_node_member described = member_describe(node, member);
+    if (change == SELKIE_NODE_FORGOTTEN) {
+        contact->told_status = 0;
+    } else if (change != SELKIE_NODE_UPDATED && change != SELKIE_NODE_SERVICES && change != SELKIE_NODE_NAME_TAKEN) {
+        contact->told_status = 1 + (unsigned)described.status;
+    }
+    if (change == SELKIE_NODE_JOINED || change == SELKIE_NODE_RESTARTED) {
+        contact->told_generation = selkie_inet_generation(&described.address);
+    }
+    contact->told_labels = hash_labels(node, member);
+    contact->told_services = hash_services(node, member);
+}
+
+static bool is_active_for_host(const struct contact *contact) {
+    return contact->told_status == 1 + SELKIE_MEMBER_ALIVE || contact->told_status == 1 + SELKIE_MEMBER_SUSPECT;
+}
+
 /* Once a change was not kept, those after it wait as well, so that the host is told all in order. */
 static void keep(selkie_node *node, enum selkie_node_change change, const struct selkie_member *member) {
     if (node->host.changed == NULL) {
@@ -111,15 +131,8 @@ static void keep(selkie_node *node, enum selkie_node_change change, const struct
     struct contact *contact = contacts_at(node, member->slot);
     bool waits = node->changes.has_gaps && change != SELKIE_NODE_FORGOTTEN;
     if (contact != NULL && !waits && append(node, change, member, NULL)) {
-        contact->told_status = change == SELKIE_NODE_FORGOTTEN ? 0 : 1 + (unsigned)member_describe(node, member).status;
-        contact->told_labels = hash_labels(node, member);
-        contact->told_services = hash_services(node, member);
-        return;
-    }
-    if (contact != NULL && change == SELKIE_NODE_RESTARTED) {
-        contact->restarted = true;
-    }
-    if (!waits) {
+        note_reported(node, contact, change, member);
+    } else if (!waits) {
         note_gap(node);
     }
 }
@@ -206,9 +219,43 @@ static void keep_accused(selkie_node *node, const struct selkie_member *member) 
     }
 }
 
+/* ---- Active members ---- */
+
+/* Data often comes again, for example after a partition. */
+static void update(selkie_node *node, const struct selkie_member *member) {
+    const struct contact *contact = contacts_find(&node->contacts, member->slot);
+    if (contact == NULL || contact->told_labels != hash_labels(node, member)) {
+        keep_labelled(node, SELKIE_NODE_UPDATED, member);
+    } else if (contact->told_services != hash_services(node, member)) {
+        keep(node, SELKIE_NODE_SERVICES, member);
+    }
+}
+
+/* Reports how a member that is or just was active differs from what the host knows. The kind of change follows from
+ * that alone, so it is also right if earlier changes found no memory. A member is alive when it joins or restarts. */
+static void report_active(selkie_node *node, const struct contact *contact, const struct selkie_member *member) {
+    struct selkie_inet identity = node_identity_of(member);
+    struct selkie_member alive = *member;
+    alive.state = SELKIE_ALIVE;
+    alive.accuser = NULL;
+    if (!is_active_for_host(contact)) {
+        keep_labelled(node, SELKIE_NODE_JOINED, &alive);
+    } else if (contact->told_generation != selkie_inet_generation(&identity)) {
+        keep_labelled(node, SELKIE_NODE_RESTARTED, &alive);
+    } else {
+        update(node, member->state == SELKIE_DOWN ? &alive : member);
+    }
+    bool is_suspect_for_host = contact->told_status == 1 + SELKIE_MEMBER_SUSPECT;
+    if (member->state == SELKIE_SUSPECT && !is_suspect_for_host) {
+        keep(node, SELKIE_NODE_SUSPECTED, member);
+    } else if (member->state == SELKIE_ALIVE && is_suspect_for_host) {
+        keep(node, SELKIE_NODE_RECOVERED, member);
+    }
+}
+
 /* ---- Waiting for data ---- */
 
-static void await(selkie_node *node, enum selkie_node_change change, const struct selkie_member *member) {
+static void await(selkie_node *node, const struct selkie_member *member) {
     struct contact *contact = contacts_at(node, member->slot);
     if (contact == NULL) {
         note_gap(node);
@@ -216,30 +263,21 @@ static void await(selkie_node *node, enum selkie_node_change change, const struc
     }
     if (!contact->waits_for_data) {
         contact->waits_for_data = true;
-        contact->change = change;
         contact->waits_since = node->now;
-    } else if (change == SELKIE_NODE_JOINED) {
-        contact->change = change;
     }
     if (node->deadlines[DEADLINE_ANNOUNCE] == NEVER) {
         node_set_deadline(node, DEADLINE_ANNOUNCE, AWAIT_US);
     }
 }
 
-/* Announce a member if that is still to be done. It was alive when it came. */
+/* Announce a member if that is still to be done. */
 static bool announce(selkie_node *node, const struct selkie_member *member) {
     struct contact *contact = contacts_find(&node->contacts, member->slot);
-    struct selkie_member joined = *member;
     if (contact == NULL || !contact->waits_for_data) {
         return false;
     }
     contact->waits_for_data = false;
-    joined.state = SELKIE_ALIVE;
-    joined.accuser = NULL;
-    keep_labelled(node, contact->change, &joined);
-    if (member->state == SELKIE_SUSPECT) {
-        keep(node, SELKIE_NODE_SUSPECTED, member);
-    }
+    report_active(node, contact, member);
     return true;
 }
 
@@ -275,16 +313,6 @@ void changes_add_absent(selkie_node *node, const struct selkie_member *member, b
     }
 }
 
-/* Data often comes again, for example after a partition. */
-static void update(selkie_node *node, const struct selkie_member *member) {
-    const struct contact *contact = contacts_find(&node->contacts, member->slot);
-    if (contact == NULL || contact->told_labels != hash_labels(node, member)) {
-        keep_labelled(node, SELKIE_NODE_UPDATED, member);
-    } else if (contact->told_services != hash_services(node, member)) {
-        keep(node, SELKIE_NODE_SERVICES, member);
-    }
-}
-
 /* Tells the host how a member differs from what it was told. */
 static void catch_up(selkie_node *node, const struct selkie_member *member) {
     struct contact *contact = contacts_at(node, member->slot);
@@ -295,25 +323,10 @@ static void catch_up(selkie_node *node, const struct selkie_member *member) {
     if (contact->waits_for_data) {
         return;
     }
-    unsigned told = contact->told_status;
-    bool was_member = told == 1 + SELKIE_MEMBER_ALIVE || told == 1 + SELKIE_MEMBER_SUSPECT,
-         restarted = contact->restarted;
-    contact->restarted = false;
-    if (member->state == SELKIE_DOWN) {
-        if (was_member) {
-            keep_down(node, member);
-        }
-        return;
-    }
-    if (!was_member || restarted) {
-        keep_labelled(node, was_member ? SELKIE_NODE_RESTARTED : SELKIE_NODE_JOINED, member);
-    } else {
-        update(node, member);
-    }
-    if (member->state == SELKIE_SUSPECT && told != 1 + SELKIE_MEMBER_SUSPECT) {
-        keep(node, SELKIE_NODE_SUSPECTED, member);
-    } else if (member->state == SELKIE_ALIVE && told == 1 + SELKIE_MEMBER_SUSPECT) {
-        keep(node, SELKIE_NODE_RECOVERED, member);
+    if (member->state != SELKIE_DOWN) {
+        report_active(node, contact, member);
+    } else if (is_active_for_host(contact)) {
+        keep_down(node, member);
     }
 }
 
@@ -344,11 +357,11 @@ void changes_notify(selkie_node *node, const struct selkie_notification *notific
     const struct selkie_member *member = &notification->member;
     switch (notification->kind) {
     case SELKIE_NOTIFY_MEMBER_UP:
-        await(node, SELKIE_NODE_JOINED, member);
+        await(node, member);
         break;
     case SELKIE_NOTIFY_RENAME:
         if (member->state != SELKIE_DOWN) {
-            await(node, SELKIE_NODE_RESTARTED, member);
+            await(node, member);
         }
         break;
     case SELKIE_NOTIFY_MEMBER_DATA:

@@ -7,13 +7,12 @@
 
 struct contact {
     uint32_t round_trip_us;         /* smoothed; 0: not measured */
-    bool waits_for_data;            /* its data did not come yet, and the host was not told of `change` */
-    enum selkie_node_change change; /* JOINED or RESTARTED */
+    bool waits_for_data;            /* it joined or restarted, and the host is told when its data arrives */
     uint64_t waits_since;           /* when that happened */
     unsigned told_status;           /* 1 + the status that the host was told of; 0: it does not know the member */
     uint32_t told_labels;           /* hash of the name and tags that the host was told of */
     uint32_t told_services;         /* the same of its services */
-    bool restarted;                 /* the host is still to be told of that */
+    uint64_t told_generation;       /* that the host was told of */
     uint64_t since_us;              /* when it got its status; 0: not known */
     uint64_t known_since;           /* when this identity became a member here */
     uint64_t silent_since;          /* when it became suspect, or down without that; 0: it is alive */

@@ -18,8 +18,8 @@ static bool names_receiver(const selkie_node *node, const struct selkie_inet *to
 
 /* These payloads may have zeros at their end. Want then asks for events with the hash 0, which its sender may know. */
 static bool may_be_filled(uint8_t kind) {
-    return kind == PAYLOAD_WHO || kind == PAYLOAD_ME || kind == PAYLOAD_WANT || kind == PAYLOAD_ASK ||
-           kind == PAYLOAD_RECEIPT || kind == PAYLOAD_CONFIRMATION;
+    return kind == PAYLOAD_WHO || kind == PAYLOAD_ME || kind == PAYLOAD_WANT || kind == PAYLOAD_EVENTS ||
+           kind == PAYLOAD_ASK || kind == PAYLOAD_RECEIPT || kind == PAYLOAD_CONFIRMATION;
 }
 
 /* For a receiver that does not know our session yet. Parts of messages are sent again anyway, but the first ones are worth

@@ -214,12 +214,13 @@ static bool may_count(const struct session *session, const struct selkie_inet *f
 }
 
 /* If the counter is far behind, the sender may be a machine that was set back. Networks that double packets do so at
- * once, and cost nothing. A greeting gets no answer, or two such machines would never end. */
+ * once, and cost nothing. A greeting gets no answer, or two such machines would never end. Nor does a payload
+ * that is smaller than the answer. */
 static void refuse_repeated(selkie_node *node, const struct selkie_inet *from, const struct session *session,
                             const struct nonce *nonce, const struct opened *opened) {
     const struct greeting greeting = {.flags = GREET_USED, .challenge = session->id, .missed = session->highest};
     problem_report(node, PROBLEM_REPLAY, from, NULL);
-    if (opened->payload[0] != PAYLOAD_GREETING && is_at(session, from) &&
+    if (opened->payload[0] != PAYLOAD_GREETING && opened->size >= GREETING_SIZE && is_at(session, from) &&
         session->highest - nonce->counter >= FAR_BEHIND) {
         send_greeting(node, from, &greeting, NULL, 0);
     }

@@ -173,6 +173,8 @@ static void keep_ledger(struct member *member, enum selkie_node_change change) {
     assert_int_equal(is_active, change != SELKIE_NODE_JOINED && change != SELKIE_NODE_FORGOTTEN);
     if (change == SELKIE_NODE_FORGOTTEN) {
         *status = UNLISTED;
+    } else if (change == SELKIE_NODE_JOINED || change == SELKIE_NODE_RESTARTED) {
+        *status = SELKIE_MEMBER_ALIVE;
     } else if (change != SELKIE_NODE_ACCUSED) {
         *status = (int)member->last.status;
     }
@@ -220,6 +222,67 @@ static void the_changes_add_up_to_the_list_even_after_a_lack_of_memory(void **st
     network_end(&network);
 }
 
+/* ---- Single changes that found no memory ---- */
+
+static void start_ledger(void) {
+    static const struct selkie_allocator allocator = {.struct_size = sizeof allocator, .resize = resize};
+    network_begin(&network, 2, 6);
+    memset(ledger, UNLISTED, sizeof ledger);
+    network.on_change = keep_ledger;
+    network.options.allocator = &allocator;
+    network_start(&network, 0, "");
+    network.options.allocator = NULL;
+    network_start(&network, 1, "10.0.0.1");
+    network_run(&network, SELKIE_S(5));
+    network_crash(&network, 1);
+}
+
+/* Only the copy of the member's data fails, so the engine does follow. */
+static void force_leave_without_memory(void) {
+    lacks_memory = true;
+    assert_int_equal(selkie_node_force_leave(network.members[0].node, &network.members[1].address), 0);
+    lacks_memory = false;
+    assert_true(network.members[0].node->changes.has_gaps);
+}
+
+/* Rules: P31.45, P31.47 */
+static void a_member_that_is_back_before_its_absence_was_reported_has_restarted(void **state) {
+    (void)state;
+    for (unsigned delay_ms = 0; delay_ms < 1000; delay_ms += 900) {
+        start_ledger();
+        force_leave_without_memory();
+        network_run(&network, SELKIE_MS(delay_ms));
+        network.on_datagram = delay_ms > 0 ? drop_data : NULL; /* it is announced after the host has caught up */
+        network_start(&network, 1, "10.0.0.1");
+        network_run(&network, SELKIE_S(5));
+        assert_int_equal(network.members[0].changes[SELKIE_NODE_RESTARTED], 1);
+        assert_memory_equal(&network.members[0].last.address, &network.members[1].address, sizeof(struct selkie_inet));
+        network_end(&network);
+    }
+}
+
+/* Rules: P31.45, P31.47 */
+static void a_suspect_that_restarts_and_is_suspected_again_is_reported_as_suspect(void **state) {
+    (void)state;
+    start_ledger();
+    hear(SELKIE_SUSPECT, 0);
+    network_run(&network, SELKIE_MS(300));
+    selkie_node_wake(network.members[0].node);
+    assert_int_equal(ledger[1], SELKIE_MEMBER_SUSPECT);
+    lacks_memory = true;
+    hear(SELKIE_ALIVE, 1);
+    lacks_memory = false;
+    network_start(&network, 1, "10.0.0.1");
+    network_run(&network, SELKIE_MS(300));
+    network_crash(&network, 1);
+    hear(SELKIE_SUSPECT, 0);
+    network_run(&network, SELKIE_MS(800));
+    assert_int_equal(network_status(&network, 0, 1), SELKIE_MEMBER_SUSPECT);
+    assert_int_equal(network.members[0].changes[SELKIE_NODE_RESTARTED], 1);
+    assert_int_equal(ledger[1], SELKIE_MEMBER_SUSPECT);
+    network_end(&network);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_change_of_tags_is_told_once),
@@ -227,6 +290,8 @@ int main(void) {
         cmocka_unit_test(all_members_join_with_their_names),
         cmocka_unit_test(a_suspicion_waits_for_the_name_too),
         cmocka_unit_test(the_changes_add_up_to_the_list_even_after_a_lack_of_memory),
+        cmocka_unit_test(a_member_that_is_back_before_its_absence_was_reported_has_restarted),
+        cmocka_unit_test(a_suspect_that_restarts_and_is_suspected_again_is_reported_as_suspect),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -300,6 +300,8 @@ static void a_duplicate_far_behind_is_told_the_highest_counter(void **state) {
     assert_int_equal(response.greeting.flags, COUNTERS_SEEN);
     assert_int_equal(response.greeting.challenge, 7);
     assert_int_equal(response.greeting.missed, 216);
+    peer.counter = 200;
+    assert_int_equal(send_for(NULL, &peer, who, GREETING_SIZE - 1), NOTHING); /* the greeting would be larger */
     selkie_inet_set_port(&peer.address, 2);
     assert_int_equal(send_who_with_counter(peer, 200), NOTHING);
 }
@@ -346,7 +348,7 @@ static void a_repeated_counter_gives_another_nonce(void **state) {
 /* Rules: P31.9 */
 static void short_payloads_are_padded_to_the_size_of_a_challenge(void **state) {
     (void)state;
-    static const unsigned char kinds[] = {32, 33, 36, 38, 40, 45}, zeros[GREETING_SIZE - 1];
+    static const unsigned char kinds[] = {32, 33, 36, 37, 38, 40, 45}, zeros[GREETING_SIZE - 1];
     const struct selkie_inet to = network_address("10.0.0.2:1");
     for (size_t i = 0; i < sizeof kinds; i++) {
         envelope_send(node, &to, &kinds[i], 1);

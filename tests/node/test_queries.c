@@ -329,6 +329,26 @@ static void formats_stay_as_they_are(void **state) {
     network_end(&network);
 }
 
+static bool drop_receipts(struct network *where, struct datagram *datagram) {
+    (void)where;
+    return datagram->bytes[SELKIE_CLUSTER_PREFIX] != PAYLOAD_RECEIPT;
+}
+
+/* The query stays open, because a member is silent. */
+/* Rules: P32.28, P32.32 */
+static void a_repeated_answer_counts_once(void **state) {
+    (void)state;
+    form(4, 9);
+    earlier_takes_no_long_answers(network.members[0].node);
+    network_run(&network, SELKIE_S(2));
+    network_crash(&network, 3);
+    network.on_datagram = drop_receipts;
+    ask(NULL, NULL);
+    network_run(&network, SELKIE_S(6));
+    check(1, 2, 1);
+    network_end(&network);
+}
+
 static const char *given; /* NULL: no answer */
 static unsigned same;
 
@@ -379,6 +399,7 @@ int main(void) {
         cmocka_unit_test(a_query_is_checked),
         cmocka_unit_test(an_asker_of_an_earlier_version_knows_that_an_answer_is_cut),
         cmocka_unit_test(formats_stay_as_they_are),
+        cmocka_unit_test(a_repeated_answer_counts_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
