@@ -109,6 +109,12 @@ void leader_on_notification(struct process *process, const struct selkie_node_le
     leader_check_process(process);
 }
 
+void leader_on_raised_term(struct process *process, uint64_t term) {
+    if (term >= process->leader.highest_term) {
+        process->leader.highest_term = term + 1;
+    }
+}
+
 void leader_check_process(struct process *process) {
     const struct selkie_node_leader leader = current_leader(process);
     check_notified(process, &leader);

@@ -16,7 +16,7 @@
 /* What one process knows. */
 struct leader_view {
     struct selkie_node_leader notified; /* term 0: nobody leads */
-    uint64_t highest_term;              /* of all notifications */
+    uint64_t highest_term;              /* that it was told of, or asked for */
     uint64_t leading_term;              /* when it was last checked; 0: it did not lead */
 };
 
@@ -27,6 +27,8 @@ struct leader_history {
 };
 
 void leader_on_notification(struct process *process, const struct selkie_node_leader *leader);
+
+void leader_on_raised_term(struct process *process, uint64_t term);
 
 /* Checks a process after a call. A lease can only begin in a call, so this finds every overlap. */
 void leader_check_process(struct process *process);

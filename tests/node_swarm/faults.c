@@ -225,6 +225,21 @@ static bool inject_step_down(const struct fault *fault) {
     return error == 0;
 }
 
+static bool inject_raise_term(const struct fault *fault) {
+    struct process *process = fault->process;
+    if (!can_be_called(process)) {
+        return false;
+    }
+    uint64_t term = fault->world->leaders.highest_term + draw_between(fault->draw, 0, SELKIE_S(100));
+    trace(fault->world, TOPIC_FAULTS, process, "raises the term above %" PRIu64, term);
+    if (selkie_node_raise_term(process->node, term) != 0) {
+        return false;
+    }
+    leader_on_raised_term(process, term);
+    process_after_call(process);
+    return true;
+}
+
 enum rotation_stage { ADD_KEY, USE_KEY, REMOVE_KEY, ROTATION_STAGE_COUNT };
 
 /* Changes the keys of a machine's node and key file. Returns false if it has to be tried again. */
@@ -474,6 +489,7 @@ static const struct {
     {"pause", 3, inject_pause},
     {"force-leave", 1, inject_force_leave},
     {"step-down", 1, inject_step_down},
+    {"raise-term", 1, inject_raise_term},
     {"key-rotation", 1, inject_key_rotation},
     {"partition", 2, inject_partition},
     {"one-way-partition", 1, inject_one_way_partition},

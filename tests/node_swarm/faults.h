@@ -4,7 +4,7 @@
 
 #include "basics.h"
 
-enum { FAULT_KIND_COUNT = 28 };
+enum { FAULT_KIND_COUNT = 29 };
 
 const char *fault_name(unsigned kind);
 

@@ -25,6 +25,7 @@ static void draw_machines(struct plan *plan, struct draw *draw) {
         machine->role = draw_chance(draw, receiver_percent) ? ROLE_RECEIVER : other_role;
         machine->is_candidate = (first_candidate + i) % plan->machine_count < plan->candidate_count;
         machine->wants_moves = draw_chance(draw, 50);
+        machine->store_within_us = SELKIE_MS(DRAW_ONE_OF(draw, 0, 0, 10, 400));
         machine->confirm_within_us = machine->role == ROLE_RECEIVER ? SELKIE_MS(DRAW_ONE_OF(draw, 0, 5, 300, 2000)) : 0;
     }
 }
@@ -86,6 +87,9 @@ static void print_machine(const struct machine_plan *machine, unsigned index) {
     static const char *const roles[] = {"takes messages", "takes no messages", "agent"};
     printf("  %c: %s%s%s", 'a' + index, roles[machine->role], machine->is_candidate ? ", candidate" : "",
            machine->wants_moves ? ", wants moves" : "");
+    if (machine->store_within_us != 0) {
+        printf(", stores within %.3f s", seconds(machine->store_within_us));
+    }
     if (machine->confirm_within_us != 0) {
         printf(", confirms within %.3f s", seconds(machine->confirm_within_us));
     }

@@ -19,6 +19,7 @@ struct machine_plan {
     enum role role;
     bool is_candidate;
     bool wants_moves;
+    uint64_t store_within_us;   /* 0: a snapshot is on disk when host.store returns */
     uint64_t confirm_within_us; /* 0: a message is handled when host.message returns */
 };
 

@@ -56,13 +56,38 @@ static void draw_random(void *ctx, void *bytes, size_t size) {
     fill_random(&process->world->host_draw, bytes, size);
 }
 
+static void write_snapshot(struct world *world, struct machine *machine) {
+    snapshot_set(&machine->snapshot, machine->unwritten.bytes, machine->unwritten.size);
+    if (draw_chance(&world->host_draw, 20)) {
+        snapshot_set(&machine->backup, machine->unwritten.bytes, machine->unwritten.size);
+    }
+}
+
+/* A process that ends first loses the snapshot, which the node has to allow for. */
+static void finish_store(struct world *world, const struct action *action) {
+    struct process *process = action->process;
+    if (process_is_responsive(process)) {
+        write_snapshot(world, process->machine);
+        process->is_storing = false;
+        selkie_node_stored(process->node);
+        process_after_call(process);
+    } else if (process->node != NULL) {
+        world_schedule(world, process->paused_until_us, *action);
+    }
+}
+
 static void store_snapshot(void *ctx, const void *bytes, size_t size) {
     struct process *process = ctx;
-    struct machine *machine = process->machine;
+    struct world *world = process->world;
+    uint64_t within_us = process->machine->plan->store_within_us;
     process->notifications++;
-    snapshot_set(&machine->snapshot, bytes, size);
-    if (draw_chance(&process->world->host_draw, 20)) {
-        snapshot_set(&machine->backup, bytes, size);
+    snapshot_set(&process->machine->unwritten, bytes, size);
+    if (within_us == 0) {
+        write_snapshot(world, process->machine);
+    } else if (!process->is_storing) {
+        process->is_storing = true;
+        world_schedule(world, world->now_us + draw_between(&world->host_draw, 1, within_us),
+                       (struct action){.run = finish_store, .process = process});
     }
 }
 
@@ -126,6 +151,7 @@ static struct selkie_host host_of(struct process *process) {
                                 .look_up = resolve_seed,
                                 .random = draw_random,
                                 .store = store_snapshot,
+                                .confirms_stores = plan->store_within_us != 0,
                                 .log = write_log,
                                 .changed = on_changed,
                                 .wants_moves = plan->wants_moves,

@@ -21,6 +21,7 @@ struct process {
     uint64_t paused_until_us;
     unsigned buffered_datagrams;
     uint64_t wake_at_local_us;
+    bool is_storing;
 
     /* What the node did to its host, for the check of replays. */
     uint64_t notifications, datagrams_sent, bytes_sent;

@@ -136,6 +136,7 @@ void world_free(struct world *world) {
     for (unsigned i = 0; i < world->plan->machine_count; i++) {
         free(world->machines[i].snapshot.bytes);
         free(world->machines[i].backup.bytes);
+        free(world->machines[i].unwritten.bytes);
     }
     free(world->actions);
     free(world->messages.items);

@@ -36,7 +36,8 @@ struct machine {
     struct clock clock;
     int64_t wall_clock_error_ms;
 
-    struct snapshot snapshot, backup; /* the latest that host.store got, and an older one */
+    struct snapshot snapshot, backup; /* the latest one on disk, and an older one */
+    struct snapshot unwritten;        /* the latest one that host.store got */
     uint32_t keys[2];                 /* the numbers of its keys; the first one encrypts */
     unsigned key_count;
 
