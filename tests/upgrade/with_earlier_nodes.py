@@ -37,6 +37,9 @@ class MixedCluster(unittest.TestCase):
     def test_events_queries_and_messages_arrive(self):
         self.run_seeds("mixed_nodes", range(1, 21))
 
+    def test_messages_keep_their_guarantees_under_faults(self):
+        self.run_seeds("mixed_messages", range(1, 101))
+
     def test_there_is_a_leader_apart_from_handovers(self):
         gaps = [int(gap) for gap in re.findall(r"handover (\d+) ms", self.run_seeds("mixed_leader", range(1, 201)))]
         print(f"{len(gaps)} handovers: median {statistics.median(gaps)} ms, longest {max(gaps)} ms")

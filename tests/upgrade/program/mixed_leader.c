@@ -2,8 +2,7 @@
  *
  * The seed chooses the number of candidates, the quorum, the delay and the order of the restarts. A restart of the
  * leader must lead to a short handover, and a restart of another member must not disturb the leader. At each mix of
- * versions the leader also crashes, or the network is partitioned; then all must agree on a leader again. The
- * previous version can have two leaders during such faults, so only restarts are checked for that. */
+ * versions the leader also crashes, or the network is partitioned; then all must agree on a leader again. */
 #include "versions.h"
 
 #include <stdio.h>
@@ -17,7 +16,6 @@ enum { MEMBERS = 6, NOBODY = MEMBERS };
 
 static unsigned candidates;
 static uint32_t quorum;
-static uint64_t random_state;
 
 /* What observe() has seen since the last reset. */
 static struct observation {
@@ -26,11 +24,6 @@ static struct observation {
     unsigned changes;
     uint64_t leaderless_us;
 } seen;
-
-static unsigned draw(unsigned bound) {
-    random_state = random_state * UINT64_C(6364136223846793005) + UINT64_C(1442695040888963407);
-    return (unsigned)(random_state >> 33) % bound;
-}
 
 static bool leader_in_view_of(unsigned member, struct selkie_node_leader *leader) {
     return network.members[member].node != NULL && selkie_node_leader(network.members[member].node, leader);
@@ -78,7 +71,7 @@ static void restart(unsigned member, enum version version) {
         observe(STEP_US);
     }
     network_crash(&network, member);
-    observe(SELKIE_MS(draw(3000)));
+    observe(SELKIE_MS(versions_draw(3000)));
     start(member, version);
     observe(RESTART_PAUSE_US);
     must_agree_on_leader();
@@ -90,17 +83,30 @@ static void restart(unsigned member, enum version version) {
     must(seen.changes == 1 && seen.leaderless_us <= HANDOVER_MAX_US, "the handover was slow, or had several terms");
 }
 
+/* Lets time pass during or after a fault. Candidates of the previous version can lead side by side then. */
+static void recover(void) {
+    bool is_guaranteed = quorum != 0;
+    for (unsigned i = 0; i < candidates; i++) {
+        is_guaranteed = is_guaranteed && versions_of(i) == CURRENT;
+    }
+    if (is_guaranteed) {
+        observe(RECOVERY_US);
+    } else {
+        network_run(&network, RECOVERY_US);
+    }
+}
+
 static void crash_leader(void) {
     unsigned crashed = seen.leader;
     network_crash(&network, crashed);
-    network_run(&network, RECOVERY_US);
+    recover();
     must_agree_on_leader();
     start(crashed, versions_of(crashed));
 }
 
 static void partition(void) {
-    network.partition = 1 + draw(candidates - 1);
-    network_run(&network, RECOVERY_US);
+    network.partition = 1 + versions_draw(candidates - 1);
+    recover();
     if (quorum != 0) {
         seen.leaderless_us = 0;
         observe(SELKIE_S(1));
@@ -111,14 +117,14 @@ static void partition(void) {
 
 static void change_all_to(enum version version) {
     for (unsigned changed = 0; changed < MEMBERS; changed++) {
-        unsigned member = draw(3) == 0 ? seen.leader : draw(MEMBERS);
+        unsigned member = versions_draw(3) == 0 ? seen.leader : versions_draw(MEMBERS);
         while (versions_of(member) == version) {
-            member = draw(MEMBERS);
+            member = versions_draw(MEMBERS);
         }
         restart(member, version);
-        if (draw(2) == 0) {
-            (draw(2) == 0 ? crash_leader : partition)();
-            network_run(&network, RECOVERY_US);
+        if (versions_draw(2) == 0) {
+            (versions_draw(2) == 0 ? crash_leader : partition)();
+            recover();
             must_agree_on_leader();
         }
     }
@@ -126,16 +132,15 @@ static void change_all_to(enum version version) {
 
 int main(int argc, char **argv) {
     versions_init(argc, argv);
-    random_state = seed;
     network_begin(&network, MEMBERS, seed);
-    network.delay_us = draw(2) == 0 ? 500 : SELKIE_MS(10);
-    candidates = draw(3) == 0 ? 5 : 3;
-    quorum = draw(3) == 0 ? 0 : candidates / 2 + 1;
+    network.delay_us = versions_draw(2) == 0 ? 500 : SELKIE_MS(10);
+    candidates = versions_draw(3) == 0 ? 5 : 3;
+    quorum = versions_draw(3) == 0 ? 0 : candidates / 2 + 1;
     seen.leader = NOBODY;
     for (unsigned i = 0; i < MEMBERS; i++) {
         start(i, PREVIOUS);
     }
-    network_run(&network, RECOVERY_US);
+    recover();
     must_agree_on_leader();
     change_all_to(CURRENT);
     change_all_to(PREVIOUS);

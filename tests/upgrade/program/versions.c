@@ -19,6 +19,8 @@
     X(int, send_query, (selkie_node * node, const struct selkie_node_query *query, uint64_t *number),                  \
       (node, query, number))                                                                                           \
     X(int, answer, (selkie_node * node, uint64_t query, const void *bytes, size_t size), (node, query, bytes, size))   \
+    X(int, send, (selkie_node * node, const struct selkie_inet *to, const struct selkie_node_message *message),        \
+      (node, to, message))                                                                                             \
     X(int, send_to_all, (selkie_node * node, const struct selkie_node_message *message), (node, message))              \
     X(int, send_to_owner,                                                                                              \
       (selkie_node * node, const void *key, size_t size, const char *among,                                            \
@@ -57,6 +59,7 @@ struct network network;
 uint64_t seed = 1;
 
 static enum version versions[VERSIONS_MEMBERS_MAX];
+static uint64_t random_state;
 static unsigned starting; /* the member whose node is being created */
 
 void must(bool holds, const char *complaint) {
@@ -69,6 +72,11 @@ void must(bool holds, const char *complaint) {
     }
     printf(": %s\n", complaint);
     exit(1);
+}
+
+unsigned versions_draw(unsigned bound) {
+    random_state = random_state * UINT64_C(6364136223846793005) + UINT64_C(1442695040888963407);
+    return (unsigned)(random_state >> 33) % bound;
 }
 
 static const struct library *library_of(const selkie_node *node) {
@@ -107,7 +115,7 @@ void versions_init(int argc, char **argv) {
 #define LOAD(type, name, parameters, arguments)                                                                        \
     *(void **)&libraries[PREVIOUS].name = find_function(library, "selkie_node_" #name);
     ALL_CALLS(LOAD)
-    seed = argc > 2 ? strtoull(argv[2], NULL, 10) : 1;
+    random_state = seed = argc > 2 ? strtoull(argv[2], NULL, 10) : 1;
 }
 
 void versions_start(unsigned member, enum version version) {

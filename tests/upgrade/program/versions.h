@@ -26,6 +26,9 @@ void versions_stop(unsigned member);
 /* Returns the version that a member was last started with. */
 enum version versions_of(unsigned member);
 
+/* Returns a number below `bound` that follows from the seed. */
+unsigned versions_draw(unsigned bound);
+
 /* Exits with a report unless `holds` is true. */
 void must(bool holds, const char *complaint);
 
