@@ -611,7 +611,8 @@ void outbox_hear(selkie_node *node, const unsigned char *payload, size_t size) {
 
 /* ---- The deadline ---- */
 
-/* No report came for long. One part is enough to get one. */
+/* No report came for long. One part is enough to get one. It is the oldest, even if the congestion window is full,
+ * because the receiver may have no memory for later ones. */
 static void ask(selkie_node *node, struct outbox *outbox) {
     uint64_t number = outbox->arrived + 1;
     if (outbox->on_way == 0) {
@@ -619,11 +620,15 @@ static void ask(selkie_node *node, struct outbox *outbox) {
         send_question(node, outbox);
         return;
     }
-    while (part_at(outbox, number)->state != PART_ON_WAY) {
+    while (part_at(outbox, number)->state == PART_CAME) {
         number++;
     }
     pace_time_out(&outbox->pace);
-    outbox->on_way--;
+    if (part_at(outbox, number)->state == PART_LOST) {
+        outbox->lost--;
+    } else {
+        outbox->on_way--;
+    }
     send_again(node, outbox, number);
     if (stall_wants_probe(&outbox->stall)) {
         send_question(node, outbox);

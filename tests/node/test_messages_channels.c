@@ -433,6 +433,38 @@ static void a_slow_receiver_never_times_out(void **state) {
     ledger_free();
 }
 
+static unsigned gap_transmissions;
+
+/* Segment 2 is lost once. Until it arrives, the receiver has no memory for more than two later ones: it answers them as
+ * it answers probes. */
+static bool lose_one_and_discard_later_ones(struct network *network, struct datagram *datagram) {
+    unsigned char *number = datagram->bytes + SELKIE_CLUSTER_PREFIX + PART_HEAD_V4 - 4 - 8;
+    (void)network;
+    if (!ledger_is_payload(datagram, PAYLOAD_PART)) {
+        return true;
+    }
+    if (*number == 2) {
+        return ++gap_transmissions > 1;
+    }
+    if (*number > 4 && gap_transmissions < 2) {
+        *number = 0;
+        datagram->size = SELKIE_CLUSTER_PREFIX + PART_HEAD_V4;
+    }
+    return true;
+}
+
+/* Rules: P34.23 */
+static void the_oldest_segment_is_retransmitted_although_later_ones_fill_the_window(void **state) {
+    (void)state;
+    form(2);
+    gap_transmissions = 0;
+    ledger.network.on_datagram = lose_one_and_discard_later_ones;
+    send_one(1, 60000);
+    ledger_run(SELKIE_S(5));
+    assert_string_equal(ledger_received(1), "1");
+    ledger_free();
+}
+
 /* Rules: P34.21 */
 static void a_pause_of_the_sender_counts_only_before_the_first_ack(void **state) {
     (void)state;
@@ -500,6 +532,7 @@ int main(void) {
         cmocka_unit_test(options_for_messages_are_checked),
         cmocka_unit_test(the_timeout_can_be_switched_off),
         cmocka_unit_test(a_slow_receiver_never_times_out),
+        cmocka_unit_test(the_oldest_segment_is_retransmitted_although_later_ones_fill_the_window),
         cmocka_unit_test(a_pause_of_the_sender_counts_only_before_the_first_ack),
         cmocka_unit_test(an_idle_channel_is_silent_and_ends_while_others_are_busy),
     };
