@@ -135,7 +135,7 @@ class Message(News):
 @dataclasses.dataclass(frozen=True)
 class Lost(News):
     """A message of this member was not confirmed, and is not sent again. `error.name` says why: "MEMBER_DOWN",
-    "TIMEOUT", "DELIVERY_LIMIT" and more, which selkie/node.h explains. The receiver may have handled it all the same."""
+    "TIMEOUT", "DELIVERY_LIMIT" and more, which selkie/node.h explains. It may have been handled all the same."""
 
     name: str
     payload: bytes
