@@ -28,11 +28,15 @@ static bool reserve_slot(selkie_node *node, uint32_t slot) {
         return true;
     }
     uint32_t capacity = 2 * slot + CAPACITY_MIN;
-    uint8_t *verdicts = node->allocator.resize(node->allocator.ctx, round->verdicts, round->capacity, capacity);
+    uint8_t *verdicts = node_allocate(node, capacity);
     if (verdicts == NULL) {
         problem_report(node, PROBLEM_MEMORY, NULL, "a vote is not counted");
         return false;
     }
+    if (round->capacity > 0) {
+        memcpy(verdicts, round->verdicts, round->capacity);
+    }
+    round_free(node);
     memset(verdicts + round->capacity, VERDICT_NONE, capacity - round->capacity);
     round->verdicts = verdicts;
     round->capacity = capacity;

@@ -4,6 +4,8 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
 
 #include <cmocka.h>
 
@@ -61,8 +63,18 @@ void election_start(unsigned member) {
     assert_int_equal(selkie_node_set_can_lead(election_node(member), true, elected.quorum), 0);
 }
 
+/* An allocator only has to allocate and free. It need not resize, or clear what it gives. */
+static void *allocate_or_free(void *ctx, void *memory, size_t old_size, size_t new_size) {
+    (void)ctx, (void)old_size;
+    assert_true((memory == NULL) != (new_size == 0));
+    free(memory);
+    return new_size > 0 ? memset(malloc(new_size), 0xa5, new_size) : NULL;
+}
+
 void election_form(unsigned members, uint32_t quorum, uint64_t seed) {
     network_begin(&cluster, members, seed);
+    static const struct selkie_allocator strict = {.struct_size = sizeof strict, .resize = allocate_or_free};
+    cluster.options.allocator = &strict;
     cluster.on_leader = check_notification;
     elected = (struct election_record){.quorum = quorum};
     for (unsigned i = 0; i < members; i++) {

@@ -5,7 +5,7 @@
 
 #include "common/network.h"
 
-enum { ELECTION_MEMBERS_MAX = 20, NOBODY = -1 };
+enum { ELECTION_MEMBERS_MAX = 60, NOBODY = -1 };
 
 struct election_record {
     uint32_t quorum;

@@ -51,6 +51,12 @@ static void a_member_that_is_alone_waits_for_its_seeds(void **state) {
     network_end(&cluster);
 }
 
+static void many_voters_elect_a_leader(void **state) {
+    (void)state;
+    assert_stays(election_settle(ELECTION_MEMBERS_MAX, ELECTION_MEMBERS_MAX, 1), SELKIE_S(10));
+    network_end(&cluster);
+}
+
 static void the_next_member_leads_after_a_crash(void **state) {
     (void)state;
     unsigned leader = election_settle(5, 3, 2);
@@ -344,6 +350,7 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_first_in_the_order_leads),
         cmocka_unit_test(a_member_that_is_alone_waits_for_its_seeds),
+        cmocka_unit_test(many_voters_elect_a_leader),
         cmocka_unit_test(the_next_member_leads_after_a_crash),
         cmocka_unit_test(changes_of_tags_and_services_leave_the_leader_alone),
         cmocka_unit_test(tags_cannot_displace_the_term),
