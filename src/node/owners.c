@@ -58,19 +58,26 @@ static unsigned weight_of(const struct selkie_node_member *member) {
     return weight < WEIGHT_MAX ? (unsigned)weight : WEIGHT_MAX;
 }
 
-/* A member whose data has not arrived yet is most likely an agent. */
-static bool runs_jobs(const selkie_node *node, const struct selkie_node_member *member) {
-    size_t size = node->tags.size;
-    const void *data = member->is_self ? node->tags.data : selkie_member_data(node->engine, &member->address, &size);
-    return data != NULL ? tags_run_jobs(data, size)
-                        : peers_take_messages(node, &member->address); /* true: it is on its way */
+/* The flags come from the same bytes as the name and tags in the member list, which may be remembered from before a failure
+ * or a restart. So members with the same list find the same owners. A member of which nothing is known yet is assumed to
+ * have the flag. */
+static bool has_flag(const selkie_node *node, const struct selkie_node_member *member,
+                     bool (*test)(const void *data, size_t size)) {
+    struct selkie_member found;
+    if (member->is_self) {
+        return test(node->tags.data, node->tags.size);
+    }
+    size_t size = 0;
+    const void *data = selkie_find(node->engine, &member->address, &found) ? contacts_data(node, &found, &size) : NULL;
+    return data == NULL || test(data, size);
 }
 
 /* Returns its weight, or 0 if it cannot own the key. */
 static unsigned share_of(const selkie_node *node, const struct selkie_node_member *member,
                          const struct search *search) {
     bool is_live = member->status == SELKIE_MEMBER_ALIVE || member->status == SELKIE_MEMBER_SUSPECT;
-    bool can_own = is_live && is_among(member, search->among) && (!search->is_job || runs_jobs(node, member));
+    bool can_own =
+        is_live && is_among(member, search->among) && (!search->is_job || has_flag(node, member, tags_run_jobs));
     return can_own ? weight_of(member) : 0;
 }
 
@@ -127,7 +134,7 @@ static size_t find(const selkie_node *node, const struct search *search, struct 
         if (weight > 0) {
             const struct candidate candidate = {.address = member.address,
                                                 .takes_messages =
-                                                    !search->is_job && peers_take_messages(node, &member.address),
+                                                    !search->is_job && has_flag(node, &member, tags_take_messages),
                                                 .score = score_of(hash, &member.address, weight)};
             insert(owners, &count, most, &candidate);
             *alive += member.status == SELKIE_MEMBER_ALIVE;
@@ -151,7 +158,7 @@ bool owners_find(const selkie_node *node, const void *key, size_t key_size, cons
     const struct search search = {key, key_size, among, false};
     struct candidate first;
     size_t alive;
-    bool found = find(node, &search, &first, 1, &alive) == 1 && first.takes_messages;
+    bool found = find(node, &search, &first, 1, &alive) == 1 && peers_take_messages(node, &first.address);
     if (found) {
         *owner = first.address;
     }

@@ -1,5 +1,6 @@
 """`selkie run --one`: a job in the crontab of all machines runs on one of them."""
 
+import os
 import signal
 import subprocess
 import unittest
@@ -127,6 +128,25 @@ class Takeover(unittest.TestCase):
     @staticmethod
     def alive(agent):
         return agent.json("info")["members"]["alive"]
+
+
+PROGRAM = os.path.join(os.environ["SELKIE_BUILD_DIR"], "examples", "member")
+
+
+@unittest.skipUnless(os.path.exists(PROGRAM), "built without the examples")
+class WithProgram(unittest.TestCase):
+    def test_a_program_in_the_cluster_owns_no_job(self):
+        agents = self.enterContext(_agents.Agents())
+        key = agents.folder / "key"
+        key.write_text(_selkie.run("keygen")[1])
+        key.chmod(0o600)
+        agent = agents.start("--key", key)
+        program = subprocess.Popen([PROGRAM, key, "127.0.0.1:0", agent.address], stdout=subprocess.DEVNULL)
+        self.addCleanup(program.wait)
+        self.addCleanup(program.kill)
+        agent.until_prints("2 members are alive", "wait", "--members", "2")  # and they agree, also on their data
+        for job in range(20):
+            self.assertEqual(agent.run("run", "--one", f"job {job}", "--", "echo", "done"), (0, "done\n", ""))
 
 
 if __name__ == "__main__":

@@ -9,6 +9,8 @@
 
 #include <cmocka.h>
 
+#include "selkie/codec.h"
+
 static struct network network;
 
 static void ignore(struct member *member, const struct selkie_node_message *message) {
@@ -146,6 +148,24 @@ static void only_members_that_run_jobs_own_them(void **state) {
 }
 
 /* Rules: P35.4 */
+static bool drop_member_data(struct network *from, struct datagram *datagram) {
+    (void)from;
+    return datagram->bytes[SELKIE_CLUSTER_PREFIX] != SELKIE_MEMBER_DATA;
+}
+
+/* Rules: P35.8 */
+static void a_program_that_returns_owns_no_job_while_its_data_is_missing(void **state) {
+    (void)state;
+    form(3, 6);
+    network.partition = 1;
+    network_run(&network, SELKIE_S(30));
+    network.on_datagram = drop_member_data;
+    network.partition = 0;
+    assert_true(network_until_agreed(&network, SELKIE_S(60)) <= SELKIE_S(60));
+    check_job(NULL, "", 0);
+    network_end(&network);
+}
+
 static void a_suspect_member_keeps_its_keys_until_it_fails(void **state) {
     bool was_suspect = false;
     (void)state;
@@ -167,6 +187,7 @@ int main(void) {
         cmocka_unit_test(owners_are_among_those_with_a_tag_or_service),
         cmocka_unit_test(members_that_take_no_messages_come_last),
         cmocka_unit_test(only_members_that_run_jobs_own_them),
+        cmocka_unit_test(a_program_that_returns_owns_no_job_while_its_data_is_missing),
         cmocka_unit_test(a_suspect_member_keeps_its_keys_until_it_fails),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
