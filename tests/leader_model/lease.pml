@@ -1,0 +1,209 @@
+/* A model of leader election for the model checker spin: section 36 of docs/protocol.md with three voters and a quorum of 2.
+ * test_lease.py checks it, and checks that it fails without each of its safety rules.
+ *
+ * It assumes nothing about membership: any voter may begin a campaign, end it or restart at any time, and may do nothing for
+ * any time. Each request that was ever sent can arrive at any later time and any number of times, or never. Pre-votes, turns
+ * and stale leaders only keep a member from acting, so they are left out. Time passes in ticks, equally for all; in the real
+ * protocol, the vote is longer than the lease to pay for clocks that drift. */
+#define VOTERS 3
+#define LEASE 2
+#ifdef SHORT_VOTE
+#define VOTE (LEASE - 1)
+#else
+#define VOTE LEASE
+#endif
+#ifndef CAMPAIGNS
+#define CAMPAIGNS 2
+#endif
+#ifndef RESTARTS
+#define RESTARTS 2
+#endif
+
+#define UNUSED 0
+#define CANDIDATE 1
+#define LEADER 2
+#define ENDED 3
+
+/* By campaign. The index 0 stands for none. */
+byte role[CAMPAIGNS + 1], owner[CAMPAIGNS + 1], term[CAMPAIGNS + 1];
+bit has_won[CAMPAIGNS + 1];
+byte round_left[CAMPAIGNS + 1]; /* of a lease that would count from the start of the open round */
+bit granted[CAMPAIGNS + 1];     /* another voter's reply to that round is on its way */
+byte lease[CAMPAIGNS + 1];
+
+/* By voter. */
+byte bound_to[VOTERS], vote_left[VOTERS], floor[VOTERS], quarantine[VOTERS];
+
+byte campaigns, restarts, latest_led_term, highest_used_term, k;
+
+/* ---- The voter ---- */
+
+#ifdef SHARED_VOTES
+#define MAY_SUPPORT(v, c) (quarantine[v] == 0)
+#else
+#define MAY_SUPPORT(v, c) (quarantine[v] == 0 && (vote_left[v] == 0 || bound_to[v] == c)) /* P36.4, P36.5 */
+#endif
+
+#ifdef NO_FLOOR
+#define MAY_VOTE(v, c) MAY_SUPPORT(v, c)
+#else
+#define MAY_VOTE(v, c) (MAY_SUPPORT(v, c) && (term[c] > floor[v] || bound_to[v] == c)) /* P36.6 */
+#endif
+
+#ifdef RELEASE_ANY
+#define IS_RELEASED_BY(v, c) (role[c] == ENDED)
+#else
+#define IS_RELEASED_BY(v, c) (role[c] == ENDED && bound_to[v] == c) /* P36.9, P36.24 */
+#endif
+
+#define MAX(a, b) (a > b -> a : b)
+
+inline bind(v, c) {
+    bound_to[v] = c;
+    vote_left[v] = VOTE;
+    floor[v] = MAX(floor[v], term[c])
+}
+
+/* A request counts for the open round only if it is of that round's type (P36.18). */
+inline grant(v, c, role_of_request) {
+    bind(v, c);
+    granted[c] = granted[c] || (role[c] == role_of_request && round_left[c] > 0 && owner[c] != v)
+}
+
+/* ---- The candidate and the leader ---- */
+
+#define IS_ACTIVE(c) (role[c] == CANDIDATE || role[c] == LEADER)
+
+inline end_campaign(c) {
+    role[c] = ENDED;
+    owner[c] = 0;
+    round_left[c] = 0;
+    granted[c] = 0;
+    lease[c] = 0
+}
+
+inline begin_campaign(v, t) {
+    campaigns++;
+    role[campaigns] = CANDIDATE;
+    owner[campaigns] = v;
+    term[campaigns] = t;
+    highest_used_term = MAX(highest_used_term, t)
+}
+
+inline start_round(c) {
+    bind(owner[c], c);
+    round_left[c] = LEASE;
+    granted[c] = 0
+}
+
+inline count_quorum(c) {
+#ifdef LEASE_FROM_REPLY
+    lease[c] = LEASE;
+#else
+    lease[c] = round_left[c]; /* P36.21 */
+#endif
+    round_left[c] = 0;
+    granted[c] = 0;
+    role[c] = LEADER;
+    for (k : 1 .. CAMPAIGNS) {
+        assert(k == c || lease[k] == 0) /* leases never overlap */
+    }
+    k = 0;
+#ifndef ONLY_LEASES
+    assert(term[c] > latest_led_term || (has_won[c] && term[c] == latest_led_term)); /* terms rise */
+#endif
+#ifdef NEVER_A_SECOND_LEADER
+    assert(latest_led_term == 0 || has_won[c]); /* must fail, or the model would prove nothing */
+#endif
+    has_won[c] = 1;
+    latest_led_term = term[c]
+}
+
+inline restart(v) {
+    restarts++;
+    for (k : 1 .. CAMPAIGNS) {
+        if
+        :: IS_ACTIVE(k) && owner[k] == v -> end_campaign(k)
+        :: else
+        fi
+    }
+    k = 0;
+    bound_to[v] = 0;
+    vote_left[v] = 0;
+#if defined(RIGHT_WALL_CLOCKS)
+    floor[v] = highest_used_term; /* P36.12: the time of the start is later than any term */
+#elif defined(NO_SNAPSHOTS)
+    floor[v] = 0;
+#endif
+#ifndef NO_QUARANTINE
+    quarantine[v] = VOTE /* P36.4 */
+#endif
+}
+
+/* ---- Time ---- */
+
+#define COUNT_DOWN(timer) timer = (timer > 0 -> timer - 1 : 0)
+
+inline tick() {
+    for (k : 0 .. VOTERS - 1) {
+        COUNT_DOWN(vote_left[k]);
+        COUNT_DOWN(quarantine[k])
+    }
+    for (k : 1 .. CAMPAIGNS) {
+        COUNT_DOWN(round_left[k]);
+        granted[k] = granted[k] && round_left[k] > 0;
+        COUNT_DOWN(lease[k]);
+#ifndef LEASE_RESUMES
+        if
+        :: role[k] == LEADER && lease[k] == 0 -> end_campaign(k) /* P36.22 */
+        :: else
+        fi
+#endif
+    }
+    k = 0
+}
+
+/* ---- All that can happen ---- */
+
+/* The first campaign belongs to voter 0, because the voters are alike. */
+#define MAY_BEGIN(v, t) (campaigns < CAMPAIGNS && (campaigns > 0 || v == 0) && t > floor[v])
+
+proctype voter(byte v) {
+end:
+    do
+    :: d_step { MAY_BEGIN(v, 1) -> begin_campaign(v, 1) }
+    :: d_step { MAY_BEGIN(v, 2) -> begin_campaign(v, 2) }
+    :: d_step { MAY_BEGIN(v, CAMPAIGNS) -> begin_campaign(v, CAMPAIGNS) }
+    :: d_step { restarts < RESTARTS -> restart(v) }
+    od
+}
+
+#define REQUESTS_TO(v)                                                                                                 \
+    :: d_step { role[c] != UNUSED && MAY_VOTE(v, c) -> grant(v, c, CANDIDATE) }                                        \
+    :: d_step { has_won[c] && MAY_SUPPORT(v, c) -> grant(v, c, LEADER) } /* P36.8 */                                   \
+    :: d_step { IS_RELEASED_BY(v, c) -> vote_left[v] = 0 }
+
+proctype campaign(byte c) {
+end:
+    do
+    :: d_step { role[c] == CANDIDATE && MAY_VOTE(owner[c], c) -> start_round(c) }
+    :: d_step { role[c] == LEADER && MAY_SUPPORT(owner[c], c) -> start_round(c) }
+    :: d_step { granted[c] -> count_quorum(c) }
+    :: d_step { IS_ACTIVE(c) -> end_campaign(c) }
+    REQUESTS_TO(0)
+    REQUESTS_TO(1)
+    REQUESTS_TO(2)
+    od
+}
+
+init {
+    atomic {
+        for (k : 0 .. VOTERS - 1) { run voter(k) }
+        for (k : 1 .. CAMPAIGNS) { run campaign(k) }
+        k = 0
+    }
+end:
+    do
+    :: d_step { tick(); skip }
+    od
+}
