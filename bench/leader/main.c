@@ -120,6 +120,11 @@ static uint64_t crash(struct cluster *cluster) {
     return wait_for_next(cluster, leader);
 }
 
+/* The machine still runs, and refuses packets. */
+static uint64_t kill_process(struct cluster *cluster) {
+    return crash(cluster);
+}
+
 static uint64_t leave(struct cluster *cluster) {
     uint32_t leader = find_leader(cluster);
     selkie_sim_leave(cluster->sim, leader);
@@ -221,6 +226,7 @@ struct scenario {
 
 static const struct scenario scenarios[] = {
     {"the leader's machine dies", true, NULL, crash},
+    {"the leader's process is killed", true, NULL, kill_process},
     {"the leader leaves", true, NULL, leave},
     {"the leader restarts after 400 ms", true, NULL, restart},
     {"the leader pauses for 5 s", true, NULL, pause_shortly},
@@ -260,7 +266,8 @@ static void measure(const struct scenario *scenario, uint32_t size, uint64_t see
     static struct cluster cluster;
     struct selkie_sim_nodes nodes = {.struct_size = sizeof nodes, .ctx = &cluster, .start = start, .stop = stop};
     cluster = (struct cluster){.size = size, .quorum = scenario->has_quorum ? size / 2 + 1 : 0};
-    selkie_sim *sim = cluster.sim = selkie_sim_new_nodes(SELKIE_SIM_OPTIONS(.members = size, .seed = seed), &nodes);
+    selkie_sim *sim = cluster.sim = selkie_sim_new_nodes(
+        SELKIE_SIM_OPTIONS(.members = size, .seed = seed, .refuses = scenario->run == kill_process), &nodes);
     selkie_sim_loss(sim, SELKIE_SIM_PERCENT(loss));
     demand(selkie_sim_form(sim) != SELKIE_SIM_NEVER, "the cluster does not form");
     demand(selkie_sim_until(sim, has_leader, &cluster, SELKIE_S(60)) != SELKIE_SIM_NEVER, "nobody leads");
