@@ -249,10 +249,11 @@ static const struct setting service_settings[] = {
     SETTING_END};
 
 static const struct setting leader_settings[] = {
-    {"lead", NULL, "this member can lead the cluster; one of those that can does", SWITCH(lead)},
+    {"lead", NULL, "this member can lead the cluster, and votes in leader elections", SWITCH(lead)},
     {"quorum", "N",
-     "lead only while N members that can lead are alive, with this one: more than half of them, and everywhere the "
-     "same (any number)",
+     "lead only with the votes of N members, including this one: more than half of the members with --lead, and the "
+     "same "
+     "number on all of them",
      SETTING_FIELD(struct agent_options, quorum, SETTING_COUNT, 1, QUORUM_MOST)},
     SETTING_END};
 

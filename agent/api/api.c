@@ -35,6 +35,7 @@ static const struct route routes[] = {
     {"GET", "/v1/reachability", get_reachability, NEEDS_MEMBERS, TAKES_QUERY, FOR_READERS},
     {"GET", "/v1/views", get_views, NEEDS_MEMBERS, TAKES_NOTHING, FOR_READERS},
     {"POST", "/v1/force-leave", post_force_leave, NEEDS_LITTLE, TAKES_BODY, FOR_OWNER},
+    {"POST", "/v1/raise-term", post_raise_term, NEEDS_LITTLE, TAKES_BODY, FOR_OWNER},
     {"POST", "/v1/event", post_event, NEEDS_LITTLE, TAKES_BODY, FOR_OWNER},
     {"POST", "/v1/query", post_query, NEEDS_LITTLE, TAKES_BODY, FOR_OWNER},
     {"POST", "/v1/monitor", post_monitor, NEEDS_HISTORY, TAKES_BODY, FOR_OWNER},

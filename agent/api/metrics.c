@@ -83,13 +83,17 @@ static void print_dns(FILE *out, const struct dns *dns) {
 }
 
 /* Only an agent that leads counts itself, so that the sum tells how many leaders there are. */
-static void print_leader(FILE *out, const selkie_node *node) {
+static void print_leader(FILE *out, const struct agent *agent) {
+    const selkie_node *node = agent->member.node;
     struct selkie_node_leader leader = {.term = 0};
     bool is_there = selkie_node_leader(node, &leader);
     print_number(out, "leader", "gauge", is_there && leader.is_self, "1 if this member leads the cluster");
     print_number(out, "leader_term", "gauge", leader.term, "the term of the leader that this member knows; 0: none");
     print_number(out, "leader_candidates", "gauge", selkie_node_leader_candidates(node),
                  "live members that can lead the cluster");
+    print_number(out, "leader_voters", "gauge", selkie_node_leader_voters(node),
+                 "members that can lead, including those that are suspect or have failed");
+    print_number(out, "leader_quorum", "gauge", agent->options.quorum, "the quorum of this member; 0: none is set");
 }
 
 static void print_agent(FILE *out, const struct agent *agent) {
@@ -119,7 +123,7 @@ static void print_all(FILE *out, const struct agent *agent) {
     print_members(out, node);
     print_seeds(out, agent);
     print_services(out, node);
-    print_leader(out, node);
+    print_leader(out, agent);
     print_agent(out, agent);
 }
 

@@ -32,6 +32,7 @@ void reachability_of_all_stop(struct agent *agent);
 void post_join(struct agent *agent, struct http_request *request);
 void post_leave(struct agent *agent, struct http_request *request);
 void post_force_leave(struct agent *agent, struct http_request *request);
+void post_raise_term(struct agent *agent, struct http_request *request);
 void post_event(struct agent *agent, struct http_request *request);
 void post_reload(struct agent *agent, struct http_request *request);
 void post_query(struct agent *agent, struct http_request *request);

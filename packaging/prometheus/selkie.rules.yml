@@ -81,8 +81,19 @@ groups:
         annotations:
           summary: 'the cluster has {{ $value }} leaders'
           description: >-
-            It is split: a network is down, or some agents have another key or cluster name. With the setting `quorum`, only
-            one part has a leader.
+            There is a network partition, or some agents have another key or cluster name. Set `quorum` to more than half of
+            the agents with `lead`, so that only one side has a leader.
+
+      # A voter that restarts at another address counts twice for some seconds.
+      - alert: SelkieQuorumTooSmall
+        expr: count by (job) (selkie_leader_quorum > 0 and 2 * selkie_leader_quorum <= selkie_leader_voters) > 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: 'the quorum of {{ $value }} agents is not a majority, so a network partition can cause two leaders'
+          description: >-
+            Set `quorum` to more than half of `selkie_leader_voters` on all agents with `lead`. If a failed voter is gone for
+            good, run `selkie force-leave` for it.
 
       - alert: SelkieMembersFlap
         expr: max by (job) (increase(selkie_members_flapped_total[1h])) > 3

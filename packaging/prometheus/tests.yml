@@ -54,6 +54,20 @@ tests:
         eval_time: 30m
         exp_samples: [{labels: '{alertname="SelkieTwoLeaders"}', value: 1}]
 
+  - name: three voters with a quorum of 2 are four for a moment, then for good, and then the quorum is raised
+    interval: 1m
+    input_series:
+      - {series: 'selkie_leader_voters{instance="a"}', values: 3x4 4 3x3 4x20}
+      - {series: 'selkie_leader_quorum{instance="a"}', values: 2x19 3x10}
+      - {series: 'selkie_leader_voters{instance="follower"}', values: 4x30}
+      - {series: 'selkie_leader_quorum{instance="follower"}', values: 0x30}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertstate="firing"}', eval_time: 6m}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples: [{labels: '{alertname="SelkieQuorumTooSmall"}', value: 1}]
+      - {expr: 'ALERTS{alertstate="firing"}', eval_time: 22m}
+
   # Prometheus asks the agents at different moments, so they never seem to agree. The leader changes all the time, and
   # shows at none of them or at two. One machine takes five minutes to boot.
   - name: a planned rolling restart

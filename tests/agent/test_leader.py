@@ -111,6 +111,46 @@ class Leader(Case):
         self.assertEqual((event["kind"], event["term"], event["member"]["name"]), ("leader", term, "m1"))
 
 
+class Terms(Case):
+    FAR = 4_000_000_000_000_000
+
+    def test_a_follower_raises_the_term_and_snapshots_keep_it(self):
+        flags = ("--lead", "--quorum", "2")
+        members = [self.start("m1", *flags, "--snapshot", self.folder / "m1.snapshot")]
+        members.append(self.start("m2", *flags, "--snapshot", self.folder / "m2.snapshot", join=members[0]))
+        members.append(self.start("follower", join=members[0]))
+        self.leader(members)
+        self.assertGreater(members[2].json("leader", "--raise-term", self.FAR)["leader"]["term"], self.FAR)
+        _, term = self.leader(members)
+        for member in members:
+            member.signal(signal.SIGKILL)
+            member.exit_code()
+        members = [self.start("m1", *flags, "--snapshot", self.folder / "m1.snapshot")]
+        members.append(self.start("m2", *flags, join=members[0]))
+        self.assertGreater(self.leader(members)[1], term)
+
+    def test_a_term_that_is_too_high_is_refused(self):
+        code, out, err = self.start("m1").run("leader", "--raise-term", 2**53)
+        self.assertEqual((code, out), (2, ""))
+        self.assertIn("--raise-term", err)
+
+    def test_a_snapshot_that_cannot_be_written_does_not_prevent_an_election(self):
+        (self.folder / "state").mkdir()
+        member = self.start("m1", "--lead", "--quorum", "1", "--snapshot", self.folder / "state" / "snapshot")
+        self.leader([member])
+        (self.folder / "state").rename(self.folder / "gone")
+        self.assertGreater(member.json("leader", "--raise-term", self.FAR)["leader"]["term"], self.FAR)
+        self.assertIn("cannot write the snapshot", member.text())
+
+    def test_a_quorum_that_is_no_majority_is_reported(self):
+        members = self.start_all(2, "--quorum", "1")
+        until(lambda: "the quorum is 1 and there are 2 voters; set it to 2" in members[0].text(), *members)
+        self.assertEqual(members[0].json("leader")["voters"], 2)
+        metrics = members[0].run("stats", "--prometheus")[1].splitlines()
+        self.assertIn("selkie_leader_quorum 1", metrics)
+        self.assertIn("selkie_leader_voters 2", metrics)
+
+
 class Settings(Case):
     def reload(self, member, *lines):
         (self.folder / "agent.conf").write_text("\n".join(lines))
