@@ -28,6 +28,7 @@ struct leader_history {
 
 void leader_on_notification(struct process *process, const struct selkie_node_leader *leader);
 
+/* selkie_node_raise_term has succeeded. */
 void leader_on_raised_term(struct process *process, uint64_t term);
 
 /* Checks a process after a call. A lease can only begin in a call, so this finds every overlap. */

@@ -46,6 +46,10 @@ static void *resize(void *ctx, void *memory, size_t old_size, size_t new_size) {
         free(memory);
         return NULL;
     }
+    if (memory != NULL || old_size != 0) {
+        violate(world, NODE_CONTRACT, NO_SUBJECTS, "%s asks its allocator to resize a block", process->name);
+        return NULL;
+    }
     if (world->now_us < process->machine->allocations_fail_until_us &&
         draw_chance(&world->host_draw, process->machine->allocation_failure_percent)) {
         count_situation(world, ALLOCATION_FAILED);

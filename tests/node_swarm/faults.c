@@ -8,8 +8,9 @@
 #include "workload.h"
 #include "world.h"
 
-/* The extreme rates of clocks. They differ by 3 %, which is the most that the leader's lease allows. */
-enum { CLOCK_RATE_MIN = 985000, CLOCK_RATE_MAX = 1014550 };
+/* The limits that section 36 of docs/protocol.md assumes: monotonic clocks run within 3 % of real time, and wall clocks
+ * count as right if they are within 3 s of each other. */
+enum { CLOCK_RATE_MIN = 970000, CLOCK_RATE_MAX = 1030000, WALL_CLOCK_TOLERANCE_MS = 1500 };
 
 /* A fault that is about to be injected. */
 struct fault {
@@ -230,7 +231,11 @@ static bool inject_raise_term(const struct fault *fault) {
     if (!can_be_called(process)) {
         return false;
     }
-    uint64_t term = fault->world->leaders.highest_term + draw_between(fault->draw, 0, SELKIE_S(100));
+    /* A term in the future is as bad for later terms as a wall clock that is ahead. */
+    bool is_in_future = draw_chance(fault->draw, 50);
+    uint64_t term = SELKIE_MS(WALL_CLOCK_START_MS) + fault->world->now_us - SELKIE_MS(WALL_CLOCK_TOLERANCE_MS);
+    term += is_in_future ? draw_between(fault->draw, 0, SELKIE_S(100)) : 0;
+    fault->world->leaders.wall_clock_was_wrong |= is_in_future;
     trace(fault->world, TOPIC_FAULTS, process, "raises the term above %" PRIu64, term);
     if (selkie_node_raise_term(process->node, term) != 0) {
         return false;
@@ -393,11 +398,11 @@ static bool inject_replay(const struct fault *fault) {
 
 /* A node reads the wall clock only when it starts or moves, so this fault usually comes with a restart. */
 static bool inject_wrong_clock(const struct fault *fault) {
-    static const uint32_t ranges_ms[] = {0, 2000, 60000, 86400000};
+    static const uint32_t ranges_ms[] = {WALL_CLOCK_TOLERANCE_MS, WALL_CLOCK_TOLERANCE_MS, 60000, 86400000};
     uint64_t range_ms = ranges_ms[draw_below(fault->draw, COUNT_OF(ranges_ms))];
     int64_t error_ms = (int64_t)draw_between(fault->draw, 0, 2 * range_ms) - (int64_t)range_ms;
     fault->machine->wall_clock_error_ms = error_ms;
-    fault->world->leaders.wall_clock_was_wrong |= error_ms != 0;
+    fault->world->leaders.wall_clock_was_wrong |= imaxabs(error_ms) > WALL_CLOCK_TOLERANCE_MS;
     trace(fault->world, TOPIC_FAULTS, NULL, "the wall clock of %s is off by %" PRId64 " ms", fault->machine->name,
           error_ms);
     if (draw_chance(fault->draw, 70)) {

@@ -4,7 +4,12 @@
 
 #include "trace.h"
 
-/* Identifier, name, and the topics of the trace that explain a violation. */
+/* Identifier, name, and the topics of the trace that explain a violation. The header check_FAMILY.h states each
+ * invariant, apart from the last two:
+ *
+ *   node-contract  No assertion fails, calls fail only for lack of memory and finish, datagrams have a valid size and
+ *                  address, and the allocator is used as documented.
+ *   determinism    With --twice: a seed has the same trace each time. */
 #define INVARIANTS(X)                                                                                                  \
     X(LEADER_LEASE, "leader-lease", TOPIC_LEADER)                                                                      \
     X(LEADER_TERMS, "leader-terms", TOPIC_LEADER)                                                                      \

@@ -8,7 +8,6 @@
 #include "workload.h"
 #include "world.h"
 
-#define WALL_CLOCK_START_MS INT64_C(1800000000000)
 #define START_RETRY_US SELKIE_MS(300)
 #define SEED_NAME "cluster.test" /* resolves to the current address of every machine */
 

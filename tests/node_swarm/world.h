@@ -10,6 +10,8 @@
 #include "process.h"
 #include "run.h"
 
+#define WALL_CLOCK_START_MS INT64_C(1800000000000)
+
 enum { CLOCK_RATE_EXACT = 1000000 };
 
 /* A monotonic clock that showed `base_us` at the real time `since_us`. */
