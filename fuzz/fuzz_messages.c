@@ -8,7 +8,7 @@
 #include "node/envelope.h"
 #include "node/messages_wire.h"
 
-enum { STEPS_MOST = 100, MALICIOUS = 3, GOSSIP = 8, IDS = 16 };
+enum { STEPS_MOST = 100, MALICIOUS = 3, IDS = 16 };
 
 static struct {
     struct wire wire;
@@ -58,12 +58,15 @@ static struct selkie_inet identity_of(unsigned who) {
 /* It becomes a member with this packet of the engine. */
 static void introduce(unsigned to) {
     static const unsigned char address[] = {10, 0, 0, 0, 0x1f, 0x0a, 0, 0, 0, 0x0f, 0x42, 0x40};
-    unsigned char packet[32] = {GOSSIP};
+    unsigned char packet[28] = {SELKIE_ANNOUNCE};
     memcpy(packet + 2, address, sizeof address);
     memcpy(packet + 16, address, sizeof address);
     packet[5] = MALICIOUS;
     packet[19] = (unsigned char)to;
-    deliver(to, packet, 30);
+    deliver(to, packet, sizeof packet);
+    struct selkie_inet self = identity_of(MALICIOUS);
+    struct selkie_node_member member;
+    FUZZ_MUST(selkie_node_find(world.wire.hosts[to - 1].node, &self, &member)); /* or all that it sends is dropped */
 }
 
 /* A part, which follows from the last one more often than not. */
