@@ -6,7 +6,7 @@
 #include "fuzz/input.h"
 #include "tests/agent/dns/dig.h"
 
-enum { LOCAL = 1, OVER_TCP = 2 };
+enum { LOCAL = 1, OVER_TCP = 2, CROWD_SIZE = 100 };
 
 static const struct selkie_node_member members[] = {
     {.name = "web-1", .tags = "service=web\0port=8080\0", .address = {.ip = {[10] = 0xff, 0xff, 10, 0, 0, 1}}},
@@ -16,8 +16,18 @@ static const struct selkie_node_member members[] = {
     {.name = "", .tags = "", .address = {.ip = {[10] = 0xff, 0xff, 127, 0, 0, 1}}, .is_self = true},
 };
 
+/* More members offer the service "crowd" than fit into a datagram. */
+static struct selkie_inet crowd_address(unsigned index) {
+    return (struct selkie_inet){.ip = {[10] = 0xff, 0xff, 10, 0, 1, (uint8_t)index}};
+}
+
 static bool find_member(const void *context, const struct selkie_inet *address, struct selkie_node_member *member) {
+    const struct selkie_inet in_crowd = crowd_address(address->ip[15]);
     (void)context;
+    if (selkie_inet_same_address(&in_crowd, address)) {
+        *member = (struct selkie_node_member){.name = "", .tags = "service=crowd\0port=80\0", .address = in_crowd};
+        return true;
+    }
     for (size_t i = 0; i < sizeof members / sizeof *members; i++) {
         if (selkie_inet_same_address(&members[i].address, address)) {
             *member = members[i];
@@ -40,14 +50,26 @@ static void must_be_valid(const struct dns_reply *reply, const uint8_t *question
     }
 }
 
+static void add_members(struct directory *directory) {
+    for (size_t i = 0; i < sizeof members / sizeof *members; i++) {
+        directory_follow(directory, &members[i].address);
+    }
+    for (unsigned i = 0; i < CROWD_SIZE; i++) {
+        const struct selkie_inet address = crowd_address(i);
+        directory_follow(directory, &address);
+    }
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size) {
     static struct dns_responder responder = {.directory = {.find = find_member}};
     static struct dns_reply reply;
     struct input input = {bytes, size};
     unsigned kind = input_u8(&input);
     struct dns_client client = {.is_local = (kind & LOCAL) != 0, .uses_tcp = (kind & OVER_TCP) != 0};
-    for (size_t i = 0; i < sizeof members / sizeof *members; i++) {
-        directory_follow(&responder.directory, &members[i].address);
+    static bool has_members;
+    if (!has_members) {
+        add_members(&responder.directory);
+        has_members = true;
     }
     size_t left = input.left;
     uint8_t *question = malloc(left > 0 ? left : 1); /* so that each byte too many is noticed */

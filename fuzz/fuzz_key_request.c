@@ -45,8 +45,25 @@ static void change_file(const char *text, size_t size) {
     FUZZ_MUST(!has(&after, before.bytes));
 }
 
+/* The node encrypts with the last key of the file from now on, and has another one that the file lacks. */
+static void reorder_file(const char *text, size_t size) {
+    unsigned char keys[2 * SELKIE_KEY_SIZE] = {[SELKIE_KEY_SIZE] = 4, 5, 6};
+    char changed[TEXT_MOST + SELKIE_KEYS_TEXT_MORE];
+    struct selkie_keys before, after;
+    if (size > TEXT_MOST || selkie_keys_read(&before, text, size) != 0 || before.count == SELKIE_KEYS_MAX ||
+        has(&before, keys + SELKIE_KEY_SIZE)) {
+        return;
+    }
+    memcpy(keys, before.bytes + (before.count - 1) * SELKIE_KEY_SIZE, SELKIE_KEY_SIZE);
+    const struct selkie_node_key_change change = {.struct_size = sizeof change, .keys = keys, .key_count = 2};
+    size_t length = selkie_keys_write(changed, sizeof changed, text, size, &change);
+    FUZZ_MUST(length < sizeof changed && selkie_keys_read(&after, changed, length) == 0);
+    FUZZ_MUST(after.count == before.count + 1 && memcmp(after.bytes, keys, SELKIE_KEY_SIZE) == 0);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size) {
     read_request(bytes, size);
     change_file((const char *)bytes, size);
+    reorder_file((const char *)bytes, size);
     return 0;
 }

@@ -1,13 +1,28 @@
-/* Fuzzes the requests of the agent's API: another client comes after each line "---". Every response is valid HTTP, and
- * JSON but for the metrics. */
+/* Fuzzes the requests of the agent's API. Every response is valid HTTP, and JSON if it says so. Clients over TCP cannot
+ * stop the agent, and read the API only with the token.
+ *
+ * A line "---" separates the parts of the input. The first byte of a part says what it is (enum part); with any other
+ * byte, the part is a request on the control socket. */
 #include <jansson.h>
 #include <string.h>
 
+#include "agent/api/api.h"
 #include "agent/http_message.h"
 #include "fuzz/input.h"
+#include "selkie/codec.h"
 #include "tests/agent/served.h"
 
-enum { RESPONSE_ROOM = 1 << 20, CLIENTS_MOST = 8 };
+#define TOKEN "0123456789abcdef"
+
+enum { RESPONSE_ROOM = 1 << 20, PARTS_MAX = 8 };
+
+enum part {
+    TCP_WITH_TOKEN = '1', /* a request to an agent that has a token */
+    TCP_LOOPBACK = '2',   /* to one without a token, at a loopback address */
+    TCP_PUBLIC = '3',     /* to one without a token, at a public address */
+    ANSWER = '4',         /* what members answer to the agent's queries from now on */
+    PAYLOAD = '5'         /* what a member sends to the node, so that there are other members to ask about */
+};
 
 static void must_be_json(const char *body, size_t size) {
     json_error_t error;
@@ -35,30 +50,69 @@ static void must_be_valid(const char *response, size_t size) {
     FUZZ_MUST(progress == HTTP_COMPLETE || progress == HTTP_INCOMPLETE);
     const char *body = strstr(response, "\r\n\r\n");
     FUZZ_MUST(body);
-    if (!strstr(response, "Content-Type: text/plain")) {
+    if (!strstr(response, "Content-Type: text/")) {
         must_be_json(body + 4, size - (size_t)(body + 4 - response));
     }
     http_message_free(message);
 }
 
+/* The server keeps its Unix socket, and only treats its clients as those of --http. */
+static bool choose_listener(struct agent *agent, char part) {
+    bool is_tcp = part == TCP_WITH_TOKEN || part == TCP_LOOPBACK || part == TCP_PUBLIC;
+    agent->server.is_tcp = is_tcp;
+    agent->server.handler = is_tcp ? api_handle_visitor : api_handle;
+    snprintf(agent->http_token, sizeof agent->http_token, "%s", part == TCP_WITH_TOKEN ? TOKEN : "");
+    FUZZ_MUST(selkie_inet_parse(&agent->visitors_at, part == TCP_LOOPBACK ? "127.0.0.1:80" : "10.0.0.1:80"));
+    return is_tcp;
+}
+
+static void send_request(struct served *served, const char *part, size_t size) {
+    static char response[RESPONSE_ROOM];
+    size_t skipped = choose_listener(&served->agent, part[0]) ? 1 : 0;
+    size_t answered = served_ask(served, part + skipped, size - skipped, response, sizeof response);
+    if (answered > 0) {
+        must_be_valid(response, answered);
+    }
+    FUZZ_MUST(skipped == 0 || !served->agent.is_leaving);
+    if (part[0] == TCP_PUBLIC && strncmp(response, "HTTP/1.1 200", strlen("HTTP/1.1 200")) == 0) {
+        FUZZ_MUST(strstr(response, "Content-Type: text/plain") != NULL); /* /metrics or /healthz */
+    }
+}
+
+static void receive_payload(const struct served *served, const char *payload, size_t size) {
+    unsigned char datagram[SELKIE_CLUSTER_PREFIX + 1000];
+    struct input input = {(const uint8_t *)payload, size};
+    struct selkie_inet from;
+    size_t prefix = selkie_cluster_prefix("selkie", datagram);
+    size = input_copy(&input, datagram + prefix, sizeof datagram - prefix);
+    FUZZ_MUST(selkie_inet_parse(&from, "10.0.0.2:7946"));
+    selkie_node_receive(served->agent.member.node, &from, datagram, prefix + size);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size) {
     static const char separator[] = "---\n";
-    static char response[RESPONSE_ROOM];
     static struct served served;
     const char *at = (const char *)bytes, *end = at + size;
+    char *answer = NULL;
     served_begin(&served);
-    for (unsigned i = 0; i < CLIENTS_MOST && at < end && !served.agent.is_leaving; i++) {
+    served.agent.history.began_at = 1; /* so that an input can name an event in Last-Event-ID */
+    for (unsigned i = 0; i < PARTS_MAX && at < end && !served.agent.is_leaving; i++) {
         const char *next = at;
         while (end - next >= 4 && memcmp(next, separator, 4) != 0) {
             next++;
         }
         next = end - next >= 4 ? next : end;
-        size_t answered = served_ask(&served, at, (size_t)(next - at), response, sizeof response);
-        if (answered > 0) {
-            must_be_valid(response, answered);
+        if (*at == ANSWER) {
+            free(answer);
+            served.answer = answer = strndup(at + 1, (size_t)(next - at) - 1);
+        } else if (*at == PAYLOAD) {
+            receive_payload(&served, at + 1, (size_t)(next - at) - 1);
+        } else {
+            send_request(&served, at, (size_t)(next - at));
         }
         at = next < end ? next + 4 : end;
     }
     served_end(&served);
+    free(answer);
     return 0;
 }

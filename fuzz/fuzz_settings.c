@@ -1,21 +1,39 @@
-/* Fuzzes the files that an agent reads: its configuration and its keys. What is refused gets one line that says why,
- * and what is accepted is read the same again. The first byte of the input chooses the kind of the file. */
+/* Fuzzes all that configures an agent: its configuration file, flags, environment variables, key file and token file.
+ * What is refused gets one line that says why. What is accepted is read the same again, and can be used. The first byte
+ * of the input chooses the source (enum source); any other byte means a key file. The first error ends
+ * the reading, so a line "---" starts anew. */
 #include <stdbool.h>
 #include <string.h>
+#include <unistd.h>
 
+#include "agent/address_text.h"
 #include "agent/agent_options.h"
+#include "agent/checks/target.h"
+#include "agent/handlers/handler.h"
+#include "agent/http_token.h"
 #include "agent/key_file.h"
+#include "agent/occurrence.h"
+#include "agent/programs/invocation.h"
+#include "cli/arguments.h"
 #include "cli/config_file.h"
 #include "cli/text_file.h"
 #include "fuzz/input.h"
 
-enum { FILE_MOST = 4096 };
+enum { FILE_MOST = 65536, LINES_MAX = 100 };
+enum source { CONFIG = 'c', FLAGS = 'f', ENVIRONMENT = 'e', TOKEN = 't' };
 
-static void must_explain(const struct error *error) {
-    FUZZ_MUST(strncmp(error->text, "file", 4) == 0 && strlen(error->text) > 8);
+extern char **environ;
+
+static void must_be_one_line(const struct error *error) {
+    FUZZ_MUST(error->text[0] != '\0');
     for (const char *at = error->text; *at != '\0'; at++) {
         FUZZ_MUST((unsigned char)*at >= ' ' && *at != 0x7f);
     }
+}
+
+static void must_explain(const struct error *error) {
+    FUZZ_MUST(strncmp(error->text, "file", 4) == 0 && strlen(error->text) > 8);
+    must_be_one_line(error);
 }
 
 /* As text_file_read does, but from memory. */
@@ -31,6 +49,63 @@ static char *read_text(const struct input *input, struct error *error) {
     char *text = text_file_read_from(file, "file", error);
     (void)fclose(file);
     return text;
+}
+
+/* ---- Using what was accepted ---- */
+
+static void use_command(const char *command, bool for_serf) {
+    struct invocation invocation = invocation_make(command, for_serf);
+    char *redacted = invocation_redact(&invocation, command);
+    FUZZ_MUST(invocation.words[0] != NULL && strpbrk(invocation.name, " \t=?") == NULL);
+    FUZZ_MUST(strlen(redacted) <= strlen(command));
+    (void)invocation_complaint(&invocation);
+    free(redacted);
+    invocation_free(&invocation);
+}
+
+static void use_handler(const char *text, bool for_serf) {
+    static const struct occurrence occurrences[] = {
+        {.kind = "member-join", .member = {.tags = "zone=a\0role=web\0"}},
+        {.kind = "service-failing", .member = {.tags = ""}, .service = {.name = "web"}},
+        {.kind = "event", .serf_kind = "user", .member = {.tags = ""}, .name = "deploy"},
+        {.kind = "leader", .member = {.tags = ""}, .is_about_leader = true}};
+    for (size_t i = 0; i < sizeof occurrences / sizeof *occurrences; i++) {
+        const char *program = handler_match(text, &occurrences[i]);
+        FUZZ_MUST(program == NULL || program == handler_program(text));
+    }
+    use_command(handler_program(text), for_serf);
+}
+
+static void use_check(const char *text) {
+    struct target target;
+    struct error error;
+    FUZZ_MUST(target_read(&target, check_target(text), &error));
+    if (target.kind == TARGET_PROGRAM) {
+        use_command(target.program, false);
+    }
+}
+
+static void use_seeds(const struct agent_options *options) {
+    const struct seed_commands *commands = &options->seed_commands;
+    const char *rest = options->seeds, *seed;
+    char line[SEEDS_SIZE + 50];
+    for (size_t length; (seed = address_text_next(&rest, &length)) != NULL;) {
+        snprintf(line, sizeof line, "%.*s: host: not found", (int)length, seed);
+        char *explained = seed_commands_explain(commands, line);
+        FUZZ_MUST(strncmp(explained, "find:", strlen("find:")) != 0);
+        free(explained);
+        free(seed_commands_as_given(commands, seed));
+    }
+}
+
+static void use_options(const struct agent_options *options) {
+    for (const char *text = options->handlers.texts; *text != '\0'; text += strlen(text) + 1) {
+        use_handler(text, options->serf_handlers);
+    }
+    for (const char *text = options->checks.texts; *text != '\0'; text += strlen(text) + 1) {
+        use_check(text);
+    }
+    use_seeds(options);
 }
 
 /* ---- The configuration ---- */
@@ -54,6 +129,75 @@ static void try_config(const char *text) {
     FUZZ_MUST(strcmp(first.seeds, second.seeds) == 0 && strcmp(first.key, second.key) == 0);
     FUZZ_MUST(memcmp(first.tags.text, second.tags.text, sizeof first.tags.text) == 0);
     FUZZ_MUST(memcmp(first.handlers.texts, second.handlers.texts, sizeof first.handlers.texts) == 0);
+    use_options(&first);
+}
+
+/* ---- Flags and the environment ---- */
+
+/* Returns how many there are. NULL follows the last one. */
+static int split_lines(char *text, char *lines[LINES_MAX + 1]) {
+    int count = 0;
+    for (char *rest, *line = strtok_r(text, "\n", &rest); line != NULL && count < LINES_MAX;
+         line = strtok_r(NULL, "\n", &rest)) {
+        lines[count++] = line;
+    }
+    lines[count] = NULL;
+    return count;
+}
+
+/* The input must not choose a file for the agent to read. */
+static bool names_config_file(int argc, char **argv) {
+    struct arguments arguments;
+    struct error ignored;
+    bool does = getenv("SELKIE_CONFIG") != NULL;
+    (void)arguments_parse(&arguments, &agent_settings, argc, argv, &ignored);
+    for (size_t i = 0; i < arguments.flag_count; i++) {
+        does = does || strcmp(arguments.flags[i].found.setting->name, "config") == 0;
+    }
+    arguments_free(&arguments);
+    return does;
+}
+
+static void try_command_line(int argc, char **argv, char **variables) {
+    static struct agent_options options;
+    struct error error = {""};
+    char **inherited = environ;
+    environ = variables;
+    if (!names_config_file(argc, argv)) {
+        if (agent_options_read(&options, argc, argv, &error)) {
+            use_options(&options);
+        } else {
+            must_be_one_line(&error);
+        }
+    }
+    environ = inherited;
+}
+
+/* Each line is an argument, or a variable. */
+static void try_lines(char *text, enum source source) {
+    char *argv[1 + LINES_MAX + 1] = {"agent"}, *variables[LINES_MAX + 1] = {NULL};
+    int count = split_lines(text, source == FLAGS ? argv + 1 : variables);
+    try_command_line(source == FLAGS ? 1 + count : 1, argv, variables);
+}
+
+/* ---- The HTTP token ---- */
+
+static void try_token(const char *text) {
+    static const struct cluster_keys keys = {.count = 1};
+    char path[] = "/tmp/selkie-token-XXXXXX", token[HTTP_TOKEN_SIZE], field[HTTP_TOKEN_SIZE + 10];
+    struct error error = {""};
+    int file = mkstemp(path);
+    FUZZ_MUST(file >= 0 && write(file, text, strlen(text)) == (ssize_t)strlen(text) && close(file) == 0);
+    bool good = http_token_read(path, &keys, token, &error);
+    (void)unlink(path);
+    if (!good) {
+        must_be_one_line(&error);
+        return;
+    }
+    snprintf(field, sizeof field, "Bearer %s", token);
+    FUZZ_MUST(http_token_matches(token, field) && !http_token_matches("", field));
+    field[strlen(field) - 1] = '\0';
+    FUZZ_MUST(!http_token_matches(token, field));
 }
 
 /* ---- Keys ---- */
@@ -74,17 +218,34 @@ static void try_keys(char *text) {
     }
 }
 
+static void try_source(unsigned source, char *text) {
+    if (source == CONFIG) {
+        try_config(text);
+    } else if (source == FLAGS || source == ENVIRONMENT) {
+        try_lines(text, (enum source)source);
+    } else if (source == TOKEN) {
+        try_token(text);
+    } else {
+        try_keys(text);
+    }
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size) {
+    static const char separator[] = "\n---\n";
     struct input input = {bytes, size};
     struct error error = {""};
-    bool is_config = input_u8(&input) == 'c';
+    unsigned source = input_u8(&input);
     char *text = read_text(&input, &error);
     if (!text) {
         must_explain(&error);
-    } else if (is_config) {
-        try_config(text);
-    } else {
-        try_keys(text);
+        return 0;
+    }
+    for (const char *rest = text, *end = text; end != NULL; rest = end != NULL ? end + strlen(separator) : NULL) {
+        end = strstr(rest, separator);
+        char *part = end != NULL ? strndup(rest, (size_t)(end - rest)) : strdup(rest);
+        FUZZ_MUST(part != NULL);
+        try_source(source, part);
+        free(part);
     }
     free(text);
     return 0;

@@ -60,6 +60,12 @@ static void store(void *ctx, const void *snapshot, size_t size) {
     }
 }
 
+static const char *store_keys(void *ctx, const struct selkie_node_key_change *change) {
+    (void)ctx;
+    FUZZ_MUST(change->key_count > 0 && change->key_count <= SELKIE_KEYS_MAX);
+    return NULL;
+}
+
 /* ---- What it tells ---- */
 
 /* All that comes from others can be shown as it is. */
@@ -161,6 +167,7 @@ void host_start(struct host *host, struct selkie_node_options *options) {
     given.asked = answer;
     given.replied = hear_reply;
     given.store = store;
+    given.store_keys = store_keys;
     given.log = write_log;
     given.random = random_bytes;
     given.message = host->received != NULL ? receive : NULL;

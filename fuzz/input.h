@@ -57,4 +57,12 @@ static inline size_t input_copy(struct input *input, void *to, size_t size) {
     return size;
 }
 
+/* The rest of the input with a zero after it, in memory of exactly that size. The caller frees it. */
+static inline char *input_text(struct input *input) {
+    char *text = (char *)calloc(input->left + 1, 1);
+    FUZZ_MUST(text != NULL);
+    (void)input_copy(input, text, input->left);
+    return text;
+}
+
 #endif

@@ -5,10 +5,14 @@ Inputs that a fuzzer found stay in the corpora beside them, under names of libFu
 
 from __future__ import annotations
 
+import hashlib
 import pathlib
 import re
+import struct
 from collections.abc import Iterator, Sequence
 from typing import Any
+
+import agent_seeds
 
 Seeds = Iterator[tuple[str, bytes]]  # names, and what is in the files
 Update = tuple[int, int, int]  # who, incarnation, bits
@@ -618,6 +622,7 @@ def node() -> Seeds:
     yield "cut-off", b"\0" + b"".join(payload(packet[:-size]) for packet in packets for size in (1, 4, 14, 30))
     sections = b"selkie\0\1\1\x0d\0\0\0\0" + SELF + b"\2\x0d\0\0\0\0" + OTHER
     yield "snapshot", bytes([2, len(sections)]) + sections + b"\0\0" + bytes([3, 10])
+    yield "lan", b"\1\0\3lan" + payload(b"\0" * 100) + payload(b"\1" * 100)
     yield "raw", b"\0" + bytes([6, 2, 0, 5]) + b"junk." + bytes([6, 2, 0, 0]) + bytes([6, 2, 0, 7]) + b"\xffother."
 
 
@@ -656,6 +661,8 @@ def events() -> Seeds:
     yield "unknown-kind", b"\0" + hand + b"\0" + event(1, 3, b"later", 8) + run
     questions = query(1, 3, 1, b"a\0", b"", b"who?") + query(2, 2, 2, b"", b"role=web\0", b"")
     yield "queries", b"\0" + hand + bytes([1]) + questions + run + bytes([0, 5, 0, 8]) + b"\1" + bytes(7) + run
+    unended = bytes([2, 2, 3, 2]) + (5000).to_bytes(2, "big") + b"\2ab"
+    yield "odd-queries", b"\0" + hand + bytes([1]) + query(1, 3, 1, b"", b"=\0", b"") + unended + run
     answers = b"".join(bytes([0, 4, 0, who, 3]) + b"yes" for who in range(5))
     yield "answers", b"\0" + ask + answers * 2 + run * 2
     known = bytes([0, 0, 0, 29]) + bytes([0, 9]) + bytes(23) + b"\1\2\3\4"
@@ -689,6 +696,7 @@ def messages() -> Seeds:
     yield "slow", b"".join(send(1, to_other, 60000) for _ in range(5)) + wait + confirm * 8 + run
     first = part(b"hi\0there", rest=b"\1")
     yield "parts", first + part(b"\0") + run + part(b"no zero") + part(b"new\0", flags=2, rest=b"\2") + wait
+    yield "no-size", part(b"", rest=b"\1") + part(b"x", flags=64) + wait
     yield "unfinished", part(b"large\0", flags=1, rest=b"\x7f\0\1") + part(b"more", flags=64) * 20 + wait
     yield "early", first + part(b"a\0", flags=16, rest=b"\3") + part(b"b\0", flags=16, rest=b"\xff") + wait
     yield "in-the-name-of-others", both + part(b"a\0", flags=12, rest=b"\1") + part(b"b\0", flags=44) + run + both + run
@@ -713,16 +721,25 @@ def snapshot() -> Seeds:
     yield "highest-generation", b"\1" + head + section(1, b"\0" + SELF[:6] + b"\xff" * 6) + section(3, b"\xff" * 8)
     yield "cut-off", b"\1" + head + own + section(2, v4)[:-3]
     yield "twice", b"\1" + head + own * 2 + section(2, v4) + section(2, v6)
+    terms = struct.pack("<IQQIQQ", 0, 9, 7, 1, 1, 1)  # of the unnamed election, and of another one
+    yield "terms", b"\1" + head + own + section(7, terms)
+    yield "terms-too-high", b"\1" + head + own + section(7, bytes(4) + b"\xff" * 16)
     yield "empty", b"\0"
 
 
 # ---- tags: data of a member, which is also a program of calls that set tags and services ----
+
+CAN_LEAD = 16  # a flag in member data
 
 
 def tags() -> Seeds:
     yield "data", b"\1web-1\0role=web\0zone=\0\0\1"
     yield "services", b"\1web-1\0\0\3db\0\2\x15\x38web\0\1\x1f\x90\0more"
     yield "wrong-services", b"\1web-1\0\0\3web\0\1\x1f\x90db\0\2\x15\x38\0"
+    candidate = b"\1web-1\0role=web\0\0" + bytes([CAN_LEAD | 3])
+    yield "candidate", candidate + b"\0" + (7).to_bytes(8, "little")
+    yield "candidate-without-list", candidate
+    yield "candidate-without-term", candidate + b"\0\xff"
     yield "no-end", b"\1web-1\0role=web"
     yield "no-tags", b"\1web-1\0\0"
     yield "not-text", b"\1\xff\0a=b\0\0"
@@ -733,77 +750,91 @@ def tags() -> Seeds:
     yield "invalid", b"\4\1a\5\1a\6\1a\7\1a\0\1\n\0\2\xc3("
 
 
-# ---- settings: files of an agent, after a byte that says which one it is ----
+# ---- payloads: two members whose payloads are changed on their way; first a byte with options ----
+
+ENCRYPTED, CANDIDATES, QUORUM, PLAINTEXT_TOO = 1, 2, 4, 8
+TRUNCATE, TRUNCATE_EVERYWHERE, FLIP_BITS, REPLACE_TAIL, INVENT, REPLAY, RUN, QUERY, USE = range(9)
+SECOND = 16  # added to an action: the second node does it
+GREETING, SEGMENT = 34, 41
+FIRST_PAYLOAD, LAST_PAYLOAD = 32, 55  # docs/protocol.md, section 31, with some kinds to spare
 
 
-def settings() -> Seeds:
-    config = """# all there is
-join 10.0.0.1,seed.example
-join = [2001:db8::1]:7946
-key: /var/lib/selkie/cluster.key
-unencrypted accept
-cluster "a # b"
-profile wan
-name web-1
-tag role=web
-tag "zone=north east" # which one
-bind :7946
-advertise 10.0.0.7
-snapshot /tmp/snapshot
-replay
-on member-join,event:deploy=./program one two
-on member-join:role=web=./program
-handler-timeout 10s
-log-level warning
-log-format json
-trusted-network no
-"""
-    yield "config", b"c" + config.encode()
-    yield "config-windows", b"c\xef\xbb\xbf" + config.replace("\n", "\r\n").encode()
-    yield "config-utf-16", b"c" + config.encode("utf-16")
-    wrong = ("tga role=web", "name", "name 'open", 'name "a" b', "log-level loud", "handler-timeout 9y", "config x")
-    for number, line in enumerate((*wrong, "\x1b[2J", "tag role", "on join=", "on member-join", "--name \u2014 -x")):
-        yield f"config-wrong-{number}", b"c" + line.encode()
-    key = bytes(range(32)).hex()
-    yield "keys", b"k" + f"# the new one\n{key}\n  {key[::-1].upper()}  \n".encode()
-    yield "keys-too-many", b"k" + (key + "\n").encode() * 9
-    yield "keys-short", b"k" + key[:-1].encode()
-    yield "keys-long", b"k" + key.encode() + b"0"
-    yield "keys-none", b"k#\n"
-    yield "keys-binary", b"k" + bytes(range(32))
+def payloads() -> Seeds:
+    def query(name: str, text: str = "", node: int = 0) -> bytes:
+        number = ("keys", "rtt", "view", "services", "reach", "unknown", "echo").index(name)
+        return bytes([QUERY + node, number, len(text)]) + text.encode()
+
+    def invent(data: bytes, node: int = 0) -> bytes:
+        return bytes([INVENT + node, len(data)]) + data
+
+    def keys(*requests: tuple[str, str]) -> bytes:
+        return b"".join(query("keys", f'{{"do": "{what}", "key": "{key}"}}') + run for what, key in requests)
+
+    run, long_run = bytes([RUN + 32 * 2]), bytes([RUN + 32 * 7])
+    event, message, ping = bytes([USE, 0]), bytes([USE, 1, 200]), bytes([USE, 3])
+    kinds = range(FIRST_PAYLOAD, LAST_PAYLOAD + 1)
+    for first in kinds[::8]:
+        activity = event + message + ping + query("echo", "text")
+        steps = b"".join(activity + bytes([TRUNCATE_EVERYWHERE, kind, 0, 0]) for kind in range(first, first + 8))
+        yield f"truncated-from-{first}", bytes([CANDIDATES | QUORUM]) + steps
+    for name, fill in (("zeros", 0), ("ones", 255)):
+        steps = b"".join(invent(bytes([kind]) + bytes([fill]) * size) for kind in kinds for size in (0, 60))
+        yield name, bytes([CANDIDATES]) + steps
+    frames = (bytes([USE, 1, 2, FLIP_BITS, SEGMENT, offset, 0x80]) + run for offset in range(34, 54))
+    yield "damaged-frames", b"\0" + b"".join(frames)
+    addresses = ("10.0.0.1:7946", "10.0.0.2:7946", "10.0.0.9:1", "x" * 100)
+    questions = [query("rtt", " ".join(addresses)), query("rtt"), query("view"), query("view", addresses[0])]
+    questions += [query("view", "?"), query("services"), query("reach"), query("unknown"), query("keys", "{}")]
+    yield "queries", b"\0" + bytes([USE + SECOND, 4, 1]) + run.join(questions) + long_run
+    new = [f"{number:02x}" * 32 for number in range(1, 9)]
+    used = fingerprint(bytes.fromhex(new[0]))
+    rotation = [("list", ""), ("install", new[0]), ("install", new[0]), ("use", used), ("remove", used)]
+    rotation += [("remove", fingerprint(bytes([1, 2, 3]) + bytes(29))), ("remove", "0"), ("use", "0")]
+    yield "key-rotation", bytes([ENCRYPTED]) + keys(*rotation, ("install", "short"), ("melt", ""))
+    yield "too-many-keys", bytes([ENCRYPTED]) + keys(*(("install", key) for key in new))
+    weights = (b"0", b"7", b"999", b"1024", b"x")
+    filtered = bytes([QUERY, 6 + 8, 0, QUERY, 6 + 16, 0])  # "echo", to members with a weight
+    yield "weights", b"\0" + b"".join(bytes([USE, 2, len(weight)]) + weight + filtered + run for weight in weights)
+    sizes = (3, 16, 24, 30)
+    greetings = b"".join(invent(bytes([GREETING, flags]) + bytes(size)) for flags in (1, 2, 8) for size in sizes)
+    replays = b"".join(bytes([REPLAY, number, FLIP_BITS, GREETING, 21, 1]) for number in range(0, 40, 3))
+    yield "handshakes", bytes([ENCRYPTED]) + greetings + long_run * 3 + replays
+    step_down = bytes([USE, 5, 3, USE + SECOND, 5, 3])
+    yield "leader", bytes([CANDIDATES | QUORUM]) + long_run * 3 + step_down + long_run + bytes([USE, 5, 1])
+    old_candidate = b"\1\0\0" + bytes([CAN_LEAD | 3]) + bytes(9)  # the data of version 0.2
+    legacy = b"".join(bytes([TRUNCATE_EVERYWHERE, kind, 0, 0]) for kind in (43, 44) * 3)
+    forged = bytes([USE + SECOND, 8, len(old_candidate)]) + old_candidate
+    yield "leader-with-0.2", b"\0" + forged + run + bytes([USE, 5, 2]) + legacy + long_run
+    who_left = invent(bytes([32, 0]) + bytes(8) + b"\0" + OTHER, SECOND)
+    yield "leave", bytes([CANDIDATES]) + long_run * 2 + bytes([USE + SECOND, 7]) + ping + run + who_left + long_run
+    yield "refused", b"\0" + bytes([USE, 6]) + long_run
 
 
-# ---- requests: of the agent's API, by one client after the other ----
+def fingerprint(key: bytes) -> str:
+    """As selkie_key_fingerprint computes it."""
+    return hashlib.blake2b(b"selkie key fingerprint 1", key=key, digest_size=16).hexdigest()[:16]
 
 
-def requests() -> Seeds:
-    def request(method: str, path: str, body: str = "") -> bytes:
-        head = f"{method} /v1/{path} HTTP/1.1\r\nHost: agent\r\n"
-        return (head + (f"Content-Length: {len(body.encode())}\r\n" if body else "") + "\r\n" + body).encode()
+# ---- seed_sources: an SRV answer, the output of a program, a list of seeds or an address ----
 
-    for path in ("agent", "members?status=alive", "stats", "metrics", "reachability", "nothing"):
-        yield "get-" + path.partition("?")[0], request("GET", path)
-    bodies = {
-        "join": '{"seeds": ["10.0.0.9", "seed.example:7946"]}',
-        "force-leave": '{"address": "10.0.0.9:7946"}',
-        "event": '{"name": "deploy", "payload": "v42\\u0000\\u00e4"}',
-        "query": '{"name": "load", "payload": "?", "names": ["node"], "tags": ["role=web"], "timeout_s": 1.5}',
-        "monitor": '{"events": ["member-join", "event:deploy", "log:warning"]}',
-    }
-    then = request("GET", "agent") + b"---\n" + request("POST", "event", '{"name": "deploy", "payload": "v43"}')
-    for path, body in bodies.items():
-        yield path, request("POST", path, body) + b"---\n" + then
-        yield path + "-wrong", request("POST", path, '{"seeds": 1, "name": [], "address": "x", "events": [1]}')
-    changes = ('{"role": "web", "zone": "a"}', '{"role": null}', '{"role=": "a"}', '{"zone": 1}')
-    yield "tags", b"---\n".join(request("PATCH", "tags", change) for change in changes)
-    questions = ('{"name": "load"}', '{"name": "a", "tags": ["b"]}')
-    yield "query-self", b"---\n".join(request("POST", "query", question) for question in questions)
-    yield "leave", request("POST", "leave") + b"---\n" + request("GET", "agent")
-    yield "method", request("DELETE", "members")
-    chunks = b'4\r\n{"na\r\n9\r\nme": "x"}\r\n0\r\n\r\n'
-    yield "chunked", b"POST /v1/event HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n" + chunks
-    yield "unfinished", request("POST", "event", '{"name": "deploy"}')[:-4]
-    yield "not-http", b"hello\n"
+
+def seed_sources() -> Seeds:
+    def record(kind: int, data: bytes) -> bytes:
+        return b"\xc0\x0c" + struct.pack(">HHIH", kind, 1, 0, len(data)) + data
+
+    def srv_answer(*records: bytes) -> bytes:
+        return struct.pack(">6H", 1, 0x8180, 1, len(records), 0, 0) + b"\1a\0\0\x21\0\1" + b"".join(records)
+
+    fields = struct.pack(">3H", 0, 0, 7000)
+    whole = srv_answer(record(5, b"\xc0\x0c"), record(33, fields + b"\1b\xc0\x0c"), record(33, fields + b"\0"))
+    yield "srv", whole
+    yield "srv-truncated", whole[:-3]
+    yield "srv-none", srv_answer()
+    yield "hosts", b'[ "db-1", "10.0.0.5:7000" ] # a comment\n[::1]:80 [::1] fe80::1 db-2:0 db-3:x :80 ' + b"x" * 300
+    yield "many-hosts", " ".join(f"h{number}" for number in range(200)).encode()
+    yield "seeds", b"lan, srv:_a._udp.b find:x srv:7946 db:80 db:123456 10.0.0.300 0.0.0.0 2001:db8::1 [2001:db8::1]:1"
+    for number, address in enumerate(("[::1]", "[::1]:80", "10.0.0.5", "::1", ":80", "10.0.0.5:80")):
+        yield f"address-{number}", address.encode()
 
 
 def main() -> None:
@@ -820,8 +851,9 @@ def main() -> None:
         ("messages", messages),
         ("snapshot", snapshot),
         ("tags", tags),
-        ("settings", settings),
-        ("requests", requests),
+        ("payloads", payloads),
+        ("seed_sources", seed_sources),
+        *agent_seeds.CORPORA,
     ):
         folder = FUZZ / "corpus" / corpus
         folder.mkdir(parents=True, exist_ok=True)

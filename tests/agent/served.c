@@ -39,6 +39,16 @@ static void find_nothing(void *ctx, uint32_t lookup, const char *name) {
     selkie_node_found(((selkie_uv *)ctx)->node, lookup, NULL, 0);
 }
 
+static void replace_answer(void *ctx, const struct selkie_node_reply *reply) {
+    const struct served *served = ((selkie_uv *)ctx)->data;
+    struct selkie_node_reply replaced = *reply;
+    if (served->answer != NULL && reply->kind == SELKIE_REPLY_ANSWER) {
+        replaced.answer = served->answer;
+        replaced.answer_size = strlen(served->answer);
+    }
+    agent_host.replied(ctx, &replaced);
+}
+
 /* ---- The agent ---- */
 
 static void start_node(struct served *served) {
@@ -50,7 +60,9 @@ static void start_node(struct served *served) {
     host.now = now;
     host.send = send_nothing;
     host.look_up = find_nothing;
+    host.replied = replace_answer;
     demand(selkie_inet_parse(&options.address, "10.0.0.1:7946"), "the address");
+    selkie_inet_set_generation(&options.address, 1); /* so that a test can address packets to it */
     demand(selkie_node_new(&served->agent.member.node, &options) == 0, "the node");
 }
 
@@ -145,7 +157,8 @@ size_t served_ask(struct served *served, const void *bytes, size_t size, char *r
         run_loop(served);
         goes_on = read_some(file, response, room, &answered);
         if (goes_on && idle == 1) {
-            pass_time(served, SELKIE_S(6));
+            pass_time(served, SELKIE_S(1)); /* for the node's own answers, before queries time out */
+            pass_time(served, SELKIE_S(5));
         }
     }
     response[answered] = '\0';

@@ -13,6 +13,7 @@ struct served {
     char path[64];
     int clients[SERVED_CLIENTS]; /* whose responses did not end */
     size_t client_count;
+    const char *answer; /* replaces the node's own answers to queries, as if a member had sent it; NULL: it does not */
 };
 
 void served_begin(struct served *served);

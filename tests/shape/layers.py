@@ -36,7 +36,7 @@ MAY = {
     "lab/page": (RESULT | {"lab/page"}, None),
     "examples": (PUBLIC, None),
     "contrib": (PUBLIC, None),
-    "fuzz": (PUBLIC | {"fuzz", "node", "cli", "agent", "tests/agent"}, None),
+    "fuzz": (PUBLIC | {"fuzz", "node", "uv", "cli", "agent", "tests/agent"}, None),
     "bench": (PUBLIC | {"common"}, None),
     "bench/dns": (PUBLIC | {"agent"}, None),
     "bench/engine": ({"model"} | PUBLIC, None),

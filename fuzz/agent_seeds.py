@@ -1,0 +1,276 @@
+"""The seed corpora of the agent's fuzzers, which fuzz/seeds.py writes."""
+
+from __future__ import annotations
+
+import base64
+import json
+import struct
+from collections.abc import Iterator
+
+Seeds = Iterator[tuple[str, bytes]]  # names, and what is in the files
+
+# ---- settings: files of an agent, after a byte that says which one it is ----
+
+RESTART = "\n---\n"  # the parts of an input are read separately
+GOOD_SETTINGS = (
+    "join db-1,[2001:db8::1]:80,10.0.0.5",
+    "join exec:./list 'a b' --token=secret",
+    "join exec:./list -psecret",
+    "http :9746",
+    "dns 127.0.0.1:8600,::1",
+    "service web:80,db:5432",
+    "tag service=cache",
+    "tag role=db",
+    "tag role=web",
+    "check web=http://[::1]:8080/health?a=1#top",
+    "check web=http://localhost",
+    "check db=tcp:5432",
+    "check db=tcp://db-1:5432",
+    "check cache=sh -c 'echo secret | login; echo failed'",
+    "on service-failing:web,leader=/tmp",
+    "on event:deploy,member-join:role=web=/bin/true 'a'b'",
+    "on *=redis://:secret@db-1",
+)
+WRONG_SETTINGS = (
+    *(f"join {text}" for text in ("a,exec:b", "exec: ", "-a", "\u00e4", "a:0", "0.0.0.0", "a://b", "x" * 260)),
+    *(f"bind {text}" for text in ("nowhere", ":99999", "1" * 100)),
+    *(f"service {text}" for text in ("web", "-:1", "web:0", "web:1,web:2")),
+    *(f"check {text}" for text in ("web", "web= ", "web=80", "web=https://a", "web=a" + " b" * 64)),
+    *(f"check web=tcp:{text}" for text in ("a", "a@b:1", "a:1?b", "a!:1", "x" * 260 + ":1")),
+    *(f"check web=http://{text}" for text in ("a/b c", "a@b", "a:0")),
+    *(f"on {text}" for text in ("leader:a=b=c", "member-joined=a")),
+    "tag a=" + "x" * 1000,
+)
+
+
+def settings() -> Seeds:
+    config = """# all there is
+join 10.0.0.1,seed.example
+join = [2001:db8::1]:7946
+key: /var/lib/selkie/cluster.key
+unencrypted accept
+cluster "a # b"
+profile wan
+name web-1
+tag role=web
+tag "zone=north east" # which one
+bind :7946
+advertise 10.0.0.7
+snapshot /tmp/snapshot
+replay
+on member-join,event:deploy=./program one two
+on member-join:role=web=./program
+handler-timeout 10s
+log-level warning
+log-format json
+trusted-network no
+"""
+    yield "config", b"c" + config.encode()
+    yield "config-windows", b"c\xef\xbb\xbf" + config.replace("\n", "\r\n").encode()
+    yield "config-utf-16", b"c" + config.encode("utf-16")
+    wrong = ("tga role=web", "name", "name 'open", 'name "a" b', "log-level loud", "handler-timeout 9y", "config x")
+    for number, line in enumerate((*wrong, "\x1b[2J", "tag role", "on join=", "on member-join", "--name \u2014 -x")):
+        yield f"config-wrong-{number}", b"c" + line.encode()
+    key = bytes(range(32)).hex()
+    yield "keys", b"k" + f"# the new one\n{key}\n  {key[::-1].upper()}  \n".encode()
+    yield "keys-too-many", b"k" + "".join(f"{number:064}\n" for number in range(9)).encode()
+    yield "keys-short", b"k" + key[:-1].encode()
+    yield "keys-long", b"k" + key.encode() + b"0"
+    yield "keys-none", b"k#\n"
+    yield "keys-binary", b"k" + bytes(range(32))
+    yield "config-everything", b"c" + "\n".join(GOOD_SETTINGS).encode()
+    yield "config-errors", b"c" + RESTART.join(WRONG_SETTINGS).encode()
+    flags = ("--" + line.replace(" ", "\n", 1) for line in GOOD_SETTINGS)
+    yield "flags", b"f" + "\n".join(flags).encode()
+    errors = ["--join\nexec:a\nword", "word", "--quorum\n2", "--check\nweb=true", "--check\nweb=https://a b"]
+    errors += ["--on\nevent=a" + " b" * 64, "--serf-handlers\n--on\nuser=/bin/a b\n--on\nuser=a | b", "--tag\na=\xff"]
+    errors += ["--tag\na=\t1\t2", "--tag\na=\x01", "--on\nevent='a b", "--dns\nx"]
+    yield "flags-errors", b"f" + RESTART.join(errors).encode("latin-1")
+    variables = "SELKIE_TAG=a=1,b=2,\nSELKIE_JOIN=a,b\nSELKIE_SERVICE=web:1, db:2\nSELKIE_ON=event=true\nPATH=/bin::/x"
+    yield "environment", b"e" + RESTART.join((variables, "SELKIE_TAG=x", "SELKIE_KEY=")).encode()
+    tokens = ("0123456789abcdef\n", "short", "two words that are long", "00" * 32, "01" * 32)
+    yield "tokens", b"t" + RESTART.join(tokens).encode()
+    yield "too-many-services", b"cservice " + ",".join(f"s{number}:1" for number in range(101)).encode()
+    yield "too-many-tags", b"c" + "".join(f"tag {number}={'x' * 900}\n" for number in range(3)).encode()
+
+
+# ---- requests: of the agent's API, by one client after the other ----
+
+QUERIES = {
+    "members": ("status=gone", "x", "&".join(["tag=a"] * 65), "name=a+b%20c&&"),
+    "services": ("state=gone", "x"),
+    "why": ("member=node", "member=10.0.0.1", "member=nobody", "x", ""),
+    "owners": ("key=a&among=role&count=2", "key=a&job=true", "job=maybe", "count=0", "x", ""),
+    "reachability": ("from=me", "x"),
+    "events": ("last=5&event=log&event=log:error&event=leader", "last=-1", "event=log:loud", "event=x", "x", ""),
+}
+BODIES = {
+    "join": ('{"seeds": [1]}', '{"seeds": ["exec:a"]}', '{"seeds": ["%s"]}' % ("a" * 8200), '{"seed": 1}', "{}"),
+    "undrain": ("", "[]", "{"),
+    "force-leave": ('{"address": "10.0.0.1:7946"}', "{}", '\ufeff{"address": "x"}'),
+    "event": ("{}", '{"name": "a", "payload": 1}', '{"name": "\\n"}', '{"name": "a", "payload": "%s"}' % ("x" * 1100)),
+    "query": (
+        "{}",
+        '{"name": "\\n"}',
+        *('{"name": "a", %s}' % field for field in ('"payload": 1', '"timeout_s": 0', '"names": 1', '"tags": [1]')),
+        '{"name": "a", "names": ["%s"]}' % ("x" * 1100),
+    ),
+    "monitor": (
+        *('{"events": %s}' % events for events in ("[]", "1", "[1]", '["x"]')),
+        *('{"last": -1}', '{"follow": 1}', '{"last": 1}'),
+    ),
+    "drain": ("{}", '{"service": "none"}', ""),
+    "tags": ("", '{"a": "\\n"}'),
+}
+
+
+def requests() -> Seeds:
+    def request(method: str, path: str, body: str = "") -> bytes:
+        head = f"{method} /v1/{path} HTTP/1.1\r\nHost: agent\r\n"
+        return (head + (f"Content-Length: {len(body.encode())}\r\n" if body else "") + "\r\n" + body).encode()
+
+    for path in ("agent", "members?status=alive", "stats", "metrics", "reachability", "nothing"):
+        yield "get-" + path.partition("?")[0], request("GET", path)
+    bodies = {
+        "join": '{"seeds": ["10.0.0.9", "seed.example:7946"]}',
+        "force-leave": '{"address": "10.0.0.9:7946"}',
+        "event": '{"name": "deploy", "payload": "v42\\u0000\\u00e4"}',
+        "query": '{"name": "load", "payload": "?", "names": ["node"], "tags": ["role=web"], "timeout_s": 1.5}',
+        "monitor": '{"events": ["member-join", "event:deploy", "log:warning"]}',
+    }
+    then = request("GET", "agent") + b"---\n" + request("POST", "event", '{"name": "deploy", "payload": "v43"}')
+    for path, body in bodies.items():
+        yield path, request("POST", path, body) + b"---\n" + then
+        yield path + "-wrong", request("POST", path, '{"seeds": 1, "name": [], "address": "x", "events": [1]}')
+    changes = ('{"role": "web", "zone": "a"}', '{"role": null}', '{"role=": "a"}', '{"zone": 1}')
+    yield "tags", b"---\n".join(request("PATCH", "tags", change) for change in changes)
+    questions = ('{"name": "load"}', '{"name": "a", "tags": ["b"]}')
+    yield "query-self", b"---\n".join(request("POST", "query", question) for question in questions)
+    yield "leave", request("POST", "leave") + b"---\n" + request("GET", "agent")
+    yield "method", request("DELETE", "members")
+    chunks = b'4\r\n{"na\r\n9\r\nme": "x"}\r\n0\r\n\r\n'
+    yield "chunked", b"POST /v1/event HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n" + chunks
+    yield "unfinished", request("POST", "event", '{"name": "deploy"}')[:-4]
+    yield "not-http", b"hello\n"
+    for name, paths in QUERIES.items():
+        for first in range(0, len(paths), 8):
+            parts = (request("GET", f"{name}?{path}") for path in paths[first : first + 8])
+            yield f"{name}-parameters-{first // 8}", b"---\n".join(parts)
+    for name, texts in BODIES.items():
+        for first in range(0, len(texts), 8):
+            parts = (request("PATCH" if name == "tags" else "POST", name, text) for text in texts[first : first + 8])
+            yield f"{name}-bodies-{first // 8}", b"---\n".join(parts)
+    yield "filters", request("PATCH", "tags", '{"role": "web", "service": "web", "port": "80"}') + b"".join(
+        b"---\n" + request("GET", path)
+        for path in (
+            "members?tag=role=w*&name=n*&status=failed",
+            "members?tag=zone",
+            "members?tag=role&name=n*",
+            "services?name=W*&member=n*&state=passing",
+            "services?state=failing",
+            "services",
+        )
+    )
+    for number, answer in enumerate(("silent: <10.0.0.1:7946 10.0.0.9:1", "silent: x", "0123456789abcdef")):
+        asked = request("GET", "reachability?from=all") + b"---\n" + request("GET", "views")
+        yield f"answer-{number}", b"4" + answer.encode() + b"---\n" + asked
+    own, other, failed = (bytes([10, 0, 0, number, 0x1F, 0x0A, 0, 0, 0, 0, 0, 1]) for number in (1, 2, 3))
+    announce = b"5\6\0" + other + b"\0\0" + own
+    gossip = b"5\x08\0" + other + b"\0\0" + own + b"\0\1\2" + failed + b"\0\0"
+    force_leave = request("POST", "force-leave", '{"address": "10.0.0.3:7946"}')
+    yield "other-members", b"---\n".join((announce, gossip, request("GET", "members"), force_leave, force_leave))
+    yield from requests_over_tcp()
+    yield "continue", b"POST /v1/event HTTP/1.1\r\nExpect: 100-continue\r\nContent-Length: 2\r\n\r\n"
+    refused = (b"EAT /v1 HTTP/1.1\r\n\r\n", b"POST / HTTP/1.1\r\nContent-Length: 99999\r\n\r\n")
+    odd = (request("GET", "agent") + request("POST", "event", "{}"), b"GET http://a/v1/%61gent%00%zz HTTP/1.1\r\n\r\n")
+    yield "odd", b"---\n".join((*refused, *odd, request("GET", "agent?x"), request("POST", "leave", "[1]")))
+    yield "long-target", request("GET", "x" * 8200)
+
+
+def requests_over_tcp() -> Seeds:
+    def get(listener: str, path: str, *fields: str, method: str = "GET") -> bytes:
+        return "\r\n".join((f"{listener}{method} {path} HTTP/1.1", *fields, "", "")).encode()
+
+    token, host = "0123456789abcdef", "Host: localhost"
+    given = (f"Bearer {token}", "Bearer wrong", "Basic " + base64.b64encode(f"me:{token}".encode()).decode(), "x" * 600)
+    yield "tcp-token", b"---\n".join(get("1", "/v1/agent", host, f"Authorization: {text}") for text in given)
+    hosts = ("[::1]:80", "10.0.0.1", "example.com", "x" * 100)
+    yield "tcp-hosts", b"---\n".join((*(get("2", "/v1/leader", f"Host: {name}") for name in hosts), get("2", "/")))
+    paths = ("/metrics", "/healthz", "/v1/members")
+    others = (get("2", "/v1/leave", host, method="POST"), get("2", "/none", host), get("2", "/", host))
+    yield "tcp-routes", b"---\n".join((*(get("3", path, host) for path in paths), *others))
+    resumed = (get("2", "/v1/events", host, f"Last-Event-ID: {text}") for text in ("1-0", "-", "x"))
+    event = b'POST /v1/event HTTP/1.1\r\nContent-Length: 13\r\n\r\n{"name": "a"}'
+    yield "tcp-events", b"---\n".join((event, *resumed))
+
+
+# ---- dns: a query, after a byte for the kind of client ----
+
+
+def dns() -> Seeds:
+    def query(name: str, kind: int) -> bytes:
+        labels = b"".join(bytes([len(label)]) + label.encode() for label in name.split("."))
+        return struct.pack(">6H", 1, 0x100, 1, 0, 0, 0) + labels + struct.pack(">x2H", kind, 1)
+
+    remote, local, tcp = b"\0", b"\1", b"\2"
+    yield "crowd-a-local", local + query("crowd.service.selkie", 1)
+    yield "crowd-a-remote", remote + query("crowd.service.selkie", 1)
+    yield "crowd-srv-local", local + query("_crowd._tcp.service.selkie", 33)
+    yield "crowd-srv-tcp", tcp + query("_crowd._tcp.service.selkie", 33)
+    yield "name-server", local + query("ns.selkie", 1)
+
+
+# ---- dns_tcp: a stream of queries, after a byte for the size of its pieces ----
+
+
+def dns_tcp() -> Seeds:
+    def framed(*sizes: int) -> bytes:
+        return b"".join(size.to_bytes(2, "big") + b"q" * size for size in sizes)
+
+    yield "byte-by-byte", b"\0" + framed(12, 1, 30)
+    yield "pipelined", b"\xff" + framed(*[20] * 20) + b"\0"
+    yield "empty-message", b"\xff" + framed(5, 0, 5)
+    yield "longest-and-longer", b"\xff" + framed(1232, 1233)
+
+
+# ---- http_check: what a service responds ----
+
+
+def http_check() -> Seeds:
+    yield "healthy", b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok"
+    yield "interim", b"HTTP/1.1 103 Early Hints\r\nLink: x\r\n\r\nHTTP/1.1 204 No Content\r\n\r\n"
+    yield "repeats-the-url", b"HTTP/1.0 404 No\r\n\r\nCannot GET /health?key=hunter2\nmore"
+    yield "chunked", b"HTTP/1.1 503 No\r\nTransfer-Encoding: chunked\r\n\r\n6\r\n<html>\r\n0\r\n\r\n"
+    yield "too-large", b"HTTP/1.1 500 No\r\nContent-Length: 99999999\r\n\r\n"
+    yield "not-http", b"SSH-2.0-OpenSSH_9.2\r\n"
+    yield "truncated", b"HTTP/1.1 200"
+
+
+# ---- program_output: what a check or handler prints ----
+
+
+def program_output() -> Seeds:
+    yield "lines", b"\n\nunknown option --token=hunter2\r\n" + b"\x1b[2J\xff\n" * 7 + b"\n"
+    yield "long-line", b"x" * 1020 + b"hunter2"
+    yield "zero", b"a\0b"
+
+
+# ---- answers: of two members, after a byte that chooses the command ----
+
+
+def answers() -> Seeds:
+    yield "query", b"\0one line\x1b[2J" + RESTART.encode() + b"two\nlines\xff\n"
+    yield "services", b"\1db: x\nweb: connection refused\n"
+    yield "services-other", b"\1db: x"
+    yield "rtt", b"\x021500 unknown"
+    yield "rtt-wrong", b"\2soon"
+    away = [{"name": "", "address": "10.0.0.3:1", "for_s": 5, "keys": [0, 1, 7]}, {"address": "10.0.0.2:1"}]
+    first = {"keys": ["0000aaaa", "0000bbbb"], "away": away, "away_count": 2}
+    second = {"keys": ["0000bbbb"], "away": [{"name": "c", "address": "10.0.0.3:1", "keys": [0]}]}
+    yield "keys", b"\3" + RESTART.join(map(json.dumps, (first, second))).encode()
+    yield "keys-error", b'\3{"error": "it cannot store keys"}'
+
+
+CORPORA = [
+    (seeds.__name__, seeds) for seeds in (settings, requests, dns, dns_tcp, http_check, program_output, answers)
+]

@@ -1,0 +1,43 @@
+/* Fuzzes what a service responds to an HTTP health check. The check ends once, passes only with a 2xx status, and its
+ * error never repeats the query of the URL. */
+#include <stdbool.h>
+#include <sys/socket.h>
+
+#include "agent/checks/connection.h"
+#include "fuzz/input.h"
+#include "fuzz/loopback.h"
+
+#define SECRET "hunter2"
+
+enum { RESPONSE_MAX = 8192 /* so that the socket buffer holds it */ };
+
+struct result {
+    unsigned count;
+    bool has_passed;
+};
+
+static void on_ended(void *context, const char *error) {
+    struct result *result = context;
+    result->count++;
+    result->has_passed = error == NULL;
+    FUZZ_MUST(error == NULL || (error[0] != '\0' && strstr(error, SECRET) == NULL && strpbrk(error, "\r\n") == NULL));
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size) {
+    char url[100];
+    struct target target;
+    struct error error;
+    struct result result = {0, false};
+    uv_loop_t loop;
+    snprintf(url, sizeof url, "http://127.0.0.1:%u/health?key=" SECRET, loopback_port());
+    FUZZ_MUST(target_read(&target, url, &error) && uv_loop_init(&loop) == 0);
+    (void)connection_start(&loop, &target, on_ended, &result);
+    int service = loopback_accept();
+    (void)send(service, bytes, size < RESPONSE_MAX ? size : RESPONSE_MAX, MSG_NOSIGNAL);
+    (void)shutdown(service, SHUT_WR);
+    (void)uv_run(&loop, UV_RUN_DEFAULT);
+    FUZZ_MUST(result.count == 1 && uv_loop_close(&loop) == 0);
+    FUZZ_MUST(!result.has_passed || memchr(bytes, '2', size) != NULL);
+    loopback_close(service);
+    return 0;
+}

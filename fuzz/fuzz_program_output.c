@@ -1,0 +1,59 @@
+/* Fuzzes what checks and handlers print before they fail. The agent keeps a bounded part, and neither the check's error
+ * nor the log repeats the program's secret argument. The input is printed on standard output and on standard error. */
+#include <signal.h>
+#include <unistd.h>
+
+#include "agent/agent_state.h"
+#include "agent/checks/attempt.h"
+#include "agent/handlers/run.h"
+#include "fuzz/input.h"
+
+#define SECRET "hunter2"
+
+static void on_log(void *context, enum selkie_log_level level, const char *time, const char *message) {
+    (void)context, (void)level, (void)time;
+    FUZZ_MUST(strstr(message, SECRET) == NULL);
+    for (; *message != '\0'; message++) {
+        FUZZ_MUST((unsigned char)*message >= ' ' && *message != 0x7f);
+    }
+}
+
+static void on_check_ended(void *context, const char *error) {
+    (void)context;
+    FUZZ_MUST(error != NULL && strstr(error, SECRET) == NULL && strpbrk(error, "\r\n") == NULL);
+}
+
+static void on_handler_ended(void *run, const struct program_end *end) {
+    const struct output *output = end->output;
+    FUZZ_MUST(end->exit_code == 1 && output->first_size <= OUTPUT_MOST && output->last_size <= OUTPUT_MOST);
+    FUZZ_MUST(strlen(output->error) < ERROR_SIZE && strchr(output->error, '\n') == NULL);
+    run_log_failure(run, end);
+}
+
+static void run_programs(const char *command) {
+    static struct agent agent = {.options.log.level = SELKIE_LOG_ERROR}; /* only the listener gets warnings */
+    struct run run = {.agent = &agent, .invocation = invocation_make(command, false)};
+    const struct program handler = {
+        .arguments = run.invocation.words, .input = "", .ended = on_handler_ended, .context = &run};
+    uv_loop_t loop;
+    FUZZ_MUST(uv_loop_init(&loop) == 0);
+    (void)attempt_run(&loop, command, environment_make(""), on_check_ended, NULL);
+    (void)program_start(&loop, &handler);
+    do { /* the pipes of a handler that has ended do not keep the loop running */
+        (void)uv_run(&loop, UV_RUN_DEFAULT);
+        (void)uv_run(&loop, UV_RUN_NOWAIT);
+    } while (uv_loop_close(&loop) != 0);
+    invocation_free(&run.invocation);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size) {
+    char path[] = "/tmp/selkie-output-XXXXXX", command[200];
+    int file = mkstemp(path);
+    FUZZ_MUST(file >= 0 && write(file, bytes, size) == (ssize_t)size && close(file) == 0);
+    (void)signal(SIGPIPE, SIG_IGN); /* as in the agent */
+    log_listen(on_log, NULL);
+    snprintf(command, sizeof command, "sh -c 'cat $0; cat $0 >&2; exit 1' %s --token=" SECRET, path);
+    run_programs(command);
+    (void)unlink(path);
+    return 0;
+}
