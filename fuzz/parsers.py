@@ -1,0 +1,167 @@
+#!/usr/bin/env python3
+"""The parsers of untrusted input, which fuzz/coverage requires the corpora to reach.
+
+As a program, it checks that the list is complete: a file of the node, of src/uv or of the agent that calls one of the
+functions that parsers are made of (PARSING) has to be listed here."""
+
+from __future__ import annotations
+
+import pathlib
+import re
+import sys
+
+ROOT = pathlib.Path(__file__).resolve().parents[1]
+SEARCHED = ("src/node", "src/uv", "agent")
+PARSING = re.compile(
+    r"\b(selkie_get(_u\d+)?|codec_get_\w+|strc?spn|strtok_r|strto(d|u?ll?)|sscanf|json_load\w+|selkie_inet_parse"
+    r"|dn_expand|http_message_read|http_target_next|read_object)\(|\bstruct selkie_reader\b"
+)
+FUNCTION = re.compile(r"^\w[^;{}]*?(\w+)\([^;{}]*\) \{$.*?^\}$", re.M | re.S)
+
+# Files that are parsers as a whole, with what they read.
+WHOLE_FILES = {
+    "src/engine/packet.c": "packets of the engine",
+    "src/engine/receive.c": "packets of the engine",
+    **{path.relative_to(ROOT).as_posix(): "identities and packets" for path in sorted(ROOT.glob("src/codec/*.c"))},
+    "src/node/codec.c": "identities, headers and updates",
+    "src/node/envelope.c": "datagrams",
+    "src/node/event_exchange.c": "payloads with events and their digests",
+    "src/node/event_head.c": "the header of an event",
+    "src/node/greet.c": "handshakes",
+    "src/node/key_file.c": "key files",
+    "src/node/key_request.c": "requests to change keys",
+    "src/node/leader_wire.c": "votes, and the leader's part of member data and snapshots",
+    "src/node/messages_wire.c": "segments and acks",
+    "src/node/receive.c": "the kind of a payload",
+    "src/node/rtt_query.c": "the query selkie:rtt",
+    "src/node/seed_text.c": "lists of seeds",
+    "src/node/service_list.c": "the services in member data",
+    "src/node/snapshot.c": "snapshots",
+    "src/node/tags.c": "member data",
+    "src/node/view_query.c": "the query selkie:view",
+    "src/uv/hosts.c": "what exec: seeds print",
+    "agent/address_text.c": "addresses and seeds in settings and requests",
+    "agent/api/api.c": "routes",
+    "agent/api/respond.c": "JSON bodies",
+    "agent/api/visitors.c": "the Host field",
+    "agent/checks/target.c": "targets of checks",
+    "agent/dns/answer.c": "DNS queries",
+    "agent/dns/message.c": "DNS messages",
+    "agent/dns/names.c": "names in DNS queries",
+    "agent/handlers/handler.c": "--on, and event filters in requests",
+    "agent/http_message.c": "HTTP requests and responses",
+    "agent/join/seed_commands.c": "exec: seeds",
+    "agent/member_filter.c": "filters of /v1/members",
+    "agent/redact.c": "commands, URLs, and what programs print",
+    "agent/service_filter.c": "filters of /v1/services",
+    "agent/service_settings.c": "--service",
+    "agent/tag_list.c": "tags in settings and requests",
+}
+
+# Files that also do other work. Their parsers are the functions that PARSING finds, and those named here.
+PARTLY = {
+    "src/node/contacts.c": "",
+    "src/node/events.c": "is_valid",
+    "src/node/key_change.c": "install use remove_key key_change_obey",
+    "src/node/key_dates.c": "",
+    "src/node/keys.c": "",
+    "src/node/lan.c": "is_for_others",
+    "src/node/messages_inbox.c": "begin_message finish_message",
+    "src/node/messages_outbox.c": "",
+    "src/node/notice.c": "",
+    "src/node/owners.c": "",
+    "src/node/propagation.c": "",
+    "src/node/queries.c": "",
+    "src/node/query_text.c": "query_text_has_tag query_text_asks",
+    "src/node/remembered.c": "",
+    "src/node/who.c": "",
+    "src/uv/address.c": "complete",
+    "src/uv/srv.c": "skip read_record srv_read_answer",
+    "agent/agent_options.c": "read_seeds read_address read_dns read_handler read_check read_environment read_flags",
+    "agent/api/change.c": "read_seeds change_tag",
+    "agent/api/events.c": "send_event",
+    "agent/api/members.c": "is_called",
+    "agent/api/monitor.c": "read_log_level want read_events read_extent go_on_after",
+    "agent/api/owners.c": "read_job",
+    "agent/api/query.c": "read_texts send_query",
+    "agent/api/reachability.c": "",
+    "agent/api/reachability_of_all.c": "",
+    "agent/api/services.c": "",
+    "agent/api/views.c": "",
+    "agent/checks/attempt.c": "",
+    "agent/checks/check_list.c": "check_list_add",
+    "agent/checks/connection.c": "judge",
+    "agent/client/key_members.c": "keys_of keep_common add_away add_all_away",
+    "agent/client/query.c": "",
+    "agent/client/rtt_of_others.c": "",
+    "agent/client/services.c": "",
+    "agent/dns/tcp.c": "first_message read_on proceed on_bytes",
+    "agent/handlers/run.c": "",
+    "agent/http_connection.c": "",
+    "agent/http_target.c": "hexadecimal decode",
+    "agent/http_token.c": "is_key check is_same decode",
+    "agent/key_file.c": "key_file_parse",
+    "agent/programs/invocation.c": "",
+    "agent/programs/program.c": "keep_last keep_error keep",
+}
+
+# What PARSING finds, but reads no untrusted input: a file, or "file:function".
+EXEMPT = {
+    "src/node/leader_turn.c": "a hash that it has computed",
+    "src/uv/advertise.c": "a constant address",
+    "src/uv/lan.c": "a constant address",
+    "src/uv/lookup.c": "names that hosts.c has read",
+    "agent/checks/checks.c": "targets that target.c has accepted",
+    "agent/checks/connection.c:look_up": "a host and port that target.c has accepted",
+    "agent/client/client.c": "responses of the local agent",
+    "agent/client/member_list.c": "responses of the local agent",
+    "agent/client/tags.c": "the command's own arguments",
+    "agent/demo/demo_agents.c": "names of environment variables",
+    "agent/describe.c": "tags that src/node/tags.c has accepted",
+    "agent/dns/dns.c": "a name that directory.c has built",
+    "agent/handlers/details.c": "tags that src/node/tags.c has accepted",
+    "agent/invite.c": "settings that were accepted",
+    "agent/key_file.c:is_surely_path": "the path of --key",
+    "agent/member_settings.c": "tags that tag_list.c has accepted",
+    "agent/systemd.c": "variables of systemd",
+}
+
+
+def functions_of(file: str) -> dict[str, tuple[range, bool]]:
+    """For each function: its lines, and whether it parses."""
+    text = (ROOT / file).read_text()
+    return {
+        found[1]: (
+            range(text.count("\n", 0, found.start()) + 1, text.count("\n", 0, found.end()) + 2),
+            PARSING.search(found[0]) is not None and f"{file}:{found[1]}" not in EXEMPT,
+        )
+        for found in FUNCTION.finditer(text)
+    }
+
+
+def parser_lines(file: str) -> set[int] | None:
+    """The lines of a listed file that belong to parsers; None: all."""
+    if file in WHOLE_FILES:
+        return None
+    named = PARTLY[file].split()
+    return {line for name, (lines, parses) in functions_of(file).items() if parses or name in named for line in lines}
+
+
+def list_errors() -> list[str]:
+    errors = []
+    for file in sorted(path.relative_to(ROOT).as_posix() for top in SEARCHED for path in (ROOT / top).rglob("*.c")):
+        found = [name for name, (_, parses) in functions_of(file).items() if parses]
+        if found and file not in {*WHOLE_FILES, *PARTLY, *EXEMPT}:
+            errors.append(f"{file}: {', '.join(found)}: fuzz this parser, and list it in fuzz/parsers.py")
+    names = [*WHOLE_FILES, *PARTLY, *EXEMPT, *(f"{file}:{name}" for file in PARTLY for name in PARTLY[file].split())]
+    for name in names:
+        file, _, function = name.partition(":")
+        if not (ROOT / file).exists() or (function and function not in functions_of(file)):
+            errors.append(f"{name}: listed in fuzz/parsers.py, but does not exist")
+        elif name in PARTLY and not parser_lines(name):
+            errors.append(f"{name}: listed in fuzz/parsers.py, but has no parser")
+    return errors
+
+
+if __name__ == "__main__":
+    sys.exit("\n".join(list_errors()) or 0)
