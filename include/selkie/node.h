@@ -195,9 +195,9 @@ enum selkie_node_change {
 /* Returns the name of a change ("joined"): static, never NULL. */
 SELKIE_API const char *selkie_node_change_name(enum selkie_node_change change);
 
-/* An event: a name and a payload that a member sent to all. Each member gets it once, including the sender. It comes
- * after the events that its sender knew when it sent this one. Rarely a lost event comes late; `time` tells where it
- * belongs. */
+/* An event: a name and a payload that a member sent to all. Each connected member gets it exactly once, including the
+ * sender. It normally comes after the events that its sender knew when it sent this one. A delayed event can come out
+ * of order; `time` tells where it belongs. */
 struct selkie_node_event {
     size_t struct_size;
     const char *name;          /* text */
@@ -533,7 +533,11 @@ SELKIE_API int selkie_node_ping(selkie_node *node, const struct selkie_inet *add
 
 /* Sends an event to all live members, including this one: host.event. The name is text. Name and payload take
  * up to 1,024 bytes together, or less if max_datagram_size is below its default. INVALID, EVENT_TOO_LARGE, LEAVING,
- * NO_MEMORY. BUSY: members can remember each event for long enough only if there are at most some 200 a second. */
+ * NO_MEMORY. BUSY: the cluster has had 4,096 events or 1 MiB of them within 20 s, which is 200 small events per second,
+ * or 48 of the largest.
+ *
+ * While this node runs, an accepted event reaches every member that stays connected (docs/protocol.md, section 32). It
+ * may first wait in a queue, so host.event of this node can come after the call has returned. */
 SELKIE_API int selkie_node_send_event(selkie_node *node, const char *name, const void *payload,
                                       size_t size) SELKIE_CHECK;
 

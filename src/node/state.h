@@ -38,11 +38,11 @@ enum deadline {
     DEADLINE_FORGET,   /* forget members that were replaced */
     DEADLINE_REVIVE,   /* the engine lost a timer */
     DEADLINE_SPREAD,   /* pass events on */
-    DEADLINE_COMPARE,  /* compare events with another member */
+    DEADLINE_COMPARE,  /* compare events with another member, or ask one for events or the clock */
     DEADLINE_MARKER,   /* measure how long events take */
     DEADLINE_QUERY,    /* answer again, or end a query */
     DEADLINE_REACH,    /* ask more members whether they answer */
-    DEADLINE_ORDER,    /* do not wait any longer for the events before one */
+    DEADLINE_ORDER,    /* publish queued events, or stop waiting for a missing one */
     DEADLINE_LEADER,   /* stand for election, or renew the lease */
     DEADLINE_STALE,    /* tell a stale leader that there is a higher term */
     DEADLINE_QUORUM,   /* check that the quorum is a majority */
