@@ -520,7 +520,7 @@ SELKIE_API int selkie_node_drain_service(selkie_node *node, const char *name, bo
 
 /* Tells the other members that this node leaves. Keep the loop running until host.left is called: when others know, or
  * after timeout_us (UINT64_MAX: no limit). Unconfirmed messages that this node sent to its own keys first go to their
- * next owners, which may take half of timeout_us and at most a minute. LEAVING: it is leaving already. NO_MEMORY. */
+ * next owners, which may take half of timeout_us and at most a minute. LEAVING: it is leaving already. */
 SELKIE_API int selkie_node_leave(selkie_node *node, uint64_t timeout_us);
 
 /* Declares that another member has left, and tells all others, because its machine is gone for good. If it failed, it

@@ -44,28 +44,29 @@ static void repeat_farewell(selkie_node *node) {
     }
 }
 
-/* Returns false if there is no memory. */
+/* Returns false if there is no memory: then it is tried again. */
 static bool say_farewell(selkie_node *node) {
     int error = selkie_leave(node->engine);
+    node_check(node, error);
     if (error == SELKIE_E_NO_MEMORY) {
+        node_lower_deadline(node, DEADLINE_LEAVE, node->now + REPEAT_US);
         return false;
     }
-    node_check(node, error);
-    node->leave.is_handing_over = false;
+    node->leave.delays_farewell = false;
     repeat_farewell(node);
     return true;
 }
 
 void leave_repeat(selkie_node *node) {
-    if (!node->leave.is_handing_over) {
+    if (!node->leave.delays_farewell) {
         repeat_farewell(node);
-    } else if (!say_farewell(node)) {
-        node_set_deadline(node, DEADLINE_LEAVE, REPEAT_US);
+    } else {
+        (void)say_farewell(node);
     }
 }
 
 void leave_give_up(selkie_node *node) {
-    finish(node, !node->leave.is_handing_over && is_heard(node));
+    finish(node, !node->leave.delays_farewell && is_heard(node));
 }
 
 static void add_witness(selkie_node *node, const struct selkie_inet *witness) {
@@ -85,7 +86,7 @@ static void add_witness(selkie_node *node, const struct selkie_inet *witness) {
 }
 
 void leave_hear(selkie_node *node, const struct notice *notice) {
-    if (node->leave.is_handing_over) {
+    if (node->leave.delays_farewell) {
         return;
     }
     node->leave.answered_at = node->now;
@@ -99,7 +100,7 @@ void leave_hear(selkie_node *node, const struct notice *notice) {
 }
 
 bool leave_tell(selkie_node *node) {
-    if (node->leave.is_handing_over && !node->leave.done && !messages_wait_for_owners(node) && say_farewell(node)) {
+    if (node->leave.delays_farewell && !node->leave.done && !messages_wait_for_owners(node) && say_farewell(node)) {
         return true; /* the host may have to be told of what follows from it */
     }
     if (!node->leave.done || node->leave.told) {
@@ -119,13 +120,11 @@ int leave_begin(selkie_node *node, uint64_t timeout_us) {
     inbox_report_all(node, true);
     node->leave.begun = true;
     node_set_deadline(node, DEADLINE_LEFT, timeout_us);
+    node->leave.delays_farewell = true;
     if (messages_hand_over(node)) {
-        node->leave.is_handing_over = true;
         node_set_deadline(node, DEADLINE_LEAVE, timeout_us / 2 < HANDOVER_MAX ? timeout_us / 2 : HANDOVER_MAX);
-    } else if (!say_farewell(node)) {
-        node->leave.begun = false;
-        node->deadlines[DEADLINE_LEFT] = NEVER;
-        return SELKIE_NODE_E_NO_MEMORY;
+    } else {
+        leave_repeat(node);
     }
     node->deadlines[DEADLINE_JOIN] = NEVER;
     snapshot_change(node, true); /* with the clock of events */

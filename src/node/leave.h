@@ -9,7 +9,7 @@ enum { LEAVE_WITNESSES = 3 };
 
 struct leave {
     bool begun;
-    bool is_handing_over; /* the farewell waits, because only a member learns when a next owner fails */
+    bool delays_farewell; /* for want of memory, or for the handover: only a member learns when a next owner fails */
     bool done;            /* host.left is to be called */
     bool told;            /* it was */
     bool heard;

@@ -308,11 +308,31 @@ static void a_node_without_memory_stays_where_it_is(void **state) {
     assert_in_range(denied, 1, 298);
 }
 
+/* Programs do not look at the result of selkie_node_leave: they wait for host.left. */
+static void a_node_without_memory_says_farewell_when_there_is_some_again(void **state) {
+    struct selkie_allocator allocator = memory_allocator(&memory);
+    (void)state;
+    memory = (struct memory){0};
+    network_begin(&network, MEMBERS, 1);
+    network.options.allocator = &allocator;
+    start("");
+    memory.fail_at = memory.asked + 1;
+    memory.from_there = true;
+    assert_int_equal(leave(), 0);
+    network_run(&network, SELKIE_S(1));
+    assert_false(network.members[TESTED].left);
+    memory.fail_at = 0;
+    network_run(&network, SELKIE_MS(100));
+    assert_true(network.members[TESTED].left && network.members[TESTED].heard);
+    network_end(&network);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_allocation_may_fail_in_the_life_of_a_node),
         cmocka_unit_test(a_node_recovers_when_there_is_memory_again),
         cmocka_unit_test(a_node_without_memory_stays_where_it_is),
+        cmocka_unit_test(a_node_without_memory_says_farewell_when_there_is_some_again),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
