@@ -12,7 +12,7 @@
 
 enum {
     KNOWN_ANSWER = 1, /* this answers Ask */
-    KNOWN_GUESS = 2,  /* but the sender is new, too */
+    KNOWN_GUESS = 2,  /* but the sender is new too, or newer than the asker */
     ASK_MEMBERS = 3,  /* so many at once */
     ASK_ALL = 1,      /* name all events, not only young ones */
     GIVEN_MAX = 32768 /* bytes of events in answer to one payload */
@@ -209,12 +209,13 @@ static void hear_events(selkie_node *node, struct selkie_reader *reader) {
 
 /* ---- Ask: which events are old? ---- */
 
+/* Only a member that is joining needs a base. The others ask as if they had joined just now, which anybody can answer. */
 static void send_ask(selkie_node *node, const struct selkie_inet *to) {
     unsigned char payload[1 + 1 + 8];
     struct selkie_writer writer = {payload, sizeof payload, false};
     selkie_put_u8(&writer, PAYLOAD_ASK);
     selkie_put_u8(&writer, node->events.replays ? ASK_ALL : 0);
-    selkie_put_u64(&writer, node->now - node->events.joined_at);
+    selkie_put_u64(&writer, events_are_arriving(&node->events) ? node->now - node->events.joined_at : 0);
     node->events.asked_at = node->now;
     envelope_send(node, to, payload, sizeof payload);
 }
@@ -238,8 +239,9 @@ static void hear_ask(selkie_node *node, const struct selkie_inet *from, struct s
         return;
     }
     uint64_t joined_at = node->now > joined_us ? node->now - joined_us : 0;
-    send_known(node, from, node->events.knows_clock ? KNOWN_ANSWER : KNOWN_ANSWER | KNOWN_GUESS,
-               clock_at(node, joined_at), flags & ASK_ALL ? 0 : young_since(node));
+    bool is_sure = node->events.knows_clock && node->events.joined_at <= joined_at; /* else our base may be too high */
+    send_known(node, from, is_sure ? KNOWN_ANSWER : KNOWN_ANSWER | KNOWN_GUESS, clock_at(node, joined_at),
+               flags & ASK_ALL ? 0 : young_since(node));
 }
 
 /* ---- When ---- */

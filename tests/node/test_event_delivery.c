@@ -404,6 +404,34 @@ static void a_member_whose_snapshot_is_ahead_of_the_cluster_gets_events(void **s
     expect_exactly_once_from(10, 3);
 }
 
+static bool answer_member_1_only_from_member_2(struct network *where, struct datagram *datagram) {
+    return datagram->bytes[SELKIE_CLUSTER_PREFIX] != PAYLOAD_KNOWN ||
+           !selkie_inet_same_address(&datagram->to, &where->members[1].address) ||
+           selkie_inet_same_address(&datagram->from, &where->members[2].address);
+}
+
+/* The event is older than member 2, but not than member 1. */
+/* Rules: P32.23 */
+static void a_joining_member_does_not_take_the_base_of_a_later_one(void **state) {
+    (void)state;
+    prepare(4);
+    network_start(&network, 0, "");
+    start_until_joined(3, "10.0.0.1");
+    network_run(&network, SELKIE_S(3));
+    network.on_datagram = answer_member_1_only_from_member_2;
+    start_until_joined(1, "10.0.0.1");
+    assert_int_equal(offer(0, 4), 0);
+    network_run(&network, SELKIE_MS(400));
+    assert_int_equal(deliveries[3][0], 1);
+    start_until_joined(2, "10.0.0.1");
+    network_run(&network, SELKIE_MS(450));
+    network.on_datagram = NULL;
+    network_run(&network, SELKIE_S(1));
+    assert_int_equal(deliveries[2][0], 0);
+    network_crash(&network, 2);
+    expect_exactly_once(3);
+}
+
 /* ---- The figures of the docs ---- */
 
 static void measure_rates(void **state) {
@@ -437,6 +465,7 @@ int main(void) {
         cmocka_unit_test(a_sender_waits_for_the_clock_however_long_it_takes),
         cmocka_unit_test(a_sender_that_was_paused_is_heard_by_members_that_joined_meanwhile),
         cmocka_unit_test(a_member_whose_snapshot_is_ahead_of_the_cluster_gets_events),
+        cmocka_unit_test(a_joining_member_does_not_take_the_base_of_a_later_one),
     };
     return getenv("SELKIE_EVENT_RATES") != NULL ? cmocka_run_group_tests(measurements, NULL, NULL)
                                                 : cmocka_run_group_tests(tests, NULL, NULL);

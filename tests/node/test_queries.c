@@ -329,6 +329,21 @@ static void formats_stay_as_they_are(void **state) {
     network_end(&network);
 }
 
+/* Rules: P32.33 */
+static void a_query_for_nodes_of_a_later_version_does_not_reach_the_host(void **state) {
+    (void)state;
+    static const char query[] =
+        "\2\1\0\0\0\0\0\0\0" HEAD_OF_SAMPLE "selkie:later\0" NUMBER_OF_SAMPLE "\x88\x13\0\0\0\0";
+    form(2, 7);
+    network.on_question = keep_silent;
+    questions = 0;
+    give(query, sizeof query - 1);
+    network_run(&network, SELKIE_S(2));
+    assert_int_equal(network.members[1].node->events.log.count, 1);
+    assert_int_equal(questions, 0);
+    network_end(&network);
+}
+
 static bool drop_receipts(struct network *where, struct datagram *datagram) {
     (void)where;
     return datagram->bytes[SELKIE_CLUSTER_PREFIX] != PAYLOAD_RECEIPT;
@@ -400,6 +415,7 @@ int main(void) {
         cmocka_unit_test(an_asker_of_an_earlier_version_knows_that_an_answer_is_cut),
         cmocka_unit_test(formats_stay_as_they_are),
         cmocka_unit_test(a_repeated_answer_counts_once),
+        cmocka_unit_test(a_query_for_nodes_of_a_later_version_does_not_reach_the_host),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
