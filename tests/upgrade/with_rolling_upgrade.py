@@ -27,7 +27,7 @@ import _network  # noqa: E402
 from _network import _agents  # noqa: E402
 
 SEEDS = "10.0.0.1:7946,10.0.0.2:7946"
-RESTART_PAUSE = 8  # seconds between two machines: an agent that has just started does not vote yet
+RESTART_PAUSE = 5  # seconds between two machines: an agent that has just started does not vote yet
 HANDOVER_MAX = 5  # seconds; a handover takes about one, but the machine may be busy
 EVENT_LATENCY = 0.5  # seconds
 JOBS = [f"job-{number}" for number in range(6)]

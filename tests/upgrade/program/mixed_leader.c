@@ -11,7 +11,7 @@ enum { MEMBERS = 6, NOBODY = MEMBERS };
 
 #define STEP_US SELKIE_MS(5)
 #define HANDOVER_MAX_US SELKIE_S(3)
-#define RESTART_PAUSE_US SELKIE_S(8) /* an operator's pause between two machines */
+#define RESTART_PAUSE_US SELKIE_S(4) /* an operator's pause between two machines */
 #define RECOVERY_US SELKIE_S(60)
 
 static unsigned candidates;

@@ -1,18 +1,19 @@
-/* Messages between both versions (versions.h), while members crash, leave, pause and change their version, and the
- * network loses datagrams or is partitioned.
+/* Messages between both versions (versions.h), while members crash, leave, pause, fall behind and change their version,
+ * and the network loses datagrams or is partitioned.
  *
  * A sender of the current version keeps its guarantees with receivers of either version: each message is handled or
- * reported as lost, and messages to a member arrive once and in order. Senders of the previous version promise less, but
- * after the faults all their messages must arrive again. */
+ * reported as lost, no process gets it twice, and messages to a member keep their order. Senders of the previous
+ * version promise less, but after the faults all their messages must arrive again. */
 #include "versions.h"
 
-enum { MEMBERS = 4, FAULTS = 8, MESSAGES_MAX = 1 << 17, LARGE = 5000 };
+enum { MEMBERS = 4, FAULTS = 8, MESSAGES_MAX = 1 << 17, LARGE = 20000, BACKLOG_MAX = 8192 };
 
 #define ROUND_US SELKIE_MS(50)
 #define RECOVERY_US SELKIE_S(150) /* longer than the timeout of messages */
 
 static struct message {
     unsigned sender, sender_run;
+    unsigned received_in_run[MEMBERS]; /* by receiver, counted from 1 */
     bool is_guaranteed, is_for_owner, is_handled, is_lost;
 } messages[MESSAGES_MAX];
 static uint32_t message_count = 1;
@@ -20,16 +21,40 @@ static unsigned runs[MEMBERS];                 /* how often each member has stop
 static uint32_t last_number[MEMBERS][MEMBERS]; /* by receiver and sender */
 static unsigned last_run[MEMBERS][MEMBERS];    /* the run of the sender that last_number belongs to */
 
+/* The messages that a member's program has received, and not confirmed yet. */
+static struct backlog {
+    uint64_t ids[BACKLOG_MAX];
+    size_t count;
+    uint64_t blocked_until;
+} backlogs[MEMBERS];
+
+static void confirm_backlog(unsigned member) {
+    struct backlog *backlog = &backlogs[member];
+    if (backlog->blocked_until > network.now) {
+        return;
+    }
+    for (size_t i = 0; i < backlog->count; i++) { /* the count grows as the queue empties */
+        selkie_node_confirm(network.members[member].node, backlog->ids[i]);
+    }
+    backlog->count = 0;
+}
+
 static void on_message(struct member *member, const struct selkie_node_message *received) {
     struct message *message = &messages[received->number];
     size_t receiver = (size_t)(member - network.members);
+    struct backlog *backlog = &backlogs[receiver];
+    must(backlog->count < BACKLOG_MAX, "the backlog is too long for this test");
+    backlog->ids[backlog->count++] = received->id;
+    must(!message->is_guaranteed || message->received_in_run[receiver] <= runs[receiver],
+         "a process got a message twice");
+    message->received_in_run[receiver] = runs[receiver] + 1;
     message->is_handled = true;
     if (message->is_guaranteed && !message->is_for_owner) {
         uint32_t *last = &last_number[receiver][message->sender];
-        unsigned *run = &last_run[receiver][message->sender];
-        must(received->number > *last || message->sender_run != *run, "a message came twice, or out of order");
+        unsigned *sender_run = &last_run[receiver][message->sender];
+        must(received->number > *last || message->sender_run != *sender_run, "a message came out of order");
         *last = received->number;
-        *run = message->sender_run;
+        *sender_run = message->sender_run;
     }
 }
 
@@ -62,14 +87,21 @@ static void send_one(unsigned sender) {
     record->is_lost = record->is_lost || error != 0;
 }
 
-static void run_with_traffic(uint64_t duration_us) {
+static void run(uint64_t duration_us, bool with_traffic) {
     for (uint64_t end = network.now + duration_us; network.now < end; network_run(&network, ROUND_US)) {
         for (unsigned i = 0; i < MEMBERS; i++) {
             if (is_running(i)) {
+                confirm_backlog(i);
+            }
+            if (is_running(i) && with_traffic) {
                 send_one(i);
             }
         }
     }
+}
+
+static void run_with_traffic(uint64_t duration_us) {
+    run(duration_us, true);
 }
 
 static void restart(unsigned member, bool is_graceful, uint64_t down_us) {
@@ -79,6 +111,7 @@ static void restart(unsigned member, bool is_graceful, uint64_t down_us) {
         network_crash(&network, member);
     }
     runs[member]++;
+    backlogs[member].count = 0;
     run_with_traffic(down_us);
     versions_start(member, versions_draw(2) == 0 ? PREVIOUS : CURRENT);
 }
@@ -88,6 +121,10 @@ static void inject_fault(void) {
     const unsigned member = versions_draw(MEMBERS), kind = versions_draw(KINDS);
     const uint64_t duration_us = SELKIE_MS(versions_draw(versions_draw(2) == 0 ? 1000 : 30000));
     network.loss_percent = versions_draw(2) * 10;
+    if (versions_draw(2) == 0) { /* a queue is full when the fault begins */
+        backlogs[versions_draw(MEMBERS)].blocked_until = network.now + SELKIE_S(10) + duration_us;
+        run_with_traffic(SELKIE_S(8));
+    }
     if (kind == CRASH || kind == LEAVE) {
         restart(member, kind == LEAVE, duration_us);
     } else if (kind == PAUSE) {
@@ -112,7 +149,7 @@ static void must_account_for_all(void) {
 static void must_deliver_again(void) {
     uint32_t first = message_count;
     run_with_traffic(SELKIE_S(5));
-    network_run(&network, SELKIE_S(5));
+    run(SELKIE_S(5), false);
     for (uint32_t i = first; i < message_count; i++) {
         must(messages[i].is_handled && !messages[i].is_lost, "a message did not arrive after the faults");
     }
@@ -123,6 +160,8 @@ int main(int argc, char **argv) {
     network_begin(&network, MEMBERS, seed);
     network.on_message = on_message;
     network.on_lost = on_lost;
+    network.confirms_messages = true;
+    network.options.max_incoming_bytes = 128 * 1024;
     for (unsigned i = 0; i < MEMBERS; i++) {
         versions_start(i, i % 2 == 0 ? PREVIOUS : CURRENT);
     }
@@ -131,7 +170,7 @@ int main(int argc, char **argv) {
         inject_fault();
     }
     network.loss_percent = 0;
-    network_run(&network, RECOVERY_US);
+    run(RECOVERY_US, false);
     must_account_for_all();
     must_deliver_again();
     network_end(&network);

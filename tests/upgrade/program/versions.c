@@ -37,6 +37,7 @@
     X(void, receive, (selkie_node * node, const struct selkie_inet *from, const void *bytes, size_t size),             \
       (node, from, bytes, size))                                                                                       \
     X(void, wake, (selkie_node * node), (node))                                                                        \
+    X(void, confirm, (selkie_node * node, uint64_t message), (node, message))                                          \
     X(void, free, (selkie_node * node), (node))                                                                        \
     X(void, get_propagation_, (const selkie_node *node, struct selkie_node_propagation *histogram, size_t size),       \
       (node, histogram, size))
