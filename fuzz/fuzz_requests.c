@@ -8,6 +8,7 @@
 
 #include "agent/api/api.h"
 #include "agent/http_message.h"
+#include "agent/leave.h"
 #include "fuzz/input.h"
 #include "selkie/codec.h"
 #include "tests/agent/served.h"
@@ -21,7 +22,8 @@ enum part {
     TCP_LOOPBACK = '2',   /* to one without a token, at a loopback address */
     TCP_PUBLIC = '3',     /* to one without a token, at a public address */
     ANSWER = '4',         /* what members answer to the agent's queries from now on */
-    PAYLOAD = '5'         /* what a member sends to the node, so that there are other members to ask about */
+    PAYLOAD = '5',        /* what a member sends to the node, so that there are other members to ask about */
+    STOP = '6'            /* the agent gets SIGTERM, and serves requests until it has left */
 };
 
 static void must_be_json(const char *body, size_t size) {
@@ -68,12 +70,13 @@ static bool choose_listener(struct agent *agent, char part) {
 
 static void send_request(struct served *served, const char *part, size_t size) {
     static char response[RESPONSE_ROOM];
+    bool was_leaving = served->agent.is_leaving;
     size_t skipped = choose_listener(&served->agent, part[0]) ? 1 : 0;
     size_t answered = served_ask(served, part + skipped, size - skipped, response, sizeof response);
     if (answered > 0) {
         must_be_valid(response, answered);
     }
-    FUZZ_MUST(skipped == 0 || !served->agent.is_leaving);
+    FUZZ_MUST(skipped == 0 || served->agent.is_leaving == was_leaving);
     if (part[0] == TCP_PUBLIC && strncmp(response, "HTTP/1.1 200", strlen("HTTP/1.1 200")) == 0) {
         FUZZ_MUST(strstr(response, "Content-Type: text/plain") != NULL); /* /metrics or /healthz */
     }
@@ -96,7 +99,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size) {
     char *answer = NULL;
     served_begin(&served);
     served.agent.history.began_at = 1; /* so that an input can name an event in Last-Event-ID */
-    for (unsigned i = 0; i < PARTS_MAX && at < end && !served.agent.is_leaving; i++) {
+    for (unsigned i = 0; i < PARTS_MAX && at < end && served.agent.member.node != NULL; i++) {
         const char *next = at;
         while (end - next >= 4 && memcmp(next, separator, 4) != 0) {
             next++;
@@ -105,6 +108,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size) {
         if (*at == ANSWER) {
             free(answer);
             served.answer = answer = strndup(at + 1, (size_t)(next - at) - 1);
+        } else if (*at == STOP) {
+            agent_leave(&served.agent);
         } else if (*at == PAYLOAD) {
             receive_payload(&served, at + 1, (size_t)(next - at) - 1);
         } else {

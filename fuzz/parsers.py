@@ -80,6 +80,7 @@ PARTLY = {
     "agent/agent_options.c": "read_seeds read_address read_dns read_handler read_check read_environment read_flags",
     "agent/api/change.c": "read_seeds change_tag",
     "agent/api/events.c": "send_event",
+    "agent/api/leader.c": "",
     "agent/api/members.c": "is_called",
     "agent/api/monitor.c": "read_log_level want read_events read_extent go_on_after",
     "agent/api/owners.c": "read_job",
