@@ -25,7 +25,9 @@ struct fault {
 
 static uint64_t draw_end(struct world *world) {
     static const uint32_t ranges_ms[][2] = {{1, 300}, {300, 2500}, {2500, 4500}, {4500, 10000}, {8000, 20000}};
-    const uint32_t *range_ms = ranges_ms[draw_below(&world->fault_draw, COUNT_OF(ranges_ms))];
+    /* Elections need a quorum, which many long faults at once would never leave. */
+    uint32_t range_count = world->plan->stresses_elections ? 3 : COUNT_OF(ranges_ms);
+    const uint32_t *range_ms = ranges_ms[draw_below(&world->fault_draw, range_count)];
     uint64_t end_us = world->now_us + draw_between(&world->fault_draw, SELKIE_MS(range_ms[0]), SELKIE_MS(range_ms[1]));
     uint64_t last_us =
         world->plan->faults_until_us > world->now_us ? world->plan->faults_until_us : world->now_us + 1000;
@@ -386,7 +388,7 @@ static bool inject_replay(const struct fault *fault) {
     if (!world->plan->is_encrypted) {
         return false; /* replay protection needs a key */
     }
-    trace(world, TOPIC_FAULTS, NULL, "recorded datagrams are replayed until %.3f", seconds(fault->until_us));
+    trace(world, TOPIC_FAULTS, NULL, "datagrams are replayed until %.3f", seconds(fault->until_us));
     for (unsigned i = 0; i < 40; i++) {
         world_schedule(world, draw_between(fault->draw, world->now_us, fault->until_us),
                        (struct action){.run = replay_datagram});
@@ -479,38 +481,38 @@ static bool inject_failing_allocations(const struct fault *fault) {
 
 static const struct {
     const char *name;
-    unsigned weight;
+    unsigned weight, election_weight;          /* 0 to 4; the second counts if the plan stresses elections */
     bool (*inject)(const struct fault *fault); /* false: the fault is not possible now */
 } kinds[] = {
-    {"crash", 1, inject_crash},
-    {"kill", 1, inject_kill},
-    {"mass-restart", 1, inject_mass_restart},
-    {"lost-snapshot", 1, inject_lost_snapshot},
-    {"old-snapshot", 1, inject_old_snapshot},
-    {"new-address", 1, inject_new_address},
-    {"lost-machine", 1, inject_lost_machine},
-    {"leave", 2, inject_leave},
-    {"move", 1, inject_move},
-    {"pause", 3, inject_pause},
-    {"force-leave", 1, inject_force_leave},
-    {"step-down", 1, inject_step_down},
-    {"raise-term", 1, inject_raise_term},
-    {"key-rotation", 1, inject_key_rotation},
-    {"partition", 2, inject_partition},
-    {"one-way-partition", 1, inject_one_way_partition},
-    {"bridged-partition", 2, inject_bridged_partition},
-    {"loss", 1, inject_loss},
-    {"duplicates", 1, inject_duplicates},
-    {"reordering", 1, inject_reordering},
-    {"small-mtu", 1, inject_small_mtu},
-    {"replay", 1, inject_replay},
-    {"wrong-clock", 1, inject_wrong_clock},
-    {"clock-drift", 1, inject_clock_drift},
-    {"slow-receiver", 1, inject_slow_receiver},
-    {"full-queues", 2, inject_full_queues},
-    {"event-storm", 1, inject_event_storm},
-    {"poison-message", 1, inject_poison_message},
-    {"failing-allocations", 1, inject_failing_allocations},
+    {"crash", 1, 1, inject_crash},
+    {"kill", 1, 1, inject_kill},
+    {"mass-restart", 1, 2, inject_mass_restart},
+    {"lost-snapshot", 1, 1, inject_lost_snapshot},
+    {"old-snapshot", 1, 0, inject_old_snapshot},
+    {"new-address", 1, 1, inject_new_address},
+    {"lost-machine", 1, 0, inject_lost_machine},
+    {"leave", 2, 1, inject_leave},
+    {"move", 1, 1, inject_move},
+    {"pause", 3, 2, inject_pause},
+    {"force-leave", 1, 4, inject_force_leave},
+    {"step-down", 1, 2, inject_step_down},
+    {"raise-term", 1, 0, inject_raise_term},
+    {"key-rotation", 1, 0, inject_key_rotation},
+    {"partition", 2, 3, inject_partition},
+    {"one-way-partition", 1, 2, inject_one_way_partition},
+    {"bridged-partition", 2, 4, inject_bridged_partition},
+    {"loss", 1, 2, inject_loss},
+    {"duplicates", 1, 1, inject_duplicates},
+    {"reordering", 1, 3, inject_reordering},
+    {"small-mtu", 1, 0, inject_small_mtu},
+    {"replay", 1, 0, inject_replay},
+    {"wrong-clock", 1, 3, inject_wrong_clock},
+    {"clock-drift", 1, 2, inject_clock_drift},
+    {"slow-receiver", 1, 0, inject_slow_receiver},
+    {"full-queues", 2, 0, inject_full_queues},
+    {"event-storm", 1, 0, inject_event_storm},
+    {"poison-message", 1, 0, inject_poison_message},
+    {"failing-allocations", 1, 1, inject_failing_allocations},
 };
 
 _Static_assert(COUNT_OF(kinds) == FAULT_KIND_COUNT, "FAULT_KIND_COUNT is the size of this table");
@@ -519,14 +521,15 @@ const char *fault_name(unsigned kind) {
     return kinds[kind].name;
 }
 
-unsigned fault_weight(unsigned kind) {
-    return kinds[kind].weight;
+unsigned fault_weight(const struct plan *plan, unsigned kind) {
+    return plan->stresses_elections ? kinds[kind].election_weight : kinds[kind].weight;
 }
 
 static unsigned draw_kind(struct world *world) {
     for (;;) {
         unsigned kind = draw_below(&world->fault_draw, FAULT_KIND_COUNT);
-        if ((world->plan->fault_kinds & bit(kind)) != 0 && draw_chance(&world->fault_draw, 25 * kinds[kind].weight)) {
+        if ((world->plan->fault_kinds & bit(kind)) != 0 &&
+            draw_chance(&world->fault_draw, 25 * fault_weight(world->plan, kind))) {
             return kind;
         }
     }

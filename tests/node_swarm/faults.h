@@ -2,14 +2,14 @@
 #ifndef NODE_SWARM_FAULTS_H
 #define NODE_SWARM_FAULTS_H
 
-#include "basics.h"
+#include "plan.h"
 
 enum { FAULT_KIND_COUNT = 29 };
 
 const char *fault_name(unsigned kind);
 
 /* Returns how many times more often than others a kind is chosen. */
-unsigned fault_weight(unsigned kind);
+unsigned fault_weight(const struct plan *plan, unsigned kind);
 
 /* Schedules the faults of the plan. They overlap, and have all ended soon after plan.faults_until_us. */
 void faults_start(struct world *world);

@@ -45,7 +45,7 @@ struct selkie_inet network_inet(const struct world *world, unsigned address);
 unsigned network_address(const struct selkie_inet *inet);
 const char *network_name(const struct world *world, unsigned address);
 
-/* Returns the process that receives at an address now, or NULL. */
+/* Returns the process that listens on an address now, or NULL. */
 struct process *network_process_at(const struct world *world, unsigned address);
 
 /* Returns true if no datagram from one address can arrive at the other between now and `until_us`. */

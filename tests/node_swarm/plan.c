@@ -66,21 +66,44 @@ static void draw_workload(struct plan *plan, struct draw *draw) {
 static void draw_faults(struct plan *plan, struct draw *draw) {
     unsigned percent = DRAW_ONE_OF(draw, 8, 15, 20, 30, 70);
     for (unsigned kind = 0; kind < FAULT_KIND_COUNT; kind++) {
-        plan->fault_kinds |= draw_chance(draw, percent * fault_weight(kind)) ? bit(kind) : 0;
+        plan->fault_kinds |= draw_chance(draw, percent * fault_weight(plan, kind)) ? bit(kind) : 0;
     }
-    plan->fault_kinds |= bit(draw_below(draw, FAULT_KIND_COUNT));
+    unsigned extra_kind;
+    do {
+        extra_kind = draw_below(draw, FAULT_KIND_COUNT);
+    } while (fault_weight(plan, extra_kind) == 0);
+    plan->fault_kinds |= bit(extra_kind);
     plan->fault_every_us = SELKIE_MS(DRAW_ONE_OF(draw, 700, 1500, 3000, 6000));
     plan->faults_from_us = SELKIE_S(DRAW_ONE_OF(draw, 1, 8, 8, 8)); /* 1: while the cluster forms */
     plan->faults_until_us = plan->faults_from_us + SELKIE_S(DRAW_ONE_OF(draw, 15, 30, 30, 45, 45, 90));
 }
 
+/* A fault in the safety rules of the leader shows only if candidates race, which is rare in an ordinary run. So these
+ * runs have hasty failure detection, slow links, many short faults, and hardly any workload. */
+static void stress_elections(struct plan *plan, struct draw *draw) {
+    plan->machine_count = plan->candidate_count = DRAW_ONE_OF(draw, 3, 3, 3, 5);
+    for (unsigned i = 0; i < plan->machine_count; i++) {
+        plan->machines[i].is_candidate = true;
+    }
+    plan->quorum = plan->candidate_count / 2 + 1;
+    plan->failed_after_us = SELKIE_S(1);
+    plan->latency_us = DRAW_ONE_OF(draw, 1000, 40000, 150000);
+    plan->call_every_us = SELKIE_S(2);
+    plan->fault_every_us = SELKIE_MS(DRAW_ONE_OF(draw, 300, 600, 1200));
+    plan->faults_until_us = plan->faults_from_us + SELKIE_S(90);
+}
+
 void plan_draw(struct plan *plan, uint64_t seed) {
     struct draw draw = draw_stream(seed, STREAM_PLAN);
     *plan = (struct plan){.seed = seed};
+    plan->stresses_elections = draw_chance(&draw, 30);
     draw_machines(plan, &draw);
     draw_options(plan, &draw);
     draw_workload(plan, &draw);
     draw_faults(plan, &draw);
+    if (plan->stresses_elections) {
+        stress_elections(plan, &draw);
+    }
 }
 
 static void print_machine(const struct machine_plan *machine, unsigned index) {

@@ -25,6 +25,7 @@ struct machine_plan {
 
 struct plan {
     uint64_t seed;
+    bool stresses_elections;
 
     unsigned machine_count, candidate_count;
     struct machine_plan machines[MACHINES_MAX];
