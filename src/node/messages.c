@@ -7,6 +7,7 @@
 #include "node/envelope.h"
 #include "node/messages_inbox.h"
 #include "node/messages_outbox.h"
+#include "node/messages_routes.h"
 #include "node/state.h"
 
 #define TIMEOUT_DEFAULT SELKIE_S(60)

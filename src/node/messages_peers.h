@@ -2,7 +2,7 @@
 #ifndef SELKIE_NODE_MESSAGES_PEERS_H
 #define SELKIE_NODE_MESSAGES_PEERS_H
 
-#include "node/messages_routes.h"
+#include "node/messages_route_table.h"
 #include "node/messages_wire.h"
 
 struct messages {
