@@ -172,7 +172,7 @@ static void an_error_names_the_file_and_the_line(void **state) {
     expect_error("note 1\n\nnote bad\nnote 2", "f:3: note: that is bad");
     expect_error("note \"x", "f:1: the quote before \"x\" is not closed");
     expect_error("note \"x\" y", "f:1: \"y\" follows the closing quote: the end of the line is expected");
-    expect_error("note Z\xfcrich", "f:1: \"?rich\" is not UTF-8: save the file in that encoding");
+    expect_error("note Z\xfcrich", "f:1: this line is not UTF-8: save the file in that encoding");
     expect_error("workers 1 --quiet", "f:1: \"1 --quiet\": one setting a line is expected");
     expect_error("workers", "f:1: workers needs a value: N");
     expect_error("hosts \"\"", "f:1: hosts needs a value: HOST");

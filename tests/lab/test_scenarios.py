@@ -46,7 +46,7 @@ class Scenarios(unittest.TestCase):
             printed(b"members 12\n\x89PNG\x00\x00"), "selkie sim: -:2: this is a binary file, not a text file\n"
         )
         self.assertEqual(
-            printed(b"members\xa012"), 'selkie sim: -:1: "?12" is not UTF-8: save the file in that encoding\n'
+            printed(b"members\xa012"), 'selkie sim: -:1: this line is not UTF-8: save the file in that encoding\n'
         )
         self.assertEqual(
             printed(b"members \x1b[2J"), 'selkie sim: -:1: members: "?[2J" is not a whole number from 1 to 65535\n'
