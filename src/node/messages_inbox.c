@@ -277,7 +277,7 @@ static void close_channel(selkie_node *node, struct inbox *inbox) {
 
 /* Returns true if a part is of a channel that has ended, even if none of its parts arrived before. */
 static bool is_obsolete(const struct inbox *inbox, const struct part_head *head) {
-    if (head->has_epoch && inbox->epoch != 0 && !wire_epoch_is_after(wire_epoch(head->channel), inbox->epoch)) {
+    if (head->has_epoch && inbox->epoch != 0 && wire_epoch_is_used(wire_epoch(head->channel), inbox->epoch)) {
         return true;
     }
     for (unsigned i = 0; i < CLOSED_MAX; i++) {

@@ -555,7 +555,7 @@ static struct outbox *find_channel(const selkie_node *node, uint64_t channel) {
 
 /* After this machine was set back to an earlier state, receivers know later epochs of this node than it does. */
 static void skip_epochs(selkie_node *node, uint32_t latest) {
-    if (latest != 0 && wire_epoch_is_after(latest, node->messages.epoch)) {
+    if (latest != 0 && wire_epoch_is_used(node->messages.epoch, latest)) {
         node->messages.epoch = latest;
     }
 }

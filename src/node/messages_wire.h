@@ -48,9 +48,10 @@ static inline uint32_t wire_epoch(uint64_t channel) {
     return (uint32_t)(channel >> 32);
 }
 
-/* Epochs wrap around, and compare as the serial numbers of RFC 1982. */
-static inline bool wire_epoch_is_after(uint32_t epoch, uint32_t other) {
-    return epoch != other && epoch - other < UINT32_C(1) << 31;
+/* Returns true if an epoch is the latest one or shortly before it. Epochs wrap around. One that is far away is of another
+ * process, which can have the same generation if both its clock and its snapshot went backwards. */
+static inline bool wire_epoch_is_used(uint32_t epoch, uint32_t latest) {
+    return latest - epoch < UINT32_C(1) << 20;
 }
 
 void wire_put_part(struct selkie_writer *writer, const struct part_head *head);

@@ -278,6 +278,23 @@ static void a_sender_that_was_set_back_skips_the_epochs_it_has_used(void **state
     ledger_free();
 }
 
+/* Rules: P34.4 */
+static void a_process_with_the_generation_of_its_predecessor_loses_nothing(void **state) {
+    (void)state;
+    form(2);
+    for (unsigned i = 0; i < 8; i++) { /* each process draws its first epoch anew */
+        send_one(1, 100);
+        ledger_run(SELKIE_S(1));
+        struct member *sender = &ledger.network.members[0];
+        selkie_inet_set_generation(&sender->address, selkie_inet_generation(&sender->address) - 1000);
+        sender->snapshot_size = 0;
+        ledger_restart(0);
+        ledger_run(SELKIE_S(10));
+    }
+    assert_string_equal(ledger_received(1), "1 2 3 4 5 6 7 8");
+    ledger_free();
+}
+
 /* ---- Version 0.2 ---- */
 
 /* Its segments have no epoch, and its resets say nothing but the channel. */
@@ -524,6 +541,7 @@ int main(void) {
         cmocka_unit_test(a_channel_ends_with_the_identity_of_its_receiver),
         cmocka_unit_test(late_segments_of_an_earlier_channel_change_nothing),
         cmocka_unit_test(a_sender_that_was_set_back_skips_the_epochs_it_has_used),
+        cmocka_unit_test(a_process_with_the_generation_of_its_predecessor_loses_nothing),
         cmocka_unit_test(channels_of_version_0_2_come_in_any_order),
         cmocka_unit_test(a_reset_by_version_0_2_loses_only_what_was_sent),
         cmocka_unit_test(a_broken_direct_path_is_logged_and_times_out),

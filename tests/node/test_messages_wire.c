@@ -93,8 +93,8 @@ static void the_flags_of_version_0_3_have_their_format(void **state) {
     wire_put_part(&writer, &(struct part_head){.sender = sender, .has_epoch = true});
     assert_int_equal(bytes[1], 8);
     assert_int_equal(wire_epoch(0x0203040506070809), 0x02030405);
-    assert_true(wire_epoch_is_after(1, UINT32_MAX));
-    assert_false(wire_epoch_is_after(UINT32_MAX, 1) || wire_epoch_is_after(1, 1));
+    assert_true(wire_epoch_is_used(UINT32_MAX, 1) && wire_epoch_is_used(1, 1) && wire_epoch_is_used(1, 1 << 20));
+    assert_false(wire_epoch_is_used(1, UINT32_MAX) || wire_epoch_is_used(1, (1 << 20) + 1));
     wire_put_frame(bytes, &head);
     assert_int_equal(bytes[4], 0xf2);
     assert_true(wire_get_frame(bytes).may_be_renamed && !wire_get_frame(bytes).is_for_all);
