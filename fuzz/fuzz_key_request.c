@@ -4,7 +4,7 @@
 
 #include "fuzz/host.h"
 #include "fuzz/input.h"
-#include "node/key_request.h"
+#include "node/queries/builtin/key_request.h"
 #include "selkie/key_file.h"
 
 enum { TEXT_MOST = 2000 };

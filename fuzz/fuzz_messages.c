@@ -5,8 +5,8 @@
 
 #include "fuzz/input.h"
 #include "fuzz/wire.h"
-#include "node/envelope.h"
-#include "node/messages_wire.h"
+#include "node/messages/wire.h"
+#include "node/transport/envelope.h"
 
 enum { STEPS_MOST = 100, MALICIOUS = 3, IDS = 16 };
 

@@ -6,8 +6,8 @@
  * The first byte of the input chooses options, and the rest is steps. */
 #include "fuzz/input.h"
 #include "fuzz/wire.h"
-#include "node/envelope.h"
-#include "node/state.h"
+#include "node/core/state.h"
+#include "node/transport/envelope.h"
 
 enum { STEPS_MAX = 60, WAIT_TICKS_MAX = 40, TEXT_MAX = 255 };
 enum { ENCRYPTED = 1, CANDIDATES = 2, QUORUM = 4, PLAINTEXT_TOO = 8 };

@@ -1,7 +1,7 @@
 /* Fuzzes where seeds come from. Each input is read as a name server's SRV answer, as what an `exec:` program printed,
  * as a list of seeds, and as an address to bind or advertise. What is accepted is within its limits. */
 #include "fuzz/input.h"
-#include "node/seed_text.h"
+#include "node/join/seed_text.h"
 #include "uv/address.h"
 #include "uv/srv.h"
 

@@ -4,8 +4,8 @@
 
 #include "fuzz/host.h"
 #include "fuzz/input.h"
-#include "node/service_list.h"
-#include "node/tags.h"
+#include "node/members/service_list.h"
+#include "node/members/tags.h"
 
 enum { KEYS = 4, SERVICES = 2, TEXT_ROOM = 1100, STEPS_MOST = 100 };
 

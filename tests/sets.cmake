@@ -25,7 +25,7 @@ set(slow
     cluster/test_codecs cluster/test_scale cluster/test_waiting convergence/.*
     examples/test_guide examples/test_poll40 examples/test_simulated_cache examples/test_simulator examples/test_tuning
     examples/test_udp_agent
-    lab/pages lab/test_help lab/test_program node/test_owner_changes sim_node/test_nodes)
+    lab/pages lab/test_help lab/test_program node/messages/test_owner_changes sim_node/test_nodes)
 foreach(test IN LISTS slow)
     selkie_test_set(nightly 900 asan/${test})
     selkie_test_set(test 900 release/${test})

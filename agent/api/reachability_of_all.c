@@ -1,4 +1,4 @@
-/* Who reaches whom. Members find out when they get the query `selkie:reach`: src/node/reach_query.h says how. */
+/* Who reaches whom. Members find out when they get the query `selkie:reach`: src/node/queries/builtin/reach_query.h says how. */
 #include "agent/api/api.h"
 #include "agent/api/requests.h"
 #include "agent/describe.h"

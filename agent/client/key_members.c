@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define KEY_QUERY "selkie:keys" /* src/node/key_query.h describes question and answer */
+#define KEY_QUERY "selkie:keys" /* src/node/queries/builtin/key_query.h describes question and answer */
 
 const char *key_member_name(const json_t *member) {
     const char *name = member_text(member, "name");

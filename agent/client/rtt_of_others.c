@@ -1,4 +1,4 @@
-/* Members answer the query `selkie:rtt`: src/node/rtt_query.h says how. */
+/* Members answer the query `selkie:rtt`: src/node/queries/builtin/rtt_query.h says how. */
 #include "agent/client/rtt_of_others.h"
 
 #include "agent/client/member_list.h"

@@ -1,10 +1,10 @@
 #include "node/call.h"
 
+#include "node/core/state.h"
 #include "node/create.h"
 #include "node/deadlines.h"
-#include "node/leader.h"
-#include "node/messages.h"
-#include "node/state.h"
+#include "node/leader/leader.h"
+#include "node/messages/messages.h"
 
 selkie_node *call_begin(selkie_node *node) {
     if (node->depth++ == 0) {

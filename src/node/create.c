@@ -6,16 +6,16 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "node/absent.h"
-#include "node/codec.h"
-#include "node/event_spread.h"
-#include "node/greet.h"
-#include "node/leader.h"
-#include "node/messages.h"
+#include "node/core/codec.h"
+#include "node/core/state.h"
+#include "node/events/gossip.h"
+#include "node/join/absent.h"
+#include "node/leader/leader.h"
+#include "node/members/services.h"
+#include "node/messages/messages.h"
 #include "node/options.h"
 #include "node/runtime.h"
-#include "node/services.h"
-#include "node/state.h"
+#include "node/transport/handshake.h"
 
 #define CLOCK_TOLERANCE_MS 1000
 

@@ -4,13 +4,13 @@
 #include <limits.h>
 #include <stdio.h>
 
-#include "node/absent.h"
-#include "node/event_exchange.h"
-#include "node/event_spread.h"
-#include "node/leader.h"
-#include "node/leader_voters.h"
-#include "node/messages.h"
-#include "node/state.h"
+#include "node/core/state.h"
+#include "node/events/gossip.h"
+#include "node/events/repair.h"
+#include "node/join/absent.h"
+#include "node/leader/leader.h"
+#include "node/leader/voters.h"
+#include "node/messages/messages.h"
 
 #define PAUSE_MIN SELKIE_MS(200) /* shorter ones harm nobody */
 

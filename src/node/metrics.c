@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/versioned.h"
-#include "node/state.h"
+#include "node/core/state.h"
 
 void selkie_node_get_stats_(const selkie_node *node, struct selkie_node_stats *stats, size_t struct_size) {
     versioned_give(stats, struct_size, &node->stats, sizeof node->stats);

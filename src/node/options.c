@@ -4,9 +4,9 @@
 
 #include "base/allocator.h"
 #include "base/versioned.h"
-#include "node/codec.h"
-#include "node/envelope.h"
-#include "node/tags.h"
+#include "node/core/codec.h"
+#include "node/members/tags.h"
+#include "node/transport/envelope.h"
 
 #define NOT_UNDERSTOOD(name) name ": struct_size is not set, or a field that this version does not know is set"
 

@@ -2,17 +2,17 @@
 
 #include <string.h>
 
-#include "node/absent.h"
-#include "node/event_exchange.h"
-#include "node/greet.h"
-#include "node/lan.h"
-#include "node/leader.h"
-#include "node/messages.h"
-#include "node/notice.h"
-#include "node/ping.h"
-#include "node/reach_query.h"
-#include "node/state.h"
-#include "node/who.h"
+#include "node/core/state.h"
+#include "node/events/repair.h"
+#include "node/join/absent.h"
+#include "node/join/lan.h"
+#include "node/leader/leader.h"
+#include "node/messages/messages.h"
+#include "node/queries/builtin/reach_query.h"
+#include "node/transport/handshake.h"
+#include "node/transport/notice.h"
+#include "node/transport/ping.h"
+#include "node/transport/who.h"
 
 #define SESSION_MIN SELKIE_S(10) /* so long a session lasts at least */
 

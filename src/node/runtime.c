@@ -1,10 +1,10 @@
 #include "node/runtime.h"
 
-#include "node/absent.h"
-#include "node/envelope.h"
-#include "node/leader.h"
-#include "node/messages.h"
-#include "node/state.h"
+#include "node/core/state.h"
+#include "node/join/absent.h"
+#include "node/leader/leader.h"
+#include "node/messages/messages.h"
+#include "node/transport/envelope.h"
 
 static void on_notify(void *ctx, const struct selkie_notification *notification) {
     selkie_node *node = ctx;

@@ -1,6 +1,6 @@
 #include "earlier.h"
 
-#include "node/state.h"
+#include "node/core/state.h"
 
 #include <string.h>
 

@@ -3,10 +3,10 @@
 #include "common/memory.h"
 #include "common/network.h"
 
-#include "node/codec.h"
-#include "node/envelope.h"
-#include "node/events.h"
-#include "node/state.h"
+#include "node/core/codec.h"
+#include "node/core/state.h"
+#include "node/events/events.h"
+#include "node/transport/envelope.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -3,7 +3,7 @@
 #include "common/memory.h"
 #include "common/network.h"
 
-#include "node/state.h"
+#include "node/core/state.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -6,9 +6,9 @@ import re
 
 import _tree
 
-LISTED = ["src/engine", "src/node"]
+LISTED = ["src/engine"]
 OTHERS = [
-    *("src/base", "src/codec", "src/parts", "src/uv", "src/thread", "src/sim", "src/sim_node", "src/cli"),
+    *("src/node", "src/base", "src/codec", "src/parts", "src/uv", "src/thread", "src/sim", "src/sim_node", "src/cli"),
     *("agent", "lab"),
 ]
 MOST = 2  # such as a server and its connections

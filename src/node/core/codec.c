@@ -1,0 +1,218 @@
+/* How headers and members of selkie_inet identities are written. Numbers are little-endian, but ports and generations
+ * stay big-endian, as they are in memory.
+ *
+ * Headers and members may have an extension: bytes with a length before them, which this version reads past. So later
+ * versions can say more and stay in one cluster with this one. */
+#include "node/core/codec.h"
+
+#include <string.h>
+
+enum {
+    V4_PREFIX = 12,     /* bytes before an IPv4 address in memory */
+    GENERATION_CUT = 2, /* upper bytes of a generation, which are 0 and not sent */
+    V4_SIZE = 12,
+    V6_SIZE = 24,
+    MARK_V6 = 0x01,
+
+    HEADER_SOURCE_V6 = 0x01,
+    HEADER_DESTINATION_V6 = 0x02,
+    HEADER_PEER_V6 = 0x04,
+    HEADER_NACK_WANTED = 0x08,
+    HEADER_EXTENDED = 0x10,
+    HEADER_RESERVED = 0xe0,
+
+    MEMBER_STATE = 0x03,
+    MEMBER_LEFT = 0x04,
+    MEMBER_ACCUSED = 0x08,
+    MEMBER_V6 = 0x10,
+    MEMBER_ACCUSER_V6 = 0x20,
+    MEMBER_EXTENDED = 0x40,
+    MEMBER_RESERVED = 0x80
+};
+
+/* ---- Identities ---- */
+
+static bool renew(void *ctx, void *identity) {
+    struct selkie_inet *inet = identity;
+    (void)ctx;
+    uint64_t generation = selkie_inet_generation(inet);
+    if (generation >= CODEC_GENERATION_MAX) {
+        return false;
+    }
+    selkie_inet_set_generation(inet, generation + 1);
+    return true;
+}
+
+static bool is_valid_address(void *ctx, const void *identity) {
+    (void)ctx;
+    return selkie_inet_member_complaint(identity) == NULL;
+}
+
+const struct selkie_identity_type *codec_identity_type(void) {
+    static const struct selkie_identity_type type = {
+        .struct_size = sizeof type,
+        .size = sizeof(struct selkie_inet),
+        .addr_size = SELKIE_INET_ADDR_SIZE,
+        .renew = renew,
+        .is_valid_address = is_valid_address,
+    };
+    return &type;
+}
+
+static bool is_v6(const void *identity) {
+    return !selkie_inet_is_v4(identity);
+}
+
+bool codec_put_identity(struct selkie_writer *writer, const void *identity) {
+    const struct selkie_inet *inet = identity;
+    size_t cut = is_v6(inet) ? 0 : V4_PREFIX;
+    return inet->generation[0] == 0 && inet->generation[1] == 0 &&
+           selkie_put(writer, inet->ip + cut, sizeof inet->ip - cut) && selkie_put(writer, inet->port, 2) &&
+           selkie_put(writer, inet->generation + GENERATION_CUT, sizeof inet->generation - GENERATION_CUT);
+}
+
+/* An IPv4 address in the place of an IPv6 one is refused: an identity has one form. */
+bool codec_get_identity(struct selkie_reader *reader, void *identity, bool v6) {
+    static const uint8_t v4_prefix[V4_PREFIX] = {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff};
+    struct selkie_inet *inet = identity;
+    size_t cut = v6 ? 0 : V4_PREFIX;
+    memset(inet, 0, sizeof *inet);
+    memcpy(inet->ip, v4_prefix, cut);
+    return selkie_get(reader, inet->ip + cut, sizeof inet->ip - cut) && selkie_get(reader, inet->port, 2) &&
+           selkie_get(reader, inet->generation + GENERATION_CUT, sizeof inet->generation - GENERATION_CUT) &&
+           is_v6(inet) == v6;
+}
+
+bool codec_put_marked_identity(struct selkie_writer *writer, const struct selkie_inet *identity) {
+    return selkie_put_u8(writer, is_v6(identity) ? MARK_V6 : 0) && codec_put_identity(writer, identity);
+}
+
+bool codec_get_marked_identity(struct selkie_reader *reader, struct selkie_inet *identity) {
+    uint8_t mark;
+    return selkie_get_u8(reader, &mark) && codec_get_identity(reader, identity, (mark & MARK_V6) != 0) &&
+           selkie_inet_member_complaint(identity) == NULL;
+}
+
+static bool skip(struct selkie_reader *reader, size_t size) {
+    if (reader->failed || size > reader->left) {
+        reader->failed = true;
+        return false;
+    }
+    reader->next += size;
+    reader->left -= size;
+    return true;
+}
+
+static bool skip_extension(struct selkie_reader *reader) {
+    uint16_t size;
+    return selkie_get_u16(reader, &size) && skip(reader, size);
+}
+
+/* ---- Headers ---- */
+
+static bool encode_header(const struct selkie_codec *codec, struct selkie_writer *writer,
+                          const struct selkie_header *header) {
+    (void)codec;
+    bool peer = selkie_message_has_peer(header->message);
+    unsigned bits = (is_v6(header->source) ? HEADER_SOURCE_V6 : 0u) |
+                    (is_v6(header->destination) ? HEADER_DESTINATION_V6 : 0u) |
+                    (peer && is_v6(header->peer) ? HEADER_PEER_V6 : 0u) |
+                    (header->flags & SELKIE_NACK_WANTED ? HEADER_NACK_WANTED : 0u);
+    return selkie_put_u8(writer, header->message) && selkie_put_u8(writer, (uint8_t)bits) &&
+           codec_put_identity(writer, header->source) && selkie_put_u16(writer, header->source_incarnation) &&
+           codec_put_identity(writer, header->destination) &&
+           (!selkie_message_has_number(header->message) || selkie_put_u8(writer, header->probe_number)) &&
+           (!peer || codec_put_identity(writer, header->peer));
+}
+
+static int decode_start(struct selkie_reader *reader, struct selkie_header *header, uint8_t *bits) {
+    if (!selkie_get_u8(reader, &header->message) || !selkie_get_u8(reader, bits)) {
+        return SELKIE_E_DECODE;
+    }
+    if (header->message >= SELKIE_MESSAGE_COUNT || (*bits & HEADER_RESERVED) != 0) {
+        return SELKIE_E_VERSION;
+    }
+    header->flags = *bits & HEADER_NACK_WANTED ? SELKIE_NACK_WANTED : 0;
+    bool sane = (selkie_message_has_peer(header->message) || (*bits & HEADER_PEER_V6) == 0) &&
+                (header->flags == 0 || header->message == SELKIE_PING_REQ);
+    return sane ? 0 : SELKIE_E_DECODE;
+}
+
+static int decode_header(const struct selkie_codec *codec, struct selkie_reader *reader, struct selkie_header *header,
+                         void *source, void *destination, void *peer) {
+    (void)codec;
+    uint8_t bits;
+    int error = decode_start(reader, header, &bits);
+    if (error != 0) {
+        return error;
+    }
+    bool decoded =
+        codec_get_identity(reader, source, (bits & HEADER_SOURCE_V6) != 0) &&
+        selkie_get_u16(reader, &header->source_incarnation) &&
+        codec_get_identity(reader, destination, (bits & HEADER_DESTINATION_V6) != 0) &&
+        (!selkie_message_has_number(header->message) || selkie_get_u8(reader, &header->probe_number)) &&
+        (!selkie_message_has_peer(header->message) || codec_get_identity(reader, peer, (bits & HEADER_PEER_V6) != 0)) &&
+        ((bits & HEADER_EXTENDED) == 0 || skip_extension(reader));
+    return decoded ? 0 : SELKIE_E_DECODE;
+}
+
+/* ---- Members ---- */
+
+/* Only a Down member says that it left, only a Suspect one names an accuser. */
+static bool member_is_sane(unsigned state, bool left, bool accused) {
+    return state <= SELKIE_DOWN && (!left || state == SELKIE_DOWN) && (!accused || state == SELKIE_SUSPECT);
+}
+
+static bool encode_member(const struct selkie_codec *codec, struct selkie_writer *writer,
+                          const struct selkie_member *member) {
+    (void)codec;
+    bool left = (member->flags & SELKIE_LEFT) != 0, accused = member->accuser != NULL;
+    if (!member_is_sane(member->state, left, accused)) {
+        return false;
+    }
+    unsigned bits = member->state | (left ? MEMBER_LEFT : 0u) | (accused ? MEMBER_ACCUSED : 0u) |
+                    (is_v6(member->identity) ? MEMBER_V6 : 0u) |
+                    (accused && is_v6(member->accuser) ? MEMBER_ACCUSER_V6 : 0u);
+    return selkie_put_u8(writer, (uint8_t)bits) && codec_put_identity(writer, member->identity) &&
+           selkie_put_u16(writer, member->incarnation) && (!accused || codec_put_identity(writer, member->accuser));
+}
+
+static int decode_member(const struct selkie_codec *codec, struct selkie_reader *reader, struct selkie_member *member,
+                         void *identity, void *accuser) {
+    (void)codec;
+    uint8_t bits;
+    if (!selkie_get_u8(reader, &bits)) {
+        return SELKIE_E_DECODE;
+    }
+    if ((bits & MEMBER_RESERVED) != 0) {
+        return SELKIE_E_VERSION;
+    }
+    bool accused = (bits & MEMBER_ACCUSED) != 0;
+    member->state = bits & MEMBER_STATE;
+    member->flags = bits & MEMBER_LEFT ? SELKIE_LEFT : 0;
+    if (!member_is_sane(member->state, member->flags != 0, accused) || (!accused && (bits & MEMBER_ACCUSER_V6) != 0)) {
+        return SELKIE_E_DECODE;
+    }
+    bool decoded = codec_get_identity(reader, identity, (bits & MEMBER_V6) != 0) &&
+                   selkie_get_u16(reader, &member->incarnation) &&
+                   (!accused || codec_get_identity(reader, accuser, (bits & MEMBER_ACCUSER_V6) != 0)) &&
+                   ((bits & MEMBER_EXTENDED) == 0 || skip_extension(reader));
+    member->identity = identity;
+    member->accuser = accused ? accuser : NULL;
+    return decoded ? 0 : SELKIE_E_DECODE;
+}
+
+void codec_fill(struct selkie_codec *codec) {
+    *codec = (struct selkie_codec){
+        .struct_size = sizeof *codec,
+        .can = SELKIE_CAN_LEFT | SELKIE_CAN_ACCUSER | SELKIE_CAN_NACK | SELKIE_CAN_SYNC,
+        .identity_size = sizeof(struct selkie_inet),
+        .header_max = 2 + V6_SIZE + 2 + V6_SIZE + 1,
+        .member_min = 1 + V4_SIZE + 2,
+        .member_max = 1 + V6_SIZE + 2 + V6_SIZE,
+        .encode_header = encode_header,
+        .encode_member = encode_member,
+        .decode_header = decode_header,
+        .decode_member = decode_member,
+    };
+}

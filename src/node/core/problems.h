@@ -1,0 +1,55 @@
+/* What can go wrong while a node runs: each kind is counted, and logged at most once a second. The same line
+ * is repeated after 1 s, 2 s, 4 s and so on, up to five minutes. */
+#ifndef SELKIE_NODE_CORE_PROBLEMS_H
+#define SELKIE_NODE_CORE_PROBLEMS_H
+
+#include "selkie/node.h"
+
+/* Name, counter, level, and how the line begins: an address may follow, and then a colon and details. */
+#define PROBLEMS(X)                                                                                                    \
+    X(OTHER_CLUSTER, ignored_other_cluster, INFO, "ignored a packet of another cluster, from")                         \
+    X(BAD_PACKET, ignored_invalid, WARNING, "ignored a packet that is not valid, from")                                \
+    X(CLEAR, ignored_clear, WARNING, "ignored a packet that is not encrypted, from")                                   \
+    X(NO_KEY, ignored_no_key, WARNING, "ignored a packet that none of the keys decrypts, from")                        \
+    X(REPLAY, ignored_replayed, INFO, "ignored a packet that came before, from")                                       \
+    X(SEND, sends_failed, WARNING, "cannot send to")                                                                   \
+    X(LOOK_UP, lookups_failed, WARNING, "found no address of a seed")                                                  \
+    X(SILENT_SEED, seeds_silent, WARNING, "no answer from the seed")                                                   \
+    X(UNREACHED, seeds_in_vain, WARNING, "cannot join through the seed")                                               \
+    X(SEEDS, seeds_ignored, WARNING, "the seeds have too many addresses; ignored")                                     \
+    X(NAME, names_taken, WARNING, "another member has the name of this node:")                                         \
+    X(MEMORY, memory_failures, ERROR, "out of memory")                                                                 \
+    X(NOT_LOCKED, keys_unlocked, WARNING,                                                                              \
+      "the memory of the keys cannot be locked, so they may be written to the swap space")                             \
+    X(SNAPSHOT, snapshots_damaged, ERROR, "the snapshot is damaged, and ignored")                                      \
+    X(CLOCK, clock_behind, WARNING, "the clock is behind the last run of this node")                                   \
+    X(DEFUNCT, failures, ERROR,                                                                                        \
+      "the others hold this node for failed, and it has no higher generation to come back with")                       \
+    X(PAUSE, pauses, WARNING, "this process did not run for a while")                                                  \
+    X(STALL, message_stalls, WARNING, "messages are not acknowledged by")                                              \
+    X(QUORUM, quorum_warnings, WARNING, "the quorum is not a majority, so a network partition can cause two leaders")
+
+enum problem {
+#define SELKIE_X(name, counter, level, text) PROBLEM_##name,
+    PROBLEMS(SELKIE_X)
+#undef SELKIE_X
+        PROBLEM_COUNT
+};
+
+enum { PROBLEM_REASONS = 16 };
+
+struct problems {
+    struct {
+        uint64_t quiet_until;
+        uint64_t counted; /* how many there had been at the last line */
+        struct repeated {
+            uint64_t quiet_until;
+            uint64_t pause_us;       /* 0: there was no line */
+        } repeated[PROBLEM_REASONS]; /* by the hash of the reason */
+    } lines[PROBLEM_COUNT];
+};
+
+/* Counts a problem, and logs it if it is time. The address and the details may be NULL. */
+void problem_report(selkie_node *node, enum problem problem, const struct selkie_inet *address, const char *details);
+
+#endif

@@ -1,0 +1,144 @@
+/* What a node consists of. Each part has a header of its own; this one puts them together. */
+#ifndef SELKIE_NODE_CORE_STATE_H
+#define SELKIE_NODE_CORE_STATE_H
+
+#include <string.h>
+
+#include "selkie/codec.h"
+#include "selkie/node.h"
+#include "selkie/schedule.h"
+
+#include "node/core/problems.h"
+#include "node/events/events.h"
+#include "node/events/propagation.h"
+#include "node/join/leave.h"
+#include "node/join/seeds.h"
+#include "node/keys/keys.h"
+#include "node/leader/leader.h"
+#include "node/members/changes.h"
+#include "node/members/contacts.h"
+#include "node/members/duplicate_names.h"
+#include "node/members/tags.h"
+#include "node/messages/peers.h"
+#include "node/queries/queries.h"
+#include "node/snapshot/snapshot.h"
+#include "node/transport/replay_window.h"
+#include "node/transport/sent.h"
+
+#define NEVER UINT64_MAX
+
+/* The node's own timers, of which there is one each. Those of the engine are in the schedule. */
+enum deadline {
+    DEADLINE_JOIN,     /* ask the seeds again */
+    DEADLINE_LEAVE,    /* tell others again that we leave */
+    DEADLINE_LEFT,     /* stop waiting for them to know */
+    DEADLINE_ANNOUNCE, /* tell the host of members whose data did not come */
+    DEADLINE_ABSENT,   /* list members of the run before that did not come back */
+    DEADLINE_NAME,     /* look whether others still have the name of this node */
+    DEADLINE_FORGET,   /* forget members that were replaced */
+    DEADLINE_REVIVE,   /* the engine lost a timer */
+    DEADLINE_SPREAD,   /* pass events on */
+    DEADLINE_COMPARE,  /* compare events with another member, or ask one for events or the clock */
+    DEADLINE_MARKER,   /* measure how long events take */
+    DEADLINE_QUERY,    /* answer again, or end a query */
+    DEADLINE_REACH,    /* ask more members whether they answer */
+    DEADLINE_ORDER,    /* publish queued events, or stop waiting for a missing one */
+    DEADLINE_LEADER,   /* stand for election, or renew the lease */
+    DEADLINE_STALE,    /* tell a stale leader that there is a higher term */
+    DEADLINE_QUORUM,   /* check that the quorum is a majority */
+    DEADLINE_MESSAGES, /* send messages, again if necessary, and tell what came */
+    DEADLINE_STORE,    /* store the snapshot, when the call ends */
+    DEADLINE_COUNT
+};
+
+struct selkie_node {
+    struct selkie_allocator allocator;
+    struct selkie_host host;
+    selkie *engine;
+    struct selkie_schedule *timers; /* of the engine */
+    uint64_t deadlines[DEADLINE_COUNT];
+    uint64_t woken_at;                            /* what host.wake_at was told last */
+    uint64_t now;                                 /* when the outermost call began */
+    uint64_t began;                               /* when the node was made */
+    uint64_t epoch_ms;                            /* the date when the host's clock was 0 */
+    uint64_t since_us;                            /* when it got its present status */
+    uint64_t last;                                /* when the one before it ended; NEVER: there was none */
+    unsigned depth;                               /* of calls: more than one where the host calls from a callback */
+    bool freed;                                   /* selkie_node_free was called inside a callback */
+    unsigned char cluster[SELKIE_CLUSTER_PREFIX]; /* with which clear packets begin */
+    enum selkie_clear clear;
+    bool trusted_network;
+    size_t payload_most; /* bytes of a payload that we send, so that max_datagram_size is kept */
+    struct keys keys;
+    struct sessions sessions; /* of others */
+    struct sent sent;
+    unsigned char greet_secret[16]; /* see transport/handshake.h */
+    struct selkie_node_stats stats;
+    struct problems problems;
+    struct contacts contacts;
+    struct tags tags; /* ours */
+    struct changes changes;
+    struct events events;
+    struct propagation propagation;
+    struct queries queries;
+    struct messages messages;
+    struct seeds seeds;
+    uint64_t ping_secret;
+    struct leave leave;
+    struct leader leader;
+    bool moving;              /* to another address, and so leaving the old one */
+    struct snapshot snapshot; /* of the run before */
+    size_t absent_place;      /* so far its members have been looked at: join/absent.h */
+    bool absent_asked;        /* for all that are absent */
+};
+
+void node_random(const selkie_node *node, void *bytes, size_t size);
+
+/* Takes note of what a call to the engine returned. */
+void node_check(selkie_node *node, int engine_error);
+
+/* Describe a member to those who use the node: valid as long as its data in the engine. Without a slot it is this node.
+ */
+struct selkie_node_member member_describe(const selkie_node *node, const struct selkie_member *member);
+
+/* Memory of a known size. `memory` may be NULL. */
+static inline void *node_allocate(const selkie_node *node, size_t size) {
+    return node->allocator.resize(node->allocator.ctx, NULL, 0, size);
+}
+static inline void node_release(const selkie_node *node, void *memory, size_t size) {
+    if (memory != NULL) {
+        node->allocator.resize(node->allocator.ctx, memory, size, 0);
+    }
+}
+
+/* Returns a copy of the identity, because the engine's own may change in its next call. */
+static inline struct selkie_inet node_identity_of(const struct selkie_member *member) {
+    struct selkie_inet identity;
+    memcpy(&identity, member->identity, sizeof identity);
+    return identity;
+}
+
+/* Returns the date of a time of the host's clock: milliseconds since 1970, if the generation that this node started
+ * with was that. The node has no other wall clock. */
+static inline uint64_t node_date(const selkie_node *node, uint64_t time_us) {
+    return node->epoch_ms + time_us / 1000;
+}
+
+/* Our own identity. */
+static inline const struct selkie_inet *node_self(const selkie_node *node) {
+    return (const struct selkie_inet *)selkie_identity(node->engine);
+}
+
+/* A delay that is too long for the clock has no end: the deadline is NEVER. */
+static inline void node_set_deadline(selkie_node *node, enum deadline deadline, uint64_t delay_us) {
+    node->deadlines[deadline] = delay_us < NEVER - node->now ? node->now + delay_us : NEVER;
+}
+
+/* Sets a deadline to this time, unless it is earlier already. */
+static inline void node_lower_deadline(selkie_node *node, enum deadline deadline, uint64_t time) {
+    if (time < node->deadlines[deadline]) {
+        node->deadlines[deadline] = time;
+    }
+}
+
+#endif

@@ -1,0 +1,361 @@
+#include "node/events/events.h"
+
+#include <string.h>
+
+#include "base/panic.h"
+#include "node/core/state.h"
+#include "node/members/tags.h"
+#include "node/queries/text.h"
+
+#define ORDER_WAIT SELKIE_S(1)             /* so long an event waits for those before it */
+#define PULL_TIME SELKIE_S(3)              /* so long a member pulls after a sign of a missing event */
+#define ABSENCE_MIN SELKIE_S(2)            /* without any call, after which the clock may be behind */
+#define CLOCK_STEP_MAX (UINT64_C(1) << 20) /* the clock goes on by so much at any time, */
+#define CLOCK_LEAP_MAX (UINT64_C(1) << 48) /* and by so much after each pause */
+#define CLOCK_LEAP_PAUSE SELKIE_S(600)
+
+enum { BACKLOG_COUNT_MAX = 512, BACKLOG_BYTES_MAX = 65536 }; /* what gossip spreads in about a second */
+
+/* ---- Bytes ---- */
+
+/* Returns true if this is an event as we know it. */
+static bool is_valid(const struct event_head *head, uint64_t *lifetime_us) {
+    const char *name = (const char *)head->text;
+    *lifetime_us = NEVER;
+    if (head->kind > EVENT_KIND_QUERY) {
+        return true;
+    }
+    if (head->text_size == 0 || name[0] == '\0' || memchr(name, '\0', head->text_size) == NULL || !tags_is_name(name)) {
+        return false;
+    }
+    struct query_text query;
+    if (head->kind == EVENT_KIND_PLAIN) {
+        return true;
+    }
+    if (!query_text_read(&query, head->text, head->text_size)) {
+        return false;
+    }
+    *lifetime_us = SELKIE_MS(query.lifetime_ms);
+    return true;
+}
+
+static uint64_t end_of(const selkie_node *node, uint64_t lifetime_us) {
+    return lifetime_us == NEVER ? NEVER : node->now + lifetime_us;
+}
+
+/* ---- When events are compared with those of other members ---- */
+
+static void compare_soon(selkie_node *node) {
+    node_lower_deadline(node, DEADLINE_COMPARE, node->now + EVENTS_COMPARE_PAUSE);
+}
+
+static void ask_soon(selkie_node *node) {
+    uint64_t next = node->events.asked_at + EVENTS_ASK_PAUSE;
+    node_lower_deadline(node, DEADLINE_COMPARE, next > node->now ? next : node->now);
+}
+
+void events_note_missing(selkie_node *node) {
+    node->events.pulls_until = node->now + PULL_TIME;
+    node_lower_deadline(node, DEADLINE_COMPARE, node->now + EVENTS_PULL_PAUSE);
+}
+
+/* ---- Hearing ---- */
+
+/* A member that lies could move the clock to its end, after which there are no events. With rare leaps that takes a
+ * year. Others follow somebody whose clock is far ahead as fast as it got there. Who just joined has no clock yet. */
+bool events_advance(selkie_node *node, uint64_t clock) {
+    struct events *events = &node->events;
+    uint64_t ahead = clock > events->clock ? clock - events->clock : 0;
+    if (ahead > CLOCK_STEP_MAX && events->knows_clock) {
+        if (events->leapt_at != 0 && node->now - events->leapt_at < CLOCK_LEAP_PAUSE) {
+            return false;
+        }
+        events->leapt_at = node->now;
+        if (ahead > CLOCK_LEAP_MAX) {
+            events->clock += CLOCK_LEAP_MAX;
+            return false;
+        }
+    }
+    events->clock += ahead;
+    return true;
+}
+
+enum selkie_verdict events_hear(selkie_node *node, const struct event_head *head, const void *bytes, size_t size) {
+    struct events *events = &node->events;
+    uint64_t lifetime_us;
+    if (!is_valid(head, &lifetime_us) || !events_advance(node, head->time)) {
+        return SELKIE_REFUSED;
+    }
+    bool is_old = events->knows_clock && head->time <= events->base;
+    struct event event = {.time = head->time, .id = head->id, .size = (uint16_t)size, .delivered = is_old};
+    event.heard_at = is_old ? 0 : node->now;
+    event.ends_at = end_of(node, lifetime_us);
+    enum event_added added = event_log_add(node, &event, bytes);
+    if (added == EVENT_NO_MEMORY) {
+        problem_report(node, PROBLEM_MEMORY, NULL, "an event has to be received again");
+        events_note_missing(node);
+    }
+    if (added != EVENT_ADDED) {
+        return SELKIE_KNOWN;
+    }
+    snapshot_change(node, false);
+    if (!is_old) {
+        events->heard_at = node->now;
+        compare_soon(node);
+    }
+    return SELKIE_NEW;
+}
+
+/* ---- Sending ---- */
+
+static bool is_alone(const selkie_node *node) {
+    return selkie_active_count(node->engine) == 0;
+}
+
+/* Returns false if the log cannot take so many more events. A lone member need not keep events for anybody. */
+static bool make_log_space(selkie_node *node, uint32_t count, size_t bytes) {
+    return event_log_make_space(node, count, bytes, is_alone(node) ? 0 : EVENT_RETENTION);
+}
+
+/* Every member forwards every event, so our own backlog shows the load of the whole cluster. */
+static bool is_gossip_congested(const selkie_node *node) {
+    uint32_t count = selkie_broadcasts_backlog(node->engine);
+    return count >= BACKLOG_COUNT_MAX || (count > 0 && node->events.backlog_bytes >= BACKLOG_BYTES_MAX);
+}
+
+/* Every call ends in events_next, so no pause goes unnoticed. A false alarm costs the next event one round trip. */
+static void notice_own_pause(selkie_node *node) {
+    if (node->last != NEVER && node->now - node->last >= ABSENCE_MIN) {
+        node->events.clock_check.is_needed = true;
+    }
+}
+
+bool events_is_clock_check_overdue(const selkie_node *node) {
+    const struct clock_check *check = &node->events.clock_check;
+    return check->began != 0 && node->now - check->began >= EVENTS_ASK_PAUSE;
+}
+
+/* A query does not wait long: its sender learns who missed it, and a node that is cut off must still answer itself. */
+static bool waits_for_clock(const selkie_node *node, const struct event_draft *draft) {
+    return node->events.clock_check.is_needed &&
+           !(draft->kind == EVENT_KIND_QUERY && events_is_clock_check_overdue(node));
+}
+
+/* Returns true if an event may be published now. Otherwise starts what it has to wait for. */
+static bool clear_to_publish(selkie_node *node, const struct event_draft *draft) {
+    if (events_are_arriving(&node->events) && !node->leave.begun) {
+        return false;
+    }
+    if (!make_log_space(node, 1, event_log_footprint(draft->size))) {
+        return false;
+    }
+    if (is_alone(node) || node->leave.begun) { /* for a member that leaves, it is now or never */
+        return true;
+    }
+    if (waits_for_clock(node, draft)) {
+        ask_soon(node);
+        return false;
+    }
+    if (is_gossip_congested(node)) {
+        node_lower_deadline(node, DEADLINE_SPREAD, node->now + EVENT_PACING_INTERVAL);
+        return false;
+    }
+    return event_queue_spend_budget(node, draft->size);
+}
+
+/* Gives an event the next time, and starts to spread it. Returns false if there is no memory. */
+static bool publish(selkie_node *node, const struct event_draft *draft) {
+    struct events *events = &node->events;
+    unsigned char bytes[EVENT_MAX];
+    struct selkie_writer writer = {bytes, sizeof bytes, false};
+    struct event event = {.time = events->clock + 1, .heard_at = node->now, .ends_at = draft->ends_at};
+    event.id = event_head_put(&writer, draft->kind, event.time, node_self(node));
+    selkie_put(&writer, draft->text, draft->text_size);
+    SELKIE_ASSERT(!writer.failed);
+    event.size = (uint16_t)(sizeof bytes - writer.left);
+    if (event_log_add(node, &event, bytes) != EVENT_ADDED) {
+        return false;
+    }
+    events->clock++;
+    events->heard_at = node->now;
+    node->stats.events_sent++;
+    snapshot_change(node, false);
+    if (!is_alone(node)) { /* if the engine refuses the broadcast, repair spreads the event */
+        node_check(node, selkie_add_broadcast(node->engine, bytes, event.size, EVENT_PRIORITY));
+        compare_soon(node);
+    }
+    return true;
+}
+
+/* A query that has ended in the queue is dropped: nobody waits for its answers. */
+static void publish_queued(selkie_node *node) {
+    const struct event_draft *draft;
+    while ((draft = event_queue_peek(&node->events.queue)) != NULL) {
+        if (draft->ends_at > node->now && !(clear_to_publish(node, draft) && publish(node, draft))) {
+            uint64_t interval_ends = node->events.queue.interval_began + EVENT_PACING_INTERVAL;
+            node_lower_deadline(node, DEADLINE_ORDER,
+                                interval_ends > node->now ? interval_ends : node->now + EVENT_PACING_INTERVAL);
+            return;
+        }
+        event_queue_pop(node);
+    }
+}
+
+int events_send(selkie_node *node, enum event_kind kind, const void *text, size_t size, uint64_t lifetime_us) {
+    const struct event_queue *queue = &node->events.queue;
+    const struct event_draft draft = {.kind = (uint8_t)kind,
+                                      .ends_at = end_of(node, lifetime_us),
+                                      .text = text,
+                                      .text_size = size,
+                                      .size = event_head_size(node_self(node)) + size};
+    if (node->leave.begun) {
+        return SELKIE_NODE_E_LEAVING;
+    }
+    if (draft.size > selkie_broadcast_limit(node->engine)) {
+        return SELKIE_NODE_E_EVENT_TOO_LARGE;
+    }
+    if (!make_log_space(node, queue->count + 1, queue->bytes + event_log_footprint(draft.size))) {
+        return SELKIE_NODE_E_BUSY;
+    }
+    notice_own_pause(node);
+    bool is_next = queue->count == 0 && clear_to_publish(node, &draft);
+    return (is_next ? publish(node, &draft) : event_queue_push(node, &draft)) ? 0 : SELKIE_NODE_E_NO_MEMORY;
+}
+
+/* No host gets the empty event, so it does not matter if members ignore it. */
+bool events_start_clock(selkie_node *node) {
+    const struct event_draft empty = {.kind = EVENT_KIND_EMPTY, .ends_at = NEVER, .text = ""};
+    return node->events.clock > 0 || publish(node, &empty);
+}
+
+int events_send_plain(selkie_node *node, const char *name, const void *payload, size_t size) {
+    unsigned char text[1 + EVENT_TEXT_MAX];
+    size_t length = strlen(name);
+    if (length == 0 || !tags_is_name(name)) {
+        return SELKIE_NODE_E_INVALID;
+    }
+    if (size > EVENT_TEXT_MAX - length) {
+        return SELKIE_NODE_E_EVENT_TOO_LARGE;
+    }
+    memcpy(text, name, length + 1);
+    if (size > 0) {
+        memcpy(text + length + 1, payload, size);
+    }
+    return events_send(node, EVENT_KIND_PLAIN, text, length + 1 + size, NEVER);
+}
+
+/* ---- Arriving ---- */
+
+void events_begin(selkie_node *node, uint64_t clock, bool replay) {
+    struct events *events = &node->events;
+    events->clock = events->base = events->old = events->told_time = clock;
+    events->replays = replay;
+    events->knows_clock = node->snapshot.count == 0;
+}
+
+void events_arrive(selkie_node *node) {
+    if (is_alone(node)) {
+        node->events.knows_clock = false;
+        node->events.joined_at = node->events.answered_at = node->events.answered_base = 0;
+    }
+}
+
+bool events_are_arriving(const struct events *events) {
+    return events->joined_at != 0 && !events->knows_clock;
+}
+
+void events_learn_clock(selkie_node *node, uint64_t base) {
+    struct events *events = &node->events;
+    events->knows_clock = true;
+    events->old = base > events->old ? base : events->old;
+    if (!events->replays && base > events->base) {
+        events->base = base;
+    }
+    if (events->told_time < events->base) {
+        events->told_time = events->base;
+    }
+    for (uint32_t i = 0; i < events->log.count && events->log.events[i]->time <= events->base; i++) {
+        if (!events->log.events[i]->delivered) {
+            events->log.events[i]->heard_at = 0;
+            event_log_mark_delivered(&events->log, events->log.events[i]);
+        }
+    }
+    if (events->base > base) { /* we would ignore the others' next events; an event of ours advances their clocks */
+        (void)events_send(node, EVENT_KIND_EMPTY, "", 0, NEVER);
+    }
+}
+
+void events_notify(selkie_node *node, const struct selkie_notification *notification) {
+    struct events *events = &node->events;
+    const struct contact *contact = contacts_find(&node->contacts, notification->member.slot);
+    if (notification->kind == SELKIE_NOTIFY_MEMBER_UP && contact != NULL && contact->silent_since != 0) {
+        uint64_t absence_us = node->now - contact->silent_since;
+        if (absence_us > events->absence_us || node->now >= events->absence_until) {
+            events->absence_us = absence_us;
+        }
+        events->absence_until = node->now + EVENT_RETENTION;
+        compare_soon(node);
+    }
+    if (notification->kind == SELKIE_NOTIFY_MEMBER_UP || notification->kind == SELKIE_NOTIFY_RENAME ||
+        notification->kind == SELKIE_NOTIFY_MEMBER_REFUTED) {
+        events->clock_check.is_needed = true;
+        events->clock_check.member = node_identity_of(&notification->member);
+    }
+    if (notification->kind == SELKIE_NOTIFY_ACTIVE && !events->knows_clock && events->joined_at == 0) {
+        events->joined_at = node->now;
+    }
+    if (events_are_arriving(events)) {
+        ask_soon(node);
+    }
+}
+
+/* ---- Telling ---- */
+
+void events_tell(selkie_node *node, const struct event_head *head) {
+    const char *name = (const char *)head->text;
+    size_t skipped = strlen(name) + 1;
+    const struct selkie_node_event told = {.struct_size = sizeof told,
+                                           .name = name,
+                                           .payload = name + skipped,
+                                           .payload_size = head->text_size - skipped,
+                                           .sender = head->sender,
+                                           .time = head->time};
+    node->stats.events_told++;
+    if (node->host.event != NULL) {
+        node->host.event(node->host.ctx, &told);
+    }
+}
+
+bool events_next(selkie_node *node, struct event_copy *next) {
+    struct events *events = &node->events;
+    node->deadlines[DEADLINE_ORDER] = NEVER;
+    notice_own_pause(node);
+    publish_queued(node);
+    if (events_are_arriving(events)) {
+        return false;
+    }
+    struct event *event = event_log_next_undelivered(&events->log);
+    if (event == NULL) {
+        return false;
+    }
+    bool follows_gap = event->time > events->told_time + 1;
+    if (follows_gap && node->now - event->heard_at < ORDER_WAIT) {
+        node_lower_deadline(node, DEADLINE_ORDER, event->heard_at + ORDER_WAIT);
+        return false;
+    }
+    if (follows_gap) {
+        events_note_missing(node);
+    }
+    if (event->time > events->told_time) {
+        events->told_time = event->time;
+    }
+    event_log_mark_delivered(&events->log, event);
+    next->ends_at = event->ends_at;
+    memcpy(next->bytes, event->bytes, event->size + 1u);
+    return event_head_read(next->bytes, event->size, &next->head);
+}
+
+void events_free(selkie_node *node) {
+    event_queue_free(node);
+    event_log_free(node);
+}

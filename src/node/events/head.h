@@ -1,0 +1,40 @@
+/* What stands before the text of an event. Section 32 of docs/protocol.md has the format. */
+#ifndef SELKIE_NODE_EVENTS_HEAD_H
+#define SELKIE_NODE_EVENTS_HEAD_H
+
+#include "selkie/codec.h"
+#include "selkie/inet.h"
+
+enum {
+    EVENT_TEXT_MAX = 1024,       /* name and payload together */
+    EVENT_HEAD_MAX = 1 + 8 + 24, /* what stands before the name */
+    EVENT_MAX = EVENT_HEAD_MAX + 1 + EVENT_TEXT_MAX
+};
+
+/* The kind of an event, in its first byte. Kinds that we do not know are passed on, and not told. */
+enum event_kind {
+    EVENT_KIND_PLAIN,
+    EVENT_KIND_QUERY,
+    EVENT_KIND_MARKER, /* see propagation.h */
+    EVENT_KIND_EMPTY   /* only advances the clock */
+};
+
+struct event_head {
+    uint8_t kind;
+    uint64_t time, id;
+    struct selkie_inet sender;
+    const unsigned char *text; /* the rest: the name, a zero, and what the kind has */
+    size_t text_size;
+};
+
+/* Returns the size of a head with this sender. */
+size_t event_head_size(const struct selkie_inet *sender);
+
+/* Writes a head, and returns the id of its event. */
+uint64_t event_head_put(struct selkie_writer *writer, enum event_kind kind, uint64_t time,
+                        const struct selkie_inet *sender);
+
+/* Reads the head of a whole event. Returns false if it is malformed. */
+bool event_head_read(const void *bytes, size_t size, struct event_head *head);
+
+#endif

@@ -1,0 +1,178 @@
+#include "node/events/log.h"
+
+#include <string.h>
+
+#include "base/panic.h"
+#include "node/core/state.h"
+
+enum { SLOTS_FIRST = 16, LIMIT_COUNT = 2 * EVENTS_MAX, LIMIT_BYTES = 2 * EVENTS_BYTES }; /* with the reserve */
+
+static bool is_before(uint64_t time, uint64_t id, uint64_t other_time, uint64_t other_id) {
+    return time != other_time ? time < other_time : id < other_id;
+}
+
+/* Where an event is, or belongs. */
+static uint32_t index_of(const struct event_log *log, const struct event *event) {
+    uint32_t begin = 0, end = log->count;
+    while (begin < end) {
+        uint32_t middle = begin + (end - begin) / 2;
+        if (is_before(log->events[middle]->time, log->events[middle]->id, event->time, event->id)) {
+            begin = middle + 1;
+        } else {
+            end = middle;
+        }
+    }
+    return begin;
+}
+
+static bool is_above_watermark(const struct event_log *log, const struct event *event) {
+    return is_before(log->last_time, log->last_id, event->time, event->id);
+}
+
+static bool contains(const struct event_log *log, const struct event *event) {
+    uint32_t index = index_of(log, event);
+    return index < log->count && log->events[index]->id == event->id && log->events[index]->time == event->time;
+}
+
+size_t event_log_footprint(size_t size) {
+    return sizeof(struct event) + size + 1;
+}
+
+static void free_event(selkie_node *node, struct event *event) {
+    node_release(node, event, event_log_footprint(event->size));
+}
+
+/* ---- Eviction ---- */
+
+static void raise_watermark(selkie_node *node, const struct event *event) {
+    struct event_log *log = &node->events.log;
+    SELKIE_ASSERT(is_above_watermark(log, event));
+    log->last_time = event->time;
+    log->last_id = event->id;
+    node->stats.events_dropped += event->delivered ? 0 : 1;
+}
+
+static void evict_first(selkie_node *node) {
+    struct event_log *log = &node->events.log;
+    struct event *first = log->events[0];
+    SELKIE_ASSERT(log->bytes >= event_log_footprint(first->size));
+    raise_watermark(node, first);
+    event_log_mark_delivered(log, first);
+    log->bytes -= event_log_footprint(first->size);
+    memmove(log->events, log->events + 1, --log->count * sizeof *log->events);
+    free_event(node, first);
+}
+
+static bool may_evict_first(const selkie_node *node, uint64_t retention_us) {
+    const struct event_log *log = &node->events.log;
+    const struct event *first = log->count > 0 ? log->events[0] : NULL;
+    return first != NULL && first->delivered && (first->heard_at == 0 || node->now - first->heard_at >= retention_us);
+}
+
+static bool fits_capacity(const struct event_log *log, uint32_t count, size_t bytes) {
+    return log->count + count <= EVENTS_MAX && log->bytes + bytes <= EVENTS_BYTES;
+}
+
+static bool fits_reserve(const struct event_log *log, size_t bytes) {
+    return log->count < LIMIT_COUNT && log->bytes + bytes <= LIMIT_BYTES;
+}
+
+bool event_log_make_space(selkie_node *node, uint32_t count, size_t bytes, uint64_t retention_us) {
+    const struct event_log *log = &node->events.log;
+    while (!fits_capacity(log, count, bytes) && may_evict_first(node, retention_us)) {
+        evict_first(node);
+    }
+    return fits_capacity(log, count, bytes);
+}
+
+/* ---- Insertion ---- */
+
+static bool reserve_slot(selkie_node *node) {
+    struct event_log *log = &node->events.log;
+    if (log->count < log->slots) {
+        return true;
+    }
+    uint32_t slots = log->slots == 0 ? SLOTS_FIRST : 2 * log->slots;
+    SELKIE_ASSERT(slots <= LIMIT_COUNT);
+    struct event **events = node_allocate(node, slots * sizeof *events);
+    if (events == NULL) {
+        return false;
+    }
+    if (log->slots > 0) {
+        memcpy(events, log->events, log->count * sizeof *events);
+        node_release(node, log->events, log->slots * sizeof *events);
+    }
+    log->events = events;
+    log->slots = slots;
+    return true;
+}
+
+/* Evicts only events that sort before the new one, which would otherwise fall below the watermark. Returns its index. */
+static uint32_t evict_for(selkie_node *node, const struct event *event) {
+    const struct event_log *log = &node->events.log;
+    size_t bytes = event_log_footprint(event->size);
+    uint32_t index = index_of(log, event);
+    for (; index > 0 && !fits_capacity(log, 1, bytes); index--) {
+        if (fits_reserve(log, bytes) && !may_evict_first(node, EVENT_RETENTION)) {
+            break;
+        }
+        evict_first(node);
+    }
+    return index;
+}
+
+enum event_added event_log_add(selkie_node *node, const struct event *event, const void *bytes) {
+    struct event_log *log = &node->events.log;
+    if (!is_above_watermark(log, event) || contains(log, event)) {
+        return EVENT_DUPLICATE;
+    }
+    size_t footprint = event_log_footprint(event->size);
+    uint32_t index = evict_for(node, event);
+    if (!fits_reserve(log, footprint)) { /* it would be the next one to evict */
+        raise_watermark(node, event);
+        return EVENT_DUPLICATE;
+    }
+    struct event *copy = reserve_slot(node) ? node_allocate(node, footprint) : NULL;
+    if (copy == NULL) {
+        return EVENT_NO_MEMORY;
+    }
+    *copy = *event;
+    memcpy(copy->bytes, bytes, event->size);
+    copy->bytes[event->size] = '\0';
+    memmove(log->events + index + 1, log->events + index, (log->count - index) * sizeof *log->events);
+    log->events[index] = copy;
+    log->count++;
+    log->bytes += footprint;
+    log->undelivered += event->delivered ? 0 : 1;
+    return EVENT_ADDED;
+}
+
+/* ---- Delivery ---- */
+
+struct event *event_log_next_undelivered(const struct event_log *log) {
+    struct event *first = NULL;
+    for (uint32_t i = log->count, left = log->undelivered; left > 0; i--) {
+        SELKIE_ASSERT(i >= left);
+        if (!log->events[i - 1]->delivered) {
+            first = log->events[i - 1];
+            left--;
+        }
+    }
+    return first;
+}
+
+void event_log_mark_delivered(struct event_log *log, struct event *event) {
+    if (!event->delivered) {
+        SELKIE_ASSERT(log->undelivered > 0);
+        log->undelivered--;
+        event->delivered = true;
+    }
+}
+
+void event_log_free(selkie_node *node) {
+    struct event_log *log = &node->events.log;
+    for (uint32_t i = 0; i < log->count; i++) {
+        free_event(node, log->events[i]);
+    }
+    node_release(node, log->events, log->slots * sizeof *log->events);
+}

@@ -1,0 +1,53 @@
+/* The event log: recent events, ordered by Lamport time. It recognises duplicates, and supplies members that missed an
+ * event. An event that sorts at or below the latest evicted one, the watermark, counts as a duplicate.
+ *
+ * Evicting an event too early therefore loses the events before it that are still in flight. So the log keeps each
+ * event for EVENT_RETENTION, and senders stop when that fills the log's capacity. Since they notice this with a delay,
+ * the log has a reserve of the same size again. Only when that is full too does it evict young events. */
+#ifndef SELKIE_NODE_EVENTS_LOG_H
+#define SELKIE_NODE_EVENTS_LOG_H
+
+#include "selkie/node.h"
+
+#define EVENT_RETENTION SELKIE_S(20)
+
+enum { EVENTS_MAX = 4096, EVENTS_BYTES = 1 << 20 }; /* the capacity, without the reserve */
+
+struct event {
+    uint64_t time;     /* of the Lamport clock */
+    uint64_t id;       /* a hash that no two events share */
+    uint64_t heard_at; /* 0: it is older than this node's membership */
+    uint64_t ends_at;  /* afterwards, nobody needs it any more; NEVER: it stays valid */
+    bool delivered;    /* to the host, or it is not for the host */
+    uint16_t size;
+    unsigned char bytes[]; /* as they are sent, followed by a zero */
+};
+
+struct event_log {
+    struct event **events; /* ordered by time, then by id */
+    uint32_t count, slots;
+    uint32_t undelivered;
+    size_t bytes;
+    uint64_t last_time, last_id; /* the watermark */
+};
+
+enum event_added { EVENT_DUPLICATE, EVENT_ADDED, EVENT_NO_MEMORY };
+
+/* The bytes of the capacity that an event of this size takes. */
+size_t event_log_footprint(size_t size);
+
+/* Evicts events that have been kept for `retention_us`, until `count` more events with a footprint of `bytes` fit into
+ * the capacity. Returns false if they do not. */
+bool event_log_make_space(selkie_node *node, uint32_t count, size_t bytes, uint64_t retention_us);
+
+/* Keeps a copy of an event, unless it is a duplicate. */
+enum event_added event_log_add(selkie_node *node, const struct event *event, const void *bytes);
+
+/* Returns the first event that was not delivered, or NULL. */
+struct event *event_log_next_undelivered(const struct event_log *log);
+
+void event_log_mark_delivered(struct event_log *log, struct event *event);
+
+void event_log_free(selkie_node *node);
+
+#endif

@@ -1,0 +1,175 @@
+#include "node/events/propagation.h"
+
+#include <string.h>
+
+#include "base/versioned.h"
+#include "node/core/codec.h"
+#include "node/core/state.h"
+#include "node/transport/envelope.h"
+
+#define MARKER_LIFETIME SELKIE_S(30) /* gossip is done with a marker long before */
+
+enum { CONFIRMERS = 5, MARKER_MAX = EVENT_HEAD_MAX + 1 + 2 * DELAYS_MAX };
+
+/* ---- Delays ---- */
+
+static void add_delay(struct delays *delays, uint64_t delay_us) {
+    uint64_t ms = (delay_us + 999) / 1000;
+    if (delays->count < DELAYS_MAX) {
+        delays->ms[delays->count++] = ms < UINT16_MAX ? (uint16_t)ms : UINT16_MAX;
+    }
+}
+
+static void put_delays(struct selkie_writer *writer, const struct delays *delays) {
+    selkie_put_u8(writer, delays->count);
+    for (unsigned i = 0; i < delays->count; i++) {
+        selkie_put_u16(writer, delays->ms[i]);
+    }
+}
+
+static struct delays read_delays(const struct event_head *head) {
+    struct selkie_reader reader = {head->text, head->text_size, false};
+    struct delays delays = {0};
+    uint8_t count = 0;
+    uint16_t ms;
+    selkie_get_u8(&reader, &count);
+    for (; count > 0 && selkie_get_u16(&reader, &ms); count--) {
+        add_delay(&delays, SELKIE_MS(ms));
+    }
+    return delays;
+}
+
+/* ---- The histogram ---- */
+
+static void count_delays(selkie_node *node, const struct delays *delays) {
+    struct selkie_node_propagation *histogram = &node->propagation.histogram;
+    uint64_t slowest_us = 0;
+    for (unsigned i = 0; i < delays->count; i++) {
+        uint64_t delay_us = SELKIE_MS(delays->ms[i]);
+        unsigned bucket = 0;
+        while (delay_us > histogram->up_to_us[bucket]) {
+            bucket++;
+        }
+        histogram->counts[bucket]++;
+        histogram->sum_us += delay_us;
+        slowest_us = delay_us > slowest_us ? delay_us : slowest_us;
+    }
+    if (delays->count > 0) {
+        histogram->latest_count = delays->count;
+        histogram->latest_slowest_us = slowest_us;
+        histogram->latest_at_us = node->now;
+    }
+}
+
+void selkie_node_get_propagation_(const selkie_node *node, struct selkie_node_propagation *propagation,
+                                  size_t struct_size) {
+    versioned_give(propagation, struct_size, &node->propagation.histogram, sizeof node->propagation.histogram);
+}
+
+/* ---- Who sends ---- */
+
+static uint64_t random_below(const selkie_node *node, uint64_t limit) {
+    uint64_t random;
+    node_random(node, &random, sizeof random);
+    return random % limit;
+}
+
+/* The sender of the latest marker goes on. The others wait longer, each for its own time, so that one takes over. */
+static void wait_for_marker(selkie_node *node, unsigned periods) {
+    struct propagation *propagation = &node->propagation;
+    uint64_t every_us = propagation->every_us;
+    propagation->latest.is_ours = false;
+    propagation->delays.count = 0;
+    if (every_us != 0) {
+        node_set_deadline(node, DEADLINE_MARKER, periods * every_us + every_us / 4 + random_below(node, every_us / 2));
+    }
+}
+
+void propagation_begin(selkie_node *node, uint64_t every_us) {
+    static const uint64_t limits[SELKIE_PROPAGATION_BUCKETS] = {
+        SELKIE_MS(5),   SELKIE_MS(10), SELKIE_MS(25),   SELKIE_MS(50), SELKIE_MS(100), SELKIE_MS(250),
+        SELKIE_MS(500), SELKIE_S(1),   SELKIE_MS(2500), SELKIE_S(5),   UINT64_MAX};
+    memcpy(node->propagation.histogram.up_to_us, limits, sizeof limits);
+    node->propagation.every_us = every_us;
+    node->propagation.latest.seen_at = NEVER;
+    wait_for_marker(node, 1);
+}
+
+/* ---- Sending markers ---- */
+
+/* The date takes the place of the generation, because members of earlier versions tell events apart by their heads. */
+static void send_marker(selkie_node *node) {
+    struct propagation *propagation = &node->propagation;
+    unsigned char bytes[MARKER_MAX];
+    struct selkie_writer writer = {bytes, sizeof bytes, false};
+    struct selkie_inet sender = *node_self(node);
+    uint64_t date = node_date(node, node->now) & CODEC_GENERATION_MAX;
+    selkie_inet_set_generation(&sender, date);
+    uint64_t id = event_head_put(&writer, EVENT_KIND_MARKER, node->events.clock, &sender);
+    put_delays(&writer, &propagation->delays);
+    count_delays(node, &propagation->delays);
+    propagation->delays.count = 0;
+    propagation->latest = (struct marker){.id = id, .date = date, .seen_at = node->now, .is_ours = true};
+    node_check(node, selkie_add_broadcast(node->engine, bytes, sizeof bytes - writer.left, EVENT_PRIORITY));
+}
+
+void propagation_run(selkie_node *node) {
+    bool is_member = selkie_active_count(node->engine) > 0 && !node->leave.begun && !events_are_arriving(&node->events);
+    if (is_member && events_start_clock(node)) { /* a marker has the time of the latest event, and 0 is not valid */
+        send_marker(node);
+        node_set_deadline(node, DEADLINE_MARKER, node->propagation.every_us);
+    } else {
+        wait_for_marker(node, 1);
+    }
+}
+
+bool propagation_hear(selkie_node *node, const unsigned char *payload, size_t size) {
+    struct propagation *propagation = &node->propagation;
+    struct selkie_reader reader = {payload + 1, size - 1, false};
+    uint64_t id;
+    if (payload[0] != PAYLOAD_CONFIRMATION) {
+        return false;
+    }
+    if (selkie_get_u64(&reader, &id) && propagation->latest.is_ours && id == propagation->latest.id) {
+        add_delay(&propagation->delays, node->now - propagation->latest.seen_at);
+    }
+    return true;
+}
+
+/* ---- Markers of others ---- */
+
+/* Of two markers that travel together, all choose the same. Afterwards dates do not count, because clocks can be
+ * wrong. */
+static bool is_new(const struct marker *marker, const struct marker *latest) {
+    if (latest->seen_at == NEVER || marker->seen_at - latest->seen_at >= MARKER_LIFETIME) {
+        return marker->id != latest->id;
+    }
+    return marker->date != latest->date ? marker->date > latest->date : marker->id > latest->id;
+}
+
+/* Only to members, so that a marker cannot direct packets elsewhere. */
+static void perhaps_confirm(selkie_node *node, const struct event_head *head) {
+    unsigned char payload[1 + 8];
+    struct selkie_writer writer = {payload, sizeof payload, false};
+    struct selkie_member sender = {.struct_size = sizeof sender};
+    if (selkie_find(node->engine, &head->sender, &sender) && sender.state != SELKIE_DOWN &&
+        random_below(node, selkie_active_count(node->engine)) < CONFIRMERS) {
+        struct selkie_inet to = node_identity_of(&sender);
+        selkie_put_u8(&writer, PAYLOAD_CONFIRMATION);
+        selkie_put_u64(&writer, head->id);
+        envelope_send(node, &to, payload, sizeof payload);
+    }
+}
+
+bool propagation_hear_marker(selkie_node *node, const struct event_head *head) {
+    const struct marker marker = {.id = head->id, .date = selkie_inet_generation(&head->sender), .seen_at = node->now};
+    if (!is_new(&marker, &node->propagation.latest)) {
+        return false;
+    }
+    const struct delays delays = read_delays(head);
+    count_delays(node, &delays);
+    node->propagation.latest = marker;
+    wait_for_marker(node, 2); /* gossip may miss this member once */
+    perhaps_confirm(node, head);
+    return true;
+}

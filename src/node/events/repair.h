@@ -1,0 +1,21 @@
+/* Repair: how members find the events that gossip did not bring them.
+ *
+ *     A                       B
+ *     |<-------- Ask ---------|   only if B needs the clock, or has a sign that it missed an event
+ *     |-------- Known ------->|   otherwise once a second, while there are young events: a short hash of each
+ *     |<-------- Want --------|   the hashes that B lacks
+ *     |------- Events ------->|
+ *
+ * Section 32 of docs/protocol.md has the payloads. */
+#ifndef SELKIE_NODE_EVENTS_REPAIR_H
+#define SELKIE_NODE_EVENTS_REPAIR_H
+
+#include "selkie/node.h"
+
+/* The deadline. */
+void event_exchange_run(selkie_node *node);
+
+/* Handles a payload of one of the kinds for this. Returns false if it is none of them. */
+bool event_exchange_hear(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload, size_t size);
+
+#endif

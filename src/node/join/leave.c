@@ -1,0 +1,169 @@
+#include "node/join/leave.h"
+
+#include <string.h>
+
+#include "node/core/state.h"
+#include "node/messages/inbox.h"
+#include "node/messages/messages.h"
+
+#define REPEAT_US SELKIE_MS(100)
+#define SILENCE_US SELKIE_S(1)
+#define HANDOVER_MAX SELKIE_S(60)
+
+enum { PATIENT_REPEATS = 5 };
+
+/* So many members have to show that they know: first several, then one, for the others may have left as well. */
+static uint32_t witnesses_wanted(const selkie_node *node) {
+    uint32_t others = selkie_active_count(node->engine),
+             most = node->leave.repeats <= PATIENT_REPEATS ? (uint32_t)LEAVE_WITNESSES : 1;
+    return others < most ? others : most;
+}
+
+/* Everybody who is there answers our gossip. Where others left, too, and nobody answers any more, all are gone. */
+static bool is_last(const selkie_node *node) {
+    return node->leave.others_leave && node->now - node->leave.answered_at >= SILENCE_US;
+}
+
+static bool is_heard(const selkie_node *node) {
+    return node->leave.witness_count >= witnesses_wanted(node) || is_last(node);
+}
+
+static void finish(selkie_node *node, bool heard) {
+    node->leave.done = true;
+    node->leave.heard = heard;
+    node->deadlines[DEADLINE_LEAVE] = node->deadlines[DEADLINE_LEFT] = NEVER;
+}
+
+static void repeat_farewell(selkie_node *node) {
+    if (is_heard(node)) {
+        finish(node, true);
+    } else {
+        node->leave.repeats++;
+        node_check(node, selkie_gossip(node->engine));
+        node_set_deadline(node, DEADLINE_LEAVE, REPEAT_US);
+    }
+}
+
+/* Returns false if there is no memory: then it is tried again. */
+static bool say_farewell(selkie_node *node) {
+    int error = selkie_leave(node->engine);
+    node_check(node, error);
+    if (error == SELKIE_E_NO_MEMORY) {
+        node_lower_deadline(node, DEADLINE_LEAVE, node->now + REPEAT_US);
+        return false;
+    }
+    node->leave.delays_farewell = false;
+    repeat_farewell(node);
+    return true;
+}
+
+void leave_repeat(selkie_node *node) {
+    if (!node->leave.delays_farewell) {
+        repeat_farewell(node);
+    } else {
+        (void)say_farewell(node);
+    }
+}
+
+void leave_give_up(selkie_node *node) {
+    finish(node, !node->leave.delays_farewell && is_heard(node));
+}
+
+static void add_witness(selkie_node *node, const struct selkie_inet *witness) {
+    struct leave *leave = &node->leave;
+    if (leave->done || leave->witness_count == LEAVE_WITNESSES) {
+        return;
+    }
+    for (uint32_t i = 0; i < leave->witness_count; i++) {
+        if (selkie_inet_same_address(&leave->witnesses[i], witness)) {
+            return;
+        }
+    }
+    leave->witnesses[leave->witness_count++] = *witness;
+    if (is_heard(node)) {
+        finish(node, true);
+    }
+}
+
+void leave_hear(selkie_node *node, const struct notice *notice) {
+    if (node->leave.delays_farewell) {
+        return;
+    }
+    node->leave.answered_at = node->now;
+    if (memcmp(&notice->about, node_self(node), sizeof notice->about) == 0) {
+        add_witness(node, &notice->source);
+    } else if (memcmp(&notice->about, &notice->source, sizeof notice->about) == 0) {
+        node->leave.others_leave = true;
+    } else {
+        notice_farewell(node, &notice->source, node_self(node));
+    }
+}
+
+bool leave_tell(selkie_node *node) {
+    if (node->leave.delays_farewell && !node->leave.done && !messages_wait_for_owners(node) && say_farewell(node)) {
+        return true; /* the host may have to be told of what follows from it */
+    }
+    if (!node->leave.done || node->leave.told) {
+        return false;
+    }
+    node->leave.told = true;
+    if (node->host.left != NULL) {
+        node->host.left(node->host.ctx, node->leave.heard);
+    }
+    return true;
+}
+
+int leave_begin(selkie_node *node, uint64_t timeout_us) {
+    if (node->leave.begun) {
+        return SELKIE_NODE_E_LEAVING;
+    }
+    inbox_report_all(node, true);
+    node->leave.begun = true;
+    node_set_deadline(node, DEADLINE_LEFT, timeout_us);
+    node->leave.delays_farewell = true;
+    if (messages_hand_over(node)) {
+        node_set_deadline(node, DEADLINE_LEAVE, timeout_us / 2 < HANDOVER_MAX ? timeout_us / 2 : HANDOVER_MAX);
+    } else {
+        leave_repeat(node);
+    }
+    node->deadlines[DEADLINE_JOIN] = NEVER;
+    snapshot_change(node, true); /* with the clock of events */
+    return 0;
+}
+
+/* ---- Declaring that another member left ---- */
+
+int leave_declare(selkie_node *node, const struct selkie_inet *identity, bool spread) {
+    const struct selkie_member farewell = notice_farewell_of(identity);
+    return selkie_apply_many(node->engine, &farewell, 1, spread);
+}
+
+/* Gossip misses a member now and then, and members compare only those that are active. */
+static void tell_all(selkie_node *node, const struct selkie_inet *who) {
+    struct selkie_cursor cursor = {0};
+    struct selkie_member member;
+    while (selkie_next(node->engine, &cursor, &member)) {
+        struct selkie_inet to = node_identity_of(&member);
+        if (member.state != SELKIE_DOWN) {
+            notice_farewell(node, &to, who);
+        }
+    }
+}
+
+int leave_force(selkie_node *node, const struct selkie_inet *address) {
+    struct selkie_member member;
+    if (node->leave.begun) {
+        return SELKIE_NODE_E_LEAVING;
+    }
+    if (selkie_inet_same_address(address, node_self(node)) || !selkie_find(node->engine, address, &member)) {
+        return SELKIE_NODE_E_UNKNOWN_MEMBER;
+    }
+    struct selkie_inet identity = node_identity_of(&member);
+    int error = leave_declare(node, &identity, true);
+    node_check(node, error);
+    if (error == SELKIE_E_NO_MEMORY) {
+        return SELKIE_NODE_E_NO_MEMORY;
+    }
+    tell_all(node, &identity);
+    return 0;
+}

@@ -1,0 +1,82 @@
+#include "node/join/move.h"
+
+#include <string.h>
+
+#include "node/core/codec.h"
+#include "node/core/state.h"
+#include "node/join/suspects.h"
+#include "node/messages/inbox.h"
+#include "node/messages/messages.h"
+#include "node/options.h"
+
+enum { UPDATES = 4 }; /* more than it takes to move */
+
+/* A member that was at an address before us is there no longer. Otherwise we would send it packets, which reach us. */
+static int replace(selkie_node *node, const struct selkie_inet *address) {
+    struct selkie_member member;
+    struct selkie_inet identity;
+    if (!selkie_find(node->engine, address, &member)) {
+        return 0;
+    }
+    memcpy(&identity, member.identity, sizeof identity);
+    return leave_declare(node, &identity, false);
+}
+
+/* Makes sure that there is memory for the updates of all steps, so that the node does not leave without going on. That
+ * it is alive is no news to itself. */
+static int reserve(selkie_node *node) {
+    struct selkie_member updates[UPDATES];
+    for (unsigned i = 0; i < UPDATES; i++) {
+        updates[i] =
+            (struct selkie_member){.struct_size = sizeof *updates, .identity = node_self(node), .state = SELKIE_ALIVE};
+    }
+    return selkie_apply_many(node->engine, updates, UPDATES, true);
+}
+
+/* A call that lost a timer has done its work all the same, and the timers are restarted later. */
+static bool took_effect(selkie_node *node, int engine_error) {
+    node_check(node, engine_error);
+    return engine_error == 0 || engine_error == SELKIE_E_TIMER_LOST;
+}
+
+/* Without the farewell, others would report that the old identity failed. */
+static int take(selkie_node *node, const struct selkie_inet *identity) {
+    inbox_report_all(node, true);
+    node->moving = true;
+    bool has_moved = took_effect(node, reserve(node)) && took_effect(node, replace(node, identity)) &&
+                     took_effect(node, selkie_leave(node->engine)) &&
+                     took_effect(node, selkie_change_identity(node->engine, identity));
+    node->moving = false;
+    if (!has_moved) {
+        return SELKIE_NODE_E_NO_MEMORY;
+    }
+    messages_moved(node);
+    snapshot_change(node, true);
+    leader_moved(node);
+    suspects_begin(node);
+    seeds_hurry(node);
+    return 0;
+}
+
+/* The generation rises even if the clock was set back, since the node may have been at the new address before. */
+int move_to(selkie_node *node, struct selkie_inet identity) {
+    struct selkie_inet former = *node_self(node);
+    uint64_t least = selkie_inet_generation(&former) + 1;
+    bool is_encrypted = node->keys.count > 0 && node->clear == SELKIE_CLEAR_REFUSE;
+    if (node->leave.begun) {
+        return SELKIE_NODE_E_LEAVING;
+    }
+    if (selkie_inet_member_complaint(&identity) != NULL || selkie_inet_generation(&identity) > CODEC_GENERATION_MAX) {
+        return SELKIE_NODE_E_INVALID;
+    }
+    if (selkie_inet_same_address(&identity, &former)) {
+        return 0;
+    }
+    if (!is_encrypted && !options_may_be_clear(node->trusted_network, &identity)) {
+        return SELKIE_NODE_E_INSECURE;
+    }
+    if (selkie_inet_generation(&identity) < least) {
+        selkie_inet_set_generation(&identity, least);
+    }
+    return take(node, &identity);
+}

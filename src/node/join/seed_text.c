@@ -1,0 +1,94 @@
+#include "node/join/seed_text.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define SEPARATORS ", \t\r\n"
+#define DIGITS "0123456789"
+#define LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
+
+/* Reads a port that is all of `text`. */
+static bool read_port(const char *text, uint16_t *port) {
+    unsigned long value = 0;
+    size_t digits = strspn(text, DIGITS);
+    if (digits == 0 || digits > 5 || text[digits] != '\0') {
+        return false;
+    }
+    for (size_t i = 0; i < digits; i++) {
+        value = value * 10 + (unsigned long)(text[i] - '0');
+    }
+    *port = (uint16_t)value;
+    return value >= 1 && value <= UINT16_MAX;
+}
+
+/* An IPv6 address without brackets, and so without a port. */
+static bool is_bare_v6(const char *text) {
+    return text[0] != '[' && strchr(text, ':') != strrchr(text, ':');
+}
+
+/* Cuts the port off, if there is one. */
+static bool cut_port(char *text, uint16_t *port) {
+    char *bracket = strrchr(text, ']'), *colon = strrchr(bracket != NULL ? bracket : text, ':');
+    if (colon == NULL) {
+        return true;
+    }
+    *colon = '\0';
+    return read_port(colon + 1, port);
+}
+
+static bool is_name(const char *host) {
+    size_t size = strlen(host);
+    return size > 0 && strspn(host, LETTERS DIGITS "-._") == size &&
+           strspn(host, DIGITS ".") != size; /* that would be an address with a mistake */
+}
+
+/* `srv:_selkie._udp.example.com`. But srv:7946 is a host with a port. */
+static bool is_source(const char *text) {
+    static const char *const kinds[] = {"srv:", "find:"};
+    for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
+        size_t length = strlen(kinds[i]);
+        if (strncmp(text, kinds[i], length) == 0 && is_name(text + length)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool parse(char *text, uint16_t default_port, struct seed_text *seed) {
+    char address[SEED_HOST_SIZE + sizeof "[]:65535"];
+    bool is_bare = is_bare_v6(text);
+    *seed = (struct seed_text){.port = default_port};
+    memcpy(seed->text, text, strlen(text) + 1);
+    seed->is_lan = strcmp(text, "lan") == 0;
+    if (is_source(text)) {
+        seed->is_source = true;
+        memcpy(seed->host, text, strlen(text) + 1);
+        return true;
+    }
+    if (!is_bare && !cut_port(text, &seed->port)) {
+        return false;
+    }
+    snprintf(address, sizeof address, is_bare ? "[%s]:%u" : "%s:%u", text, (unsigned)seed->port);
+    seed->is_address = selkie_inet_parse(&seed->address, address);
+    if (seed->is_address) {
+        return selkie_inet_member_complaint(&seed->address) == NULL;
+    }
+    memcpy(seed->host, text, strlen(text) + 1);
+    return is_name(text);
+}
+
+int seed_text_next(const char **text, uint16_t default_port, struct seed_text *seed) {
+    const char *begin = *text + strspn(*text, SEPARATORS);
+    size_t size = strcspn(begin, SEPARATORS);
+    char copy[SEED_HOST_SIZE];
+    *text = begin + size;
+    if (size == 0) {
+        return 0;
+    }
+    if (size >= sizeof copy) {
+        return -1;
+    }
+    memcpy(copy, begin, size);
+    copy[size] = '\0';
+    return parse(copy, default_port, seed) ? 1 : -1;
+}

@@ -1,0 +1,219 @@
+#include "node/keys/keys.h"
+
+#include <sodium.h>
+#include <string.h>
+
+#include "base/panic.h"
+#include "node/core/state.h"
+#include "node/options.h"
+
+#define FINGERPRINT "selkie key fingerprint 1"
+
+enum { NONCE = 24, TAG = 16, NONCE_AT = 2 };
+
+_Static_assert(SELKIE_KEY_SIZE == crypto_aead_xchacha20poly1305_ietf_KEYBYTES, "a key of libsodium");
+_Static_assert(SEALED_HEAD == NONCE_AT + NONCE && SEALED_OVERHEAD == SEALED_HEAD + TAG, "as the header says");
+_Static_assert(NONCE == crypto_aead_xchacha20poly1305_ietf_NPUBBYTES, "a nonce of libsodium");
+
+/* ---- The ring of keys ---- */
+
+/* What such a hash tells about the key is of no use to others. */
+static void hash_key(unsigned char hash[crypto_generichash_BYTES_MIN], const void *key, const char *purpose) {
+    crypto_generichash(hash, crypto_generichash_BYTES_MIN, (const unsigned char *)purpose, strlen(purpose), key,
+                       SELKIE_KEY_SIZE);
+}
+
+/* So that most keys that do not fit need not be tried. */
+static unsigned char hint_of(const void *key) {
+    unsigned char hash[crypto_generichash_BYTES_MIN];
+    hash_key(hash, key, "selkie key hint 1");
+    return hash[0];
+}
+
+const char *selkie_key_fingerprint(const unsigned char *key, char text[SELKIE_FINGERPRINT_SIZE]) {
+    unsigned char hash[crypto_generichash_BYTES_MIN];
+    hash_key(hash, key, FINGERPRINT);
+    return sodium_bin2hex(text, SELKIE_FINGERPRINT_SIZE, hash, (SELKIE_FINGERPRINT_SIZE - 1) / 2);
+}
+
+static uint32_t find(const struct keys *keys, const void *key) {
+    uint32_t found = 0;
+    while (found < keys->count && sodium_memcmp(keys->secret[found], key, SELKIE_KEY_SIZE) != 0) {
+        found++;
+    }
+    return found;
+}
+
+static bool make_secret(struct keys *keys) {
+    size_t size = (size_t)SELKIE_KEYS_MAX * SELKIE_KEY_SIZE;
+    if (keys->secret == NULL) {
+        keys->secret = sodium_malloc(size);
+        keys->locked =
+            keys->secret != NULL && sodium_mlock(keys->secret, size) == 0; /* tried before, without a result */
+    }
+    return keys->secret != NULL;
+}
+
+int keys_add(struct keys *keys, const void *key) {
+    unsigned char hash[crypto_generichash_BYTES_MIN];
+    if (options_is_file_text((const unsigned char *)key)) {
+        return SELKIE_NODE_E_INVALID;
+    }
+    if (!make_secret(keys)) {
+        return SELKIE_NODE_E_NO_MEMORY;
+    }
+    if (find(keys, key) < keys->count) {
+        return 0;
+    }
+    if (keys->count == SELKIE_KEYS_MAX) {
+        return SELKIE_NODE_E_TOO_MANY;
+    }
+    hash_key(hash, key, FINGERPRINT);
+    memcpy(keys->dates[keys->count].hash, hash, KEY_HASH_SIZE);
+    memcpy(keys->secret[keys->count], key, SELKIE_KEY_SIZE);
+    keys->hints[keys->count++] = hint_of(key);
+    return 0;
+}
+
+static void swap(struct keys *keys, uint32_t a, uint32_t b) {
+    SELKIE_ASSERT(a < keys->count && b < keys->count);
+    unsigned char secret[SELKIE_KEY_SIZE], hint = keys->hints[a];
+    struct key_dates dates = keys->dates[a];
+    memcpy(secret, keys->secret[a], sizeof secret);
+    memcpy(keys->secret[a], keys->secret[b], sizeof secret);
+    memcpy(keys->secret[b], secret, sizeof secret);
+    sodium_memzero(secret, sizeof secret);
+    keys->hints[a] = keys->hints[b];
+    keys->hints[b] = hint;
+    keys->dates[a] = keys->dates[b];
+    keys->dates[b] = dates;
+}
+
+int keys_install(selkie_node *node, const void *key) {
+    struct keys *keys = &node->keys;
+    uint32_t before = keys->count;
+    int error = keys_add(keys, key);
+    if (keys->count > before) {
+        key_dates_add(node, &keys->dates[before]);
+        snapshot_change(node, true);
+    }
+    return error;
+}
+
+int keys_use(selkie_node *node, const void *key) {
+    struct keys *keys = &node->keys;
+    uint32_t found = find(keys, key);
+    if (found == keys->count) {
+        return SELKIE_NODE_E_UNKNOWN_KEY;
+    }
+    if (found > 0) {
+        key_dates_stop_use(node, &keys->dates[0]);
+        for (; found > 0; found--) {
+            swap(keys, found, found - 1);
+        }
+        snapshot_change(node, true);
+    }
+    return 0;
+}
+
+int keys_remove(selkie_node *node, const void *key) {
+    struct keys *keys = &node->keys;
+    uint32_t found = find(keys, key);
+    if (found == keys->count) {
+        return SELKIE_NODE_E_UNKNOWN_KEY;
+    }
+    if (found == 0) {
+        return SELKIE_NODE_E_KEY_IN_USE;
+    }
+    for (; found + 1 < keys->count; found++) {
+        swap(keys, found, found + 1);
+    }
+    sodium_memzero(keys->secret[--keys->count], SELKIE_KEY_SIZE);
+    snapshot_change(node, true);
+    return 0;
+}
+
+bool keys_begin(selkie_node *node, const char *cluster) {
+    struct keys *keys = &node->keys;
+    keys->with_size = NONCE_AT + strlen(cluster) + SELKIE_INET_ADDR_SIZE;
+    keys->with = node_allocate(node, keys->with_size);
+    if (keys->with == NULL) {
+        return false;
+    }
+    memcpy(keys->with + NONCE_AT, cluster, strlen(cluster));
+    return true;
+}
+
+void keys_end(selkie_node *node) {
+    struct keys *keys = &node->keys;
+    node_release(node, keys->with, keys->with_size);
+    sodium_free(keys->secret);
+}
+
+/* ---- Packets ---- */
+
+/* Writes what is authenticated beside the payload: the datagram's first two bytes, the cluster's name, and perhaps the
+ * receiver's address. Returns its size. */
+static size_t authenticate(struct keys *keys, const unsigned char *datagram, const struct selkie_inet *receiver) {
+    size_t size = keys->with_size - SELKIE_INET_ADDR_SIZE;
+    memcpy(keys->with, datagram, NONCE_AT);
+    if (datagram[0] != SEALED_FOR_ONE || receiver == NULL) {
+        return size;
+    }
+    memcpy(keys->with + size, receiver, SELKIE_INET_ADDR_SIZE);
+    return keys->with_size;
+}
+
+static void seal(struct keys *keys, uint8_t form, unsigned char *datagram, const struct nonce *nonce,
+                 const struct selkie_inet *receiver, const void *payload, size_t size) {
+    struct selkie_writer writer = {datagram, SEALED_HEAD, false};
+    SELKIE_ASSERT(keys->count > 0);
+    selkie_put_u8(&writer, form);
+    selkie_put_u8(&writer, keys->hints[0]);
+    selkie_put_u64(&writer, nonce->session);
+    selkie_put_u64(&writer, nonce->counter);
+    selkie_put_u64(&writer, nonce->random);
+    size_t with_size = authenticate(keys, datagram, receiver);
+    crypto_aead_xchacha20poly1305_ietf_encrypt(datagram + SEALED_HEAD, NULL, payload, size, keys->with, with_size, NULL,
+                                               datagram + NONCE_AT, keys->secret[0]);
+}
+
+void keys_seal(struct keys *keys, unsigned char *datagram, const struct nonce *nonce,
+               const struct selkie_inet *receiver, const void *payload, size_t size) {
+    seal(keys, receiver != NULL ? SEALED_FOR_ONE : SEALED_FORMAT, datagram, nonce, receiver, payload, size);
+}
+
+void keys_seal_for_all(struct keys *keys, unsigned char *datagram, const struct nonce *nonce, const void *payload,
+                       size_t size) {
+    seal(keys, SEALED_FOR_ALL, datagram, nonce, NULL, payload, size);
+}
+
+bool keys_open(struct keys *keys, const unsigned char *datagram, size_t size, const struct selkie_inet *receiver,
+               struct nonce *nonce, void *payload) {
+    struct selkie_reader reader = {datagram + NONCE_AT, NONCE, false};
+    if (size < SEALED_OVERHEAD) {
+        return false;
+    }
+    selkie_get_u64(&reader, &nonce->session);
+    selkie_get_u64(&reader, &nonce->counter);
+    selkie_get_u64(&reader, &nonce->random);
+    size_t with_size = authenticate(keys, datagram, receiver);
+    for (uint32_t i = 0; i < keys->count; i++) {
+        if (keys->hints[i] == datagram[1] && crypto_aead_xchacha20poly1305_ietf_decrypt(
+                                                 payload, NULL, NULL, datagram + SEALED_HEAD, size - SEALED_HEAD,
+                                                 keys->with, with_size, datagram + NONCE_AT, keys->secret[i]) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* ---- The program's calls ---- */
+
+int selkie_node_set_clear(selkie_node *node, enum selkie_clear clear) {
+    if (clear != SELKIE_CLEAR_REFUSE && !options_may_be_clear(node->trusted_network, node_self(node))) {
+        return SELKIE_NODE_E_INSECURE;
+    }
+    node->clear = clear;
+    return 0;
+}

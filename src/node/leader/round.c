@@ -1,0 +1,155 @@
+#include "node/leader/round.h"
+
+#include <sodium.h>
+#include <string.h>
+
+#include "base/panic.h"
+#include "node/core/state.h"
+#include "node/leader/voters.h"
+
+#define RETRANSMIT_US SELKIE_MS(250)
+#define BATCH_PAUSE_US SELKIE_MS(10)
+
+enum { BATCH_SIZE = 16 /* requests at a time, so that the replies fit into the socket's buffer */, CAPACITY_MIN = 16 };
+
+enum verdict { VERDICT_NONE, VERDICT_REFUSED, VERDICT_GRANTED };
+
+_Static_assert(crypto_shorthash_KEYBYTES == sizeof((struct round *)0)->secret, "a key of SipHash");
+
+/* ---- Verdicts ---- */
+
+static enum verdict verdict_of(const struct round *round, uint32_t slot) {
+    return slot < round->capacity ? (enum verdict)round->verdicts[slot] : VERDICT_NONE;
+}
+
+static bool reserve_slot(selkie_node *node, uint32_t slot) {
+    struct round *round = &node->leader.round;
+    if (slot < round->capacity) {
+        return true;
+    }
+    uint32_t capacity = 2 * slot + CAPACITY_MIN;
+    uint8_t *verdicts = node_allocate(node, capacity);
+    if (verdicts == NULL) {
+        problem_report(node, PROBLEM_MEMORY, NULL, "a vote is not counted");
+        return false;
+    }
+    if (round->capacity > 0) {
+        memcpy(verdicts, round->verdicts, round->capacity);
+    }
+    round_free(node);
+    memset(verdicts + round->capacity, VERDICT_NONE, capacity - round->capacity);
+    round->verdicts = verdicts;
+    round->capacity = capacity;
+    return true;
+}
+
+static void set_verdict(struct round *round, uint32_t slot, enum verdict verdict) {
+    SELKIE_ASSERT(slot < round->capacity);
+    enum verdict before = verdict_of(round, slot);
+    SELKIE_ASSERT(round->granted >= (before == VERDICT_GRANTED) && round->refused >= (before == VERDICT_REFUSED));
+    round->granted = round->granted - (before == VERDICT_GRANTED) + (verdict == VERDICT_GRANTED);
+    round->refused = round->refused - (before == VERDICT_REFUSED) + (verdict == VERDICT_REFUSED);
+    round->verdicts[slot] = (uint8_t)verdict;
+}
+
+/* A member that is removed may come back in another slot, and would then count twice. */
+void round_notify(selkie_node *node, const struct selkie_notification *notification) {
+    struct round *round = &node->leader.round;
+    if (notification->kind == SELKIE_NOTIFY_MEMBER_REMOVED && notification->member.slot < round->capacity) {
+        set_verdict(round, notification->member.slot, VERDICT_NONE);
+    }
+}
+
+void round_free(selkie_node *node) {
+    node_release(node, node->leader.round.verdicts, node->leader.round.capacity);
+}
+
+/* ---- Requests ---- */
+
+static uint64_t token_for(const struct round *round, const struct selkie_inet *voter) {
+    uint64_t token;
+    crypto_shorthash((unsigned char *)&token, (const unsigned char *)voter, SELKIE_INET_ADDR_SIZE, round->secret);
+    return token;
+}
+
+void round_start(selkie_node *node, enum request_type type, uint64_t campaign, uint64_t term) {
+    struct round *round = &node->leader.round;
+    *round = (struct round){.is_open = true,
+                            .request = {.type = type, .campaign = campaign, .term = term},
+                            .started_at = node->now,
+                            .verdicts = round->verdicts,
+                            .capacity = round->capacity,
+                            .next_send_at = node->now};
+    if (round->capacity > 0) {
+        memset(round->verdicts, VERDICT_NONE, round->capacity);
+    }
+    node_random(node, round->secret, sizeof round->secret);
+    struct selkie_cursor cursor = {0};
+    struct selkie_member member;
+    while (voters_next(node, &cursor, &member)) {
+        round->voters++;
+    }
+}
+
+void round_close(selkie_node *node) {
+    node->leader.round.is_open = false;
+}
+
+static void send_request(selkie_node *node, const struct selkie_member *member) {
+    const struct selkie_inet to = node_identity_of(member);
+    struct leader_request request = node->leader.round.request;
+    request.token = token_for(&node->leader.round, &to);
+    if (voters_candidacy_of(node, member).is_legacy) {
+        leader_wire_send_legacy_request(node, &to, request.token);
+    } else {
+        leader_wire_send_request(node, &to, &request);
+    }
+}
+
+uint64_t round_send(selkie_node *node) {
+    struct round *round = &node->leader.round;
+    struct selkie_member member;
+    SELKIE_ASSERT(round->is_open);
+    if (node->now < round->next_send_at) {
+        return round->next_send_at;
+    }
+    for (unsigned sent = 0; sent < BATCH_SIZE;) {
+        if (!voters_next(node, &round->next, &member)) {
+            round->next = (struct selkie_cursor){0};
+            return round->next_send_at = node->now + RETRANSMIT_US;
+        }
+        if (verdict_of(round, member.slot) != VERDICT_GRANTED) {
+            send_request(node, &member);
+            sent++;
+        }
+    }
+    return round->next_send_at = node->now + BATCH_PAUSE_US;
+}
+
+void round_release_all(selkie_node *node, uint64_t campaign) {
+    const struct leader_request request = {
+        .type = REQUEST_RELEASE, .campaign = campaign, .term = node->leader.terms.highest};
+    struct selkie_cursor cursor = {0};
+    struct selkie_member member;
+    while (voters_next(node, &cursor, &member)) {
+        const struct selkie_inet to = node_identity_of(&member);
+        if (!voters_candidacy_of(node, &member).is_legacy) {
+            leader_wire_send_request(node, &to, &request);
+        }
+    }
+}
+
+/* ---- Replies ---- */
+
+bool round_count(selkie_node *node, const struct leader_reply *reply) {
+    struct round *round = &node->leader.round;
+    struct selkie_member member;
+    if (!round->is_open || reply->token != token_for(round, &reply->voter) ||
+        !selkie_find(node->engine, &reply->voter, &member) || !reserve_slot(node, member.slot)) {
+        return false;
+    }
+    if (verdict_of(round, member.slot) != VERDICT_GRANTED) {
+        set_verdict(round, member.slot, reply->is_granted ? VERDICT_GRANTED : VERDICT_REFUSED);
+    }
+    return true;
+}

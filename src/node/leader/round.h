@@ -1,0 +1,43 @@
+/* A round: this node sends one request to all other voters, repeats it, and counts the replies.
+ *
+ * A reply counts only in the round that asked for it, only for the address that was asked, and only once. So every granted
+ * vote was cast after the round started, which is when the lease begins. */
+#ifndef SELKIE_NODE_LEADER_ROUND_H
+#define SELKIE_NODE_LEADER_ROUND_H
+
+#include "node/leader/wire.h"
+
+struct round {
+    bool is_open;
+    struct leader_request request; /* without its token, which differs by voter */
+    uint64_t started_at;
+    unsigned char secret[16]; /* of the tokens; drawn for each round */
+    uint32_t voters;          /* other voters, when the round started */
+    uint32_t granted, refused;
+    uint8_t *verdicts; /* by slot: enum verdict of round.c */
+    uint32_t capacity;
+    struct selkie_cursor next; /* whom to ask next */
+    uint64_t next_send_at;
+};
+
+/* Replaces the current round. Nothing is sent before round_send. */
+void round_start(selkie_node *node, enum request_type type, uint64_t campaign, uint64_t term);
+
+/* Further replies are ignored. */
+void round_close(selkie_node *node);
+
+/* Asks voters that have not granted the request, if that is due. Returns when to call it again. */
+uint64_t round_send(selkie_node *node);
+
+/* Counts a reply. Returns false if it does not belong to the open round. */
+bool round_count(selkie_node *node, const struct leader_reply *reply);
+
+/* Follows the engine. */
+void round_notify(selkie_node *node, const struct selkie_notification *notification);
+
+/* Tells all voters that a campaign has ended. A voter that misses this waits until its vote expires. */
+void round_release_all(selkie_node *node, uint64_t campaign);
+
+void round_free(selkie_node *node);
+
+#endif

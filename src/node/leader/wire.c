@@ -1,0 +1,138 @@
+#include "node/leader/wire.h"
+
+#include "node/core/codec.h"
+#include "node/core/state.h"
+#include "node/transport/envelope.h"
+
+enum {
+    REPLY_IS_V6 = 1,
+    REPLY_IS_GRANTED = 2,
+    REPLY_KNOWS_LEADER = 4,
+    REQUEST_SIZE = 2 + 4 + 3 * 8,
+    REPLY_SIZE_V4 = 2 + 4 + 3 * 8 + 12,
+    REPLY_SIZE_V6 = 2 + 4 + 3 * 8 + 24,
+    LEGACY_SIZE = 2 + 3 * 8 + 24 /* of a request, and the maximum of a reply */
+};
+
+/* A request is padded to the size of its reply, so that a forged source address cannot amplify traffic. */
+static size_t request_size(enum request_type type, const struct selkie_inet *voter) {
+    if (type == REQUEST_RELEASE) {
+        return REQUEST_SIZE;
+    }
+    return selkie_inet_is_v4(voter) ? REPLY_SIZE_V4 : REPLY_SIZE_V6;
+}
+
+static uint8_t family_flag(const struct selkie_inet *identity) {
+    return selkie_inet_is_v4(identity) ? 0 : REPLY_IS_V6;
+}
+
+static bool read_head(struct selkie_reader *reader, uint8_t *second_byte) {
+    uint8_t kind;
+    return selkie_get_u8(reader, &kind) && selkie_get_u8(reader, second_byte);
+}
+
+static bool read_election(struct selkie_reader *reader) {
+    uint32_t election;
+    return selkie_get_u32(reader, &election) && election == UNNAMED_ELECTION;
+}
+
+static bool read_term(struct selkie_reader *reader, uint64_t *term) {
+    return selkie_get_u64(reader, term) && *term <= SELKIE_NODE_TERM_MAX;
+}
+
+void leader_wire_send_request(selkie_node *node, const struct selkie_inet *to, const struct leader_request *request) {
+    unsigned char bytes[REPLY_SIZE_V6] = {0};
+    struct selkie_writer writer = {bytes, sizeof bytes, false};
+    selkie_put_u8(&writer, PAYLOAD_VOTE_REQUEST);
+    selkie_put_u8(&writer, (uint8_t)request->type);
+    selkie_put_u32(&writer, UNNAMED_ELECTION);
+    selkie_put_u64(&writer, request->token);
+    selkie_put_u64(&writer, request->campaign);
+    selkie_put_u64(&writer, request->term);
+    envelope_send(node, to, bytes, request_size(request->type, to));
+}
+
+bool leader_wire_read_request(const selkie_node *node, struct leader_request *request, const void *payload,
+                              size_t size) {
+    struct selkie_reader reader = {payload, size, false};
+    uint8_t type;
+    if (!read_head(&reader, &type) || type >= REQUEST_TYPE_COUNT || !read_election(&reader) ||
+        !selkie_get_u64(&reader, &request->token) || !selkie_get_u64(&reader, &request->campaign) ||
+        !read_term(&reader, &request->term)) {
+        return false;
+    }
+    request->type = (enum request_type)type;
+    bool binds = type == REQUEST_VOTE || type == REQUEST_RENEW;
+    return size >= request_size(request->type, node_self(node)) &&
+           (!binds || (request->campaign != 0 && request->term != 0));
+}
+
+void leader_wire_send_reply(selkie_node *node, const struct selkie_inet *to, const struct leader_reply *reply) {
+    unsigned char bytes[REPLY_SIZE_V6];
+    struct selkie_writer writer = {bytes, sizeof bytes, false};
+    selkie_put_u8(&writer, PAYLOAD_VOTE_REPLY);
+    selkie_put_u8(&writer, (uint8_t)(family_flag(&reply->voter) | (reply->is_granted ? REPLY_IS_GRANTED : 0) |
+                                     (reply->knows_leader ? REPLY_KNOWS_LEADER : 0)));
+    selkie_put_u32(&writer, UNNAMED_ELECTION);
+    selkie_put_u64(&writer, reply->token);
+    selkie_put_u64(&writer, reply->highest_term);
+    selkie_put_u64(&writer, reply->term_floor);
+    codec_put_identity(&writer, &reply->voter);
+    envelope_send(node, to, bytes, sizeof bytes - writer.left);
+}
+
+bool leader_wire_read_reply(struct leader_reply *reply, const void *payload, size_t size) {
+    struct selkie_reader reader = {payload, size, false};
+    uint8_t flags;
+    if (!read_head(&reader, &flags) || !read_election(&reader) || !selkie_get_u64(&reader, &reply->token) ||
+        !read_term(&reader, &reply->highest_term) || !read_term(&reader, &reply->term_floor)) {
+        return false;
+    }
+    reply->is_granted = (flags & REPLY_IS_GRANTED) != 0;
+    reply->knows_leader = (flags & REPLY_KNOWS_LEADER) != 0;
+    return codec_get_identity(&reader, &reply->voter, (flags & REPLY_IS_V6) != 0);
+}
+
+/* ---- Version 0.2 ---- */
+
+void leader_wire_send_legacy_request(selkie_node *node, const struct selkie_inet *to, uint64_t token) {
+    unsigned char bytes[LEGACY_SIZE] = {0};
+    struct selkie_writer writer = {bytes, sizeof bytes, false};
+    selkie_put_u8(&writer, PAYLOAD_LEGACY_LEADER_REQUEST);
+    selkie_put_u8(&writer, 0);
+    selkie_put_u64(&writer, token);
+    envelope_send(node, to, bytes, sizeof bytes);
+}
+
+bool leader_wire_read_legacy_request(uint64_t *token, const void *payload, size_t size) {
+    struct selkie_reader reader = {payload, size, false};
+    uint8_t unused;
+    return size >= LEGACY_SIZE && read_head(&reader, &unused) && selkie_get_u64(&reader, token);
+}
+
+void leader_wire_send_legacy_reply(selkie_node *node, const struct selkie_inet *to, uint64_t token,
+                                   uint64_t leader_term, uint64_t highest_term) {
+    unsigned char bytes[LEGACY_SIZE];
+    struct selkie_writer writer = {bytes, sizeof bytes, false};
+    selkie_put_u8(&writer, PAYLOAD_LEGACY_LEADER_REPLY);
+    selkie_put_u8(&writer, family_flag(node_self(node)));
+    selkie_put_u64(&writer, token);
+    selkie_put_u64(&writer, leader_term);
+    selkie_put_u64(&writer, highest_term);
+    codec_put_identity(&writer, node_self(node));
+    envelope_send(node, to, bytes, sizeof bytes - writer.left);
+}
+
+bool leader_wire_read_legacy_reply(struct leader_reply *reply, const void *payload, size_t size) {
+    struct selkie_reader reader = {payload, size, false};
+    uint8_t flags;
+    uint64_t leader_term;
+    if (!read_head(&reader, &flags) || !selkie_get_u64(&reader, &reply->token) || !read_term(&reader, &leader_term) ||
+        !read_term(&reader, &reply->highest_term)) {
+        return false;
+    }
+    reply->is_granted = false;
+    reply->knows_leader = leader_term != 0;
+    reply->term_floor = reply->highest_term;
+    return codec_get_identity(&reader, &reply->voter, (flags & REPLY_IS_V6) != 0);
+}

@@ -1,0 +1,50 @@
+/* The payloads of leader election: requests to voters and their replies. Section 36 of docs/protocol.md has the formats.
+ *
+ * Version 0.2 has no votes. Its members only ask each other which leader they know, and the functions with `legacy` in
+ * their names speak that protocol. */
+#ifndef SELKIE_NODE_LEADER_WIRE_H
+#define SELKIE_NODE_LEADER_WIRE_H
+
+#include "selkie/node.h"
+
+enum request_type {
+    REQUEST_PRE_VOTE, /* would you vote for me? */
+    REQUEST_VOTE,     /* vote for this campaign, in this term */
+    REQUEST_RENEW,    /* this campaign leads in this term: renew its lease */
+    REQUEST_RELEASE,  /* this campaign, if any, has ended, and this is the highest term. Has no reply */
+    REQUEST_TYPE_COUNT
+};
+
+struct leader_request {
+    enum request_type type;
+    uint64_t token; /* the reply repeats it */
+    uint64_t campaign;
+    uint64_t term;
+};
+
+struct leader_reply {
+    uint64_t token;
+    bool is_granted;
+    bool knows_leader;
+    uint64_t highest_term; /* see terms.h */
+    uint64_t term_floor;
+    struct selkie_inet voter;
+};
+
+void leader_wire_send_request(selkie_node *node, const struct selkie_inet *to, const struct leader_request *request);
+void leader_wire_send_reply(selkie_node *node, const struct selkie_inet *to, const struct leader_reply *reply);
+
+/* These return false if the payload is not valid, or is about an election that this node does not know. */
+bool leader_wire_read_request(const selkie_node *node, struct leader_request *request, const void *payload,
+                              size_t size);
+bool leader_wire_read_reply(struct leader_reply *reply, const void *payload, size_t size);
+
+void leader_wire_send_legacy_request(selkie_node *node, const struct selkie_inet *to, uint64_t token);
+void leader_wire_send_legacy_reply(selkie_node *node, const struct selkie_inet *to, uint64_t token,
+                                   uint64_t leader_term, uint64_t highest_term);
+bool leader_wire_read_legacy_request(uint64_t *token, const void *payload, size_t size);
+
+/* A legacy reply grants nothing by itself, so is_granted is false. */
+bool leader_wire_read_legacy_reply(struct leader_reply *reply, const void *payload, size_t size);
+
+#endif

@@ -1,0 +1,426 @@
+#include "node/members/changes.h"
+
+#include <string.h>
+
+#include "base/panic.h"
+#include "node/core/state.h"
+#include "node/members/service_list.h"
+
+/* How long the announcement of a member waits for its data. After a join the data of many members arrives one after the
+ * other, so the second begins again with each. */
+#define AWAIT_US SELKIE_S(1)
+#define AWAIT_MAX_US SELKIE_S(10)
+
+enum { ROOM_FIRST = 16 };
+
+/* ---- Keeping ---- */
+
+static bool make_room(selkie_node *node) {
+    struct changes *changes = &node->changes;
+    if (changes->end < changes->room) {
+        return true;
+    }
+    size_t count = changes->end - changes->first, room = changes->room;
+    if (changes->first < room / 2 || room == 0) {
+        room = room == 0 ? ROOM_FIRST : 2 * room;
+        struct change *items = node_allocate(node, room * sizeof *items);
+        if (items == NULL) {
+            return false;
+        }
+        if (count > 0) {
+            memcpy(items, changes->items + changes->first, count * sizeof *items);
+        }
+        node_release(node, changes->items, changes->room * sizeof *items);
+        changes->items = items;
+        changes->room = room;
+    } else {
+        memmove(changes->items, changes->items + changes->first, count * sizeof *changes->items);
+    }
+    changes->first = 0;
+    changes->end = count;
+    return true;
+}
+
+static void free_copy(selkie_node *node, const struct copied *copy) {
+    node_release(node, copy->bytes, copy->size);
+}
+
+static bool copy_data(selkie_node *node, const struct selkie_member *member, struct copied *copy) {
+    const void *data = contacts_data(node, member, &copy->size);
+    if (copy->size == 0) {
+        return true;
+    }
+    copy->bytes = node_allocate(node, copy->size);
+    if (copy->bytes != NULL) {
+        memcpy(copy->bytes, data, copy->size);
+    }
+    return copy->bytes != NULL;
+}
+
+static void note_gap(selkie_node *node) {
+    problem_report(node, PROBLEM_MEMORY, NULL, "the program is told of changes later");
+    node->changes.has_gaps = true;
+    if (node->deadlines[DEADLINE_ANNOUNCE] == NEVER) {
+        node_set_deadline(node, DEADLINE_ANNOUNCE, AWAIT_US);
+    }
+}
+
+/* `former`: the failed member that this one replaces, or NULL. */
+static bool append(selkie_node *node, enum selkie_node_change change, const struct selkie_member *member,
+                   const struct selkie_member *former) {
+    struct change item = {.change = change, .member = member_describe(node, member)};
+    if (!make_room(node) || !copy_data(node, member, &item.data)) {
+        return false;
+    }
+    if (former != NULL && !copy_data(node, former, &item.former_data)) {
+        free_copy(node, &item.data);
+        return false;
+    }
+    struct labels labels = tags_read(item.data.bytes, item.data.size);
+    item.member.name = labels.name;
+    item.member.tags = labels.tags;
+    item.member.services = labels.services;
+    if (former != NULL) {
+        memcpy(&item.member.former, former->identity, sizeof item.member.former);
+        item.member.former_tags = tags_read(item.former_data.bytes, item.former_data.size).tags;
+    }
+    SELKIE_ASSERT(node->changes.first <= node->changes.end && node->changes.end < node->changes.room);
+    node->changes.items[node->changes.end++] = item;
+    return true;
+}
+
+static uint32_t hash_labels(const selkie_node *node, const struct selkie_member *member) {
+    struct selkie_node_member described = member_describe(node, member);
+    uint32_t hash = tags_hash(TAGS_HASH_BEGIN, described.name);
+    for (const char *tag = described.tags; *tag != '\0'; tag += strlen(tag) + 1) {
+        hash = tags_hash(hash, tag);
+    }
+    return hash;
+}
+
+static uint32_t hash_services(const selkie_node *node, const struct selkie_member *member) {
+    const char *services = member_describe(node, member).services;
+    return tags_hash_bytes(TAGS_HASH_BEGIN, services, service_list_size(services));
+}
+
+/* A host follows the status by the kinds of changes, so an update must not hide a suspicion that is still unreported. */
+static void note_reported(const selkie_node *node, struct contact *contact, enum selkie_node_change change,
+                          const struct selkie_member *member) {
+    struct selkie_node_member described = member_describe(node, member);
+    if (change == SELKIE_NODE_FORGOTTEN) {
+        contact->told_status = 0;
+    } else if (change != SELKIE_NODE_UPDATED && change != SELKIE_NODE_SERVICES && change != SELKIE_NODE_NAME_TAKEN) {
+        contact->told_status = 1 + (unsigned)described.status;
+    }
+    if (change == SELKIE_NODE_JOINED || change == SELKIE_NODE_RESTARTED) {
+        contact->told_generation = selkie_inet_generation(&described.address);
+    }
+    contact->told_labels = hash_labels(node, member);
+    contact->told_services = hash_services(node, member);
+}
+
+static bool is_active_for_host(const struct contact *contact) {
+    return contact->told_status == 1 + SELKIE_MEMBER_ALIVE || contact->told_status == 1 + SELKIE_MEMBER_SUSPECT;
+}
+
+/* Once a change was not kept, those after it wait as well, so that the host is told all in order. */
+static void keep(selkie_node *node, enum selkie_node_change change, const struct selkie_member *member) {
+    if (node->host.changed == NULL) {
+        return;
+    }
+    struct contact *contact = contacts_at(node, member->slot);
+    bool waits = node->changes.has_gaps && change != SELKIE_NODE_FORGOTTEN;
+    if (contact != NULL && !waits && append(node, change, member, NULL)) {
+        note_reported(node, contact, change, member);
+    } else if (!waits) {
+        note_gap(node);
+    }
+}
+
+/* ---- Members that are replaced ---- */
+
+static void keep_moved(selkie_node *node, const struct selkie_member *live, const struct selkie_member *failed) {
+    if (node->changes.has_gaps) {
+        return;
+    }
+    if (append(node, SELKIE_NODE_MOVED, live, failed)) {
+        contacts_find(&node->contacts, failed->slot)->told_status = 0;
+    } else {
+        note_gap(node);
+    }
+}
+
+static void keep_failed(selkie_node *node, const struct selkie_member *member) {
+    struct selkie_member live;
+    if (!namesakes_find_live(node, member, &live)) {
+        keep(node, SELKIE_NODE_FAILED, member);
+        return;
+    }
+    namesakes_replace(node, member);
+    if (node->host.changed != NULL && node->host.wants_moves) {
+        keep_moved(node, &live, member);
+        return;
+    }
+    keep(node, SELKIE_NODE_FAILED, member);
+    keep(node, SELKIE_NODE_FORGOTTEN, member);
+    if (live.slot != SELKIE_NO_SLOT) {
+        keep(node, SELKIE_NODE_UPDATED, &live);
+    }
+}
+
+static void forget(selkie_node *node, const struct selkie_member *member) {
+    const struct contact *contact = contacts_find(&node->contacts, member->slot);
+    if (contact != NULL && contact->told_status != 0) {
+        keep(node, SELKIE_NODE_FORGOTTEN, member);
+    }
+}
+
+static void forget_replaced(selkie_node *node, const struct selkie_member *live) {
+    struct selkie_member failed;
+    for (uint32_t place = 0; namesakes_next_failed(node, live, &place, &failed);) {
+        namesakes_replace(node, &failed);
+        forget(node, &failed);
+    }
+}
+
+static void keep_name_taken(selkie_node *node, const struct selkie_member *member) {
+    struct selkie_node_member described = member_describe(node, member);
+    problem_report(node, PROBLEM_NAME, &described.address, described.name);
+    keep(node, SELKIE_NODE_NAME_TAKEN, member);
+}
+
+/* The member is there with its name and tags. */
+static void keep_labelled(selkie_node *node, enum selkie_node_change change, const struct selkie_member *member) {
+    struct selkie_node_member described = member_describe(node, member);
+    const char *own = tags_read(node->tags.data, node->tags.size).name;
+    forget_replaced(node, member);
+    keep(node, change, member);
+    if (own[0] == '\0' || strcmp(described.name, own) != 0) {
+        return;
+    }
+    if (namesakes_may_be_former(node, member)) {
+        node->deadlines[DEADLINE_NAME] = node->began + NAMESAKES_TOGETHER_US;
+    } else {
+        keep_name_taken(node, member);
+    }
+}
+
+void changes_check_name(selkie_node *node) {
+    struct selkie_member member;
+    for (uint32_t place = 0; namesakes_next_of_ours(node, &place, &member);) {
+        keep_name_taken(node, &member);
+    }
+}
+
+/* The status is the same as before. If there is no memory, the host does without. */
+static void keep_accused(selkie_node *node, const struct selkie_member *member) {
+    if (node->host.changed != NULL && !node->changes.has_gaps) {
+        (void)append(node, SELKIE_NODE_ACCUSED, member, NULL);
+    }
+}
+
+/* ---- Active members ---- */
+
+/* Data often comes again, for example after a partition. */
+static void update(selkie_node *node, const struct selkie_member *member) {
+    const struct contact *contact = contacts_find(&node->contacts, member->slot);
+    if (contact == NULL || contact->told_labels != hash_labels(node, member)) {
+        keep_labelled(node, SELKIE_NODE_UPDATED, member);
+    } else if (contact->told_services != hash_services(node, member)) {
+        keep(node, SELKIE_NODE_SERVICES, member);
+    }
+}
+
+/* Reports how a member that is or just was active differs from what the host knows. The kind of change follows from
+ * that alone, so it is also right if earlier changes found no memory. A member is alive when it joins or restarts. */
+static void report_active(selkie_node *node, const struct contact *contact, const struct selkie_member *member) {
+    struct selkie_inet identity = node_identity_of(member);
+    struct selkie_member alive = *member;
+    alive.state = SELKIE_ALIVE;
+    alive.accuser = NULL;
+    if (!is_active_for_host(contact)) {
+        keep_labelled(node, SELKIE_NODE_JOINED, &alive);
+    } else if (contact->told_generation != selkie_inet_generation(&identity)) {
+        keep_labelled(node, SELKIE_NODE_RESTARTED, &alive);
+    } else {
+        update(node, member->state == SELKIE_DOWN ? &alive : member);
+    }
+    bool is_suspect_for_host = contact->told_status == 1 + SELKIE_MEMBER_SUSPECT;
+    if (member->state == SELKIE_SUSPECT && !is_suspect_for_host) {
+        keep(node, SELKIE_NODE_SUSPECTED, member);
+    } else if (member->state == SELKIE_ALIVE && is_suspect_for_host) {
+        keep(node, SELKIE_NODE_RECOVERED, member);
+    }
+}
+
+/* ---- Waiting for data ---- */
+
+static void await(selkie_node *node, const struct selkie_member *member) {
+    struct contact *contact = contacts_at(node, member->slot);
+    if (contact == NULL) {
+        note_gap(node);
+        return;
+    }
+    if (!contact->waits_for_data) {
+        contact->waits_for_data = true;
+        contact->waits_since = node->now;
+    }
+    if (node->deadlines[DEADLINE_ANNOUNCE] == NEVER) {
+        node_set_deadline(node, DEADLINE_ANNOUNCE, AWAIT_US);
+    }
+}
+
+/* Announce a member if that is still to be done. */
+static bool announce(selkie_node *node, const struct selkie_member *member) {
+    struct contact *contact = contacts_find(&node->contacts, member->slot);
+    if (contact == NULL || !contact->waits_for_data) {
+        return false;
+    }
+    contact->waits_for_data = false;
+    report_active(node, contact, member);
+    return true;
+}
+
+static bool waits_for_data(const selkie_node *node, const struct selkie_member *member) {
+    const struct contact *contact = contacts_find(&node->contacts, member->slot);
+    return contact != NULL && contact->waits_for_data;
+}
+
+/* Returns when this member is announced without its data. */
+static uint64_t patience_ends(const selkie_node *node, const struct contact *contact) {
+    uint64_t first = contact->waits_since, progress = node->changes.data_came_at;
+    uint64_t last = first > progress ? first : progress;
+    return last - first < AWAIT_MAX_US - AWAIT_US ? last + AWAIT_US : first + AWAIT_MAX_US;
+}
+
+static void keep_down(selkie_node *node, const struct selkie_member *member) {
+    if (member->flags & SELKIE_LEFT) {
+        keep(node, SELKIE_NODE_LEFT, member);
+    } else {
+        keep_failed(node, member);
+    }
+}
+
+/* The handlers of the host may still count on the member. */
+void changes_add_absent(selkie_node *node, const struct selkie_member *member, bool is_news) {
+    struct contact *contact = contacts_find(&node->contacts, member->slot);
+    struct selkie_member live;
+    contact->told_status = 1 + (unsigned)(is_news ? SELKIE_MEMBER_ALIVE : SELKIE_MEMBER_FAILED);
+    if (is_news) {
+        keep_down(node, member);
+    } else if (namesakes_find_live(node, member, &live)) {
+        namesakes_replace(node, member);
+    }
+}
+
+/* Tells the host how a member differs from what it was told. */
+static void catch_up(selkie_node *node, const struct selkie_member *member) {
+    struct contact *contact = contacts_at(node, member->slot);
+    if (contact == NULL) {
+        note_gap(node);
+        return;
+    }
+    if (contact->waits_for_data) {
+        return;
+    }
+    if (member->state != SELKIE_DOWN) {
+        report_active(node, contact, member);
+    } else if (is_active_for_host(contact)) {
+        keep_down(node, member);
+    }
+}
+
+void changes_announce(selkie_node *node) {
+    struct selkie_member member;
+    struct selkie_cursor cursor = {0};
+    bool had_gaps = node->changes.has_gaps;
+    node->changes.has_gaps = false;
+    while (had_gaps && selkie_next(node->engine, &cursor, &member)) {
+        catch_up(node, &member);
+    }
+    cursor = (struct selkie_cursor){0};
+    while (selkie_next(node->engine, &cursor, &member)) {
+        const struct contact *contact = contacts_find(&node->contacts, member.slot);
+        if (contact == NULL || !contact->waits_for_data) {
+            continue;
+        }
+        uint64_t end = patience_ends(node, contact);
+        if (end <= node->now) {
+            (void)announce(node, &member);
+        } else {
+            node_lower_deadline(node, DEADLINE_ANNOUNCE, end);
+        }
+    }
+}
+
+void changes_notify(selkie_node *node, const struct selkie_notification *notification) {
+    const struct selkie_member *member = &notification->member;
+    switch (notification->kind) {
+    case SELKIE_NOTIFY_MEMBER_UP:
+        await(node, member);
+        break;
+    case SELKIE_NOTIFY_RENAME:
+        if (member->state != SELKIE_DOWN) {
+            await(node, member);
+        }
+        break;
+    case SELKIE_NOTIFY_MEMBER_DATA:
+        if (announce(node, member)) {
+            node->changes.data_came_at = node->now;
+        } else {
+            update(node, member);
+        }
+        break;
+    case SELKIE_NOTIFY_MEMBER_DOWN:
+        (void)announce(node, member);
+        keep_down(node, member);
+        break;
+    case SELKIE_NOTIFY_MEMBER_SUSPECT:
+        if (!waits_for_data(node, member)) {
+            keep(node, SELKIE_NODE_SUSPECTED, member);
+        }
+        break;
+    case SELKIE_NOTIFY_MEMBER_REFUTED:
+        if (!waits_for_data(node, member)) {
+            keep(node, SELKIE_NODE_RECOVERED, member);
+        }
+        break;
+    case SELKIE_NOTIFY_MEMBER_ACCUSED:
+        keep_accused(node, member);
+        break;
+    case SELKIE_NOTIFY_MEMBER_REMOVED:
+        forget(node, member);
+        break;
+    default:
+        break;
+    }
+}
+
+/* ---- Telling ---- */
+
+static void free_item(selkie_node *node, const struct change *item) {
+    free_copy(node, &item->data);
+    free_copy(node, &item->former_data);
+}
+
+bool changes_tell(selkie_node *node) {
+    struct changes *changes = &node->changes;
+    if (changes->first == changes->end) {
+        return false;
+    }
+    struct change item = changes->items[changes->first++]; /* a copy: the callback may add more */
+    if (changes->first == changes->end) {
+        changes->first = changes->end = 0;
+    }
+    node->host.changed(node->host.ctx, item.change, &item.member);
+    free_item(node, &item);
+    return true;
+}
+
+void changes_free(selkie_node *node) {
+    struct changes *changes = &node->changes;
+    for (; changes->first < changes->end; changes->first++) {
+        free_item(node, &changes->items[changes->first]);
+    }
+    node_release(node, changes->items, changes->room * sizeof *changes->items);
+}

@@ -1,0 +1,127 @@
+#include "node/members/duplicate_names.h"
+
+#include <string.h>
+
+#include "node/core/state.h"
+
+#define FORGET_US SELKIE_S(300) /* after it was replaced */
+
+/* ---- The rule ---- */
+
+/* Generations are the time of the start. */
+static uint64_t start_of(const struct selkie_member *member) {
+    struct selkie_inet identity = node_identity_of(member);
+    return selkie_inet_generation(&identity);
+}
+
+/* Returns true if a live member, which is known for so long, lived beside the failed one. */
+static bool were_together(const struct contact *failed, uint64_t known_since) {
+    return failed->silent_since > known_since && failed->silent_since - known_since > NAMESAKES_TOGETHER_US;
+}
+
+static bool get_namesake(const selkie_node *node, uint32_t slot, const char *name, struct selkie_member *member) {
+    struct selkie_cursor cursor = {slot};
+    return selkie_next(node->engine, &cursor, member) && member->slot == slot &&
+           strcmp(contacts_name(node, member), name) == 0;
+}
+
+static bool next_live(const selkie_node *node, const char *name, uint32_t *place, struct selkie_member *member) {
+    uint32_t hash = contacts_hash_name(name);
+    while (name[0] != '\0' && node->contacts.room > 0 &&
+           (*place = contacts_next_named(&node->contacts, hash, *place)) != 0) {
+        if (get_namesake(node, *place - 1, name, member) && member->state != SELKIE_DOWN) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static const char *own_name(const selkie_node *node) {
+    return tags_read(node->tags.data, node->tags.size).name;
+}
+
+bool namesakes_next_of_ours(const selkie_node *node, uint32_t *place, struct selkie_member *member) {
+    return next_live(node, own_name(node), place, member);
+}
+
+bool namesakes_may_be_former(const selkie_node *node, const struct selkie_member *member) {
+    return start_of(member) < selkie_inet_generation(node_self(node)) &&
+           node->now - node->began < NAMESAKES_TOGETHER_US;
+}
+
+static bool is_replaced_by_us(const selkie_node *node, const struct selkie_member *failed,
+                              const struct contact *contact, const char *name) {
+    return selkie_inet_generation(node_self(node)) > start_of(failed) && !were_together(contact, node->began) &&
+           !node->leave.begun && strcmp(own_name(node), name) == 0;
+}
+
+bool namesakes_find_live(const selkie_node *node, const struct selkie_member *failed, struct selkie_member *live) {
+    const struct contacts *contacts = &node->contacts;
+    const struct contact *contact = contacts_find(contacts, failed->slot);
+    const char *name = contacts_name(node, failed);
+    uint64_t latest = start_of(failed);
+    struct selkie_member member;
+    bool found = false;
+    if (contact == NULL || contact->name_hash == 0 || name[0] == '\0') {
+        return false;
+    }
+    if (is_replaced_by_us(node, failed, contact, name)) {
+        *live = (struct selkie_member){
+            .struct_size = sizeof *live, .identity = node_self(node), .state = SELKIE_ALIVE, .slot = SELKIE_NO_SLOT};
+        return true;
+    }
+    for (uint32_t link = 0; (link = contacts_next_named(contacts, contact->name_hash, link)) != 0;) {
+        const struct contact *other = &contacts->contacts[link - 1];
+        if (!other->waits_for_data && !were_together(contact, other->known_since) &&
+            get_namesake(node, link - 1, name, &member) && member.state != SELKIE_DOWN && start_of(&member) > latest) {
+            latest = start_of(&member);
+            *live = member;
+            found = true;
+        }
+    }
+    return found;
+}
+
+bool namesakes_next_failed(const selkie_node *node, const struct selkie_member *live, uint32_t *place,
+                           struct selkie_member *failed) {
+    const struct contacts *contacts = &node->contacts;
+    const struct contact *contact = contacts_find(contacts, live->slot);
+    if (contact == NULL || contact->name_hash == 0) {
+        return false;
+    }
+    while ((*place = contacts_next_named(contacts, contact->name_hash, *place)) != 0) {
+        const struct contact *other = &contacts->contacts[*place - 1];
+        if (other->silent_since != 0 && !other->replaced && !were_together(other, contact->known_since) &&
+            get_namesake(node, *place - 1, contacts_name(node, live), failed) && failed->state == SELKIE_DOWN &&
+            !(failed->flags & SELKIE_LEFT) && start_of(failed) < start_of(live)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* ---- Forgetting ---- */
+
+void namesakes_replace(selkie_node *node, const struct selkie_member *failed) {
+    contacts_find(&node->contacts, failed->slot)->replaced = true;
+    if (node->deadlines[DEADLINE_FORGET] == NEVER) {
+        node_set_deadline(node, DEADLINE_FORGET, FORGET_US);
+    }
+}
+
+void namesakes_forget(selkie_node *node) {
+    struct selkie_cursor cursor = {0};
+    struct selkie_member member;
+    while (selkie_next(node->engine, &cursor, &member)) {
+        const struct contact *contact = contacts_find(&node->contacts, member.slot);
+        struct selkie_inet identity = node_identity_of(&member);
+        if (contact == NULL || !contact->replaced) {
+            continue;
+        }
+        if (node->now - contact->since_us >= FORGET_US) {
+            node_check(node, selkie_forget(node->engine, &identity));
+        } else if (node->deadlines[DEADLINE_FORGET] == NEVER) {
+            node_set_deadline(node, DEADLINE_FORGET, FORGET_US);
+        }
+    }
+}

@@ -1,0 +1,99 @@
+/* Looking at members: the engine's, and ourselves before them. */
+#include <string.h>
+
+#include "base/versioned.h"
+#include "node/core/state.h"
+
+static enum selkie_member_status status_of(const struct selkie_member *member) {
+    if (member->state == SELKIE_DOWN) {
+        return member->flags & SELKIE_LEFT ? SELKIE_MEMBER_LEFT : SELKIE_MEMBER_FAILED;
+    }
+    return member->state == SELKIE_SUSPECT ? SELKIE_MEMBER_SUSPECT : SELKIE_MEMBER_ALIVE;
+}
+
+static void label(struct selkie_node_member *member, const void *data, size_t size) {
+    struct labels labels = tags_read(data, size);
+    member->name = labels.name;
+    member->tags = labels.tags;
+    member->services = labels.services;
+}
+
+static struct selkie_node_member describe_self(const selkie_node *node) {
+    bool down = selkie_connection(node->engine) == SELKIE_UNDEAD;
+    struct selkie_node_member self = {.struct_size = sizeof self,
+                                      .address = *node_self(node),
+                                      .status = node->leave.begun ? SELKIE_MEMBER_LEFT
+                                                : down            ? SELKIE_MEMBER_FAILED
+                                                                  : SELKIE_MEMBER_ALIVE,
+                                      .is_self = true,
+                                      .since_us = node->since_us};
+    label(&self, node->tags.data, node->tags.size);
+    return self;
+}
+
+struct selkie_node_member member_describe(const selkie_node *node, const struct selkie_member *member) {
+    if (member->slot == SELKIE_NO_SLOT) {
+        return describe_self(node);
+    }
+    struct selkie_node_member described = {.struct_size = sizeof described, .status = status_of(member)};
+    memcpy(&described.address, member->identity, sizeof described.address);
+    described.has_accuser = member->accuser != NULL;
+    if (described.has_accuser) {
+        memcpy(&described.accuser, member->accuser, sizeof described.accuser);
+    }
+    const struct contact *contact = contacts_find(&node->contacts, member->slot);
+    described.round_trip_us = contact != NULL ? contact->round_trip_us : 0;
+    described.since_us = contact != NULL ? contact->since_us : 0;
+    size_t size;
+    const void *data = contacts_data(node, member, &size);
+    label(&described, data, size);
+    return described;
+}
+
+/* A node that started without an address says farewell to the placeholder when it gets one, but never was there. */
+static bool is_hidden(const selkie_node *node, const struct selkie_member *member) {
+    const struct contact *contact = contacts_find(&node->contacts, member->slot);
+    return (contact != NULL && contact->replaced) || selkie_inet_is_placeholder(member->identity);
+}
+
+/* As much as the program's version of the struct has. */
+static bool give(struct selkie_node_member *to, size_t struct_size, struct selkie_node_member member) {
+    versioned_give(to, struct_size, &member, sizeof member);
+    return true;
+}
+
+/* The cursor is 0 before ourselves, and then one more than the engine's. */
+bool selkie_node_next_(const selkie_node *node, struct selkie_cursor *cursor, struct selkie_node_member *member,
+                       size_t struct_size) {
+    struct selkie_member found;
+    if (cursor->next_slot == 0) {
+        cursor->next_slot = 1;
+        return give(member, struct_size, describe_self(node));
+    }
+    struct selkie_cursor inner = {cursor->next_slot - 1};
+    do { /* the engine may hold our former self, as a member that is down */
+        if (!selkie_next(node->engine, &inner, &found)) {
+            return false;
+        }
+    } while (selkie_inet_same_address(found.identity, node_self(node)) || is_hidden(node, &found));
+    cursor->next_slot = inner.next_slot + 1;
+    return give(member, struct_size, member_describe(node, &found));
+}
+
+bool selkie_node_find_(const selkie_node *node, const struct selkie_inet *address, struct selkie_node_member *member,
+                       size_t struct_size) {
+    struct selkie_member found;
+    if (selkie_inet_same_address(address, node_self(node))) {
+        return give(member, struct_size, describe_self(node));
+    }
+    return selkie_find(node->engine, address, &found) && !is_hidden(node, &found) &&
+           give(member, struct_size, member_describe(node, &found));
+}
+
+uint64_t selkie_node_now(const selkie_node *node) {
+    return node->host.now(node->host.ctx);
+}
+
+const selkie *selkie_node_engine(const selkie_node *node) {
+    return node->engine;
+}

@@ -1,0 +1,74 @@
+/* The name and the tags of a member, as they stand in its data: a version byte, the name, each tag as `key=value`,
+ * and an empty text, all ended by a zero. A byte of flags follows, which says what the member can do, and then its
+ * services (service_list.h), and the term of a member that can lead. What later versions put behind that is ignored.
+ *
+ * Only this file writes the data of this node, so that other members never see a part of it missing. */
+#ifndef SELKIE_NODE_MEMBERS_TAGS_H
+#define SELKIE_NODE_MEMBERS_TAGS_H
+
+#include "selkie/node.h"
+
+/* What the data of a member says about leading. */
+struct candidacy {
+    bool can_lead;
+    bool is_legacy; /* it can lead and has version 0.2, which has no votes */
+    uint64_t term;  /* in which it leads; 0: it does not */
+};
+
+struct tags {
+    char data[SELKIE_DATA_MAX]; /* ours, with flags and services */
+    size_t size;
+    unsigned flags; /* what this node can do; fixed when it is created */
+    struct candidacy candidacy;
+};
+
+/* What data says: never NULL. They point into the data, or to an empty text if that is no name and tags. */
+struct labels {
+    const char *name;
+    const char *tags;
+    unsigned flags;
+    const char *services; /* a list */
+};
+
+struct labels tags_read(const void *data, size_t size);
+struct candidacy tags_read_candidacy(const void *data, size_t size);
+
+/* Adds a text to a hash, which begins with this number. */
+#define TAGS_HASH_BEGIN 2166136261u
+uint32_t tags_hash(uint32_t hash, const char *text);
+uint32_t tags_hash_bytes(uint32_t hash, const void *bytes, size_t size);
+
+/* Returns true if the member with this data understands datagrams that are authenticated with its address. */
+bool tags_know_receivers(const void *data, size_t size);
+
+/* Returns true if the member with this data is of commit 86b5a87. */
+bool tags_are_of_86b5a87(const void *data, size_t size);
+
+/* Returns true if the program of the member with this data takes messages. */
+bool tags_take_messages(const void *data, size_t size);
+
+/* Returns true if the member with this data takes answers like messages, whether its program takes any or not. */
+bool tags_take_answers(const void *data, size_t size);
+
+/* Returns true if the member with this data can own jobs. */
+bool tags_run_jobs(const void *data, size_t size);
+
+/* Returns true if this is UTF-8 without control characters. */
+bool tags_is_text(const char *text);
+
+/* Returns true if this can be a name. */
+bool tags_is_name(const char *name);
+
+/* Begins with a name, and without tags. Returns 0 or NO_MEMORY. */
+int tags_begin(selkie_node *node, const char *name, bool runs_jobs);
+
+/* See selkie_node_set_tag. */
+int tags_set(selkie_node *node, const char *key, const char *value);
+
+/* Replaces the list of services. Returns 0, TOO_LARGE or NO_MEMORY. */
+int tags_set_services(selkie_node *node, const char *list);
+
+/* Replaces the candidacy. Returns 0, TOO_LARGE or NO_MEMORY. */
+int tags_set_candidacy(selkie_node *node, bool can_lead, uint64_t term);
+
+#endif

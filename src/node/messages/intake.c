@@ -1,0 +1,132 @@
+#include "node/messages/intake.h"
+
+#include "base/panic.h"
+#include "node/core/state.h"
+
+#define RETRY_US SELKIE_MS(100) /* after an allocation failed */
+
+/* ---- Messages that wait for the host ---- */
+
+static size_t size_of_received(const selkie_node *node, enum channel_kind kind) {
+    return sizeof(struct received) + (kind == CHANNEL_MESSAGES ? node->messages.scratch_size : 0);
+}
+
+size_t intake_cost(const selkie_node *node, const struct received *received) {
+    size_t contents = received->own != NULL ? message_cost(received->own) : heap_cost(received->size + 1u);
+    return heap_cost(size_of_received(node, received->kind)) + contents;
+}
+
+void intake_free_message(selkie_node *node, struct received *received) {
+    struct intake *intake = &node->messages.intakes[received->kind];
+    SELKIE_ASSERT(intake->bytes >= intake_cost(node, received));
+    intake->bytes -= intake_cost(node, received);
+    if (received->delivery != NULL) {
+        delivery_free(node, received->delivery);
+    }
+    if (received->own != NULL) {
+        message_release(node, received->own);
+    } else {
+        node_release(node, received->bytes, received->room);
+    }
+    node_release(node, received, size_of_received(node, received->kind));
+}
+
+void intake_remove(selkie_node *node, struct received *received) {
+    struct intake *intake = &node->messages.intakes[received->kind];
+    *(received->previous != NULL ? &received->previous->next : &intake->first) = received->next;
+    *(received->next != NULL ? &received->next->previous : &intake->last) = received->previous;
+    intake_free_message(node, received);
+}
+
+void intake_add(selkie_node *node, struct received *received) {
+    struct intake *intake = &node->messages.intakes[received->kind];
+    received->id = ++node->messages.last_id;
+    received->previous = intake->last;
+    *(intake->last != NULL ? &intake->last->next : &intake->first) = received;
+    intake->last = received;
+    if (intake->untold == NULL) {
+        intake->untold = received;
+    }
+}
+
+static struct received *make(selkie_node *node, enum channel_kind kind, const struct selkie_inet *sender,
+                             const struct frame_head *head, struct message *own) {
+    struct received *received = node_allocate(node, size_of_received(node, kind));
+    if (received != NULL) {
+        *received = (struct received){.own = own,
+                                      .kind = kind,
+                                      .sender = *sender,
+                                      .number = head->number,
+                                      .is_for_all = head->is_for_all,
+                                      .redeliveries = head->redeliveries,
+                                      .size = head->size};
+        node->messages.intakes[kind].bytes += intake_cost(node, received);
+    }
+    return received;
+}
+
+struct received *intake_make_message(selkie_node *node, enum channel_kind kind, const struct selkie_inet *sender,
+                                     const struct frame_head *head) {
+    return make(node, kind, sender, head, NULL);
+}
+
+/* ---- Messages of this node to itself ---- */
+
+bool intake_takes_own(const selkie_node *node) {
+    const struct messages *messages = &node->messages;
+    return messages->intakes[CHANNEL_MESSAGES].bytes + messages->own.bytes < messages->incoming_max;
+}
+
+static void take_next_own(selkie_node *node) {
+    struct messages *messages = &node->messages;
+    if (messages->own.first == NULL || messages->intakes[CHANNEL_MESSAGES].bytes >= messages->incoming_max) {
+        return;
+    }
+    struct message *message = messages->own.first->message;
+    const struct frame_head head = wire_get_frame(message->frame);
+    struct received *received = make(node, CHANNEL_MESSAGES, node_self(node), &head, message);
+    if (received == NULL) {
+        node_lower_deadline(node, DEADLINE_MESSAGES, node->now + RETRY_US);
+        return;
+    }
+    message->references++;
+    received->delivery = delivery_queue_pop(&messages->own);
+    received->bytes = (char *)message->frame + FRAME_HEAD;
+    intake_add(node, received);
+}
+
+/* The host keeps what it was given, and may still handle it: for the next owner that is a redelivery. */
+bool intake_return_own(selkie_node *node) {
+    struct messages *messages = &node->messages;
+    size_t before = messages->routes.returned.count;
+    for (struct received *at = messages->intakes[CHANNEL_MESSAGES].first; at != NULL; at = at->next) {
+        if (at->delivery != NULL && at->own->route != NULL) {
+            at->delivery->why = SELKIE_NODE_E_LEAVING;
+            routes_return(node, at->delivery, true);
+            at->delivery = NULL;
+        }
+    }
+    for (size_t left = messages->own.count; left > 0; left--) {
+        struct delivery *delivery = delivery_queue_pop(&messages->own);
+        if (delivery->message->route != NULL) {
+            delivery->why = SELKIE_NODE_E_LEAVING;
+            routes_return(node, delivery, false);
+        } else {
+            delivery_queue_push(&messages->own, delivery);
+        }
+    }
+    return messages->routes.returned.count > before;
+}
+
+/* An own message is taken only when it is told at once, so the host knows all own messages in the intake. */
+struct received *intake_next_untold(selkie_node *node, enum channel_kind kind) {
+    struct intake *intake = &node->messages.intakes[kind];
+    if (kind == CHANNEL_MESSAGES && intake->untold == NULL) {
+        take_next_own(node);
+    }
+    struct received *received = intake->untold;
+    if (received != NULL) {
+        intake->untold = received->next;
+    }
+    return received;
+}

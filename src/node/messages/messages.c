@@ -1,0 +1,334 @@
+#include "node/messages/messages.h"
+
+#include <string.h>
+
+#include "base/panic.h"
+#include "base/versioned.h"
+#include "node/core/state.h"
+#include "node/messages/inbox.h"
+#include "node/messages/outbox.h"
+#include "node/messages/routes.h"
+#include "node/transport/envelope.h"
+
+#define TIMEOUT_DEFAULT SELKIE_S(60)
+
+enum { BYTES_DEFAULT = 16 << 20, BYTES_MIN = 128 << 10, DELIVERIES_DEFAULT = 3 };
+
+static size_t limit_of(uint64_t given) {
+    uint64_t limit = given == 0 ? BYTES_DEFAULT : given > BYTES_MIN ? given : BYTES_MIN;
+    return limit < SIZE_MAX ? (size_t)limit : SIZE_MAX;
+}
+
+/* By default a member that is down is considered failed before its messages time out, so the next owner gets them. */
+static uint64_t timeout_of(const struct selkie_node_options *options) {
+    if (options->message_timeout_us != 0) {
+        return options->message_timeout_us;
+    }
+    return 2 * options->failed_after_us > TIMEOUT_DEFAULT ? 2 * options->failed_after_us : TIMEOUT_DEFAULT;
+}
+
+void messages_begin(selkie_node *node, const struct selkie_node_options *options) {
+    struct messages *messages = &node->messages;
+    messages->outgoing_max = limit_of(options->max_outgoing_bytes);
+    messages->incoming_max = limit_of(options->max_incoming_bytes);
+    messages->scratch_size = node->host.message_scratch_size;
+    messages->timeout_us = timeout_of(options);
+    messages->deliveries_max = (uint8_t)(options->max_deliveries != 0 ? options->max_deliveries : DELIVERIES_DEFAULT);
+}
+
+/* ---- What the program gives ---- */
+
+/* Who is to get a message. */
+struct receivers {
+    const void *key; /* the owner of this */
+    size_t key_size;
+    const char *among; /* NULL: any member */
+    bool is_for_owner, is_for_all;
+};
+
+static struct message *make_message(const selkie_node *node, const struct selkie_node_message *given,
+                                    const struct receivers *receivers) {
+    size_t name_size = strlen(given->name) + 1,
+           among_size = receivers->among != NULL ? strlen(receivers->among) + 1 : 0;
+    const struct frame_head head = {.size = (uint32_t)(name_size + given->payload_size),
+                                    .is_for_all = receivers->is_for_all,
+                                    .number = given->number};
+    const struct message fields = {.created_at = node->now,
+                                   .references = 1,
+                                   .frame_size = FRAME_HEAD + head.size,
+                                   .key_size = (uint32_t)receivers->key_size,
+                                   .among_size = (uint32_t)among_size,
+                                   .owners_max = receivers->is_for_owner ? node->messages.deliveries_max : 0,
+                                   .is_for_all = receivers->is_for_all};
+    struct message *message = node_allocate(node, message_size(&fields));
+    if (message == NULL) {
+        return NULL;
+    }
+    *message = fields;
+    wire_put_frame(message->frame, &head);
+    struct selkie_writer writer = {message->frame + FRAME_HEAD, head.size + 1 + receivers->key_size + among_size,
+                                   false};
+    selkie_put(&writer, given->name, name_size);
+    selkie_put(&writer, given->payload, given->payload_size);
+    selkie_put_u8(&writer, 0);
+    selkie_put(&writer, receivers->key, receivers->key_size);
+    selkie_put(&writer, receivers->among, among_size);
+    return message;
+}
+
+/* Returns 0, and a message with one reference; or an error. */
+static int take(const selkie_node *node, const struct selkie_node_message *given, const struct receivers *receivers,
+                struct message **message) {
+    struct selkie_node_message copy;
+    if (!versioned_take(&copy, sizeof copy, given, VERSIONED_ANY)) {
+        return SELKIE_NODE_E_INVALID;
+    }
+    copy.name = copy.name != NULL ? copy.name : "";
+    if (!tags_is_text(copy.name) || (copy.payload == NULL && copy.payload_size > 0)) {
+        return SELKIE_NODE_E_INVALID;
+    }
+    if (copy.payload_size > SELKIE_NODE_MESSAGE_MAX ||
+        strlen(copy.name) > SELKIE_NODE_MESSAGE_MAX - copy.payload_size ||
+        receivers->key_size > SELKIE_NODE_MESSAGE_MAX) {
+        return SELKIE_NODE_E_MESSAGE_TOO_LARGE;
+    }
+    if (node->leave.begun) {
+        return SELKIE_NODE_E_LEAVING;
+    }
+    *message = make_message(node, &copy, receivers);
+    return *message != NULL ? 0 : SELKIE_NODE_E_NO_MEMORY;
+}
+
+/* ---- Sending ---- */
+
+static int send_to_self(selkie_node *node, struct message *message) {
+    if (node->host.message == NULL) {
+        return SELKIE_NODE_E_NO_MESSAGES;
+    }
+    if (!intake_takes_own(node)) {
+        return SELKIE_NODE_E_BUSY;
+    }
+    struct delivery *delivery = delivery_new(node, message, node_self(node));
+    if (delivery == NULL) {
+        return SELKIE_NODE_E_NO_MEMORY;
+    }
+    delivery_queue_push(&node->messages.own, delivery);
+    return 0;
+}
+
+static int send_to(selkie_node *node, const struct selkie_inet *to, struct message *message) {
+    struct selkie_member member;
+    if (selkie_inet_same_address(to, node_self(node))) {
+        return send_to_self(node, message);
+    }
+    if (!selkie_find(node->engine, to, &member) || member.state == SELKIE_DOWN) {
+        return SELKIE_NODE_E_UNKNOWN_MEMBER;
+    }
+    if (!peers_take_messages(node, to)) {
+        return SELKIE_NODE_E_NO_MESSAGES;
+    }
+    struct outbox *outbox = outbox_for(node, &member, CHANNEL_MESSAGES);
+    return outbox != NULL ? outbox_add(node, outbox, message) : SELKIE_NODE_E_NO_MEMORY;
+}
+
+int messages_send(selkie_node *node, const struct selkie_inet *to, const struct selkie_node_message *given) {
+    struct message *message;
+    int error = take(node, given, &(struct receivers){0}, &message);
+    if (error == 0) {
+        error = send_to(node, to, message);
+        message_release(node, message);
+    }
+    return error;
+}
+
+int messages_send_to_owner(selkie_node *node, const void *key, size_t key_size, const char *among,
+                           const struct selkie_node_message *given) {
+    const struct receivers receivers = {.key = key, .key_size = key_size, .among = among, .is_for_owner = true};
+    struct message *message;
+    int error = take(node, given, &receivers, &message);
+    if (error == 0) {
+        error = routes_send(node, message);
+        message_release(node, message);
+    }
+    return error;
+}
+
+/* Makes an outbox and a delivery for each receiver of a message to all. Returns false if there is no memory. */
+static bool prepare_deliveries(selkie_node *node, struct message *message, struct delivery_queue *deliveries) {
+    struct selkie_cursor cursor = {0};
+    struct selkie_member member;
+    while (selkie_next(node->engine, &cursor, &member)) {
+        if (member.state == SELKIE_DOWN || !peers_take_messages(node, member.identity)) {
+            continue;
+        }
+        const struct outbox *outbox = outbox_for(node, &member, CHANNEL_MESSAGES);
+        struct delivery *delivery = outbox != NULL ? delivery_new(node, message, &outbox->to) : NULL;
+        if (delivery == NULL) {
+            return false;
+        }
+        delivery_queue_push(deliveries, delivery);
+    }
+    return true;
+}
+
+/* All memory is taken first, because no member must miss a message unnoticed. */
+static int send_to_all(selkie_node *node, struct message *message) {
+    struct delivery_queue deliveries = {0};
+    struct selkie_member member;
+    if (!prepare_deliveries(node, message, &deliveries)) {
+        delivery_queue_free(node, &deliveries);
+        return SELKIE_NODE_E_NO_MEMORY;
+    }
+    for (struct delivery *delivery; (delivery = delivery_queue_pop(&deliveries)) != NULL;) {
+        bool is_member = selkie_find(node->engine, &delivery->to, &member);
+        SELKIE_ASSERT(is_member);
+        outbox_offer(node, peers_find(node, member.slot)->outboxes[CHANNEL_MESSAGES], delivery);
+    }
+    return 0;
+}
+
+int messages_send_to_all(selkie_node *node, const struct selkie_node_message *given) {
+    struct message *message;
+    int error = take(node, given, &(struct receivers){.is_for_all = true}, &message);
+    if (error == 0) {
+        error = send_to_all(node, message);
+        message_release(node, message);
+    }
+    return error;
+}
+
+/* ---- Hearing ---- */
+
+bool messages_hear(selkie_node *node, const unsigned char *payload, size_t size) {
+    if (payload[0] == PAYLOAD_PART) {
+        inbox_hear(node, payload, size);
+    } else if (payload[0] == PAYLOAD_PART_REPORT) {
+        outbox_hear(node, payload, size);
+    }
+    return payload[0] == PAYLOAD_PART || payload[0] == PAYLOAD_PART_REPORT;
+}
+
+static void close_outboxes(selkie_node *node, const struct peer *peer, const struct selkie_notification *notification) {
+    bool left = notification->kind == SELKIE_NOTIFY_MEMBER_DOWN && (notification->member.flags & SELKIE_LEFT) != 0;
+    for (unsigned kind = 0; kind < CHANNEL_KINDS; kind++) {
+        struct outbox *outbox = peer->outboxes[kind];
+        if (outbox != NULL && left) {
+            outbox_close_soon(node, outbox);
+        } else if (outbox != NULL) {
+            outbox_close(node, outbox, SELKIE_NODE_E_MEMBER_DOWN);
+        }
+    }
+}
+
+void messages_notify(selkie_node *node, const struct selkie_notification *notification) {
+    uint32_t slot = notification->member.slot;
+    const struct peer *peer = peers_find(node, slot);
+    if (peer == NULL) {
+        return;
+    }
+    switch (notification->kind) {
+    case SELKIE_NOTIFY_MEMBER_DOWN:
+    case SELKIE_NOTIFY_RENAME:
+    case SELKIE_NOTIFY_MEMBER_REMOVED:
+        close_outboxes(node, peer, notification);
+        break;
+    case SELKIE_NOTIFY_MEMBER_DATA:
+        node_lower_deadline(node, DEADLINE_MESSAGES, node->now); /* messages may wait for that */
+        break;
+    default:
+        break;
+    }
+    if (notification->kind == SELKIE_NOTIFY_MEMBER_DOWN && peer->inboxes[CHANNEL_MESSAGES] != NULL) {
+        node_lower_deadline(node, DEADLINE_MESSAGES, node->now + RECLAIM_EVERY); /* own messages may need its memory */
+    }
+    if (notification->kind == SELKIE_NOTIFY_MEMBER_REMOVED) {
+        inbox_forget(node, slot);
+    }
+}
+
+void messages_run(selkie_node *node) {
+    outbox_run_all(node);
+    inbox_report_all(node, false);
+    inbox_reclaim(node, CHANNEL_MESSAGES);
+}
+
+/* ---- Moving and leaving ---- */
+
+/* A receiver that has not acknowledged anything would take the same channel from the new address for a new one, and get
+ * its messages twice. */
+void messages_moved(selkie_node *node) {
+    outbox_reset_all(node);
+}
+
+/* Other hosts handle their messages before the present call returns. */
+bool messages_hand_over(selkie_node *node) {
+    SELKIE_ASSERT(node->leave.begun); /* so this node owns no keys */
+    return node->host.confirms_messages && intake_return_own(node);
+}
+
+bool messages_wait_for_owners(const selkie_node *node) {
+    return node->messages.routes.count > 0;
+}
+
+void messages_reroute(selkie_node *node) {
+    routes_run(node);
+}
+
+/* ---- Telling the host ---- */
+
+static struct selkie_node_message describe(const unsigned char *bytes, size_t size) {
+    size_t name_size = strlen((const char *)bytes) + 1;
+    return (struct selkie_node_message){.struct_size = sizeof(struct selkie_node_message),
+                                        .name = (const char *)bytes,
+                                        .payload = bytes + name_size,
+                                        .payload_size = size - name_size};
+}
+
+static void tell_lost(selkie_node *node, struct delivery *delivery) {
+    struct message *message = delivery->message;
+    const struct frame_head head = wire_get_frame(message->frame);
+    struct selkie_node_message told = describe(message->frame + FRAME_HEAD, head.size);
+    SELKIE_ASSERT(delivery->why < 0 && message->route == NULL);
+    told.number = head.number;
+    told.is_for_all = head.is_for_all;
+    told.redeliveries = head.redeliveries;
+    told.sender = *node_self(node);
+    if (node->host.lost != NULL) {
+        node->host.lost(node->host.ctx, &delivery->to, delivery->why, &told);
+    }
+    delivery_free(node, delivery);
+}
+
+static void tell_received(selkie_node *node, struct received *received) {
+    struct selkie_node_message told = describe((const unsigned char *)received->bytes, received->size);
+    told.number = received->number;
+    told.is_for_all = received->is_for_all;
+    told.sender = received->sender;
+    told.id = received->id;
+    told.redeliveries = received->redeliveries;
+    told.scratch = node->messages.scratch_size > 0 ? received->scratch : NULL;
+    node->stats.messages_received++;
+    node->host.message(node->host.ctx, &told);
+    if (!node->host.confirms_messages) {
+        inbox_confirm(node, CHANNEL_MESSAGES, told.id);
+    }
+}
+
+bool messages_tell(selkie_node *node) {
+    struct delivery *lost = delivery_queue_pop(&node->messages.lost);
+    struct received *received = lost == NULL ? intake_next_untold(node, CHANNEL_MESSAGES) : NULL;
+    if (lost != NULL) {
+        tell_lost(node, lost);
+    } else if (received != NULL) {
+        tell_received(node, received);
+    }
+    return lost != NULL || received != NULL;
+}
+
+void messages_free(selkie_node *node) {
+    outbox_free_all(node);
+    inbox_free_all(node);
+    routes_free(node);
+    delivery_queue_free(node, &node->messages.lost);
+    node_release(node, node->messages.peers, node->messages.room * sizeof *node->messages.peers);
+}

@@ -1,0 +1,179 @@
+#include "node/messages/owners.h"
+
+#include <sodium.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "node/core/state.h"
+#include "node/members/service_list.h"
+#include "node/members/tags.h"
+#include "node/queries/text.h"
+
+enum { WEIGHT_DEFAULT = 1, WEIGHT_MAX = 100, WEIGHT_DIGITS = 3 };
+
+/* What is asked. */
+struct search {
+    const void *key;
+    size_t key_size;
+    const char *among;
+    bool is_job; /* only agents can own it */
+};
+
+/* A member that can own the key. */
+struct candidate {
+    struct selkie_inet address;
+    bool takes_messages;
+    uint64_t score;
+};
+
+/* ---- Which members can own keys ---- */
+
+static bool offers(const struct selkie_node_member *member, const char *name) {
+    struct selkie_cursor cursor = {0};
+    struct selkie_node_service service;
+    while (selkie_node_next_service(member, &cursor, &service)) {
+        if (service_compare(service.name, name) == 0) {
+            return service.state == SELKIE_SERVICE_PASSING;
+        }
+    }
+    return false;
+}
+
+static bool is_among(const struct selkie_node_member *member, const char *among) {
+    static const char service[] = "service=";
+    if (among == NULL) {
+        return true;
+    }
+    return strncmp(among, service, sizeof service - 1) == 0 ? offers(member, among + sizeof service - 1)
+                                                            : query_text_has_tag(member, among);
+}
+
+static unsigned weight_of(const struct selkie_node_member *member) {
+    const char *text = selkie_node_tag(member, "weight");
+    size_t digits = text != NULL ? strspn(text, "0123456789") : 0;
+    if (digits == 0 || digits > WEIGHT_DIGITS || text[digits] != '\0') {
+        return WEIGHT_DEFAULT;
+    }
+    unsigned long weight = strtoul(text, NULL, 10);
+    return weight < WEIGHT_MAX ? (unsigned)weight : WEIGHT_MAX;
+}
+
+/* The flags come from the same bytes as the name and tags in the member list, which may be remembered from before a failure
+ * or a restart. So members with the same list find the same owners. A member of which nothing is known yet is assumed to
+ * have the flag. */
+static bool has_flag(const selkie_node *node, const struct selkie_node_member *member,
+                     bool (*test)(const void *data, size_t size)) {
+    struct selkie_member found;
+    if (member->is_self) {
+        return test(node->tags.data, node->tags.size);
+    }
+    size_t size = 0;
+    const void *data = selkie_find(node->engine, &member->address, &found) ? contacts_data(node, &found, &size) : NULL;
+    return data == NULL || test(data, size);
+}
+
+/* Returns its weight, or 0 if it cannot own the key. */
+static unsigned share_of(const selkie_node *node, const struct selkie_node_member *member,
+                         const struct search *search) {
+    bool is_live = member->status == SELKIE_MEMBER_ALIVE || member->status == SELKIE_MEMBER_SUSPECT;
+    bool can_own =
+        is_live && is_among(member, search->among) && (!search->is_job || has_flag(node, member, tags_run_jobs));
+    return can_own ? weight_of(member) : 0;
+}
+
+/* ---- Rendezvous hashing: the member with the highest score owns the key ---- */
+
+/* Each unit of weight draws a number, and the highest counts. So a change of the weight moves no key between others. */
+static uint64_t score_of(const unsigned char key[crypto_shorthash_KEYBYTES], const struct selkie_inet *address,
+                         unsigned weight) {
+    unsigned char drawn[SELKIE_INET_ADDR_SIZE + 1], hash[crypto_shorthash_BYTES];
+    uint64_t highest = 0;
+    memcpy(drawn, address, SELKIE_INET_ADDR_SIZE);
+    for (unsigned unit = 0; unit < weight; unit++) {
+        struct selkie_reader reader = {hash, sizeof hash, false};
+        uint64_t score = 0;
+        drawn[SELKIE_INET_ADDR_SIZE] = (unsigned char)unit;
+        crypto_shorthash(hash, drawn, sizeof drawn, key);
+        selkie_get_u64(&reader, &score);
+        highest = score > highest ? score : highest;
+    }
+    return highest;
+}
+
+static bool is_before(const struct candidate *one, const struct candidate *other) {
+    if (one->takes_messages != other->takes_messages) {
+        return one->takes_messages;
+    }
+    return one->score > other->score;
+}
+
+/* Puts a candidate into its place in the list, unless that is full of better ones. */
+static void insert(struct candidate *list, size_t *count, size_t most, const struct candidate *candidate) {
+    size_t place = *count;
+    while (place > 0 && is_before(candidate, &list[place - 1])) {
+        place--;
+    }
+    if (place < most) {
+        *count += *count < most;
+        memmove(&list[place + 1], &list[place], (*count - place - 1) * sizeof *list);
+        list[place] = *candidate;
+    }
+}
+
+/* Counts in *alive the members that are alive and can own the key. */
+static size_t find(const selkie_node *node, const struct search *search, struct candidate *owners, size_t most,
+                   size_t *alive) {
+    unsigned char hash[crypto_shorthash_KEYBYTES];
+    struct selkie_cursor cursor = {0};
+    struct selkie_node_member member;
+    size_t count = 0;
+    *alive = 0;
+    crypto_generichash(hash, sizeof hash, search->key, search->key_size, NULL, 0);
+    while (selkie_node_next(node, &cursor, &member)) {
+        unsigned weight = share_of(node, &member, search);
+        if (weight > 0) {
+            const struct candidate candidate = {.address = member.address,
+                                                .takes_messages =
+                                                    !search->is_job && has_flag(node, &member, tags_take_messages),
+                                                .score = score_of(hash, &member.address, weight)};
+            insert(owners, &count, most, &candidate);
+            *alive += member.status == SELKIE_MEMBER_ALIVE;
+        }
+    }
+    return count;
+}
+
+static size_t list(const selkie_node *node, const struct search *search, struct selkie_inet *owners, size_t most,
+                   size_t *alive) {
+    struct candidate found[SELKIE_NODE_OWNERS_MAX];
+    size_t count = find(node, search, found, most < SELKIE_NODE_OWNERS_MAX ? most : SELKIE_NODE_OWNERS_MAX, alive);
+    for (size_t i = 0; i < count; i++) {
+        owners[i] = found[i].address;
+    }
+    return count;
+}
+
+bool owners_find(const selkie_node *node, const void *key, size_t key_size, const char *among,
+                 struct selkie_inet *owner) {
+    const struct search search = {key, key_size, among, false};
+    struct candidate first;
+    size_t alive;
+    bool found = find(node, &search, &first, 1, &alive) == 1 && peers_take_messages(node, &first.address);
+    if (found) {
+        *owner = first.address;
+    }
+    return found;
+}
+
+size_t selkie_node_owners(const selkie_node *node, const void *key, size_t key_size, const char *among,
+                          struct selkie_inet *owners, size_t most) {
+    const struct search search = {key, key_size, among, false};
+    size_t alive;
+    return list(node, &search, owners, most, &alive);
+}
+
+size_t selkie_node_job_owners(const selkie_node *node, const void *job, size_t job_size, const char *among,
+                              struct selkie_inet *owners, size_t most, size_t *alive) {
+    const struct search search = {job, job_size, among, true};
+    return list(node, &search, owners, most, alive);
+}

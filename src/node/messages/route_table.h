@@ -1,0 +1,48 @@
+/* The routes by key, and their counts of messages. Channels report here what became of a message, and routes.h
+ * decides later where it goes next. */
+#ifndef SELKIE_NODE_MESSAGES_ROUTE_TABLE_H
+#define SELKIE_NODE_MESSAGES_ROUTE_TABLE_H
+
+#include "node/messages/delivery.h"
+
+struct route {
+    struct route *next;       /* in its bucket */
+    struct route *next_ready; /* in the list of routes to look at again */
+    uint64_t hash; /* of key and `among`. Keys that collide share a route, and at worst wait for each other */
+    struct delivery_queue held;
+    uint32_t in_flight;       /* messages, the returned ones included */
+    struct selkie_inet owner; /* where they are */
+    bool has_returned;        /* they are no longer there */
+    bool is_ready;            /* it is in that list */
+};
+
+struct routes {
+    struct route **buckets; /* by hash % capacity, a power of two */
+    size_t capacity, count;
+    unsigned char secret[16]; /* of the hash, because keys may come from the program's clients */
+    struct route *ready;
+    struct delivery_queue returned;
+    size_t bytes;      /* of all messages that have a route */
+    size_t held_bytes; /* of those that are held */
+};
+
+/* Returns the route of a message's key, or NULL if there is no memory for it. */
+struct route *routes_find_or_add(selkie_node *node, const struct message *message);
+
+void routes_remove_if_unused(selkie_node *node, struct route *route);
+
+/* Lets routes_run look at the route's held messages. */
+void routes_mark_ready(struct routes *routes, struct route *route);
+
+/* The message no longer belongs to its route. */
+void routes_detach(struct routes *routes, struct message *message);
+
+/* Takes back a message that its owner did not handle. `may_have_arrived`: the owner may have received it. */
+void routes_return(selkie_node *node, struct delivery *delivery, bool may_have_arrived);
+
+/* A message in flight was handled, or is lost. */
+void routes_finish(selkie_node *node, struct message *message);
+
+void routes_free(selkie_node *node);
+
+#endif

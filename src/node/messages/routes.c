@@ -1,0 +1,190 @@
+#include "node/messages/routes.h"
+
+#include <string.h>
+
+#include "base/panic.h"
+#include "node/core/state.h"
+#include "node/messages/intake.h"
+#include "node/messages/outbox.h"
+#include "node/messages/owners.h"
+
+/* ---- Choosing the owner ---- */
+
+static bool is_same_identity(const struct selkie_inet *one, const struct selkie_inet *other) {
+    return memcmp(one, other, sizeof *one) == 0;
+}
+
+static bool find_owner(const selkie_node *node, const struct message *message, struct selkie_inet *owner) {
+    return owners_find(node, message_key(message), message->key_size, message_among(message), owner);
+}
+
+/* Returns true if a message to this owner cannot overtake the messages in flight. */
+static bool keeps_order(const struct route *route, const struct selkie_inet *owner) {
+    return route->in_flight == 0 || (!route->has_returned && is_same_identity(&route->owner, owner));
+}
+
+static bool is_earlier_owner(struct message *message, const struct selkie_inet *owner) {
+    for (unsigned i = 0; i < message->owner_count; i++) {
+        if (is_same_identity(&message_owners(message)[i], owner)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A process that moves or renews its identity looks like a new member, and only that process knows better. A member
+ * that was known before the message existed is no such successor of an owner that received the message. */
+static bool may_be_renamed_owner(const selkie_node *node, const struct message *message,
+                                 const struct selkie_member *member) {
+    const struct contact *contact = contacts_find(&node->contacts, member->slot);
+    bool was_known = contact != NULL && contact->known_since != 0 && contact->known_since < message->created_at;
+    return message->owner_count > 0 && !was_known;
+}
+
+static void mark_frame(struct message *message, bool may_be_renamed) {
+    struct frame_head head = wire_get_frame(message->frame);
+    head.redeliveries = message->owner_count;
+    head.may_be_renamed = may_be_renamed;
+    wire_put_frame(message->frame, &head);
+}
+
+/* ---- Sending ---- */
+
+/* Puts a message in flight to delivery->to. Returns 0, or NO_MEMORY: then the caller keeps the delivery. */
+static int dispatch(selkie_node *node, struct delivery *delivery) {
+    struct message *message = delivery->message;
+    struct route *route = message->route;
+    struct selkie_member member;
+    route->owner = delivery->to;
+    if (selkie_inet_same_address(&delivery->to, node_self(node))) {
+        mark_frame(message, false);
+        delivery_queue_push(&node->messages.own, delivery);
+    } else {
+        bool is_member = selkie_find(node->engine, &delivery->to, &member);
+        SELKIE_ASSERT(is_member);
+        struct outbox *outbox = outbox_for(node, &member, CHANNEL_MESSAGES);
+        if (outbox == NULL) {
+            return SELKIE_NODE_E_NO_MEMORY;
+        }
+        mark_frame(message, may_be_renamed_owner(node, message, &member));
+        outbox_push(node, outbox, delivery);
+    }
+    route->in_flight++;
+    node->stats.messages_redelivered += message->owner_count > 0;
+    return 0;
+}
+
+static bool has_capacity_at(const selkie_node *node, const struct selkie_inet *owner, size_t cost) {
+    struct selkie_member member;
+    if (selkie_inet_same_address(owner, node_self(node))) {
+        return intake_takes_own(node);
+    }
+    const struct peer *peer = selkie_find(node->engine, owner, &member) ? peers_find(node, member.slot) : NULL;
+    const struct outbox *outbox = peer != NULL ? peer->outboxes[CHANNEL_MESSAGES] : NULL;
+    return outbox == NULL || outbox_has_capacity(node, outbox, cost);
+}
+
+/* The next owner inherits messages beyond its own limit. The limit on the total keeps that from adding up while owners
+ * come and go. */
+static bool has_capacity(const selkie_node *node, const struct selkie_inet *owner, size_t cost, bool must_wait) {
+    const struct messages *messages = &node->messages;
+    const struct routes *routes = &messages->routes;
+    size_t members = (size_t)selkie_active_count(node->engine) + 1;
+    return routes->bytes / members < messages->outgoing_max && has_capacity_at(node, owner, cost) &&
+           (!must_wait || routes->held_bytes < messages->outgoing_max);
+}
+
+static int admit(selkie_node *node, struct route *route, struct delivery *delivery) {
+    struct routes *routes = &node->messages.routes;
+    size_t cost = message_cost(delivery->message);
+    bool must_wait = route->held.first != NULL || !keeps_order(route, &delivery->to);
+    if (!has_capacity(node, &delivery->to, cost, must_wait)) {
+        return SELKIE_NODE_E_BUSY;
+    }
+    delivery->message->route = route;
+    if (must_wait) {
+        delivery_queue_push(&route->held, delivery);
+        routes->held_bytes += cost;
+    } else if (dispatch(node, delivery) != 0) {
+        return SELKIE_NODE_E_NO_MEMORY;
+    }
+    routes->bytes += cost;
+    return 0;
+}
+
+int routes_send(selkie_node *node, struct message *message) {
+    struct selkie_inet owner;
+    if (!find_owner(node, message, &owner)) {
+        return SELKIE_NODE_E_NO_OWNER;
+    }
+    struct route *route = routes_find_or_add(node, message);
+    if (route == NULL) {
+        return SELKIE_NODE_E_NO_MEMORY;
+    }
+    struct delivery *delivery = delivery_new(node, message, &owner);
+    int error = delivery != NULL ? admit(node, route, delivery) : SELKIE_NODE_E_NO_MEMORY;
+    if (error != 0 && delivery != NULL) {
+        delivery_free(node, delivery);
+    }
+    routes_remove_if_unused(node, route);
+    return error;
+}
+
+/* ---- Messages that come back ---- */
+
+/* Sends a message to the present owner of its key. Returns 0, or why it is lost. */
+static int reroute(selkie_node *node, struct delivery *delivery) {
+    struct message *message = delivery->message;
+    struct selkie_inet owner;
+    if (message->owner_count == message->owners_max) {
+        return SELKIE_NODE_E_DELIVERY_LIMIT;
+    }
+    if (!find_owner(node, message, &owner)) {
+        return SELKIE_NODE_E_NO_OWNER;
+    }
+    if (is_earlier_owner(message, &owner)) {
+        return delivery->why;
+    }
+    delivery->to = owner;
+    return dispatch(node, delivery);
+}
+
+static void reroute_or_lose(selkie_node *node, struct delivery *delivery) {
+    int error = reroute(node, delivery);
+    if (error != 0) {
+        routes_detach(&node->messages.routes, delivery->message);
+        delivery->why = error;
+        delivery_queue_push(&node->messages.lost, delivery);
+    }
+}
+
+static void release_held(selkie_node *node, struct route *route) {
+    struct selkie_inet owner;
+    while (route->held.first != NULL) {
+        const struct message *message = route->held.first->message;
+        if (find_owner(node, message, &owner) ? !keeps_order(route, &owner) : route->in_flight > 0) {
+            return;
+        }
+        node->messages.routes.held_bytes -= message_cost(message);
+        reroute_or_lose(node, delivery_queue_pop(&route->held));
+    }
+}
+
+/* No callback runs in between, so all messages of a key find the same owner. */
+void routes_run(selkie_node *node) {
+    struct routes *routes = &node->messages.routes;
+    for (struct delivery *delivery; (delivery = delivery_queue_pop(&routes->returned)) != NULL;) {
+        struct route *route = delivery->message->route;
+        route->in_flight--;
+        route->has_returned = false;
+        routes_mark_ready(routes, route);
+        reroute_or_lose(node, delivery);
+    }
+    while (routes->ready != NULL) {
+        struct route *route = routes->ready;
+        routes->ready = route->next_ready;
+        route->is_ready = false;
+        release_held(node, route);
+        routes_remove_if_unused(node, route);
+    }
+}

@@ -1,0 +1,26 @@
+/* Messages for the owners of keys: which owner gets them, and in which order.
+ *
+ * A key has a route while this node has unhandled messages for it. All of them that are in flight are at one owner.
+ * When the key belongs to another member, later messages are held until the earlier ones are handled, lost, or have
+ * gone to the new owner first:
+ *
+ *     send --+--> in flight --------------------------> handled
+ *            |     ^  ^  |
+ *            v     |  |  | its channel closes
+ *           held --+  |  v
+ *                     returned -----------------------> lost
+ *
+ * Each message remembers the owners that may have received it. It never goes to one of them again, and their number is
+ * limited, so that a message that crashes its handler does not crash the whole cluster. */
+#ifndef SELKIE_NODE_MESSAGES_ROUTES_H
+#define SELKIE_NODE_MESSAGES_ROUTES_H
+
+#include "node/messages/route_table.h"
+
+/* Sends a message to the owner of its key, or holds it. Returns 0, NO_OWNER, BUSY or NO_MEMORY. */
+int routes_send(selkie_node *node, struct message *message);
+
+/* Sends returned and held messages on. Not inside a callback of the engine, whose members may be changing. */
+void routes_run(selkie_node *node);
+
+#endif

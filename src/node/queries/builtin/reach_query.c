@@ -1,0 +1,138 @@
+#include "node/queries/builtin/reach_query.h"
+
+#include "node/core/state.h"
+#include "node/transport/who.h"
+
+#define TICK SELKIE_MS(50)
+
+enum {
+    ROUNDS = 5,       /* how often a member is asked */
+    ROUND_TICKS = 32, /* so long a round takes at most: the packets of a large cluster must not come all at once */
+    TICK_LEAST = 10,  /* so many are asked at once even if there are few */
+    WAIT_TICKS = 6    /* how long the last ones have to answer */
+};
+
+struct reach {
+    uint64_t token;
+    uint32_t size, silent; /* of the list, and how many did not answer */
+    uint32_t next;         /* the slot to ask next in this round */
+    unsigned round, waited;
+    struct other {
+        struct selkie_inet address;
+        bool is_silent, is_heard;
+    } others[]; /* by slot; those of no member are not silent */
+};
+
+static size_t memory_of(uint32_t size) {
+    return sizeof(struct reach) + size * sizeof(struct other);
+}
+
+/* Notes the members that did not leave, or only returns how long their list is. Failed ones count: others may see them
+ * alive. */
+static uint32_t list_others(const selkie_node *node, struct reach *reach) {
+    struct selkie_cursor cursor = {0};
+    struct selkie_member member;
+    uint32_t size = 0;
+    while (selkie_next(node->engine, &cursor, &member)) {
+        if (member.state == SELKIE_DOWN && (member.flags & SELKIE_LEFT) != 0) {
+            continue;
+        }
+        size = member.slot + 1 > size ? member.slot + 1 : size;
+        if (reach != NULL) {
+            reach->others[member.slot] = (struct other){.address = node_identity_of(&member), .is_silent = true};
+            reach->silent++;
+        }
+    }
+    return size;
+}
+
+bool reach_begin(selkie_node *node) {
+    if (node->queries.reach != NULL) {
+        return true;
+    }
+    uint32_t size = list_others(node, NULL);
+    struct reach *reach = node_allocate(node, memory_of(size));
+    if (reach == NULL) {
+        return false;
+    }
+    memset(reach, 0, memory_of(size));
+    reach->size = size;
+    node_random(node, &reach->token, sizeof reach->token);
+    (void)list_others(node, reach);
+    node->queries.reach = reach;
+    node_set_deadline(node, DEADLINE_REACH, 0);
+    return true;
+}
+
+void reach_free(selkie_node *node) {
+    if (node->queries.reach != NULL) {
+        node_release(node, node->queries.reach, memory_of(node->queries.reach->size));
+        node->queries.reach = NULL;
+    }
+}
+
+bool reach_run(selkie_node *node) {
+    struct reach *reach = node->queries.reach;
+    if (reach->silent == 0 || reach->round == ROUNDS) {
+        return true;
+    }
+    for (uint32_t most = reach->size / ROUND_TICKS + TICK_LEAST; reach->next < reach->size && most > 0; reach->next++) {
+        if (reach->others[reach->next].is_silent) {
+            who_ask(node, &reach->others[reach->next].address, reach->token, NULL);
+            most--;
+        }
+    }
+    if (reach->next == reach->size && ++reach->waited == WAIT_TICKS) {
+        reach->round++;
+        reach->next = reach->waited = 0;
+    }
+    node_set_deadline(node, DEADLINE_REACH, TICK);
+    return false;
+}
+
+size_t reach_query_answer(const selkie_node *node, char *answer, size_t room) {
+    static const char head[] = "silent:";
+    const struct reach *reach = node->queries.reach;
+    struct selkie_writer writer = {(unsigned char *)answer, room, false};
+    char text[SELKIE_INET_TEXT_SIZE];
+    selkie_put(&writer, head, sizeof head - 1);
+    for (uint32_t i = 0; i < reach->size; i++) {
+        const struct other *other = &reach->others[i];
+        if (other->is_silent) {
+            selkie_put(&writer, " <", other->is_heard ? 2 : 1);
+            (void)selkie_inet_format(&other->address, text);
+            selkie_put(&writer, text, strlen(text));
+        }
+    }
+    return writer.failed ? 0 : room - writer.left;
+}
+
+static struct other *find_other(const selkie_node *node, const struct selkie_inet *address) {
+    struct reach *reach = node->queries.reach;
+    struct selkie_member member;
+    if (reach == NULL || !selkie_find(node->engine, address, &member) || member.slot >= reach->size) {
+        return NULL;
+    }
+    struct other *other = &reach->others[member.slot];
+    return selkie_inet_same_address(&other->address, address) ? other : NULL;
+}
+
+void reach_hear(selkie_node *node, const struct selkie_inet *from) {
+    struct other *other = find_other(node, from);
+    if (other != NULL) {
+        other->is_heard = true;
+    }
+}
+
+bool reach_hear_answer(selkie_node *node, uint64_t token, const struct selkie_inet *member) {
+    struct reach *reach = node->queries.reach;
+    if (reach == NULL || reach->token != token) {
+        return false;
+    }
+    struct other *other = find_other(node, member);
+    if (other != NULL && other->is_silent) {
+        other->is_silent = false;
+        reach->silent--;
+    }
+    return true;
+}

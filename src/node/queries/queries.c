@@ -1,0 +1,399 @@
+#include "node/queries/queries.h"
+
+#include <string.h>
+
+#include "base/panic.h"
+#include "base/versioned.h"
+#include "node/core/codec.h"
+#include "node/core/state.h"
+#include "node/members/tags.h"
+#include "node/messages/inbox.h"
+#include "node/queries/answers.h"
+#include "node/queries/builtin/key_query.h"
+#include "node/queries/builtin/reach_query.h"
+#include "node/queries/builtin/rtt_query.h"
+#include "node/queries/builtin/service_query.h"
+#include "node/queries/builtin/view_query.h"
+#include "node/queries/text.h"
+#include "node/transport/envelope.h"
+
+#define LIFETIME_DEFAULT SELKIE_S(5)
+
+/* ---- Asking ---- */
+
+struct query {
+    struct query *next;
+    uint64_t id, ends_at;
+    uint32_t count, left; /* members that are asked, and those of them that did not answer */
+    uint32_t told;        /* the host knows whether these answered */
+    struct asked {
+        struct selkie_inet address;
+        uint32_t slot; /* in ascending order */
+        bool answered;
+        bool is_spared; /* it does not get the question, and has no answer */
+    } members[];
+};
+
+static size_t memory_of(uint32_t count) {
+    return sizeof(struct query) + count * sizeof(struct asked);
+}
+
+/* Notes the members that are asked, or only count them. This node is the last one: it has no slot. */
+static uint32_t list_members(const selkie_node *node, const struct query_text *text, struct query *query) {
+    struct selkie_cursor cursor = {0};
+    struct selkie_node_member member, self;
+    struct selkie_member found;
+    uint32_t count = 0;
+    (void)selkie_node_next(node, &cursor, &self);
+    for (bool more = true; more;) {
+        more = selkie_node_next(node, &cursor, &member);
+        const struct selkie_node_member *next = more ? &member : &self;
+        if ((next->status != SELKIE_MEMBER_ALIVE && next->status != SELKIE_MEMBER_SUSPECT) ||
+            !query_text_asks(text, next)) {
+            continue;
+        }
+        if (query != NULL) {
+            bool is_known = more && selkie_find(node->engine, &next->address, &found);
+            query->members[count] =
+                (struct asked){.address = next->address, .slot = is_known ? found.slot : SELKIE_NO_SLOT};
+        }
+        count++;
+    }
+    return count;
+}
+
+/* Queries that nodes answer themselves. */
+static bool is_reserved(const char *name) {
+    static const char prefix[] = "selkie:";
+    return strncmp(name, prefix, sizeof prefix - 1) == 0;
+}
+
+/* Members of version 0.1 know only one of the reserved queries. They would give the others to their programs. */
+static void spare_earlier(const selkie_node *node, struct query_text *text, struct query *query) {
+    if (!is_reserved(text->name) || strcmp(text->name, KEY_QUERY) == 0) {
+        return;
+    }
+    for (struct asked *asked = query->members; asked < query->members + query->count; asked++) {
+        size_t size = 0;
+        const void *data = selkie_member_data(node->engine, &asked->address, &size);
+        if (asked->slot != SELKIE_NO_SLOT && tags_are_of_86b5a87(data, size)) {
+            asked->is_spared = text->spares_earlier = true;
+            query->left--;
+        }
+    }
+}
+
+static int send_query(selkie_node *node, const struct query_text *query, uint64_t lifetime_us) {
+    unsigned char text[1 + EVENT_TEXT_MAX];
+    struct selkie_writer writer = {text, sizeof text, false};
+    query_text_put(&writer, query);
+    return writer.failed ? SELKIE_NODE_E_EVENT_TOO_LARGE
+                         : events_send(node, EVENT_KIND_QUERY, text, sizeof text - writer.left, lifetime_us);
+}
+
+static int ask(selkie_node *node, struct query_text *text, uint64_t lifetime_us, uint64_t *id) {
+    if (lifetime_us > QUERY_LIFETIME_MAX || lifetime_us < SELKIE_MS(1)) {
+        return SELKIE_NODE_E_INVALID;
+    }
+    if (node->queries.asked_count == QUERIES_MAX) {
+        return SELKIE_NODE_E_BUSY;
+    }
+    uint32_t count = list_members(node, text, NULL);
+    struct query *query = node_allocate(node, memory_of(count));
+    if (query == NULL) {
+        return SELKIE_NODE_E_NO_MEMORY;
+    }
+    *query = (struct query){.ends_at = node->now + lifetime_us, .count = count, .left = count};
+    node_random(node, &query->id, sizeof query->id);
+    uint32_t listed = list_members(node, text, query);
+    SELKIE_ASSERT(listed == count);
+    spare_earlier(node, text, query);
+    text->id = query->id;
+    text->lifetime_ms = (uint32_t)(lifetime_us / 1000);
+    int error = query->left > 0 ? send_query(node, text, lifetime_us) : 0;
+    if (error != 0) {
+        node_release(node, query, memory_of(count));
+        return error;
+    }
+    query->next = node->queries.asked;
+    node->queries.asked = query;
+    node->queries.asked_count++;
+    node_lower_deadline(node, DEADLINE_QUERY, query->ends_at);
+    *id = query->id;
+    return 0;
+}
+
+/* Returns true for the queries that nodes answer themselves. */
+static bool is_for_nodes(const char *name) {
+    return strcmp(name, KEY_QUERY) == 0 || strcmp(name, RTT_QUERY) == 0 || strcmp(name, VIEW_QUERY) == 0 ||
+           strcmp(name, SERVICE_QUERY) == 0 || strcmp(name, REACH_QUERY) == 0;
+}
+
+static bool may_ask(const char *name) {
+    return name != NULL && name[0] != '\0' && tags_is_name(name) && (!is_reserved(name) || is_for_nodes(name));
+}
+
+int queries_ask(selkie_node *node, const struct selkie_node_query *query, uint64_t *number) {
+    struct selkie_node_query given;
+    if (!versioned_take(&given, sizeof given, query, VERSIONED_ANY) || !may_ask(given.name)) {
+        return SELKIE_NODE_E_INVALID;
+    }
+    struct query_text text = {.name = given.name,
+                              .names = given.names != NULL ? given.names : "",
+                              .tags = given.tags != NULL ? given.tags : "",
+                              .payload = given.payload,
+                              .payload_size = given.payload_size};
+    return ask(node, &text, given.timeout_us != 0 ? given.timeout_us : LIFETIME_DEFAULT, number);
+}
+
+static struct asked *find_asked(struct query *query, uint32_t slot, const struct selkie_inet *address) {
+    uint32_t begin = 0, end = query->count;
+    while (begin < end) {
+        uint32_t middle = begin + (end - begin) / 2;
+        if (query->members[middle].slot < slot) {
+            begin = middle + 1;
+        } else {
+            end = middle;
+        }
+    }
+    bool found = begin < query->count && selkie_inet_same_address(&query->members[begin].address, address);
+    return found ? &query->members[begin] : NULL;
+}
+
+static void tell(selkie_node *node, const struct selkie_node_reply *reply) {
+    if (node->host.replied != NULL) {
+        node->host.replied(node->host.ctx, reply);
+    }
+}
+
+/* Each answer counts once, although it may come several times. */
+static void hear_answer(selkie_node *node, uint64_t id, const struct selkie_inet *member, const void *answer,
+                        size_t size, unsigned flags) {
+    struct query *query = node->queries.asked;
+    struct selkie_member found = {.slot = SELKIE_NO_SLOT};
+    while (query != NULL && query->id != id) {
+        query = query->next;
+    }
+    if (query == NULL) {
+        return;
+    }
+    if (!selkie_inet_same_address(member, node_self(node)) && !selkie_find(node->engine, member, &found)) {
+        return;
+    }
+    struct asked *asked = find_asked(query, found.slot, member);
+    if (asked == NULL || asked->answered || asked->is_spared) {
+        return;
+    }
+    SELKIE_ASSERT(query->left > 0);
+    asked->answered = true;
+    query->left--;
+    tell(node, &(struct selkie_node_reply){.struct_size = sizeof(struct selkie_node_reply),
+                                           .query = id,
+                                           .kind = flags & ANSWER_NONE ? SELKIE_REPLY_NONE : SELKIE_REPLY_ANSWER,
+                                           .member = *member,
+                                           .answer = answer,
+                                           .answer_size = size,
+                                           .is_cut = (flags & ANSWER_CUT) != 0 ||
+                                                     (size == ANSWER_DATAGRAM_MAX && (flags & ANSWER_WHOLE) == 0)});
+}
+
+/* An answer came in the channel for them. */
+static void take_answer(selkie_node *node, const struct received *received) {
+    struct selkie_reader reader = {(const unsigned char *)received->bytes + 1, received->size - 1, false};
+    uint64_t id = received->id, query = 0;
+    selkie_get_u64(&reader, &query);
+    hear_answer(node, query, &received->sender, reader.next, reader.left, received->number);
+    inbox_confirm(node, CHANNEL_ANSWERS, id);
+}
+
+static void remove_query(selkie_node *node, struct query *query) {
+    struct query **at = &node->queries.asked;
+    while (*at != query) {
+        at = &(*at)->next;
+    }
+    *at = query->next;
+    node->queries.asked_count--;
+    node_release(node, query, memory_of(query->count));
+}
+
+bool queries_tell(selkie_node *node) {
+    const struct received *received = intake_next_untold(node, CHANNEL_ANSWERS);
+    if (received != NULL) {
+        take_answer(node, received);
+        return true;
+    }
+    struct query *query = node->queries.asked;
+    while (query != NULL && query->left > 0 && query->ends_at > node->now) {
+        query = query->next;
+    }
+    if (query == NULL) {
+        return false;
+    }
+    struct selkie_node_reply reply = {
+        .struct_size = sizeof reply, .query = query->id, .kind = SELKIE_REPLY_END, .answer = ""};
+    while (query->told < query->count && query->members[query->told].answered) {
+        query->told++;
+    }
+    if (query->told < query->count) {
+        const struct asked *asked = &query->members[query->told++];
+        reply.kind = asked->is_spared ? SELKIE_REPLY_NONE : SELKIE_REPLY_SILENT;
+        reply.member = asked->address;
+    } else {
+        remove_query(node, query);
+    }
+    tell(node, &reply);
+    return true;
+}
+
+/* ---- Answering ---- */
+
+static int answer(selkie_node *node, struct question *question, const void *bytes, size_t size, bool may_cut) {
+    size_t room = answers_room(node, &question->asker, false), given = bytes != NULL ? size : 0;
+    unsigned flags = bytes == NULL ? ANSWER_NONE : given > room ? ANSWER_CUT : ANSWER_WHOLE;
+    if (given > room && !may_cut) {
+        return SELKIE_NODE_E_EVENT_TOO_LARGE;
+    }
+    given = given < room ? given : room;
+    if (!selkie_inet_same_address(&question->asker, node_self(node))) {
+        return answers_send(node, question, bytes, given, flags);
+    }
+    struct selkie_inet self = *node_self(node);
+    uint64_t id = question->id;
+    answers_remove_question(node, question);
+    hear_answer(node, id, &self, bytes != NULL ? bytes : "", given, flags);
+    return 0;
+}
+
+int queries_answer(selkie_node *node, uint64_t query, const void *bytes, size_t size, bool may_cut) {
+    struct question *question = answers_find_open(node, query);
+    return question != NULL ? answer(node, question, bytes, size, may_cut) : SELKIE_NODE_E_UNKNOWN_QUERY;
+}
+
+/* Names that begin with "selkie:" are not for programs. Newcomers get an answer that fits into a datagram. */
+static void answer_ourselves(selkie_node *node, const struct selkie_node_question *question) {
+    size_t limit = answers_room(node, &question->sender, true), size = 0;
+    char *bytes = node_allocate(node, limit), *answer = bytes;
+    if (bytes == NULL) {
+        return;
+    }
+    if (strcmp(question->name, KEY_QUERY) == 0) {
+        size = key_query_answer(node, question, bytes, limit);
+    } else if (strcmp(question->name, RTT_QUERY) == 0) {
+        size = rtt_query_answer(node, question, bytes, limit);
+    } else if (strcmp(question->name, VIEW_QUERY) == 0) {
+        size = view_query_answer(node, question, bytes, limit);
+    } else if (strcmp(question->name, SERVICE_QUERY) == 0) {
+        size = service_query_answer(node, bytes, limit);
+    } else {
+        answer = NULL;
+    }
+    (void)queries_answer(node, question->query, answer, size, false);
+    node_release(node, bytes, limit);
+}
+
+void queries_hear(selkie_node *node, const struct event_head *head, uint64_t ends_at) {
+    struct query_text text;
+    struct selkie_cursor cursor = {0};
+    struct selkie_node_member self;
+    if (ends_at <= node->now || !query_text_read(&text, head->text, head->text_size) ||
+        !selkie_node_next(node, &cursor, &self) || !query_text_asks(&text, &self)) {
+        return;
+    }
+    struct question *question = answers_add_question(node, text.id, &head->sender, ends_at);
+    if (question == NULL) {
+        return;
+    }
+    const struct selkie_node_question told = {.struct_size = sizeof told,
+                                              .query = text.id,
+                                              .name = text.name,
+                                              .payload = text.payload,
+                                              .payload_size = text.payload_size,
+                                              .sender = head->sender,
+                                              .timeout_us = ends_at - node->now,
+                                              .time = head->time};
+    if (strcmp(text.name, REACH_QUERY) == 0 && reach_begin(node)) {
+        question->waits_for_reach = true;
+    } else if (is_reserved(text.name)) {
+        answer_ourselves(node, &told);
+    } else if (node->host.asked == NULL) {
+        (void)answer(node, question, NULL, 0, false);
+    } else {
+        node->host.asked(node->host.ctx, &told);
+    }
+}
+
+static struct question *find_waiting(const selkie_node *node) {
+    struct question *question = node->queries.questions;
+    while (question != NULL && !question->waits_for_reach) {
+        question = question->next;
+    }
+    return question;
+}
+
+void queries_reach(selkie_node *node) {
+    struct question *question;
+    if (!reach_run(node)) {
+        return;
+    }
+    while ((question = find_waiting(node)) != NULL) {
+        size_t limit = answers_room(node, &question->asker, true);
+        char *bytes = node_allocate(node, limit);
+        size_t size = bytes != NULL ? reach_query_answer(node, bytes, limit) : 0;
+        question->waits_for_reach = false;
+        (void)answer(node, question, size > 0 ? bytes : NULL, size, false);
+        node_release(node, bytes, limit);
+    }
+    reach_free(node);
+}
+
+void queries_repeat(selkie_node *node) {
+    answers_repeat(node);
+    for (const struct query *query = node->queries.asked; query != NULL; query = query->next) {
+        if (query->ends_at > node->now) {
+            node_lower_deadline(node, DEADLINE_QUERY, query->ends_at);
+        }
+    }
+}
+
+/* ---- Payloads ---- */
+
+static void hear_answer_payload(selkie_node *node, const struct selkie_inet *from, struct selkie_reader *reader) {
+    unsigned char receipt[1 + 8];
+    struct selkie_writer writer = {receipt, sizeof receipt, false};
+    struct selkie_inet member;
+    uint8_t flags = 0;
+    uint64_t id = 0;
+    selkie_get_u8(reader, &flags);
+    selkie_get_u64(reader, &id);
+    if (!codec_get_identity(reader, &member, (flags & ANSWER_V6) != 0)) {
+        return;
+    }
+    selkie_put_u8(&writer, PAYLOAD_RECEIPT);
+    selkie_put_u64(&writer, id);
+    envelope_send(node, from, receipt, sizeof receipt);
+    hear_answer(node, id, &member, reader->next, reader->left, flags);
+}
+
+bool queries_hear_payload(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,
+                          size_t size) {
+    struct selkie_reader reader = {payload + 1, size - 1, false};
+    if (payload[0] == PAYLOAD_ANSWER) {
+        hear_answer_payload(node, from, &reader);
+    } else if (payload[0] == PAYLOAD_RECEIPT) {
+        uint64_t id;
+        if (selkie_get_u64(&reader, &id)) {
+            answers_hear_receipt(node, id);
+        }
+    }
+    return payload[0] == PAYLOAD_ANSWER || payload[0] == PAYLOAD_RECEIPT;
+}
+
+void queries_free(selkie_node *node) {
+    while (node->queries.asked != NULL) {
+        remove_query(node, node->queries.asked);
+    }
+    while (node->queries.questions != NULL) {
+        answers_remove_question(node, node->queries.questions);
+    }
+    reach_free(node);
+}

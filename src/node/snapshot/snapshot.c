@@ -1,0 +1,294 @@
+#include "node/snapshot/snapshot.h"
+
+#include <sodium.h>
+#include <string.h>
+
+#include "node/core/codec.h"
+#include "node/core/state.h"
+#include "node/members/service_list.h"
+#include "node/snapshot/remembered.h"
+
+#define STORE_DELAY SELKIE_S(1)  /* after a change, since more may follow */
+#define STORE_PAUSE SELKIE_S(10) /* between two lists of members */
+
+/* The file is a head, sections and a checksum. Each section has a kind and a size, so that what is new can be skipped.
+ */
+enum {
+    HEAD = 8,
+    CHECKSUM = crypto_generichash_BYTES_MIN,
+    SECTION_SELF = 1,    /* an identity */
+    SECTION_MEMBERS = 2, /* identities */
+    SECTION_CLOCK = 3,   /* of events */
+    SECTION_KEYS = 4,    /* see keys/dates.h */
+    SECTION_REMEMBERED = 5,
+    SECTION_DRAINING = 6, /* a list of services */
+    SECTION_TERMS = 7,    /* for each election: its number, the floor and the highest term of leader/terms.h */
+    TERMS_SIZE = 4 + 8 + 8,
+    SECTION_HEAD = 5,
+    IDENTITY_MIN = 13,
+    IDENTITY_MAX = 25,
+    TOTAL_MAX = HEAD + 7 * SECTION_HEAD + 8 + TERMS_SIZE + (SNAPSHOT_MEMBERS_MAX + 1) * IDENTITY_MAX +
+                KEY_DATES_SIZE_MAX + SELKIE_DATA_MAX + CHECKSUM /* without those that are remembered */
+};
+
+static const unsigned char head[HEAD] = {'s', 'e', 'l', 'k', 'i', 'e', 0, 1};
+
+static void sum(const unsigned char *bytes, size_t size, unsigned char checksum[CHECKSUM]) {
+    crypto_generichash(checksum, CHECKSUM, bytes, size, NULL, 0);
+}
+
+/* ---- Writing ---- */
+
+/* Begins a section; the returned place is for its size. */
+static struct selkie_writer begin_section(struct selkie_writer *writer, uint8_t kind) {
+    selkie_put_u8(writer, kind);
+    struct selkie_writer place = *writer;
+    selkie_put_u32(writer, 0);
+    return place;
+}
+
+static void end_section(const struct selkie_writer *writer, struct selkie_writer place) {
+    selkie_put_u32(&place, (uint32_t)(writer->next - place.next - 4));
+}
+
+static bool is_worth_asking(const struct selkie_member *member, bool failed) {
+    return failed ? member->state == SELKIE_DOWN && (member->flags & SELKIE_LEFT) == 0 : member->state != SELKIE_DOWN;
+}
+
+/* Writes the active members, or those that failed. Returns how many of SNAPSHOT_MEMBERS_MAX there are then. */
+static uint32_t put_members(const selkie_node *node, struct selkie_writer *writer, bool failed, uint32_t count) {
+    struct selkie_cursor cursor = {0};
+    struct selkie_member member;
+    while (count < SNAPSHOT_MEMBERS_MAX && selkie_next(node->engine, &cursor, &member)) {
+        struct selkie_inet identity = node_identity_of(&member);
+        if (is_worth_asking(&member, failed)) {
+            codec_put_marked_identity(writer, &identity);
+            count++;
+        }
+    }
+    return count;
+}
+
+/* Failed members may be on the other side of a partition. A node that just started knows only those of its former run.
+ */
+static void put_all_members(selkie_node *node, struct selkie_writer *writer) {
+    uint32_t count = put_members(node, writer, true, put_members(node, writer, false, 0));
+    if (count > 0) {
+        node->snapshot.pause_until = node->now + STORE_PAUSE;
+        return;
+    }
+    for (uint32_t i = 0; i < node->snapshot.count; i++) {
+        codec_put_marked_identity(writer, &node->snapshot.members[i]);
+    }
+}
+
+/* The services of this node that are draining, if there are any. Their ports do not matter. */
+static void put_draining(const selkie_node *node, struct selkie_writer *writer) {
+    const char *at = tags_read(node->tags.data, node->tags.size).services;
+    struct selkie_writer place;
+    struct service service;
+    bool has_begun = false;
+    while (service_list_next(&at, &service)) {
+        if ((service.flags & SERVICE_DRAINING) == 0) {
+            continue;
+        }
+        if (!has_begun) {
+            place = begin_section(writer, SECTION_DRAINING);
+            has_begun = true;
+        }
+        const struct service draining = {service.name, SERVICE_DRAINING, 0};
+        service_list_put(writer, &draining);
+    }
+    if (has_begun) {
+        selkie_put_u8(writer, 0);
+        end_section(writer, place);
+    }
+}
+
+static void put_terms(const selkie_node *node, struct selkie_writer *writer) {
+    const struct terms *terms = &node->leader.terms;
+    if (terms->floor != 0) {
+        struct selkie_writer place = begin_section(writer, SECTION_TERMS);
+        selkie_put_u32(writer, UNNAMED_ELECTION);
+        selkie_put_u64(writer, terms->floor);
+        selkie_put_u64(writer, terms->highest);
+        end_section(writer, place);
+    }
+}
+
+static void put_sections(selkie_node *node, struct selkie_writer *writer) {
+    struct selkie_writer place = begin_section(writer, SECTION_SELF);
+    codec_put_marked_identity(writer, node_self(node));
+    end_section(writer, place);
+    place = begin_section(writer, SECTION_MEMBERS);
+    put_all_members(node, writer);
+    end_section(writer, place);
+    if (node->events.clock > 0) {
+        place = begin_section(writer, SECTION_CLOCK);
+        selkie_put_u64(writer, node->events.clock);
+        end_section(writer, place);
+    }
+    if (node->keys.count > 0) {
+        place = begin_section(writer, SECTION_KEYS);
+        key_dates_put(node, writer);
+        end_section(writer, place);
+    }
+    place = begin_section(writer, SECTION_REMEMBERED);
+    remembered_put(node, writer);
+    end_section(writer, place);
+    put_draining(node, writer);
+    put_terms(node, writer);
+}
+
+static void store(selkie_node *node) {
+    size_t size = TOTAL_MAX + remembered_size(node);
+    unsigned char *bytes = node_allocate(node, size), checksum[CHECKSUM];
+    if (bytes == NULL) {
+        problem_report(node, PROBLEM_MEMORY, NULL, "the snapshot is not stored");
+        node_set_deadline(node, DEADLINE_STORE, STORE_PAUSE);
+        return;
+    }
+    struct selkie_writer writer = {bytes, size, false};
+    selkie_put(&writer, head, sizeof head);
+    put_sections(node, &writer);
+    sum(bytes, size - writer.left, checksum);
+    selkie_put(&writer, checksum, sizeof checksum);
+    node->snapshot.term_given = node->leader.terms.floor;
+    node->host.store(node->host.ctx, bytes, size - writer.left);
+    if (!node->host.confirms_stores) {
+        snapshot_stored(node);
+    }
+    node_release(node, bytes, size);
+}
+
+bool snapshot_tell(selkie_node *node) {
+    if (node->deadlines[DEADLINE_STORE] > node->now) {
+        return false;
+    }
+    node->deadlines[DEADLINE_STORE] = NEVER;
+    store(node);
+    return true;
+}
+
+void snapshot_begin(selkie_node *node) {
+    node->epoch_ms = selkie_inet_generation(node_self(node)) - node->began / 1000;
+    key_dates_begin(node);
+    snapshot_change(node, true);
+}
+
+void snapshot_change(selkie_node *node, bool now) {
+    uint64_t *deadline = &node->deadlines[DEADLINE_STORE], soon = node->now + STORE_DELAY;
+    if (node->host.store == NULL || (!now && *deadline != NEVER)) {
+        return;
+    }
+    *deadline = now ? node->now : soon > node->snapshot.pause_until ? soon : node->snapshot.pause_until;
+}
+
+/* ---- Terms, which have to be on disk before a vote counts ---- */
+
+void snapshot_store_term(selkie_node *node, uint64_t term) {
+    if (term > node->snapshot.term_given) {
+        snapshot_change(node, true);
+    }
+}
+
+void snapshot_stored(selkie_node *node) {
+    struct snapshot *snapshot = &node->snapshot;
+    if (snapshot->term_stored != snapshot->term_given) {
+        snapshot->term_stored = snapshot->term_given;
+        node_lower_deadline(node, DEADLINE_LEADER, node->now);
+    }
+}
+
+bool snapshot_has_term(const selkie_node *node, uint64_t term) {
+    return node->host.store == NULL || term <= node->snapshot.term_stored;
+}
+
+/* ---- Reading ---- */
+
+static void read_terms(selkie_node *node, struct selkie_reader reader) {
+    uint32_t election;
+    uint64_t floor, highest;
+    while (selkie_get_u32(&reader, &election) && selkie_get_u64(&reader, &floor) && selkie_get_u64(&reader, &highest)) {
+        if (election == UNNAMED_ELECTION && highest <= floor && floor <= SELKIE_NODE_TERM_MAX) {
+            node->leader.terms.floor = floor;
+            node->leader.terms.highest = highest;
+        }
+    }
+}
+
+static bool read_members(selkie_node *node, struct selkie_reader reader) {
+    struct snapshot *snapshot = &node->snapshot;
+    size_t most = reader.left / IDENTITY_MIN;
+    snapshot->room = most < SNAPSHOT_MEMBERS_MAX ? (uint32_t)most : (uint32_t)SNAPSHOT_MEMBERS_MAX;
+    if (snapshot->room == 0) {
+        return true;
+    }
+    snapshot->members = node_allocate(node, snapshot->room * sizeof *snapshot->members);
+    while (snapshot->members != NULL && snapshot->count < snapshot->room && reader.left > 0 &&
+           codec_get_marked_identity(&reader, &snapshot->members[snapshot->count])) {
+        snapshot->count++;
+    }
+    return snapshot->members != NULL;
+}
+
+static bool read_section(selkie_node *node, uint8_t kind, struct selkie_reader reader) {
+    if (kind == SECTION_SELF) {
+        (void)codec_get_marked_identity(&reader, &node->snapshot.self);
+    }
+    if (kind == SECTION_CLOCK) {
+        (void)selkie_get_u64(&reader, &node->snapshot.clock);
+    }
+    if (kind == SECTION_KEYS) {
+        key_dates_read(node, reader);
+    }
+    if (kind == SECTION_TERMS) {
+        read_terms(node, reader);
+    }
+    if (kind == SECTION_DRAINING) {
+        node->snapshot.draining = reader.next;
+        node->snapshot.draining_size = reader.left;
+    }
+    if (kind == SECTION_REMEMBERED) {
+        return remembered_read(node, reader);
+    }
+    return kind != SECTION_MEMBERS || node->snapshot.members != NULL || read_members(node, reader);
+}
+
+static bool is_whole(const unsigned char *bytes, size_t size) {
+    unsigned char checksum[CHECKSUM];
+    if (size < HEAD + CHECKSUM || memcmp(bytes, head, HEAD) != 0) {
+        return false;
+    }
+    sum(bytes, size - CHECKSUM, checksum);
+    return memcmp(checksum, bytes + size - CHECKSUM, CHECKSUM) == 0;
+}
+
+bool snapshot_read(selkie_node *node, const void *bytes, size_t size) {
+    if (size == 0) {
+        return true;
+    }
+    if (!is_whole(bytes, size)) {
+        problem_report(node, PROBLEM_SNAPSHOT, NULL, NULL);
+        return true;
+    }
+    struct selkie_reader reader = {(const unsigned char *)bytes + HEAD, size - HEAD - CHECKSUM, false};
+    uint8_t kind;
+    uint32_t length;
+    while (reader.left > 0 && selkie_get_u8(&reader, &kind) && selkie_get_u32(&reader, &length) &&
+           length <= reader.left) {
+        struct selkie_reader section = {reader.next, length, false};
+        if (!read_section(node, kind, section)) {
+            return false;
+        }
+        reader.next += length;
+        reader.left -= length;
+    }
+    return true;
+}
+
+void snapshot_free(selkie_node *node) {
+    struct snapshot *snapshot = &node->snapshot;
+    node_release(node, snapshot->members, snapshot->room * sizeof *snapshot->members);
+    remembered_free(node);
+}

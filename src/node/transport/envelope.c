@@ -1,0 +1,121 @@
+#include "node/transport/envelope.h"
+
+#include <string.h>
+
+#include "base/panic.h"
+#include "node/core/state.h"
+#include "node/members/tags.h"
+#include "node/messages/wire.h"
+
+/* ---- Sending ---- */
+
+/* Packets of the engine name their receiver anyway, and who gets the others may not be a member yet. */
+static bool names_receiver(const selkie_node *node, const struct selkie_inet *to, uint8_t kind) {
+    size_t size;
+    const void *data = selkie_member_data(node->engine, to, &size);
+    return kind > PAYLOAD_GREETING && tags_know_receivers(data, size);
+}
+
+/* These payloads may have zeros at their end. Want then asks for events with the hash 0, which its sender may know. */
+static bool may_be_filled(uint8_t kind) {
+    return kind == PAYLOAD_WHO || kind == PAYLOAD_ME || kind == PAYLOAD_WANT || kind == PAYLOAD_EVENTS ||
+           kind == PAYLOAD_ASK || kind == PAYLOAD_RECEIPT || kind == PAYLOAD_CONFIRMATION;
+}
+
+/* For a receiver that does not know our session yet. Parts of messages are sent again anyway, but the first ones are worth
+ * the time that this saves. */
+static bool may_be_missed(const unsigned char *payload) {
+    return payload[0] != PAYLOAD_GREETING && payload[0] != PAYLOAD_PART_REPORT &&
+           (payload[0] != PAYLOAD_PART || wire_is_at_start(payload));
+}
+
+/* Short payloads are filled up, so that a challenge is no larger than what it is sent for. */
+static size_t seal(selkie_node *node, unsigned char *datagram, const struct selkie_inet *to,
+                   const unsigned char *payload, size_t size) {
+    struct nonce nonce = sent_next_nonce(node);
+    unsigned char filled[GREETING_SIZE] = {0};
+    if (may_be_missed(payload)) {
+        sent_keep(&node->sent, nonce.counter, to, payload, size);
+    }
+    if (size < sizeof filled && may_be_filled(payload[0])) {
+        payload = memcpy(filled, payload, size);
+        size = sizeof filled;
+    }
+    keys_seal(&node->keys, datagram, &nonce, names_receiver(node, to, payload[0]) ? to : NULL, payload, size);
+    return size + SEALED_OVERHEAD;
+}
+
+static size_t wrap(const selkie_node *node, unsigned char *datagram, const unsigned char *payload, size_t size) {
+    memcpy(datagram, node->cluster, sizeof node->cluster);
+    memcpy(datagram + sizeof node->cluster, payload, size);
+    return size + sizeof node->cluster;
+}
+
+void envelope_send(selkie_node *node, const struct selkie_inet *to, const void *payload, size_t size) {
+    unsigned char datagram[DATAGRAM_MAX];
+    const unsigned char *bytes = payload;
+    SELKIE_ASSERT(size > 0 && size <= PAYLOAD_MAX);
+    bool sealed = node->keys.count > 0 && (node->clear != SELKIE_CLEAR_SEND || bytes[0] == PAYLOAD_GREETING);
+    size_t total = sealed ? seal(node, datagram, to, bytes, size) : wrap(node, datagram, bytes, size);
+    node->stats.datagrams_sent++;
+    node->stats.bytes_sent += total;
+    int error = node->host.send(node->host.ctx, to, datagram, total);
+    if (error != 0) {
+        bool is_outside = selkie_inet_is_loopback(node_self(node)) && !selkie_inet_is_loopback(to);
+        problem_report(node, PROBLEM_SEND, to,
+                       is_outside ? "this node has a loopback address, for its own machine only" : strerror(error));
+    }
+}
+
+/* ---- Receiving ---- */
+
+static bool open_sealed(selkie_node *node, const struct selkie_inet *from, const unsigned char *datagram, size_t size,
+                        struct opened *opened) {
+    bool fits = size > SEALED_OVERHEAD && size <= sizeof opened->room + SEALED_OVERHEAD;
+    opened->names_receiver = datagram[0] == SEALED_FOR_ONE;
+    opened->is_for_all = datagram[0] == SEALED_FOR_ALL;
+    if (!fits || !keys_open(&node->keys, datagram, size, node_self(node), &opened->nonce, opened->room)) {
+        if (opened->is_for_all) { /* another cluster on this network looks for its own members */
+            return false;
+        }
+        problem_report(node, PROBLEM_NO_KEY, from,
+                       opened->names_receiver ? "does it have another key, or is it for another member?"
+                                              : "does it have another key or cluster name?");
+        return false;
+    }
+    opened->payload = opened->room;
+    opened->size = size - SEALED_OVERHEAD;
+    opened->is_sealed = true;
+    return true;
+}
+
+static bool open_clear(selkie_node *node, const struct selkie_inet *from, const unsigned char *datagram, size_t size,
+                       struct opened *opened) {
+    if (node->keys.count > 0 && node->clear == SELKIE_CLEAR_REFUSE) {
+        problem_report(node, PROBLEM_CLEAR, from, NULL);
+        return false;
+    }
+    if (memcmp(datagram, node->cluster, sizeof node->cluster) != 0) {
+        problem_report(node, PROBLEM_OTHER_CLUSTER, from, NULL);
+        return false;
+    }
+    opened->is_sealed = opened->is_for_all = false;
+    opened->payload = datagram + sizeof node->cluster;
+    opened->size = size - sizeof node->cluster;
+    return true;
+}
+
+bool envelope_open(selkie_node *node, const struct selkie_inet *from, const void *datagram, size_t size,
+                   struct opened *opened) {
+    const unsigned char *bytes = datagram;
+    node->stats.datagrams_received++;
+    node->stats.bytes_received += size;
+    if (size > sizeof node->cluster && bytes[0] == SELKIE_CLUSTER_MARK) {
+        return open_clear(node, from, bytes, size, opened);
+    }
+    if (size > 0 && bytes[0] >= SEALED_FORMAT && bytes[0] <= SEALED_FOR_ALL) {
+        return open_sealed(node, from, bytes, size, opened);
+    }
+    problem_report(node, PROBLEM_BAD_PACKET, from, "its format is not known");
+    return false;
+}

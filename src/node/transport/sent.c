@@ -1,0 +1,49 @@
+#include "node/transport/sent.h"
+
+#include <string.h>
+
+#include "base/panic.h"
+#include "node/core/state.h"
+
+void sent_new_session(selkie_node *node, uint64_t age_us) {
+    struct sent *sent = &node->sent;
+    if (node->now - sent->began < age_us) {
+        return;
+    }
+    node_random(node, &sent->session, sizeof sent->session);
+    sent->counter = 0;
+    sent->began = node->now;
+    for (unsigned i = 0; i < SENT_PACKETS; i++) {
+        sent->packets[i].counter = 0;
+    }
+}
+
+struct nonce sent_next_nonce(selkie_node *node) {
+    struct nonce nonce = {.session = node->sent.session, .counter = ++node->sent.counter};
+    node_random(node, &nonce.random, sizeof nonce.random);
+    return nonce;
+}
+
+void sent_keep(struct sent *sent, uint64_t counter, const struct selkie_inet *to, const void *payload, size_t size) {
+    SELKIE_ASSERT(counter != 0 && size <= SENT_BYTES);
+    size_t at = sent->written % SENT_BYTES;
+    if (size > SENT_BYTES - at) { /* it has to lie in one piece */
+        sent->written += SENT_BYTES - at;
+        at = 0;
+    }
+    memmove(sent->bytes + at, payload, size); /* it may be one that is sent again */
+    sent->packets[counter % SENT_PACKETS] =
+        (struct sent_packet){.counter = counter, .begin = sent->written, .to = *to, .size = (uint16_t)size};
+    sent->written += size;
+}
+
+const void *sent_take(struct sent *sent, uint64_t counter, const struct selkie_inet *to, size_t *size) {
+    struct sent_packet *packet = &sent->packets[counter % SENT_PACKETS];
+    if (counter == 0 || packet->counter != counter || sent->written - packet->begin > SENT_BYTES ||
+        !selkie_inet_same_address(&packet->to, to)) {
+        return NULL;
+    }
+    packet->counter = 0;
+    *size = packet->size;
+    return sent->bytes + packet->begin % SENT_BYTES;
+}

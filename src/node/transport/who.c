@@ -1,0 +1,61 @@
+#include "node/transport/who.h"
+
+#include <string.h>
+
+#include "node/core/codec.h"
+#include "node/core/state.h"
+#include "node/transport/envelope.h"
+
+enum { ME_V6 = 1, TOKEN_AT = 2, ME_MAX = TOKEN_AT + 8 + 24, PACKET_MAX = ME_MAX + 1 + 24 };
+
+void who_ask(selkie_node *node, const struct selkie_inet *to, uint64_t token, const struct selkie_inet *absent) {
+    unsigned char who[PACKET_MAX] = {0}; /* as large as the answer can be, so that nobody can multiply bytes */
+    struct selkie_writer writer = {who, sizeof who, false};
+    selkie_put_u8(&writer, PAYLOAD_WHO);
+    selkie_put_u8(&writer, 0);
+    selkie_put_u64(&writer, token);
+    if (absent != NULL) {
+        codec_put_marked_identity(&writer, absent);
+    }
+    envelope_send(node, to, who, absent != NULL ? PACKET_MAX : ME_MAX);
+}
+
+/* Writes the identity of the member that the question names, if it left. It may have restarted before that. */
+static void put_left(const selkie_node *node, struct selkie_writer *writer, struct selkie_reader *question) {
+    struct selkie_inet absent;
+    struct selkie_member member;
+    if (!codec_get_marked_identity(question, &absent) || !selkie_find(node->engine, &absent, &member) ||
+        member.state != SELKIE_DOWN || !(member.flags & SELKIE_LEFT)) {
+        return;
+    }
+    memcpy(&absent, member.identity, sizeof absent);
+    codec_put_marked_identity(writer, &absent);
+}
+
+void who_answer(selkie_node *node, const struct selkie_inet *from, const void *payload, size_t size) {
+    struct selkie_reader reader = {payload, size, false};
+    unsigned char head[TOKEN_AT], me[PACKET_MAX];
+    struct selkie_writer writer = {me, sizeof me, false};
+    uint64_t token;
+    if (!selkie_get(&reader, head, sizeof head) || !selkie_get_u64(&reader, &token) || node->leave.begun ||
+        selkie_inet_is_placeholder(node_self(node))) {
+        return;
+    }
+    selkie_put_u8(&writer, PAYLOAD_ME);
+    selkie_put_u8(&writer, selkie_inet_is_v4(node_self(node)) ? 0 : ME_V6);
+    selkie_put_u64(&writer, token);
+    codec_put_identity(&writer, node_self(node));
+    put_left(node, &writer, &reader);
+    envelope_send(node, from, me, sizeof me - writer.left);
+}
+
+bool who_read(struct who_answer *answer, const void *payload, size_t size) {
+    struct selkie_reader reader = {payload, size, false};
+    unsigned char head[TOKEN_AT];
+    if (!selkie_get(&reader, head, sizeof head) || !selkie_get_u64(&reader, &answer->token) ||
+        !codec_get_identity(&reader, &answer->member, (head[1] & ME_V6) != 0)) {
+        return false;
+    }
+    answer->has_left = codec_get_marked_identity(&reader, &answer->left);
+    return selkie_inet_member_complaint(&answer->member) == NULL;
+}

@@ -1,0 +1,472 @@
+/* Every accepted event reaches each connected member exactly once: under load, with faults, and from a sender whose
+ * clock is behind. SELKIE_EVENT_SEEDS=100 tries more faults; SELKIE_EVENT_RATES=1 measures the rate for each size. */
+#include "common/network.h"
+
+#include "node/core/state.h"
+#include "node/transport/envelope.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+enum { MEMBERS_MAX = 20, ACCEPTED_MAX = 32768, LARGEST = 1023 };
+
+static struct network network;
+static unsigned char deliveries[MEMBERS_MAX][ACCEPTED_MAX];
+static uint32_t accepted, refused;
+static unsigned failure_percent; /* of allocations */
+static uint64_t seed, random_state;
+
+static unsigned random_below(unsigned limit) {
+    random_state = random_state * UINT64_C(6364136223846793005) + 1442695040888963407;
+    return (unsigned)(random_state >> 33) % limit;
+}
+
+static void *resize(void *ctx, void *memory, size_t old_size, size_t new_size) {
+    (void)ctx, (void)old_size;
+    if (new_size == 0) {
+        free(memory);
+        return NULL;
+    }
+    return random_below(100) < failure_percent ? NULL : realloc(memory, new_size);
+}
+
+static void count_delivery(struct member *member, const struct selkie_node_event *event) {
+    uint32_t number;
+    memcpy(&number, event->payload, sizeof number);
+    deliveries[member - network.members][number]++;
+}
+
+static void prepare(unsigned count) {
+    static const struct selkie_allocator allocator = {.struct_size = sizeof allocator, .resize = resize};
+    network_begin(&network, count, seed);
+    network.options.allocator = &allocator;
+    network.on_event = count_delivery;
+    memset(deliveries, 0, sizeof deliveries);
+    accepted = refused = failure_percent = 0;
+    random_state = seed;
+}
+
+static void settle(void) {
+    assert_true(network_until_agreed(&network, SELKIE_S(200)) != UINT64_MAX);
+    network_run(&network, SELKIE_S(3));
+}
+
+static void start_all(void) {
+    network_start_all(&network, "10.0.0.1");
+    settle();
+}
+
+static void form(unsigned count) {
+    prepare(count);
+    start_all();
+}
+
+static int offer(unsigned sender, size_t size) {
+    unsigned char payload[LARGEST] = {0};
+    assert_true(accepted < ACCEPTED_MAX);
+    memcpy(payload, &accepted, sizeof accepted);
+    int error = selkie_node_send_event(network.members[sender].node, "e", payload, size);
+    assert_true(error == 0 || error == SELKIE_NODE_E_BUSY || (error == SELKIE_NODE_E_NO_MEMORY && failure_percent > 0));
+    accepted += error == 0 ? 1 : 0;
+    refused += error == 0 ? 0 : 1;
+    return error;
+}
+
+static void offer_until_busy(unsigned sender, size_t size) {
+    while (offer(sender, size) == 0) {
+    }
+}
+
+/* The first `senders` members take turns. */
+static void offer_steadily(unsigned senders, size_t size, unsigned per_second, unsigned seconds) {
+    for (unsigned i = 0; i < per_second * seconds; i++) {
+        (void)offer(i % senders, size);
+        network_run(&network, SELKIE_S(1) / per_second);
+    }
+}
+
+static bool are_all_delivered(void) {
+    for (unsigned i = 0; i < network.count; i++) {
+        if (network.members[i].node != NULL && memchr(deliveries[i], 0, accepted) != NULL) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Checks the events from number `first` on, and ends the network. */
+static void expect_exactly_once_from(uint32_t first, unsigned within_s) {
+    unsigned missing = 0, duplicates = 0;
+    assert_true(accepted > first);
+    for (unsigned i = 0; i < within_s && !are_all_delivered(); i++) {
+        network_run(&network, SELKIE_S(1));
+    }
+    for (unsigned i = 0; i < network.count; i++) {
+        for (uint32_t number = first; number < accepted && network.members[i].node != NULL; number++) {
+            missing += deliveries[i][number] == 0 ? 1 : 0;
+        }
+    }
+    network_run(&network, SELKIE_S(5));
+    for (unsigned i = 0; i < network.count; i++) {
+        for (uint32_t number = first; number < accepted; number++) {
+            duplicates += deliveries[i][number] > 1 ? 1 : 0;
+        }
+    }
+    network_end(&network);
+    assert_int_equal(missing, 0);
+    assert_int_equal(duplicates, 0);
+}
+
+static void expect_exactly_once(unsigned within_s) {
+    expect_exactly_once_from(0, within_s);
+}
+
+/* ---- Load ---- */
+
+/* Rules: P32.1, P32.12 */
+static void large_events_at_a_high_rate_all_arrive(void **state) {
+    (void)state;
+    form(20);
+    offer_steadily(1, LARGEST, 200, 24);
+    assert_true(refused > 0);
+    expect_exactly_once(20);
+}
+
+/* Rules: P32.12 */
+static void a_few_large_events_arrive_by_gossip(void **state) {
+    (void)state;
+    form(20);
+    for (unsigned i = 0; i < 7; i++) {
+        assert_int_equal(offer(0, LARGEST), 0);
+    }
+    network_run(&network, SELKIE_MS(300));
+    expect_exactly_once(0);
+}
+
+/* No sender knows of the other bursts when it accepts its own. */
+/* Rules: P32.1, P32.10 */
+static void simultaneous_bursts_of_all_members_arrive(void **state) {
+    (void)state;
+    static const size_t sizes[] = {4, LARGEST};
+    for (unsigned i = 0; i < 2; i++) {
+        form(4);
+        for (unsigned sender = 0; sender < 4; sender++) {
+            offer_until_busy(sender, sizes[i]);
+        }
+        assert_true(accepted >= 4 * (i == 0 ? 4000 : 900));
+        expect_exactly_once(4 * 25);
+    }
+}
+
+/* Rules: P32.6 */
+static void the_documented_rates_are_never_refused(void **state) {
+    (void)state;
+    static const unsigned rates[][2] = {{180, 200}, {512, 85}, {LARGEST, 45}};
+    for (unsigned i = 0; i < 3; i++) {
+        form(3);
+        offer_steadily(3, rates[i][0], rates[i][1], 45);
+        assert_int_equal(refused, 0);
+        expect_exactly_once(1);
+    }
+}
+
+/* Rules: P32.6 */
+static void a_host_clock_that_starts_at_zero_does_not_lift_the_limit(void **state) {
+    (void)state;
+    prepare(3);
+    network.now = 1;
+    start_all();
+    offer_steadily(1, LARGEST, 500, 6);
+    assert_in_range(accepted, 900, 1000);
+    expect_exactly_once(20);
+}
+
+static void spreading_ends_when_the_others_are_gone(void **state) {
+    (void)state;
+    form(2);
+    offer_until_busy(0, LARGEST);
+    network_run(&network, SELKIE_MS(100));
+    network_crash(&network, 1);
+    network_run(&network, SELKIE_S(60));
+    assert_true(network.members[0].node->deadlines[DEADLINE_SPREAD] == NEVER);
+    expect_exactly_once(0);
+}
+
+/* ---- Faults ---- */
+
+static bool duplicate_some(struct network *where, struct datagram *datagram) {
+    if (random_below(10) == 0) {
+        network_send(where, &datagram->from, &datagram->to, datagram->bytes, datagram->size);
+    }
+    return true;
+}
+
+static uint64_t seed_count(void) {
+    const char *text = getenv("SELKIE_EVENT_SEEDS");
+    return text != NULL ? strtoul(text, NULL, 10) : 1;
+}
+
+/* Rules: P32.1 */
+static void events_survive_loss_duplicates_and_failing_allocations(void **state) {
+    (void)state;
+    for (seed = 0; seed < seed_count(); seed++) {
+        form(8);
+        network.loss_percent = 20;
+        network.on_datagram = duplicate_some;
+        failure_percent = 20;
+        for (unsigned i = 0; i < 3000; i++) {
+            (void)offer(random_below(8), 4 + random_below(LARGEST - 3));
+            network_run(&network, SELKIE_MS(random_below(10)));
+        }
+        expect_exactly_once(120);
+    }
+}
+
+/* Gossip is over when the member is reachable again, so it gets all events by repair. */
+/* Rules: P32.1 */
+static void a_member_catches_up_on_a_full_log_after_an_outage(void **state) {
+    (void)state;
+    static const unsigned cases[][2] = {{1232, LARGEST}, {500, 4}, {500, 360}};
+    for (unsigned i = 0; i < 3; i++) {
+        prepare(4);
+        network.options.max_datagram_size = cases[i][0];
+        network.options.failed_after_us = SELKIE_S(60);
+        start_all();
+        network.partition = 3;
+        offer_until_busy(0, cases[i][1]);
+        network_run(&network, SELKIE_S(10));
+        network.partition = 0;
+        offer_steadily(3, cases[i][1], 200, 15);
+        expect_exactly_once(60);
+    }
+}
+
+/* ---- Senders that have just joined ---- */
+
+static void start_until_joined(unsigned member, const char *seeds) {
+    network_start(&network, member, seeds);
+    while (selkie_active_count(selkie_node_engine(network.members[member].node)) == 0) {
+        network_run(&network, 100);
+    }
+}
+
+/* Rules: P32.5 */
+static void a_joining_sender_refuses_what_it_cannot_send(void **state) {
+    (void)state;
+    static const char payload[LARGEST];
+    prepare(2);
+    network.options.max_datagram_size = 500;
+    network_start(&network, 0, "");
+    start_until_joined(1, "10.0.0.1");
+    assert_int_equal(selkie_node_send_event(network.members[1].node, "e", payload, sizeof payload),
+                     SELKIE_NODE_E_EVENT_TOO_LARGE);
+    network_end(&network);
+}
+
+/* Rules: P32.8 */
+static void a_queued_event_outlasts_a_lack_of_memory(void **state) {
+    (void)state;
+    prepare(2);
+    network_start(&network, 0, "");
+    start_until_joined(1, "10.0.0.1");
+    assert_int_equal(offer(1, 4), 0);
+    failure_percent = 100;
+    network_run(&network, SELKIE_S(3));
+    failure_percent = 0;
+    expect_exactly_once(5);
+}
+
+static void a_sender_that_joins_a_busy_cluster_loses_nothing(void **state) {
+    (void)state;
+    prepare(3);
+    network_start(&network, 0, "");
+    start_until_joined(1, "10.0.0.1");
+    network_run(&network, SELKIE_S(3));
+    offer_until_busy(0, LARGEST);
+    network_run(&network, SELKIE_S(8));
+    uint32_t first = accepted;
+    network.options.replay_events = true;
+    start_until_joined(2, "10.0.0.1");
+    offer_until_busy(2, LARGEST);
+    expect_exactly_once_from(first, 60);
+}
+
+/* Rules: P32.11 */
+static void an_event_sent_just_before_leaving_arrives(void **state) {
+    (void)state;
+    form(5);
+    assert_int_equal(offer(0, 4), 0);
+    assert_int_equal(selkie_node_leave(network.members[0].node, SELKIE_S(3)), 0);
+    while (!network.members[0].left) {
+        network_run(&network, 100);
+    }
+    network_crash(&network, 0);
+    expect_exactly_once(3);
+}
+
+/* ---- Senders whose clock is behind ---- */
+
+/* Member 1 joins after ten events, so it ignores all events with a time up to 10. */
+static void let_member_1_join_late(void) {
+    network_start(&network, 0, "");
+    offer_steadily(1, 4, 10, 1);
+    start_until_joined(1, "10.0.0.1");
+    network_run(&network, SELKIE_S(60));
+}
+
+/* Rules: P32.9 */
+static void a_first_member_that_restarts_without_seeds_is_heard(void **state) {
+    (void)state;
+    prepare(2);
+    let_member_1_join_late();
+    network_crash(&network, 0);
+    network.members[0].snapshot_size = 0;
+    network_start(&network, 0, "");
+    settle();
+    assert_int_equal(offer(0, 4), 0);
+    expect_exactly_once_from(10, 2);
+}
+
+/* Rules: P32.9 */
+static void members_of_merged_clusters_hear_each_other(void **state) {
+    (void)state;
+    prepare(4);
+    let_member_1_join_late();
+    network_start(&network, 2, "");
+    start_until_joined(3, "10.0.0.3");
+    network_run(&network, SELKIE_S(5));
+    assert_int_equal(selkie_node_join(network.members[2].node, "10.0.0.1"), 0);
+    settle();
+    assert_int_equal(offer(3, 4), 0);
+    expect_exactly_once_from(10, 2);
+}
+
+static bool drop_clock_answers(struct network *where, struct datagram *datagram) {
+    (void)where;
+    return datagram->bytes[SELKIE_CLUSTER_PREFIX] != PAYLOAD_KNOWN;
+}
+
+/* Rules: P32.9 */
+static void a_sender_waits_for_the_clock_however_long_it_takes(void **state) {
+    (void)state;
+    prepare(3);
+    let_member_1_join_late();
+    network.on_datagram = drop_clock_answers;
+    start_until_joined(2, "10.0.0.1");
+    assert_int_equal(offer(2, 4), 0);
+    network_run(&network, SELKIE_S(5));
+    network.on_datagram = NULL;
+    expect_exactly_once_from(10, 2);
+}
+
+/* Member 2 sends as soon as it runs again, before it has read what came meanwhile. */
+/* Rules: P32.9 */
+static void a_sender_that_was_paused_is_heard_by_members_that_joined_meanwhile(void **state) {
+    (void)state;
+    prepare(3);
+    network_start(&network, 0, "");
+    start_until_joined(2, "10.0.0.1");
+    network_run(&network, SELKIE_S(3));
+    assert_int_equal(offer(0, 4), 0); /* these two get the clock checks done */
+    assert_int_equal(offer(2, 4), 0);
+    network_run(&network, SELKIE_S(3));
+    network.members[2].paused_until = network.now + SELKIE_S(5);
+    offer_steadily(1, 4, 10, 1);
+    start_until_joined(1, "10.0.0.1");
+    network_run(&network, network.members[2].paused_until - network.now - 1);
+    assert_int_equal(offer(2, 4), 0);
+    expect_exactly_once_from(12, 3);
+}
+
+/* The others have restarted without snapshots. Member 2 comes up after member 1, so the sender checks with member 2. */
+/* Rules: P32.25 */
+static void a_member_whose_snapshot_is_ahead_of_the_cluster_gets_events(void **state) {
+    (void)state;
+    prepare(3);
+    network_start(&network, 1, "");
+    for (unsigned i = 0; i < 10; i++) {
+        assert_int_equal(offer(1, 4), 0);
+    }
+    network_run(&network, SELKIE_S(15));
+    network_crash(&network, 1);
+    network_start(&network, 0, "");
+    start_until_joined(1, "10.0.0.1");
+    network_run(&network, SELKIE_S(3));
+    start_until_joined(2, "10.0.0.1");
+    network_run(&network, SELKIE_S(3));
+    assert_int_equal(offer(0, 4), 0);
+    expect_exactly_once_from(10, 3);
+}
+
+static bool answer_member_1_only_from_member_2(struct network *where, struct datagram *datagram) {
+    return datagram->bytes[SELKIE_CLUSTER_PREFIX] != PAYLOAD_KNOWN ||
+           !selkie_inet_same_address(&datagram->to, &where->members[1].address) ||
+           selkie_inet_same_address(&datagram->from, &where->members[2].address);
+}
+
+/* The event is older than member 2, but not than member 1. */
+/* Rules: P32.23 */
+static void a_joining_member_does_not_take_the_base_of_a_later_one(void **state) {
+    (void)state;
+    prepare(4);
+    network_start(&network, 0, "");
+    start_until_joined(3, "10.0.0.1");
+    network_run(&network, SELKIE_S(3));
+    network.on_datagram = answer_member_1_only_from_member_2;
+    start_until_joined(1, "10.0.0.1");
+    assert_int_equal(offer(0, 4), 0);
+    network_run(&network, SELKIE_MS(400));
+    assert_int_equal(deliveries[3][0], 1);
+    start_until_joined(2, "10.0.0.1");
+    network_run(&network, SELKIE_MS(450));
+    network.on_datagram = NULL;
+    network_run(&network, SELKIE_S(1));
+    assert_int_equal(deliveries[2][0], 0);
+    network_crash(&network, 2);
+    expect_exactly_once(3);
+}
+
+/* ---- The figures of the docs ---- */
+
+static void measure_rates(void **state) {
+    (void)state;
+    static const size_t sizes[] = {4, 180, 256, 512, LARGEST};
+    for (unsigned i = 0; i < sizeof sizes / sizeof *sizes; i++) {
+        form(20);
+        offer_steadily(4, sizes[i], 400, 100);
+        print_message("%4zu bytes: %u events a second\n", sizes[i], accepted / 100);
+        expect_exactly_once(100);
+    }
+}
+
+int main(void) {
+    const struct CMUnitTest measurements[] = {cmocka_unit_test(measure_rates)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(large_events_at_a_high_rate_all_arrive),
+        cmocka_unit_test(a_few_large_events_arrive_by_gossip),
+        cmocka_unit_test(simultaneous_bursts_of_all_members_arrive),
+        cmocka_unit_test(the_documented_rates_are_never_refused),
+        cmocka_unit_test(a_host_clock_that_starts_at_zero_does_not_lift_the_limit),
+        cmocka_unit_test(spreading_ends_when_the_others_are_gone),
+        cmocka_unit_test(events_survive_loss_duplicates_and_failing_allocations),
+        cmocka_unit_test(a_member_catches_up_on_a_full_log_after_an_outage),
+        cmocka_unit_test(a_joining_sender_refuses_what_it_cannot_send),
+        cmocka_unit_test(a_queued_event_outlasts_a_lack_of_memory),
+        cmocka_unit_test(a_sender_that_joins_a_busy_cluster_loses_nothing),
+        cmocka_unit_test(an_event_sent_just_before_leaving_arrives),
+        cmocka_unit_test(a_first_member_that_restarts_without_seeds_is_heard),
+        cmocka_unit_test(members_of_merged_clusters_hear_each_other),
+        cmocka_unit_test(a_sender_waits_for_the_clock_however_long_it_takes),
+        cmocka_unit_test(a_sender_that_was_paused_is_heard_by_members_that_joined_meanwhile),
+        cmocka_unit_test(a_member_whose_snapshot_is_ahead_of_the_cluster_gets_events),
+        cmocka_unit_test(a_joining_member_does_not_take_the_base_of_a_later_one),
+    };
+    return getenv("SELKIE_EVENT_RATES") != NULL ? cmocka_run_group_tests(measurements, NULL, NULL)
+                                                : cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,476 @@
+/* Markers: one member measures how long events take, and all learn the result. */
+#include "common/network.h"
+
+#include "node/core/codec.h"
+#include "node/core/state.h"
+#include "node/transport/envelope.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#define MINUTE SELKIE_S(60)
+#define HOUR_MS UINT64_C(3600000)
+
+static struct network network;
+
+static void begin(unsigned count, uint64_t seed) {
+    network_begin(&network, count, seed);
+    network.options.propagation_every_us = MINUTE;
+}
+
+static void start_all(void) {
+    network_start_all(&network, "10.0.0.1");
+    assert_true(network_until_agreed(&network, SELKIE_S(30)) <= SELKIE_S(30));
+}
+
+/* Afterwards, one member has been the sender for a while. */
+static void form(unsigned count, uint64_t seed) {
+    begin(count, seed);
+    start_all();
+    network_run(&network, 3 * MINUTE);
+}
+
+static struct selkie_node_propagation histogram_of(unsigned member) {
+    struct selkie_node_propagation histogram;
+    selkie_node_get_propagation(network.members[member].node, &histogram);
+    return histogram;
+}
+
+static uint64_t delays_of(unsigned member) {
+    struct selkie_node_propagation histogram = histogram_of(member);
+    uint64_t count = 0;
+    for (unsigned i = 0; i < SELKIE_PROPAGATION_BUCKETS; i++) {
+        count += histogram.counts[i];
+    }
+    return count;
+}
+
+/* How many delays a member learns in so many minutes. */
+static uint64_t learned_in(unsigned member, unsigned minutes) {
+    uint64_t before = delays_of(member);
+    network_run(&network, minutes * MINUTE);
+    return delays_of(member) - before;
+}
+
+static bool is_sender(unsigned member) {
+    return network.members[member].node != NULL && network.members[member].node->propagation.latest.is_ours;
+}
+
+static unsigned count_senders(void) {
+    unsigned count = 0;
+    for (unsigned i = 0; i < network.count; i++) {
+        count += is_sender(i);
+    }
+    return count;
+}
+
+static unsigned the_sender(void) {
+    unsigned member = 0;
+    assert_int_equal(count_senders(), 1);
+    while (!is_sender(member)) {
+        member++;
+    }
+    return member;
+}
+
+/* Stops just before it is sent. */
+static void run_until_next_marker(void) {
+    network_run(&network, network.members[the_sender()].node->deadlines[DEADLINE_MARKER] - network.now - SELKIE_MS(1));
+}
+
+/* ---- What is measured ---- */
+
+static void all_members_have_the_same_delays_and_no_program_gets_an_event(void **state) {
+    (void)state;
+    static const unsigned char key[SELKIE_KEY_SIZE] = {1};
+    begin(5, 1);
+    network.options.keys = key;
+    network.options.key_count = 1;
+    start_all();
+    network_run(&network, 3 * MINUTE);
+    assert_int_equal(learned_in(0, 10), 10 * 4);
+    struct selkie_node_propagation first = histogram_of(0);
+    for (unsigned i = 0; i < network.count; i++) {
+        struct selkie_node_propagation other = histogram_of(i);
+        assert_memory_equal(other.counts, first.counts, sizeof first.counts);
+        assert_int_equal(other.sum_us, first.sum_us);
+        assert_int_equal(other.latest_count, 4);
+        assert_in_range(network.now - other.latest_at_us, 0, MINUTE);
+        assert_int_equal(network.members[i].events, 0);
+    }
+    network_end(&network);
+}
+
+/* Rules: P32.36 */
+static void a_delay_is_the_way_there_and_back(void **state) {
+    (void)state;
+    begin(2, 2);
+    network.delay_us = SELKIE_MS(60); /* 60 to 120 ms each way */
+    start_all();
+    network_run(&network, 10 * MINUTE);
+    struct selkie_node_propagation histogram = histogram_of(0);
+    uint64_t count = delays_of(0);
+    assert_int_equal(histogram.up_to_us[5], SELKIE_MS(250));
+    assert_int_equal(histogram.counts[5], count);
+    assert_in_range(count, 7, 9);
+    assert_in_range(histogram.sum_us, count * SELKIE_MS(120), count * SELKIE_MS(240));
+    assert_in_range(histogram.latest_slowest_us, SELKIE_MS(120), SELKIE_MS(240));
+    network_end(&network);
+}
+
+static uint64_t event_sent_at, events_took_us;
+
+static void time_event(struct member *member, const struct selkie_node_event *event) {
+    (void)member, (void)event;
+    events_took_us += network.now - event_sent_at;
+}
+
+/* Rules: P32.35 */
+static void a_few_of_many_members_tell_how_long_real_events_take(void **state) {
+    (void)state;
+    enum { MEMBERS = 60, MINUTES = 15 };
+    begin(MEMBERS, 3);
+    network.delay_us = SELKIE_MS(10);
+    network.on_event = time_event;
+    start_all();
+    network_run(&network, MINUTE);
+    for (unsigned i = 0; i < MINUTES; i++) { /* a sender's first event also waits for the clock check */
+        assert_int_equal(selkie_node_send_event(network.members[i].node, "first", NULL, 0), 0);
+    }
+    network_run(&network, MINUTE);
+    events_took_us = 0;
+    for (unsigned i = 0; i < MINUTES; i++) {
+        event_sent_at = network.now;
+        assert_int_equal(selkie_node_send_event(network.members[i].node, "real", NULL, 0), 0);
+        network_run(&network, MINUTE);
+    }
+    assert_in_range(delays_of(0), 3 * MINUTES, 7 * MINUTES);
+    uint64_t real_us = events_took_us / MINUTES / (MEMBERS - 1), back_us = SELKIE_MS(15);
+    assert_in_range(histogram_of(0).sum_us / delays_of(0) - back_us, real_us * 3 / 4, real_us * 5 / 4);
+    network_end(&network);
+}
+
+static void a_member_that_is_paused_shows_as_slow(void **state) {
+    (void)state;
+    form(4, 4);
+    unsigned sender = the_sender();
+    run_until_next_marker();
+    network.members[(sender + 1) % 4].paused_until = network.now + SELKIE_S(2);
+    network_run(&network, MINUTE + SELKIE_S(1));
+    assert_in_range(histogram_of(0).latest_slowest_us, SELKIE_MS(1990), SELKIE_MS(2050));
+    assert_int_equal(histogram_of(0).counts[8], 1);
+    network_end(&network);
+}
+
+static void prometheus_gets_a_histogram(void **state) {
+    (void)state;
+    static char text[65536];
+    begin(1, 5);
+    network_start(&network, 0, NULL);
+    struct selkie_node_propagation *histogram = &network.members[0].node->propagation.histogram;
+    histogram->counts[0] = 1;
+    histogram->counts[7] = 2;
+    histogram->counts[SELKIE_PROPAGATION_BUCKETS - 1] = 4;
+    histogram->sum_us = SELKIE_MS(41005);
+    selkie_node_metrics(network.members[0].node, text, sizeof text);
+    assert_non_null(strstr(text, "# TYPE selkie_propagation_seconds histogram\n"
+                                 "selkie_propagation_seconds_bucket{le=\"0.005\"} 1\n"
+                                 "selkie_propagation_seconds_bucket{le=\"0.01\"} 1\n"));
+    assert_non_null(strstr(text, "selkie_propagation_seconds_bucket{le=\"1\"} 3\n"
+                                 "selkie_propagation_seconds_bucket{le=\"2.5\"} 3\n"
+                                 "selkie_propagation_seconds_bucket{le=\"5\"} 3\n"
+                                 "selkie_propagation_seconds_bucket{le=\"+Inf\"} 7\n"
+                                 "selkie_propagation_seconds_sum 41.005000\n"
+                                 "selkie_propagation_seconds_count 7\n"));
+    network_end(&network);
+}
+
+/* ---- Who sends ---- */
+
+static void only_nodes_that_are_told_to_measure_send_markers(void **state) {
+    (void)state;
+    network_begin(&network, 4, 6);
+    start_all();
+    assert_int_equal(learned_in(0, 5), 0);
+    assert_int_equal(network.members[0].node->events.clock, 0);
+    network_crash(&network, 3);
+    network.options.propagation_every_us = MINUTE;
+    network_start(&network, 3, "10.0.0.1");
+    network_run(&network, 3 * MINUTE);
+    assert_int_equal(the_sender(), 3);
+    assert_int_equal(learned_in(0, 5), 5 * 3);
+    network_end(&network);
+}
+
+/* Members that started later have clocks that are hours behind. */
+/* Rules: P32.38 */
+static void another_member_takes_over_whatever_its_clock_says(void **state) {
+    (void)state;
+    begin(6, 7);
+    for (unsigned i = 0; i < network.count; i++) {
+        selkie_inet_set_generation(&network.members[i].address, (10 - i) * HOUR_MS);
+        network_start(&network, i, "10.0.0.1");
+        network_run(&network, 2 * MINUTE);
+    }
+    for (unsigned running = 5; running >= 2; running--) {
+        network_crash(&network, the_sender());
+        network_run(&network, 4 * MINUTE);
+        unsigned other = 0;
+        while (network.members[other].node == NULL || is_sender(other)) {
+            other++;
+        }
+        assert_int_equal(learned_in(other, 2), 2 * (running - 1));
+    }
+    network_end(&network);
+}
+
+static void members_that_only_take_part_follow_a_sender_whose_clock_is_behind(void **state) {
+    (void)state;
+    begin(4, 17);
+    struct selkie_inet *ahead = &network.members[3].address;
+    selkie_inet_set_generation(ahead, selkie_inet_generation(ahead) + 10 * HOUR_MS);
+    network_start(&network, 3, "10.0.0.1");
+    network.options.propagation_every_us = 0;
+    network_start(&network, 0, "10.0.0.1");
+    network_start(&network, 1, "10.0.0.1");
+    assert_true(learned_in(0, 3) > 0);
+    network_crash(&network, 3);
+    network.options.propagation_every_us = MINUTE;
+    network_start(&network, 2, "10.0.0.1");
+    network_run(&network, 2 * MINUTE);
+    assert_int_equal(learned_in(0, 2), 2 * 2);
+    network_end(&network);
+}
+
+/* Rules: P32.38 */
+static void a_member_that_misses_one_marker_does_not_take_over(void **state) {
+    (void)state;
+    form(4, 18);
+    unsigned sender = the_sender();
+    run_until_next_marker();
+    network.loss_percent = 100;
+    network_run(&network, SELKIE_MS(100));
+    network.loss_percent = 0;
+    network_run(&network, 3 * MINUTE);
+    assert_int_equal(the_sender(), sender);
+    network_end(&network);
+}
+
+static void each_part_of_a_partition_measures_and_afterwards_one_sender_remains(void **state) {
+    (void)state;
+    form(6, 8);
+    network.partition = 3;
+    network_run(&network, 4 * MINUTE);
+    assert_int_equal(count_senders(), 2);
+    assert_int_equal(learned_in(0, 2), 2 * 2);
+    assert_int_equal(learned_in(5, 2), 2 * 2);
+    network.partition = 0;
+    network_run(&network, 3 * MINUTE);
+    assert_int_equal(count_senders(), 1);
+    assert_int_equal(learned_in(0, 2), 2 * 5);
+    network_end(&network);
+}
+
+/* Rules: P32.37 */
+static void of_members_that_send_at_once_one_remains(void **state) {
+    (void)state;
+    form(20, 9);
+    network_run(&network, SELKIE_S(40));
+    for (unsigned i = 0; i < network.count; i++) {
+        network.members[i].node->deadlines[DEADLINE_MARKER] = network.now;
+        selkie_node_wake(network.members[i].node);
+    }
+    assert_int_equal(count_senders(), 20);
+    network_run(&network, SELKIE_S(20));
+    assert_int_equal(count_senders(), 1);
+    for (unsigned i = 0; i < network.count; i++) {
+        assert_int_equal(selkie_broadcasts_backlog(network.members[i].node->engine), 0);
+    }
+    network_end(&network);
+}
+
+static void the_period_is_checked(void **state) {
+    (void)state;
+    begin(1, 10);
+    network.options.propagation_every_us = SELKIE_MS(999);
+    assert_int_equal(network_try(&network, 0, NULL), SELKIE_NODE_E_INVALID);
+    network.options.propagation_every_us = UINT64_MAX;
+    assert_int_equal(network_try(&network, 0, NULL), SELKIE_NODE_E_INVALID);
+    network_end(&network);
+}
+
+/* ---- What it costs ---- */
+
+static uint64_t bytes_a_second_at_rest(uint64_t every_us) {
+    begin(20, 11);
+    network.options.propagation_every_us = every_us;
+    start_all();
+    network_run(&network, 3 * MINUTE);
+    const struct member *member = &network.members[1];
+    uint64_t bytes = member->sent_bytes, stored = member->stored;
+    network_run(&network, 10 * MINUTE);
+    bytes = member->sent_bytes - bytes;
+    assert_int_equal(member->stored, stored);
+    assert_in_range(member->node->events.log.count, 0, 1);
+    network_end(&network);
+    return bytes / 600;
+}
+
+/* Rules: P32.39, P32.40 */
+static void markers_cost_few_bytes_and_neither_memory_nor_snapshots(void **state) {
+    (void)state;
+    assert_in_range(bytes_a_second_at_rest(MINUTE) - bytes_a_second_at_rest(0), 5, 12);
+}
+
+/* Rules: P32.39 */
+static void events_do_not_wait_for_markers_that_a_member_missed(void **state) {
+    (void)state;
+    form(5, 12);
+    network_crash(&network, 4);
+    network.members[4].snapshot_size = 0;
+    network_run(&network, 5 * MINUTE);
+    network_start(&network, 4, "10.0.0.1");
+    network_run(&network, SELKIE_S(3));
+    assert_int_equal(selkie_node_send_event(network.members[0].node, "deploy", NULL, 0), 0);
+    network_run(&network, SELKIE_MS(200));
+    for (unsigned i = 0; i < network.count; i++) {
+        assert_int_equal(network.members[i].events, 1);
+    }
+    network_end(&network);
+}
+
+/* ---- What others can send ---- */
+
+static void send_payload(unsigned to, const void *payload, size_t size) {
+    envelope_send(network.members[(to + 1) % network.count].node, &network.members[to].address, payload, size);
+    network_run(&network, SELKIE_MS(10));
+}
+
+static void confirm(unsigned to, uint64_t id, size_t size) {
+    unsigned char payload[1 + 8] = {PAYLOAD_CONFIRMATION};
+    selkie_put_u64(&(struct selkie_writer){payload + 1, 8, false}, id);
+    send_payload(to, payload, size);
+}
+
+/* Rules: P32.36 */
+static void only_confirmations_of_the_latest_marker_count_and_not_too_many(void **state) {
+    (void)state;
+    form(3, 13);
+    unsigned sender = the_sender();
+    const struct propagation *propagation = &network.members[sender].node->propagation;
+    confirm(sender, propagation->latest.id + 1, 9);
+    confirm(sender, propagation->latest.id, 8);
+    assert_int_equal(propagation->delays.count, 2);
+    for (unsigned i = 0; i < 100; i++) {
+        confirm(sender, propagation->latest.id, 9);
+    }
+    assert_int_equal(learned_in(0, 1), DELAYS_MAX);
+    network_end(&network);
+}
+
+/* Members of earlier versions keep markers among their events. */
+/* Rules: P32.39 */
+static void a_marker_that_repair_brings_is_ignored(void **state) {
+    (void)state;
+    unsigned char payload[3 + 21] = {PAYLOAD_EVENTS, 21, 0};
+    form(3, 14);
+    const selkie_node *node = network.members[0].node;
+    uint64_t id = event_head_put(&(struct selkie_writer){payload + 3, 21, false}, EVENT_KIND_MARKER, 5,
+                                 &network.members[1].address);
+    send_payload(0, payload, sizeof payload);
+    assert_int_equal(node->events.log.count, 1);
+    assert_int_not_equal(node->propagation.latest.id, id);
+    network_end(&network);
+}
+
+static unsigned wants;
+
+static bool count_wants(struct network *where, struct datagram *datagram) {
+    (void)where;
+    wants += datagram->bytes[SELKIE_CLUSTER_PREFIX] == PAYLOAD_WANT;
+    return true;
+}
+
+/* They name it each second. */
+static void a_member_does_not_ask_earlier_ones_for_the_latest_marker(void **state) {
+    (void)state;
+    unsigned char known[2 + 3 * 8 + 2] = {PAYLOAD_KNOWN}; /* clock, base and salt are 0 */
+    form(3, 16);
+    network.on_datagram = count_wants;
+    uint16_t hash = (uint16_t)(network.members[0].node->propagation.latest.id * UINT64_C(0x9e3779b97f4a7c15) >> 48);
+    for (unsigned other = 0; other <= 1; other++) {
+        selkie_put_u16(&(struct selkie_writer){known + sizeof known - 2, 2, false}, (uint16_t)(hash + other));
+        send_payload(0, known, sizeof known);
+        assert_int_equal(wants, other);
+    }
+    network_end(&network);
+}
+
+/* Later versions understand these bytes, too. */
+/* Rules: P32.36 */
+static void a_marker_of_this_version_is_understood(void **state) {
+    (void)state;
+    static const unsigned char marker[] = {4,    1,   0, 0,    0,    0,    0, 0, 0,          /* kind and time */
+                                           10,   0,   0, 2,    0x1f, 0x0a, 0, 0, 0, 0, 0, 9, /* sender and date */
+                                           2,    7,   0, 0x2c, 1,                            /* 7 and 300 ms */
+                                           0xff, 0xff};                                      /* of a later version */
+    network_begin(&network, 2, 19);
+    start_all();
+    assert_int_equal(selkie_add_broadcast(network.members[1].node->engine, marker, sizeof marker, 0), 1);
+    network_run(&network, SELKIE_S(2));
+    assert_int_equal(delays_of(0), 2);
+    assert_int_equal(histogram_of(0).sum_us, SELKIE_MS(307));
+    network_end(&network);
+}
+
+static bool expect_member(struct network *where, struct datagram *datagram) {
+    assert_in_range(datagram->to.ip[15], 1, where->count);
+    return true;
+}
+
+/* Rules: P32.35, P32.37 */
+static void a_forged_marker_reaches_no_stranger_and_does_not_end_the_measuring(void **state) {
+    (void)state;
+    unsigned char bytes[EVENT_MAX];
+    struct selkie_inet stranger = network_address("10.0.0.99:7946");
+    form(3, 15);
+    memset(bytes, 0xff, sizeof bytes); /* 255 delays of a minute */
+    selkie_inet_set_generation(&stranger, CODEC_GENERATION_MAX);
+    event_head_put(&(struct selkie_writer){bytes, sizeof bytes, false}, EVENT_KIND_MARKER, 1, &stranger);
+    network.on_datagram = expect_member;
+    assert_int_equal(selkie_add_broadcast(network.members[1].node->engine, bytes, 600, 0), 1);
+    network_run(&network, 4 * MINUTE);
+    assert_int_equal(histogram_of(0).counts[SELKIE_PROPAGATION_BUCKETS - 1], DELAYS_MAX);
+    assert_int_equal(learned_in(0, 2), 2 * 2);
+    network_end(&network);
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(all_members_have_the_same_delays_and_no_program_gets_an_event),
+        cmocka_unit_test(a_delay_is_the_way_there_and_back),
+        cmocka_unit_test(a_few_of_many_members_tell_how_long_real_events_take),
+        cmocka_unit_test(a_member_that_is_paused_shows_as_slow),
+        cmocka_unit_test(prometheus_gets_a_histogram),
+        cmocka_unit_test(only_nodes_that_are_told_to_measure_send_markers),
+        cmocka_unit_test(another_member_takes_over_whatever_its_clock_says),
+        cmocka_unit_test(members_that_only_take_part_follow_a_sender_whose_clock_is_behind),
+        cmocka_unit_test(a_member_that_misses_one_marker_does_not_take_over),
+        cmocka_unit_test(each_part_of_a_partition_measures_and_afterwards_one_sender_remains),
+        cmocka_unit_test(of_members_that_send_at_once_one_remains),
+        cmocka_unit_test(the_period_is_checked),
+        cmocka_unit_test(markers_cost_few_bytes_and_neither_memory_nor_snapshots),
+        cmocka_unit_test(events_do_not_wait_for_markers_that_a_member_missed),
+        cmocka_unit_test(only_confirmations_of_the_latest_marker_count_and_not_too_many),
+        cmocka_unit_test(a_marker_that_repair_brings_is_ignored),
+        cmocka_unit_test(a_member_does_not_ask_earlier_ones_for_the_latest_marker),
+        cmocka_unit_test(a_marker_of_this_version_is_understood),
+        cmocka_unit_test(a_forged_marker_reaches_no_stranger_and_does_not_end_the_measuring),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

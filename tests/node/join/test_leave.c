@@ -1,0 +1,242 @@
+/* Leaving: the others know it, and report that the member left. */
+#include "common/network.h"
+
+#include "node/core/codec.h"
+#include "node/core/state.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+static struct network network;
+
+static void form(unsigned count, uint64_t seed) {
+    network_begin(&network, count, seed);
+    network_start_all(&network, "10.0.0.1");
+    assert_true(network_until_agreed(&network, SELKIE_S(5)) <= SELKIE_S(5));
+}
+
+static void end_when_left(unsigned member) {
+    assert_true(network.members[member].left);
+    network_crash(&network, member);
+}
+
+static void others_know_when_leaving_is_done(void **state) {
+    (void)state;
+    form(10, 1);
+    uint64_t begin = network.now;
+    assert_int_equal(selkie_node_leave(network.members[3].node, SELKIE_S(5)), 0);
+    assert_int_equal(selkie_node_leave(network.members[3].node, SELKIE_S(5)), SELKIE_NODE_E_LEAVING);
+    assert_int_equal(selkie_node_join(network.members[3].node, "10.0.0.1"), SELKIE_NODE_E_LEAVING);
+    while (!network.members[3].left) {
+        network_run(&network, SELKIE_MS(1));
+    }
+    assert_true(network.members[3].heard);
+    assert_true(network.now - begin < SELKIE_S(1));
+    end_when_left(3);
+    network_run(&network, SELKIE_S(1));
+    for (unsigned i = 0; i < 10; i++) {
+        if (i != 3) {
+            assert_int_equal(network_status(&network, i, 3), SELKIE_MEMBER_LEFT);
+        }
+    }
+    assert_int_equal(network.members[0].changes[SELKIE_NODE_LEFT], 1);
+    assert_int_equal(network.members[0].changes[SELKIE_NODE_FAILED], 0);
+    network_end(&network);
+}
+
+static bool is_not_for_member_1(struct network *net, struct datagram *datagram) {
+    return !selkie_inet_same_address(&datagram->to, &net->members[1].address);
+}
+
+/* While nothing reaches the node, its engine sends the farewell as often as it does at all. */
+static void a_node_learns_who_knows_also_after_its_last_farewell(void **state) {
+    (void)state;
+    form(3, 7);
+    network.on_datagram = is_not_for_member_1;
+    assert_int_equal(selkie_node_leave(network.members[1].node, SELKIE_S(10)), 0);
+    while (selkie_farewell_pending(network.members[1].node->engine)) {
+        network_run(&network, SELKIE_MS(10));
+    }
+    network_run(&network, SELKIE_MS(50));
+    assert_false(network.members[1].left);
+    network.on_datagram = NULL;
+    network_run(&network, SELKIE_S(1));
+    assert_true(network.members[1].left && network.members[1].heard);
+    network_end(&network);
+}
+
+static void end_when_it_left(struct member *member, enum selkie_node_change change) {
+    (void)change;
+    if (member->left) {
+        assert_true(member->heard);
+        selkie_node_free(member->node);
+        member->node = NULL;
+    }
+}
+
+/* The first `leaving` members leave at once, and each ends as soon as it may. How long that took. */
+static uint64_t leave_together(unsigned count, unsigned leaving, uint64_t seed) {
+    form(count, seed);
+    network_run(&network, SELKIE_S(2));
+    network.on_change = end_when_it_left;
+    uint64_t begin = network.now;
+    for (unsigned i = 0; i < leaving; i++) {
+        assert_int_equal(selkie_node_leave(network.members[i].node, SELKIE_S(10)), 0);
+    }
+    for (unsigned i = 0; i < leaving; i++) {
+        while (network.members[i].node != NULL) {
+            network_run(&network, SELKIE_MS(10));
+        }
+    }
+    return network.now - begin;
+}
+
+static void most_of_a_cluster_leaves_at_once(void **state) {
+    (void)state;
+    assert_true(leave_together(80, 68, 2) < SELKIE_S(2));
+    network_run(&network, SELKIE_S(60));
+    for (unsigned i = 68; i < 80; i++) {
+        assert_int_equal(network.members[i].changes[SELKIE_NODE_LEFT], 68);
+        assert_int_equal(network.members[i].changes[SELKIE_NODE_FAILED], 0);
+    }
+    network_end(&network);
+}
+
+static void a_whole_cluster_leaves_at_once(void **state) {
+    (void)state;
+    for (unsigned count = 2; count <= 32; count *= 2) {
+        assert_true(leave_together(count, count, 5) < SELKIE_S(5));
+        network_end(&network);
+    }
+}
+
+static void a_node_that_no_other_hears_leaves_in_time(void **state) {
+    (void)state;
+    form(3, 3);
+    network.loss_percent = 100;
+    assert_int_equal(selkie_node_leave(network.members[1].node, SELKIE_S(2)), 0);
+    network_run(&network, SELKIE_S(2) - 1);
+    assert_false(network.members[1].left);
+    network_run(&network, 1);
+    assert_true(network.members[1].left);
+    assert_false(network.members[1].heard);
+    network_end(&network);
+}
+
+static void a_node_without_a_time_limit_goes_on_until_it_is_heard(void **state) {
+    (void)state;
+    for (unsigned below = 0; below < 2; below++) {
+        form(3, 3);
+        network.loss_percent = 100;
+        assert_int_equal(selkie_node_leave(network.members[1].node, UINT64_MAX - below), 0);
+        network_run(&network, SELKIE_S(60));
+        assert_false(network.members[1].left);
+        network.loss_percent = 0;
+        network_run(&network, SELKIE_S(5));
+        assert_true(network.members[1].left && network.members[1].heard);
+        network_end(&network);
+    }
+}
+
+/* Without a higher generation it cannot come back, so it says so. */
+static void a_node_that_was_evicted_reports_it(void **state) {
+    (void)state;
+    network_begin(&network, 2, 6);
+    selkie_inet_set_generation(&network.members[1].address, CODEC_GENERATION_MAX - 1000);
+    network_start_all(&network, "10.0.0.1");
+    assert_true(network_until_agreed(&network, SELKIE_S(5)) <= SELKIE_S(5));
+    selkie *engine = network.members[0].node->engine;
+    assert_int_equal(selkie_evict(engine, &network.members[1].address), 0);
+    network_run(&network, SELKIE_S(10));
+    assert_int_equal(network_status(&network, 1, 1), SELKIE_MEMBER_FAILED);
+    assert_int_equal(network_logged(&network, 1, "the others hold this node for failed"), 1);
+    network_end(&network);
+}
+
+static void a_lone_node_leaves_at_once(void **state) {
+    (void)state;
+    network_begin(&network, 1, 4);
+    network_start(&network, 0, "");
+    assert_int_equal(selkie_node_leave(network.members[0].node, SELKIE_S(2)), 0);
+    assert_true(network.members[0].left && network.members[0].heard);
+    network_end(&network);
+}
+
+/* ---- Other members ---- */
+
+static int force(unsigned member, unsigned other) {
+    return selkie_node_force_leave(network.members[member].node, &network.members[other].address);
+}
+
+static bool all_see(unsigned other, int status) {
+    for (unsigned i = 0; i < network.count; i++) {
+        if (i != other && network_status(&network, i, other) != status) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static void a_failed_member_can_be_declared_left(void **state) {
+    (void)state;
+    for (uint64_t seed = 0; seed < 50; seed++) {
+        network_begin(&network, 10, seed);
+        network_start_all(&network, "10.0.0.1");
+        network_run(&network, SELKIE_S(5));
+        network_crash(&network, 4);
+        network_run(&network, SELKIE_S(60));
+        assert_true(all_see(4, SELKIE_MEMBER_FAILED));
+        assert_int_equal(force(7, 4), 0);
+        network_run(&network, SELKIE_S(2));
+        assert_true(all_see(4, SELKIE_MEMBER_LEFT));
+        network_start(&network, 4, "10.0.0.1"); /* it was repaired after all */
+        assert_true(network_until_agreed(&network, SELKIE_S(5)) <= SELKIE_S(5));
+        network_end(&network);
+    }
+}
+
+static void a_member_that_still_runs_comes_back(void **state) {
+    (void)state;
+    network_begin(&network, 10, 22);
+    network_start_all(&network, "10.0.0.1");
+    network_run(&network, SELKIE_S(5));
+    assert_int_equal(force(7, 4), 0);
+    assert_int_equal(network_status(&network, 7, 4), SELKIE_MEMBER_LEFT);
+    network_run(&network, SELKIE_S(10));
+    assert_true(all_see(4, SELKIE_MEMBER_ALIVE));
+    network_end(&network);
+}
+
+static void only_other_members_can_be_declared_left(void **state) {
+    (void)state;
+    network_begin(&network, 3, 23);
+    network_start(&network, 0, "");
+    network_start(&network, 1, "10.0.0.1");
+    network_run(&network, SELKIE_S(5));
+    assert_int_equal(force(0, 0), SELKIE_NODE_E_UNKNOWN_MEMBER);
+    assert_int_equal(force(0, 2), SELKIE_NODE_E_UNKNOWN_MEMBER);
+    assert_int_equal(selkie_node_leave(network.members[0].node, SELKIE_S(1)), 0);
+    assert_int_equal(force(0, 1), SELKIE_NODE_E_LEAVING);
+    network_end(&network);
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(others_know_when_leaving_is_done),
+        cmocka_unit_test(a_node_learns_who_knows_also_after_its_last_farewell),
+        cmocka_unit_test(most_of_a_cluster_leaves_at_once),
+        cmocka_unit_test(a_whole_cluster_leaves_at_once),
+        cmocka_unit_test(a_node_that_no_other_hears_leaves_in_time),
+        cmocka_unit_test(a_node_without_a_time_limit_goes_on_until_it_is_heard),
+        cmocka_unit_test(a_node_that_was_evicted_reports_it),
+        cmocka_unit_test(a_lone_node_leaves_at_once),
+        cmocka_unit_test(a_failed_member_can_be_declared_left),
+        cmocka_unit_test(a_member_that_still_runs_comes_back),
+        cmocka_unit_test(only_other_members_can_be_declared_left),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,459 @@
+/* Encryption: packets from members without the key are ignored, keys change while a cluster runs, and a repeated packet
+ * is ignored. */
+#include "common/network.h"
+
+#include "node/core/state.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+static struct network network;
+static unsigned char keys[3][SELKIE_KEY_SIZE];
+
+static void use_keys(unsigned first, unsigned count) {
+    network.options.keys = keys[first];
+    network.options.key_count = count;
+}
+
+static void begin(unsigned count, uint64_t seed) {
+    for (unsigned i = 0; i < 3; i++) {
+        memset(keys[i], (int)(i + 1), SELKIE_KEY_SIZE);
+    }
+    network_begin(&network, count, seed);
+    network.options.trusted_network = false;
+    use_keys(0, 1);
+}
+
+static selkie_node *node(unsigned member) {
+    return network.members[member].node;
+}
+
+static void must_agree(uint64_t within_us) {
+    assert_true(network_until_agreed(&network, within_us) <= within_us);
+}
+
+static void must_fail_nobody(void) {
+    for (unsigned i = 0; i < network.count; i++) {
+        assert_int_equal(network.members[i].changes[SELKIE_NODE_FAILED], 0);
+    }
+}
+
+static void nodes_with_a_key_join_a_seed(void **state) {
+    (void)state;
+    begin(50, 1);
+    network_start_all(&network, "10.0.0.1");
+    uint64_t took_us = network_until_agreed(&network, SELKIE_S(20));
+    print_message("50 nodes with a key join one seed at once: %u ms\n", (unsigned)(took_us / 1000));
+    assert_true(took_us <= SELKIE_S(2));
+    network_run(&network, SELKIE_S(60));
+    must_fail_nobody();
+    network_end(&network);
+}
+
+static void a_bad_network_makes_no_member_fail(void **state) {
+    (void)state;
+    begin(20, 2);
+    network.loss_percent = 10;
+    network_start_all(&network, "10.0.0.1");
+    must_agree(SELKIE_S(10));
+    network_run(&network, SELKIE_S(300));
+    must_fail_nobody();
+    network_end(&network);
+}
+
+/* Member 2 does not have the key. */
+static void must_stay_alone(const char *reason) {
+    network_run(&network, SELKIE_S(30));
+    assert_int_equal(network_status(&network, 0, 2), -1);
+    assert_int_equal(network_status(&network, 2, 0), -1);
+    assert_int_not_equal(network_logged(&network, 0, reason), 0);
+    network_crash(&network, 2);
+}
+
+/* Rules: P31.5, P31.6 */
+static void packets_without_the_key_are_ignored(void **state) {
+    (void)state;
+    begin(3, 3);
+    network_start(&network, 0, "10.0.0.3");
+    network_start(&network, 1, "10.0.0.1");
+    use_keys(1, 1);
+    network_start(&network, 2, "10.0.0.1");
+    must_stay_alone("none of the keys decrypts, from 10.0.0.3:7946");
+    use_keys(0, 1);
+    network.options.cluster = "another";
+    network_start(&network, 2, "10.0.0.1");
+    must_stay_alone("none of the keys decrypts, from 10.0.0.3:7946");
+    network.options.cluster = NULL;
+    network.options.trusted_network = true;
+    use_keys(0, 0);
+    network_start(&network, 2, "10.0.0.1");
+    must_stay_alone("not encrypted, from 10.0.0.3:7946");
+    assert_int_equal(network_status(&network, 0, 1), SELKIE_MEMBER_ALIVE);
+    network_end(&network);
+}
+
+/* ---- Changing keys ---- */
+
+static void for_all(int (*change)(selkie_node *node, const unsigned char *key), unsigned key) {
+    for (unsigned i = 0; i < network.count; i++) {
+        assert_int_equal(change(node(i), keys[key]), 0);
+        network_run(&network, SELKIE_S(1)); /* one after the other */
+    }
+}
+
+/* Rules: P31.13 */
+static void the_key_changes_while_a_cluster_runs(void **state) {
+    (void)state;
+    begin(6, 4);
+    network_start_all(&network, "10.0.0.1");
+    must_agree(SELKIE_S(2));
+    for_all(selkie_node_add_key, 1);
+    for_all(selkie_node_use_key, 1);
+    for_all(selkie_node_remove_key, 0);
+    network_run(&network, SELKIE_S(60));
+    must_agree(0);
+    must_fail_nobody();
+    network_end(&network);
+}
+
+/* Somebody else has the old one, so no member accepts it any longer than it must: docs/security.md. */
+static void a_stolen_key_is_replaced_at_one_member_after_the_other(void **state) {
+    (void)state;
+    uint64_t longest_us = 0;
+    for (uint64_t seed = 0; seed < 4; seed++) {
+        begin(20, seed);
+        network_start_all(&network, "10.0.0.1,10.0.0.2,10.0.0.3");
+        must_agree(SELKIE_S(5));
+        for (unsigned i = 0; i < 20; i++) {
+            network_run(&network, SELKIE_S(3));
+            assert_int_equal(selkie_node_add_key(node(i), keys[1]), 0);
+            assert_int_equal(selkie_node_use_key(node(i), keys[1]), 0);
+            assert_int_equal(selkie_node_remove_key(node(i), keys[0]), 0);
+        }
+        uint64_t took_us = network_until_agreed(&network, SELKIE_S(60));
+        longest_us = took_us > longest_us ? took_us : longest_us;
+        network_end(&network);
+    }
+    print_message("20 members agree %u ms after the last one got the new key\n", (unsigned)(longest_us / 1000));
+    assert_true(longest_us <= SELKIE_S(30));
+}
+
+/* The first key encrypts, and the others decrypt. */
+/* Rules: P31.10 */
+static void nodes_start_with_several_keys(void **state) {
+    (void)state;
+    begin(2, 12);
+    memcpy(keys[2], keys[0], SELKIE_KEY_SIZE);
+    use_keys(0, 2);
+    network_start(&network, 0, "");
+    use_keys(1, 2);
+    network_start(&network, 1, "10.0.0.1");
+    must_agree(SELKIE_S(1));
+    network_end(&network);
+}
+
+/* The first half gets as far as it can without the others; what is left is done when they are back. */
+/* Rules: P31.13 */
+static void the_key_changes_during_a_partition(void **state) {
+    (void)state;
+    begin(6, 5);
+    network_start_all(&network, "10.0.0.1");
+    must_agree(SELKIE_S(2));
+    for_all(selkie_node_add_key, 1);
+    network.partition = 3;
+    for (unsigned i = 0; i < 3; i++) {
+        assert_int_equal(selkie_node_use_key(node(i), keys[1]), 0);
+    }
+    network_run(&network, SELKIE_S(120));
+    assert_int_equal(network_status(&network, 0, 5), SELKIE_MEMBER_FAILED);
+    network.partition = 0;
+    must_agree(SELKIE_S(15));
+    network_end(&network);
+}
+
+/* Rules: P31.10, P31.11 */
+static void keys_are_checked(void **state) {
+    (void)state;
+    begin(1, 6);
+    network_start(&network, 0, "");
+    assert_int_equal(selkie_node_use_key(node(0), keys[1]), SELKIE_NODE_E_UNKNOWN_KEY);
+    assert_int_equal(selkie_node_remove_key(node(0), keys[1]), SELKIE_NODE_E_UNKNOWN_KEY);
+    assert_int_equal(selkie_node_remove_key(node(0), keys[0]), SELKIE_NODE_E_KEY_IN_USE);
+    assert_int_equal(selkie_node_add_key(node(0), keys[0]), 0);
+    assert_int_equal(node(0)->keys.count, 1);
+    unsigned char more[SELKIE_KEY_SIZE] = {0};
+    for (more[0] = 1; more[0] < SELKIE_KEYS_MAX; more[0]++) {
+        assert_int_equal(selkie_node_add_key(node(0), more), 0);
+    }
+    assert_int_equal(selkie_node_add_key(node(0), more), SELKIE_NODE_E_TOO_MANY);
+    more[0]--;
+    assert_int_equal(selkie_node_use_key(node(0), more), 0); /* the last takes the place of the one that is removed */
+    assert_int_equal(selkie_node_remove_key(node(0), keys[0]), 0);
+    assert_int_equal(selkie_node_remove_key(node(0), more), SELKIE_NODE_E_KEY_IN_USE);
+    assert_int_equal(selkie_node_set_clear(node(0), SELKIE_CLEAR_SEND), SELKIE_NODE_E_INSECURE);
+    network_end(&network);
+}
+
+/* Rules: P31.6 */
+static void a_clear_cluster_becomes_encrypted(void **state) {
+    (void)state;
+    begin(5, 7);
+    use_keys(0, 0);
+    network.options.trusted_network = true;
+    network_start_all(&network, "10.0.0.1");
+    must_agree(SELKIE_S(2));
+    static const enum selkie_clear steps[] = {SELKIE_CLEAR_SEND, SELKIE_CLEAR_ACCEPT, SELKIE_CLEAR_REFUSE};
+    for (unsigned step = 0; step < 3; step++) {
+        for (unsigned i = 0; i < network.count; i++) {
+            assert_int_equal(selkie_node_set_clear(node(i), steps[step]), 0);
+            assert_int_equal(selkie_node_add_key(node(i), keys[0]), 0);
+            network_run(&network, SELKIE_S(5));
+        }
+    }
+    must_agree(0);
+    must_fail_nobody();
+    network_end(&network);
+}
+
+/* ---- Replays ---- */
+
+enum { RECORDED = 20000 };
+
+static struct datagram *record;
+static unsigned recorded;
+
+static bool keep(struct network *where, struct datagram *datagram) {
+    (void)where;
+    if (recorded < RECORDED) {
+        record[recorded++] = *datagram;
+    }
+    return true;
+}
+
+static uint64_t packets_taken(unsigned member) {
+    struct selkie_stats stats;
+    uint64_t sum = 0;
+    selkie_get_stats(selkie_node_engine(node(member)), &stats);
+#define SELKIE_X(name, text)                                                                                           \
+    sum += strstr(#name, "_received") != NULL && strstr(#name, "_bytes") == NULL ? stats.name : 0;
+    SELKIE_COUNTERS_OF_MESSAGES(SELKIE_X)
+#undef SELKIE_X
+    return sum;
+}
+
+/* Pass all that was recorded to everybody, and let no time pass in which they would talk. */
+static void replay(void) {
+    network.on_datagram = NULL;
+    for (unsigned i = 0; i < recorded; i++) {
+        for (unsigned member = 0; member < network.count; member++) {
+            if (node(member) != NULL) {
+                selkie_node_receive(node(member), &record[i].from, record[i].bytes, record[i].size);
+            }
+        }
+    }
+}
+
+/* Rules: P31.19, P31.28 */
+static void packets_count_once(void **state) {
+    (void)state;
+    record = calloc(RECORDED, sizeof *record);
+    recorded = 0;
+    begin(3, 8);
+    network.on_datagram = keep;
+    network_start_all(&network, "10.0.0.1");
+    network_run(&network, SELKIE_S(60));
+    uint64_t taken[3];
+    for (unsigned i = 0; i < 3; i++) {
+        taken[i] = packets_taken(i);
+    }
+    replay();
+    for (unsigned i = 0; i < 3; i++) {
+        assert_int_equal(packets_taken(i), taken[i]);
+    }
+    assert_int_not_equal(network_logged(&network, 0, "ignored a packet that came before"), 0);
+
+    /* One that restarted has forgotten what it received, and still takes nothing old. */
+    network_crash(&network, 1);
+    network_crash(&network, 2);
+    network_run(&network, SELKIE_S(60));
+    network_crash(&network, 0);
+    network_start(&network, 0, "");
+    replay();
+    network_run(&network, SELKIE_S(10));
+    assert_int_equal(packets_taken(0), 0);
+    assert_int_equal(selkie_member_count(selkie_node_engine(node(0))), 0);
+    network_end(&network);
+    free(record);
+}
+
+static bool double_each(struct network *where, struct datagram *datagram) {
+    where->on_datagram = NULL;
+    network_send(where, &datagram->from, &datagram->to, datagram->bytes, datagram->size);
+    where->on_datagram = double_each;
+    return true;
+}
+
+/* Rules: P31.26 */
+static void a_network_that_doubles_packets_draws_no_others(void **state) {
+    (void)state;
+    uint64_t greetings[2] = {0, 0};
+    begin(5, 14);
+    network_start_all(&network, "10.0.0.1");
+    network_run(&network, SELKIE_S(60));
+    network.on_datagram = double_each;
+    for (unsigned round = 0; round < 2; round++, network_run(&network, SELKIE_S(60))) {
+        for (unsigned i = 0; i < network.count; i++) {
+            greetings[round] += node(i)->stats.greetings_sent;
+        }
+    }
+    assert_int_equal(greetings[0], greetings[1]);
+    assert_int_not_equal(node(0)->stats.ignored_replayed, 0);
+    network_end(&network);
+}
+
+static uint64_t last_use(unsigned member, uint64_t session) {
+    const struct session *found = sessions_find(&node(member)->sessions, session);
+    assert_non_null(found);
+    return found->used_at;
+}
+
+/* Sessions that were not used for long are the first that a node forgets. */
+/* Rules: P31.19 */
+static void a_repeated_packet_does_not_keep_its_session(void **state) {
+    (void)state;
+    record = calloc(RECORDED, sizeof *record);
+    recorded = 0;
+    begin(2, 13);
+    network.on_datagram = keep;
+    network_start_all(&network, "10.0.0.1");
+    network_run(&network, SELKIE_S(20));
+    uint64_t session = node(1)->sent.session;
+    network_crash(&network, 1);
+    network_run(&network, SELKIE_S(20));
+    uint64_t used_at = last_use(0, session);
+    replay();
+    assert_int_equal(last_use(0, session), used_at);
+    network_end(&network);
+    free(record);
+}
+
+/* As after the snapshot of a virtual machine was restored: its packets look like old ones. The first member that sees one
+ * says so. */
+/* Rules: P31.26, P31.27 */
+static void a_node_whose_session_counter_was_set_back_does_not_fail(void **state) {
+    (void)state;
+    begin(5, 9);
+    network_start_all(&network, "10.0.0.1");
+    network_run(&network, SELKIE_S(3600));
+    must_agree(0);
+    uint64_t session = node(2)->sent.session;
+    node(2)->sent.counter = 1;
+    network_run(&network, SELKIE_S(2));
+    assert_int_not_equal(node(2)->sent.session, session);
+    network_run(&network, SELKIE_S(60));
+    must_agree(0);
+    must_fail_nobody();
+    network_end(&network);
+}
+
+/* ---- Formats ---- */
+
+static const char payload[] = "a payload";
+enum { SEALED_SIZE = sizeof payload + SEALED_OVERHEAD };
+
+/* For the receiver, or for everybody. */
+static void must_be_sealed_as(const unsigned char sample[SEALED_SIZE], const struct selkie_inet *receiver) {
+    const struct nonce nonce = {0x0102030405060708, 0x1112131415161718, 0x2122232425262728};
+    unsigned char datagram[SEALED_SIZE], opened[sizeof payload];
+    struct nonce read;
+    keys_seal(&node(0)->keys, datagram, &nonce, receiver, payload, sizeof payload);
+    assert_memory_equal(datagram, sample, SEALED_SIZE);
+    assert_true(keys_open(&node(0)->keys, sample, SEALED_SIZE, &network.members[0].address, &read, opened));
+    assert_memory_equal(&read, &nonce, sizeof nonce);
+    assert_memory_equal(opened, payload, sizeof payload);
+    assert_int_equal(keys_open(&node(0)->keys, sample, SEALED_SIZE, &network.members[1].address, &read, opened),
+                     receiver == NULL);
+    for (unsigned i = 0; i < 8 * SEALED_SIZE; i++) { /* each bit is authenticated */
+        datagram[i / 8] ^= (unsigned char)(1u << i % 8);
+        assert_false(keys_open(&node(0)->keys, datagram, SEALED_SIZE, &network.members[0].address, &read, opened));
+        datagram[i / 8] ^= (unsigned char)(1u << i % 8);
+    }
+}
+
+/* Rules: P31.2, P31.3 */
+static void sealed_datagrams_stay_as_they_are(void **state) {
+    (void)state;
+    static const unsigned char for_all[SEALED_SIZE] = {
+        0x01, 0xc2, 0x08, 0x07, 0x06, 0x05, 0x04, 0x03, 0x02, 0x01, 0x18, 0x17, 0x16, 0x15, 0x14, 0x13, 0x12, 0x11,
+        0x28, 0x27, 0x26, 0x25, 0x24, 0x23, 0x22, 0x21, 0x48, 0xc3, 0xe7, 0xf2, 0xa6, 0xbf, 0x58, 0xb7, 0x30, 0x56,
+        0xa4, 0xf6, 0xa0, 0xbd, 0x26, 0xdc, 0x2d, 0x10, 0x50, 0xce, 0x98, 0xe4, 0x2e, 0x24, 0x59, 0x45};
+    static const unsigned char for_one[SEALED_SIZE] = {
+        0x02, 0xc2, 0x08, 0x07, 0x06, 0x05, 0x04, 0x03, 0x02, 0x01, 0x18, 0x17, 0x16, 0x15, 0x14, 0x13, 0x12, 0x11,
+        0x28, 0x27, 0x26, 0x25, 0x24, 0x23, 0x22, 0x21, 0x48, 0xc3, 0xe7, 0xf2, 0xa6, 0xbf, 0x58, 0xb7, 0x30, 0x56,
+        0x2d, 0x72, 0x68, 0xdb, 0xeb, 0x6a, 0xe7, 0x55, 0x87, 0xfd, 0x3c, 0xbd, 0x75, 0x72, 0x82, 0x1e};
+    begin(2, 10);
+    network.options.cluster = "blue";
+    network_start(&network, 0, "");
+    must_be_sealed_as(for_all, NULL);
+    must_be_sealed_as(for_one, &network.members[0].address);
+    network_end(&network);
+}
+
+static struct datagram answered;
+
+static bool keep_answer(struct network *where, struct datagram *datagram) {
+    (void)where;
+    answered = *datagram;
+    return false;
+}
+
+/* A challenge that names a packet gets an answer with the payload of that packet, once. */
+/* Rules: P31.17 */
+static void a_challenge_is_answered_in_the_stored_format(void **state) {
+    (void)state;
+    static const unsigned char challenge[26] = {34, 1, 1, 2, 3, 4, 5, 6, 7, 8, 0, 0, 0, 0, 0, 0, 0, 0, 1};
+    unsigned char datagram[sizeof challenge + SEALED_OVERHEAD], answer[100];
+    begin(2, 11);
+    network.on_datagram = keep_answer;
+    network_start(&network, 0, "10.0.0.2"); /* asks who is there, in its first packet */
+    for (unsigned i = 0; i < 2; i++) {
+        struct nonce nonce = {.session = 5, .counter = i + 1}, read;
+        keys_seal(&node(0)->keys, datagram, &nonce, NULL, challenge, sizeof challenge);
+        selkie_node_receive(node(0), &network.members[1].address, datagram, sizeof datagram);
+        assert_true(keys_open(&node(0)->keys, answered.bytes, answered.size, NULL, &read, answer));
+        assert_int_equal(answer[0], 34);
+        assert_int_equal(answer[1], 7); /* an answer, a challenge, and its payloads name their receiver */
+        assert_memory_equal(answer + 10, challenge + 2, 8);
+        assert_int_equal(answer[18], i == 0 ? 1 : 0);
+        assert_int_equal(answered.size - SEALED_OVERHEAD, i == 0 ? 26 + 34 : 26);
+        assert_true(i == 1 || answer[26] == 32);
+    }
+    network_end(&network);
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(nodes_with_a_key_join_a_seed),
+        cmocka_unit_test(a_bad_network_makes_no_member_fail),
+        cmocka_unit_test(packets_without_the_key_are_ignored),
+        cmocka_unit_test(the_key_changes_while_a_cluster_runs),
+        cmocka_unit_test(a_stolen_key_is_replaced_at_one_member_after_the_other),
+        cmocka_unit_test(nodes_start_with_several_keys),
+        cmocka_unit_test(the_key_changes_during_a_partition),
+        cmocka_unit_test(keys_are_checked),
+        cmocka_unit_test(a_clear_cluster_becomes_encrypted),
+        cmocka_unit_test(packets_count_once),
+        cmocka_unit_test(a_network_that_doubles_packets_draws_no_others),
+        cmocka_unit_test(a_repeated_packet_does_not_keep_its_session),
+        cmocka_unit_test(a_node_whose_session_counter_was_set_back_does_not_fail),
+        cmocka_unit_test(sealed_datagrams_stay_as_they_are),
+        cmocka_unit_test(a_challenge_is_answered_in_the_stored_format),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

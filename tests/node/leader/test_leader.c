@@ -1,0 +1,372 @@
+/* Leader election in whole clusters: who leads, when that changes, and in which term. */
+#include "node/election.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#define FAR_TERM UINT64_C(4000000000000000)
+
+static void assert_stays(unsigned leader, uint64_t duration_us) {
+    const struct election_record before = elected;
+    network_run(&cluster, duration_us);
+    assert_int_equal(election_agreed(0, cluster.count), leader);
+    assert_memory_equal(elected.told, before.told, sizeof before.told);
+}
+
+static void leave(unsigned member) {
+    assert_int_equal(selkie_node_leave(election_node(member), SELKIE_S(1)), 0);
+    network_run(&cluster, SELKIE_MS(50));
+    network_crash(&cluster, member);
+}
+
+/* Rules: P36.2, P36.16 */
+static void the_first_in_the_order_leads(void **state) {
+    (void)state;
+    for (uint32_t quorum = 0; quorum <= 3; quorum += 3) {
+        struct selkie_inet order[2];
+        unsigned leader = election_settle(5, quorum, 1);
+        assert_int_equal(selkie_node_owners(election_node(0), "leader", 6, NULL, order, 2), 2);
+        assert_true(selkie_inet_same_address(&order[0], &cluster.members[leader].address));
+        assert_stays(leader, SELKIE_S(60));
+        leave(leader);
+        leader = election_wait(0, 5, SELKIE_S(1));
+        assert_true(selkie_inet_same_address(&order[1], &cluster.members[leader].address));
+        assert_int_equal(elected.terms, 2);
+        network_end(&cluster);
+    }
+}
+
+/* Rules: P36.16 */
+static void a_member_that_is_alone_waits_for_its_seeds(void **state) {
+    (void)state;
+    election_form(1, 0, 1);
+    network_run(&cluster, SELKIE_S(15));
+    assert_false(election_leads(0));
+    (void)election_wait(0, 1, SELKIE_S(1));
+    network_end(&cluster);
+}
+
+static void many_voters_elect_a_leader(void **state) {
+    (void)state;
+    assert_stays(election_settle(ELECTION_MEMBERS_MAX, ELECTION_MEMBERS_MAX, 1), SELKIE_S(10));
+    network_end(&cluster);
+}
+
+static void the_next_member_leads_after_a_crash(void **state) {
+    (void)state;
+    unsigned leader = election_settle(5, 3, 2);
+    network_crash(&cluster, leader);
+    assert_true(network_until_agreed(&cluster, SELKIE_S(60)) <= SELKIE_S(60));
+    (void)election_wait(0, 5, SELKIE_S(1));
+    assert_int_equal(elected.terms, 2);
+    network_end(&cluster);
+}
+
+/* Rules: P36.1 */
+static void changes_of_tags_and_services_leave_the_leader_alone(void **state) {
+    (void)state;
+    unsigned leader = election_settle(3, 2, 3);
+    const struct election_record before = elected;
+    selkie_node *node = election_node(leader);
+    assert_int_equal(selkie_node_set_tag(node, "zone", "a"), 0);
+    network_run(&cluster, SELKIE_S(1));
+    assert_int_equal(selkie_node_set_service(node, "web", 80, true), 0);
+    network_run(&cluster, SELKIE_S(1));
+    assert_int_equal(selkie_node_drain_service(node, "web", true), 0);
+    network_run(&cluster, SELKIE_S(1));
+    assert_memory_equal(elected.told, before.told, sizeof before.told);
+    network_end(&cluster);
+}
+
+/* Rules: P36.1 */
+static void tags_cannot_displace_the_term(void **state) {
+    (void)state;
+    static const char expected[] = "\1\0\0\x7b\0"; /* no name, no tags, the flags, no services */
+    char value[SELKIE_DATA_MAX] = "";
+    size_t size;
+    unsigned leader = election_settle(3, 2, 4);
+    const selkie *engine = selkie_node_engine(election_node(leader));
+    const unsigned char *data = selkie_member_data(engine, selkie_identity(engine), &size);
+    struct datagram term = {.size = 8};
+    assert_int_equal(size, sizeof expected - 1 + 8);
+    assert_memory_equal(data, expected, sizeof expected - 1);
+    memcpy(term.bytes, data + sizeof expected - 1, 8);
+    assert_int_equal(election_number_at(&term, 0), election_term_at(leader));
+    memset(value, 'x', SELKIE_DATA_MAX - size - strlen("k="));
+    assert_int_equal(selkie_node_set_tag(election_node(leader), "k", value), SELKIE_NODE_E_TOO_LARGE);
+    assert_int_equal(selkie_node_set_tag(election_node(leader), "k", value + 1), 0);
+    assert_stays(leader, SELKIE_S(5));
+    network_end(&cluster);
+}
+
+static void only_the_side_with_the_quorum_has_a_leader(void **state) {
+    (void)state;
+    for (uint64_t seed = 1; seed <= 5; seed++) {
+        (void)election_settle(5, 3, seed);
+        cluster.partition = 2 + seed % 2;
+        unsigned first = seed % 2 ? 0 : 2, minority = seed % 2 ? 3 : 0;
+        network_run(&cluster, SELKIE_S(30));
+        int leader = election_agreed(first, first + 3);
+        assert_in_range(leader, first, first + 2);
+        assert_int_equal(election_leader_at(minority), NOBODY);
+        assert_int_equal(election_leader_at(minority + 1), NOBODY);
+        cluster.partition = 0;
+        network_run(&cluster, SELKIE_S(30));
+        assert_int_equal(election_agreed(0, 5), leader);
+        network_end(&cluster);
+    }
+}
+
+/* Rules: P36.22 */
+static void a_leader_that_lost_its_quorum_steps_down(void **state) {
+    (void)state;
+    (void)election_settle(3, 3, 5);
+    cluster.partition = 2;
+    network_run(&cluster, SELKIE_S(30));
+    for (unsigned i = 0; i < 3; i++) {
+        assert_int_equal(election_leader_at(i), NOBODY);
+    }
+    cluster.partition = 0;
+    (void)election_wait(0, 3, SELKIE_S(60));
+    network_end(&cluster);
+}
+
+/* When it returns, it knows the members before it knows which of them leads. */
+/* Rules: P36.10, P36.17 */
+static void a_member_that_was_cut_off_leaves_the_leader_alone(void **state) {
+    (void)state;
+    for (uint64_t seed = 1; seed <= 10; seed++) {
+        unsigned leader = election_settle(20, 11, seed);
+        assert_int_not_equal(leader, 19);
+        cluster.partition = 19;
+        network_run(&cluster, SELKIE_S(60));
+        cluster.partition = 0;
+        network_run(&cluster, SELKIE_S(10));
+        assert_int_equal(election_agreed(0, 20), leader);
+        assert_int_equal(elected.terms, 1);
+        network_end(&cluster);
+    }
+}
+
+static void the_leader_stays_while_the_others_restart_in_turn(void **state) {
+    (void)state;
+    unsigned leader = election_settle(3, 2, 6);
+    for (unsigned i = 1; i <= 4; i++) {
+        unsigned follower = (leader + 1 + i % 2) % 3;
+        network_crash(&cluster, follower);
+        election_start(follower);
+        network_run(&cluster, SELKIE_S(4));
+    }
+    assert_int_equal(election_agreed(0, 3), leader);
+    assert_int_equal(elected.terms, 1);
+    network_end(&cluster);
+}
+
+/* Rules: P36.23 */
+static void a_leader_steps_down_when_it_moves_or_drops_its_quorum(void **state) {
+    (void)state;
+    unsigned leader = election_settle(3, 2, 7);
+    assert_int_equal(selkie_node_set_can_lead(election_node(leader), true, 3), 0);
+    assert_stays(leader, SELKIE_S(5));
+    cluster.members[leader].address = network_address("10.0.0.9:7946");
+    assert_int_equal(selkie_node_move(election_node(leader), &cluster.members[leader].address), 0);
+    assert_false(election_leads(leader));
+    leader = election_wait(0, 3, SELKIE_S(6));
+    assert_int_equal(selkie_node_set_can_lead(election_node(leader), true, 0), 0);
+    assert_false(election_leads(leader));
+    network_end(&cluster);
+}
+
+/* Rules: P36.23 */
+static void a_leader_without_votes_steps_down_when_it_gets_a_quorum(void **state) {
+    (void)state;
+    unsigned leader = election_settle(3, 0, 8);
+    assert_int_equal(selkie_node_set_can_lead(election_node(leader), true, 2), 0);
+    assert_false(election_leads(leader));
+    network_end(&cluster);
+}
+
+/* Rules: P36.23, P36.25 */
+static void without_a_quorum_each_side_has_a_leader(void **state) {
+    (void)state;
+    (void)election_settle(4, 0, 9);
+    cluster.partition = 2;
+    network_run(&cluster, SELKIE_S(30));
+    assert_in_range(election_agreed(0, 2), 0, 1);
+    assert_in_range(election_agreed(2, 4), 2, 3);
+    cluster.partition = 0;
+    assert_true(network_until_agreed(&cluster, SELKIE_S(60)) <= SELKIE_S(60));
+    unsigned leader = election_wait(0, 4, SELKIE_S(2));
+    assert_int_equal(election_term_at(leader), elected.highest_term);
+    assert_int_equal(elected.terms, 2);
+    network_end(&cluster);
+}
+
+/* Rules: P36.25 */
+static void without_a_quorum_a_long_pause_ends_the_term(void **state) {
+    (void)state;
+    unsigned leader = election_settle(3, 0, 10);
+    cluster.members[leader].paused_until = cluster.now + SELKIE_S(2);
+    assert_stays(leader, SELKIE_S(10));
+    cluster.members[leader].paused_until = cluster.now + SELKIE_S(30);
+    network_run(&cluster, SELKIE_S(30) - 1);
+    selkie_node_wake(election_node(leader));
+    assert_false(election_leads(leader));
+    network_end(&cluster);
+}
+
+/* ---- Terms ---- */
+
+static bool isolate_the_first_leader(struct network *network, struct datagram *datagram) {
+    const struct selkie_inet *leader = &network->alias_for;
+    return !selkie_inet_same_address(&datagram->from, leader) && !selkie_inet_same_address(&datagram->to, leader);
+}
+
+/* Another member leads and leaves while the first leader is paused or cut off. */
+/* Rules: P36.14 */
+static void a_leader_that_returns_does_not_keep_its_old_term(void **state) {
+    (void)state;
+    for (unsigned run = 0; run < 4; run++) {
+        unsigned first = election_settle(5, run % 2 ? 3 : 0, 11 + run), second = first;
+        cluster.members[first].paused_until = run < 2 ? cluster.now + SELKIE_S(20) : 0;
+        cluster.alias_for = cluster.members[first].address;
+        cluster.on_datagram = isolate_the_first_leader;
+        network_run(&cluster, SELKIE_S(15));
+        for (unsigned i = 0; i < 5; i++) {
+            second = i != first && election_leads(i) ? i : second;
+        }
+        assert_int_not_equal(second, first);
+        for (unsigned i = 0; i < 5 && elected.quorum == 0; i++) {
+            assert_int_equal(selkie_node_set_can_lead(election_node(i), i == first, 0), 0);
+        }
+        leave(second);
+        cluster.on_datagram = NULL;
+        network_run(&cluster, SELKIE_S(30));
+        assert_int_equal(election_term_at(election_wait(0, 5, 0)), elected.highest_term);
+        assert_true(elected.terms >= 3);
+        network_end(&cluster);
+    }
+}
+
+static void restart_all(bool keeps_snapshots, uint64_t wall_clock_ms) {
+    for (unsigned i = 0; i < cluster.count; i++) {
+        network_crash(&cluster, i);
+    }
+    for (unsigned i = 0; i < cluster.count; i++) {
+        cluster.members[i].snapshot_size = keeps_snapshots ? cluster.members[i].snapshot_size : 0;
+        selkie_inet_set_generation(&cluster.members[i].address, wall_clock_ms);
+        election_start(i);
+    }
+}
+
+/* Rules: P36.11, P36.12, P36.13 */
+static void terms_rise_with_snapshots_or_with_right_clocks(void **state) {
+    (void)state;
+    for (uint32_t quorum = 0; quorum <= 2; quorum += 2) {
+        unsigned leader = election_settle(3, quorum, 15);
+        uint64_t start_ms = selkie_inet_generation(&cluster.members[0].address), term = election_term_at(leader);
+        restart_all(false, start_ms + 20000);
+        assert_true(election_term_at(election_wait(0, 3, SELKIE_S(10))) > term);
+        assert_int_equal(selkie_node_raise_term(election_node(0), FAR_TERM), 0); /* as by a clock that was once ahead */
+        network_run(&cluster, SELKIE_S(5));
+        term = election_term_at(election_wait(0, 3, 0));
+        restart_all(true, 1);
+        assert_true(election_term_at(election_wait(0, 3, SELKIE_S(10))) > term);
+        network_end(&cluster);
+    }
+}
+
+/* Rules: P36.14, P36.15 */
+static void any_member_can_raise_the_term(void **state) {
+    (void)state;
+    for (unsigned run = 0; run < 8; run++) {
+        unsigned member = run / 2;
+        election_form(4, run % 2 ? 2 : 0, 16 + run);
+        assert_int_equal(selkie_node_set_can_lead(election_node(3), false, 0), 0);
+        unsigned leader = election_wait(0, 4, SELKIE_S(10));
+        uint64_t term = election_term_at(leader);
+        assert_int_equal(selkie_node_raise_term(election_node(member), term - 1), 0);
+        assert_stays(leader, SELKIE_S(5));
+        assert_int_equal(selkie_node_raise_term(election_node(member), term), 0);
+        assert_true(election_term_at(election_wait(0, 4, SELKIE_S(2))) > term);
+        assert_int_equal(selkie_node_raise_term(election_node(member), SELKIE_NODE_RAISED_TERM_MAX + 1),
+                         SELKIE_NODE_E_INVALID);
+        assert_int_equal(selkie_node_raise_term(election_node(member), SELKIE_NODE_RAISED_TERM_MAX), 0);
+        assert_true(election_term_at(election_wait(0, 4, SELKIE_S(2))) > SELKIE_NODE_RAISED_TERM_MAX);
+        network_end(&cluster);
+    }
+}
+
+/* ---- Voters ---- */
+
+static void members_that_can_lead_are_counted(void **state) {
+    (void)state;
+    (void)election_settle(3, 0, 3);
+    for (unsigned expected = 3; expected > 0; expected--) {
+        for (unsigned i = 0; i < 3; i++) {
+            assert_int_equal(selkie_node_leader_candidates(election_node(i)), expected);
+        }
+        assert_int_equal(selkie_node_set_can_lead(election_node(expected - 1), false, 0), 0);
+        network_run(&cluster, SELKIE_S(2));
+    }
+    assert_int_equal(selkie_node_leader_candidates(election_node(0)), 0);
+    network_end(&cluster);
+}
+
+static unsigned warnings_within(uint64_t duration_us) {
+    struct selkie_node_stats before = {.struct_size = sizeof before}, after = before;
+    selkie_node_get_stats(election_node(0), &before);
+    network_run(&cluster, duration_us);
+    selkie_node_get_stats(election_node(0), &after);
+    return (unsigned)(after.quorum_warnings - before.quorum_warnings);
+}
+
+/* Rules: P36.26 */
+static void a_quorum_that_is_no_majority_is_reported(void **state) {
+    (void)state;
+    election_form(4, 2, 24);
+    network_crash(&cluster, 3);
+    assert_int_equal(warnings_within(SELKIE_S(60)), 0);
+    election_start(3);
+    assert_int_equal(warnings_within(SELKIE_S(20)), 1);
+    assert_int_equal(network_logged(&cluster, 0, "the quorum is 2 and there are 4 voters; set it to 3"), 1);
+    network_crash(&cluster, 3); /* or it is on the other side of a partition */
+    assert_int_equal(warnings_within(SELKIE_S(60)), 4);
+    assert_int_equal(selkie_node_leader_candidates(election_node(0)), 3);
+    assert_int_equal(selkie_node_leader_voters(election_node(0)), 4);
+    assert_int_equal(selkie_node_force_leave(election_node(1), &cluster.members[3].address), 0);
+    network_run(&cluster, SELKIE_S(1));
+    assert_int_equal(selkie_node_leader_voters(election_node(0)), 3);
+    assert_int_equal(warnings_within(SELKIE_S(60)), 0);
+    network_end(&cluster);
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_first_in_the_order_leads),
+        cmocka_unit_test(a_member_that_is_alone_waits_for_its_seeds),
+        cmocka_unit_test(many_voters_elect_a_leader),
+        cmocka_unit_test(the_next_member_leads_after_a_crash),
+        cmocka_unit_test(changes_of_tags_and_services_leave_the_leader_alone),
+        cmocka_unit_test(tags_cannot_displace_the_term),
+        cmocka_unit_test(only_the_side_with_the_quorum_has_a_leader),
+        cmocka_unit_test(a_leader_that_lost_its_quorum_steps_down),
+        cmocka_unit_test(a_member_that_was_cut_off_leaves_the_leader_alone),
+        cmocka_unit_test(the_leader_stays_while_the_others_restart_in_turn),
+        cmocka_unit_test(a_leader_steps_down_when_it_moves_or_drops_its_quorum),
+        cmocka_unit_test(a_leader_without_votes_steps_down_when_it_gets_a_quorum),
+        cmocka_unit_test(without_a_quorum_each_side_has_a_leader),
+        cmocka_unit_test(without_a_quorum_a_long_pause_ends_the_term),
+        cmocka_unit_test(a_leader_that_returns_does_not_keep_its_old_term),
+        cmocka_unit_test(terms_rise_with_snapshots_or_with_right_clocks),
+        cmocka_unit_test(any_member_can_raise_the_term),
+        cmocka_unit_test(members_that_can_lead_are_counted),
+        cmocka_unit_test(a_quorum_that_is_no_majority_is_reported),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

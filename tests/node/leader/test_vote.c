@@ -1,0 +1,299 @@
+/* The voter: one node, to which the test sends the requests of made-up campaigns. */
+#include "node/election.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "node/core/state.h"
+
+#define BINDS_US SELKIE_MS(3200)
+#define TERM UINT64_C(4000000000000000) /* above the wall clocks of the tests */
+
+enum { FIRST = 101, SECOND = 102, THIRD = 103 }; /* campaigns */
+enum outcome { SILENT, REFUSED, GRANTED };
+
+static struct datagram reply;
+static unsigned stored_before_reply;
+
+static bool keep_reply(struct network *network, struct datagram *datagram) {
+    if (datagram->bytes[AT_KIND] == KIND_REPLY || datagram->bytes[AT_KIND] == KIND_LEGACY_REPLY) {
+        reply = *datagram;
+        stored_before_reply = network->members[0].stored;
+    }
+    return false;
+}
+
+static enum outcome latest_outcome(void) {
+    return reply.size == 0 ? SILENT : (reply.bytes[AT_TYPE] & IS_GRANTED) != 0 ? GRANTED : REFUSED;
+}
+
+static enum outcome deliver(const struct datagram *request) {
+    const struct selkie_inet candidate = network_address("10.0.0.9:7946");
+    reply.size = 0;
+    selkie_node_receive(election_node(0), &candidate, request->bytes, request->size);
+    return latest_outcome();
+}
+
+static enum outcome ask(unsigned type, uint64_t campaign, uint64_t term) {
+    const struct datagram request = election_request(type, campaign, term);
+    return deliver(&request);
+}
+
+/* The quorum of 2 keeps the lonely voter from leading. */
+static int start_voter(void **state) {
+    (void)state;
+    election_form(1, 2, 1);
+    cluster.on_datagram = keep_reply;
+    network_run(&cluster, BINDS_US);
+    return 0;
+}
+
+static int end_voter(void **state) {
+    (void)state;
+    network_end(&cluster);
+    return 0;
+}
+
+static void restart_voter(void) {
+    network_crash(&cluster, 0);
+    election_start(0);
+}
+
+static void check_quarantine(uint64_t term) {
+    network_run(&cluster, BINDS_US - 1);
+    assert_int_equal(ask(PRE_VOTE, 0, 0), REFUSED);
+    assert_int_equal(ask(VOTE, SECOND, term), REFUSED);
+    assert_int_equal(ask(RENEW, SECOND, term - 1), REFUSED);
+    network_run(&cluster, 1);
+    assert_int_equal(ask(VOTE, SECOND, term), GRANTED);
+    (void)ask(RELEASE, SECOND, 0);
+}
+
+/* Rules: P36.3 */
+static void a_reply_has_the_format_of_the_protocol(void **state) {
+    (void)state;
+    static const unsigned char expected[] = "\x2f\x02\0\0\0\0\x88\x77\x66\x55\x44\x33\x22\x11"
+                                            "\x00\x00\x1a\x93\xfa\x35\x0e\x00\x00\x00\x1a\x93\xfa\x35\x0e\x00"
+                                            "\x0a\0\0\x01\x1f\x0a";
+    assert_int_equal(ask(RENEW, FIRST, TERM), GRANTED);
+    assert_int_equal(reply.size, ELECTION_DATAGRAM_SIZE);
+    assert_memory_equal(reply.bytes + AT_KIND, expected, sizeof expected - 1);
+}
+
+/* Rules: P36.3 */
+static void requests_that_are_not_valid_get_no_reply(void **state) {
+    (void)state;
+    struct datagram request = election_request(VOTE, FIRST, TERM);
+    for (request.size = AT_TYPE; request.size < ELECTION_DATAGRAM_SIZE; request.size++) {
+        assert_int_equal(deliver(&request), SILENT);
+    }
+    request.bytes[AT_ELECTION] = 1;
+    assert_int_equal(deliver(&request), SILENT);
+    assert_int_equal(ask(RELEASE + 1, FIRST, TERM), SILENT);
+    assert_int_equal(ask(VOTE, 0, TERM), SILENT);
+    assert_int_equal(ask(RENEW, FIRST, 0), SILENT);
+    assert_int_equal(ask(VOTE, FIRST, SELKIE_NODE_TERM_MAX + 1), SILENT);
+    request.bytes[AT_ELECTION] = 0;
+    request.size += 20; /* of a later version */
+    assert_int_equal(deliver(&request), GRANTED);
+}
+
+/* Rules: P36.4 */
+static void a_member_that_cannot_lead_does_not_vote(void **state) {
+    (void)state;
+    assert_int_equal(selkie_node_set_can_lead(election_node(0), false, 0), 0);
+    network_run(&cluster, SELKIE_S(10));
+    assert_int_equal(ask(PRE_VOTE, 0, 0), REFUSED);
+    assert_int_equal(ask(VOTE, FIRST, TERM), REFUSED);
+    assert_int_equal(ask(RENEW, FIRST, TERM), REFUSED);
+}
+
+/* Rules: P36.4 */
+static void a_voter_waits_after_a_restart(void **state) {
+    (void)state;
+    assert_int_equal(ask(VOTE, FIRST, TERM), GRANTED);
+    restart_voter();
+    check_quarantine(TERM + 2);
+}
+
+/* Rules: P36.4 */
+static void a_voter_waits_after_a_move(void **state) {
+    (void)state;
+    cluster.members[0].address = network_address("10.0.0.7:7946");
+    assert_int_equal(selkie_node_move(election_node(0), &cluster.members[0].address), 0);
+    check_quarantine(TERM);
+}
+
+/* Rules: P36.5 */
+static void a_vote_binds_for_longer_than_the_lease(void **state) {
+    (void)state;
+    assert_int_equal(ask(VOTE, FIRST, TERM), GRANTED);
+    network_run(&cluster, SELKIE_S(1));
+    assert_int_equal(ask(RENEW, FIRST, TERM), GRANTED);
+    network_run(&cluster, BINDS_US - 1);
+    assert_int_equal(ask(PRE_VOTE, 0, 0), REFUSED);
+    assert_int_equal(ask(VOTE, SECOND, TERM + 2), REFUSED);
+    assert_int_equal(ask(RENEW, THIRD, TERM + 1), REFUSED);
+    network_run(&cluster, 1);
+    assert_int_equal(ask(VOTE, SECOND, TERM + 2), GRANTED);
+}
+
+/* Rules: P36.6 */
+static void a_term_gets_one_vote(void **state) {
+    (void)state;
+    assert_int_equal(ask(VOTE, FIRST, TERM), GRANTED);
+    assert_int_equal(ask(VOTE, FIRST, TERM), GRANTED);
+    assert_int_equal(ask(VOTE, FIRST, TERM - 1), REFUSED);
+    network_run(&cluster, BINDS_US);
+    assert_int_equal(ask(VOTE, SECOND, TERM), REFUSED);
+    assert_int_equal(election_number_at(&reply, AT_FLOOR), TERM);
+    assert_int_equal(election_number_at(&reply, AT_HIGHEST), 0);
+    assert_int_equal(ask(VOTE, SECOND, TERM + 1), GRANTED);
+}
+
+/* Rules: P36.7, P36.11, P33.11 */
+static void a_vote_is_stored_before_it_is_sent(void **state) {
+    (void)state;
+    unsigned stored = cluster.members[0].stored;
+    assert_int_equal(ask(RENEW, THIRD, TERM - 5), GRANTED);
+    (void)ask(RELEASE, THIRD, 0);
+    assert_int_equal(ask(VOTE, FIRST, TERM), GRANTED);
+    assert_int_equal(stored_before_reply, stored + 2);
+    restart_voter();
+    network_run(&cluster, BINDS_US);
+    assert_int_equal(ask(VOTE, SECOND, TERM), REFUSED);
+    assert_int_equal(election_number_at(&reply, AT_FLOOR), TERM);
+    assert_int_equal(election_number_at(&reply, AT_HIGHEST), TERM - 5);
+}
+
+/* Rules: P36.7 */
+static void a_vote_waits_for_a_slow_disk(void **state) {
+    (void)state;
+    election_node(0)->host.confirms_stores = true;
+    assert_int_equal(ask(VOTE, FIRST, TERM), SILENT);
+    network_run(&cluster, SELKIE_S(1));
+    assert_int_equal(ask(VOTE, FIRST, TERM), SILENT);
+    selkie_node_stored(election_node(0));
+    assert_int_equal(latest_outcome(), GRANTED);
+    assert_int_equal(ask(RENEW, FIRST, TERM), GRANTED);
+}
+
+static void *refuse_memory(void *ctx, void *memory, size_t old_size, size_t new_size) {
+    const struct selkie_allocator *real = ctx;
+    return new_size == 0 ? real->resize(real->ctx, memory, old_size, 0) : NULL;
+}
+
+/* Rules: P36.7 */
+static void a_vote_waits_for_memory_for_the_snapshot(void **state) {
+    (void)state;
+    struct selkie_allocator real = election_node(0)->allocator;
+    election_node(0)->allocator.resize = refuse_memory;
+    election_node(0)->allocator.ctx = &real;
+    enum outcome without_memory = ask(VOTE, FIRST, TERM);
+    election_node(0)->allocator = real;
+    assert_int_equal(without_memory, SILENT);
+    assert_int_equal(ask(VOTE, FIRST, TERM), GRANTED);
+}
+
+/* Rules: P36.8 */
+static void a_failed_campaign_does_not_keep_the_leader_from_renewing(void **state) {
+    (void)state;
+    assert_int_equal(ask(VOTE, SECOND, TERM + 5), GRANTED);
+    network_run(&cluster, BINDS_US);
+    assert_int_equal(ask(RENEW, FIRST, TERM), GRANTED);
+    network_run(&cluster, BINDS_US);
+    assert_int_equal(ask(RENEW, THIRD, TERM - 1), REFUSED);
+    assert_int_equal(election_number_at(&reply, AT_HIGHEST), TERM);
+}
+
+/* Rules: P36.9 */
+static void a_release_frees_only_the_vote_for_its_campaign(void **state) {
+    (void)state;
+    assert_int_equal(ask(VOTE, FIRST, TERM), GRANTED);
+    assert_int_equal(ask(RELEASE, SECOND, 0), SILENT);
+    assert_int_equal(ask(RELEASE, 0, 0), SILENT);
+    assert_int_equal(ask(VOTE, THIRD, TERM + 1), REFUSED);
+    assert_int_equal(ask(RELEASE, FIRST, 0), SILENT);
+    assert_int_equal(ask(RENEW, FIRST, TERM), REFUSED); /* overtaken by the release */
+    assert_int_equal(ask(VOTE, THIRD, TERM + 1), GRANTED);
+}
+
+/* Rules: P36.10 */
+static void a_pre_vote_binds_nothing(void **state) {
+    (void)state;
+    unsigned stored = cluster.members[0].stored;
+    assert_int_equal(ask(PRE_VOTE, FIRST, TERM + 5), GRANTED);
+    assert_int_equal(cluster.members[0].stored, stored);
+    assert_int_equal(ask(VOTE, SECOND, TERM), GRANTED);
+}
+
+/* Rules: P36.12 */
+static void the_wall_clock_of_the_start_replaces_a_lost_snapshot(void **state) {
+    (void)state;
+    uint64_t start_us = selkie_inet_generation(&cluster.members[0].address) * 1000;
+    assert_int_equal(ask(VOTE, FIRST, start_us), REFUSED);
+    assert_int_equal(ask(VOTE, FIRST, start_us + 1), GRANTED);
+    cluster.members[0].snapshot_size = 0;
+    restart_voter();
+    assert_int_equal(ask(PRE_VOTE, 0, 0), REFUSED);
+    assert_int_equal(election_number_at(&reply, AT_FLOOR), 0);
+    network_run(&cluster, BINDS_US);
+    assert_int_equal(ask(VOTE, SECOND, start_us + 1), REFUSED);
+    assert_int_equal(election_number_at(&reply, AT_FLOOR), selkie_inet_generation(&cluster.members[0].address) * 1000);
+}
+
+/* Rules: P36.12 */
+static void a_clock_that_is_wrong_by_centuries_leaves_terms(void **state) {
+    (void)state;
+    selkie_inet_set_generation(&cluster.members[0].address, UINT64_C(1) << 47);
+    restart_voter();
+    network_run(&cluster, BINDS_US);
+    assert_int_equal(ask(VOTE, FIRST, 1), GRANTED);
+}
+
+/* Rules: P36.27 */
+static void a_candidate_of_version_0_2_learns_of_a_vote(void **state) {
+    (void)state;
+    enum { AT_LEGACY_TERM = AT_KIND + 10, LEGACY_SIZE = AT_KIND + 50 };
+    struct datagram request = election_request(0, 0, 0);
+    request.bytes[AT_KIND] = KIND_LEGACY_REQUEST;
+    request.size = LEGACY_SIZE - 1;
+    assert_int_equal(deliver(&request), SILENT);
+    request.size = LEGACY_SIZE;
+    (void)deliver(&request);
+    assert_int_equal(reply.bytes[AT_KIND], KIND_LEGACY_REPLY);
+    assert_memory_equal(reply.bytes + AT_KIND + 2, request.bytes + AT_KIND + 2, 8);
+    assert_int_equal(election_number_at(&reply, AT_LEGACY_TERM), 0);
+    assert_int_equal(ask(VOTE, FIRST, TERM), GRANTED);
+    (void)deliver(&request);
+    assert_int_equal(election_number_at(&reply, AT_LEGACY_TERM), TERM);
+}
+
+#define VOTER_TEST(test) cmocka_unit_test_setup_teardown(test, start_voter, end_voter)
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        VOTER_TEST(a_reply_has_the_format_of_the_protocol),
+        VOTER_TEST(requests_that_are_not_valid_get_no_reply),
+        VOTER_TEST(a_member_that_cannot_lead_does_not_vote),
+        VOTER_TEST(a_voter_waits_after_a_restart),
+        VOTER_TEST(a_voter_waits_after_a_move),
+        VOTER_TEST(a_vote_binds_for_longer_than_the_lease),
+        VOTER_TEST(a_term_gets_one_vote),
+        VOTER_TEST(a_vote_is_stored_before_it_is_sent),
+        VOTER_TEST(a_vote_waits_for_a_slow_disk),
+        VOTER_TEST(a_vote_waits_for_memory_for_the_snapshot),
+        VOTER_TEST(a_failed_campaign_does_not_keep_the_leader_from_renewing),
+        VOTER_TEST(a_release_frees_only_the_vote_for_its_campaign),
+        VOTER_TEST(a_pre_vote_binds_nothing),
+        VOTER_TEST(the_wall_clock_of_the_start_replaces_a_lost_snapshot),
+        VOTER_TEST(a_clock_that_is_wrong_by_centuries_leaves_terms),
+        VOTER_TEST(a_candidate_of_version_0_2_learns_of_a_vote),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

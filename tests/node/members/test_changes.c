@@ -1,0 +1,297 @@
+/* What a host is told of members: each thing once, and with name and tags. */
+#include "common/network.h"
+
+#include "node/core/state.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+static struct network network;
+
+static void form(unsigned count, unsigned tags, uint64_t seed) {
+    network_begin(&network, count, seed);
+    for (unsigned i = 0; i < count; i++) {
+        char name[20], key[20];
+        snprintf(name, sizeof name, "node %u", i);
+        network.options.name = name;
+        network_start(&network, i, "");
+        for (unsigned tag = 0; tag < tags; tag++) {
+            snprintf(key, sizeof key, "key %u", tag);
+            assert_int_equal(selkie_node_set_tag(network.members[i].node, key, "a value as others have it"), 0);
+        }
+        assert_int_equal(selkie_node_join(network.members[i].node, "10.0.0.1"), 0);
+    }
+    network_run(&network, SELKIE_S(20));
+}
+
+static void expect_updates(unsigned count) {
+    for (unsigned i = 1; i < network.count; i++) {
+        assert_int_equal(network.members[i].changes[SELKIE_NODE_UPDATED], count);
+        network.members[i].changes[SELKIE_NODE_UPDATED] = 0;
+    }
+}
+
+static void set_round(const char *value) {
+    assert_int_equal(selkie_node_set_tag(network.members[0].node, "round", value), 0);
+}
+
+/* Rules: P31.43 */
+static void each_change_of_tags_is_told_once(void **state) {
+    (void)state;
+    form(12, 1, 1);
+    expect_updates(0);
+    set_round("1");
+    network_run(&network, SELKIE_S(10));
+    expect_updates(1);
+    set_round("1"); /* as it is */
+    network_run(&network, SELKIE_S(10));
+    expect_updates(0);
+    network_end(&network);
+}
+
+/* Rules: P31.43 */
+static void a_partition_or_a_pause_changes_no_tags(void **state) {
+    (void)state;
+    form(12, 1, 2);
+    network.partition = 6;
+    network_run(&network, SELKIE_S(60));
+    network.partition = 0;
+    network_run(&network, SELKIE_S(60));
+    expect_updates(0);
+    network.members[3].paused_until = network.now + SELKIE_S(60);
+    network_run(&network, SELKIE_S(120));
+    expect_updates(0);
+    assert_true(network.members[0].changes[SELKIE_NODE_FAILED] >= 7);
+    network_end(&network);
+}
+
+/* ---- Joining with a name ---- */
+
+static unsigned joined, nameless;
+
+static void count_names(struct member *member, enum selkie_node_change change) {
+    if (member == &network.members[0] && change == SELKIE_NODE_JOINED) {
+        joined++;
+        nameless += member->last.name[0] == '\0' ? 1u : 0;
+    }
+}
+
+/* It takes seconds until all data is here: much data, and a slow network that loses packets. */
+/* Rules: P31.42 */
+static void all_members_join_with_their_names(void **state) {
+    (void)state;
+    form(100, 15, 3);
+    network.delay_us = SELKIE_MS(50);
+    network.loss_percent = 10;
+    for (unsigned round = 0; round < 5; round++) {
+        network_crash(&network, 0);
+        network_run(&network, SELKIE_S(30));
+        network.options.name = "node 0";
+        joined = nameless = 0;
+        network.on_change = count_names;
+        network_start(&network, 0, "10.0.0.2");
+        network_run(&network, SELKIE_S(10));
+        assert_true(joined >= 99);
+        assert_int_equal(nameless, 0);
+    }
+    network_end(&network);
+}
+
+static bool drop_data(struct network *on, struct datagram *datagram) {
+    (void)on;
+    return datagram->bytes[SELKIE_CLUSTER_PREFIX] != SELKIE_MEMBER_DATA;
+}
+
+/* Let the first node hear that the second one is suspect, or alive again. */
+static void hear(enum selkie_state said, uint16_t incarnation) {
+    const struct selkie_member member = {.struct_size = sizeof member,
+                                         .identity = &network.members[1].address,
+                                         .state = (uint8_t)said,
+                                         .incarnation = incarnation};
+    assert_int_equal(selkie_apply_many(network.members[0].node->engine, &member, 1, false), 0);
+}
+
+/* Rules: P31.42 */
+static void a_suspicion_waits_for_the_name_too(void **state) {
+    (void)state;
+    for (int refuted = 0; refuted < 2; refuted++) {
+        network_begin(&network, 2, 4);
+        joined = nameless = 0;
+        network.on_change = count_names;
+        network.on_datagram = drop_data;
+        network.options.name = "first";
+        network_start(&network, 0, "");
+        network.options.name = "second";
+        network_start(&network, 1, "10.0.0.1");
+        network_run(&network, SELKIE_MS(100));
+        network.members[1].paused_until = network.now + SELKIE_MS(100);
+        hear(SELKIE_SUSPECT, 0);
+        if (refuted) {
+            hear(SELKIE_ALIVE, 1);
+        }
+        assert_int_equal(joined, 0);
+        network.on_datagram = NULL;
+        assert_int_equal(selkie_node_set_tag(network.members[1].node, "role", "web"), 0);
+        network_run(&network, SELKIE_S(5));
+        assert_int_equal(joined, 1);
+        assert_int_equal(nameless, 0);
+        assert_int_equal(network.members[0].changes[SELKIE_NODE_SUSPECTED],
+                         network.members[0].changes[SELKIE_NODE_RECOVERED]);
+        network_end(&network);
+    }
+}
+
+/* ---- The changes add up to the member list ---- */
+
+enum { LEDGER_MEMBERS = 6, UNLISTED = -1 };
+
+static int ledger[LEDGER_MEMBERS]; /* the status of each member, as the changes reported to member 0 have it */
+static bool lacks_memory;
+
+static void *resize(void *ctx, void *memory, size_t old_size, size_t new_size) {
+    (void)ctx, (void)old_size;
+    if (new_size == 0) {
+        free(memory);
+        return NULL;
+    }
+    return lacks_memory ? NULL : realloc(memory, new_size);
+}
+
+static void keep_ledger(struct member *member, enum selkie_node_change change) {
+    if (member != &network.members[0] || change == SELKIE_NODE_CHANGE_COUNT) {
+        return;
+    }
+    int *status = &ledger[member->last.address.ip[15] - 1];
+    bool is_active = *status == SELKIE_MEMBER_ALIVE || *status == SELKIE_MEMBER_SUSPECT;
+    assert_int_equal(is_active, change != SELKIE_NODE_JOINED && change != SELKIE_NODE_FORGOTTEN);
+    if (change == SELKIE_NODE_FORGOTTEN) {
+        *status = UNLISTED;
+    } else if (change == SELKIE_NODE_JOINED || change == SELKIE_NODE_RESTARTED) {
+        *status = SELKIE_MEMBER_ALIVE;
+    } else if (change != SELKIE_NODE_ACCUSED) {
+        *status = (int)member->last.status;
+    }
+}
+
+static void disturb(unsigned member, unsigned how) {
+    if (network.members[member].node == NULL) {
+        network_start(&network, member, "10.0.0.1");
+    } else if (how == 0 && !network.members[member].left) {
+        (void)!selkie_node_leave(network.members[member].node, SELKIE_S(1));
+    } else if (how == 1) {
+        network.members[member].paused_until = network.now + SELKIE_S(3);
+    } else {
+        network_crash(&network, member);
+    }
+}
+
+/* Rules: P31.45, P31.47 */
+static void the_changes_add_up_to_the_list_even_after_a_lack_of_memory(void **state) {
+    (void)state;
+    static const struct selkie_allocator allocator = {.struct_size = sizeof allocator, .resize = resize};
+    uint64_t random = 1;
+    network_begin(&network, LEDGER_MEMBERS, 5);
+    memset(ledger, UNLISTED, sizeof ledger);
+    network.on_change = keep_ledger;
+    network.options.allocator = &allocator;
+    network_start(&network, 0, "");
+    network.options.allocator = NULL;
+    for (unsigned round = 0; round < 60; round++) {
+        lacks_memory = round % 2 == 1;
+        for (unsigned i = 0; i < 4; i++) {
+            random = random * UINT64_C(6364136223846793005) + 1442695040888963407;
+            disturb(1 + (unsigned)(random >> 33) % (LEDGER_MEMBERS - 1), (unsigned)(random >> 50) % 3);
+            network_run(&network, SELKIE_MS((random >> 20) % 6000));
+        }
+        lacks_memory = false;
+        network_run(&network, SELKIE_S(60));
+        for (unsigned i = 1; i < LEDGER_MEMBERS; i++) {
+            int status = network_status(&network, 0, i);
+            bool is_down = status == SELKIE_MEMBER_LEFT || status == SELKIE_MEMBER_FAILED;
+            assert_true(is_down ? ledger[i] != SELKIE_MEMBER_ALIVE && ledger[i] != SELKIE_MEMBER_SUSPECT
+                                : ledger[i] == status);
+        }
+    }
+    network_end(&network);
+}
+
+/* ---- Single changes that found no memory ---- */
+
+static void start_ledger(void) {
+    static const struct selkie_allocator allocator = {.struct_size = sizeof allocator, .resize = resize};
+    network_begin(&network, 2, 6);
+    memset(ledger, UNLISTED, sizeof ledger);
+    network.on_change = keep_ledger;
+    network.options.allocator = &allocator;
+    network_start(&network, 0, "");
+    network.options.allocator = NULL;
+    network_start(&network, 1, "10.0.0.1");
+    network_run(&network, SELKIE_S(5));
+    network_crash(&network, 1);
+}
+
+/* Only the copy of the member's data fails, so the engine does follow. */
+static void force_leave_without_memory(void) {
+    lacks_memory = true;
+    assert_int_equal(selkie_node_force_leave(network.members[0].node, &network.members[1].address), 0);
+    lacks_memory = false;
+    assert_true(network.members[0].node->changes.has_gaps);
+}
+
+/* Rules: P31.45, P31.47 */
+static void a_member_that_is_back_before_its_absence_was_reported_has_restarted(void **state) {
+    (void)state;
+    for (unsigned delay_ms = 0; delay_ms < 1000; delay_ms += 900) {
+        start_ledger();
+        force_leave_without_memory();
+        network_run(&network, SELKIE_MS(delay_ms));
+        network.on_datagram = delay_ms > 0 ? drop_data : NULL; /* it is announced after the host has caught up */
+        network_start(&network, 1, "10.0.0.1");
+        network_run(&network, SELKIE_S(5));
+        assert_int_equal(network.members[0].changes[SELKIE_NODE_RESTARTED], 1);
+        assert_memory_equal(&network.members[0].last.address, &network.members[1].address, sizeof(struct selkie_inet));
+        network_end(&network);
+    }
+}
+
+/* Rules: P31.45, P31.47 */
+static void a_suspect_that_restarts_and_is_suspected_again_is_reported_as_suspect(void **state) {
+    (void)state;
+    start_ledger();
+    hear(SELKIE_SUSPECT, 0);
+    network_run(&network, SELKIE_MS(300));
+    selkie_node_wake(network.members[0].node);
+    assert_int_equal(ledger[1], SELKIE_MEMBER_SUSPECT);
+    lacks_memory = true;
+    hear(SELKIE_ALIVE, 1);
+    lacks_memory = false;
+    network_start(&network, 1, "10.0.0.1");
+    network_run(&network, SELKIE_MS(300));
+    network_crash(&network, 1);
+    hear(SELKIE_SUSPECT, 0);
+    network_run(&network, SELKIE_MS(800));
+    assert_int_equal(network_status(&network, 0, 1), SELKIE_MEMBER_SUSPECT);
+    assert_int_equal(network.members[0].changes[SELKIE_NODE_RESTARTED], 1);
+    assert_int_equal(ledger[1], SELKIE_MEMBER_SUSPECT);
+    network_end(&network);
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(each_change_of_tags_is_told_once),
+        cmocka_unit_test(a_partition_or_a_pause_changes_no_tags),
+        cmocka_unit_test(all_members_join_with_their_names),
+        cmocka_unit_test(a_suspicion_waits_for_the_name_too),
+        cmocka_unit_test(the_changes_add_up_to_the_list_even_after_a_lack_of_memory),
+        cmocka_unit_test(a_member_that_is_back_before_its_absence_was_reported_has_restarted),
+        cmocka_unit_test(a_suspect_that_restarts_and_is_suspected_again_is_reported_as_suspect),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

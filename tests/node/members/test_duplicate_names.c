@@ -1,0 +1,242 @@
+/* A program that starts again at another address is the same member, and not one more that failed. */
+#include "common/network.h"
+
+#include "node/core/state.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+/* Members 0 to 4 have names of their own, and watch. The others are called "web". */
+enum { MEMBERS = 12, OTHERS = 5, LAST = MEMBERS - 1 };
+
+static struct network network;
+
+/* ---- What a host ends with if it only follows changes ---- */
+
+/* By address: the status that each member was told of last; -1: none. */
+static int by_address[OTHERS][MEMBERS];
+/* By name, as a handler adds "web" to a balancer and removes it. */
+static bool has_web[OTHERS];
+
+static unsigned failures, moves; /* of webs */
+
+static unsigned number_of(const struct selkie_inet *address) {
+    return address->ip[15] - 1u;
+}
+
+static void follow_move(const struct member *member, int *statuses) {
+    assert_true(
+        selkie_inet_same_address(&network.members[number_of(&member->last.former)].address, &member->last.former));
+    assert_string_equal(member->last.former_tags, "old=yes");
+    assert_string_equal(member->last.name, "web");
+    assert_in_range(member->last.status, SELKIE_MEMBER_ALIVE, SELKIE_MEMBER_SUSPECT);
+    statuses[number_of(&member->last.former)] = -1;
+}
+
+static void follow(struct member *member, enum selkie_node_change change) {
+    unsigned observer = (unsigned)(member - network.members), other = number_of(&member->last.address);
+    if (change == SELKIE_NODE_CHANGE_COUNT || observer >= OTHERS) {
+        return;
+    }
+    if (change == SELKIE_NODE_MOVED) {
+        follow_move(member, by_address[observer]);
+    }
+    by_address[observer][other] = change == SELKIE_NODE_FORGOTTEN ? -1 : (int)member->last.status;
+    if (other < OTHERS) {
+        return;
+    }
+    failures += change == SELKIE_NODE_FAILED;
+    moves += change == SELKIE_NODE_MOVED;
+    assert_string_equal(member->last.name, "web");
+    has_web[observer] = member->last.status == SELKIE_MEMBER_ALIVE || member->last.status == SELKIE_MEMBER_SUSPECT;
+}
+
+/* ---- The cluster ---- */
+
+static void form(uint64_t seed, bool wants_moves) {
+    network_begin(&network, MEMBERS, seed);
+    network.on_change = follow;
+    network.wants_moves = wants_moves;
+    failures = moves = 0;
+    memset(by_address, -1, sizeof by_address);
+    memset(has_web, 0, sizeof has_web);
+    for (unsigned i = 0; i < OTHERS; i++) {
+        char name[10];
+        snprintf(name, sizeof name, "node %u", i);
+        network.options.name = name;
+        network_start(&network, i, "10.0.0.1");
+    }
+    network.options.name = "web";
+    network_run(&network, SELKIE_S(5));
+}
+
+/* Generations are the time of the start, also between machines. */
+static void start_web(unsigned member) {
+    network_date(&network, member);
+    network_start(&network, member, "");
+    assert_int_equal(selkie_node_set_tag(network.members[member].node, "old", "yes"), 0);
+    assert_int_equal(selkie_node_join(network.members[member].node, "10.0.0.1"), 0);
+}
+
+static unsigned count(unsigned observer, enum selkie_member_status status) {
+    struct selkie_cursor cursor = {0};
+    struct selkie_node_member member;
+    unsigned found = 0;
+    while (selkie_node_next(network.members[observer].node, &cursor, &member)) {
+        found += member.status == status && !member.is_self;
+    }
+    return found;
+}
+
+/* The list, and what a host knows that only follows changes, both by address and by name. */
+static void expect_webs(unsigned alive, unsigned failed) {
+    for (unsigned i = 0; i < OTHERS; i++) {
+        assert_int_equal(count(i, SELKIE_MEMBER_ALIVE), alive + OTHERS - 1);
+        assert_int_equal(count(i, SELKIE_MEMBER_FAILED), failed);
+        if (failed == 0) {
+            assert_int_equal(has_web[i], alive > 0);
+        }
+        for (unsigned other = 0; other < MEMBERS; other++) {
+            if (other != i) {
+                assert_int_equal(by_address[i][other], network_status(&network, i, other));
+            }
+        }
+    }
+}
+
+static void crash_loop(uint64_t runs_us, uint64_t pause_us) {
+    for (unsigned member = OTHERS; member < MEMBERS; member++) {
+        start_web(member);
+        network_run(&network, runs_us);
+        if (member < LAST) {
+            network_crash(&network, member);
+        }
+        network_run(&network, pause_us);
+    }
+    network_run(&network, SELKIE_S(60));
+    expect_webs(1, 0);
+}
+
+/* Rules: P31.46 */
+static void a_member_that_is_back_before_it_failed_has_moved(void **state) {
+    (void)state;
+    for (uint64_t seed = 1; seed <= 20; seed++) {
+        for (int wants_moves = 0; wants_moves < 2; wants_moves++) {
+            form(seed, wants_moves == 1);
+            crash_loop(SELKIE_S(5), SELKIE_S(2));
+            assert_int_equal(failures, wants_moves ? 0 : OTHERS * (LAST - OTHERS));
+            assert_int_equal(moves, wants_moves ? OTHERS * (LAST - OTHERS) : 0);
+            network_end(&network);
+        }
+    }
+}
+
+static void replaced_members_are_forgotten_after_some_minutes(void **state) {
+    (void)state;
+    form(1, false);
+    crash_loop(SELKIE_S(5), SELKIE_S(2));
+    assert_true(selkie_member_count(selkie_node_engine(network.members[0].node)) > OTHERS);
+    network_run(&network, SELKIE_S(600));
+    assert_int_equal(selkie_member_count(selkie_node_engine(network.members[0].node)), OTHERS);
+    expect_webs(1, 0);
+    network_end(&network);
+}
+
+static void a_member_that_is_back_after_it_failed_joins(void **state) {
+    (void)state;
+    form(1, true);
+    crash_loop(SELKIE_S(60), SELKIE_S(60));
+    assert_int_equal(failures, OTHERS * (LAST - OTHERS));
+    assert_int_equal(moves, 0);
+    network_end(&network);
+}
+
+/* Rules: P31.46 */
+static void of_two_live_members_with_one_name_either_can_fail(void **state) {
+    (void)state;
+    for (unsigned crashed = 5; crashed <= 6; crashed++) {
+        form(crashed, true);
+        start_web(5);
+        network_run(&network, SELKIE_S(3));
+        start_web(6);
+        network_run(&network, SELKIE_S(60));
+        expect_webs(2, 0);
+        network_crash(&network, crashed);
+        network_run(&network, SELKIE_S(60));
+        assert_int_equal(failures, OTHERS);
+        assert_int_equal(moves, 0);
+        assert_int_equal(selkie_node_set_tag(network.members[11 - crashed].node, "role", "a"), 0);
+        network_run(&network, SELKIE_S(5));
+        expect_webs(1, 1);
+        network_end(&network);
+    }
+}
+
+static void one_that_was_only_cut_off_is_a_member_again(void **state) {
+    (void)state;
+    form(1, true);
+    start_web(11);
+    network_run(&network, SELKIE_S(5));
+    network.partition = 11;
+    network_run(&network, SELKIE_S(5));
+    start_web(6);
+    network_run(&network, SELKIE_S(30));
+    expect_webs(1, 0);
+    assert_int_equal(failures + moves, OTHERS);
+    network.partition = 0;
+    network_run(&network, SELKIE_S(30));
+    expect_webs(2, 0);
+    network_end(&network);
+}
+
+static void a_node_hears_that_it_replaced_its_former_self(void **state) {
+    (void)state;
+    for (int wants_moves = 0; wants_moves < 2; wants_moves++) {
+        form(1, wants_moves == 1);
+        start_web(5);
+        network_run(&network, SELKIE_S(5));
+        network_crash(&network, 5);
+        start_web(6);
+        const struct member *web = &network.members[6];
+        network_run(&network, SELKIE_S(60));
+        assert_int_equal(web->changes[SELKIE_NODE_MOVED], wants_moves);
+        assert_int_equal(web->changes[SELKIE_NODE_FAILED], !wants_moves);
+        assert_int_equal(web->changes[SELKIE_NODE_NAME_TAKEN], 0);
+        assert_int_equal(network_status(&network, 6, 5), -1);
+        network_end(&network);
+    }
+}
+
+static void a_node_hears_after_a_while_that_its_name_was_taken_before(void **state) {
+    (void)state;
+    form(1, false);
+    start_web(5);
+    network_run(&network, SELKIE_S(20));
+    start_web(6);
+    network_run(&network, SELKIE_S(25));
+    assert_int_equal(network.members[5].changes[SELKIE_NODE_NAME_TAKEN], 1);
+    assert_int_equal(network.members[6].changes[SELKIE_NODE_NAME_TAKEN], 0);
+    network_run(&network, SELKIE_S(10));
+    assert_int_equal(network.members[6].changes[SELKIE_NODE_NAME_TAKEN], 1);
+    assert_int_equal(network_logged(&network, 6, "has the name of this node: 10.0.0.6:7946: web"), 1);
+    network_end(&network);
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_member_that_is_back_before_it_failed_has_moved),
+        cmocka_unit_test(replaced_members_are_forgotten_after_some_minutes),
+        cmocka_unit_test(a_member_that_is_back_after_it_failed_joins),
+        cmocka_unit_test(of_two_live_members_with_one_name_either_can_fail),
+        cmocka_unit_test(one_that_was_only_cut_off_is_a_member_again),
+        cmocka_unit_test(a_node_hears_that_it_replaced_its_former_self),
+        cmocka_unit_test(a_node_hears_after_a_while_that_its_name_was_taken_before),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,290 @@
+/* Services: all members know them and their states, and those of members that only have tags for them. */
+#include "common/network.h"
+
+#include "node/members/service_list.h"
+#include "node/members/tags.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+static struct network network;
+
+static selkie_node *node_of(unsigned member) {
+    return network.members[member].node;
+}
+
+static void form(unsigned count, uint64_t seed) {
+    network_begin(&network, count, seed);
+    network_start_all(&network, "10.0.0.1");
+    assert_true(network_until_agreed(&network, SELKIE_S(5)) <= SELKIE_S(5));
+    network_run(&network, SELKIE_S(2));
+}
+
+/* The services of a member as another one sees them: "web:8080 passing, ..." */
+static const char *describe(const struct selkie_node_member *member) {
+    static char text[2000];
+    struct selkie_cursor cursor = {0};
+    struct selkie_node_service service;
+    size_t size = 0;
+    text[0] = '\0';
+    while (selkie_node_next_service(member, &cursor, &service)) {
+        size += (size_t)snprintf(text + size, sizeof text - size, "%s%s:%u %s%s", size > 0 ? ", " : "", service.name,
+                                 service.port, selkie_service_state_name(service.state),
+                                 service.state == SELKIE_SERVICE_DRAINING && !service.is_passing ? " and failing" : "");
+    }
+    return text;
+}
+
+static const char *seen_by(unsigned member, unsigned other) {
+    struct selkie_node_member found;
+    assert_true(selkie_node_find(node_of(member), &network.members[other].address, &found));
+    return describe(&found);
+}
+
+static void all_members_know_a_service_and_its_state(void **state) {
+    (void)state;
+    form(10, 1);
+    assert_int_equal(selkie_node_set_service(node_of(3), "web", 8080, true), 0);
+    assert_int_equal(selkie_node_set_service(node_of(3), "metrics", 9100, false), 0);
+    network_run(&network, SELKIE_S(2));
+    for (unsigned i = 0; i < 10; i++) {
+        assert_string_equal(seen_by(i, 3), "metrics:9100 failing, web:8080 passing");
+        assert_string_equal(seen_by(i, 4), "");
+    }
+    assert_int_equal(selkie_node_remove_service(node_of(3), "WEB"), 0);
+    assert_int_equal(selkie_node_remove_service(node_of(3), "web"), SELKIE_NODE_E_UNKNOWN_SERVICE);
+    network_run(&network, SELKIE_S(2));
+    assert_string_equal(seen_by(0, 3), "metrics:9100 failing");
+    network_end(&network);
+}
+
+/* Returns how many members see exactly this service of another one. */
+static unsigned count_informed(unsigned other, const char *service) {
+    unsigned count = 0;
+    for (unsigned i = 0; i < network.count; i++) {
+        count += strcmp(seen_by(i, other), service) == 0;
+    }
+    return count;
+}
+
+/* Returns how long it takes until all members see it. */
+static uint64_t spread(unsigned other, const char *service) {
+    uint64_t begin = network.now;
+    while (count_informed(other, service) < network.count && network.now - begin < SELKIE_S(5)) {
+        network_run(&network, SELKIE_MS(10));
+    }
+    return network.now - begin;
+}
+
+static void all_members_know_a_change_within_a_second(void **state) {
+    static const unsigned counts[] = {5, 100};
+    (void)state;
+    for (unsigned i = 0; i < 2; i++) {
+        form(counts[i], 7 + i);
+        for (unsigned change = 0; change < 20; change++) {
+            unsigned member = change * 7 % counts[i];
+            assert_int_equal(selkie_node_set_service(node_of(member), "web", 80, false), 0);
+            assert_true(spread(member, "web:80 failing") <= SELKIE_S(1));
+            assert_int_equal(selkie_node_remove_service(node_of(member), "web"), 0);
+            assert_true(spread(member, "") <= SELKIE_S(1));
+        }
+        network_end(&network);
+    }
+}
+
+/* Rules: P31.44 */
+static void the_host_is_told_when_only_services_change(void **state) {
+    (void)state;
+    form(2, 2);
+    const unsigned *changes = network.members[0].changes;
+    assert_int_equal(selkie_node_set_service(node_of(1), "web", 8080, true), 0);
+    network_run(&network, SELKIE_S(2));
+    assert_int_equal(changes[SELKIE_NODE_SERVICES], 1);
+    assert_int_equal(selkie_node_set_service(node_of(1), "web", 8080, true), 0); /* nothing new */
+    assert_int_equal(selkie_node_set_tag(node_of(1), "role", "db"), 0);
+    network_run(&network, SELKIE_S(2));
+    assert_int_equal(changes[SELKIE_NODE_SERVICES], 1);
+    assert_int_equal(changes[SELKIE_NODE_UPDATED], 1);
+    assert_string_equal(seen_by(0, 1), "web:8080 passing");
+    network_end(&network);
+}
+
+static void a_service_shows_its_health_when_draining_ends(void **state) {
+    (void)state;
+    form(2, 3);
+    selkie_node *node = node_of(1);
+    assert_int_equal(selkie_node_drain_service(node, "web", true), SELKIE_NODE_E_UNKNOWN_SERVICE);
+    assert_int_equal(selkie_node_set_service(node, "web", 8080, true), 0);
+    assert_int_equal(selkie_node_drain_service(node, "Web", true), 0);
+    assert_string_equal(seen_by(1, 1), "web:8080 draining");
+    assert_int_equal(selkie_node_set_service(node, "web", 8080, false), 0);
+    network_run(&network, SELKIE_S(2));
+    assert_string_equal(seen_by(0, 1), "web:8080 draining and failing");
+    assert_int_equal(selkie_node_drain_service(node, "web", false), 0);
+    assert_string_equal(seen_by(1, 1), "web:8080 failing");
+    network_end(&network);
+}
+
+/* Rules: P31.41 */
+static void tags_describe_a_service(void **state) {
+    (void)state;
+    form(1, 4);
+    selkie_node *node = node_of(0);
+    assert_int_equal(selkie_node_set_tag(node, "service", "not a name"), 0);
+    assert_string_equal(seen_by(0, 0), "");
+    assert_int_equal(selkie_node_set_tag(node, "service", "web"), 0);
+    assert_string_equal(seen_by(0, 0), "web:0 passing");
+    assert_int_equal(selkie_node_set_tag(node, "port", "65536"), 0);
+    assert_string_equal(seen_by(0, 0), "web:0 passing");
+    assert_int_equal(selkie_node_set_tag(node, "port", "8080"), 0);
+    assert_string_equal(seen_by(0, 0), "web:8080 passing");
+    assert_int_equal(selkie_node_set_service(node, "web", 0, false), 0);
+    assert_string_equal(seen_by(0, 0), "web:8080 failing");
+    assert_int_equal(selkie_node_drain_service(node, "web", true), 0);
+    assert_int_equal(selkie_node_set_service(node, "web", 0, true), 0);
+    assert_string_equal(seen_by(0, 0), "web:8080 draining");
+    assert_int_equal(selkie_node_set_service(node, "WEB", 80, true), 0); /* it wins */
+    assert_string_equal(seen_by(0, 0), "WEB:80 draining");
+    assert_int_equal(selkie_node_remove_service(node, "web"), 0);
+    assert_string_equal(seen_by(0, 0), "web:8080 passing");
+    network_end(&network);
+}
+
+static bool is_stored(unsigned member, const void *bytes, size_t size) {
+    const struct member *stored = &network.members[member];
+    size_t at = 0;
+    while (at + size <= stored->snapshot_size && memcmp(stored->snapshot + at, bytes, size) != 0) {
+        at++;
+    }
+    return at + size <= stored->snapshot_size;
+}
+
+/* Rules: P33.10 */
+static void a_service_still_drains_after_a_restart(void **state) {
+    (void)state;
+    form(2, 5);
+    assert_int_equal(selkie_node_set_service(node_of(1), "web", 8080, true), 0);
+    assert_int_equal(selkie_node_set_service(node_of(1), "db", 5432, true), 0);
+    assert_int_equal(selkie_node_drain_service(node_of(1), "web", true), 0);
+    static const char section[] = {6, 8, 0, 0, 0, 'w', 'e', 'b', 0, 2, 0, 0, 0};
+    assert_true(is_stored(1, section, sizeof section));
+    for (unsigned run = 0; run < 2; run++) { /* the second one before the service is set again */
+        network_crash(&network, 1);
+        network_start(&network, 1, "10.0.0.1");
+        assert_string_equal(seen_by(1, 1), "");
+    }
+    assert_int_equal(selkie_node_set_service(node_of(1), "web", 80, true), 0);
+    assert_int_equal(selkie_node_set_service(node_of(1), "db", 5432, true), 0);
+    network_run(&network, SELKIE_S(5));
+    assert_string_equal(seen_by(0, 1), "db:5432 passing, web:80 draining");
+    assert_int_equal(selkie_node_drain_service(node_of(1), "web", false), 0);
+    network_crash(&network, 1);
+    network_start(&network, 1, "10.0.0.1");
+    assert_int_equal(selkie_node_set_service(node_of(1), "web", 80, true), 0);
+    assert_string_equal(seen_by(1, 1), "web:80 passing");
+    network_end(&network);
+}
+
+/* Rules: P31.39 */
+static void names_are_labels_of_dns(void **state) {
+    (void)state;
+    static const char *const bad[] = {
+        "",         "-a",   "a-",
+        "a.b",      "a b",  "_a",
+        "\xc3\xa4", "a\nb", "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"};
+    static const char *const good[] = {"a", "0", "a-b", "A--9",
+                                       "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"};
+    form(1, 6);
+    for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) {
+        assert_int_equal(selkie_node_set_service(node_of(0), bad[i], 1, true), SELKIE_NODE_E_INVALID);
+    }
+    for (size_t i = 0; i < sizeof good / sizeof *good; i++) {
+        assert_int_equal(selkie_node_set_service(node_of(0), good[i], 1, true), 0);
+    }
+    network_end(&network);
+}
+
+static void a_change_that_does_not_fit_changes_nothing(void **state) {
+    (void)state;
+    char tag[900], name[3] = "aa";
+    memset(tag, 'x', sizeof tag);
+    tag[sizeof tag - 1] = '\0';
+    form(1, 7);
+    selkie_node *node = node_of(0);
+    assert_int_equal(selkie_node_set_tag(node, "a", tag), 0);
+    int error = 0;
+    unsigned count = 0;
+    for (; error == 0; count++) {
+        name[1] = (char)('a' + count);
+        error = selkie_node_set_service(node, name, 1, true);
+    }
+    assert_int_equal(error, SELKIE_NODE_E_TOO_LARGE);
+    assert_int_equal(count - 1, (SELKIE_DATA_MAX - 1 - 1 - 902 - 1 - 1 - 1) / 6); /* version, name, tag, ends, flags */
+    assert_int_equal(selkie_node_set_tag(node, "abcdef", ""), SELKIE_NODE_E_TOO_LARGE);
+    assert_int_equal(selkie_node_set_tag(node, "a", NULL), 0);
+    assert_non_null(strstr(seen_by(0, 0), "ao:1 passing"));
+    assert_null(strstr(seen_by(0, 0), "ap:1"));
+    network_end(&network);
+}
+
+/* Rules: P31.38 */
+static void data_with_services_stays_as_it_is(void **state) {
+    (void)state;
+    static const char sample[] = "\1name\0a=b\0\0\x0b"
+                                 "db\0\2\x15\x38web\0\1\x1f\x90";
+    network_begin(&network, 1, 8);
+    network.options.name = "name";
+    network.options.runs_jobs = true;
+    network_start(&network, 0, "");
+    selkie_node *node = node_of(0);
+    assert_int_equal(selkie_node_set_tag(node, "a", "b"), 0);
+    assert_int_equal(selkie_node_set_service(node, "web", 8080, false), 0);
+    assert_int_equal(selkie_node_set_service(node, "db", 5432, true), 0);
+    assert_int_equal(selkie_node_drain_service(node, "db", true), 0);
+    size_t size;
+    const selkie *engine = selkie_node_engine(node);
+    const void *data = selkie_member_data(engine, selkie_identity(engine), &size);
+    assert_int_equal(size, sizeof sample);
+    assert_memory_equal(data, sample, size);
+    for (size_t cut = 13; cut < size; cut++) { /* what is cut off has no services */
+        assert_string_equal(tags_read(sample, cut).services, "");
+        assert_string_equal(tags_read(sample, cut).tags, "a=b");
+    }
+    network_end(&network);
+}
+
+/* Rules: P31.40 */
+static void a_list_that_is_wrong_is_empty(void **state) {
+    (void)state;
+#define CHECK_LIST(bytes) service_list_check(bytes, sizeof(bytes))
+    assert_string_equal(CHECK_LIST("a\0\0\0\1b\0\xff\0\1\0what a later version adds"), "a");
+    assert_string_equal(CHECK_LIST("b\0\0\0\1a\0\0\0\1"), "");
+    assert_string_equal(CHECK_LIST("a\0\0\0\1A\0\0\0\1"), "");
+    assert_string_equal(CHECK_LIST("a b\0\0\0\1"), "");
+    assert_string_equal(CHECK_LIST("\0a\0\0\0\1"), "");
+#undef CHECK_LIST
+    assert_string_equal(service_list_check("a\0\0\0\1", 5), "");
+    assert_string_equal(service_list_check(NULL, 0), "");
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(all_members_know_a_service_and_its_state),
+        cmocka_unit_test(all_members_know_a_change_within_a_second),
+        cmocka_unit_test(the_host_is_told_when_only_services_change),
+        cmocka_unit_test(a_service_shows_its_health_when_draining_ends),
+        cmocka_unit_test(tags_describe_a_service),
+        cmocka_unit_test(a_service_still_drains_after_a_restart),
+        cmocka_unit_test(names_are_labels_of_dns),
+        cmocka_unit_test(a_change_that_does_not_fit_changes_nothing),
+        cmocka_unit_test(data_with_services_stays_as_it_is),
+        cmocka_unit_test(a_list_that_is_wrong_is_empty),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,245 @@
+/* Names and tags: all members know them, and what is no text is refused. */
+#include "common/network.h"
+
+#include "node/core/state.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+static struct network network;
+
+static void start(unsigned member, const char *name, const char *role) {
+    network.options.name = name;
+    network_start(&network, member, "");
+    assert_int_equal(selkie_node_set_tag(network.members[member].node, "role", role), 0);
+    assert_int_equal(selkie_node_join(network.members[member].node, "10.0.0.1"), 0);
+}
+
+static struct selkie_node_member find(unsigned member, unsigned other) {
+    struct selkie_node_member found;
+    assert_true(selkie_node_find(network.members[member].node, &network.members[other].address, &found));
+    return found;
+}
+
+static unsigned joined_without_role;
+
+static void check_joined(struct member *member, enum selkie_node_change change) {
+    if (change == SELKIE_NODE_JOINED) {
+        joined_without_role += selkie_node_tag(&member->last, "role") == NULL || member->last.name[0] != 'n' ? 1 : 0;
+    }
+}
+
+static void a_member_joins_with_its_name_and_tags(void **state) {
+    (void)state;
+    char name[20];
+    joined_without_role = 0;
+    network_begin(&network, 20, 1);
+    network.on_change = check_joined;
+    for (unsigned i = 0; i < 20; i++) {
+        snprintf(name, sizeof name, "node %u", i);
+        start(i, name, "database");
+    }
+    assert_true(network_until_agreed(&network, SELKIE_S(5)) <= SELKIE_S(5));
+    network_run(&network, SELKIE_S(2));
+    for (unsigned i = 0; i < 20; i++) {
+        assert_int_equal(network.members[i].changes[SELKIE_NODE_JOINED], 19);
+    }
+    assert_int_equal(joined_without_role, 0);
+    struct selkie_node_member member = find(7, 12), self = find(7, 7);
+    assert_string_equal(member.name, "node 12");
+    assert_string_equal(selkie_node_tag(&member, "role"), "database");
+    assert_null(selkie_node_tag(&member, "rol"));
+    assert_string_equal(self.name, "node 7");
+    network_end(&network);
+}
+
+/* Do all know that this member's tag `round` has that value? */
+static bool all_know(unsigned member, const char *value) {
+    for (unsigned i = 0; i < network.count; i++) {
+        struct selkie_node_member found = find(i, member);
+        const char *tag = selkie_node_tag(&found, "round");
+        if (tag == NULL || strcmp(tag, value) != 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Gossip is a matter of chance: one of some hundred changes takes longer. */
+static void changes_reach_all_within_a_second(void **state) {
+    (void)state;
+    unsigned late = 0;
+    network_begin(&network, 100, 2);
+    network_start_all(&network, "10.0.0.1");
+    assert_true(network_until_agreed(&network, SELKIE_S(5)) <= SELKIE_S(5));
+    network_run(&network, SELKIE_S(10));
+    for (unsigned round = 0; round < 20; round++) {
+        char value[20];
+        snprintf(value, sizeof value, "%u", round);
+        assert_int_equal(selkie_node_set_tag(network.members[round].node, "round", value), 0);
+        network_run(&network, SELKIE_S(1));
+        late += all_know(round, value) ? 0 : 1;
+        network_run(&network, SELKIE_S(2));
+        assert_true(all_know(round, value));
+    }
+    assert_in_range(late, 0, 1);
+    assert_int_equal(network.members[50].changes[SELKIE_NODE_UPDATED], 20);
+    network_end(&network);
+}
+
+static void a_member_that_failed_keeps_its_name(void **state) {
+    (void)state;
+    network_begin(&network, 3, 3);
+    start(0, "first", "a");
+    start(1, "second", "b");
+    network_run(&network, SELKIE_S(5));
+    network_crash(&network, 1);
+    network_run(&network, SELKIE_S(60));
+    struct selkie_node_member member = find(0, 1);
+    assert_int_equal(member.status, SELKIE_MEMBER_FAILED);
+    assert_string_equal(member.name, "second");
+    assert_string_equal(selkie_node_tag(&member, "role"), "b");
+    start(1, "renamed", "c");
+    network_run(&network, SELKIE_S(5));
+    assert_string_equal(find(0, 1).name, "renamed");
+    network_end(&network);
+}
+
+static void both_nodes_are_told_that_they_have_the_same_name(void **state) {
+    (void)state;
+    network_begin(&network, 3, 4);
+    start(0, "same", "a");
+    start(1, "same", "b");
+    start(2, "other", "c");
+    network_run(&network, SELKIE_S(5));
+    assert_int_equal(network.members[0].changes[SELKIE_NODE_NAME_TAKEN], 1);
+    assert_int_equal(network.members[1].changes[SELKIE_NODE_NAME_TAKEN], 1);
+    assert_int_equal(network.members[2].changes[SELKIE_NODE_NAME_TAKEN], 0);
+    assert_int_equal(network_logged(&network, 0, "has the name of this node: 10.0.0.2:7946: same"), 1);
+    network_end(&network);
+}
+
+static bool drop_data(struct network *where, struct datagram *datagram) {
+    (void)where;
+    return datagram->bytes[SELKIE_CLUSTER_PREFIX] != SELKIE_MEMBER_DATA;
+}
+
+/* Rules: P31.42 */
+static void a_member_without_data_joins_after_a_second(void **state) {
+    (void)state;
+    network_begin(&network, 2, 5);
+    network.on_datagram = drop_data;
+    network_start(&network, 0, "");
+    network.options.name = "late";
+    network_start(&network, 1, "10.0.0.1");
+    network_run(&network, SELKIE_MS(900));
+    assert_int_equal(network_status(&network, 0, 1), SELKIE_MEMBER_ALIVE);
+    assert_int_equal(network.members[0].changes[SELKIE_NODE_JOINED], 0);
+    network_run(&network, SELKIE_MS(200));
+    assert_int_equal(network.members[0].changes[SELKIE_NODE_JOINED], 1);
+    network.on_datagram = NULL;
+    network_run(&network, SELKIE_S(60));
+    assert_int_equal(network.members[0].changes[SELKIE_NODE_JOINED], 1);
+    assert_int_equal(network.members[0].changes[SELKIE_NODE_UPDATED], 1);
+    network_end(&network);
+}
+
+/* ---- Text ---- */
+
+static int set(const char *key, const char *value) {
+    return selkie_node_set_tag(network.members[0].node, key, value);
+}
+
+/* Rules: P31.37 */
+static void names_and_tags_that_are_not_text_are_refused(void **state) {
+    (void)state;
+    static const char *const bad[] = {"\n",       "a\tb",         "\x7f",         "\xff",         "\xc3",
+                                      "\xc3(",    "\xc0\x80",     "\xe0\x80\x80", "\xed\xa0\x80", "\xf4\x90\x80\x80",
+                                      "\xc2\x85", "\xf0\x80\x80", "\x80"};
+    static const char *const good[] = {"", " ", "a=b=c", "\xc3\xa9", "\xe2\x82\xac", "\xf0\x9f\xa6\xad"};
+    network_begin(&network, 1, 6);
+    network_start(&network, 0, "");
+    for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) {
+        assert_int_equal(set("key", bad[i]), SELKIE_NODE_E_INVALID);
+        assert_int_equal(set(bad[i], "value"), SELKIE_NODE_E_INVALID);
+        assert_false(tags_is_name(bad[i]));
+    }
+    for (size_t i = 0; i < sizeof good / sizeof *good; i++) {
+        assert_int_equal(set("key", good[i]), 0);
+        struct selkie_node_member self = find(0, 0);
+        assert_string_equal(selkie_node_tag(&self, "key"), good[i]);
+    }
+    assert_int_equal(set("", "value"), SELKIE_NODE_E_INVALID);
+    assert_int_equal(set("a=b", "value"), SELKIE_NODE_E_INVALID);
+    network_end(&network);
+}
+
+/* Rules: P31.37 */
+static void name_and_tags_take_up_to_1000_bytes(void **state) {
+    (void)state;
+    char value[SELKIE_DATA_MAX + 1];
+    network_begin(&network, 1, 7);
+    network.options.name = "name";
+    network_start(&network, 0, "");
+    memset(value, 'x', sizeof value);
+    value[SELKIE_DATA_MAX - sizeof "_name_key=__" + 1] = '\0'; /* a byte, two texts, two zeros and one more */
+    assert_int_equal(set("key", value), 0);
+    assert_int_equal(set("k", ""), SELKIE_NODE_E_TOO_LARGE);
+    assert_int_equal(set("key2", value), SELKIE_NODE_E_TOO_LARGE);
+    struct selkie_node_member self = find(0, 0);
+    assert_string_equal(selkie_node_tag(&self, "key"), value);
+    assert_int_equal(set("key", NULL), 0);
+    assert_int_equal(set("k", ""), 0);
+    assert_string_equal(find(0, 0).tags, "k=");
+    network_end(&network);
+}
+
+/* Rules: P31.36 */
+static void data_stays_as_it_is(void **state) {
+    (void)state;
+    static const char sample[] = "\1name\0key=value\0other=\0\0\x0b";
+    network_begin(&network, 1, 8);
+    network.options.name = "name";
+    network.options.runs_jobs = true;
+    network_start(&network, 0, "");
+    assert_int_equal(set("key", "value"), 0);
+    assert_int_equal(set("other", ""), 0);
+    size_t size;
+    const selkie *engine = selkie_node_engine(network.members[0].node);
+    const void *data = selkie_member_data(engine, selkie_identity(engine), &size);
+    assert_int_equal(size, sizeof sample - 1);
+    assert_memory_equal(data, sample, size);
+    assert_true(tags_know_receivers(sample, size));
+    assert_false(tags_know_receivers("\1name\0\0\1", 8)); /* of 86b5a87 */
+    assert_true(tags_take_answers(sample, size));
+    assert_false(tags_take_answers("\1name\0\0\7", 8));
+    for (size_t cut = 0; cut < size - 1; cut++) { /* what is cut off has no name and no tags */
+        assert_string_equal(tags_read(sample, cut).name, "");
+    }
+    static const char later[] = "\1name\0key=value\0\0what a later version adds";
+    assert_string_equal(tags_read(later, sizeof later).tags, "key=value");
+    assert_string_equal(tags_read("\2name\0", 8).name, "");
+    assert_string_equal(tags_read("\1na\nme\0", 9).name, "");
+    assert_string_equal(tags_read("\1name\0key\0", 12).name, "");
+    network_end(&network);
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_member_joins_with_its_name_and_tags),
+        cmocka_unit_test(changes_reach_all_within_a_second),
+        cmocka_unit_test(a_member_that_failed_keeps_its_name),
+        cmocka_unit_test(both_nodes_are_told_that_they_have_the_same_name),
+        cmocka_unit_test(a_member_without_data_joins_after_a_second),
+        cmocka_unit_test(names_and_tags_that_are_not_text_are_refused),
+        cmocka_unit_test(name_and_tags_take_up_to_1000_bytes),
+        cmocka_unit_test(data_stays_as_it_is),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,112 @@
+/* The payloads that carry messages, as docs/protocol.md has them. These bytes never change. */
+#include "node/messages/wire.h"
+#include "node/transport/envelope.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+static const struct selkie_inet sender = {
+    .ip = {[10] = 0xff, 0xff, 10, 0, 0, 1}, .port = {0x1f, 0x0a}, .generation = {[6] = 3, 0xe8}};
+static const struct selkie_inet receiver = {
+    .ip = {[10] = 0xff, 0xff, 10, 0, 0, 2}, .port = {0x1f, 0x0a}, .generation = {[6] = 3, 0xe8}};
+
+static const unsigned char part_sample[] = {41,   2,    10,   0,   0, 1,    0x1f, 0x0a,
+                                            0,    0,    0,    0,   3, 0xe8,          /* flags, sender */
+                                            9,    8,    7,    6,   5, 4,    3,    2, /* channel */
+                                            1,    0,    0,    0,   0, 0,    0,    0, /* number */
+                                            0x44, 0x33, 0x22, 0x11};                 /* before */
+
+static const unsigned char report_sample[] = {42, 0,                    /* flags */
+                                              9,  8,  7, 6, 5, 4, 3, 2, /* channel */
+                                              5,  0,  0, 0, 0, 0, 0, 0, /* up to */
+                                              4,  3,  2, 1,             /* hash */
+                                              2,  0,  0, 0, 0, 0, 0, 0, /* handled */
+                                              0,  2,                    /* room */
+                                              16, 39, 0, 0,             /* delay */
+                                              2,  1};                   /* the parts 7 and 14 came, too */
+
+static const unsigned char message_sample[] = {8, 0, 0, 0, 0, 7, 0, 0, 0, 'h', 'i', 0, 't', 'h', 'e', 'r', 'e'};
+
+static void parts_have_their_format(void **state) {
+    const struct part_head head = {
+        .sender = sender, .channel = 0x0203040506070809, .number = 1, .before = 0x11223344, .is_at_start = true};
+    unsigned char bytes[64];
+    struct selkie_writer writer = {bytes, sizeof bytes, false};
+    struct selkie_reader reader = {part_sample, sizeof part_sample, false};
+    struct part_head read;
+    (void)state;
+    wire_put_part(&writer, &head);
+    assert_int_equal(sizeof bytes - writer.left, sizeof part_sample);
+    assert_memory_equal(bytes, part_sample, sizeof part_sample);
+    assert_true(wire_is_at_start(part_sample));
+    assert_true(wire_get_part(&reader, &read));
+    assert_memory_equal(&read.sender, &sender, sizeof sender);
+    assert_true(read.channel == head.channel && read.number == 1 && read.before == head.before && read.is_at_start);
+    for (size_t size = 0; size < sizeof part_sample; size++) {
+        reader = (struct selkie_reader){part_sample, size, false};
+        assert_false(wire_get_part(&reader, &read));
+    }
+}
+
+static void reports_have_their_format(void **state) {
+    struct part_report report = {
+        .channel = 0x0203040506070809, .up_to = 5, .hash = 0x01020304, .handled = 2, .room = 512, .delay_us = 10000};
+    unsigned char bytes[128];
+    struct selkie_writer writer = {bytes, sizeof bytes, false};
+    struct selkie_reader reader = {report_sample, sizeof report_sample, false};
+    struct part_report read;
+    (void)state;
+    report.others[0] = 2;
+    report.others[1] = 1;
+    wire_put_report(&writer, &report);
+    assert_int_equal(sizeof bytes - writer.left, sizeof report_sample);
+    assert_memory_equal(bytes, report_sample, sizeof report_sample);
+    assert_true(wire_get_report(&reader, &read));
+    assert_memory_equal(&read, &report, sizeof read);
+    assert_true(wire_report_has(&read, 1) && wire_report_has(&read, 8) && !wire_report_has(&read, 0));
+    reader = (struct selkie_reader){report_sample, 35, false};
+    assert_false(wire_get_report(&reader, &read));
+}
+
+static void messages_and_hashes_have_their_format(void **state) {
+    const struct frame_head head = {.size = 8, .number = 7};
+    unsigned char bytes[FRAME_HEAD];
+    (void)state;
+    wire_put_frame(bytes, &head);
+    assert_memory_equal(bytes, message_sample, FRAME_HEAD);
+    assert_int_equal(wire_get_frame(message_sample).size, 8);
+    assert_int_equal(wire_get_frame(message_sample).number, 7);
+    assert_int_equal(wire_hash_begin(&receiver), 0x3691f3d3);
+    assert_int_equal(wire_hash(wire_hash_begin(&receiver), message_sample, sizeof message_sample), 0x0fa16b34);
+}
+
+static void the_flags_of_version_0_3_have_their_format(void **state) {
+    const struct frame_head head = {.size = 8, .may_be_renamed = true, .redeliveries = 15};
+    unsigned char bytes[64];
+    struct selkie_writer writer = {bytes, sizeof bytes, false};
+    (void)state;
+    wire_put_part(&writer, &(struct part_head){.sender = sender, .has_epoch = true});
+    assert_int_equal(bytes[1], 8);
+    assert_int_equal(wire_epoch(0x0203040506070809), 0x02030405);
+    assert_true(wire_epoch_is_used(UINT32_MAX, 1) && wire_epoch_is_used(1, 1) && wire_epoch_is_used(1, 1 << 20));
+    assert_false(wire_epoch_is_used(1, UINT32_MAX) || wire_epoch_is_used(1, (1 << 20) + 1));
+    wire_put_frame(bytes, &head);
+    assert_int_equal(bytes[4], 0xf2);
+    assert_true(wire_get_frame(bytes).may_be_renamed && !wire_get_frame(bytes).is_for_all);
+    assert_int_equal(wire_get_frame(bytes).redeliveries, 15);
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(parts_have_their_format),
+        cmocka_unit_test(reports_have_their_format),
+        cmocka_unit_test(messages_and_hashes_have_their_format),
+        cmocka_unit_test(the_flags_of_version_0_3_have_their_format),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,335 @@
+/* Answers to queries: they travel like messages, whole up to 64 KiB, and also to programs that take no messages. */
+#include "common/network.h"
+
+#include "node/core/state.h"
+#include "node/earlier.h"
+#include "node/messages/outbox.h"
+#include "node/newcomer.h"
+#include "node/transport/envelope.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+enum { MEMBERS_MOST = 101, MOST = SELKIE_NODE_MESSAGE_MAX };
+
+static struct network network;
+static const unsigned char key[SELKIE_KEY_SIZE] = {1, 2, 3};
+
+/* ---- Answers that tell who gave them ---- */
+
+static size_t size_of_answer;
+static unsigned replies[MEMBERS_MOST][SELKIE_REPLY_END + 1], whole, cut, ended;
+static uint64_t ended_at;
+static char bytes[MOST + 10];
+
+static unsigned number_of(const struct selkie_inet *address) {
+    unsigned i = 0;
+    while (!selkie_inet_same_address(&network.members[i].address, address)) {
+        i++;
+    }
+    return i;
+}
+
+static const char *make(unsigned member, size_t size) {
+    for (size_t i = 0; i < size; i++) {
+        bytes[i] = (char)(member + i * 7 + i / 1000);
+    }
+    return bytes;
+}
+
+static void answer(struct member *member, const struct selkie_node_question *question) {
+    const char *text = make((unsigned)(member - network.members), size_of_answer);
+    assert_int_equal(selkie_node_answer_cut(member->node, question->query, text, size_of_answer), 0);
+}
+
+static void count(struct member *member, const struct selkie_node_reply *reply) {
+    (void)member;
+    if (reply->kind == SELKIE_REPLY_END) {
+        ended++;
+        ended_at = network.now;
+        return;
+    }
+    unsigned from = number_of(&reply->member);
+    replies[from][reply->kind]++;
+    if (reply->kind == SELKIE_REPLY_ANSWER) {
+        whole += !reply->is_cut;
+        cut += reply->is_cut;
+        assert_true(reply->is_cut ? reply->answer_size < size_of_answer : reply->answer_size == size_of_answer);
+        assert_memory_equal(reply->answer, make(from, reply->answer_size), reply->answer_size);
+    }
+}
+
+static void begin(unsigned members, uint64_t seed) {
+    network_begin(&network, members, seed);
+    network.options.keys = key;
+    network.options.key_count = 1;
+    network.on_question = answer;
+    network.on_reply = count;
+}
+
+static void form(unsigned members, uint64_t seed) {
+    begin(members, seed);
+    network_start_all(&network, "10.0.0.1");
+    assert_true(network_until_agreed(&network, SELKIE_S(10)) <= SELKIE_S(10));
+    network_run(&network, SELKIE_S(3));
+}
+
+static void ask(unsigned member, size_t size, uint64_t timeout_us) {
+    const struct selkie_node_query query = {.struct_size = sizeof query, .name = "who", .timeout_us = timeout_us};
+    uint64_t number;
+    memset(replies, 0, sizeof replies);
+    size_of_answer = size;
+    whole = cut = ended = 0;
+    assert_int_equal(selkie_node_send_query(network.members[member].node, &query, &number), 0);
+}
+
+static void run_until_ended(uint64_t within_us) {
+    uint64_t end = network.now + within_us;
+    while (ended == 0) {
+        assert_true(network.now < end);
+        network_run(&network, SELKIE_MS(1));
+    }
+}
+
+/* ---- Long answers ---- */
+
+static void answers_of_all_sizes_arrive_whole(void **state) {
+    static const size_t sizes[] = {0, 1, 1000, 1023, 1024, 1025, 3000, MOST - 1, MOST};
+    (void)state;
+    form(3, 1);
+    for (unsigned i = 0; i < sizeof sizes / sizeof *sizes; i++) {
+        ask(0, sizes[i], 0);
+        run_until_ended(SELKIE_S(1));
+        assert_int_equal(whole, 3);
+    }
+    ask(0, MOST + 1, 0);
+    run_until_ended(SELKIE_S(1));
+    assert_int_equal(cut, 3);
+    assert_int_equal(network.members[1].node->stats.messages_sent, 0); /* they are no messages of the program */
+    network_end(&network);
+}
+
+static void refuse_to_cut(struct member *member, const struct selkie_node_question *question) {
+    assert_int_equal(selkie_node_answer(member->node, question->query, bytes, MOST + 1), SELKIE_NODE_E_EVENT_TOO_LARGE);
+    answer(member, question);
+    assert_int_equal(selkie_node_answer(member->node, question->query, "", 0), SELKIE_NODE_E_UNKNOWN_QUERY);
+}
+
+static void an_answer_that_is_too_long_is_refused(void **state) {
+    (void)state;
+    form(2, 2);
+    network.on_question = refuse_to_cut;
+    ask(0, 2000, 0);
+    run_until_ended(SELKIE_S(1));
+    assert_int_equal(whole, 2);
+    network_end(&network);
+}
+
+static void long_answers_arrive_despite_loss(void **state) {
+    (void)state;
+    form(20, 3);
+    network.loss_percent = 20;
+    for (unsigned i = 0; i < 10; i++) {
+        ask(i, i % 2 == 0 ? MOST : 100, SELKIE_S(60));
+        run_until_ended(SELKIE_S(60));
+        assert_int_equal(whole, 20);
+    }
+    network_end(&network);
+}
+
+/* ---- Members that fail and return ---- */
+
+static void a_member_that_restarts_while_it_answers_is_silent(void **state) {
+    (void)state;
+    form(5, 4);
+    ask(0, MOST, 0);
+    while (network.members[0].node->messages.intakes[CHANNEL_ANSWERS].bytes == 0) {
+        network_run(&network, 100);
+    }
+    network_crash(&network, 2);
+    network_start(&network, 2, "10.0.0.1");
+    run_until_ended(SELKIE_S(6));
+    assert_int_equal(whole, 4);
+    assert_int_equal(replies[2][SELKIE_REPLY_SILENT], 1);
+    ask(0, MOST, 0);
+    run_until_ended(SELKIE_S(1));
+    assert_int_equal(whole, 5);
+    assert_int_equal(network.members[0].node->messages.intakes[CHANNEL_ANSWERS].bytes, 0);
+    network_end(&network);
+}
+
+static void an_asker_that_was_held_for_failed_gets_its_answers(void **state) {
+    (void)state;
+    form(5, 5);
+    ask(0, MOST, SELKIE_S(120));
+    network_run(&network, SELKIE_MS(1));
+    network.members[0].paused_until = network.now + SELKIE_S(20);
+    network_run(&network, SELKIE_S(15));
+    assert_int_equal(network_status(&network, 1, 0), SELKIE_MEMBER_FAILED);
+    run_until_ended(SELKIE_S(60));
+    assert_int_equal(whole, 5);
+    network_end(&network);
+}
+
+/* ---- Bounds ---- */
+
+static void many_long_answers_take_bounded_memory(void **state) {
+    size_t highest = 0;
+    (void)state;
+    begin(MEMBERS_MOST, 6);
+    network.options.max_incoming_bytes = 256 << 10;
+    network_start_all(&network, "10.0.0.1");
+    assert_true(network_until_agreed(&network, SELKIE_S(10)) <= SELKIE_S(10));
+    network_run(&network, SELKIE_S(10));
+    ask(0, MOST, SELKIE_S(60));
+    while (ended == 0) {
+        const struct intake *intake = &network.members[0].node->messages.intakes[CHANNEL_ANSWERS];
+        size_t now = intake->bytes + intake->early;
+        highest = now > highest ? now : highest;
+        network_run(&network, 100);
+    }
+    assert_int_equal(whole, MEMBERS_MOST);
+    assert_in_range(highest, 64 << 10, (256 << 10) * 5 / 4 + MOST + 1000);
+    for (unsigned i = 0; i < MEMBERS_MOST; i++) {
+        assert_int_equal(network_status(&network, 0, i), SELKIE_MEMBER_ALIVE);
+    }
+    network_run(&network, SELKIE_S(1));
+    assert_int_equal(network.members[1].node->queries.question_count, 0); /* it does not keep its answer */
+    network_end(&network);
+}
+
+static bool drop_large(struct network *on, struct datagram *datagram) {
+    (void)on;
+    return datagram->size < 1000;
+}
+
+/* Rules: P34.25 */
+static void all_askers_share_the_memory_for_answers(void **state) {
+    (void)state;
+    begin(8, 6);
+    network.options.max_outgoing_bytes = 128 << 10;
+    network_start_all(&network, "10.0.0.1");
+    network_run(&network, SELKIE_S(10));
+    network.on_datagram = drop_large;
+    for (unsigned asker = 0; asker < 8; asker++) {
+        ask(asker, MOST, SELKIE_S(60));
+    }
+    network_run(&network, SELKIE_S(5));
+    assert_in_range(network.members[0].node->messages.answer_bytes, 128 << 10, (128 << 10) + MOST + 1000);
+    network.on_datagram = NULL;
+    network_run(&network, SELKIE_S(20));
+    assert_int_equal(whole, 8 * 8);
+    assert_int_equal(network.members[0].node->messages.answer_bytes, 0);
+    network_end(&network);
+}
+
+static void keep(struct member *member, const struct selkie_node_message *message) {
+    (void)member;
+    (void)message;
+}
+
+/* Its program asks something before it handles the next message. */
+/* Rules: P34.25 */
+static void answers_do_not_wait_for_messages(void **state) {
+    (void)state;
+    begin(2, 7);
+    network.on_message = keep;
+    network.confirms_messages = true;
+    network.options.max_incoming_bytes = 128 << 10;
+    network_start_all(&network, "10.0.0.1");
+    network_run(&network, SELKIE_S(3));
+    const struct selkie_node_message message = {.struct_size = sizeof message, .payload = bytes, .payload_size = 60000};
+    for (unsigned i = 0; i < 20; i++) {
+        assert_int_equal(selkie_node_send(network.members[1].node, &network.members[0].address, &message), 0);
+    }
+    network_run(&network, SELKIE_S(1));
+    assert_true(network.members[0].node->messages.intakes[CHANNEL_MESSAGES].is_short);
+    ask(0, MOST, 0);
+    run_until_ended(SELKIE_S(1));
+    assert_int_equal(whole, 2);
+    network_end(&network);
+}
+
+/* More of them than a node keeps questions. */
+static void answers_that_arrived_make_room_for_questions(void **state) {
+    (void)state;
+    form(3, 8);
+    for (unsigned i = 0; i < 3 * QUERIES_MAX; i++) {
+        ask(0, 10, 0);
+        run_until_ended(SELKIE_MS(500));
+        assert_int_equal(whole, 3);
+    }
+    assert_int_equal(network.members[1].node->stats.queries_ignored, 0);
+    network_end(&network);
+}
+
+/* ---- Other versions, and newcomers ---- */
+
+static void members_of_earlier_versions_get_the_beginning(void **state) {
+    (void)state;
+    begin(5, 9);
+    network_start_all(&network, "10.0.0.1");
+    earlier_takes_no_long_answers(network.members[1].node);
+    network_run(&network, SELKIE_S(5));
+    for (unsigned i = 0; i < 3; i++) {
+        ask(i, 2000, 0);
+        run_until_ended(SELKIE_S(1));
+        assert_int_equal(whole, i == 1 ? 1 : 5); /* its own */
+        assert_int_equal(cut, i == 1 ? 4 : 0);
+    }
+    network_end(&network);
+}
+
+static void a_newcomer_gets_long_answers_when_its_version_is_known(void **state) {
+    (void)state;
+    for (unsigned is_earlier = 0; is_earlier < 2; is_earlier++) {
+        begin(3, 10);
+        network.options.key_count = 0;
+        network_start(&network, 0, "10.0.0.1");
+        network_start(&network, 1, "10.0.0.1");
+        network_run(&network, SELKIE_S(3));
+        network.on_datagram = newcomer_is_hidden;
+        network.options.name = "newcomer";
+        network_start(&network, 2, "10.0.0.1");
+        if (is_earlier) {
+            earlier_takes_no_long_answers(network.members[2].node);
+        }
+        network_run(&network, SELKIE_S(5));
+        size_t size;
+        assert_int_equal(network_status(&network, 0, 2), SELKIE_MEMBER_ALIVE);
+        assert_null(selkie_member_data(network.members[0].node->engine, &network.members[2].address, &size));
+        ask(2, 100, 0);
+        run_until_ended(SELKIE_S(1));
+        assert_int_equal(whole, 3); /* short ones do not wait */
+        ask(2, 5000, SELKIE_S(100));
+        network_run(&network, SELKIE_S(2));
+        assert_int_equal(whole + cut, 1);
+        network.on_datagram = NULL;
+        run_until_ended(SELKIE_S(90));
+        assert_int_equal(whole, is_earlier ? 1 : 3);
+        assert_int_equal(cut, is_earlier ? 2 : 0);
+        network_end(&network);
+    }
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(answers_of_all_sizes_arrive_whole),
+        cmocka_unit_test(an_answer_that_is_too_long_is_refused),
+        cmocka_unit_test(long_answers_arrive_despite_loss),
+        cmocka_unit_test(a_member_that_restarts_while_it_answers_is_silent),
+        cmocka_unit_test(an_asker_that_was_held_for_failed_gets_its_answers),
+        cmocka_unit_test(many_long_answers_take_bounded_memory),
+        cmocka_unit_test(all_askers_share_the_memory_for_answers),
+        cmocka_unit_test(answers_do_not_wait_for_messages),
+        cmocka_unit_test(answers_that_arrived_make_room_for_questions),
+        cmocka_unit_test(members_of_earlier_versions_get_the_beginning),
+        cmocka_unit_test(a_newcomer_gets_long_answers_when_its_version_is_known),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,386 @@
+/* The query about keys: a change reaches all nodes and their hosts, and members that are away are named. */
+#include "common/network.h"
+
+#include "node/core/state.h"
+#include "node/earlier.h"
+#include "node/queries/builtin/key_query.h"
+#include "node/queries/builtin/key_request.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+enum { MEMBERS_MOST = 40 };
+
+static struct network network;
+static unsigned char keys[2][SELKIE_KEY_SIZE];
+static char fingerprints[2][SELKIE_FINGERPRINT_SIZE];
+
+/* What the hosts stored. */
+static struct stored {
+    unsigned changes;
+    unsigned char first[SELKIE_KEY_SIZE], removed[SELKIE_KEY_SIZE]; /* zeros: none */
+    size_t count;
+    struct selkie_inet sender;
+} stored[MEMBERS_MOST];
+
+static const char *refusal; /* of member 1 */
+
+static const char *store(void *ctx, const struct selkie_node_key_change *change) {
+    size_t number = (size_t)((struct member *)ctx - network.members);
+    struct stored *to = &stored[number];
+    if (number == 1 && refusal != NULL) {
+        return refusal;
+    }
+    to->changes++;
+    memset(to->removed, 0, sizeof to->removed);
+    if (change->removed != NULL) {
+        memcpy(to->removed, change->removed, sizeof to->removed);
+    }
+    memcpy(to->first, change->keys, sizeof to->first);
+    to->count = change->key_count;
+    to->sender = change->sender;
+    return NULL;
+}
+
+/* ---- Members ---- */
+
+static selkie_node *node(unsigned member) {
+    return network.members[member].node;
+}
+
+static void start(unsigned member) {
+    static char name[20];
+    snprintf(name, sizeof name, "node%u", member);
+    network.options.name = name;
+    network_date(&network, member);
+    network_start(&network, member, "10.0.0.1,10.0.0.2");
+    node(member)->host.store_keys = store;
+}
+
+static void must_not_be_asked(struct member *member, const struct selkie_node_question *question) {
+    (void)member;
+    fail_msg("a program was asked \"%s\"", question->name);
+}
+
+static void begin(unsigned count, uint64_t seed) {
+    for (unsigned i = 0; i < 2; i++) {
+        memset(keys[i], (int)(i + 1), SELKIE_KEY_SIZE);
+        selkie_key_fingerprint(keys[i], fingerprints[i]);
+    }
+    memset(stored, 0, sizeof stored);
+    refusal = NULL;
+    network_begin(&network, count, seed);
+    network.on_question = must_not_be_asked;
+    network.options.trusted_network = false;
+    network.options.keys = keys[0];
+    network.options.key_count = 1;
+    for (unsigned i = 0; i < count; i++) {
+        start(i);
+    }
+    assert_true(network_until_agreed(&network, SELKIE_S(10)) <= SELKIE_S(10));
+    network_run(&network, SELKIE_S(5));
+}
+
+static void leave(unsigned member) {
+    assert_int_equal(selkie_node_leave(node(member), SELKIE_S(5)), 0);
+    network_run(&network, SELKIE_S(6));
+    network_crash(&network, member);
+}
+
+/* ---- Asking ---- */
+
+static char answers[MEMBERS_MOST][10000]; /* the last one of each member */
+
+static void note(struct member *member, const struct selkie_node_reply *reply) {
+    (void)member;
+    for (unsigned i = 0; i < network.count && reply->kind == SELKIE_REPLY_ANSWER; i++) {
+        if (selkie_inet_same_address(&network.members[i].address, &reply->member)) {
+            snprintf(answers[i], sizeof answers[i], "%.*s", (int)reply->answer_size, (const char *)reply->answer);
+        }
+    }
+}
+
+static void ask(unsigned member, const char *payload) {
+    const struct selkie_node_query query = {
+        .struct_size = sizeof query, .name = KEY_QUERY, .payload = payload, .payload_size = strlen(payload)};
+    uint64_t number;
+    memset(answers, 0, sizeof answers);
+    network.on_reply = note;
+    assert_int_equal(selkie_node_send_query(node(member), &query, &number), 0);
+    network_run(&network, SELKIE_S(2));
+}
+
+static void install(unsigned member, unsigned key) {
+    char payload[200];
+    int size = snprintf(payload, sizeof payload, "{\"do\":\"install\",\"key\":\"");
+    for (unsigned i = 0; i < SELKIE_KEY_SIZE; i++) {
+        size += snprintf(payload + size, sizeof payload - (size_t)size, "%02x", keys[key][i]);
+    }
+    snprintf(payload + size, sizeof payload - (size_t)size, "\"}");
+    ask(member, payload);
+}
+
+static void change(unsigned member, const char *what, unsigned key) {
+    char payload[200];
+    snprintf(payload, sizeof payload, "{\"do\":\"%s\",\"key\":\"%s\"}", what, fingerprints[key]);
+    ask(member, payload);
+}
+
+static void must_answer(unsigned member, const char *format, ...) {
+    char expected[1100];
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(expected, sizeof expected, format, arguments);
+    va_end(arguments);
+    assert_string_equal(answers[member], expected);
+}
+
+/* ---- Changes ---- */
+
+static void must_have_stored(unsigned member, unsigned first, size_t count, const unsigned char *removed) {
+    assert_memory_equal(stored[member].removed, removed, SELKIE_KEY_SIZE);
+    assert_memory_equal(stored[member].first, keys[first], SELKIE_KEY_SIZE);
+    assert_int_equal(stored[member].count, count);
+    assert_true(selkie_inet_same_address(&stored[member].sender, &network.members[2].address));
+}
+
+static void a_change_reaches_all_nodes_and_their_hosts(void **state) {
+    (void)state;
+    static const unsigned char none[SELKIE_KEY_SIZE] = {0};
+    begin(4, 1);
+    install(2, 1);
+    for (unsigned i = 0; i < 4; i++) {
+        must_answer(i, "{\"keys\":[\"%s\",\"%s\"]}", fingerprints[0], fingerprints[1]);
+        must_have_stored(i, 0, 2, none);
+    }
+    change(2, "use", 1);
+    must_have_stored(0, 1, 2, none);
+    change(2, "remove", 0);
+    for (unsigned i = 0; i < 4; i++) {
+        must_answer(i, "{\"keys\":[\"%s\"]}", fingerprints[1]);
+        must_have_stored(i, 1, 1, keys[0]);
+        assert_int_equal(stored[i].changes, 3);
+    }
+    change(2, "remove", 0); /* it is gone already */
+    assert_int_equal(stored[0].changes, 3);
+    char line[200];
+    snprintf(line, sizeof line, "installed the key %s, which node2 10.0.0.3:7946 asked for", fingerprints[1]);
+    assert_int_equal(network_logged(&network, 0, line), 1);
+    network_end(&network);
+}
+
+/* Rules: P31.14 */
+static void a_node_keeps_its_keys_if_they_are_not_stored(void **state) {
+    (void)state;
+    begin(3, 2);
+    refusal = "/etc/\"key\": disk full\n";
+    node(0)->host.store_keys = NULL;
+    install(2, 1);
+    must_answer(0, "{\"error\":\"it cannot store keys, and would be locked out after a restart\"}");
+    must_answer(1, "{\"error\":\"/etc/\\\"key\\\": disk full?\"}");
+    must_answer(2, "{\"keys\":[\"%s\",\"%s\"]}", fingerprints[0], fingerprints[1]);
+    assert_int_equal(node(0)->keys.count, 1);
+    assert_int_equal(node(1)->keys.count, 1);
+    network_end(&network);
+}
+
+static const char *end_node(void *ctx, const struct selkie_node_key_change *change) {
+    struct member *member = ctx;
+    (void)change;
+    selkie_node_free(member->node);
+    member->node = NULL;
+    return NULL;
+}
+
+static void a_host_may_free_its_node_when_it_gets_keys(void **state) {
+    (void)state;
+    begin(2, 4);
+    node(0)->host.store_keys = end_node;
+    install(1, 1);
+    assert_null(node(0));
+    must_answer(1, "{\"keys\":[\"%s\",\"%s\"]}", fingerprints[0], fingerprints[1]);
+    network_end(&network);
+}
+
+static void requests_that_make_no_sense_get_an_error(void **state) {
+    (void)state;
+    begin(1, 3);
+    change(0, "use", 1);
+    must_answer(0, "{\"error\":\"it does not have this key\"}");
+    change(0, "remove", 0);
+    must_answer(0, "{\"error\":\"it encrypts with this key\"}");
+    change(0, "install", 0);
+    must_answer(0, "{\"error\":\"this is not a key\"}");
+    ask(0, "{\"do\":\"dance\"}");
+    must_answer(0, "{\"error\":\"its version of selkie does not know this request\"}");
+    node(0)->keys.count = 0;
+    ask(0, "{\"do\":\"list\"}");
+    must_answer(0, "{\"error\":\"it runs without a key: start it with --key\"}");
+    network_end(&network);
+}
+
+static void requests_are_flat_objects_of_texts(void **state) {
+    (void)state;
+    static const char *const good[] = {"{\"do\":\"use\",\"key\":\"12\"}",
+                                       " { \"key\" : \"12\" ,\n\"x\": \"\", \"do\":\"use\" } "};
+    static const char *const bad[] = {"",
+                                      "{}",
+                                      "{\"do\":\"use\"",
+                                      "{\"do\":\"use\"}}",
+                                      "{\"do\":\"use\",}",
+                                      "{\"do\":7}",
+                                      "{\"do\":[\"use\"]}",
+                                      "{\"do\":\"u\\u0073e\"}",
+                                      "{\"do\":\"0123456789abcdef\"}",
+                                      "{\"key\":\"12\"}",
+                                      "[\"do\"]",
+                                      "\"do\""};
+    struct key_request request;
+    for (size_t i = 0; i < sizeof good / sizeof *good; i++) {
+        assert_true(key_request_read(&request, good[i], strlen(good[i])));
+        assert_string_equal(request.what, "use");
+        assert_string_equal(request.key, "12");
+    }
+    for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) {
+        assert_false(key_request_read(&request, bad[i], strlen(bad[i])));
+    }
+}
+
+/* Rules: P32.33 */
+static void reserved_names_are_not_for_programs(void **state) {
+    (void)state;
+    const struct selkie_node_query query = {.struct_size = sizeof query, .name = "selkie:other"};
+    uint64_t number;
+    begin(2, 4);
+    assert_int_equal(selkie_node_send_query(node(0), &query, &number), SELKIE_NODE_E_INVALID);
+    network_end(&network);
+}
+
+/* ---- Members that are away ---- */
+
+static void must_name(unsigned asked, unsigned away, const char *its_keys) {
+    char name[40], has[40];
+    snprintf(name, sizeof name, "{\"name\":\"node%u\"", away);
+    snprintf(has, sizeof has, "\"keys\":[%s]}", its_keys);
+    const char *found = strstr(answers[asked], name);
+    assert_non_null(found);
+    assert_non_null(strchr(found, '}'));
+    assert_memory_equal(strchr(found, '}') + 1 - strlen(has), has, strlen(has));
+}
+
+static void must_name_nobody(unsigned asked) {
+    assert_non_null(strstr(answers[asked], "\"keys\""));
+    assert_null(strstr(answers[asked], "away"));
+}
+
+static void members_that_left_are_named_with_the_keys_that_they_had(void **state) {
+    (void)state;
+    static unsigned char both[2 * SELKIE_KEY_SIZE]; /* as in the file of one that has the new key */
+    begin(6, 5);
+    memcpy(both, keys[1], SELKIE_KEY_SIZE);
+    memcpy(both + SELKIE_KEY_SIZE, keys[0], SELKIE_KEY_SIZE);
+    leave(5); /* has the old key */
+    install(0, 1);
+    leave(4); /* has both, and encrypts with the old one */
+    change(0, "use", 1);
+    leave(3); /* has both */
+    for (unsigned i = 0; i < 2; i++) {
+        ask(0, "{\"do\":\"list\"}");
+        for (unsigned asked = 0; asked < 3; asked++) {
+            must_name(asked, 5, "1");
+            must_name(asked, 4, "1,0");
+            must_name(asked, 3, "0,1");
+        }
+        network_run(&network, SELKIE_S(20));
+        network_crash(&network, 1); /* it knows them from its snapshot */
+        network.options.keys = both;
+        network.options.key_count = 2;
+        start(1);
+        network_run(&network, SELKIE_S(5));
+    }
+    start(5); /* with both keys: its operator copied the file */
+    network_run(&network, SELKIE_S(5));
+    ask(0, "{\"do\":\"list\"}");
+    assert_null(strstr(answers[0], "node5"));
+    assert_null(strstr(answers[1], "node5"));
+    network_run(&network, 24 * SELKIE_S(3600));
+    ask(0, "{\"do\":\"list\"}");
+    must_name_nobody(0);
+    must_name_nobody(1);
+    network_end(&network);
+}
+
+static void a_member_that_was_forced_to_leave_is_not_away(void **state) {
+    (void)state;
+    begin(4, 6);
+    network_crash(&network, 3);
+    network_run(&network, SELKIE_S(60));
+    assert_int_equal(selkie_node_force_leave(node(1), &network.members[3].address), 0);
+    network_run(&network, SELKIE_S(5));
+    ask(0, "{\"do\":\"list\"}");
+    for (unsigned i = 0; i < 3; i++) {
+        must_name_nobody(i);
+    }
+    network_end(&network);
+}
+
+/* It moved: the address differs, and the name is the same. */
+static void a_member_that_came_back_at_another_address_is_not_away(void **state) {
+    (void)state;
+    begin(4, 7);
+    leave(3);
+    network.members[3].address = network_address("10.0.0.9:7946");
+    start(3);
+    network_run(&network, SELKIE_S(10));
+    ask(0, "{\"do\":\"list\"}");
+    must_name_nobody(0);
+    install(0, 1);
+    leave(3); /* only its last departure counts */
+    ask(0, "{\"do\":\"list\"}");
+    must_name(0, 3, "0,1");
+    assert_non_null(strstr(answers[0], "\"away_count\":1}"));
+    network_end(&network);
+}
+
+static void an_answer_in_a_datagram_names_those_that_fit(void **state) {
+    (void)state;
+    begin(MEMBERS_MOST, 8);
+    for (unsigned i = 2; i < MEMBERS_MOST; i++) {
+        leave(MEMBERS_MOST + 1 - i);
+    }
+    ask(0, "{\"do\":\"list\"}");
+    for (unsigned i = 2; i < MEMBERS_MOST; i++) {
+        must_name(1, i, "0");
+    }
+    assert_non_null(strstr(answers[1], "],\"away_count\":38}"));
+    earlier_takes_no_long_answers(node(0));
+    network_run(&network, SELKIE_S(2));
+    ask(0, "{\"do\":\"list\"}");
+    must_name(1, MEMBERS_MOST - 1, "0");
+    must_name(1, MEMBERS_MOST - 2, "0");
+    assert_null(strstr(answers[1], "node2\""));
+    assert_non_null(strstr(answers[1], "],\"away_count\":38}"));
+    network_end(&network);
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_change_reaches_all_nodes_and_their_hosts),
+        cmocka_unit_test(a_node_keeps_its_keys_if_they_are_not_stored),
+        cmocka_unit_test(a_host_may_free_its_node_when_it_gets_keys),
+        cmocka_unit_test(requests_that_make_no_sense_get_an_error),
+        cmocka_unit_test(requests_are_flat_objects_of_texts),
+        cmocka_unit_test(reserved_names_are_not_for_programs),
+        cmocka_unit_test(members_that_left_are_named_with_the_keys_that_they_had),
+        cmocka_unit_test(a_member_that_was_forced_to_leave_is_not_away),
+        cmocka_unit_test(a_member_that_came_back_at_another_address_is_not_away),
+        cmocka_unit_test(an_answer_in_a_datagram_names_those_that_fit),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

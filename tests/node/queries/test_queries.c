@@ -1,0 +1,421 @@
+/* Queries: each member that is asked answers once, and members without an answer are named. */
+#include "common/network.h"
+
+#include "node/core/state.h"
+#include "node/earlier.h"
+#include "node/messages/wire.h"
+#include "node/transport/envelope.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+static struct network network;
+
+/* ---- Answers ---- */
+
+static unsigned questions, replies[SELKIE_REPLY_END + 1], silent; /* `silent`: the last one, as a number */
+static uint64_t number, ended_at;
+
+static unsigned number_of(const struct selkie_inet *address) {
+    unsigned i = 0;
+    while (!selkie_inet_same_address(&network.members[i].address, address)) {
+        i++;
+    }
+    return i;
+}
+
+/* Odd members say who they are, others have no answer. */
+static void answer(struct member *member, const struct selkie_node_question *question) {
+    char text[64];
+    unsigned i = (unsigned)(member - network.members);
+    questions++;
+    assert_string_equal(question->name, "who");
+    assert_string_equal(question->payload, "are you?");
+    assert_int_equal(question->payload_size, 8);
+    assert_in_range(question->timeout_us, 1, SELKIE_S(5));
+    int size = snprintf(text, sizeof text, "%u", i);
+    assert_int_equal(selkie_node_answer(member->node, question->query, i % 2 == 1 ? text : NULL, (size_t)size), 0);
+    assert_int_equal(selkie_node_answer(member->node, question->query, "", 0), SELKIE_NODE_E_UNKNOWN_QUERY);
+}
+
+static void count(struct member *member, const struct selkie_node_reply *reply) {
+    char text[64];
+    assert_ptr_equal(member, &network.members[0]);
+    assert_true(reply->query == number);
+    replies[reply->kind]++;
+    if (reply->kind == SELKIE_REPLY_ANSWER) {
+        int size = snprintf(text, sizeof text, "%u", number_of(&reply->member));
+        assert_int_equal(reply->answer_size, size);
+        assert_memory_equal(reply->answer, text, reply->answer_size);
+    } else if (reply->kind == SELKIE_REPLY_SILENT) {
+        silent = number_of(&reply->member);
+    } else if (reply->kind == SELKIE_REPLY_END) {
+        ended_at = network.now;
+    }
+}
+
+static void form(unsigned members, uint64_t seed) {
+    static char name[20]; /* the options keep it */
+    network_begin(&network, members, seed);
+    for (unsigned i = 0; i < members; i++) {
+        snprintf(name, sizeof name, "node%u", i);
+        network.options.name = name;
+        network_start(&network, i, "");
+        assert_int_equal(selkie_node_set_tag(network.members[i].node, "role", i < 5 ? "web" : "db"), 0);
+        assert_int_equal(selkie_node_join(network.members[i].node, "10.0.0.1"), 0);
+    }
+    assert_true(network_until_agreed(&network, SELKIE_S(5)) <= SELKIE_S(5));
+    network_run(&network, SELKIE_S(2));
+    network.on_question = answer;
+    network.on_reply = count;
+}
+
+static void ask(const char *names, const char *tags) {
+    const struct selkie_node_query query = {.struct_size = sizeof query,
+                                            .name = "who",
+                                            .payload = "are you?",
+                                            .payload_size = 8,
+                                            .names = names,
+                                            .tags = tags};
+    memset(replies, 0, sizeof replies);
+    questions = 0;
+    ended_at = 0;
+    assert_int_equal(selkie_node_send_query(network.members[0].node, &query, &number), 0);
+}
+
+static void check(unsigned answers, unsigned none, unsigned silent_ones) {
+    assert_int_equal(replies[SELKIE_REPLY_ANSWER], answers);
+    assert_int_equal(replies[SELKIE_REPLY_NONE], none);
+    assert_int_equal(replies[SELKIE_REPLY_SILENT], silent_ones);
+    assert_int_equal(replies[SELKIE_REPLY_END], 1);
+}
+
+/* Rules: P32.28 */
+static void all_members_answer_once(void **state) {
+    (void)state;
+    for (unsigned loss = 0; loss <= 20; loss += 10) {
+        form(30, 1);
+        network.loss_percent = loss;
+        for (unsigned i = 0; i < 20; i++) {
+            uint64_t begin = network.now;
+            ask(NULL, NULL);
+            network_run(&network, SELKIE_S(6));
+            check(15, 15, 0);
+            assert_int_equal(questions, 30);
+            assert_true(ended_at - begin < (loss == 0 ? SELKIE_MS(500) : SELKIE_S(5)));
+        }
+        network_end(&network);
+    }
+}
+
+/* Rules: P32.27 */
+static void names_and_tags_choose_members(void **state) {
+    (void)state;
+    form(10, 2);
+    ask(NULL, "role=web\0");
+    network_run(&network, SELKIE_S(1));
+    check(2, 3, 0);
+    ask("node7\0node1\0node2\0", NULL);
+    network_run(&network, SELKIE_S(1));
+    check(2, 1, 0);
+    ask("node7\0node1\0", "role=db\0role\0");
+    network_run(&network, SELKIE_S(1));
+    check(1, 0, 0);
+    ask(NULL, "rol\0"); /* nobody */
+    check(0, 0, 0);
+    network_end(&network);
+}
+
+/* Rules: P32.28 */
+static void a_member_that_crashed_is_silent(void **state) {
+    (void)state;
+    form(10, 3);
+    network_crash(&network, 6);
+    uint64_t begin = network.now;
+    ask(NULL, NULL);
+    network_run(&network, SELKIE_S(6));
+    check(5, 4, 1);
+    assert_int_equal(silent, 6);
+    assert_in_range(ended_at - begin, SELKIE_S(5), SELKIE_S(5) + 1000);
+    network_end(&network);
+}
+
+static void keep_silent(struct member *member, const struct selkie_node_question *question) {
+    (void)member;
+    (void)question;
+    questions++;
+}
+
+/* Rules: P32.29 */
+static void questions_are_bounded(void **state) {
+    (void)state;
+    form(3, 4);
+    network.on_question = keep_silent;
+    network.on_reply = NULL;
+    const struct selkie_node_query query = {.struct_size = sizeof query, .name = "who"};
+    questions = 0;
+    for (unsigned i = 0; i < 3 * QUERIES_MAX; i++) {
+        assert_int_equal(selkie_node_send_query(network.members[i % 3].node, &query, &number), 0);
+    }
+    assert_int_equal(selkie_node_send_query(network.members[0].node, &query, &number), SELKIE_NODE_E_BUSY);
+    network_run(&network, SELKIE_S(4));
+    assert_int_equal(questions, 3 * QUERIES_MAX); /* of three times as many */
+    assert_int_equal(network.members[0].node->queries.question_count, QUERIES_MAX);
+    assert_int_equal(network.members[0].node->stats.queries_ignored, 2 * QUERIES_MAX);
+    network_run(&network, SELKIE_S(10));
+    assert_int_equal(network.members[0].node->queries.question_count, 0);
+    assert_int_equal(network.members[0].node->queries.asked_count, 0);
+    assert_int_equal(selkie_node_send_query(network.members[0].node, &query, &number), 0);
+    network_end(&network);
+}
+
+/* Rules: P32.30 */
+static void an_old_query_is_asked_nobody(void **state) {
+    (void)state;
+    form(4, 5);
+    network_crash(&network, 3);
+    network_run(&network, SELKIE_S(60));
+    ask(NULL, NULL);
+    network_run(&network, SELKIE_S(6));
+    check(1, 2, 0);
+    network.options.replay_events = true;
+    questions = 0;
+    network_start(&network, 3, "10.0.0.1");
+    network_run(&network, SELKIE_S(20));
+    assert_int_equal(questions, 0);
+    network_end(&network);
+}
+
+/* Rules: P32.30 */
+static void a_query_is_checked(void **state) {
+    (void)state;
+    static const char large[1000];
+    form(2, 6);
+    selkie_node *node = network.members[0].node;
+    struct selkie_node_query query = {.struct_size = sizeof query, .name = ""};
+    assert_int_equal(selkie_node_send_query(node, &query, &number), SELKIE_NODE_E_INVALID);
+    query.name = NULL;
+    assert_int_equal(selkie_node_send_query(node, &query, &number), SELKIE_NODE_E_INVALID);
+    query.name = "who";
+    query.timeout_us = SELKIE_S(4000);
+    assert_int_equal(selkie_node_send_query(node, &query, &number), SELKIE_NODE_E_INVALID);
+    query.timeout_us = 0;
+    query.payload = large;
+    query.payload_size = 1010;
+    assert_int_equal(selkie_node_send_query(node, &query, &number), SELKIE_NODE_E_EVENT_TOO_LARGE);
+    assert_int_equal(selkie_node_answer(node, 5, "", 0), SELKIE_NODE_E_UNKNOWN_QUERY);
+    network_end(&network);
+}
+
+/* Member 0 has a long answer, member 1 one that just fits into a datagram, and member 2 a short one that it need not cut.
+ * Member 3 asks, and has an earlier version. */
+static void answer_at_length(struct member *member, const struct selkie_node_question *question) {
+    static const char text[1100];
+    static const size_t sizes[] = {1100, 1024, 10, 1100};
+    size_t size = sizes[member - network.members];
+    bool is_too_long = member == &network.members[0];
+    int error = selkie_node_answer(member->node, question->query, text, size);
+    assert_int_equal(error, is_too_long ? SELKIE_NODE_E_EVENT_TOO_LARGE : 0);
+    error = selkie_node_answer_cut(member->node, question->query, text, size);
+    assert_int_equal(error, is_too_long ? 0 : SELKIE_NODE_E_UNKNOWN_QUERY);
+}
+
+static void note_cut(struct member *member, const struct selkie_node_reply *reply) {
+    static const size_t sizes[] = {1024, 1024, 10, 1100};
+    (void)member;
+    if (reply->kind == SELKIE_REPLY_ANSWER) {
+        replies[reply->kind]++;
+        assert_int_equal(reply->answer_size, sizes[number_of(&reply->member)]);
+        assert_int_equal(reply->is_cut, number_of(&reply->member) == 0);
+    }
+}
+
+/* Rules: P32.31 */
+static void an_asker_of_an_earlier_version_knows_that_an_answer_is_cut(void **state) {
+    (void)state;
+    const struct selkie_node_query query = {.struct_size = sizeof query, .name = "who"};
+    form(4, 8);
+    earlier_takes_no_long_answers(network.members[3].node);
+    network_run(&network, SELKIE_S(2));
+    network.on_question = answer_at_length;
+    network.on_reply = note_cut;
+    memset(replies, 0, sizeof replies);
+    assert_int_equal(selkie_node_send_query(network.members[3].node, &query, &number), 0);
+    network_run(&network, SELKIE_S(2));
+    assert_int_equal(replies[SELKIE_REPLY_ANSWER], 4);
+    network_end(&network);
+}
+
+/* ---- Formats ---- */
+
+/* An event and a query of the member 10.0.0.1, the answer of 10.0.0.2 in a channel, or for earlier versions in a datagram,
+ * and its receipt. Later versions understand them. */
+#define HEAD_OF_SAMPLE "\x0a\0\0\1\x1f\x0a\1\x8b\xcf\xe5\x6b\xe8"
+#define NUMBER_OF_SAMPLE "\1\2\3\4\5\6\7\x08"
+static const char event_sample[] = "\0\1\0\0\0\0\0\0\0" HEAD_OF_SAMPLE "deploy\0v42";
+static const char query_sample[] =
+    "\2\2\0\0\0\0\0\0\0" HEAD_OF_SAMPLE "who\0" NUMBER_OF_SAMPLE "\x88\x13\0\0node1\0\0role=web\0\0are you?";
+static const char answer_sample[] = "\x27\0" NUMBER_OF_SAMPLE "\x0a\0\0\2\x1f\x0a\1\x8b\xcf\xe5\x6b\xe8"
+                                    "1";
+static const char receipt_sample[] = "\x28" NUMBER_OF_SAMPLE;
+static const char message_sample[] = "\x0a\0\0\0\0\4\0\0\0\0" NUMBER_OF_SAMPLE "1";
+
+static unsigned answers_seen, receipts_seen, messages_seen;
+
+static bool compare(struct network *where, struct datagram *datagram) {
+    const unsigned char *payload = datagram->bytes + SELKIE_CLUSTER_PREFIX;
+    size_t size = datagram->size - SELKIE_CLUSTER_PREFIX;
+    (void)where;
+    if (payload[0] == PAYLOAD_ANSWER) {
+        answers_seen++;
+        assert_int_equal(size, sizeof answer_sample - 1);
+        assert_memory_equal(payload, answer_sample, size);
+    } else if (payload[0] == PAYLOAD_RECEIPT) {
+        receipts_seen++;
+        assert_int_equal(size, sizeof receipt_sample - 1);
+        assert_memory_equal(payload, receipt_sample, size);
+    } else if (payload[0] == PAYLOAD_PART) {
+        messages_seen++;
+        assert_int_equal(payload[1], PART_AT_START | PART_OF_ANSWERS | PART_HAS_EPOCH);
+        assert_int_equal(size, PART_HEAD_V4 + sizeof message_sample - 1);
+        assert_memory_equal(payload + PART_HEAD_V4, message_sample, sizeof message_sample - 1);
+    }
+    return true;
+}
+
+/* Member 1 gets an event from member 0, as if it had asked for it. */
+static void give(const char *event, size_t size) {
+    unsigned char datagram[SELKIE_CLUSTER_PREFIX + 200];
+    struct selkie_writer writer = {datagram + SELKIE_CLUSTER_PREFIX, 200, false};
+    memcpy(datagram, network.members[1].node->cluster, SELKIE_CLUSTER_PREFIX);
+    assert_true(selkie_put_u8(&writer, PAYLOAD_EVENTS) && selkie_put_u16(&writer, (uint16_t)size) &&
+                selkie_put(&writer, event, size));
+    selkie_node_receive(network.members[1].node, &network.members[0].address, datagram,
+                        (size_t)(writer.next - datagram));
+}
+
+/* Rules: P32.2, P32.26, P32.31 */
+static void formats_stay_as_they_are(void **state) {
+    (void)state;
+    for (unsigned is_earlier = 0; is_earlier < 2; is_earlier++) {
+        form(2, 7);
+        if (is_earlier) {
+            earlier_takes_no_long_answers(network.members[0].node);
+            network_run(&network, SELKIE_S(2));
+        }
+        network.on_datagram = compare;
+        questions = 0;
+        give(event_sample, sizeof event_sample - 1);
+        assert_int_equal(network.members[1].events, 1);
+        give(query_sample, sizeof query_sample - 1);
+        network_run(&network, SELKIE_S(1));
+        assert_int_equal(questions, 1);
+        assert_int_equal(messages_seen, 1);
+        assert_int_equal(answers_seen, is_earlier);
+        assert_int_equal(receipts_seen, is_earlier);
+        network_end(&network);
+    }
+    form(1, 7);
+    assert_int_equal(selkie_node_send_event(network.members[0].node, "deploy", "v42", 3), 0);
+    const struct event *event = network.members[0].node->events.log.events[0];
+    assert_int_equal(event->size, sizeof event_sample - 1);
+    assert_memory_equal(event->bytes, event_sample, event->size);
+    network_end(&network);
+}
+
+/* Rules: P32.33 */
+static void a_query_for_nodes_of_a_later_version_does_not_reach_the_host(void **state) {
+    (void)state;
+    static const char query[] =
+        "\2\1\0\0\0\0\0\0\0" HEAD_OF_SAMPLE "selkie:later\0" NUMBER_OF_SAMPLE "\x88\x13\0\0\0\0";
+    form(2, 7);
+    network.on_question = keep_silent;
+    questions = 0;
+    give(query, sizeof query - 1);
+    network_run(&network, SELKIE_S(2));
+    assert_int_equal(network.members[1].node->events.log.count, 1);
+    assert_int_equal(questions, 0);
+    network_end(&network);
+}
+
+static bool drop_receipts(struct network *where, struct datagram *datagram) {
+    (void)where;
+    return datagram->bytes[SELKIE_CLUSTER_PREFIX] != PAYLOAD_RECEIPT;
+}
+
+/* The query stays open, because a member is silent. */
+/* Rules: P32.28, P32.32 */
+static void a_repeated_answer_counts_once(void **state) {
+    (void)state;
+    form(4, 9);
+    earlier_takes_no_long_answers(network.members[0].node);
+    network_run(&network, SELKIE_S(2));
+    network_crash(&network, 3);
+    network.on_datagram = drop_receipts;
+    ask(NULL, NULL);
+    network_run(&network, SELKIE_S(6));
+    check(1, 2, 1);
+    network_end(&network);
+}
+
+static const char *given; /* NULL: no answer */
+static unsigned same;
+
+static void give_text(struct member *member, const struct selkie_node_question *question) {
+    size_t size = given != NULL ? strlen(given) : 0;
+    assert_int_equal(selkie_node_answer(member->node, question->query, given, size), 0);
+}
+
+static void compare_text(struct member *member, const struct selkie_node_reply *reply) {
+    (void)member;
+    if (reply->kind == SELKIE_REPLY_ANSWER && given != NULL) {
+        same += reply->answer_size == strlen(given) && memcmp(reply->answer, given, reply->answer_size) == 0;
+    } else if (reply->kind == SELKIE_REPLY_NONE && given == NULL) {
+        same += reply->answer_size == 0;
+    }
+}
+
+static void short_answers_arrive_as_they_are(void **state) {
+    (void)state;
+    static const char *const texts[] = {NULL, "", "y", "yes", "four", "fives"};
+    static const unsigned char key[SELKIE_KEY_SIZE] = {1};
+    network_begin(&network, 3, 11);
+    network.options.keys = key;
+    network.options.key_count = 1;
+    network.on_question = give_text;
+    network.on_reply = compare_text;
+    network_start_all(&network, "10.0.0.1");
+    network_run(&network, SELKIE_S(3));
+    for (unsigned i = 0; i < sizeof texts / sizeof *texts; i++) {
+        const struct selkie_node_query query = {.struct_size = sizeof query, .name = "short"};
+        given = texts[i];
+        same = 0;
+        assert_int_equal(selkie_node_send_query(network.members[0].node, &query, &number), 0);
+        network_run(&network, SELKIE_S(1));
+        assert_int_equal(same, 3);
+    }
+    network_end(&network);
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(all_members_answer_once),
+        cmocka_unit_test(short_answers_arrive_as_they_are),
+        cmocka_unit_test(names_and_tags_choose_members),
+        cmocka_unit_test(a_member_that_crashed_is_silent),
+        cmocka_unit_test(questions_are_bounded),
+        cmocka_unit_test(an_old_query_is_asked_nobody),
+        cmocka_unit_test(a_query_is_checked),
+        cmocka_unit_test(an_asker_of_an_earlier_version_knows_that_an_answer_is_cut),
+        cmocka_unit_test(formats_stay_as_they_are),
+        cmocka_unit_test(a_repeated_answer_counts_once),
+        cmocka_unit_test(a_query_for_nodes_of_a_later_version_does_not_reach_the_host),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

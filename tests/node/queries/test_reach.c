@@ -1,0 +1,149 @@
+/* Members tell which others they do not reach. */
+#include "common/network.h"
+#include "node/earlier.h"
+
+#include "node/core/state.h"
+#include "node/queries/text.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+enum { MEMBERS = 5 };
+
+static struct network network;
+static char answers[MEMBERS][200];
+static unsigned answer_count, none_count;
+static bool is_over;
+
+static void note(struct member *member, const struct selkie_node_reply *reply) {
+    (void)member;
+    is_over = reply->kind == SELKIE_REPLY_END;
+    none_count += reply->kind == SELKIE_REPLY_NONE;
+    if (reply->kind == SELKIE_REPLY_ANSWER) {
+        answer_count++;
+    }
+    for (unsigned i = 0; i < MEMBERS && reply->kind == SELKIE_REPLY_ANSWER; i++) {
+        if (selkie_inet_same_address(&network.members[i].address, &reply->member)) {
+            snprintf(answers[i], sizeof answers[i], "%.*s", (int)reply->answer_size, (const char *)reply->answer);
+        }
+    }
+}
+
+static void form(unsigned members, uint64_t seed) {
+    network_begin(&network, members, seed);
+    network_start_all(&network, "10.0.0.1");
+    assert_true(network_until_agreed(&network, SELKIE_S(60)) <= SELKIE_S(60));
+    network_run(&network, SELKIE_S(2));
+    network.on_reply = note;
+}
+
+static void ask(void) {
+    const struct selkie_node_query query = {
+        .struct_size = sizeof query, .name = "selkie:reach", .timeout_us = SELKIE_S(15)};
+    uint64_t number;
+    memset(answers, 0, sizeof answers);
+    answer_count = none_count = 0;
+    is_over = false;
+    assert_int_equal(selkie_node_send_query(network.members[0].node, &query, &number), 0);
+    for (unsigned i = 0; i < 15 && !is_over; i++) {
+        network_run(&network, SELKIE_S(1));
+    }
+    assert_true(is_over);
+}
+
+/* Packets from member 1 to member 2 are lost. */
+static bool cut(struct network *where, struct datagram *datagram) {
+    return !selkie_inet_same_address(&datagram->from, &where->members[1].address) ||
+           !selkie_inet_same_address(&datagram->to, &where->members[2].address);
+}
+
+static void both_ends_tell_which_direction_is_cut(void **state) {
+    (void)state;
+    form(MEMBERS, 1);
+    ask();
+    for (unsigned i = 0; i < MEMBERS; i++) {
+        assert_string_equal(answers[i], "silent:");
+    }
+    network.on_datagram = cut;
+    ask();
+    for (unsigned i = 0; i < MEMBERS; i++) {
+        const char *expected = i == 1 ? "silent: <10.0.0.3:7946" : i == 2 ? "silent: 10.0.0.2:7946" : "silent:";
+        assert_string_equal(answers[i], expected);
+    }
+    for (unsigned i = 0; i < MEMBERS; i++) {
+        assert_null(network.members[i].node->queries.reach);
+        assert_int_equal(network.members[i].answers, 0); /* the program did not ask */
+    }
+    network_end(&network);
+}
+
+static void a_failed_member_is_asked_and_one_that_left_is_not(void **state) {
+    (void)state;
+    form(MEMBERS, 2);
+    assert_int_equal(selkie_node_leave(network.members[3].node, SELKIE_S(5)), 0);
+    network_run(&network, SELKIE_S(10));
+    network_crash(&network, 4);
+    network_run(&network, SELKIE_S(60));
+    assert_int_equal(network_status(&network, 0, 4), SELKIE_MEMBER_FAILED);
+    ask();
+    for (unsigned i = 0; i < 3; i++) {
+        assert_string_equal(answers[i], "silent: 10.0.0.5:7946");
+    }
+    network_end(&network);
+}
+
+static void a_node_that_ends_meanwhile_frees_all(void **state) {
+    (void)state;
+    form(2, 3);
+    network_crash(&network, 1);
+    const struct selkie_node_query query = {.struct_size = sizeof query, .name = "selkie:reach"};
+    uint64_t number;
+    assert_int_equal(selkie_node_send_query(network.members[0].node, &query, &number), 0);
+    network_run(&network, SELKIE_MS(200));
+    assert_non_null(network.members[0].node->queries.reach);
+    network_end(&network);
+}
+
+static bool last_query_spares_earlier(void) {
+    const struct event_log *log = &network.members[1].node->events.log;
+    const struct event *event = log->events[log->count - 1];
+    struct event_head head;
+    struct query_text text;
+    assert_true(event_head_read(event->bytes, event->size, &head));
+    assert_true(query_text_read(&text, head.text, head.text_size));
+    return text.spares_earlier;
+}
+
+/* They would give the question to their programs. */
+/* Rules: P32.34 */
+static void members_of_86b5a87_are_not_asked_and_have_no_answer(void **state) {
+    (void)state;
+    form(MEMBERS, 7);
+    ask();
+    assert_false(last_query_spares_earlier());
+    earlier_is_of_86b5a87(network.members[3].node);
+    network_run(&network, SELKIE_S(2));
+    uint64_t asked_at = network.now;
+    ask();
+    assert_true(last_query_spares_earlier());
+    assert_int_equal(answer_count, MEMBERS - 1);
+    assert_int_equal(none_count, 1);
+    assert_true(network.now - asked_at < SELKIE_S(5));
+    network_end(&network);
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(members_of_86b5a87_are_not_asked_and_have_no_answer),
+        cmocka_unit_test(both_ends_tell_which_direction_is_cut),
+        cmocka_unit_test(a_failed_member_is_asked_and_one_that_left_is_not),
+        cmocka_unit_test(a_node_that_ends_meanwhile_frees_all),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

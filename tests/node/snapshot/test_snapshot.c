@@ -1,0 +1,396 @@
+/* What a node remembers from one run to the next. */
+#include "common/network.h"
+
+#include "node/core/state.h"
+#include "node/earlier.h"
+#include "node/snapshot/remembered.h"
+
+#include <setjmp.h>
+#include <sodium.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+static struct network network;
+
+static void form(unsigned count, uint64_t seed) {
+    network_begin(&network, count, seed);
+    network_start_all(&network, "10.0.0.1");
+    assert_true(network_until_agreed(&network, SELKIE_S(5)) <= SELKIE_S(5));
+    network_run(&network, SELKIE_S(30));
+}
+
+static uint64_t generation(unsigned member) {
+    return selkie_inet_generation(selkie_identity(selkie_node_engine(network.members[member].node)));
+}
+
+/* The clock was set back by an hour, and there is no seed. */
+/* Rules: P33.4, P33.5 */
+static void a_restart_finds_the_cluster_again(void **state) {
+    (void)state;
+    form(10, 1);
+    uint64_t before = generation(3);
+    network_crash(&network, 3);
+    network_run(&network, SELKIE_S(1));
+    selkie_inet_set_generation(&network.members[3].address, before - 3600000);
+    network_start(&network, 3, "");
+    assert_true(generation(3) > before);
+    assert_true(network_until_agreed(&network, SELKIE_S(1)) <= SELKIE_S(1));
+    network_run(&network, SELKIE_S(60));
+    assert_int_equal(network.members[0].changes[SELKIE_NODE_FAILED], 0);
+    assert_int_equal(network.members[0].changes[SELKIE_NODE_RESTARTED], 1);
+    network_end(&network);
+}
+
+/* A member crashes, and starts again at another address, where no member contacts it. */
+static void move(unsigned from, unsigned to) {
+    network_crash(&network, from);
+    memcpy(network.members[to].snapshot, network.members[from].snapshot, sizeof network.members[to].snapshot);
+    network.members[to].snapshot_size = network.members[from].snapshot_size;
+    network_start(&network, to, "");
+}
+
+/* The second time it crashes before it receives a packet. */
+/* Rules: P33.5 */
+static void a_crash_soon_after_joining_does_not_lose_the_cluster(void **state) {
+    (void)state;
+    network_begin(&network, 6, 8);
+    for (unsigned i = 0; i < 4; i++) {
+        network_start(&network, i, "10.0.0.1");
+    }
+    network_run(&network, SELKIE_MS(2500));
+    move(3, 4);
+    move(4, 5);
+    assert_true(network_until_agreed(&network, SELKIE_S(20)) <= SELKIE_S(20));
+    network_end(&network);
+}
+
+/* It was cut off until it held all others for failed, and then it restarts. */
+/* Rules: P33.5 */
+static void a_partition_does_not_lose_the_cluster(void **state) {
+    (void)state;
+    network_begin(&network, 5, 9);
+    for (unsigned i = 0; i < 4; i++) {
+        network_start(&network, i, "10.0.0.1");
+    }
+    network_run(&network, SELKIE_S(30));
+    network.partition = 3;
+    network_run(&network, SELKIE_S(120));
+    assert_int_equal(network_status(&network, 3, 0), SELKIE_MEMBER_FAILED);
+    network.partition = 0;
+    move(3, 4);
+    assert_true(network_until_agreed(&network, SELKIE_S(5)) <= SELKIE_S(5));
+    network_end(&network);
+}
+
+/* The others remember a higher generation than the one that it starts with. */
+static void a_node_whose_clock_was_set_back_rejoins_without_a_snapshot(void **state) {
+    (void)state;
+    form(5, 10);
+    uint64_t before = generation(3);
+    network_crash(&network, 3);
+    network.members[3].snapshot_size = 0;
+    selkie_inet_set_generation(&network.members[3].address, before / 2);
+    network_start(&network, 3, "10.0.0.1");
+    assert_true(generation(3) < before);
+    assert_true(network_until_agreed(&network, SELKIE_S(2)) <= SELKIE_S(2));
+    assert_true(generation(3) > before);
+    network_end(&network);
+}
+
+/* After a power failure no member runs, and no seed is known. */
+static void a_cluster_restarts_without_seeds(void **state) {
+    (void)state;
+    form(20, 7);
+    for (unsigned i = 0; i < 20; i++) {
+        network_crash(&network, i);
+    }
+    network_run(&network, SELKIE_S(60));
+    network_start_all(&network, "");
+    assert_true(network_until_agreed(&network, SELKIE_S(2)) <= SELKIE_S(2));
+    network_end(&network);
+}
+
+static void a_restart_long_after_all_others_changed_address_makes_no_member_fail(void **state) {
+    (void)state;
+    form(5, 2);
+    network_crash(&network, 1);
+    network_crash(&network, 2);
+    network_run(&network, SELKIE_S(3600));
+    network_start(&network, 2, "");
+    assert_true(network_until_agreed(&network, SELKIE_S(5)) <= SELKIE_S(5));
+    assert_int_equal(network_status(&network, 2, 1), -1);
+    network_end(&network);
+}
+
+/* Rules: P33.4 */
+static void the_generation_is_stored_before_it_is_used_again(void **state) {
+    (void)state;
+    network_begin(&network, 1, 3);
+    uint64_t last = 0;
+    for (unsigned i = 0; i < 5; i++) {
+        selkie_inet_set_generation(&network.members[0].address, 1000); /* the clock stands still */
+        network_start(&network, 0, "");
+        assert_true(generation(0) > last);
+        last = generation(0);
+        network_crash(&network, 0);
+    }
+    network_end(&network);
+}
+
+/* Others tell it that its former self is down, and the engine keeps that. */
+static void a_restarted_node_lists_itself_once(void **state) {
+    (void)state;
+    form(2, 11);
+    selkie *engine = (selkie *)selkie_node_engine(network.members[0].node);
+    struct selkie_inet former = network.members[0].address;
+    selkie_inet_set_generation(&former, generation(0) - 1);
+    struct selkie_member down = {.struct_size = sizeof down, .identity = &former, .state = SELKIE_DOWN};
+    assert_int_equal(selkie_apply_many(engine, &down, 1, false), 0);
+    assert_int_equal(selkie_member_count(engine), 2);
+    struct selkie_cursor cursor = {0};
+    struct selkie_node_member member;
+    for (unsigned i = 0; i < 2; i++) {
+        assert_true(selkie_node_next(network.members[0].node, &cursor, &member));
+        assert_int_equal(member.status, SELKIE_MEMBER_ALIVE);
+    }
+    assert_false(selkie_node_next(network.members[0].node, &cursor, &member));
+    network_end(&network);
+}
+
+/* ---- Members of the run before ---- */
+
+enum { HOUR_MS = 3600 * 1000 };
+
+static void start_named(unsigned member, const char *name, const char *seeds) {
+    network_date(&network, member);
+    network.options.name = name;
+    network_start(&network, member, seeds);
+}
+
+/* Returns how the node remembers a member, or NULL. */
+static const struct remembered *find_remembered(unsigned member, unsigned other) {
+    static struct remembered found;
+    size_t place = 0;
+    while (remembered_next_former(network.members[member].node, &place, &found)) {
+        if (selkie_inet_same_address(&found.identity, &network.members[other].address)) {
+            return &found;
+        }
+    }
+    return NULL;
+}
+
+static void must_be_remembered(unsigned other, enum selkie_member_status status, const char *name, uint64_t age_ms) {
+    const struct remembered *found = find_remembered(0, other);
+    assert_non_null(found);
+    assert_int_equal(found->status, status);
+    assert_string_equal(tags_read(found->data, found->data_size).name, name);
+    uint64_t date = node_date(network.members[0].node, network.now);
+    assert_in_range(date - found->since_ms, age_ms - 60000, age_ms + 60000);
+}
+
+static void restart_first(void) {
+    network_crash(&network, 0);
+    start_named(0, "a", "");
+}
+
+static void leave(unsigned member) {
+    assert_int_equal(selkie_node_leave(network.members[member].node, SELKIE_S(5)), 0);
+    network_run(&network, SELKIE_S(6));
+    network_crash(&network, member);
+}
+
+/* Rules: P33.8 */
+static void a_restarted_node_remembers_members_with_name_and_status(void **state) {
+    (void)state;
+    static const char *const names[] = {"a", "left", "failed", "alive"};
+    network_begin(&network, 4, 12);
+    for (unsigned i = 0; i < 4; i++) {
+        start_named(i, names[i], "10.0.0.1");
+    }
+    network_run(&network, SELKIE_S(30));
+    leave(1);
+    network_crash(&network, 2);
+    network_run(&network, SELKIE_MS(HOUR_MS));
+    restart_first();
+    must_be_remembered(1, SELKIE_MEMBER_LEFT, "left", HOUR_MS);
+    must_be_remembered(2, SELKIE_MEMBER_FAILED, "failed", HOUR_MS);
+    assert_non_null(find_remembered(0, 3));
+    restart_first(); /* before it heard of any member */
+    must_be_remembered(1, SELKIE_MEMBER_LEFT, "left", HOUR_MS);
+    network_run(&network, SELKIE_MS(23 * HOUR_MS));
+    restart_first();
+    assert_null(find_remembered(0, 1));
+    network_end(&network);
+}
+
+static void tags_that_changed_later_are_remembered(void **state) {
+    (void)state;
+    network_begin(&network, 2, 14);
+    start_named(0, "a", "10.0.0.1");
+    start_named(1, "b", "10.0.0.1");
+    network_run(&network, SELKIE_S(60));
+    assert_int_equal(selkie_node_set_tag(network.members[1].node, "role", "db"), 0);
+    network_run(&network, SELKIE_S(60));
+    restart_first();
+    const struct remembered *found = find_remembered(0, 1);
+    assert_non_null(found);
+    assert_string_equal(tags_read(found->data, found->data_size).tags, "role=db");
+    network_end(&network);
+}
+
+static void force_to_leave(bool is_deaf) {
+    network_begin(&network, 3, 13);
+    network.is_deaf = is_deaf;
+    for (unsigned i = 0; i < 3; i++) {
+        start_named(i, "", "10.0.0.1");
+    }
+    network_run(&network, SELKIE_S(30));
+    network_crash(&network, 2);
+    network_run(&network, SELKIE_S(60));
+    assert_int_equal(selkie_node_force_leave(network.members[1].node, &network.members[2].address), 0);
+    network_run(&network, SELKIE_S(30));
+    assert_int_equal(network_status(&network, 0, 2), SELKIE_MEMBER_LEFT);
+    assert_int_equal(selkie_node_leave(network.members[1].node, SELKIE_S(5)), 0); /* so that the snapshot is stored */
+    network_run(&network, SELKIE_S(30));
+    restart_first();
+    assert_null(find_remembered(0, 2));
+    assert_non_null(find_remembered(0, 1));
+    network_end(&network);
+}
+
+/* Rules: P33.8 */
+static void a_member_that_was_forced_to_leave_is_not_remembered(void **state) {
+    (void)state;
+    force_to_leave(false);
+    force_to_leave(true);
+}
+
+/* Rules: P33.6 */
+static void storing_is_not_done_all_the_time(void **state) {
+    (void)state;
+    form(10, 4);
+    unsigned stored = network.members[0].stored;
+    network_run(&network, SELKIE_S(600));
+    assert_int_equal(network.members[0].stored, stored);
+    for (unsigned i = 0; i < 60; i++) { /* two changes a second for a minute */
+        network_crash(&network, 1);
+        network_run(&network, SELKIE_MS(500));
+        network_start(&network, 1, "10.0.0.1");
+        network_run(&network, SELKIE_MS(500));
+    }
+    assert_in_range(network.members[0].stored - stored, 0, 7);
+    network_end(&network);
+}
+
+/* Rules: P33.2 */
+static void a_damaged_snapshot_is_ignored(void **state) {
+    (void)state;
+    form(3, 5);
+    struct member *member = &network.members[0];
+    unsigned char whole[sizeof member->snapshot];
+    size_t size = member->snapshot_size;
+    memcpy(whole, member->snapshot, size);
+    network.options.trusted_network = true;
+    for (size_t i = 0; i < 2 * size; i++) { /* each byte is wrong once, and each end missing once */
+        network_crash(&network, 0);
+        memcpy(member->snapshot, whole, size);
+        member->snapshot_size = i < size ? size : i - size;
+        member->snapshot[i % size] ^= 1;
+        member->log_count = 0;
+        memset(member->log, 0, sizeof member->log);
+        selkie_inet_set_generation(&member->address, 0);
+        network_start(&network, 0, "");
+        assert_int_equal(member->node->snapshot.count, 0);
+        assert_int_equal(generation(0), 1000);
+        assert_int_equal(network_logged(&network, 0, "the snapshot is damaged"), i == size ? 0 : 1);
+    }
+    network_end(&network);
+}
+
+/* Rules: P33.3 */
+static void a_section_of_an_unknown_kind_is_skipped(void **state) {
+    (void)state;
+    static const unsigned char section[] = {200, 3, 0, 0, 0, 1, 2, 3};
+    enum { HEAD = 8, CHECKSUM = 16 };
+    form(3, 5);
+    struct member *member = &network.members[0];
+    network_crash(&network, 0);
+    memmove(member->snapshot + HEAD + sizeof section, member->snapshot + HEAD, member->snapshot_size - HEAD);
+    memcpy(member->snapshot + HEAD, section, sizeof section);
+    member->snapshot_size += sizeof section;
+    size_t summed = member->snapshot_size - CHECKSUM;
+    crypto_generichash(member->snapshot + summed, CHECKSUM, member->snapshot, summed, NULL, 0);
+    network_start(&network, 0, "");
+    assert_int_equal(member->node->snapshot.count, 2);
+    network_end(&network);
+}
+
+/* Without dates and names. Versions since then also read it. */
+static const unsigned char first_version[] = {
+    0x73, 0x65, 0x6c, 0x6b, 0x69, 0x65, 0x00, 0x01, 0x01, 0x0d, 0x00, 0x00, 0x00, 0x00, 0x0a, 0x00, 0x00, 0x01,
+    0x1f, 0x0a, 0x01, 0x8b, 0xcf, 0xe5, 0x6b, 0xe8, 0x02, 0x19, 0x00, 0x00, 0x00, 0x01, 0x20, 0x01, 0x0d, 0xb8,
+    0x00, 0x00, 0x00, 0x00, 0x00, 0x00, 0x00, 0x00, 0x00, 0x00, 0x00, 0x01, 0x1f, 0x0a, 0x00, 0x00, 0x00, 0x00,
+    0x03, 0xe8, 0x00, 0x21, 0xb2, 0xd5, 0xaf, 0x5a, 0xaa, 0x35, 0xfe, 0x84, 0x13, 0x27, 0x2d, 0x17, 0x6c, 0x3c};
+
+/* Rules: P33.1 */
+static void snapshots_of_the_first_version_count(void **state) {
+    (void)state;
+    network_begin(&network, 2, 6);
+    struct member *member = &network.members[0];
+    memcpy(member->snapshot, first_version, sizeof first_version);
+    member->snapshot_size = sizeof first_version;
+    selkie_inet_set_generation(&member->address, 1);
+    network_start(&network, 0, "");
+    assert_int_equal(member->node->snapshot.count, 1);
+    assert_true(generation(0) > UINT64_C(1700000000000));
+    assert_int_equal(network_logged(&network, 0, "the snapshot is damaged"), 0);
+    network_end(&network);
+}
+
+/* Rules: P33.1 */
+static void snapshots_stay_as_they_are(void **state) {
+    (void)state;
+    static const unsigned char sample[] = {
+        0x73, 0x65, 0x6c, 0x6b, 0x69, 0x65, 0x00, 0x01, 0x01, 0x0d, 0x00, 0x00, 0x00, 0x00, 0x0a, 0x00, 0x00,
+        0x01, 0x1f, 0x0a, 0x01, 0x8b, 0xcf, 0xe5, 0x6b, 0xe8, 0x02, 0x19, 0x00, 0x00, 0x00, 0x01, 0x20, 0x01,
+        0x0d, 0xb8, 0x00, 0x00, 0x00, 0x00, 0x00, 0x00, 0x00, 0x00, 0x00, 0x00, 0x00, 0x01, 0x1f, 0x0a, 0x00,
+        0x00, 0x00, 0x00, 0x03, 0xe8, 0x05, 0x28, 0x00, 0x00, 0x00, 0x01, 0x20, 0x01, 0x0d, 0xb8, 0x00, 0x00,
+        0x00, 0x00, 0x00, 0x00, 0x00, 0x00, 0x00, 0x00, 0x00, 0x01, 0x1f, 0x0a, 0x00, 0x00, 0x00, 0x00, 0x03,
+        0xe8, 0x00, 0xd2, 0x6f, 0xe5, 0xcf, 0x8b, 0x01, 0x00, 0x00, 0x04, 0x00, 0x01, 0x00, 0x00, 0x03, 0x6e,
+        0x48, 0x8c, 0xec, 0x26, 0x27, 0xef, 0x2b, 0xf6, 0x70, 0x40, 0x0a, 0xd6, 0xcf, 0x79, 0xd6};
+    network_begin(&network, 2, 6);
+    network.members[1].address = network_address("[2001:db8::1]:7946");
+    network_start_all(&network, "10.0.0.1");
+    earlier_takes_no_long_answers(network.members[1].node);
+    network_run(&network, SELKIE_S(30));
+    struct member *member = &network.members[0];
+    assert_int_equal(member->snapshot_size, sizeof sample);
+    assert_memory_equal(member->snapshot, sample, sizeof sample);
+    network_end(&network);
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_restart_finds_the_cluster_again),
+        cmocka_unit_test(a_crash_soon_after_joining_does_not_lose_the_cluster),
+        cmocka_unit_test(a_partition_does_not_lose_the_cluster),
+        cmocka_unit_test(a_node_whose_clock_was_set_back_rejoins_without_a_snapshot),
+        cmocka_unit_test(a_cluster_restarts_without_seeds),
+        cmocka_unit_test(a_restart_long_after_all_others_changed_address_makes_no_member_fail),
+        cmocka_unit_test(the_generation_is_stored_before_it_is_used_again),
+        cmocka_unit_test(a_restarted_node_lists_itself_once),
+        cmocka_unit_test(storing_is_not_done_all_the_time),
+        cmocka_unit_test(a_damaged_snapshot_is_ignored),
+        cmocka_unit_test(a_restarted_node_remembers_members_with_name_and_status),
+        cmocka_unit_test(tags_that_changed_later_are_remembered),
+        cmocka_unit_test(a_member_that_was_forced_to_leave_is_not_remembered),
+        cmocka_unit_test(snapshots_of_the_first_version_count),
+        cmocka_unit_test(snapshots_stay_as_they_are),
+        cmocka_unit_test(a_section_of_an_unknown_kind_is_skipped),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

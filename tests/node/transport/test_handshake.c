@@ -1,0 +1,403 @@
+/* The handshake and replay protection, step by step: the test plays a peer that has the key, and looks at each datagram
+ * with which the node responds. A payload counts if the node answers it: Who draws Me, and Ask draws Known. */
+#include "common/network.h"
+
+#include "node/core/codec.h"
+#include "node/core/state.h"
+#include "node/transport/envelope.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+enum { CHALLENGE = 1, ANSWER = 2, USES_FORM_02 = 4, COUNTERS_SEEN = 8 }; /* flags of a greeting */
+enum { NOTHING = -1, FIRST_COUNTER = 100 };
+
+static const unsigned char key[SELKIE_KEY_SIZE] = {1}, who[34] = {PAYLOAD_WHO}, ask[26] = {PAYLOAD_ASK};
+static struct network network;
+static selkie_node *node;
+
+struct remote {
+    struct selkie_inet address;
+    uint64_t session, counter;
+};
+
+struct greeting {
+    uint8_t flags;
+    uint64_t challenge, answer, missed;
+};
+
+/* The last datagram that the node sent. */
+static struct response {
+    int kind;
+    struct nonce nonce;
+    struct greeting greeting;
+    unsigned char payload[DATAGRAM_MAX];
+    size_t size;
+} response;
+
+static bool read_response(struct network *where, struct datagram *datagram) {
+    (void)where;
+    assert_true(
+        keys_open(&node->keys, datagram->bytes, datagram->size, &datagram->to, &response.nonce, response.payload));
+    response.kind = response.payload[0];
+    response.size = datagram->size - SEALED_OVERHEAD;
+    struct selkie_reader reader = {response.payload + 1, response.size - 1, false};
+    selkie_get_u8(&reader, &response.greeting.flags);
+    selkie_get_u64(&reader, &response.greeting.challenge);
+    selkie_get_u64(&reader, &response.greeting.answer);
+    selkie_get_u64(&reader, &response.greeting.missed);
+    return false;
+}
+
+static int start(void **state) {
+    (void)state;
+    network_begin(&network, 1, 1);
+    network.options.keys = key;
+    network.options.key_count = 1;
+    network_start(&network, 0, "");
+    node = network.members[0].node;
+    network.on_datagram = read_response;
+    return 0;
+}
+
+static int stop(void **state) {
+    (void)state;
+    network_end(&network);
+    return 0;
+}
+
+static struct remote new_peer(uint64_t session, uint16_t port) {
+    struct remote peer = {network_address("10.0.0.2:1"), session, FIRST_COUNTER};
+    selkie_inet_set_port(&peer.address, port);
+    return peer;
+}
+
+/* Sends a payload with the peer's next counter, in form 02 if there is a receiver. Returns the kind of the response. */
+static int send_for(const struct selkie_inet *receiver, struct remote *peer, const void *payload, size_t size) {
+    const struct nonce nonce = {.session = peer->session, .counter = peer->counter++};
+    unsigned char datagram[DATAGRAM_MAX];
+    keys_seal(&node->keys, datagram, &nonce, receiver, payload, size);
+    response = (struct response){.kind = NOTHING};
+    selkie_node_receive(node, &peer->address, datagram, size + SEALED_OVERHEAD);
+    return response.kind;
+}
+
+static int send_who(struct remote *peer) {
+    return send_for(NULL, peer, who, sizeof who);
+}
+
+static int send_who_with_counter(struct remote peer, uint64_t counter) {
+    peer.counter = counter;
+    return send_who(&peer);
+}
+
+/* A Who follows a greeting that is an answer and names a missed packet. */
+static int send_greeting(struct remote *peer, struct greeting greeting) {
+    unsigned char payload[GREETING_SIZE + sizeof who];
+    struct selkie_writer writer = {payload, sizeof payload, false};
+    selkie_put_u8(&writer, PAYLOAD_GREETING);
+    selkie_put_u8(&writer, greeting.flags);
+    selkie_put_u64(&writer, greeting.challenge);
+    selkie_put_u64(&writer, greeting.answer);
+    selkie_put_u64(&writer, greeting.missed);
+    selkie_put(&writer, who, (greeting.flags & ANSWER) != 0 && greeting.missed != 0 ? sizeof who : 0);
+    return send_for(NULL, peer, payload, sizeof payload - writer.left);
+}
+
+/* Draws a challenge, and returns the right answer to it. */
+static struct greeting draw_challenge(struct remote *peer) {
+    assert_int_equal(send_who(peer), PAYLOAD_GREETING);
+    assert_int_equal(response.greeting.flags, CHALLENGE);
+    return (struct greeting){ANSWER | USES_FORM_02, 0, response.greeting.challenge, response.greeting.missed};
+}
+
+static struct remote known_peer(uint64_t session, uint16_t port) {
+    struct remote peer = new_peer(session, port);
+    assert_int_equal(send_greeting(&peer, draw_challenge(&peer)), PAYLOAD_ME);
+    return peer;
+}
+
+/* Sends a packet of the engine that says that `member` is down. Returns true if the engine handled it. */
+static bool send_gossip(struct remote *peer, const struct selkie_inet *destination, const struct selkie_inet *member) {
+    const struct selkie_header header = {
+        .struct_size = sizeof header, .message = SELKIE_GOSSIP, .source = &peer->address, .destination = destination};
+    const struct selkie_member update = {.struct_size = sizeof update, .identity = member, .state = SELKIE_DOWN};
+    unsigned char payload[200];
+    struct selkie_writer writer = {payload, sizeof payload, false};
+    struct selkie_codec codec;
+    struct selkie_stats before, after;
+    codec_fill(&codec);
+    assert_true(codec.encode_header(&codec, &writer, &header));
+    selkie_put(&writer, "\0\1", 2);
+    assert_true(codec.encode_member(&codec, &writer, &update));
+    selkie_get_stats(node->engine, &before);
+    (void)send_for(NULL, peer, payload, sizeof payload - writer.left);
+    selkie_get_stats(node->engine, &after);
+    return after.gossip_received > before.gossip_received;
+}
+
+static bool send_gossip_to_node(struct remote *peer) {
+    const struct selkie_inet other = network_address("10.0.0.9:7946");
+    return send_gossip(peer, &network.members[0].address, &other);
+}
+
+/* ---- The handshake ---- */
+
+/* Rules: P31.15, P31.18 */
+static void an_unknown_session_counts_only_after_the_handshake(void **state) {
+    (void)state;
+    struct remote peer = new_peer(7, 1);
+    assert_false(send_gossip_to_node(&peer));
+    struct greeting answer = draw_challenge(&peer);
+    assert_int_equal(response.greeting.answer, 7);
+    assert_int_equal(response.greeting.missed, FIRST_COUNTER + 1);
+    assert_int_equal(send_greeting(&peer, answer), PAYLOAD_ME);
+    assert_int_equal(send_who(&peer), PAYLOAD_ME);
+    assert_true(send_gossip_to_node(&peer));
+}
+
+/* Rules: P31.16 */
+static void a_challenge_is_no_larger_than_its_cause(void **state) {
+    (void)state;
+    struct remote peer = new_peer(7, 1);
+    for (size_t size = 1; size <= sizeof ask; size++) {
+        assert_int_equal(send_for(node_self(node), &peer, ask, size), PAYLOAD_GREETING);
+        assert_int_equal(response.size, size);
+    }
+}
+
+/* Rules: P31.18 */
+static void an_answer_is_valid_only_for_its_session_and_address(void **state) {
+    (void)state;
+    struct remote peer = new_peer(7, 1);
+    struct greeting answer = draw_challenge(&peer), wrong = answer;
+    struct remote other_session = peer, other_address = peer;
+    other_session.session = 8;
+    selkie_inet_set_port(&other_address.address, 2);
+    wrong.answer ^= 1;
+    assert_int_equal(send_greeting(&other_session, answer), NOTHING);
+    assert_int_equal(send_greeting(&other_address, answer), NOTHING);
+    assert_int_equal(send_greeting(&peer, wrong), NOTHING);
+    assert_int_equal(node->sessions.count, 0);
+    assert_int_equal(send_greeting(&peer, answer), PAYLOAD_ME);
+}
+
+/* Rules: P31.17 */
+static void a_missed_payload_goes_only_to_its_destination_and_only_once(void **state) {
+    (void)state;
+    struct remote destination = new_peer(7, 1), other = new_peer(8, 2);
+    envelope_send(node, &destination.address, who, sizeof who);
+    struct greeting challenge = {CHALLENGE, 5, response.nonce.session, response.nonce.counter}, stale = challenge;
+    stale.answer++; /* of another session */
+    assert_int_equal(send_greeting(&other, challenge), PAYLOAD_GREETING);
+    assert_int_equal(response.size, GREETING_SIZE);
+    assert_int_equal(send_greeting(&destination, stale), PAYLOAD_GREETING);
+    assert_int_equal(response.size, GREETING_SIZE);
+    assert_int_equal(send_greeting(&destination, challenge), PAYLOAD_GREETING);
+    assert_int_equal(response.size, GREETING_SIZE + sizeof who);
+    assert_int_equal(response.greeting.answer, 5);
+    assert_int_equal(send_greeting(&destination, challenge), PAYLOAD_GREETING);
+    assert_int_equal(response.size, GREETING_SIZE);
+}
+
+/* ---- Replays ---- */
+
+/* Rules: P31.19 */
+static void a_counter_counts_once(void **state) {
+    (void)state;
+    struct remote peer = known_peer(7, 1);
+    assert_int_equal(send_who_with_counter(peer, 205), PAYLOAD_ME);
+    assert_int_equal(send_who_with_counter(peer, 204), PAYLOAD_ME);
+    assert_int_equal(send_who_with_counter(peer, 205), NOTHING);
+    assert_int_equal(send_who_with_counter(peer, 204), NOTHING);
+    assert_int_equal(send_who_with_counter(peer, 2000), PAYLOAD_ME);
+    assert_int_not_equal(send_who_with_counter(peer, 2000 - 1024), PAYLOAD_ME);
+    assert_int_equal(send_who_with_counter(peer, 2000 - 1023), PAYLOAD_ME);
+}
+
+/* Rules: P31.20 */
+static void datagrams_from_before_the_handshake_do_not_count(void **state) {
+    (void)state;
+    struct remote peer = new_peer(7, 1);
+    struct greeting answer = draw_challenge(&peer);
+    assert_int_equal(send_greeting(&peer, answer), PAYLOAD_ME);
+    assert_int_equal(send_greeting(&peer, answer), NOTHING); /* the same missed payload in a new greeting */
+    assert_int_equal(send_who_with_counter(peer, FIRST_COUNTER), NOTHING);
+    assert_int_equal(send_who_with_counter(peer, FIRST_COUNTER - 1), PAYLOAD_GREETING);
+}
+
+/* Rules: P31.21 */
+static void a_new_session_ends_the_previous_one_at_its_address(void **state) {
+    (void)state;
+    struct remote previous = known_peer(7, 1), next = known_peer(8, 1);
+    assert_int_equal(send_who(&previous), PAYLOAD_GREETING);
+    assert_false(send_gossip_to_node(&previous));
+    assert_int_equal(send_who(&next), PAYLOAD_ME);
+}
+
+/* Rules: P31.22 */
+static void only_packets_of_the_engine_count_from_another_address(void **state) {
+    (void)state;
+    struct remote peer = known_peer(7, 1);
+    selkie_inet_set_port(&peer.address, 2);
+    assert_int_equal(send_who(&peer), PAYLOAD_GREETING);
+    assert_true(send_gossip_to_node(&peer));
+}
+
+/* Rules: P31.23 */
+static void a_peer_that_uses_form_02_has_to_use_it(void **state) {
+    (void)state;
+    struct remote peer = known_peer(7, 1), earlier = new_peer(8, 2);
+    assert_int_equal(send_for(NULL, &peer, ask, sizeof ask), PAYLOAD_GREETING);
+    assert_int_equal(send_for(node_self(node), &peer, ask, sizeof ask), PAYLOAD_KNOWN);
+    struct greeting answer = draw_challenge(&earlier);
+    answer.flags = ANSWER;
+    assert_int_equal(send_greeting(&earlier, answer), PAYLOAD_ME);
+    assert_int_equal(send_for(NULL, &earlier, ask, sizeof ask), PAYLOAD_KNOWN);
+}
+
+/* Rules: P31.24 */
+static void a_packet_for_another_member_draws_no_challenge(void **state) {
+    (void)state;
+    struct remote peer = new_peer(7, 1);
+    const struct selkie_inet other = network_address("10.0.0.9:7946");
+    assert_false(send_gossip(&peer, &other, &other));
+    assert_int_equal(response.kind, NOTHING);
+}
+
+/* Rules: P31.25 */
+static void an_answer_is_worthless_once_a_session_is_forgotten(void **state) {
+    (void)state;
+    struct remote peer = new_peer(7, 1);
+    struct greeting answer = draw_challenge(&peer);
+    struct remote recorded = peer;
+    assert_int_equal(send_greeting(&peer, answer), PAYLOAD_ME);
+    for (uint16_t port = 2; sessions_find(&node->sessions, 7) != NULL; port++) {
+        assert_true(port < 2000);
+        network_run(&network, SELKIE_MS(1));
+        (void)known_peer(port * UINT64_C(2654435761), port);
+        assert_true(node->sessions.count <= 65);
+    }
+    assert_int_equal(send_greeting(&recorded, answer), NOTHING);
+}
+
+/* ---- A machine that was rolled back ---- */
+
+/* Rules: P31.26 */
+static void a_duplicate_far_behind_is_told_the_highest_counter(void **state) {
+    (void)state;
+    struct remote peer = known_peer(7, 1);
+    assert_int_equal(send_who_with_counter(peer, 200), PAYLOAD_ME);
+    assert_int_equal(send_who_with_counter(peer, 215), PAYLOAD_ME);
+    assert_int_equal(send_who_with_counter(peer, 200), NOTHING);
+    assert_int_equal(send_who_with_counter(peer, 216), PAYLOAD_ME);
+    assert_int_equal(send_who_with_counter(peer, 200), PAYLOAD_GREETING);
+    assert_int_equal(response.greeting.flags, COUNTERS_SEEN);
+    assert_int_equal(response.greeting.challenge, 7);
+    assert_int_equal(response.greeting.missed, 216);
+    peer.counter = 200;
+    assert_int_equal(send_for(NULL, &peer, who, GREETING_SIZE - 1), NOTHING); /* the greeting would be larger */
+    selkie_inet_set_port(&peer.address, 2);
+    assert_int_equal(send_who_with_counter(peer, 200), NOTHING);
+}
+
+/* Rules: P31.27 */
+static void a_node_draws_a_new_session_only_if_its_counters_were_used(void **state) {
+    (void)state;
+    struct remote peer = known_peer(7, 1);
+    uint64_t session = node->sent.session, counter = node->sent.counter;
+    (void)send_greeting(&peer, (struct greeting){COUNTERS_SEEN, session, 0, counter});
+    (void)send_greeting(&peer, (struct greeting){COUNTERS_SEEN, session + 1, 0, counter + 1});
+    assert_int_equal(node->sent.session, session);
+    (void)send_greeting(&peer, (struct greeting){COUNTERS_SEEN, session, 0, counter + 1});
+    assert_int_not_equal(node->sent.session, session);
+}
+
+/* Rules: P31.27 */
+static void a_node_that_is_told_it_is_down_draws_a_new_session(void **state) {
+    (void)state;
+    struct remote peer = known_peer(7, 1);
+    uint64_t session = node->sent.session;
+    assert_true(send_gossip(&peer, &network.members[0].address, &network.members[0].address));
+    assert_int_equal(node->sent.session, session);
+    network_run(&network, SELKIE_S(10));
+    assert_true(send_gossip(&peer, &network.members[0].address, &network.members[0].address));
+    assert_int_not_equal(node->sent.session, session);
+}
+
+/* Rules: P31.4 */
+static void a_repeated_counter_gives_another_nonce(void **state) {
+    (void)state;
+    const struct selkie_inet to = network_address("10.0.0.2:1");
+    envelope_send(node, &to, who, sizeof who);
+    struct nonce first = response.nonce;
+    assert_int_equal(first.counter, 1);
+    node->sent.counter = 0;
+    envelope_send(node, &to, who, sizeof who);
+    assert_int_equal(response.nonce.counter, 1);
+    assert_int_not_equal(response.nonce.random, first.random);
+}
+
+/* ---- Sizes and keys ---- */
+
+/* Rules: P31.9 */
+static void short_payloads_are_padded_to_the_size_of_a_challenge(void **state) {
+    (void)state;
+    static const unsigned char kinds[] = {32, 33, 36, 37, 38, 40, 45}, zeros[GREETING_SIZE - 1];
+    const struct selkie_inet to = network_address("10.0.0.2:1");
+    for (size_t i = 0; i < sizeof kinds; i++) {
+        envelope_send(node, &to, &kinds[i], 1);
+        assert_int_equal(response.size, GREETING_SIZE);
+        assert_memory_equal(response.payload + 1, zeros, sizeof zeros);
+    }
+}
+
+/* Rules: P31.12 */
+static void a_removed_key_decrypts_nothing(void **state) {
+    (void)state;
+    static const unsigned char new_key[SELKIE_KEY_SIZE] = {2};
+    struct remote peer = known_peer(7, 1);
+    unsigned char datagrams[2][sizeof who + SEALED_OVERHEAD];
+    for (unsigned i = 0; i < 2; i++) {
+        keys_seal(&node->keys, datagrams[i], &(struct nonce){7, peer.counter++, 0}, NULL, who, sizeof who);
+    }
+    assert_int_equal(selkie_node_add_key(node, new_key), 0);
+    assert_int_equal(selkie_node_use_key(node, new_key), 0);
+    for (unsigned i = 0; i < 2; i++) {
+        response.kind = NOTHING;
+        selkie_node_receive(node, &peer.address, datagrams[i], sizeof datagrams[i]);
+        assert_int_equal(response.kind, i == 0 ? PAYLOAD_ME : NOTHING);
+        assert_int_equal(selkie_node_remove_key(node, key), i == 0 ? 0 : SELKIE_NODE_E_UNKNOWN_KEY);
+    }
+    assert_int_equal(send_who(&peer), PAYLOAD_ME); /* the session outlasts the key */
+}
+
+#define WITH_NODE(test) cmocka_unit_test_setup_teardown(test, start, stop)
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        WITH_NODE(an_unknown_session_counts_only_after_the_handshake),
+        WITH_NODE(a_challenge_is_no_larger_than_its_cause),
+        WITH_NODE(an_answer_is_valid_only_for_its_session_and_address),
+        WITH_NODE(a_missed_payload_goes_only_to_its_destination_and_only_once),
+        WITH_NODE(a_counter_counts_once),
+        WITH_NODE(datagrams_from_before_the_handshake_do_not_count),
+        WITH_NODE(a_new_session_ends_the_previous_one_at_its_address),
+        WITH_NODE(only_packets_of_the_engine_count_from_another_address),
+        WITH_NODE(a_peer_that_uses_form_02_has_to_use_it),
+        WITH_NODE(a_packet_for_another_member_draws_no_challenge),
+        WITH_NODE(an_answer_is_worthless_once_a_session_is_forgotten),
+        WITH_NODE(a_duplicate_far_behind_is_told_the_highest_counter),
+        WITH_NODE(a_node_draws_a_new_session_only_if_its_counters_were_used),
+        WITH_NODE(a_node_that_is_told_it_is_down_draws_a_new_session),
+        WITH_NODE(a_repeated_counter_gives_another_nonce),
+        WITH_NODE(short_payloads_are_padded_to_the_size_of_a_challenge),
+        WITH_NODE(a_removed_key_decrypts_nothing),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

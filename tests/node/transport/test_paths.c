@@ -1,0 +1,135 @@
+/* Packets that come from another address than the one that their sender names: behind NAT, and on machines with several
+ * addresses. Greetings prove the address, so all that members send each other has to arrive in spite of them. */
+#include "common/network.h"
+
+#include "node/core/state.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+enum { MEMBERS = 5, ELSEWHERE = 2 };
+
+static struct network network;
+static const unsigned char key[SELKIE_KEY_SIZE] = {1};
+
+/* ---- The network ---- */
+
+static unsigned port;     /* from which the packets of members come */
+static bool all_have_two; /* addresses; else only one member has */
+
+static struct selkie_inet second_address(unsigned member) {
+    struct selkie_inet address = network_address("192.0.2.0:1");
+    address.ip[15] = (uint8_t)member;
+    selkie_inet_set_port(&address, (uint16_t)port);
+    return address;
+}
+
+/* Members send from their second address, and receive at both. */
+static bool translate(struct network *all, struct datagram *datagram) {
+    struct selkie_inet from = datagram->from, to = datagram->to;
+    for (unsigned i = 0; i < MEMBERS; i++) {
+        const struct selkie_inet *first = &all->members[i].address, second = second_address(i);
+        if (!all_have_two && i != ELSEWHERE) {
+            continue;
+        }
+        if (selkie_inet_same_address(&from, first)) {
+            datagram->from = second;
+        }
+        if (selkie_inet_same_address(&to, &second)) {
+            datagram->to = *first;
+        }
+    }
+    return true;
+}
+
+/* ---- What must work ---- */
+
+static unsigned answers;
+
+static void answer(struct member *member, const struct selkie_node_question *question) {
+    assert_int_equal(selkie_node_answer(member->node, question->query, "up", 2), 0);
+}
+
+static void count_answer(struct member *member, const struct selkie_node_reply *reply) {
+    (void)member;
+    answers += reply->kind == SELKIE_REPLY_ANSWER;
+}
+
+static void begin(bool for_all) {
+    all_have_two = for_all;
+    port = 4000;
+    network_begin(&network, MEMBERS, 1);
+    network.options.keys = key;
+    network.options.key_count = 1;
+    network.options.trusted_network = false;
+    network.on_datagram = translate;
+    network.on_question = answer;
+    network.on_reply = count_answer;
+    network_start_all(&network, "10.0.0.1");
+    assert_true(network_until_agreed(&network, SELKIE_S(3)) <= SELKIE_S(3));
+    network_run(&network, SELKIE_S(3));
+}
+
+static void must_answer_all(unsigned asker) {
+    const struct selkie_node_query query = {.struct_size = sizeof query, .name = "uptime"};
+    uint64_t id;
+    answers = 0;
+    assert_int_equal(selkie_node_send_query(network.members[asker].node, &query, &id), 0);
+    network_run(&network, SELKIE_S(2));
+    assert_int_equal(answers, MEMBERS);
+}
+
+/* Events that nobody passes on to a member are found when it compares its own with those of others. */
+static void must_compare_events(void) {
+    for (unsigned from = 0; from <= ELSEWHERE; from += ELSEWHERE) {
+        const struct member *receiver = &network.members[ELSEWHERE - from];
+        unsigned before = receiver->events;
+        uint64_t repaired = receiver->node->stats.events_repaired;
+        network.partition = 1;
+        assert_int_equal(selkie_node_send_event(network.members[from].node, "deploy", "", 0), 0);
+        network_run(&network, SELKIE_S(2));
+        network.partition = 0;
+        network_run(&network, SELKIE_S(15)); /* each second, each member compares with one that it draws */
+        assert_int_equal(receiver->events, before + 1);
+        assert_int_equal(receiver->node->stats.events_repaired, repaired + 1);
+    }
+}
+
+static void must_work(void) {
+    must_answer_all(0);
+    must_answer_all(ELSEWHERE);
+    must_compare_events();
+    assert_int_equal(network_until_agreed(&network, 0), 0);
+    for (unsigned i = 0; i < MEMBERS; i++) {
+        assert_int_equal(network.members[i].changes[SELKIE_NODE_FAILED], 0);
+    }
+}
+
+static void a_member_behind_nat_takes_part_when_its_mapping_changes(void **state) {
+    (void)state;
+    begin(false);
+    must_work();
+    port = 5000;
+    must_work();
+    network_end(&network);
+}
+
+static void members_that_send_from_a_second_address_take_part(void **state) {
+    (void)state;
+    begin(true);
+    must_work();
+    network_end(&network);
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_member_behind_nat_takes_part_when_its_mapping_changes),
+        cmocka_unit_test(members_that_send_from_a_second_address_take_part),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

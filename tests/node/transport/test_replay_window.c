@@ -1,0 +1,140 @@
+/* Which packets were received: the window of a session, and the table of sessions. */
+#include "common/network.h"
+
+#include "node/core/state.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+static struct network network;
+
+static selkie_node *begin(void) {
+    network_begin(&network, 1, 1);
+    network_start(&network, 0, "");
+    return network.members[0].node;
+}
+
+/* Rules: P31.19 */
+static void each_counter_is_taken_once(void **state) {
+    (void)state;
+    struct session *session = sessions_add(begin(), 1, 100);
+    assert_true(session_take(session, 102));
+    assert_true(session_take(session, 101));
+    assert_false(session_take(session, 101));
+    assert_false(session_take(session, 102));
+    assert_true(session_take(session, 102 + SESSION_WINDOW));
+    assert_false(session_take(session, 102));
+    assert_true(session_take(session, 103));
+    assert_false(session_take(session, 103));
+    assert_true(session_take(session, 10 * SESSION_WINDOW));
+    assert_true(session_take(session, 9 * SESSION_WINDOW + 1));
+    assert_false(session_take(session, 9 * SESSION_WINDOW));
+    assert_true(session_take(session, UINT64_MAX - 5)); /* the window then slides to the very end */
+    assert_true(session_take(session, UINT64_MAX));
+    assert_false(session_take(session, UINT64_MAX));
+    assert_true(session_take(session, UINT64_MAX - 1));
+    network_end(&network);
+}
+
+/* The same as remembering all counters that ever came. */
+/* Rules: P31.19 */
+static void the_window_forgets_nothing(void **state) {
+    (void)state;
+    enum { COUNTERS = 200000, FIRST = 1000 };
+    static bool came[COUNTERS];
+    struct session *session = sessions_add(begin(), 1, FIRST);
+    uint64_t highest = FIRST, random = 1;
+    memset(came, 0, sizeof came);
+    while (highest + 2 * SESSION_WINDOW < COUNTERS) {
+        random = random * 6364136223846793005u + 1442695040888963407u;
+        uint64_t step = random >> 33, counter = highest + 10 - step % (step % 64 == 0 ? 3 * SESSION_WINDOW : 40);
+        if (step % 1000 == 0) {
+            counter = highest + step / 1000 % (2 * SESSION_WINDOW);
+        }
+        if (counter <= FIRST || counter > highest + 2 * SESSION_WINDOW) {
+            continue;
+        }
+        bool is_new = !came[counter] && counter + SESSION_WINDOW > highest;
+        if (session_take(session, counter) != is_new) {
+            fail_msg("counter %u after %u: expected %d", (unsigned)counter, (unsigned)highest, is_new);
+        }
+        came[counter] = true;
+        highest = counter > highest ? counter : highest;
+    }
+    network_end(&network);
+}
+
+/* Ids that want the same place, so that they stand in each other's way. */
+static uint64_t id(unsigned number) {
+    return number % 7 + (uint64_t)(number + 1) * 65536;
+}
+
+static void sessions_are_found_until_they_are_trimmed(void **state) {
+    (void)state;
+    selkie_node *node = begin();
+    for (unsigned i = 0; i < 500; i++) {
+        node->now++;
+        assert_non_null(sessions_add(node, id(i), 1));
+    }
+    for (unsigned i = 0; i < 500; i++) {
+        assert_int_equal(sessions_find(&node->sessions, id(i))->id, id(i));
+    }
+    for (unsigned most = 500; most-- > 100;) {
+        assert_true(sessions_trim(node, most));
+        assert_false(sessions_trim(node, most));
+        unsigned found = 0;
+        for (unsigned i = 0; i < 500; i++) {
+            found += sessions_find(&node->sessions, id(i)) != NULL ? 1 : 0;
+        }
+        assert_int_equal(found, most);
+    }
+    unsigned old = 0, new = 0;
+    for (unsigned i = 0; i < 250; i++) {
+        old += sessions_find(&node->sessions, id(i)) != NULL ? 1 : 0;
+        new += sessions_find(&node->sessions, id(i + 250)) != NULL ? 1 : 0;
+    }
+    assert_true(old < new / 4); /* those that were used longest ago went first, more or less */
+    network_end(&network);
+}
+
+/* Rules: P31.21 */
+static void an_address_has_one_session(void **state) {
+    (void)state;
+    enum { SESSIONS = 300 }; /* the table grows meanwhile */
+    struct sessions *sessions = &begin()->sessions;
+    struct selkie_inet address = network_address("10.0.0.2:7946");
+    struct session *placed[SESSIONS];
+    for (unsigned i = 0; i < SESSIONS; i++) {
+        placed[i] = sessions_add(network.members[0].node, id(i), 1);
+        selkie_inet_set_port(&address, (uint16_t)(1 + i % (SESSIONS / 2)));
+        sessions_place(sessions, placed[i], &address);
+    }
+    for (unsigned i = 0; i < SESSIONS; i++) {
+        assert_int_equal(selkie_inet_port(&placed[i]->address), i < SESSIONS / 2 ? 0 : 1 + i % (SESSIONS / 2));
+    }
+    for (unsigned i = 1; i <= 2; i++) { /* it comes back, and moves */
+        address = placed[SESSIONS - i]->address;
+        sessions_place(sessions, placed[0], &address);
+    }
+    assert_int_equal(selkie_inet_port(&placed[0]->address), SESSIONS / 2 - 1);
+    assert_int_equal(selkie_inet_port(&placed[SESSIONS - 1]->address), 0);
+    assert_int_equal(selkie_inet_port(&placed[SESSIONS - 2]->address), 0);
+    while (sessions_trim(network.members[0].node, 0)) {
+    }
+    network_end(&network);
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(each_counter_is_taken_once),
+        cmocka_unit_test(the_window_forgets_nothing),
+        cmocka_unit_test(sessions_are_found_until_they_are_trimmed),
+        cmocka_unit_test(an_address_has_one_session),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
