@@ -89,7 +89,7 @@ static void send_part(struct input *input, unsigned to) {
     const uint8_t *bytes = input_bytes(input, &given);
     memcpy(contents + FRAME_HEAD, bytes, given);
     size += what & 64 ? 0 : FRAME_HEAD;
-    wire_put_part(&writer, &head);
+    wire_put_segment(&writer, &head);
     selkie_put(&writer, contents, size);
     deliver(to, payload, (size_t)(writer.next - payload));
     world.own.number++;
@@ -109,12 +109,12 @@ static void send_report(struct input *input, unsigned to) {
                                  .delay_us = input_u8(input) * 1000u};
     report.others[0] = (unsigned char)input_u8(input);
     report.others[sizeof report.others - 1] = (unsigned char)(what & 16);
-    wire_put_report(&writer, &report);
+    wire_put_ack(&writer, &report);
     deliver(to, payload, (size_t)(writer.next - payload));
 }
 
 static void send_raw(struct input *input, unsigned to) {
-    unsigned char payload[1200] = {(unsigned char)(PAYLOAD_PART + input_u8(input) % 2)};
+    unsigned char payload[1200] = {(unsigned char)(PAYLOAD_SEGMENT + input_u8(input) % 2)};
     size_t size = input_u8(input);
     const uint8_t *bytes = input_bytes(input, &size);
     memcpy(payload + 1, bytes, size);
@@ -164,7 +164,7 @@ static void look_at_parts(void) {
     struct selkie_reader reader = {datagram->bytes + SELKIE_CLUSTER_PREFIX, datagram->size - SELKIE_CLUSTER_PREFIX,
                                    false};
     struct part_head head;
-    if (datagram->bytes[SELKIE_CLUSTER_PREFIX] == PAYLOAD_PART && wire_get_part(&reader, &head)) {
+    if (datagram->bytes[SELKIE_CLUSTER_PREFIX] == PAYLOAD_SEGMENT && wire_get_segment(&reader, &head)) {
         world.latest = head;
     }
 }

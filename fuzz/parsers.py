@@ -62,7 +62,7 @@ WHOLE_FILES = {
 PARTLY = {
     "src/node/members/contacts.c": "",
     "src/node/events/events.c": "is_valid",
-    "src/node/queries/builtin/key_change.c": "install use remove_key key_change_obey",
+    "src/node/queries/builtin/key_change.c": "install use remove_key key_change_apply",
     "src/node/keys/dates.c": "",
     "src/node/keys/keys.c": "",
     "src/node/join/lan.c": "is_for_others",

@@ -20,9 +20,9 @@ static bool tell_event(selkie_node *node) {
         return false;
     }
     if (event.head.kind == EVENT_KIND_PLAIN) {
-        events_tell(node, &event.head);
+        events_deliver(node, &event.head);
     } else if (event.head.kind == EVENT_KIND_QUERY) {
-        queries_hear(node, &event.head, event.ends_at);
+        queries_receive(node, &event.head, event.ends_at);
     }
     return true;
 }
@@ -30,8 +30,8 @@ static bool tell_event(selkie_node *node) {
 /* Returns false if there is nothing to tell the host. */
 static bool tell_next(selkie_node *node) {
     messages_reroute(node);
-    return snapshot_tell(node) || leader_tell(node) || changes_tell(node) || tell_event(node) || queries_tell(node) ||
-           messages_tell(node) || leave_tell(node);
+    return snapshot_deliver(node) || leader_deliver(node) || changes_deliver(node) || tell_event(node) ||
+           queries_deliver(node) || messages_deliver(node) || leave_deliver(node);
 }
 
 int call_end(selkie_node *node, int result) {
@@ -47,7 +47,7 @@ int call_end(selkie_node *node, int result) {
         node->last = node->now;
     }
     if (--node->depth == 0 && node->freed) {
-        destroy_node(node);
+        node_destroy(node);
     }
     return result;
 }
@@ -65,6 +65,6 @@ void selkie_node_free(selkie_node *node) {
     node->freed = true;
     node->host = (struct selkie_host){.send = drop};
     if (node->depth == 0) {
-        destroy_node(node);
+        node_destroy(node);
     }
 }

@@ -19,7 +19,7 @@
 
 #define CLOCK_TOLERANCE_MS 1000
 
-void destroy_node(selkie_node *node) {
+void node_destroy(selkie_node *node) {
     struct selkie_allocator allocator = node->allocator;
     if (node->engine != NULL) {
         (void)selkie_free(node->engine);
@@ -33,8 +33,8 @@ void destroy_node(selkie_node *node) {
     leader_free(node);
     contacts_free(node);
     snapshot_free(node);
-    sessions_end(node);
-    keys_end(node);
+    sessions_free(node);
+    keys_free(node);
     allocator.resize(allocator.ctx, node, sizeof *node, 0);
 }
 
@@ -67,7 +67,7 @@ static int make_engine(selkie_node *node, const struct options *options) {
                                     .runtime = &runtime,
                                     .codec = &codec,
                                     .config = &options->config,
-                                    .broadcasts = event_spread_handler(&broadcasts, node),
+                                    .broadcasts = event_gossip_handler(&broadcasts, node),
                                     .max_broadcasts = EVENTS_MAX,
                                     .max_broadcast_bytes = EVENTS_BYTES,
                                     .max_members = options->given.max_members};
@@ -79,12 +79,12 @@ static int make_engine(selkie_node *node, const struct options *options) {
 /* Memory that the node needs from the start. */
 static int make_parts(selkie_node *node, const struct options *options) {
     const struct selkie_node_options *given = &options->given;
-    bool made = keys_begin(node, given->cluster) && snapshot_read(node, given->snapshot, given->snapshot_size) &&
+    bool made = keys_init(node, given->cluster) && snapshot_read(node, given->snapshot, given->snapshot_size) &&
                 selkie_schedule_new(&node->timers, &node->allocator, 0) == 0 && make_engine(node, options) == 0;
-    events_begin(node, node->snapshot.clock, given->replay_events);
-    int error = made ? tags_begin(node, given->name, given->runs_jobs) : SELKIE_NODE_E_NO_MEMORY;
+    events_init(node, node->snapshot.clock, given->replay_events);
+    int error = made ? tags_init(node, given->name, given->runs_jobs) : SELKIE_NODE_E_NO_MEMORY;
     if (error == 0) {
-        error = services_begin(node);
+        error = services_init(node);
     }
     for (size_t i = 0; i < given->key_count && error == 0; i++) {
         error = keys_add(&node->keys, given->keys + i * SELKIE_KEY_SIZE);
@@ -103,7 +103,7 @@ static int make(selkie_node **made, const struct options *options) {
     node->clear = options->given.clear;
     node->trusted_network = options->given.trusted_network;
     node->payload_most = options->config.max_packet_size;
-    messages_begin(node, &options->given);
+    messages_init(node, &options->given);
     node->seeds.default_port = (uint16_t)options->given.seed_port;
     node->woken_at = node->last = NEVER;
     for (unsigned i = 0; i < DEADLINE_COUNT; i++) {
@@ -111,21 +111,21 @@ static int make(selkie_node **made, const struct options *options) {
     }
     node->now = node->began = node->since_us = node->host.now(node->host.ctx);
     selkie_cluster_prefix(options->given.cluster, node->cluster);
-    greet_begin(node);
+    handshake_init(node);
     sent_new_session(node, 0);
     node_random(node, &node->ping_secret, sizeof node->ping_secret);
     int error = make_parts(node, options);
     if (error != 0) {
-        destroy_node(node);
+        node_destroy(node);
         return error;
     }
     if (node->keys.count > 0 && !node->keys.locked) {
         problem_report(node, PROBLEM_NOT_LOCKED, NULL, NULL);
     }
     leader_init(node);
-    propagation_begin(node, options->given.propagation_every_us);
-    snapshot_begin(node);
-    absent_begin(node);
+    propagation_init(node, options->given.propagation_every_us);
+    snapshot_init(node);
+    absent_init(node);
     *made = node;
     return 0;
 }

@@ -4,6 +4,6 @@
 
 #include "selkie/node.h"
 
-void destroy_node(selkie_node *node);
+void node_destroy(selkie_node *node);
 
 #endif

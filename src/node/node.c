@@ -45,7 +45,7 @@ int selkie_node_drain_service(selkie_node *node, const char *name, bool is_drain
 }
 
 int selkie_node_leave(selkie_node *node, uint64_t timeout_us) {
-    return call_end(node, leave_begin(call_begin(node), timeout_us));
+    return call_end(node, leave_start(call_begin(node), timeout_us));
 }
 
 int selkie_node_force_leave(selkie_node *node, const struct selkie_inet *address) {
@@ -63,7 +63,7 @@ int selkie_node_send_event(selkie_node *node, const char *name, const void *payl
 }
 
 int selkie_node_send_query(selkie_node *node, const struct selkie_node_query *query, uint64_t *number) {
-    return call_end(node, queries_ask(call_begin(node), query, number));
+    return call_end(node, queries_send(call_begin(node), query, number));
 }
 
 int selkie_node_answer(selkie_node *node, uint64_t query, const void *answer, size_t size) {

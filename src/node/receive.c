@@ -22,7 +22,7 @@ static void receive_for_engine(selkie_node *node, const struct selkie_inet *from
     struct notice notice;
     if (notice_read(&notice, opened->payload, opened->size)) {
         if (node->leave.begun) {
-            leave_hear(node, &notice);
+            leave_receive(node, &notice);
         } else if (memcmp(&notice.about, node_self(node), sizeof notice.about) == 0) {
             sent_new_session(node, SESSION_MIN);
         }
@@ -38,16 +38,17 @@ static void receive_for_engine(selkie_node *node, const struct selkie_inet *from
 /* The token tells which question it answers. */
 static void receive_me(selkie_node *node, const struct opened *opened) {
     struct who_answer answer;
-    if (who_read(&answer, opened->payload, opened->size) && !absent_hear(node, &answer) &&
-        !seeds_hear(node, answer.token, &answer.member) && !reach_hear_answer(node, answer.token, &answer.member)) {
-        ping_hear(node, answer.token, &answer.member);
+    if (who_read(&answer, opened->payload, opened->size) && !absent_receive(node, &answer) &&
+        !seeds_receive(node, answer.token, &answer.member) &&
+        !reach_receive_answer(node, answer.token, &answer.member)) {
+        ping_receive(node, answer.token, &answer.member);
     }
 }
 
 /* Returns true if the datagram is new. */
 static bool admit(selkie_node *node, const struct selkie_inet *from, struct opened *opened) {
     lan_note_answer(node, opened);
-    bool is_new = greet_admit(node, from, opened);
+    bool is_new = handshake_admit(node, from, opened);
     if (lan_has_met(node, from, opened)) {
         seeds_meet(node, from);
     }
@@ -60,21 +61,21 @@ void receive_datagram(selkie_node *node, const struct selkie_inet *from, const v
         return;
     }
     if (opened.is_for_all) {
-        lan_hear(node, from, &opened);
+        lan_receive(node, from, &opened);
         return;
     }
     if (opened.is_sealed && !admit(node, from, &opened)) {
         return;
     }
-    reach_hear(node, from);
+    reach_note_datagram(node, from);
     if (opened.payload[0] == PAYLOAD_WHO) {
         who_answer(node, from, opened.payload, opened.size);
     } else if (opened.payload[0] == PAYLOAD_ME) {
         receive_me(node, &opened);
-    } else if (!event_exchange_hear(node, from, opened.payload, opened.size) &&
-               !queries_hear_payload(node, from, opened.payload, opened.size) &&
-               !messages_hear(node, opened.payload, opened.size) &&
-               !propagation_hear(node, opened.payload, opened.size) &&
+    } else if (!event_repair_receive(node, from, opened.payload, opened.size) &&
+               !queries_receive_payload(node, from, opened.payload, opened.size) &&
+               !messages_receive(node, opened.payload, opened.size) &&
+               !propagation_receive(node, opened.payload, opened.size) &&
                !leader_receive(node, from, opened.payload, opened.size)) {
         receive_for_engine(node, from, &opened);
     }

@@ -72,7 +72,7 @@ struct selkie_node {
     struct keys keys;
     struct sessions sessions; /* of others */
     struct sent sent;
-    unsigned char greet_secret[16]; /* see transport/handshake.h */
+    unsigned char handshake_secret[16]; /* see transport/handshake.h */
     struct selkie_node_stats stats;
     struct problems problems;
     struct contacts contacts;

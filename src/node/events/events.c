@@ -80,7 +80,7 @@ bool events_advance(selkie_node *node, uint64_t clock) {
     return true;
 }
 
-enum selkie_verdict events_hear(selkie_node *node, const struct event_head *head, const void *bytes, size_t size) {
+enum selkie_verdict events_receive(selkie_node *node, const struct event_head *head, const void *bytes, size_t size) {
     struct events *events = &node->events;
     uint64_t lifetime_us;
     if (!is_valid(head, &lifetime_us) || !events_advance(node, head->time)) {
@@ -246,7 +246,7 @@ int events_send_plain(selkie_node *node, const char *name, const void *payload, 
 
 /* ---- Arriving ---- */
 
-void events_begin(selkie_node *node, uint64_t clock, bool replay) {
+void events_init(selkie_node *node, uint64_t clock, bool replay) {
     struct events *events = &node->events;
     events->clock = events->base = events->old = events->told_time = clock;
     events->replays = replay;
@@ -311,7 +311,7 @@ void events_notify(selkie_node *node, const struct selkie_notification *notifica
 
 /* ---- Telling ---- */
 
-void events_tell(selkie_node *node, const struct event_head *head) {
+void events_deliver(selkie_node *node, const struct event_head *head) {
     const char *name = (const char *)head->text;
     size_t skipped = strlen(name) + 1;
     const struct selkie_node_event told = {.struct_size = sizeof told,

@@ -61,7 +61,7 @@ struct events {
 };
 
 /* Begins with the clock of the run before. */
-void events_begin(selkie_node *node, uint64_t clock, bool replay);
+void events_init(selkie_node *node, uint64_t clock, bool replay);
 
 /* Accepts an event. `lifetime_us`: how long it counts; NEVER: always. Errors are those of selkie_node_send_event. */
 int events_send(selkie_node *node, enum event_kind kind, const void *text, size_t size, uint64_t lifetime_us);
@@ -76,7 +76,7 @@ int events_send_plain(selkie_node *node, const char *name, const void *payload, 
 bool events_advance(selkie_node *node, uint64_t clock);
 
 /* An event with this head came, from gossip or from a member that we asked. It is no marker. */
-enum selkie_verdict events_hear(selkie_node *node, const struct event_head *head, const void *bytes, size_t size);
+enum selkie_verdict events_receive(selkie_node *node, const struct event_head *head, const void *bytes, size_t size);
 
 /* Returns true if the member that the clock check asked first has had its time to answer. */
 bool events_is_clock_check_overdue(const selkie_node *node);
@@ -101,7 +101,7 @@ void events_notify(selkie_node *node, const struct selkie_notification *notifica
 bool events_next(selkie_node *node, struct event_copy *next);
 
 /* Tells the host of an event that is no query. */
-void events_tell(selkie_node *node, const struct event_head *head);
+void events_deliver(selkie_node *node, const struct event_head *head);
 
 void events_free(selkie_node *node);
 

@@ -30,9 +30,9 @@ static void plan_spread(selkie_node *node, unsigned times) {
 
 static enum selkie_verdict hear(selkie_node *node, const struct event_head *head, const void *bytes, size_t size) {
     if (head->kind == EVENT_KIND_MARKER) {
-        return propagation_hear_marker(node, head) ? SELKIE_NEW : SELKIE_KNOWN;
+        return propagation_receive_marker(node, head) ? SELKIE_NEW : SELKIE_KNOWN;
     }
-    return events_hear(node, head, bytes, size);
+    return events_receive(node, head, bytes, size);
 }
 
 /* Without a sender, it is our own. */
@@ -74,7 +74,7 @@ static bool wants_broadcasts(void *ctx, const void *identity) {
     return node->engine != NULL && selkie_broadcasts_backlog(node->engine) > 0;
 }
 
-const struct selkie_broadcasts *event_spread_handler(struct selkie_broadcasts *handler, selkie_node *node) {
+const struct selkie_broadcasts *event_gossip_handler(struct selkie_broadcasts *handler, selkie_node *node) {
     *handler = (struct selkie_broadcasts){.struct_size = sizeof *handler,
                                           .ctx = node,
                                           .key_size = sizeof(struct key),
@@ -95,7 +95,7 @@ static bool send_round(selkie_node *node) {
 }
 
 /* Piggybacking is enough only for a backlog that fits into one packet. */
-void event_spread_run(selkie_node *node) {
+void event_gossip_run(selkie_node *node) {
     struct events *events = &node->events;
     bool has_sent = send_round(node);
     if (events->marker_spreads > 0 && --events->marker_spreads == 0) {

@@ -5,9 +5,9 @@
 #include "selkie/node.h"
 
 /* The engine's handler for broadcasts. */
-const struct selkie_broadcasts *event_spread_handler(struct selkie_broadcasts *handler, selkie_node *node);
+const struct selkie_broadcasts *event_gossip_handler(struct selkie_broadcasts *handler, selkie_node *node);
 
 /* The deadline: pass events on. */
-void event_spread_run(selkie_node *node);
+void event_gossip_run(selkie_node *node);
 
 #endif

@@ -85,7 +85,7 @@ static void wait_for_marker(selkie_node *node, unsigned periods) {
     }
 }
 
-void propagation_begin(selkie_node *node, uint64_t every_us) {
+void propagation_init(selkie_node *node, uint64_t every_us) {
     static const uint64_t limits[SELKIE_PROPAGATION_BUCKETS] = {
         SELKIE_MS(5),   SELKIE_MS(10), SELKIE_MS(25),   SELKIE_MS(50), SELKIE_MS(100), SELKIE_MS(250),
         SELKIE_MS(500), SELKIE_S(1),   SELKIE_MS(2500), SELKIE_S(5),   UINT64_MAX};
@@ -123,7 +123,7 @@ void propagation_run(selkie_node *node) {
     }
 }
 
-bool propagation_hear(selkie_node *node, const unsigned char *payload, size_t size) {
+bool propagation_receive(selkie_node *node, const unsigned char *payload, size_t size) {
     struct propagation *propagation = &node->propagation;
     struct selkie_reader reader = {payload + 1, size - 1, false};
     uint64_t id;
@@ -161,7 +161,7 @@ static void perhaps_confirm(selkie_node *node, const struct event_head *head) {
     }
 }
 
-bool propagation_hear_marker(selkie_node *node, const struct event_head *head) {
+bool propagation_receive_marker(selkie_node *node, const struct event_head *head) {
     const struct marker marker = {.id = head->id, .date = selkie_inet_generation(&head->sender), .seen_at = node->now};
     if (!is_new(&marker, &node->propagation.latest)) {
         return false;

@@ -27,15 +27,15 @@ struct propagation {
     struct selkie_node_propagation histogram;
 };
 
-void propagation_begin(selkie_node *node, uint64_t every_us);
+void propagation_init(selkie_node *node, uint64_t every_us);
 
 /* The deadline: send a marker. */
 void propagation_run(selkie_node *node);
 
 /* Gossip brought a marker. Returns true if it is new, and has to be passed on. */
-bool propagation_hear_marker(selkie_node *node, const struct event_head *head);
+bool propagation_receive_marker(selkie_node *node, const struct event_head *head);
 
 /* Handles a confirmation. Returns false if the payload is of another kind. */
-bool propagation_hear(selkie_node *node, const unsigned char *payload, size_t size);
+bool propagation_receive(selkie_node *node, const unsigned char *payload, size_t size);
 
 #endif

@@ -199,7 +199,7 @@ static void hear_events(selkie_node *node, struct selkie_reader *reader) {
     uint16_t size;
     while (selkie_get_u16(reader, &size) && size <= reader->left) {
         if (event_head_read(reader->next, size, &head) && head.kind != EVENT_KIND_MARKER &&
-            events_hear(node, &head, reader->next, size) == SELKIE_NEW) {
+            events_receive(node, &head, reader->next, size) == SELKIE_NEW) {
             node->stats.events_repaired++;
         }
         reader->next += size;
@@ -312,7 +312,7 @@ static void compare_periodically(selkie_node *node) {
     node_lower_deadline(node, DEADLINE_COMPARE, next > node->now ? next : node->now + EVENTS_COMPARE_PAUSE);
 }
 
-void event_exchange_run(selkie_node *node) {
+void event_repair_run(selkie_node *node) {
     if (events_are_arriving(&node->events)) {
         arrive(node);
     } else {
@@ -322,7 +322,8 @@ void event_exchange_run(selkie_node *node) {
     compare_periodically(node);
 }
 
-bool event_exchange_hear(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload, size_t size) {
+bool event_repair_receive(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,
+                          size_t size) {
     struct selkie_reader reader = {payload + 1, size - 1, false};
     bool has_joined =
         node->events.knows_clock || node->events.joined_at != 0; /* others may know us before we know them */

@@ -13,9 +13,9 @@
 #include "selkie/node.h"
 
 /* The deadline. */
-void event_exchange_run(selkie_node *node);
+void event_repair_run(selkie_node *node);
 
 /* Handles a payload of one of the kinds for this. Returns false if it is none of them. */
-bool event_exchange_hear(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload, size_t size);
+bool event_repair_receive(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload, size_t size);
 
 #endif

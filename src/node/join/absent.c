@@ -13,7 +13,7 @@
 
 enum { TOGETHER = 8, ASKED = 3 };
 
-void absent_begin(selkie_node *node) {
+void absent_init(selkie_node *node) {
     if (node->snapshot.remembered != NULL) {
         node_set_deadline(node, DEADLINE_ABSENT, ALONE_US);
     }
@@ -46,7 +46,7 @@ static uint64_t token_of(const selkie_node *node) {
     return node->ping_secret ^ UINT64_C(1) << 63;
 }
 
-bool absent_hear(selkie_node *node, const struct who_answer *answer) {
+bool absent_receive(selkie_node *node, const struct who_answer *answer) {
     if (answer->token != token_of(node)) {
         return false;
     }

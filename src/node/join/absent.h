@@ -9,13 +9,13 @@
 #include "node/transport/who.h"
 
 /* The node has read its snapshot: give the members time to come. */
-void absent_begin(selkie_node *node);
+void absent_init(selkie_node *node);
 
 /* Follows the engine: once it knows others, they know who is there. */
 void absent_notify(selkie_node *node, const struct selkie_notification *notification);
 
 /* An answer of transport/who.h came. Returns false if it is none to a question whether a member left. */
-bool absent_hear(selkie_node *node, const struct who_answer *answer);
+bool absent_receive(selkie_node *node, const struct who_answer *answer);
 
 /* The deadline: ask for those that did not come, and then list them. */
 void absent_list(selkie_node *node);

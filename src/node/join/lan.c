@@ -37,7 +37,7 @@ const char *lan_ask(selkie_node *node) {
 
 void lan_note_answer(selkie_node *node, const struct opened *opened) {
     struct lan *lan = &node->seeds.lan;
-    uint64_t missed = greet_missed(node, opened);
+    uint64_t missed = handshake_missed(node, opened);
     const struct session *sender = missed != 0 ? sessions_find(&node->sessions, opened->nonce.session) : NULL;
     bool is_old = lan->session != node->sent.session || (sender != NULL && session_has(sender, opened->nonce.counter));
     for (unsigned i = 0; i < LAN_QUESTIONS && missed != 0 && !is_old; i++) {
@@ -101,7 +101,7 @@ static bool is_near(const selkie_node *node, const struct selkie_inet *from) {
     return nearer < NEAREST;
 }
 
-void lan_hear(selkie_node *node, const struct selkie_inet *from, const struct opened *question) {
+void lan_receive(selkie_node *node, const struct selkie_inet *from, const struct opened *question) {
     uint64_t random;
     if (!node->seeds.lan.is_on || node->leave.begun || selkie_inet_is_placeholder(node_self(node)) ||
         is_for_others(node, from, question)) {
@@ -111,6 +111,6 @@ void lan_hear(selkie_node *node, const struct selkie_inet *from, const struct op
     node_random(node, &random, sizeof random);
     if (random % hearers < OTHERS ||
         (hearers == known && node->seeds.lan.heard <= NEAREST_ANSWER && is_near(node, from))) {
-        greet_challenge(node, from, question);
+        handshake_challenge(node, from, question);
     }
 }

@@ -25,13 +25,13 @@ struct lan {
 const char *lan_ask(selkie_node *node);
 
 /* Answers the question of another node, or leaves that to others. */
-void lan_hear(selkie_node *node, const struct selkie_inet *from, const struct opened *question);
+void lan_receive(selkie_node *node, const struct selkie_inet *from, const struct opened *question);
 
-/* Looks whether a datagram answers a question of ours. Call it before greet_admit. */
+/* Looks whether a datagram answers a question of ours. Call it before handshake_admit. */
 void lan_note_answer(selkie_node *node, const struct opened *opened);
 
 /* Returns true once for each member that answered, when it has shown that it lives, at this address. Call it after
- * greet_admit. */
+ * handshake_admit. */
 bool lan_has_met(selkie_node *node, const struct selkie_inet *from, const struct opened *opened);
 
 #endif

@@ -85,7 +85,7 @@ static void add_witness(selkie_node *node, const struct selkie_inet *witness) {
     }
 }
 
-void leave_hear(selkie_node *node, const struct notice *notice) {
+void leave_receive(selkie_node *node, const struct notice *notice) {
     if (node->leave.delays_farewell) {
         return;
     }
@@ -99,7 +99,7 @@ void leave_hear(selkie_node *node, const struct notice *notice) {
     }
 }
 
-bool leave_tell(selkie_node *node) {
+bool leave_deliver(selkie_node *node) {
     if (node->leave.delays_farewell && !node->leave.done && !messages_wait_for_owners(node) && say_farewell(node)) {
         return true; /* the host may have to be told of what follows from it */
     }
@@ -113,11 +113,11 @@ bool leave_tell(selkie_node *node) {
     return true;
 }
 
-int leave_begin(selkie_node *node, uint64_t timeout_us) {
+int leave_start(selkie_node *node, uint64_t timeout_us) {
     if (node->leave.begun) {
         return SELKIE_NODE_E_LEAVING;
     }
-    inbox_report_all(node, true);
+    inbox_ack_all(node, true);
     node->leave.begun = true;
     node_set_deadline(node, DEADLINE_LEFT, timeout_us);
     node->leave.delays_farewell = true;

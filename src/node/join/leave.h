@@ -21,17 +21,17 @@ struct leave {
 };
 
 /* See selkie_node_leave. */
-int leave_begin(selkie_node *node, uint64_t timeout_us);
+int leave_start(selkie_node *node, uint64_t timeout_us);
 
 /* The deadlines. */
 void leave_repeat(selkie_node *node);
 void leave_give_up(selkie_node *node);
 
 /* Gossip came while we leave. */
-void leave_hear(selkie_node *node, const struct notice *notice);
+void leave_receive(selkie_node *node, const struct notice *notice);
 
 /* Calls host.left if it is time. Returns false if it is not. */
-bool leave_tell(selkie_node *node);
+bool leave_deliver(selkie_node *node);
 
 /* Declares that the member with this identity left, which nobody can refute. `spread`: also tell others. Returns an
  * error of the engine. */

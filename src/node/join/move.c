@@ -41,7 +41,7 @@ static bool took_effect(selkie_node *node, int engine_error) {
 
 /* Without the farewell, others would report that the old identity failed. */
 static int take(selkie_node *node, const struct selkie_inet *identity) {
-    inbox_report_all(node, true);
+    inbox_ack_all(node, true);
     node->moving = true;
     bool has_moved = took_effect(node, reserve(node)) && took_effect(node, replace(node, identity)) &&
                      took_effect(node, selkie_leave(node->engine)) &&

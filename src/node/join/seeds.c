@@ -443,7 +443,7 @@ static void announce(selkie_node *node) {
     node_check(node, selkie_join(node->engine, members, count));
 }
 
-bool seeds_hear(selkie_node *node, uint64_t token, const struct selkie_inet *member) {
+bool seeds_receive(selkie_node *node, uint64_t token, const struct selkie_inet *member) {
     struct target *target = find_target(&node->seeds, token);
     if (target == NULL || node->leave.begun) {
         return target != NULL;

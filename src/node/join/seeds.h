@@ -74,7 +74,7 @@ void seeds_hurry(selkie_node *node);
 void seeds_notify(selkie_node *node, const struct selkie_notification *notification);
 
 /* A member answered with this token. Returns false if no seed was asked with it. */
-bool seeds_hear(selkie_node *node, uint64_t token, const struct selkie_inet *member);
+bool seeds_receive(selkie_node *node, uint64_t token, const struct selkie_inet *member);
 
 /* A member on the same network answered from this address. */
 void seeds_meet(selkie_node *node, const struct selkie_inet *address);

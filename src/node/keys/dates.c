@@ -17,7 +17,7 @@ void key_dates_stop_use(selkie_node *node, struct key_dates *dates) {
     dates->used_until_ms = date_of_now(node);
 }
 
-void key_dates_begin(selkie_node *node) {
+void key_dates_init(selkie_node *node) {
     struct keys *keys = &node->keys;
     for (uint32_t i = 0; i < keys->count; i++) {
         key_dates_add(node, &keys->dates[i]);

@@ -17,7 +17,7 @@ struct key_dates {
 };
 
 /* Date the keys with which the node starts: from the snapshot, or from now on if they are new. */
-void key_dates_begin(selkie_node *node);
+void key_dates_init(selkie_node *node);
 
 /* A key is new, or the node stops encrypting with it. */
 void key_dates_add(selkie_node *node, struct key_dates *dates);

@@ -133,7 +133,7 @@ int keys_remove(selkie_node *node, const void *key) {
     return 0;
 }
 
-bool keys_begin(selkie_node *node, const char *cluster) {
+bool keys_init(selkie_node *node, const char *cluster) {
     struct keys *keys = &node->keys;
     keys->with_size = NONCE_AT + strlen(cluster) + SELKIE_INET_ADDR_SIZE;
     keys->with = node_allocate(node, keys->with_size);
@@ -144,7 +144,7 @@ bool keys_begin(selkie_node *node, const char *cluster) {
     return true;
 }
 
-void keys_end(selkie_node *node) {
+void keys_free(selkie_node *node) {
     struct keys *keys = &node->keys;
     node_release(node, keys->with, keys->with_size);
     sodium_free(keys->secret);

@@ -34,8 +34,8 @@ struct keys {
 };
 
 /* Takes the name of the cluster. Returns false if there is no memory. */
-bool keys_begin(selkie_node *node, const char *cluster);
-void keys_end(selkie_node *node);
+bool keys_init(selkie_node *node, const char *cluster);
+void keys_free(selkie_node *node);
 
 /* Adds a key, which has no date yet. Returns 0, NO_MEMORY or TOO_MANY. */
 int keys_add(struct keys *keys, const void *key);

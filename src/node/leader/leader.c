@@ -208,7 +208,7 @@ static struct selkie_node_leader leader_to_tell(const selkie_node *node) {
     return find_leader(node, leads ? node->host.now(node->host.ctx) : node->now);
 }
 
-bool leader_tell(selkie_node *node) {
+bool leader_deliver(selkie_node *node) {
     election_review(node);
     const struct selkie_node_leader found = leader_to_tell(node);
     if (!is_same_leader(&found, &node->leader.told)) {

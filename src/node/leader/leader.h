@@ -53,6 +53,6 @@ bool leader_receive(selkie_node *node, const struct selkie_inet *from, const voi
 
 /* At the end of a call: tells the host if the leader has changed, and then the other members. Returns false if the host
  * was not called. */
-bool leader_tell(selkie_node *node);
+bool leader_deliver(selkie_node *node);
 
 #endif

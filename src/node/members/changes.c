@@ -152,11 +152,11 @@ static void keep_moved(selkie_node *node, const struct selkie_member *live, cons
 
 static void keep_failed(selkie_node *node, const struct selkie_member *member) {
     struct selkie_member live;
-    if (!namesakes_find_live(node, member, &live)) {
+    if (!duplicate_names_find_live(node, member, &live)) {
         keep(node, SELKIE_NODE_FAILED, member);
         return;
     }
-    namesakes_replace(node, member);
+    duplicate_names_replace(node, member);
     if (node->host.changed != NULL && node->host.wants_moves) {
         keep_moved(node, &live, member);
         return;
@@ -177,8 +177,8 @@ static void forget(selkie_node *node, const struct selkie_member *member) {
 
 static void forget_replaced(selkie_node *node, const struct selkie_member *live) {
     struct selkie_member failed;
-    for (uint32_t place = 0; namesakes_next_failed(node, live, &place, &failed);) {
-        namesakes_replace(node, &failed);
+    for (uint32_t place = 0; duplicate_names_next_failed(node, live, &place, &failed);) {
+        duplicate_names_replace(node, &failed);
         forget(node, &failed);
     }
 }
@@ -198,8 +198,8 @@ static void keep_labelled(selkie_node *node, enum selkie_node_change change, con
     if (own[0] == '\0' || strcmp(described.name, own) != 0) {
         return;
     }
-    if (namesakes_may_be_former(node, member)) {
-        node->deadlines[DEADLINE_NAME] = node->began + NAMESAKES_TOGETHER_US;
+    if (duplicate_names_may_be_former(node, member)) {
+        node->deadlines[DEADLINE_NAME] = node->began + DUPLICATE_NAMES_OVERLAP_US;
     } else {
         keep_name_taken(node, member);
     }
@@ -207,7 +207,7 @@ static void keep_labelled(selkie_node *node, enum selkie_node_change change, con
 
 void changes_check_name(selkie_node *node) {
     struct selkie_member member;
-    for (uint32_t place = 0; namesakes_next_of_ours(node, &place, &member);) {
+    for (uint32_t place = 0; duplicate_names_next_of_ours(node, &place, &member);) {
         keep_name_taken(node, &member);
     }
 }
@@ -308,8 +308,8 @@ void changes_add_absent(selkie_node *node, const struct selkie_member *member, b
     contact->told_status = 1 + (unsigned)(is_news ? SELKIE_MEMBER_ALIVE : SELKIE_MEMBER_FAILED);
     if (is_news) {
         keep_down(node, member);
-    } else if (namesakes_find_live(node, member, &live)) {
-        namesakes_replace(node, member);
+    } else if (duplicate_names_find_live(node, member, &live)) {
+        duplicate_names_replace(node, member);
     }
 }
 
@@ -403,7 +403,7 @@ static void free_item(selkie_node *node, const struct change *item) {
     free_copy(node, &item->former_data);
 }
 
-bool changes_tell(selkie_node *node) {
+bool changes_deliver(selkie_node *node) {
     struct changes *changes = &node->changes;
     if (changes->first == changes->end) {
         return false;

@@ -42,7 +42,7 @@ void changes_announce(selkie_node *node);
 void changes_check_name(selkie_node *node);
 
 /* Tells the host the first that waits. Returns false if there is none. */
-bool changes_tell(selkie_node *node);
+bool changes_deliver(selkie_node *node);
 
 void changes_free(selkie_node *node);
 

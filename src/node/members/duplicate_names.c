@@ -16,7 +16,7 @@ static uint64_t start_of(const struct selkie_member *member) {
 
 /* Returns true if a live member, which is known for so long, lived beside the failed one. */
 static bool were_together(const struct contact *failed, uint64_t known_since) {
-    return failed->silent_since > known_since && failed->silent_since - known_since > NAMESAKES_TOGETHER_US;
+    return failed->silent_since > known_since && failed->silent_since - known_since > DUPLICATE_NAMES_OVERLAP_US;
 }
 
 static bool get_namesake(const selkie_node *node, uint32_t slot, const char *name, struct selkie_member *member) {
@@ -40,13 +40,13 @@ static const char *own_name(const selkie_node *node) {
     return tags_read(node->tags.data, node->tags.size).name;
 }
 
-bool namesakes_next_of_ours(const selkie_node *node, uint32_t *place, struct selkie_member *member) {
+bool duplicate_names_next_of_ours(const selkie_node *node, uint32_t *place, struct selkie_member *member) {
     return next_live(node, own_name(node), place, member);
 }
 
-bool namesakes_may_be_former(const selkie_node *node, const struct selkie_member *member) {
+bool duplicate_names_may_be_former(const selkie_node *node, const struct selkie_member *member) {
     return start_of(member) < selkie_inet_generation(node_self(node)) &&
-           node->now - node->began < NAMESAKES_TOGETHER_US;
+           node->now - node->began < DUPLICATE_NAMES_OVERLAP_US;
 }
 
 static bool is_replaced_by_us(const selkie_node *node, const struct selkie_member *failed,
@@ -55,7 +55,8 @@ static bool is_replaced_by_us(const selkie_node *node, const struct selkie_membe
            !node->leave.begun && strcmp(own_name(node), name) == 0;
 }
 
-bool namesakes_find_live(const selkie_node *node, const struct selkie_member *failed, struct selkie_member *live) {
+bool duplicate_names_find_live(const selkie_node *node, const struct selkie_member *failed,
+                               struct selkie_member *live) {
     const struct contacts *contacts = &node->contacts;
     const struct contact *contact = contacts_find(contacts, failed->slot);
     const char *name = contacts_name(node, failed);
@@ -82,8 +83,8 @@ bool namesakes_find_live(const selkie_node *node, const struct selkie_member *fa
     return found;
 }
 
-bool namesakes_next_failed(const selkie_node *node, const struct selkie_member *live, uint32_t *place,
-                           struct selkie_member *failed) {
+bool duplicate_names_next_failed(const selkie_node *node, const struct selkie_member *live, uint32_t *place,
+                                 struct selkie_member *failed) {
     const struct contacts *contacts = &node->contacts;
     const struct contact *contact = contacts_find(contacts, live->slot);
     if (contact == NULL || contact->name_hash == 0) {
@@ -102,14 +103,14 @@ bool namesakes_next_failed(const selkie_node *node, const struct selkie_member *
 
 /* ---- Forgetting ---- */
 
-void namesakes_replace(selkie_node *node, const struct selkie_member *failed) {
+void duplicate_names_replace(selkie_node *node, const struct selkie_member *failed) {
     contacts_find(&node->contacts, failed->slot)->replaced = true;
     if (node->deadlines[DEADLINE_FORGET] == NEVER) {
         node_set_deadline(node, DEADLINE_FORGET, FORGET_US);
     }
 }
 
-void namesakes_forget(selkie_node *node) {
+void duplicate_names_forget(selkie_node *node) {
     struct selkie_cursor cursor = {0};
     struct selkie_member member;
     while (selkie_next(node->engine, &cursor, &member)) {

@@ -8,27 +8,27 @@
 
 #include "selkie/node.h"
 
-#define NAMESAKES_TOGETHER_US SELKIE_S(30) /* longer than it takes to suspect a member that crashed */
+#define DUPLICATE_NAMES_OVERLAP_US SELKIE_S(30) /* longer than it takes to suspect a member that crashed */
 
 /* Finds the next live member with the name of this node. *place is 0 at the beginning. */
-bool namesakes_next_of_ours(const selkie_node *node, uint32_t *place, struct selkie_member *member);
+bool duplicate_names_next_of_ours(const selkie_node *node, uint32_t *place, struct selkie_member *member);
 
 /* Returns true if this live member may be our own former process: it started before, and others may not know yet that
  * it crashed. */
-bool namesakes_may_be_former(const selkie_node *node, const struct selkie_member *member);
+bool duplicate_names_may_be_former(const selkie_node *node, const struct selkie_member *member);
 
 /* Finds the live member that replaces this failed one. It may be this node itself, without a slot. */
-bool namesakes_find_live(const selkie_node *node, const struct selkie_member *failed, struct selkie_member *live);
+bool duplicate_names_find_live(const selkie_node *node, const struct selkie_member *failed, struct selkie_member *live);
 
 /* Finds the next failed member that this live one replaces, without those that are marked as replaced already. *place
  * is 0 at the beginning. */
-bool namesakes_next_failed(const selkie_node *node, const struct selkie_member *live, uint32_t *place,
-                           struct selkie_member *failed);
+bool duplicate_names_next_failed(const selkie_node *node, const struct selkie_member *live, uint32_t *place,
+                                 struct selkie_member *failed);
 
 /* This failed member was replaced. The engine remembers it for some minutes, because others may still tell of it. */
-void namesakes_replace(selkie_node *node, const struct selkie_member *failed);
+void duplicate_names_replace(selkie_node *node, const struct selkie_member *failed);
 
 /* The deadline: let the engine forget members that were replaced. */
-void namesakes_forget(selkie_node *node);
+void duplicate_names_forget(selkie_node *node);
 
 #endif

@@ -84,7 +84,7 @@ static int change(selkie_node *node, const struct service *service, bool keeps) 
     return error;
 }
 
-int services_begin(selkie_node *node) {
+int services_init(selkie_node *node) {
     const struct snapshot *snapshot = &node->snapshot;
     const char *draining = service_list_check(snapshot->draining, snapshot->draining_size);
     if (*draining == '\0') {

@@ -5,7 +5,7 @@
 #include "selkie/node.h"
 
 /* Those that were draining when the snapshot was stored still are. Returns 0 or NO_MEMORY. */
-int services_begin(selkie_node *node);
+int services_init(selkie_node *node);
 
 int services_set(selkie_node *node, const char *name, uint16_t port, bool is_passing);
 int services_remove(selkie_node *node, const char *name);

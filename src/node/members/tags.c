@@ -181,7 +181,7 @@ static int publish(selkie_node *node, struct tags *tags, const char *services) {
     return 0;
 }
 
-int tags_begin(selkie_node *node, const char *name, bool runs_jobs) {
+int tags_init(selkie_node *node, const char *name, bool runs_jobs) {
     struct tags tags = {.data = {VERSION}, .size = 1 + strlen(name) + 1 + 1};
     tags.flags = KNOWS_EVENTS | KNOWS_RECEIVERS | KNOWS_ANSWERS;
     tags.flags |= (node->host.message != NULL ? KNOWS_MESSAGES : 0) | (runs_jobs ? 0 : RUNS_NO_JOBS);

@@ -60,7 +60,7 @@ bool tags_is_text(const char *text);
 bool tags_is_name(const char *name);
 
 /* Begins with a name, and without tags. Returns 0 or NO_MEMORY. */
-int tags_begin(selkie_node *node, const char *name, bool runs_jobs);
+int tags_init(selkie_node *node, const char *name, bool runs_jobs);
 
 /* See selkie_node_set_tag. */
 int tags_set(selkie_node *node, const char *key, const char *value);

@@ -15,7 +15,7 @@ static uint64_t most(uint64_t a, uint64_t b) {
     return a > b ? a : b;
 }
 
-void pace_begin(struct pace *pace, uint64_t round_trip_us) {
+void congestion_init(struct pace *pace, uint64_t round_trip_us) {
     uint64_t first = round_trip_us == 0 || round_trip_us > ROUND_TRIP_FIRST ? ROUND_TRIP_FIRST : round_trip_us;
     *pace = (struct pace){.window = WINDOW_FIRST,
                           .slow_from = PARTS_MAX,
@@ -23,8 +23,8 @@ void pace_begin(struct pace *pace, uint64_t round_trip_us) {
                           .deviation = (uint32_t)(first / 2)};
 }
 
-void pace_measure(struct pace *pace, uint64_t took_us) {
-    if (took_us > pace_ask_after(pace)) {
+void congestion_sample_rtt(struct pace *pace, uint64_t took_us) {
+    if (took_us > congestion_probe_timeout(pace)) {
         return;
     }
     uint32_t took = (uint32_t)took_us;
@@ -39,7 +39,7 @@ void pace_measure(struct pace *pace, uint64_t took_us) {
     pace->round_trip = (7 * pace->round_trip + took) / 8;
 }
 
-void pace_arrive(struct pace *pace, uint32_t parts, bool was_full) {
+void congestion_on_ack(struct pace *pace, uint32_t parts, bool was_full) {
     pace->timeouts = 0;
     if (!was_full) {
         return;
@@ -56,7 +56,7 @@ void pace_arrive(struct pace *pace, uint32_t parts, bool was_full) {
     pace->window = pace->window < PARTS_MAX ? pace->window : PARTS_MAX;
 }
 
-void pace_lose(struct pace *pace, uint64_t sent_at, uint64_t now) {
+void congestion_on_loss(struct pace *pace, uint64_t sent_at, uint64_t now) {
     if (sent_at <= pace->reduced_at) {
         return;
     }
@@ -66,7 +66,7 @@ void pace_lose(struct pace *pace, uint64_t sent_at, uint64_t now) {
     pace->reduced_at = now;
 }
 
-void pace_time_out(struct pace *pace) {
+void congestion_on_timeout(struct pace *pace) {
     if (++pace->timeouts == TIMEOUTS_MANY) {
         pace->slow_from = (uint32_t)most(pace->window / 2, WINDOW_MIN);
         pace->window = WINDOW_MIN;
@@ -74,11 +74,11 @@ void pace_time_out(struct pace *pace) {
 }
 
 /* Where the network mixes up the order of packets, their times differ, and so does the deviation. */
-uint64_t pace_loss_after(const struct pace *pace) {
+uint64_t congestion_loss_delay(const struct pace *pace) {
     return pace->round_trip + most(most(UINT64_C(4) * pace->deviation, pace->round_trip / 8), GRAIN);
 }
 
-uint64_t pace_ask_after(const struct pace *pace) {
+uint64_t congestion_probe_timeout(const struct pace *pace) {
     uint64_t first = pace->round_trip + most(UINT64_C(4) * pace->deviation, GRAIN) + REPORT_DELAY;
     uint64_t later = first << (pace->timeouts < DOUBLINGS_MAX ? pace->timeouts : DOUBLINGS_MAX);
     return later < ASK_AFTER_MAX ? later : most(first, ASK_AFTER_MAX);

@@ -18,24 +18,24 @@ struct pace {
 };
 
 /* `round_trip_us`: of probes; 0: not known. */
-void pace_begin(struct pace *pace, uint64_t round_trip_us);
+void congestion_init(struct pace *pace, uint64_t round_trip_us);
 
 /* A report came so long after its part. Where it took longer than the wait for it, one of the two was paused. */
-void pace_measure(struct pace *pace, uint64_t took_us);
+void congestion_sample_rtt(struct pace *pace, uint64_t took_us);
 
 /* Parts arrived. `was_full`: the window held others back. */
-void pace_arrive(struct pace *pace, uint32_t parts, bool was_full);
+void congestion_on_ack(struct pace *pace, uint32_t parts, bool was_full);
 
 /* A part that was sent then is lost. */
-void pace_lose(struct pace *pace, uint64_t sent_at, uint64_t now);
+void congestion_on_loss(struct pace *pace, uint64_t sent_at, uint64_t now);
 
 /* Nothing came for so long that parts were sent to ask. */
-void pace_time_out(struct pace *pace);
+void congestion_on_timeout(struct pace *pace);
 
 /* Returns how long after it was sent a part is lost, if a later one arrived. */
-uint64_t pace_loss_after(const struct pace *pace);
+uint64_t congestion_loss_delay(const struct pace *pace);
 
 /* Returns how long to wait for a report before asking. */
-uint64_t pace_ask_after(const struct pace *pace);
+uint64_t congestion_probe_timeout(const struct pace *pace);
 
 #endif

@@ -180,7 +180,7 @@ static uint16_t room_for(const selkie_node *node, const struct inbox *inbox) {
 static void send_report(selkie_node *node, const struct inbox *inbox, const struct part_report *report) {
     unsigned char payload[PAYLOAD_MAX];
     struct selkie_writer writer = {payload, node->payload_most, false};
-    wire_put_report(&writer, report);
+    wire_put_ack(&writer, report);
     envelope_send(node, &inbox->sender, payload, (size_t)(writer.next - payload));
 }
 
@@ -220,7 +220,7 @@ static void report_later(selkie_node *node, struct inbox *inbox, uint64_t delay_
     }
 }
 
-void inbox_report_all(selkie_node *node, bool at_once) {
+void inbox_ack_all(selkie_node *node, bool at_once) {
     struct inbox **at = &node->messages.reporting;
     while (*at != NULL) {
         struct inbox *inbox = *at;
@@ -483,10 +483,10 @@ static bool accept_sender(const selkie_node *node, struct inbox *inbox, const st
     return true;
 }
 
-void inbox_hear(selkie_node *node, const unsigned char *payload, size_t size) {
+void inbox_receive(selkie_node *node, const unsigned char *payload, size_t size) {
     struct selkie_reader reader = {payload, size, false};
     struct part_head head;
-    if (!wire_get_part(&reader, &head) || (head.kind == CHANNEL_MESSAGES && node->host.message == NULL)) {
+    if (!wire_get_segment(&reader, &head) || (head.kind == CHANNEL_MESSAGES && node->host.message == NULL)) {
         return;
     }
     struct inbox *inbox = find_inbox(node, &head.sender, head.kind);

@@ -10,13 +10,13 @@
 #define RECLAIM_EVERY SELKIE_S(1) /* more frequent calls of inbox_reclaim do nothing */
 
 /* A payload with a part came. */
-void inbox_hear(selkie_node *node, const unsigned char *payload, size_t size);
+void inbox_receive(selkie_node *node, const unsigned char *payload, size_t size);
 
 /* The host has handled a message or an answer. */
 void inbox_confirm(selkie_node *node, enum channel_kind kind, uint64_t id);
 
 /* The deadline: tell senders what came. `at_once`: also those that could wait, because this node leaves. */
-void inbox_report_all(selkie_node *node, bool at_once);
+void inbox_ack_all(selkie_node *node, bool at_once);
 
 /* Frees what failed senders have left unfinished, if that memory is needed. */
 void inbox_reclaim(selkie_node *node, enum channel_kind kind);

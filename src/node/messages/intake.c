@@ -119,7 +119,7 @@ bool intake_return_own(selkie_node *node) {
 }
 
 /* An own message is taken only when it is told at once, so the host knows all own messages in the intake. */
-struct received *intake_next_untold(selkie_node *node, enum channel_kind kind) {
+struct received *intake_next_undelivered(selkie_node *node, enum channel_kind kind) {
     struct intake *intake = &node->messages.intakes[kind];
     if (kind == CHANNEL_MESSAGES && intake->untold == NULL) {
         take_next_own(node);

@@ -48,6 +48,6 @@ bool intake_takes_own(const selkie_node *node);
 bool intake_return_own(selkie_node *node);
 
 /* Takes the next message or answer that the host does not know; NULL: there is none. */
-struct received *intake_next_untold(selkie_node *node, enum channel_kind kind);
+struct received *intake_next_undelivered(selkie_node *node, enum channel_kind kind);
 
 #endif

@@ -27,7 +27,7 @@ static uint64_t timeout_of(const struct selkie_node_options *options) {
     return 2 * options->failed_after_us > TIMEOUT_DEFAULT ? 2 * options->failed_after_us : TIMEOUT_DEFAULT;
 }
 
-void messages_begin(selkie_node *node, const struct selkie_node_options *options) {
+void messages_init(selkie_node *node, const struct selkie_node_options *options) {
     struct messages *messages = &node->messages;
     messages->outgoing_max = limit_of(options->max_outgoing_bytes);
     messages->incoming_max = limit_of(options->max_incoming_bytes);
@@ -199,13 +199,13 @@ int messages_send_to_all(selkie_node *node, const struct selkie_node_message *gi
 
 /* ---- Hearing ---- */
 
-bool messages_hear(selkie_node *node, const unsigned char *payload, size_t size) {
-    if (payload[0] == PAYLOAD_PART) {
-        inbox_hear(node, payload, size);
-    } else if (payload[0] == PAYLOAD_PART_REPORT) {
-        outbox_hear(node, payload, size);
+bool messages_receive(selkie_node *node, const unsigned char *payload, size_t size) {
+    if (payload[0] == PAYLOAD_SEGMENT) {
+        inbox_receive(node, payload, size);
+    } else if (payload[0] == PAYLOAD_SEGMENT_ACK) {
+        outbox_receive_ack(node, payload, size);
     }
-    return payload[0] == PAYLOAD_PART || payload[0] == PAYLOAD_PART_REPORT;
+    return payload[0] == PAYLOAD_SEGMENT || payload[0] == PAYLOAD_SEGMENT_ACK;
 }
 
 static void close_outboxes(selkie_node *node, const struct peer *peer, const struct selkie_notification *notification) {
@@ -248,7 +248,7 @@ void messages_notify(selkie_node *node, const struct selkie_notification *notifi
 
 void messages_run(selkie_node *node) {
     outbox_run_all(node);
-    inbox_report_all(node, false);
+    inbox_ack_all(node, false);
     inbox_reclaim(node, CHANNEL_MESSAGES);
 }
 
@@ -314,9 +314,9 @@ static void tell_received(selkie_node *node, struct received *received) {
     }
 }
 
-bool messages_tell(selkie_node *node) {
+bool messages_deliver(selkie_node *node) {
     struct delivery *lost = delivery_queue_pop(&node->messages.lost);
-    struct received *received = lost == NULL ? intake_next_untold(node, CHANNEL_MESSAGES) : NULL;
+    struct received *received = lost == NULL ? intake_next_undelivered(node, CHANNEL_MESSAGES) : NULL;
     if (lost != NULL) {
         tell_lost(node, lost);
     } else if (received != NULL) {

@@ -5,7 +5,7 @@
 #include "selkie/node.h"
 
 /* Takes the limits of valid options. */
-void messages_begin(selkie_node *node, const struct selkie_node_options *options);
+void messages_init(selkie_node *node, const struct selkie_node_options *options);
 
 /* See selkie_node_send, selkie_node_send_to_owner and selkie_node_send_to_all. */
 int messages_send(selkie_node *node, const struct selkie_inet *to, const struct selkie_node_message *given);
@@ -14,7 +14,7 @@ int messages_send_to_owner(selkie_node *node, const void *key, size_t key_size, 
 int messages_send_to_all(selkie_node *node, const struct selkie_node_message *given);
 
 /* Handles a payload if it is about messages. Returns false if it is not. */
-bool messages_hear(selkie_node *node, const unsigned char *payload, size_t size);
+bool messages_receive(selkie_node *node, const unsigned char *payload, size_t size);
 
 /* The engine's notification. */
 void messages_notify(selkie_node *node, const struct selkie_notification *notification);
@@ -37,7 +37,7 @@ bool messages_wait_for_owners(const selkie_node *node);
 void messages_reroute(selkie_node *node);
 
 /* Tells the host of a message that came or is lost. Returns false if there is none. */
-bool messages_tell(selkie_node *node);
+bool messages_deliver(selkie_node *node);
 
 void messages_free(selkie_node *node);
 

@@ -105,7 +105,7 @@ struct outbox *outbox_for(selkie_node *node, const struct selkie_member *member,
     begin_channel(node, outbox);
     const struct contact *contact = contacts_find(&node->contacts, member->slot);
     uint64_t round_trip_us = contact != NULL ? contact->round_trip_us : 0;
-    pace_begin(&outbox->pace, round_trip_us == 0 && kind == CHANNEL_ANSWERS ? ANSWER_ROUND_TRIP : round_trip_us);
+    congestion_init(&outbox->pace, round_trip_us == 0 && kind == CHANNEL_ANSWERS ? ANSWER_ROUND_TRIP : round_trip_us);
     add_to_list(&node->messages, outbox);
     peer->outboxes[kind] = outbox;
     node_lower_deadline(node, DEADLINE_MESSAGES, node->now + IDLE_US); /* in case nothing is added */
@@ -266,7 +266,7 @@ static struct selkie_writer begin_part(const selkie_node *node, const struct out
                                    .is_at_start = outbox->arrived == 0,
                                    .has_epoch = true,
                                    .kind = outbox->kind};
-    wire_put_part(&writer, &head);
+    wire_put_segment(&writer, &head);
     return writer;
 }
 
@@ -350,7 +350,8 @@ static uint64_t next_due(const selkie_node *node, const struct outbox *outbox) {
         return outbox->active_at + IDLE_US;
     }
     uint64_t due = earlier(stall_due(node, &outbox->stall), outbox->lost_at);
-    return outbox->state == OUTBOX_OPEN ? earlier(due, outbox->active_at + pace_ask_after(&outbox->pace)) : due;
+    return outbox->state == OUTBOX_OPEN ? earlier(due, outbox->active_at + congestion_probe_timeout(&outbox->pace))
+                                        : due;
 }
 
 /* Not before the next turn, because something that is due may have to wait for the window. */
@@ -454,7 +455,7 @@ void outbox_offer(selkie_node *node, struct outbox *outbox, struct delivery *del
 
 /* Parts are lost if later ones came, and enough time passed for them to come, too. */
 static void find_lost(selkie_node *node, struct outbox *outbox) {
-    uint64_t after = pace_loss_after(&outbox->pace);
+    uint64_t after = congestion_loss_delay(&outbox->pace);
     outbox->lost_at = NEVER;
     for (uint64_t number = outbox->arrived + 1; number <= outbox->sent; number++) {
         struct part *part = part_at(outbox, number);
@@ -465,7 +466,7 @@ static void find_lost(selkie_node *node, struct outbox *outbox) {
             part->state = PART_LOST;
             outbox->on_way--;
             outbox->lost++;
-            pace_lose(&outbox->pace, part->sent_at, node->now);
+            congestion_on_loss(&outbox->pace, part->sent_at, node->now);
         } else if (part->sent_at + after < outbox->lost_at) {
             outbox->lost_at = part->sent_at + after;
         }
@@ -505,7 +506,7 @@ static struct arrivals take_arrivals(struct outbox *outbox, const struct part_re
         arrive(outbox, ++outbox->arrived, &arrivals);
     }
     for (unsigned i = 0; i < PARTS_MAX && outbox->arrived + 1 + i <= outbox->sent; i++) {
-        if (wire_report_has(report, i)) {
+        if (wire_ack_has(report, i)) {
             arrive(outbox, outbox->arrived + 1 + i, &arrivals);
         }
     }
@@ -574,10 +575,10 @@ static void receive_reset(selkie_node *node, struct outbox *outbox, bool is_same
 }
 
 /* Where a receiver has other parts than we sent, one of the two machines was set back to an earlier state. */
-void outbox_hear(selkie_node *node, const unsigned char *payload, size_t size) {
+void outbox_receive_ack(selkie_node *node, const unsigned char *payload, size_t size) {
     struct selkie_reader reader = {payload, size, false};
     struct part_report report;
-    struct outbox *outbox = wire_get_report(&reader, &report) ? find_channel(node, report.channel) : NULL;
+    struct outbox *outbox = wire_get_ack(&reader, &report) ? find_channel(node, report.channel) : NULL;
     if (outbox == NULL || (report.up_to < outbox->arrived && !report.is_unknown)) {
         return;
     }
@@ -597,10 +598,10 @@ void outbox_hear(selkie_node *node, const unsigned char *payload, size_t size) {
     struct arrivals arrivals = take_arrivals(outbox, &report);
     uint64_t took_us = node->now - arrivals.latest;
     if (arrivals.count > 0 && !arrivals.is_repeated && took_us >= report.delay_us) {
-        pace_measure(&outbox->pace, took_us - report.delay_us);
+        congestion_sample_rtt(&outbox->pace, took_us - report.delay_us);
     }
     if (arrivals.count > 0) {
-        pace_arrive(&outbox->pace, arrivals.count, outbox->was_full);
+        congestion_on_ack(&outbox->pace, arrivals.count, outbox->was_full);
     }
     take_handled(node, outbox, report.handled);
     outbox->allowed = report.room;
@@ -623,7 +624,7 @@ static void ask(selkie_node *node, struct outbox *outbox) {
     while (part_at(outbox, number)->state == PART_CAME) {
         number++;
     }
-    pace_time_out(&outbox->pace);
+    congestion_on_timeout(&outbox->pace);
     if (part_at(outbox, number)->state == PART_LOST) {
         outbox->lost--;
     } else {
@@ -673,7 +674,7 @@ static void run(selkie_node *node, struct outbox *outbox) {
     }
     bool awaits_ack = outbox->state == OUTBOX_OPEN && outbox->queue.first != NULL;
     if (awaits_ack && (outbox->on_way > 0 || outbox->lost == 0) &&
-        outbox->active_at + pace_ask_after(&outbox->pace) <= node->now) {
+        outbox->active_at + congestion_probe_timeout(&outbox->pace) <= node->now) {
         ask(node, outbox);
     }
     send_parts(node, outbox);

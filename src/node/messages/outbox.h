@@ -80,7 +80,7 @@ void outbox_close_soon(selkie_node *node, struct outbox *outbox);
 void outbox_reset_all(selkie_node *node);
 
 /* A payload with a report came. */
-void outbox_hear(selkie_node *node, const unsigned char *payload, size_t size);
+void outbox_receive_ack(selkie_node *node, const unsigned char *payload, size_t size);
 
 /* The deadline. */
 void outbox_run_all(selkie_node *node);

@@ -11,10 +11,10 @@ _Static_assert(SELKIE_NODE_DELIVERIES_MAX - 1 <= UINT8_MAX >> FRAME_REDELIVERIES
 
 /* ---- Parts ---- */
 
-void wire_put_part(struct selkie_writer *writer, const struct part_head *head) {
+void wire_put_segment(struct selkie_writer *writer, const struct part_head *head) {
     unsigned flags = (selkie_inet_is_v4(&head->sender) ? 0u : PART_V6) | (head->is_at_start ? PART_AT_START : 0u) |
                      (head->kind == CHANNEL_ANSWERS ? PART_OF_ANSWERS : 0u) | (head->has_epoch ? PART_HAS_EPOCH : 0u);
-    selkie_put_u8(writer, PAYLOAD_PART);
+    selkie_put_u8(writer, PAYLOAD_SEGMENT);
     selkie_put_u8(writer, (uint8_t)flags);
     codec_put_identity(writer, &head->sender);
     selkie_put_u64(writer, head->channel);
@@ -22,7 +22,7 @@ void wire_put_part(struct selkie_writer *writer, const struct part_head *head) {
     selkie_put_u32(writer, head->before);
 }
 
-bool wire_get_part(struct selkie_reader *reader, struct part_head *head) {
+bool wire_get_segment(struct selkie_reader *reader, struct part_head *head) {
     uint8_t kind, flags;
     if (!selkie_get_u8(reader, &kind) || !selkie_get_u8(reader, &flags)) {
         return false;
@@ -37,12 +37,12 @@ bool wire_get_part(struct selkie_reader *reader, struct part_head *head) {
 
 /* ---- Reports ---- */
 
-void wire_put_report(struct selkie_writer *writer, const struct part_report *report) {
+void wire_put_ack(struct selkie_writer *writer, const struct part_report *report) {
     size_t size = sizeof report->others;
     while (size > 0 && report->others[size - 1] == 0) {
         size--;
     }
-    selkie_put_u8(writer, PAYLOAD_PART_REPORT);
+    selkie_put_u8(writer, PAYLOAD_SEGMENT_ACK);
     selkie_put_u8(writer, report->is_unknown ? REPORT_UNKNOWN : 0);
     selkie_put_u64(writer, report->channel);
     selkie_put_u64(writer, report->up_to);
@@ -53,7 +53,7 @@ void wire_put_report(struct selkie_writer *writer, const struct part_report *rep
     selkie_put(writer, report->others, size);
 }
 
-bool wire_get_report(struct selkie_reader *reader, struct part_report *report) {
+bool wire_get_ack(struct selkie_reader *reader, struct part_report *report) {
     uint8_t kind, flags;
     *report = (struct part_report){0};
     if (!selkie_get_u8(reader, &kind) || !selkie_get_u8(reader, &flags)) {

@@ -54,18 +54,18 @@ static inline bool wire_epoch_is_used(uint32_t epoch, uint32_t latest) {
     return latest - epoch < UINT32_C(1) << 20;
 }
 
-void wire_put_part(struct selkie_writer *writer, const struct part_head *head);
-bool wire_get_part(struct selkie_reader *reader, struct part_head *head);
+void wire_put_segment(struct selkie_writer *writer, const struct part_head *head);
+bool wire_get_segment(struct selkie_reader *reader, struct part_head *head);
 
 /* Returns true if a payload with a part says that. */
 static inline bool wire_is_at_start(const unsigned char *payload) {
     return (payload[1] & PART_AT_START) != 0;
 }
 
-void wire_put_report(struct selkie_writer *writer, const struct part_report *report);
-bool wire_get_report(struct selkie_reader *reader, struct part_report *report);
+void wire_put_ack(struct selkie_writer *writer, const struct part_report *report);
+bool wire_get_ack(struct selkie_reader *reader, struct part_report *report);
 
-static inline bool wire_report_has(const struct part_report *report, unsigned place) {
+static inline bool wire_ack_has(const struct part_report *report, unsigned place) {
     return (report->others[place / 8] >> place % 8 & 1) != 0;
 }
 

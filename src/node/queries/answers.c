@@ -40,7 +40,7 @@ void answers_remove_question(selkie_node *node, struct question *question) {
 struct question *answers_add_question(selkie_node *node, uint64_t id, const struct selkie_inet *asker,
                                       uint64_t ends_at) {
     if (node->queries.question_count == QUESTIONS_MAX) {
-        answers_repeat(node);
+        answers_retransmit(node);
     }
     struct question *question =
         node->queries.question_count < QUESTIONS_MAX ? node_allocate(node, sizeof *question) : NULL;
@@ -73,7 +73,7 @@ static size_t datagram_room(const selkie_node *node) {
     return room < ANSWER_DATAGRAM_MAX ? room : ANSWER_DATAGRAM_MAX;
 }
 
-size_t answers_room(const selkie_node *node, const struct selkie_inet *asker, bool is_sure) {
+size_t answers_capacity(const selkie_node *node, const struct selkie_inet *asker, bool is_sure) {
     enum asker kind = find_asker(node, asker);
     return kind == ASKER_EARLIER || (kind == ASKER_UNKNOWN && is_sure) ? datagram_room(node) : SELKIE_NODE_MESSAGE_MAX;
 }
@@ -108,7 +108,7 @@ static void send_datagram(selkie_node *node, const struct question *question) {
     envelope_send(node, &question->asker, payload, (size_t)(writer.next - payload));
 }
 
-void answers_hear_receipt(selkie_node *node, uint64_t id) {
+void answers_receive_receipt(selkie_node *node, uint64_t id) {
     struct question *question = find_question(node, id);
     if (question != NULL && question->answer != NULL) {
         answers_remove_question(node, question);
@@ -172,7 +172,7 @@ int answers_send(selkie_node *node, struct question *question, const void *bytes
     return 0;
 }
 
-void answers_repeat(selkie_node *node) {
+void answers_retransmit(selkie_node *node) {
     struct question *next;
     for (struct question *question = node->queries.questions; question != NULL; question = next) {
         const struct message *answer = question->answer;

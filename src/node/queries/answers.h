@@ -38,15 +38,15 @@ void answers_remove_question(selkie_node *node, struct question *question);
 
 /* Returns how many bytes an answer to this member can have. `is_sure`: even if it is a newcomer of an earlier
  * version. */
-size_t answers_room(const selkie_node *node, const struct selkie_inet *asker, bool is_sure);
+size_t answers_capacity(const selkie_node *node, const struct selkie_inet *asker, bool is_sure);
 
 /* Sends an answer, with these flags, to another member. Returns 0 or NO_MEMORY. */
 int answers_send(selkie_node *node, struct question *question, const void *bytes, size_t size, unsigned flags);
 
 /* Sends answers again that did not arrive, and forgets questions whose time is over. */
-void answers_repeat(selkie_node *node);
+void answers_retransmit(selkie_node *node);
 
 /* The asker has the answer that it got in a datagram. */
-void answers_hear_receipt(selkie_node *node, uint64_t id);
+void answers_receive_receipt(selkie_node *node, uint64_t id);
 
 #endif

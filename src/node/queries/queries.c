@@ -133,7 +133,7 @@ static bool may_ask(const char *name) {
     return name != NULL && name[0] != '\0' && tags_is_name(name) && (!is_reserved(name) || is_for_nodes(name));
 }
 
-int queries_ask(selkie_node *node, const struct selkie_node_query *query, uint64_t *number) {
+int queries_send(selkie_node *node, const struct selkie_node_query *query, uint64_t *number) {
     struct selkie_node_query given;
     if (!versioned_take(&given, sizeof given, query, VERSIONED_ANY) || !may_ask(given.name)) {
         return SELKIE_NODE_E_INVALID;
@@ -216,8 +216,8 @@ static void remove_query(selkie_node *node, struct query *query) {
     node_release(node, query, memory_of(query->count));
 }
 
-bool queries_tell(selkie_node *node) {
-    const struct received *received = intake_next_untold(node, CHANNEL_ANSWERS);
+bool queries_deliver(selkie_node *node) {
+    const struct received *received = intake_next_undelivered(node, CHANNEL_ANSWERS);
     if (received != NULL) {
         take_answer(node, received);
         return true;
@@ -248,7 +248,7 @@ bool queries_tell(selkie_node *node) {
 /* ---- Answering ---- */
 
 static int answer(selkie_node *node, struct question *question, const void *bytes, size_t size, bool may_cut) {
-    size_t room = answers_room(node, &question->asker, false), given = bytes != NULL ? size : 0;
+    size_t room = answers_capacity(node, &question->asker, false), given = bytes != NULL ? size : 0;
     unsigned flags = bytes == NULL ? ANSWER_NONE : given > room ? ANSWER_CUT : ANSWER_WHOLE;
     if (given > room && !may_cut) {
         return SELKIE_NODE_E_EVENT_TOO_LARGE;
@@ -271,7 +271,7 @@ int queries_answer(selkie_node *node, uint64_t query, const void *bytes, size_t 
 
 /* Names that begin with "selkie:" are not for programs. Newcomers get an answer that fits into a datagram. */
 static void answer_ourselves(selkie_node *node, const struct selkie_node_question *question) {
-    size_t limit = answers_room(node, &question->sender, true), size = 0;
+    size_t limit = answers_capacity(node, &question->sender, true), size = 0;
     char *bytes = node_allocate(node, limit), *answer = bytes;
     if (bytes == NULL) {
         return;
@@ -291,7 +291,7 @@ static void answer_ourselves(selkie_node *node, const struct selkie_node_questio
     node_release(node, bytes, limit);
 }
 
-void queries_hear(selkie_node *node, const struct event_head *head, uint64_t ends_at) {
+void queries_receive(selkie_node *node, const struct event_head *head, uint64_t ends_at) {
     struct query_text text;
     struct selkie_cursor cursor = {0};
     struct selkie_node_member self;
@@ -311,7 +311,7 @@ void queries_hear(selkie_node *node, const struct event_head *head, uint64_t end
                                               .sender = head->sender,
                                               .timeout_us = ends_at - node->now,
                                               .time = head->time};
-    if (strcmp(text.name, REACH_QUERY) == 0 && reach_begin(node)) {
+    if (strcmp(text.name, REACH_QUERY) == 0 && reach_start(node)) {
         question->waits_for_reach = true;
     } else if (is_reserved(text.name)) {
         answer_ourselves(node, &told);
@@ -336,7 +336,7 @@ void queries_reach(selkie_node *node) {
         return;
     }
     while ((question = find_waiting(node)) != NULL) {
-        size_t limit = answers_room(node, &question->asker, true);
+        size_t limit = answers_capacity(node, &question->asker, true);
         char *bytes = node_allocate(node, limit);
         size_t size = bytes != NULL ? reach_query_answer(node, bytes, limit) : 0;
         question->waits_for_reach = false;
@@ -346,8 +346,8 @@ void queries_reach(selkie_node *node) {
     reach_free(node);
 }
 
-void queries_repeat(selkie_node *node) {
-    answers_repeat(node);
+void queries_retransmit(selkie_node *node) {
+    answers_retransmit(node);
     for (const struct query *query = node->queries.asked; query != NULL; query = query->next) {
         if (query->ends_at > node->now) {
             node_lower_deadline(node, DEADLINE_QUERY, query->ends_at);
@@ -374,15 +374,15 @@ static void hear_answer_payload(selkie_node *node, const struct selkie_inet *fro
     hear_answer(node, id, &member, reader->next, reader->left, flags);
 }
 
-bool queries_hear_payload(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,
-                          size_t size) {
+bool queries_receive_payload(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,
+                             size_t size) {
     struct selkie_reader reader = {payload + 1, size - 1, false};
     if (payload[0] == PAYLOAD_ANSWER) {
         hear_answer_payload(node, from, &reader);
     } else if (payload[0] == PAYLOAD_RECEIPT) {
         uint64_t id;
         if (selkie_get_u64(&reader, &id)) {
-            answers_hear_receipt(node, id);
+            answers_receive_receipt(node, id);
         }
     }
     return payload[0] == PAYLOAD_ANSWER || payload[0] == PAYLOAD_RECEIPT;

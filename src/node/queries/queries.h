@@ -22,26 +22,27 @@ struct queries {
 };
 
 /* See selkie_node_send_query. */
-int queries_ask(selkie_node *node, const struct selkie_node_query *query, uint64_t *number);
+int queries_send(selkie_node *node, const struct selkie_node_query *query, uint64_t *number);
 
 /* See selkie_node_answer, and selkie_node_answer_cut for `may_cut`. */
 int queries_answer(selkie_node *node, uint64_t query, const void *bytes, size_t size, bool may_cut);
 
 /* Tells the host of a query, perhaps of ours. */
-void queries_hear(selkie_node *node, const struct event_head *head, uint64_t ends_at);
+void queries_receive(selkie_node *node, const struct event_head *head, uint64_t ends_at);
 
 /* Handles a payload of one of the kinds for this. Returns false if it is none of them. */
-bool queries_hear_payload(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload, size_t size);
+bool queries_receive_payload(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,
+                             size_t size);
 
 /* The deadline: send answers again, and end queries. */
-void queries_repeat(selkie_node *node);
+void queries_retransmit(selkie_node *node);
 
 /* The deadline: find out whom we reach, and then tell those who asked. */
 void queries_reach(selkie_node *node);
 
 /* Tells the host the next member that did not answer, or that a query is over. Returns false if there is nothing to
  * tell. */
-bool queries_tell(selkie_node *node);
+bool queries_deliver(selkie_node *node);
 
 void queries_free(selkie_node *node);
 

@@ -161,7 +161,7 @@ static void store(selkie_node *node) {
     node_release(node, bytes, size);
 }
 
-bool snapshot_tell(selkie_node *node) {
+bool snapshot_deliver(selkie_node *node) {
     if (node->deadlines[DEADLINE_STORE] > node->now) {
         return false;
     }
@@ -170,9 +170,9 @@ bool snapshot_tell(selkie_node *node) {
     return true;
 }
 
-void snapshot_begin(selkie_node *node) {
+void snapshot_init(selkie_node *node) {
     node->epoch_ms = selkie_inet_generation(node_self(node)) - node->began / 1000;
-    key_dates_begin(node);
+    key_dates_init(node);
     snapshot_change(node, true);
 }
 

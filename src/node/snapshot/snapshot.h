@@ -29,7 +29,7 @@ struct snapshot {
 bool snapshot_read(selkie_node *node, const void *bytes, size_t size);
 
 /* The node has its first identity and its keys: date them, and store the new generation. */
-void snapshot_begin(selkie_node *node);
+void snapshot_init(selkie_node *node);
 
 /* Something changed that the snapshot holds. `now`: it must not wait. */
 void snapshot_change(selkie_node *node, bool now);
@@ -44,7 +44,7 @@ bool snapshot_has_term(const selkie_node *node, uint64_t term);
 void snapshot_stored(selkie_node *node);
 
 /* Gives it to the host if it is time. Returns false if it is not. */
-bool snapshot_tell(selkie_node *node);
+bool snapshot_deliver(selkie_node *node);
 
 void snapshot_free(selkie_node *node);
 

@@ -13,7 +13,7 @@
 static bool names_receiver(const selkie_node *node, const struct selkie_inet *to, uint8_t kind) {
     size_t size;
     const void *data = selkie_member_data(node->engine, to, &size);
-    return kind > PAYLOAD_GREETING && tags_know_receivers(data, size);
+    return kind > PAYLOAD_HANDSHAKE && tags_know_receivers(data, size);
 }
 
 /* These payloads may have zeros at their end. Want then asks for events with the hash 0, which its sender may know. */
@@ -25,15 +25,15 @@ static bool may_be_filled(uint8_t kind) {
 /* For a receiver that does not know our session yet. Parts of messages are sent again anyway, but the first ones are worth
  * the time that this saves. */
 static bool may_be_missed(const unsigned char *payload) {
-    return payload[0] != PAYLOAD_GREETING && payload[0] != PAYLOAD_PART_REPORT &&
-           (payload[0] != PAYLOAD_PART || wire_is_at_start(payload));
+    return payload[0] != PAYLOAD_HANDSHAKE && payload[0] != PAYLOAD_SEGMENT_ACK &&
+           (payload[0] != PAYLOAD_SEGMENT || wire_is_at_start(payload));
 }
 
 /* Short payloads are filled up, so that a challenge is no larger than what it is sent for. */
 static size_t seal(selkie_node *node, unsigned char *datagram, const struct selkie_inet *to,
                    const unsigned char *payload, size_t size) {
     struct nonce nonce = sent_next_nonce(node);
-    unsigned char filled[GREETING_SIZE] = {0};
+    unsigned char filled[HANDSHAKE_SIZE] = {0};
     if (may_be_missed(payload)) {
         sent_keep(&node->sent, nonce.counter, to, payload, size);
     }
@@ -55,7 +55,7 @@ void envelope_send(selkie_node *node, const struct selkie_inet *to, const void *
     unsigned char datagram[DATAGRAM_MAX];
     const unsigned char *bytes = payload;
     SELKIE_ASSERT(size > 0 && size <= PAYLOAD_MAX);
-    bool sealed = node->keys.count > 0 && (node->clear != SELKIE_CLEAR_SEND || bytes[0] == PAYLOAD_GREETING);
+    bool sealed = node->keys.count > 0 && (node->clear != SELKIE_CLEAR_SEND || bytes[0] == PAYLOAD_HANDSHAKE);
     size_t total = sealed ? seal(node, datagram, to, bytes, size) : wrap(node, datagram, bytes, size);
     node->stats.datagrams_sent++;
     node->stats.bytes_sent += total;

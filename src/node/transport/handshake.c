@@ -19,10 +19,10 @@ enum {
     GREET_USED = 8       /* counters up to `missed` are used in the session that stands in the place of the challenge */
 };
 
-_Static_assert(crypto_shorthash_KEYBYTES == sizeof((selkie_node *)0)->greet_secret, "a key of SipHash");
+_Static_assert(crypto_shorthash_KEYBYTES == sizeof((selkie_node *)0)->handshake_secret, "a key of SipHash");
 
-void greet_begin(selkie_node *node) {
-    node_random(node, node->greet_secret, sizeof node->greet_secret);
+void handshake_init(selkie_node *node) {
+    node_random(node, node->handshake_secret, sizeof node->handshake_secret);
 }
 
 static uint64_t challenge_for(const selkie_node *node, uint64_t session, const struct selkie_inet *address) {
@@ -30,7 +30,7 @@ static uint64_t challenge_for(const selkie_node *node, uint64_t session, const s
     uint64_t challenge;
     memcpy(asked, &session, sizeof session);
     memcpy(asked + sizeof session, address, SELKIE_INET_ADDR_SIZE);
-    crypto_shorthash((unsigned char *)&challenge, asked, sizeof asked, node->greet_secret);
+    crypto_shorthash((unsigned char *)&challenge, asked, sizeof asked, node->handshake_secret);
     return challenge;
 }
 
@@ -43,7 +43,7 @@ struct greeting {
 };
 
 static void put_greeting(struct selkie_writer *writer, const struct greeting *greeting) {
-    selkie_put_u8(writer, PAYLOAD_GREETING);
+    selkie_put_u8(writer, PAYLOAD_HANDSHAKE);
     selkie_put_u8(writer, greeting->flags);
     selkie_put_u64(writer, greeting->challenge);
     selkie_put_u64(writer, greeting->answer);
@@ -74,23 +74,23 @@ static bool read_greeting(struct greeting *greeting, struct selkie_reader *reade
 
 /* The place of the answer, which this is not, has the session of the packet. No challenge is larger than the packet.
  * Members of version 0.1 need a whole one, but their packets do not name the receiver. */
-void greet_challenge(selkie_node *node, const struct selkie_inet *to, const struct opened *opened) {
+void handshake_challenge(selkie_node *node, const struct selkie_inet *to, const struct opened *opened) {
     const struct nonce *nonce = &opened->nonce;
     const struct greeting greeting = {.flags = GREET_CHALLENGE,
                                       .challenge = challenge_for(node, nonce->session, to),
                                       .answer = nonce->session,
                                       .missed = nonce->counter};
-    unsigned char bytes[GREETING_SIZE];
+    unsigned char bytes[HANDSHAKE_SIZE];
     struct selkie_writer writer = {bytes, sizeof bytes, false};
     put_greeting(&writer, &greeting);
     node->stats.greetings_sent++;
     envelope_send(node, to, bytes, opened->names_receiver && opened->size < sizeof bytes ? opened->size : sizeof bytes);
 }
 
-uint64_t greet_missed(const selkie_node *node, const struct opened *opened) {
+uint64_t handshake_missed(const selkie_node *node, const struct opened *opened) {
     struct selkie_reader reader = {opened->payload, opened->size, false};
     struct greeting greeting;
-    bool is_challenge = opened->payload[0] == PAYLOAD_GREETING && read_greeting(&greeting, &reader) &&
+    bool is_challenge = opened->payload[0] == PAYLOAD_HANDSHAKE && read_greeting(&greeting, &reader) &&
                         (greeting.flags & (GREET_CHALLENGE | GREET_ANSWER)) == GREET_CHALLENGE;
     return is_challenge && greeting.answer == node->sent.session ? greeting.missed : 0;
 }
@@ -122,7 +122,7 @@ static void answer(selkie_node *node, const struct selkie_inet *to, const struct
 static struct session *remember(selkie_node *node, const struct nonce *nonce) {
     uint32_t most = SESSIONS_SPARE + 2 * selkie_member_count(node->engine);
     while (sessions_trim(node, most)) {
-        node_random(node, node->greet_secret, sizeof node->greet_secret);
+        node_random(node, node->handshake_secret, sizeof node->handshake_secret);
     }
     struct session *session = sessions_add(node, nonce->session, nonce->counter);
     if (session == NULL) {
@@ -133,7 +133,7 @@ static struct session *remember(selkie_node *node, const struct nonce *nonce) {
 
 static void take(const selkie_node *node, struct session *session, uint64_t counter) {
     bool is_new = session_take(session, counter);
-    SELKIE_ASSERT(is_new); /* greet_admit has refused replays */
+    SELKIE_ASSERT(is_new); /* handshake_admit has refused replays */
     session->used_at = node->now;
 }
 
@@ -179,7 +179,7 @@ static bool hear_greeting(selkie_node *node, const struct selkie_inet *from, con
     }
     opened->payload = reader.next;
     opened->size = reader.left;
-    return right && reader.left > 0 && *reader.next != PAYLOAD_GREETING && session_take(session, greeting.missed);
+    return right && reader.left > 0 && *reader.next != PAYLOAD_HANDSHAKE && session_take(session, greeting.missed);
 }
 
 /* ---- All packets ---- */
@@ -220,13 +220,13 @@ static void refuse_repeated(selkie_node *node, const struct selkie_inet *from, c
                             const struct nonce *nonce, const struct opened *opened) {
     const struct greeting greeting = {.flags = GREET_USED, .challenge = session->id, .missed = session->highest};
     problem_report(node, PROBLEM_REPLAY, from, NULL);
-    if (opened->payload[0] != PAYLOAD_GREETING && opened->size >= GREETING_SIZE && is_at(session, from) &&
+    if (opened->payload[0] != PAYLOAD_HANDSHAKE && opened->size >= HANDSHAKE_SIZE && is_at(session, from) &&
         session->highest - nonce->counter >= FAR_BEHIND) {
         send_greeting(node, from, &greeting, NULL, 0);
     }
 }
 
-bool greet_admit(selkie_node *node, const struct selkie_inet *from, struct opened *opened) {
+bool handshake_admit(selkie_node *node, const struct selkie_inet *from, struct opened *opened) {
     const struct nonce *nonce = &opened->nonce;
     struct session *session = sessions_find(&node->sessions, nonce->session);
     if (is_for_another(node, opened)) {
@@ -237,11 +237,11 @@ bool greet_admit(selkie_node *node, const struct selkie_inet *from, struct opene
         refuse_repeated(node, from, session, nonce, opened);
         return false;
     }
-    if (opened->payload[0] == PAYLOAD_GREETING) {
+    if (opened->payload[0] == PAYLOAD_HANDSHAKE) {
         return hear_greeting(node, from, nonce, session, opened);
     }
     if (!may_count(session, from, nonce, opened)) {
-        greet_challenge(node, from, opened);
+        handshake_challenge(node, from, opened);
         return false;
     }
     take(node, session, nonce->counter);

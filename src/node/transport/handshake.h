@@ -14,16 +14,16 @@
 #include "node/transport/envelope.h"
 
 /* Draws a secret. */
-void greet_begin(selkie_node *node);
+void handshake_init(selkie_node *node);
 
 /* Returns true if what was decrypted is new, and meant for us. It may be another payload then: one that was dropped
  * before. Otherwise, or if it is only about sessions, all is done. */
-bool greet_admit(selkie_node *node, const struct selkie_inet *from, struct opened *opened);
+bool handshake_admit(selkie_node *node, const struct selkie_inet *from, struct opened *opened);
 
 /* Asks the sender of a packet for a sign of life, and for the packet once more. */
-void greet_challenge(selkie_node *node, const struct selkie_inet *to, const struct opened *opened);
+void handshake_challenge(selkie_node *node, const struct selkie_inet *to, const struct opened *opened);
 
 /* Returns the counter of our packet for which this is a challenge; 0: it is none, or the packet is of another session. */
-uint64_t greet_missed(const selkie_node *node, const struct opened *opened);
+uint64_t handshake_missed(const selkie_node *node, const struct opened *opened);
 
 #endif

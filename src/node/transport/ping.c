@@ -17,7 +17,7 @@ int ping_send(selkie_node *node, const struct selkie_inet *address) {
     return 0;
 }
 
-void ping_hear(selkie_node *node, uint64_t token, const struct selkie_inet *member) {
+void ping_receive(selkie_node *node, uint64_t token, const struct selkie_inet *member) {
     uint64_t took_us = node->now - (token ^ node->ping_secret);
     if (took_us <= LONGEST && node->host.answered != NULL) {
         node->host.answered(node->host.ctx, member, took_us);

@@ -8,6 +8,6 @@
 int ping_send(selkie_node *node, const struct selkie_inet *address);
 
 /* A member answered with this token. Does nothing unless it is that of a ping. */
-void ping_hear(selkie_node *node, uint64_t token, const struct selkie_inet *member);
+void ping_receive(selkie_node *node, uint64_t token, const struct selkie_inet *member);
 
 #endif

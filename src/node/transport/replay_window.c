@@ -206,7 +206,7 @@ bool sessions_trim(selkie_node *node, uint32_t most) {
     return true;
 }
 
-void sessions_end(selkie_node *node) {
+void sessions_free(selkie_node *node) {
     struct sessions *sessions = &node->sessions;
     for (uint32_t i = 0; i < sessions->room; i++) {
         node_release(node, sessions->table[i], sizeof(struct session));

@@ -47,6 +47,6 @@ bool session_has(const struct session *session, uint64_t counter);
 /* Notes that a packet came. Returns false if it came before, or is too old to know. */
 bool session_take(struct session *session, uint64_t counter);
 
-void sessions_end(selkie_node *node);
+void sessions_free(selkie_node *node);
 
 #endif

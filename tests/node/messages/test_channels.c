@@ -54,15 +54,15 @@ static bool drop_large(struct network *network, struct datagram *datagram) {
 
 static bool drop_acks(struct network *network, struct datagram *datagram) {
     (void)network;
-    return !ledger_is_payload(datagram, PAYLOAD_PART_REPORT);
+    return !ledger_is_payload(datagram, PAYLOAD_SEGMENT_ACK);
 }
 
 static bool capture_segments(struct network *network, struct datagram *datagram) {
     (void)network;
-    if (ledger_is_payload(datagram, PAYLOAD_PART) && captured_count < sizeof captured / sizeof *captured) {
+    if (ledger_is_payload(datagram, PAYLOAD_SEGMENT) && captured_count < sizeof captured / sizeof *captured) {
         captured[captured_count++] = *datagram;
     }
-    return !ledger_is_payload(datagram, PAYLOAD_PART);
+    return !ledger_is_payload(datagram, PAYLOAD_SEGMENT);
 }
 
 static void begin_capture(void) {
@@ -301,9 +301,9 @@ static void a_process_with_the_generation_of_its_predecessor_loses_nothing(void 
 static bool speak_version_0_2(struct network *network, struct datagram *datagram) {
     unsigned char *payload = datagram->bytes + SELKIE_CLUSTER_PREFIX;
     (void)network;
-    if (ledger_is_payload(datagram, PAYLOAD_PART)) {
+    if (ledger_is_payload(datagram, PAYLOAD_SEGMENT)) {
         payload[1] &= (unsigned char)~PART_HAS_EPOCH;
-    } else if (ledger_is_payload(datagram, PAYLOAD_PART_REPORT) && payload[1] != 0) {
+    } else if (ledger_is_payload(datagram, PAYLOAD_SEGMENT_ACK) && payload[1] != 0) {
         memset(payload + 2 + 8, 0, 8 + 4);
     }
     return true;
@@ -457,7 +457,7 @@ static unsigned gap_transmissions;
 static bool lose_one_and_discard_later_ones(struct network *network, struct datagram *datagram) {
     unsigned char *number = datagram->bytes + SELKIE_CLUSTER_PREFIX + PART_HEAD_V4 - 4 - 8;
     (void)network;
-    if (!ledger_is_payload(datagram, PAYLOAD_PART)) {
+    if (!ledger_is_payload(datagram, PAYLOAD_SEGMENT)) {
         return true;
     }
     if (*number == 2) {
@@ -508,7 +508,7 @@ static unsigned to_member_1;
 
 static bool count_segments(struct network *network, struct datagram *datagram) {
     (void)network;
-    to_member_1 += is_between(datagram, 0, 1) && ledger_is_payload(datagram, PAYLOAD_PART);
+    to_member_1 += is_between(datagram, 0, 1) && ledger_is_payload(datagram, PAYLOAD_SEGMENT);
     return true;
 }
 

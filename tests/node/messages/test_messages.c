@@ -332,7 +332,7 @@ static void the_next_owner_gets_what_a_failed_one_did_not_handle(void **state) {
 static bool drop_messages(struct network *on, struct datagram *datagram) {
     (void)on;
     if (datagram->bytes[0] == SELKIE_CLUSTER_MARK) {
-        assert_not_in_range(datagram->bytes[SELKIE_CLUSTER_PREFIX], PAYLOAD_PART, PAYLOAD_PART_REPORT);
+        assert_not_in_range(datagram->bytes[SELKIE_CLUSTER_PREFIX], PAYLOAD_SEGMENT, PAYLOAD_SEGMENT_ACK);
     }
     return true;
 }

@@ -255,7 +255,7 @@ static void a_member_that_moved_earlier_takes_redeliveries(void **state) {
 
 static bool pass_only_messages_to_the_sender(struct network *network, struct datagram *datagram) {
     return !selkie_inet_same_address(&datagram->to, &network->members[0].address) ||
-           ledger_is_payload(datagram, PAYLOAD_PART_REPORT);
+           ledger_is_payload(datagram, PAYLOAD_SEGMENT_ACK);
 }
 
 /* Rules: P34.7 */

@@ -40,16 +40,16 @@ static void parts_have_their_format(void **state) {
     struct selkie_reader reader = {part_sample, sizeof part_sample, false};
     struct part_head read;
     (void)state;
-    wire_put_part(&writer, &head);
+    wire_put_segment(&writer, &head);
     assert_int_equal(sizeof bytes - writer.left, sizeof part_sample);
     assert_memory_equal(bytes, part_sample, sizeof part_sample);
     assert_true(wire_is_at_start(part_sample));
-    assert_true(wire_get_part(&reader, &read));
+    assert_true(wire_get_segment(&reader, &read));
     assert_memory_equal(&read.sender, &sender, sizeof sender);
     assert_true(read.channel == head.channel && read.number == 1 && read.before == head.before && read.is_at_start);
     for (size_t size = 0; size < sizeof part_sample; size++) {
         reader = (struct selkie_reader){part_sample, size, false};
-        assert_false(wire_get_part(&reader, &read));
+        assert_false(wire_get_segment(&reader, &read));
     }
 }
 
@@ -63,14 +63,14 @@ static void reports_have_their_format(void **state) {
     (void)state;
     report.others[0] = 2;
     report.others[1] = 1;
-    wire_put_report(&writer, &report);
+    wire_put_ack(&writer, &report);
     assert_int_equal(sizeof bytes - writer.left, sizeof report_sample);
     assert_memory_equal(bytes, report_sample, sizeof report_sample);
-    assert_true(wire_get_report(&reader, &read));
+    assert_true(wire_get_ack(&reader, &read));
     assert_memory_equal(&read, &report, sizeof read);
-    assert_true(wire_report_has(&read, 1) && wire_report_has(&read, 8) && !wire_report_has(&read, 0));
+    assert_true(wire_ack_has(&read, 1) && wire_ack_has(&read, 8) && !wire_ack_has(&read, 0));
     reader = (struct selkie_reader){report_sample, 35, false};
-    assert_false(wire_get_report(&reader, &read));
+    assert_false(wire_get_ack(&reader, &read));
 }
 
 static void messages_and_hashes_have_their_format(void **state) {
@@ -90,7 +90,7 @@ static void the_flags_of_version_0_3_have_their_format(void **state) {
     unsigned char bytes[64];
     struct selkie_writer writer = {bytes, sizeof bytes, false};
     (void)state;
-    wire_put_part(&writer, &(struct part_head){.sender = sender, .has_epoch = true});
+    wire_put_segment(&writer, &(struct part_head){.sender = sender, .has_epoch = true});
     assert_int_equal(bytes[1], 8);
     assert_int_equal(wire_epoch(0x0203040506070809), 0x02030405);
     assert_true(wire_epoch_is_used(UINT32_MAX, 1) && wire_epoch_is_used(1, 1) && wire_epoch_is_used(1, 1 << 20));

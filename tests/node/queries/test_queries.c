@@ -280,7 +280,7 @@ static bool compare(struct network *where, struct datagram *datagram) {
         receipts_seen++;
         assert_int_equal(size, sizeof receipt_sample - 1);
         assert_memory_equal(payload, receipt_sample, size);
-    } else if (payload[0] == PAYLOAD_PART) {
+    } else if (payload[0] == PAYLOAD_SEGMENT) {
         messages_seen++;
         assert_int_equal(payload[1], PART_AT_START | PART_OF_ANSWERS | PART_HAS_EPOCH);
         assert_int_equal(size, PART_HEAD_V4 + sizeof message_sample - 1);

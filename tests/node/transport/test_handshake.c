@@ -98,9 +98,9 @@ static int send_who_with_counter(struct remote peer, uint64_t counter) {
 
 /* A Who follows a greeting that is an answer and names a missed packet. */
 static int send_greeting(struct remote *peer, struct greeting greeting) {
-    unsigned char payload[GREETING_SIZE + sizeof who];
+    unsigned char payload[HANDSHAKE_SIZE + sizeof who];
     struct selkie_writer writer = {payload, sizeof payload, false};
-    selkie_put_u8(&writer, PAYLOAD_GREETING);
+    selkie_put_u8(&writer, PAYLOAD_HANDSHAKE);
     selkie_put_u8(&writer, greeting.flags);
     selkie_put_u64(&writer, greeting.challenge);
     selkie_put_u64(&writer, greeting.answer);
@@ -111,7 +111,7 @@ static int send_greeting(struct remote *peer, struct greeting greeting) {
 
 /* Draws a challenge, and returns the right answer to it. */
 static struct greeting draw_challenge(struct remote *peer) {
-    assert_int_equal(send_who(peer), PAYLOAD_GREETING);
+    assert_int_equal(send_who(peer), PAYLOAD_HANDSHAKE);
     assert_int_equal(response.greeting.flags, CHALLENGE);
     return (struct greeting){ANSWER | USES_FORM_02, 0, response.greeting.challenge, response.greeting.missed};
 }
@@ -166,7 +166,7 @@ static void a_challenge_is_no_larger_than_its_cause(void **state) {
     (void)state;
     struct remote peer = new_peer(7, 1);
     for (size_t size = 1; size <= sizeof ask; size++) {
-        assert_int_equal(send_for(node_self(node), &peer, ask, size), PAYLOAD_GREETING);
+        assert_int_equal(send_for(node_self(node), &peer, ask, size), PAYLOAD_HANDSHAKE);
         assert_int_equal(response.size, size);
     }
 }
@@ -194,15 +194,15 @@ static void a_missed_payload_goes_only_to_its_destination_and_only_once(void **s
     envelope_send(node, &destination.address, who, sizeof who);
     struct greeting challenge = {CHALLENGE, 5, response.nonce.session, response.nonce.counter}, stale = challenge;
     stale.answer++; /* of another session */
-    assert_int_equal(send_greeting(&other, challenge), PAYLOAD_GREETING);
-    assert_int_equal(response.size, GREETING_SIZE);
-    assert_int_equal(send_greeting(&destination, stale), PAYLOAD_GREETING);
-    assert_int_equal(response.size, GREETING_SIZE);
-    assert_int_equal(send_greeting(&destination, challenge), PAYLOAD_GREETING);
-    assert_int_equal(response.size, GREETING_SIZE + sizeof who);
+    assert_int_equal(send_greeting(&other, challenge), PAYLOAD_HANDSHAKE);
+    assert_int_equal(response.size, HANDSHAKE_SIZE);
+    assert_int_equal(send_greeting(&destination, stale), PAYLOAD_HANDSHAKE);
+    assert_int_equal(response.size, HANDSHAKE_SIZE);
+    assert_int_equal(send_greeting(&destination, challenge), PAYLOAD_HANDSHAKE);
+    assert_int_equal(response.size, HANDSHAKE_SIZE + sizeof who);
     assert_int_equal(response.greeting.answer, 5);
-    assert_int_equal(send_greeting(&destination, challenge), PAYLOAD_GREETING);
-    assert_int_equal(response.size, GREETING_SIZE);
+    assert_int_equal(send_greeting(&destination, challenge), PAYLOAD_HANDSHAKE);
+    assert_int_equal(response.size, HANDSHAKE_SIZE);
 }
 
 /* ---- Replays ---- */
@@ -228,14 +228,14 @@ static void datagrams_from_before_the_handshake_do_not_count(void **state) {
     assert_int_equal(send_greeting(&peer, answer), PAYLOAD_ME);
     assert_int_equal(send_greeting(&peer, answer), NOTHING); /* the same missed payload in a new greeting */
     assert_int_equal(send_who_with_counter(peer, FIRST_COUNTER), NOTHING);
-    assert_int_equal(send_who_with_counter(peer, FIRST_COUNTER - 1), PAYLOAD_GREETING);
+    assert_int_equal(send_who_with_counter(peer, FIRST_COUNTER - 1), PAYLOAD_HANDSHAKE);
 }
 
 /* Rules: P31.21 */
 static void a_new_session_ends_the_previous_one_at_its_address(void **state) {
     (void)state;
     struct remote previous = known_peer(7, 1), next = known_peer(8, 1);
-    assert_int_equal(send_who(&previous), PAYLOAD_GREETING);
+    assert_int_equal(send_who(&previous), PAYLOAD_HANDSHAKE);
     assert_false(send_gossip_to_node(&previous));
     assert_int_equal(send_who(&next), PAYLOAD_ME);
 }
@@ -245,7 +245,7 @@ static void only_packets_of_the_engine_count_from_another_address(void **state) 
     (void)state;
     struct remote peer = known_peer(7, 1);
     selkie_inet_set_port(&peer.address, 2);
-    assert_int_equal(send_who(&peer), PAYLOAD_GREETING);
+    assert_int_equal(send_who(&peer), PAYLOAD_HANDSHAKE);
     assert_true(send_gossip_to_node(&peer));
 }
 
@@ -253,7 +253,7 @@ static void only_packets_of_the_engine_count_from_another_address(void **state) 
 static void a_peer_that_uses_form_02_has_to_use_it(void **state) {
     (void)state;
     struct remote peer = known_peer(7, 1), earlier = new_peer(8, 2);
-    assert_int_equal(send_for(NULL, &peer, ask, sizeof ask), PAYLOAD_GREETING);
+    assert_int_equal(send_for(NULL, &peer, ask, sizeof ask), PAYLOAD_HANDSHAKE);
     assert_int_equal(send_for(node_self(node), &peer, ask, sizeof ask), PAYLOAD_KNOWN);
     struct greeting answer = draw_challenge(&earlier);
     answer.flags = ANSWER;
@@ -296,12 +296,12 @@ static void a_duplicate_far_behind_is_told_the_highest_counter(void **state) {
     assert_int_equal(send_who_with_counter(peer, 215), PAYLOAD_ME);
     assert_int_equal(send_who_with_counter(peer, 200), NOTHING);
     assert_int_equal(send_who_with_counter(peer, 216), PAYLOAD_ME);
-    assert_int_equal(send_who_with_counter(peer, 200), PAYLOAD_GREETING);
+    assert_int_equal(send_who_with_counter(peer, 200), PAYLOAD_HANDSHAKE);
     assert_int_equal(response.greeting.flags, COUNTERS_SEEN);
     assert_int_equal(response.greeting.challenge, 7);
     assert_int_equal(response.greeting.missed, 216);
     peer.counter = 200;
-    assert_int_equal(send_for(NULL, &peer, who, GREETING_SIZE - 1), NOTHING); /* the greeting would be larger */
+    assert_int_equal(send_for(NULL, &peer, who, HANDSHAKE_SIZE - 1), NOTHING); /* the greeting would be larger */
     selkie_inet_set_port(&peer.address, 2);
     assert_int_equal(send_who_with_counter(peer, 200), NOTHING);
 }
@@ -348,11 +348,11 @@ static void a_repeated_counter_gives_another_nonce(void **state) {
 /* Rules: P31.9 */
 static void short_payloads_are_padded_to_the_size_of_a_challenge(void **state) {
     (void)state;
-    static const unsigned char kinds[] = {32, 33, 36, 37, 38, 40, 45}, zeros[GREETING_SIZE - 1];
+    static const unsigned char kinds[] = {32, 33, 36, 37, 38, 40, 45}, zeros[HANDSHAKE_SIZE - 1];
     const struct selkie_inet to = network_address("10.0.0.2:1");
     for (size_t i = 0; i < sizeof kinds; i++) {
         envelope_send(node, &to, &kinds[i], 1);
-        assert_int_equal(response.size, GREETING_SIZE);
+        assert_int_equal(response.size, HANDSHAKE_SIZE);
         assert_memory_equal(response.payload + 1, zeros, sizeof zeros);
     }
 }

@@ -72,7 +72,7 @@ static size_t choose(const struct key_away *all, size_t all_count, struct key_aw
     return count;
 }
 
-bool key_away_list(selkie_node *node, struct key_away members[KEY_AWAY_MAX], size_t *count) {
+bool key_absentees_list(selkie_node *node, struct key_away members[KEY_AWAY_MAX], size_t *count) {
     size_t size = count_all(node) * sizeof *members;
     struct key_away *all = node_allocate(node, size);
     if (all == NULL) {
@@ -86,7 +86,7 @@ bool key_away_list(selkie_node *node, struct key_away members[KEY_AWAY_MAX], siz
 }
 
 /* The key that the node encrypted with at that time is the one whose use ended next. */
-size_t key_away_keys(const selkie_node *node, uint64_t left_ms, uint32_t numbers[SELKIE_KEYS_MAX]) {
+size_t key_absentees_keys(const selkie_node *node, uint64_t left_ms, uint32_t numbers[SELKIE_KEYS_MAX]) {
     const struct keys *keys = &node->keys;
     uint64_t ended_ms = UINT64_MAX;
     size_t count = 0;

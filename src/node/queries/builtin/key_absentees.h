@@ -16,9 +16,9 @@ struct key_away {
 
 /* Finds the members that are away. Those that left first come first, because they lack most. *count: how many there
  * are; of more than KEY_AWAY_MAX only the first are written. Returns false if there is no memory. */
-bool key_away_list(selkie_node *node, struct key_away members[KEY_AWAY_MAX], size_t *count);
+bool key_absentees_list(selkie_node *node, struct key_away members[KEY_AWAY_MAX], size_t *count);
 
 /* Writes the numbers of the keys that a member has that left then. The first is the one that it encrypts with. */
-size_t key_away_keys(const selkie_node *node, uint64_t left_ms, uint32_t numbers[SELKIE_KEYS_MAX]);
+size_t key_absentees_keys(const selkie_node *node, uint64_t left_ms, uint32_t numbers[SELKIE_KEYS_MAX]);
 
 #endif

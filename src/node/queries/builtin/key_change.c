@@ -126,7 +126,7 @@ static const char *make_change(selkie_node *node, const struct action *action, s
     return error;
 }
 
-const char *key_change_obey(selkie_node *node, const struct key_request *request, const struct selkie_inet *sender) {
+const char *key_change_apply(selkie_node *node, const struct key_request *request, const struct selkie_inet *sender) {
     const struct action *action = find_action(request->what);
     struct plan plan = {.keys = {.count = node->keys.count}};
     if (action == NULL) {

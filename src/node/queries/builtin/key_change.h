@@ -5,6 +5,6 @@
 #include "node/queries/builtin/key_request.h"
 
 /* Does what is asked, unless that is "list". Returns what went wrong, or NULL. The node has to have a key. */
-const char *key_change_obey(selkie_node *node, const struct key_request *request, const struct selkie_inet *sender);
+const char *key_change_apply(selkie_node *node, const struct key_request *request, const struct selkie_inet *sender);
 
 #endif

@@ -51,7 +51,7 @@ static void put_away_member(const selkie_node *node, struct selkie_writer *write
     char text[SELKIE_INET_TEXT_SIZE + 40];
     uint32_t numbers[SELKIE_KEYS_MAX];
     uint64_t now_ms = node_date(node, node->now);
-    size_t count = key_away_keys(node, member->left_ms, numbers);
+    size_t count = key_absentees_keys(node, member->left_ms, numbers);
     put(writer, "{\"name\":");
     put_text(writer, member->name);
     put(writer, ",\"address\":");
@@ -95,8 +95,8 @@ size_t key_query_answer(selkie_node *node, const struct selkie_node_question *qu
     const char *error = node->keys.count == 0 ? "it runs without a key: start it with --key"
                         : !key_request_read(&request, question->payload, question->payload_size)
                             ? "its version of selkie does not know this request"
-                            : key_change_obey(node, &request, &question->sender);
-    if (error == NULL && !key_away_list(node, away, &away_count)) {
+                            : key_change_apply(node, &request, &question->sender);
+    if (error == NULL && !key_absentees_list(node, away, &away_count)) {
         error = "out of memory";
     }
     if (error != NULL) {

@@ -46,7 +46,7 @@ static uint32_t list_others(const selkie_node *node, struct reach *reach) {
     return size;
 }
 
-bool reach_begin(selkie_node *node) {
+bool reach_start(selkie_node *node) {
     if (node->queries.reach != NULL) {
         return true;
     }
@@ -117,14 +117,14 @@ static struct other *find_other(const selkie_node *node, const struct selkie_ine
     return selkie_inet_same_address(&other->address, address) ? other : NULL;
 }
 
-void reach_hear(selkie_node *node, const struct selkie_inet *from) {
+void reach_note_datagram(selkie_node *node, const struct selkie_inet *from) {
     struct other *other = find_other(node, from);
     if (other != NULL) {
         other->is_heard = true;
     }
 }
 
-bool reach_hear_answer(selkie_node *node, uint64_t token, const struct selkie_inet *member) {
+bool reach_receive_answer(selkie_node *node, uint64_t token, const struct selkie_inet *member) {
     struct reach *reach = node->queries.reach;
     if (reach == NULL || reach->token != token) {
         return false;

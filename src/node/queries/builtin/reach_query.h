@@ -13,7 +13,7 @@
 struct reach;
 
 /* Begins to ask, unless that goes on already. Returns false if there is no memory for it. */
-bool reach_begin(selkie_node *node);
+bool reach_start(selkie_node *node);
 
 /* Asks some more members. Returns true when all answered, or had enough time: read the answer, and free it. */
 bool reach_run(selkie_node *node);
@@ -24,9 +24,9 @@ size_t reach_query_answer(const selkie_node *node, char *answer, size_t room);
 void reach_free(selkie_node *node);
 
 /* A datagram came from this address. */
-void reach_hear(selkie_node *node, const struct selkie_inet *from);
+void reach_note_datagram(selkie_node *node, const struct selkie_inet *from);
 
 /* A member answered with this token. Returns false if that is for somebody else. */
-bool reach_hear_answer(selkie_node *node, uint64_t token, const struct selkie_inet *member);
+bool reach_receive_answer(selkie_node *node, uint64_t token, const struct selkie_inet *member);
 
 #endif
