@@ -1,5 +1,6 @@
 """The package for Python: it is installed as its README says, and its members and the README's cache run."""
 
+import glob
 import os
 import re
 import shutil
@@ -62,6 +63,13 @@ def setUpModule():
 class Package(unittest.TestCase):
     def test_members(self):
         run(python, "-X", "dev", os.path.join(SOURCE, "tests", "python", "_members.py"))
+
+    def test_programs_of_earlier_releases(self):
+        programs = sorted(glob.glob(os.path.join(SOURCE, "tests", "api", "*", "python", "*.py")))
+        self.assertTrue(programs)
+        for program in programs:
+            with self.subTest(program=program):
+                run(python, "-X", "dev", program)
 
 
 class Cache(test_cache.Cache):
