@@ -27,6 +27,8 @@ code = [path for path in files if path.suffix in (".h", ".c", ".txt", ".cmake", 
 known = set(re.findall(r"\bselkie_\w+", " ".join(text_of(path) for path in code)))
 counters = "".join((_tree.SOURCE / "include/selkie" / name).read_text() for name in ("stats.h", "node_stats.h"))
 known |= {f"selkie_{name}{end}" for name in re.findall(r"^ +X\((\w+), ", counters, re.M) for end in ("", "_total")}
+metrics = text_of(_tree.SOURCE / "packaging/man/stats.mdoc")  # a test of the agent compares this list with /metrics
+known |= set(re.findall(r"^\.It Cm (selkie_\w+)", metrics, re.M))
 for path in files:
     if path.suffix == ".md":
         for name in sorted(set(re.findall(r"\bselkie_[a-z0-9_]*[a-z0-9]", text_of(path)))):
