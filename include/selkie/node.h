@@ -47,8 +47,8 @@ typedef struct selkie_node selkie_node;
     X(NO_MEMORY, -2, "out of memory")                                                                                  \
     X(NO_ENTROPY, -3, "the system has no random numbers")                                                              \
     X(BAD_SEED, -4, "a seed is not host, host:port, ADDRESS:PORT, [IPv6]:PORT or srv:NAME")                            \
-    X(TOO_MANY, -5, "more than the node has room for")                                                                 \
-    X(NO_LOOKUP, -6, "the host cannot look up names, so seeds have to be addresses")                                   \
+    X(TOO_MANY, -5, "a limit of the node is exceeded")                                                                 \
+    X(NO_LOOKUP, -6, "the host cannot resolve names, so seeds have to be addresses")                                   \
     X(LEAVING, -7, "the node is leaving the cluster, or has left it")                                                  \
     X(INSECURE, -8, "others can reach this address, and there is no key; or declare the network trusted")              \
     X(UNKNOWN_KEY, -9, "the node does not have this key")                                                              \
@@ -57,7 +57,7 @@ typedef struct selkie_node selkie_node;
     X(UNKNOWN_MEMBER, -12, "no other member has this address")                                                         \
     X(EVENT_TOO_LARGE, -13, "an event takes more than 1,024 bytes with its name, or an answer more than 64 KiB")       \
     X(BUSY, -14, "too many events or messages are waiting: try again in a moment")                                     \
-    X(UNKNOWN_QUERY, -15, "this query is over, or answered already")                                                   \
+    X(UNKNOWN_QUERY, -15, "this query has timed out, or was already answered")                                         \
     X(UNKNOWN_SERVICE, -16, "this node has no service with this name")                                                 \
     X(FORKED, -17, "another process started this node: after fork, start another one in the child")                    \
     X(MESSAGE_TOO_LARGE, -18, "name and payload of a message take more than 64 KiB together")                          \

@@ -166,7 +166,7 @@ class LeaderChange(News):
 
 @dataclasses.dataclass(frozen=True)
 class Missed(News):
-    """The program did not ask for a long time, so news are missing here. Look at the members again."""
+    """The program did not ask for a long time, so notifications were dropped here. Look at the members again."""
 
     count: int
 

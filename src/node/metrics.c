@@ -110,7 +110,7 @@ static void print_members(struct text *text, const selkie_node *node) {
     while (selkie_node_next(node, &cursor, &member)) {
         counts[member.status]++;
     }
-    print_head(text, "members", "", "members that are known, this one included", "gauge");
+    print_head(text, "members", "", "known members, including this one", "gauge");
     for (unsigned status = 0; status <= SELKIE_MEMBER_FAILED; status++) {
         print(text, "selkie_members{status=\"%s\"} %" PRIu32 "\n",
               selkie_member_status_name((enum selkie_member_status)status), counts[status]);
@@ -153,7 +153,8 @@ static void print_limit(struct text *text, uint64_t us) {
 static void print_propagation(struct text *text, const struct selkie_node_propagation *histogram) {
     uint64_t count = 0;
     print_head(text, "propagation_seconds", "",
-               "how long an event took to reach a member, and its confirmation to return", "histogram");
+               "propagation latency: the time for an event to reach a member, and for its confirmation to return",
+               "histogram");
     for (unsigned i = 0; i < SELKIE_PROPAGATION_BUCKETS; i++) {
         count += histogram->counts[i];
         print(text, "selkie_propagation_seconds_bucket{le=\"");

@@ -100,8 +100,8 @@ static void on_asked(void *ctx, const struct selkie_node_question *question) {
 }
 
 static void on_replied(void *ctx, const struct selkie_node_reply *reply) {
-    static const char *const texts[] = {"answered", "has no answer to", "is silent about"};
-    char member[SELKIE_INET_TEXT_SIZE] = "that was all for";
+    static const char *const texts[] = {"answered", "has no answer to", "did not answer"};
+    char member[SELKIE_INET_TEXT_SIZE] = "end of";
     bool is_end = reply->kind >= sizeof texts / sizeof *texts;
     struct news_item *item = describe(SELKIE_NEWS_REPLY, SELKIE_LOG_INFO, reply->answer_size, "%s%s%s query %" PRIu64,
                                       is_end ? member : selkie_inet_format(&reply->member, member), is_end ? "" : " ",

@@ -26,7 +26,7 @@ struct news_item *news_item_new(enum selkie_news_kind kind, enum selkie_log_leve
 
 static struct news_item *describe_missed(uint64_t count) {
     char text[100];
-    snprintf(text, sizeof text, "%" PRIu64 " news are missing, because the program did not ask for them in time",
+    snprintf(text, sizeof text, "%" PRIu64 " notifications were dropped, because the program did not read them in time",
              count);
     struct news_item *item = news_item_new(SELKIE_NEWS_MISSED, SELKIE_LOG_WARNING, text, 0);
     if (item != NULL) {

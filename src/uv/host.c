@@ -39,7 +39,7 @@ static void look_up(void *ctx, uint32_t number, const char *name) {
     } else if (inner->find != NULL) {
         inner->find(ctx, number, name);
     } else {
-        selkie_node_not_found(inner->handle->node, number, "this program finds no hosts");
+        selkie_node_not_found(inner->handle->node, number, "this program cannot resolve find: seeds");
     }
 }
 

@@ -31,7 +31,7 @@ static int read_address(struct selkie_uv_inner *inner, struct selkie_inet *addre
     if (strchr(text, '%') != NULL || (is_address && address_is_link_local(&read))) {
         return complain(inner, UV_EINVAL,
                         "%s: %s: a link-local address is valid on one link only, and means nothing to other members: "
-                        "take a global or private one, as in 2001:db8::5 or fd00::5",
+                        "use a global or private address, such as 2001:db8::5 or fd00::5",
                         name, text);
     }
     if (!is_address) {
@@ -110,7 +110,7 @@ static int choose_address(struct selkie_uv_inner *inner, const struct selkie_uv_
         return error;
     }
     if (inner->family == AF_INET && !selkie_inet_is_v4(address)) {
-        return complain(inner, UV_EAFNOSUPPORT, "advertise: %s is IPv6, and the node receives at IPv4 addresses only",
+        return complain(inner, UV_EAFNOSUPPORT, "advertise: %s is IPv6, and the node listens on IPv4 only",
                         selkie_inet_format(address, text));
     }
     const char *complaint = selkie_inet_member_complaint(address);

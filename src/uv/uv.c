@@ -32,7 +32,7 @@ int selkie_uv_init(uv_loop_t *loop, selkie_uv *handle) {
 }
 
 const char *selkie_uv_complaint(const selkie_uv *handle) {
-    return handle->inner != NULL ? handle->inner->complaint : "the system has no memory or files left";
+    return handle->inner != NULL ? handle->inner->complaint : "out of memory or file descriptors";
 }
 
 uint64_t selkie_uv_snapshot_errors(const selkie_uv *handle) {

@@ -81,7 +81,7 @@ class Commands(unittest.TestCase):
 
     def test_stats_are_numbers_with_a_meaning(self):
         self.assertGreater(self.web.json("stats")["node"]["datagrams_sent"], 0)
-        self.assertRegex(self.web.run("stats")[1], r"^[\d,]+ +datagrams_sent +datagrams given to the network\n")
+        self.assertRegex(self.web.run("stats")[1], r"^[\d,]+ +datagrams_sent +datagrams sent\n")
         self.web.until_prints(r'selkie_members\{status="alive"\} 2\n', "stats", "--prometheus")
 
     def test_join_waits_for_an_answer(self):

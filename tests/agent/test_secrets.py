@@ -68,7 +68,7 @@ class Secrets(unittest.TestCase):
     def test_an_argument_that_is_printed_as_a_host_is_masked(self):
         digits = "918273645546"  # refused without a DNS query
         agent = self.start("--join", f"exec:echo {digits}")
-        self.wait_for_log(agent, "found no address of a seed: exec:echo")
+        self.wait_for_log(agent, "cannot resolve a seed: exec:echo")
         self.assertNotIn(digits, agent.text() + get(agent, "/v1/agent"))
 
     def test_the_reason_of_a_failing_check_has_none(self):

@@ -41,7 +41,7 @@ class SeedCommands(unittest.TestCase):
     def test_it_runs_again_until_it_works(self):
         agent = self.start("--join", f"exec:cat {self.hosts}")
         until(lambda: "No such file" in (self.seed(agent)["error"] or ""), agent)
-        complaint = "found no address of a seed: exec:cat: exit code 1: cat: .*No such file"
+        complaint = "cannot resolve a seed: exec:cat: exit code 1: cat: .*No such file"
         self.assertRegex(agent.text(), complaint)
         self.hosts.write_text("# nothing yet\n")
         until(lambda: self.seed(agent)["error"] == "no host is named", agent)

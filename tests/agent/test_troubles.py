@@ -63,7 +63,7 @@ class Troubles(unittest.TestCase):
         """It is too long for the system to ask a name server."""
         name = 64 * "x" + ".invalid"
         agent = self.agents.start("--key", self.key, "--join", name)
-        until(lambda: f"found no address of a seed: {name}" in agent.text(), agent)
+        until(lambda: f"cannot resolve a seed: {name}" in agent.text(), agent)
         code, out, err = agent.run("join", name)
         self.assertEqual((code, out), (1, ""))
         self.assertIn(f"found no address of {name}: is the name right?", err)

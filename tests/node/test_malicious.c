@@ -129,7 +129,7 @@ static void the_highest_generation_keeps_a_member_out(void **state) {
     tell(&lie, 0);
     network_run(&network, SELKIE_S(600));
     assert_int_equal(network_status(&network, 0, VICTIM), SELKIE_MEMBER_LEFT);
-    assert_int_not_equal(network_logged(&network, VICTIM, "the others hold this node for failed"), 0);
+    assert_int_not_equal(network_logged(&network, VICTIM, "the other members consider this node failed"), 0);
     struct selkie_inet other = network_address("10.0.0.99:7946");
     assert_int_equal(selkie_node_move(network.members[VICTIM].node, &other), 0);
     network.members[VICTIM].address = other;

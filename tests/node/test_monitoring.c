@@ -143,8 +143,8 @@ static void a_node_on_loopback_says_why_it_does_not_reach_others(void **state) {
     assert_true(selkie_inet_parse(&options.address, "127.0.0.1:7946"));
     assert_int_equal(selkie_node_new(&node, &options), 0);
     assert_int_equal(selkie_node_join(node, "10.0.0.1"), 0);
-    assert_string_equal(log,
-                        "cannot send to 10.0.0.1:7946: this node has a loopback address, for its own machine only");
+    assert_string_equal(
+        log, "cannot send to 10.0.0.1:7946: this node has a loopback address, which other machines cannot reach");
 
     /* One reason is repeated after growing pauses, however many members it concerns. */
     lines_logged = 0;

@@ -454,7 +454,7 @@ static void a_program_that_does_not_ask_stays_a_member(void **state) {
     await_received(pair.second, 1); /* while others are missing */
     struct selkie_news *news = await(pair.second, SELKIE_NEWS_MISSED);
     assert_in_range(news->missed, missed, events);
-    assert_non_null(strstr(news->text, " news are missing"));
+    assert_non_null(strstr(news->text, " notifications were dropped"));
     selkie_news_free(news);
     selkie_news_free(await(pair.second, SELKIE_NEWS_MESSAGE));
     while ((news = selkie_thread_next(pair.first)) != NULL) {

@@ -11,9 +11,9 @@
     X(BAD_PACKET, ignored_invalid, WARNING, "ignored a packet that is not valid, from")                                \
     X(CLEAR, ignored_clear, WARNING, "ignored a packet that is not encrypted, from")                                   \
     X(NO_KEY, ignored_no_key, WARNING, "ignored a packet that none of the keys decrypts, from")                        \
-    X(REPLAY, ignored_replayed, INFO, "ignored a packet that came before, from")                                       \
+    X(REPLAY, ignored_replayed, INFO, "ignored a replayed or duplicated packet from")                                  \
     X(SEND, sends_failed, WARNING, "cannot send to")                                                                   \
-    X(LOOK_UP, lookups_failed, WARNING, "found no address of a seed")                                                  \
+    X(LOOK_UP, lookups_failed, WARNING, "cannot resolve a seed")                                                       \
     X(SILENT_SEED, seeds_silent, WARNING, "no answer from the seed")                                                   \
     X(UNREACHED, seeds_in_vain, WARNING, "cannot join through the seed")                                               \
     X(SEEDS, seeds_ignored, WARNING, "the seeds have too many addresses; ignored")                                     \
@@ -24,7 +24,7 @@
     X(SNAPSHOT, snapshots_damaged, ERROR, "the snapshot is damaged, and ignored")                                      \
     X(CLOCK, clock_behind, WARNING, "the clock is behind the last run of this node")                                   \
     X(DEFUNCT, failures, ERROR,                                                                                        \
-      "the others hold this node for failed, and it has no higher generation to come back with")                       \
+      "the other members consider this node failed, and it has no higher generation to rejoin with")                   \
     X(PAUSE, pauses, WARNING, "this process did not run for a while")                                                  \
     X(STALL, message_stalls, WARNING, "messages are not acknowledged by")                                              \
     X(QUORUM, quorum_warnings, WARNING, "the quorum is not a majority, so a network partition can cause two leaders")

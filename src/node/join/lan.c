@@ -30,9 +30,10 @@ const char *lan_ask(selkie_node *node) {
     node->stats.datagrams_sent++;
     node->stats.bytes_sent += size;
     int error = node->host.search(node->host.ctx, datagram, size);
-    return error == 0                                 ? NULL
-           : selkie_inet_is_loopback(node_self(node)) ? "this node has a loopback address, for its own machine only"
-                                                      : strerror(error);
+    return error == 0 ? NULL
+           : selkie_inet_is_loopback(node_self(node))
+               ? "this node has a loopback address, which other machines cannot reach"
+               : strerror(error);
 }
 
 void lan_note_answer(selkie_node *node, const struct opened *opened) {

@@ -58,7 +58,7 @@ static bool copy_data(selkie_node *node, const struct selkie_member *member, str
 }
 
 static void note_gap(selkie_node *node) {
-    problem_report(node, PROBLEM_MEMORY, NULL, "the program is told of changes later");
+    problem_report(node, PROBLEM_MEMORY, NULL, "membership notifications are delayed");
     node->changes.has_gaps = true;
     if (node->deadlines[DEADLINE_ANNOUNCE] == NEVER) {
         node_set_deadline(node, DEADLINE_ANNOUNCE, AWAIT_US);

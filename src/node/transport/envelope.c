@@ -63,7 +63,8 @@ void envelope_send(selkie_node *node, const struct selkie_inet *to, const void *
     if (error != 0) {
         bool is_outside = selkie_inet_is_loopback(node_self(node)) && !selkie_inet_is_loopback(to);
         problem_report(node, PROBLEM_SEND, to,
-                       is_outside ? "this node has a loopback address, for its own machine only" : strerror(error));
+                       is_outside ? "this node has a loopback address, which other machines cannot reach"
+                                  : strerror(error));
     }
 }
 

@@ -153,7 +153,7 @@ static void a_node_that_was_evicted_reports_it(void **state) {
     assert_int_equal(selkie_evict(engine, &network.members[1].address), 0);
     network_run(&network, SELKIE_S(10));
     assert_int_equal(network_status(&network, 1, 1), SELKIE_MEMBER_FAILED);
-    assert_int_equal(network_logged(&network, 1, "the others hold this node for failed"), 1);
+    assert_int_equal(network_logged(&network, 1, "the other members consider this node failed"), 1);
     network_end(&network);
 }
 

@@ -109,7 +109,7 @@ static void a_name_is_looked_up_again_until_it_has_an_address(void **state) {
     network_start(&network, 1, "seed.example");
     network_run(&network, SELKIE_S(30));
     assert_int_equal(network_status(&network, 1, 0), -1);
-    assert_int_not_equal(network_logged(&network, 1, "found no address of a seed: seed.example"), 0);
+    assert_int_not_equal(network_logged(&network, 1, "cannot resolve a seed: seed.example"), 0);
     network.names[0] = (struct name){.name = "seed.example", .count = 1};
     network.names[0].addresses[0] = network.members[0].address;
     assert_true(network_until_agreed(&network, SELKIE_S(10)) <= SELKIE_S(10));
@@ -133,8 +133,7 @@ static void a_node_tells_what_was_found_of_a_seed(void **state) {
     network_run(&network, SELKIE_S(10));
     assert_string_equal(first_seed(2).complaint, "no name server answers");
     assert_int_equal(first_seed(2).address_count, 0);
-    assert_int_equal(network_logged(&network, 2, "found no address of a seed: srv:_a.example: no name server answers"),
-                     1);
+    assert_int_equal(network_logged(&network, 2, "cannot resolve a seed: srv:_a.example: no name server answers"), 1);
     network.names[0].complaint = "there is no such name"; /* another reason is logged at once */
     network_run(&network, SELKIE_S(10));
     assert_int_equal(network_logged(&network, 2, "srv:_a.example: there is no such name"), 1);

@@ -276,7 +276,7 @@ static void packets_count_once(void **state) {
     for (unsigned i = 0; i < 3; i++) {
         assert_int_equal(packets_taken(i), taken[i]);
     }
-    assert_int_not_equal(network_logged(&network, 0, "ignored a packet that came before"), 0);
+    assert_int_not_equal(network_logged(&network, 0, "ignored a replayed or duplicated packet"), 0);
 
     /* One that restarted has forgotten what it received, and still takes nothing old. */
     network_crash(&network, 1);

@@ -41,7 +41,7 @@ static const char *install(struct plan *plan, const char *digits) {
         return NULL;
     }
     if (plan->keys.count == SELKIE_KEYS_MAX) {
-        return "it has 8 keys, and no room for another";
+        return "it already has the maximum of 8 keys";
     }
     memcpy(key_at(&plan->keys, plan->keys.count++), plan->key, sizeof plan->key);
     return NULL;
