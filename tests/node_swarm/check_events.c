@@ -7,6 +7,9 @@
 
 #include "world.h"
 
+#define DELIVERY_PERIOD_US SELKIE_S(20)
+#define ISOLATION_MAX_US SELKIE_S(10)
+
 static struct subjects about(uint32_t number) {
     return (struct subjects){number, 0};
 }
@@ -64,13 +67,36 @@ void events_on_end(struct process *process) {
     }
 }
 
+static void add_isolation(const struct process *process, uint64_t duration_us) {
+    const struct world *world = process->world;
+    for (size_t i = world->events.count; i > 0; i--) {
+        struct event *event = &world->events.items[i - 1];
+        if (world->now_us - event->sent_us > DELIVERY_PERIOD_US) {
+            return;
+        }
+        uint32_t *isolated_us = &event->isolated_us[process->machine->index];
+        *isolated_us += (uint32_t)duration_us;
+        if (*isolated_us > ISOLATION_MAX_US) { /* the sender still has to get its own event */
+            event->outstanding &= event->sender == process ? bit(process->index) : ~bit(process->index);
+        }
+    }
+}
+
+void events_sample_isolation(struct world *world, uint64_t duration_us) {
+    FOR_EACH_PROCESS(world, process) {
+        if (!process_is_responsive(process) || network_is_cut_off(world, process->machine)) {
+            add_isolation(process, duration_us);
+        }
+    }
+}
+
 /* ---- Sending and receiving ---- */
 
 uint32_t events_before_send(struct process *sender, uint32_t size) {
     struct event_history *history = &sender->world->events;
     history->items = grow_array(history->items, history->count, &history->capacity, sizeof *history->items);
-    history->items[history->count++] =
-        (struct event){.sender = sender, .size = size, .outstanding = connected_processes(sender)};
+    history->items[history->count++] = (struct event){
+        .sender = sender, .size = size, .sent_us = sender->world->now_us, .outstanding = connected_processes(sender)};
     history->bytes += size;
     uint32_t number = (uint32_t)history->count;
     trace_about(sender, TOPIC_EVENTS, number, "sends event %" PRIu32 " (%" PRIu32 " bytes)", number, size);

@@ -4,7 +4,8 @@
  *   event-once       No process gets an event twice.
  *   event-delivered  An event of a sender that stays alive reaches the sender itself, and each process that stays
  *                    connected: the two list each other as live when the event is sent, and neither is told that the
- *                    other failed, left or restarted before the event has arrived. */
+ *                    other failed, left or restarted before the event has arrived. As section 32 of docs/protocol.md
+ *                    requires, neither is paused or cut off for more than 10 of the next 20 s. */
 #ifndef NODE_SWARM_CHECK_EVENTS_H
 #define NODE_SWARM_CHECK_EVENTS_H
 
@@ -13,9 +14,11 @@
 struct event {
     struct process *sender;
     uint32_t size;
-    bool is_refused;      /* the call returned an error */
-    uint64_t outstanding; /* the set of processes that still have to get it */
-    uint64_t receivers;   /* the set of processes that got it */
+    uint64_t sent_us;
+    uint32_t isolated_us[MACHINES_MAX]; /* for how long each machine was paused or cut off since then */
+    bool is_refused;                    /* the call returned an error */
+    uint64_t outstanding;               /* the set of processes that still have to get it */
+    uint64_t receivers;                 /* the set of processes that got it */
 };
 
 struct event_history {
@@ -31,6 +34,9 @@ void events_after_send(struct process *sender, uint32_t number, int error);
 void events_on_event(struct process *receiver, const struct selkie_node_event *event);
 void events_on_change(struct process *process, enum selkie_node_change change, const struct selkie_node_member *member);
 void events_on_end(struct process *process);
+
+/* Notes which processes were paused or cut off, by a sample that stands for `duration_us`. */
+void events_sample_isolation(struct world *world, uint64_t duration_us);
 
 void events_check_settled(struct world *world);
 

@@ -26,7 +26,7 @@ struct leader_history {
     bool snapshot_was_wrong, wall_clock_was_wrong;
 };
 
-void leader_on_notification(struct process *process, const struct selkie_node_leader *leader);
+void leader_on_notification(struct process *process, const struct selkie_node_leader *given);
 
 /* selkie_node_raise_term has succeeded. */
 void leader_on_raised_term(struct process *process, uint64_t term);

@@ -53,6 +53,16 @@ static uint32_t impairment(const struct world *world, unsigned from, unsigned to
     return world->now_us < link[kind].until_us ? link[kind].amount : 0;
 }
 
+bool network_is_cut_off(const struct world *world, const struct machine *machine) {
+    for (const struct machine *other = world->machines; other < world->machines + world->plan->machine_count; other++) {
+        if (other != machine && impairment(world, machine->address, other->address, LINK_CUT) == 0 &&
+            impairment(world, other->address, machine->address, LINK_CUT) == 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
 bool network_is_silent_until(const struct world *world, unsigned from, unsigned to, uint64_t until_us) {
     const struct impairment *link = link_between(world, from, to);
     return link[LINK_CUT].until_us >= until_us && link[LINK_DELAY].until_us + LINK_DELAY_MAX_US <= world->now_us;

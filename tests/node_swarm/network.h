@@ -48,6 +48,9 @@ const char *network_name(const struct world *world, unsigned address);
 /* Returns the process that listens on an address now, or NULL. */
 struct process *network_process_at(const struct world *world, unsigned address);
 
+/* Returns true if a machine cannot exchange datagrams with any other one now. */
+bool network_is_cut_off(const struct world *world, const struct machine *machine);
+
 /* Returns true if no datagram from one address can arrive at the other between now and `until_us`. */
 bool network_is_silent_until(const struct world *world, unsigned from, unsigned to, uint64_t until_us);
 

@@ -38,6 +38,7 @@ static void sample_nodes(struct world *world, const struct action *action) {
         members_check_process(process);
     }
     owners_check(world);
+    events_sample_isolation(world, SAMPLE_EVERY_US);
     world_schedule(world, world->now_us + SAMPLE_EVERY_US, *action);
 }
 
