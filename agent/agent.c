@@ -1,5 +1,7 @@
 /* The life of an agent, and its signals. */
 #include "agent/agent_state.h"
+#include "agent/base/systemd.h"
+#include "agent/base/watchdog.h"
 #include "agent/checks/settings.h"
 #include "agent/commands.h"
 #include "agent/invite.h"
@@ -7,8 +9,6 @@
 #include "agent/reload.h"
 #include "agent/reserve.h"
 #include "agent/start.h"
-#include "agent/systemd.h"
-#include "agent/watchdog.h"
 #include "cli/help.h"
 
 #include <signal.h>

@@ -2,16 +2,16 @@
 #ifndef SELKIE_AGENT_AGENT_STATE_H
 #define SELKIE_AGENT_AGENT_STATE_H
 
-#include "agent/accusers.h"
-#include "agent/agent_options.h"
 #include "agent/api/history.h"
 #include "agent/checks/checks.h"
+#include "agent/events/accusers.h"
 #include "agent/handlers/handlers.h"
-#include "agent/http_server.h"
-#include "agent/http_token.h"
-#include "agent/key_file.h"
-#include "agent/lead.h"
+#include "agent/http/server.h"
+#include "agent/leader.h"
 #include "agent/services.h"
+#include "agent/settings/key_file.h"
+#include "agent/settings/options.h"
+#include "agent/settings/token.h"
 #include "selkie/uv.h"
 
 enum { SIGNAL_COUNT = 3, LEAVE_REQUESTS_MOST = 64 };

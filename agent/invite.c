@@ -1,7 +1,7 @@
 #include "agent/invite.h"
 
-#include "agent/address_text.h"
 #include "agent/own_member.h"
+#include "agent/settings/address_text.h"
 #include "cli/printable.h"
 
 #include <stdio.h>

@@ -1,8 +1,8 @@
 #include "agent/leave.h"
 
 #include "agent/agent_state.h"
-#include "agent/lead.h"
-#include "agent/systemd.h"
+#include "agent/base/systemd.h"
+#include "agent/leader.h"
 
 #define LEAVE_TIMEOUT SELKIE_S(5)
 

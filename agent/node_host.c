@@ -1,12 +1,12 @@
 /* The agent as the host of its node: what it does when something happens in the cluster. */
 #include "agent/agent_state.h"
 #include "agent/api/api.h"
+#include "agent/base/watchdog.h"
 #include "agent/dns/dns.h"
+#include "agent/events/notify.h"
 #include "agent/join/seed_search.h"
 #include "agent/member_keys.h"
 #include "agent/serve.h"
-#include "agent/tell.h"
-#include "agent/watchdog.h"
 
 #include <stdlib.h>
 

@@ -3,7 +3,7 @@
 #include "agent/checks/settings.h"
 #include "agent/dns/dns.h"
 #include "agent/member_keys.h"
-#include "agent/member_settings.h"
+#include "agent/settings/member.h"
 #include "cli/memory.h"
 
 #include <stdlib.h>

@@ -1,9 +1,9 @@
 #include "agent/serve.h"
 
 #include "agent/api/api.h"
+#include "agent/base/systemd.h"
 #include "agent/dns/dns.h"
-#include "agent/systemd.h"
-#include "agent/tcp_socket.h"
+#include "agent/http/tcp_socket.h"
 
 #include <time.h>
 

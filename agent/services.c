@@ -1,8 +1,8 @@
 #include "agent/services.h"
 
 #include "agent/agent_state.h"
-#include "agent/member_settings.h"
-#include "agent/tell.h"
+#include "agent/events/notify.h"
+#include "agent/settings/member.h"
 #include "cli/memory.h"
 #include "cli/suggestion.h"
 

@@ -3,7 +3,7 @@
 #ifndef SELKIE_AGENT_SERVICES_H
 #define SELKIE_AGENT_SERVICES_H
 
-#include "agent/agent_options.h"
+#include "agent/settings/options.h"
 
 struct agent;
 

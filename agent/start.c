@@ -1,9 +1,9 @@
 #include "agent/start.h"
 
 #include "agent/member_keys.h"
-#include "agent/member_settings.h"
-#include "agent/profile.h"
 #include "agent/serve.h"
+#include "agent/settings/member.h"
+#include "agent/settings/profile.h"
 
 #include <string.h>
 #include <sys/mman.h>

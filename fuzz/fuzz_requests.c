@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "agent/api/api.h"
-#include "agent/http_message.h"
+#include "agent/http/parser.h"
 #include "agent/leave.h"
 #include "fuzz/input.h"
 #include "selkie/codec.h"

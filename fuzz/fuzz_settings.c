@@ -6,14 +6,14 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "agent/address_text.h"
-#include "agent/agent_options.h"
 #include "agent/checks/target.h"
+#include "agent/events/event.h"
 #include "agent/handlers/handler.h"
-#include "agent/http_token.h"
-#include "agent/key_file.h"
-#include "agent/occurrence.h"
 #include "agent/programs/invocation.h"
+#include "agent/settings/address_text.h"
+#include "agent/settings/key_file.h"
+#include "agent/settings/options.h"
+#include "agent/settings/token.h"
 #include "cli/arguments.h"
 #include "cli/config_file.h"
 #include "cli/text_file.h"

@@ -2,7 +2,7 @@
 #ifndef SELKIE_AGENT_API_API_H
 #define SELKIE_AGENT_API_API_H
 
-#include "agent/http_server.h"
+#include "agent/http/server.h"
 #include "selkie/node.h"
 
 #include <stdbool.h>

@@ -1,11 +1,11 @@
 /* Requests that change something: joining, leaving, and tags. */
 #include "agent/api/api.h"
 #include "agent/api/requests.h"
-#include "agent/describe.h"
+#include "agent/events/describe.h"
 #include "agent/leave.h"
-#include "agent/member_settings.h"
 #include "agent/own_member.h"
-#include "agent/seed_list.h"
+#include "agent/settings/member.h"
+#include "agent/settings/seed_list.h"
 #include "cli/memory.h"
 
 #include <stdio.h>

@@ -4,8 +4,8 @@
 #define SELKIE_AGENT_API_HISTORY_H
 
 #include "agent/api/ring.h"
-#include "agent/log.h"
-#include "agent/occurrence.h"
+#include "agent/base/log.h"
+#include "agent/events/event.h"
 
 #include <stdbool.h>
 

@@ -1,7 +1,7 @@
 /* Requests that change nothing: what the agent knows of itself and the cluster. */
 #include "agent/api/requests.h"
-#include "agent/describe.h"
 #include "agent/dns/dns.h"
+#include "agent/events/describe.h"
 #include "agent/own_member.h"
 #include "cli/memory.h"
 

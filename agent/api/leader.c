@@ -1,6 +1,6 @@
 /* Leader election: who leads, and raising the term. */
 #include "agent/api/requests.h"
-#include "agent/describe.h"
+#include "agent/events/describe.h"
 
 #include <inttypes.h>
 

@@ -1,7 +1,7 @@
 /* Requests about members: who is there, and what happened to one. */
 #include "agent/api/requests.h"
-#include "agent/describe.h"
-#include "agent/http_target.h"
+#include "agent/events/describe.h"
+#include "agent/http/target.h"
 #include "agent/member_filter.h"
 #include "cli/memory.h"
 #include "cli/suggestion.h"

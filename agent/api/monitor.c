@@ -1,7 +1,7 @@
 /* Tells clients what happens, and what the log says: as soon as that is known, and what happened before. */
 #include "agent/api/api.h"
 #include "agent/api/requests.h"
-#include "agent/http_target.h"
+#include "agent/http/target.h"
 #include "cli/memory.h"
 #include "cli/suggestion.h"
 

@@ -1,7 +1,7 @@
 /* Who is responsible for a key. */
 #include "agent/api/requests.h"
-#include "agent/describe.h"
-#include "agent/http_target.h"
+#include "agent/events/describe.h"
+#include "agent/http/target.h"
 #include "cli/memory.h"
 #include "cli/suggestion.h"
 #include "cli/value.h"

@@ -1,7 +1,7 @@
 /* Queries: the response has a line for each member that was asked, as soon as that is known. */
 #include "agent/api/api.h"
 #include "agent/api/requests.h"
-#include "agent/describe.h"
+#include "agent/events/describe.h"
 #include "cli/memory.h"
 
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 /* Which members answer this one. The agent asks all that are alive, and again those that did not answer. */
 #include "agent/api/requests.h"
-#include "agent/describe.h"
-#include "agent/http_target.h"
+#include "agent/events/describe.h"
+#include "agent/http/target.h"
 #include "cli/memory.h"
 #include "cli/suggestion.h"
 

@@ -1,7 +1,7 @@
 /* Who reaches whom. Members find out when they get the query `selkie:reach`: src/node/queries/builtin/reach_query.h says how. */
 #include "agent/api/api.h"
 #include "agent/api/requests.h"
-#include "agent/describe.h"
+#include "agent/events/describe.h"
 #include "cli/memory.h"
 
 #include <stdlib.h>

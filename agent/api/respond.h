@@ -2,7 +2,7 @@
 #ifndef SELKIE_AGENT_API_RESPOND_H
 #define SELKIE_AGENT_API_RESPOND_H
 
-#include "agent/http_server.h"
+#include "agent/http/server.h"
 #include "cli/json.h"
 
 /* Send the object, and free it. */

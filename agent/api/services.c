@@ -1,7 +1,7 @@
 /* Requests about services: which there are, and which are taken out of use. */
 #include "agent/api/requests.h"
-#include "agent/describe.h"
-#include "agent/http_target.h"
+#include "agent/events/describe.h"
+#include "agent/http/target.h"
 #include "agent/service_filter.h"
 #include "cli/memory.h"
 #include "cli/suggestion.h"

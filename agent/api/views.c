@@ -2,7 +2,7 @@
  * clients cause no more packets than one. */
 #include "agent/api/api.h"
 #include "agent/api/requests.h"
-#include "agent/describe.h"
+#include "agent/events/describe.h"
 #include "cli/memory.h"
 
 #include <stdlib.h>

@@ -1,8 +1,8 @@
 #include "agent/checks/check_list.h"
 
+#include "agent/base/redact.h"
+#include "agent/base/text_list.h"
 #include "agent/checks/target.h"
-#include "agent/redact.h"
-#include "agent/text_list.h"
 
 #include <string.h>
 #include <strings.h>

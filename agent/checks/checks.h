@@ -2,8 +2,8 @@
 #ifndef SELKIE_AGENT_CHECKS_CHECKS_H
 #define SELKIE_AGENT_CHECKS_CHECKS_H
 
+#include "agent/base/log.h"
 #include "agent/checks/check_list.h"
-#include "agent/log.h"
 #include "agent/programs/environment.h"
 
 #include <uv.h>

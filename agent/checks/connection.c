@@ -1,8 +1,8 @@
 #include "agent/checks/connection.h"
 
-#include "agent/background.h"
-#include "agent/http_message.h"
-#include "agent/redact.h"
+#include "agent/base/background.h"
+#include "agent/base/redact.h"
+#include "agent/http/parser.h"
 #include "cli/memory.h"
 #include "selkie/selkie.h"
 

@@ -1,8 +1,8 @@
 #include "agent/checks/target.h"
 
-#include "agent/address_text.h"
+#include "agent/base/redact.h"
 #include "agent/programs/invocation.h"
-#include "agent/redact.h"
+#include "agent/settings/address_text.h"
 #include "cli/memory.h"
 
 #include <stdlib.h>

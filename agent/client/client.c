@@ -1,6 +1,6 @@
 #include "agent/client/client.h"
 
-#include "agent/http_message.h"
+#include "agent/http/parser.h"
 #include "cli/help.h"
 #include "cli/memory.h"
 

@@ -2,7 +2,7 @@
 #ifndef SELKIE_AGENT_CLIENT_CLIENT_H
 #define SELKIE_AGENT_CLIENT_CLIENT_H
 
-#include "agent/control_socket.h"
+#include "agent/http/control_socket.h"
 #include "cli/command.h"
 #include "cli/json.h"
 

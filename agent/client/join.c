@@ -1,7 +1,7 @@
 /* `selkie join`: the agent joins other members, and the command waits until it did. */
-#include "agent/address_text.h"
 #include "agent/client/member_list.h"
 #include "agent/commands.h"
+#include "agent/settings/address_text.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 /* `selkie keygen`: a new key for a cluster. */
 #include "agent/client/client.h"
 #include "agent/commands.h"
-#include "agent/key_file.h"
+#include "agent/settings/key_file.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -2,7 +2,7 @@
 #include "agent/client/key_members.h"
 #include "agent/client/member_list.h"
 #include "agent/commands.h"
-#include "agent/key_file.h"
+#include "agent/settings/key_file.h"
 #include "cli/memory.h"
 #include "cli/printable.h"
 #include "cli/suggestion.h"

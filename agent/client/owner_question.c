@@ -1,6 +1,6 @@
 #include "agent/client/owner_question.h"
 
-#include "agent/http_target.h"
+#include "agent/http/target.h"
 #include "cli/memory.h"
 
 #include <stdlib.h>

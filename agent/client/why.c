@@ -1,7 +1,7 @@
 /* `selkie why`: what happened to a member, and who said so. */
 #include "agent/client/member_list.h"
 #include "agent/commands.h"
-#include "agent/http_target.h"
+#include "agent/http/target.h"
 #include "cli/memory.h"
 #include "cli/printable.h"
 

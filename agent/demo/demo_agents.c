@@ -1,7 +1,7 @@
 #include "agent/demo/demo_agents.h"
 
 #include "agent/client/member_list.h"
-#include "agent/key_file.h"
+#include "agent/settings/key_file.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,7 +1,7 @@
 #include "agent/dns/answer.h"
 
+#include "agent/base/hash.h"
 #include "agent/dns/names.h"
-#include "agent/hash.h"
 
 #include <stdio.h>
 #include <string.h>

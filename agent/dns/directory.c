@@ -1,7 +1,7 @@
 #include "agent/dns/directory.h"
 
+#include "agent/base/hash.h"
 #include "agent/dns/names.h"
-#include "agent/hash.h"
 #include "cli/memory.h"
 
 #include <search.h>

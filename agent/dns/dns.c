@@ -1,11 +1,11 @@
 #include "agent/dns/dns.h"
 
-#include "agent/address_text.h"
 #include "agent/agent_state.h"
 #include "agent/dns/listener.h"
 #include "agent/dns/local_address.h"
 #include "agent/dns/tcp.h"
 #include "agent/own_member.h"
+#include "agent/settings/address_text.h"
 #include "cli/memory.h"
 
 #include <stdio.h>

@@ -1,8 +1,8 @@
 #include "agent/dns/listener.h"
 
-#include "agent/address_text.h"
-#include "agent/agent_options.h"
-#include "agent/tcp_socket.h"
+#include "agent/http/tcp_socket.h"
+#include "agent/settings/address_text.h"
+#include "agent/settings/options.h"
 #include "cli/memory.h"
 
 #include <stdlib.h>

@@ -2,9 +2,9 @@
 #ifndef SELKIE_AGENT_DNS_LISTENER_H
 #define SELKIE_AGENT_DNS_LISTENER_H
 
-#include "agent/acceptor.h"
 #include "agent/dns/tcp.h"
 #include "agent/dns/udp.h"
+#include "agent/http/acceptor.h"
 #include "cli/error.h"
 
 struct dns_listener {

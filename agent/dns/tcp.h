@@ -10,7 +10,7 @@ struct dns_connection;
 
 struct dns_tcp {
     dns_asked *asked;
-    void (*complain)(void *context, int error); /* a client has to wait: see acceptor.h */
+    void (*complain)(void *context, int error); /* a client has to wait: see http/acceptor.h */
     void *context;
     uv_loop_t *loop;
     uint64_t dropped;                   /* clients that were disconnected because there were too many */

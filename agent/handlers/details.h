@@ -2,7 +2,7 @@
 #ifndef SELKIE_AGENT_HANDLERS_DETAILS_H
 #define SELKIE_AGENT_HANDLERS_DETAILS_H
 
-#include "agent/occurrence.h"
+#include "agent/events/event.h"
 #include "agent/programs/environment.h"
 
 #include <stdbool.h>

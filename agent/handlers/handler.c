@@ -1,8 +1,8 @@
 #include "agent/handlers/handler.h"
 
+#include "agent/base/redact.h"
+#include "agent/base/text_list.h"
 #include "agent/programs/invocation.h"
-#include "agent/redact.h"
-#include "agent/text_list.h"
 #include "cli/memory.h"
 #include "cli/suggestion.h"
 

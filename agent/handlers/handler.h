@@ -2,7 +2,7 @@
 #ifndef SELKIE_AGENT_HANDLERS_HANDLER_H
 #define SELKIE_AGENT_HANDLERS_HANDLER_H
 
-#include "agent/occurrence.h"
+#include "agent/events/event.h"
 #include "cli/error.h"
 
 enum { HANDLERS_SIZE = 16384 };

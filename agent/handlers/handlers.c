@@ -1,11 +1,11 @@
 #include "agent/handlers/handlers.h"
 
 #include "agent/agent_state.h"
+#include "agent/base/redact.h"
 #include "agent/handlers/order.h"
 #include "agent/handlers/run.h"
 #include "agent/own_member.h"
 #include "agent/programs/reaper.h"
-#include "agent/redact.h"
 #include "cli/memory.h"
 
 #include <inttypes.h>

@@ -5,8 +5,8 @@
 #ifndef SELKIE_AGENT_HANDLERS_HANDLERS_H
 #define SELKIE_AGENT_HANDLERS_HANDLERS_H
 
-#include "agent/occurrence.h"
-#include "agent/roster.h"
+#include "agent/events/event.h"
+#include "agent/events/roster.h"
 
 #include <uv.h>
 

@@ -1,6 +1,6 @@
 #include "agent/handlers/queue.h"
 
-#include "agent/hash.h"
+#include "agent/base/hash.h"
 #include "cli/memory.h"
 
 #include <stdlib.h>

@@ -3,7 +3,7 @@
 #ifndef SELKIE_AGENT_HANDLERS_QUEUE_H
 #define SELKIE_AGENT_HANDLERS_QUEUE_H
 
-#include "agent/occurrence.h"
+#include "agent/events/event.h"
 
 enum { QUEUE_MOST = 1 << 20, QUEUE_BUCKETS = 1024 };
 

@@ -1,9 +1,9 @@
 #include "agent/join/seed_commands.h"
 
-#include "agent/address_text.h"
-#include "agent/hash.h"
+#include "agent/base/hash.h"
+#include "agent/base/text_list.h"
 #include "agent/programs/invocation.h"
-#include "agent/text_list.h"
+#include "agent/settings/address_text.h"
 #include "cli/memory.h"
 
 #include <inttypes.h>

@@ -8,7 +8,7 @@
 enum { SEED_COMMANDS_SIZE = 4096, SEED_COMMAND_NAME_SIZE = sizeof "find:exec-1a2b3c4d" };
 
 struct seed_commands {
-    char texts[SEED_COMMANDS_SIZE]; /* see text_list.h */
+    char texts[SEED_COMMANDS_SIZE]; /* see base/text_list.h */
 };
 
 /* Returns the command of `exec:COMMAND`, or NULL for other seeds. */

@@ -1,6 +1,6 @@
 #include "agent/programs/invocation.h"
 
-#include "agent/redact.h"
+#include "agent/base/redact.h"
 #include "cli/memory.h"
 
 #include <errno.h>

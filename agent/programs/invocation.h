@@ -18,7 +18,7 @@ struct invocation {
 struct invocation invocation_make(const char *program, bool for_serf);
 void invocation_free(struct invocation *invocation);
 
-/* Copy what the program printed, with its arguments masked (redact.h). The caller frees the copy. */
+/* Copy what the program printed, with its arguments masked (base/redact.h). The caller frees the copy. */
 char *invocation_redact(const struct invocation *invocation, const char *output);
 
 /* Returns the number of arguments of a program. */

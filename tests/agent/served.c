@@ -2,7 +2,7 @@
 #include "served.h"
 
 #include "agent/api/api.h"
-#include "agent/control_socket.h"
+#include "agent/http/control_socket.h"
 #include "agent/leave.h"
 #include "agent/reserve.h"
 

@@ -1,6 +1,6 @@
 #define _POSIX_C_SOURCE 200809L
 /* Work that blocks, beside the loop. */
-#include "agent/background.h"
+#include "agent/base/background.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

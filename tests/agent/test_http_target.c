@@ -1,5 +1,5 @@
 /* Targets of requests: paths and parameters, however they are written. */
-#include "agent/http_target.h"
+#include "agent/http/target.h"
 #include "cli/memory.h"
 
 #include <setjmp.h>

@@ -1,5 +1,5 @@
 /* What remains of commands, URLs and output when secrets are removed. */
-#include "agent/redact.h"
+#include "agent/base/redact.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

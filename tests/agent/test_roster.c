@@ -1,7 +1,7 @@
 /* What handlers are told of members. Whoever goes by names, and whoever goes by addresses, ends with the members that are
  * there, whatever happened, and however slowly they work. */
+#include "agent/events/roster.h"
 #include "agent/handlers/queue.h"
-#include "agent/roster.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

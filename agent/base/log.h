@@ -1,0 +1,42 @@
+/* The log of the agent: one line for each event, on standard error. */
+#ifndef SELKIE_AGENT_BASE_LOG_H
+#define SELKIE_AGENT_BASE_LOG_H
+
+#include "selkie/node.h"
+
+enum log_format { LOG_TEXT, LOG_JSON };
+
+struct log {
+    enum selkie_log_level level; /* less important lines are left out */
+    enum log_format format;
+};
+
+extern const char *const log_level_names[];  /* in the order of enum selkie_log_level; end with NULL */
+extern const char *const log_format_names[]; /* in the order of enum log_format; end with NULL */
+
+#if defined(__GNUC__)
+#define LOG_PRINTF __attribute__((format(printf, 3, 4)))
+#else
+#define LOG_PRINTF
+#endif
+
+/* Write a line. Control characters in it are escaped. */
+void log_write(const struct log *log, enum selkie_log_level level, const char *format, ...) LOG_PRINTF;
+
+/* The same for an event of the cluster. Listeners get it in another way. */
+void log_write_event(const struct log *log, enum selkie_log_level level, const char *format, ...) LOG_PRINTF;
+
+/* What a line on standard error begins with, so that systemd's journal knows how important it is. "" elsewhere. */
+const char *log_priority(enum selkie_log_level level);
+
+enum { LOG_TIME_SIZE = 40 };
+
+/* The current time: "2026-01-31T12:00:00.123Z". */
+const char *log_time(char text[LOG_TIME_SIZE]);
+const char *log_time_ago(char text[LOG_TIME_SIZE], uint64_t ago_us);
+
+/* From now on, call this function for each line, also for those that are left out. */
+typedef void log_listener(void *context, enum selkie_log_level level, const char *time, const char *message);
+void log_listen(log_listener *listener, void *context);
+
+#endif

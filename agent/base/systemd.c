@@ -1,0 +1,83 @@
+#include "agent/base/systemd.h"
+
+#include <fcntl.h>
+#include <limits.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+/* The variable has several folders if the unit does. */
+bool systemd_path(char *path, size_t size, const char *folder_variable, const char *file) {
+    const char *folders = getenv(folder_variable);
+    int length = folders != NULL ? (int)strcspn(folders, ":") : 0;
+    if (length == 0 || (size_t)length + 1 + strlen(file) >= size) {
+        return false;
+    }
+    snprintf(path, size, "%.*s/%s", length, folders, file);
+    return true;
+}
+
+/* An agent that a handler starts has the same folder: the link stays that of the service. */
+void systemd_link_socket(const char *path) {
+    char usual[PATH_MAX];
+    if (path[0] == '/' && systemd_path(usual, sizeof usual, "RUNTIME_DIRECTORY", "agent.sock") &&
+        strcmp(path, usual) != 0) {
+        (void)!symlink(path, usual);
+    }
+}
+
+/* Programs that the service starts inherit the variable, though their standard error may be another file. */
+bool systemd_reads_log(void) {
+    const char *journal = getenv("JOURNAL_STREAM");
+    char own[60];
+    struct stat about;
+    if (journal == NULL || fstat(STDERR_FILENO, &about) != 0) {
+        return false;
+    }
+    snprintf(own, sizeof own, "%ju:%ju", (uintmax_t)about.st_dev, (uintmax_t)about.st_ino);
+    return strcmp(own, journal) == 0;
+}
+
+/* ---- Notifications ---- */
+
+int systemd_socket(void) {
+    int file = getenv("NOTIFY_SOCKET") != NULL ? socket(AF_UNIX, SOCK_DGRAM, 0) : -1;
+    if (file >= 0) {
+        (void)fcntl(file, F_SETFD, FD_CLOEXEC);
+    }
+    return file;
+}
+
+void systemd_send(int file, const char *state, int flags) {
+    const char *path = getenv("NOTIFY_SOCKET");
+    struct sockaddr_un address = {.sun_family = AF_UNIX};
+    size_t length = path != NULL ? strlen(path) : 0;
+    if (length == 0 || length >= sizeof address.sun_path) {
+        return;
+    }
+    memcpy(address.sun_path, path, length);
+    if (path[0] == '@') { /* an abstract socket */
+        address.sun_path[0] = '\0';
+    }
+    socklen_t size = (socklen_t)(offsetof(struct sockaddr_un, sun_path) + length);
+    (void)sendto(file, state, strlen(state), flags, (struct sockaddr *)&address, size);
+}
+
+void systemd_notify(const char *state) {
+    int file = systemd_socket();
+    if (file >= 0) {
+        systemd_send(file, state, 0);
+        close(file);
+    }
+}
+
+uint64_t systemd_watchdog_timeout_us(void) {
+    const char *timeout = getenv("WATCHDOG_USEC"), *pid = getenv("WATCHDOG_PID");
+    bool is_watched = timeout != NULL && (pid == NULL || strtol(pid, NULL, 10) == getpid());
+    return is_watched ? strtoull(timeout, NULL, 10) : 0;
+}

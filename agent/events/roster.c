@@ -1,0 +1,257 @@
+#include "agent/events/roster.h"
+
+#include "agent/base/tag_text.h"
+#include "cli/memory.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+/* A roster, and who is told. */
+struct change_context {
+    struct roster *roster;
+    roster_teller *tell;
+    void *context;
+};
+
+/* ---- The members ---- */
+
+static struct known_member *find(const struct roster *roster, const struct selkie_inet *address, bool is_self) {
+    for (size_t i = 0; i < roster->count; i++) {
+        struct known_member *known = &roster->members[i];
+        if ((is_self && known->is_self) || selkie_inet_same_address(&known->address, address)) {
+            return known;
+        }
+    }
+    return NULL;
+}
+
+static void free_texts(const struct known_member *known) {
+    free(known->name);
+    free(known->tags);
+    free(known->services);
+}
+
+static char *copy_services(const struct selkie_node_member *member) {
+    size_t size = selkie_node_services_size(member);
+    return size > 0 ? memcpy(memory_resize(NULL, size, 1), member->services, size) : NULL;
+}
+
+/* Remember what is told of a member. Returns what was known before: the caller frees its texts. */
+static struct known_member remember(struct roster *roster, const struct selkie_node_member *member, bool has_joined) {
+    struct known_member *known = find(roster, &member->address, member->is_self);
+    if (known == NULL) {
+        roster->members = memory_for_one_more(roster->members, roster->count, &roster->room, sizeof *roster->members);
+        known = &roster->members[roster->count++];
+        *known = (struct known_member){.is_self = member->is_self};
+    }
+    const struct known_member before = *known;
+    known->address = member->address;
+    known->has_joined = known->has_joined || has_joined;
+    known->name = memory_copy(member->name);
+    known->tags = tag_text_copy(member->tags);
+    known->services = copy_services(member);
+    return before;
+}
+
+/* Remove it. The caller frees its texts. */
+static struct known_member take(struct roster *roster, struct known_member *known) {
+    const struct known_member taken = *known;
+    memmove(known, known + 1, (size_t)(roster->members + --roster->count - known) * sizeof *known);
+    return taken;
+}
+
+void roster_clear(struct roster *roster) {
+    for (size_t i = 0; i < roster->count; i++) {
+        free_texts(&roster->members[i]);
+    }
+    free(roster->members);
+    *roster = (struct roster){0};
+}
+
+struct selkie_node_member roster_describe(const struct known_member *known) {
+    return (struct selkie_node_member){.struct_size = sizeof(struct selkie_node_member),
+                                       .name = known->name,
+                                       .tags = known->tags,
+                                       .services = known->services,
+                                       .address = known->address,
+                                       .status = SELKIE_MEMBER_ALIVE,
+                                       .is_self = known->is_self};
+}
+
+/* ---- What is told ---- */
+
+static void tell(const struct change_context *to, enum selkie_node_change change,
+                 const struct selkie_node_member *member) {
+    to->tell(to->context, change, member, NULL);
+}
+
+static bool find_service(const struct selkie_node_member *member, const char *name,
+                         struct selkie_node_service *service) {
+    struct selkie_cursor cursor = {0};
+    while (selkie_node_next_service(member, &cursor, service)) {
+        if (strcasecmp(service->name, name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static const struct selkie_node_member no_services = {.tags = ""};
+
+/* Tell how the services differ. They belong to `member`. */
+static void compare_services(const struct change_context *to, const struct selkie_node_member *before,
+                             const struct selkie_node_member *after, const struct selkie_node_member *member) {
+    struct service_news news = {.is_gone = false};
+    struct selkie_node_service other;
+    struct selkie_cursor cursor = {0};
+    while (selkie_node_next_service(after, &cursor, &news.service)) {
+        if (!find_service(before, news.service.name, &other) || other.state != news.service.state ||
+            other.port != news.service.port) {
+            to->tell(to->context, SELKIE_NODE_SERVICES, member, &news);
+        }
+    }
+    news.is_gone = true;
+    cursor = (struct selkie_cursor){0};
+    while (selkie_node_next_service(before, &cursor, &news.service)) {
+        if (!find_service(after, news.service.name, &other)) {
+            to->tell(to->context, SELKIE_NODE_SERVICES, member, &news);
+        }
+    }
+}
+
+void roster_tell_services(const struct selkie_node_member *member, roster_teller *teller, void *context) {
+    const struct change_context to = {.tell = teller, .context = context};
+    compare_services(&to, &no_services, member, member);
+}
+
+/* `known`: what was known of the member before. `is_gone`: the member is, and its services with it. */
+static void tell_services(const struct change_context *to, const struct known_member *known,
+                          const struct selkie_node_member *member, bool is_gone) {
+    const struct selkie_node_member before = known->name != NULL ? roster_describe(known) : no_services;
+    compare_services(to, &before, is_gone ? &no_services : member, member);
+}
+
+/* Whoever goes by names took it for gone just now. Of several members with this name, the latest is told. */
+static void tell_of_namesake(const struct change_context *to, const char *name) {
+    const struct known_member *latest = NULL, *end = to->roster->members + to->roster->count;
+    for (const struct known_member *known = to->roster->members; known != end; known++) {
+        if (known->has_joined && name[0] != '\0' && strcmp(known->name, name) == 0 &&
+            (latest == NULL || selkie_inet_generation(&known->address) > selkie_inet_generation(&latest->address))) {
+            latest = known;
+        }
+    }
+    if (latest != NULL) {
+        struct selkie_node_member member = roster_describe(latest);
+        tell(to, SELKIE_NODE_MOVED, &member);
+        compare_services(to, &no_services, &member, &member);
+    }
+}
+
+/* It is gone from its address, though the node does not say so. `change`: FAILED or LEFT. */
+static void tell_gone(const struct change_context *to, enum selkie_node_change change, struct known_member *known) {
+    const struct known_member gone = take(to->roster, known);
+    struct selkie_node_member member = roster_describe(&gone);
+    member.status = change == SELKIE_NODE_FAILED ? SELKIE_MEMBER_FAILED : SELKIE_MEMBER_LEFT;
+    tell(to, change, &member);
+    tell_services(to, &gone, &member, true);
+    tell_of_namesake(to, gone.name);
+    free_texts(&gone);
+}
+
+/* Another member that was at this address may run elsewhere by now, as when two hosts swap their addresses: that is no
+ * failure. */
+static void join(const struct change_context *to, enum selkie_node_change change,
+                 const struct selkie_node_member *member) {
+    struct known_member *before = find(to->roster, &member->address, member->is_self);
+    if (before != NULL && before->has_joined && strcmp(before->name, member->name) != 0) {
+        tell_gone(to, SELKIE_NODE_LEFT, before);
+    }
+    const struct known_member former = remember(to->roster, member, true);
+    tell(to, change, member);
+    tell_services(to, &former, member, false);
+    free_texts(&former);
+}
+
+static void update(const struct change_context *to, const struct selkie_node_member *member) {
+    const struct known_member *before = find(to->roster, &member->address, member->is_self);
+    if (before == NULL && member->is_self) {
+        (void)remember(to->roster, member, false);
+        return;
+    }
+    if (before == NULL || strcmp(before->name, member->name) != 0) {
+        join(to, SELKIE_NODE_JOINED, member);
+        return;
+    }
+    const struct known_member former = remember(to->roster, member, false);
+    if (!tag_text_equal(former.tags, member->tags)) {
+        tell(to, SELKIE_NODE_UPDATED, member);
+    }
+    tell_services(to, &former, member, false);
+    free_texts(&former);
+}
+
+static void end(const struct change_context *to, enum selkie_node_change change,
+                const struct selkie_node_member *member) {
+    struct known_member *found = find(to->roster, &member->address, false);
+    if (found != NULL && strcmp(found->name, member->name) != 0) {
+        tell_gone(to, SELKIE_NODE_LEFT, found);
+        found = NULL;
+    }
+    const struct known_member gone = found != NULL ? take(to->roster, found) : (struct known_member){.name = NULL};
+    tell(to, change, member);
+    tell_services(to, &gone, member, true);
+    tell_of_namesake(to, member->name);
+    free_texts(&gone);
+}
+
+/* Nothing is told if both changes were told before. This member can replace its own former self. */
+static void move(const struct change_context *to, const struct selkie_node_member *member) {
+    const struct known_member *live = find(to->roster, &member->address, false);
+    if (!member->is_self && live == NULL) {
+        join(to, SELKIE_NODE_JOINED, member);
+    }
+    struct known_member *former = find(to->roster, &member->former, false);
+    if (former != NULL) {
+        tell_gone(to, SELKIE_NODE_FAILED, former);
+    }
+}
+
+/* A name that did not arrive is most likely that of the one before at this address. */
+static struct selkie_node_member with_name(const struct roster *roster, const struct selkie_node_member *member) {
+    const struct known_member *before = find(roster, &member->address, member->is_self);
+    struct selkie_node_member named = *member;
+    if (member->name[0] == '\0' && before != NULL) {
+        named.name = before->name;
+        named.tags = before->tags;
+        named.services = before->services;
+    }
+    return named;
+}
+
+void roster_follow(struct roster *roster, enum selkie_node_change change, const struct selkie_node_member *member,
+                   roster_teller *teller, void *context) {
+    const struct change_context to = {.roster = roster, .tell = teller, .context = context};
+    const struct selkie_node_member named = with_name(roster, member);
+    switch (change) {
+    case SELKIE_NODE_JOINED:
+    case SELKIE_NODE_RESTARTED:
+        join(&to, change, &named);
+        break;
+    case SELKIE_NODE_UPDATED:
+    case SELKIE_NODE_SERVICES:
+        update(&to, &named);
+        break;
+    case SELKIE_NODE_LEFT:
+    case SELKIE_NODE_FAILED:
+    case SELKIE_NODE_FORGOTTEN:
+        end(&to, change, &named);
+        break;
+    case SELKIE_NODE_MOVED:
+        move(&to, &named);
+        break;
+    default:
+        tell(&to, change, &named);
+        break;
+    }
+}

@@ -1,0 +1,410 @@
+#include "agent/http/connection.h"
+
+#include "agent/http/head.h"
+#include "agent/http/parser.h"
+#include "agent/http/target.h"
+
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+enum {
+    BODY_MOST = 65536,
+    UNREAD_MOST = 1 << 20, /* bytes of lines that wait for a client */
+    READ_SIZE = 16384,
+    REQUEST_MS = 4000,   /* a request has to be complete by then. Commands that wait for a place wait longer */
+    RESPONSE_MS = 10000, /* and then the client has read the response */
+    LINGER_MS = 1000,    /* until it closes the connection, too */
+    LOOK_MS = 500        /* between two looks whether a client is still there that sends no more */
+};
+
+/* What a connection waits for. */
+enum phase {
+    PHASE_REQUEST,
+    PHASE_HANDLER, /* it has the request, or sends lines */
+    PHASE_WRITTEN, /* all of the response is under way */
+    PHASE_OVER     /* the client has it, and should close the connection */
+};
+
+struct http_connection {
+    struct http_request request; /* the first member: a request stands for its connection */
+    struct http_server *server;
+    struct http_connection *next;
+    struct http_message *message;
+    char *target; /* of the request, in parts */
+    union {
+        uv_stream_t stream;
+        uv_pipe_t pipe;
+        uv_tcp_t tcp;
+    } client;
+    uv_timer_t timer;
+    uv_write_t write;
+    uv_shutdown_t shutdown;
+    char head[HTTP_HEAD_SIZE];
+    char *body;
+    enum phase phase;
+    unsigned open_handles;
+    bool is_closing;
+    bool is_half_closed;          /* the client sends no more, and may still read */
+    bool takes_place;             /* of the server's count */
+    void (*ended)(void *context); /* the response consists of lines; NULL: it does not, or they are over */
+    void *ended_context;
+    size_t unread_most;
+    unsigned lines; /* that are being written */
+    bool has_last_line;
+    char bytes[READ_SIZE];
+};
+
+/* ---- The end of a connection ---- */
+
+static void give_place_back(struct http_connection *connection) {
+    if (connection->takes_place) {
+        connection->takes_place = false;
+        connection->server->count--;
+        http_server_accept(connection->server);
+    }
+}
+
+static void free_if_done(struct http_connection *connection) {
+    if (connection->open_handles > 0 || connection->phase == PHASE_HANDLER) {
+        return;
+    }
+    struct http_connection **at = &connection->server->connections;
+    while (*at != connection) {
+        at = &(*at)->next;
+    }
+    *at = connection->next;
+    give_place_back(connection);
+    http_message_free(connection->message);
+    free(connection->target);
+    free(connection->body);
+    free(connection);
+}
+
+static void on_closed(uv_handle_t *handle) {
+    struct http_connection *connection = handle->data;
+    connection->open_handles--;
+    free_if_done(connection);
+}
+
+/* No more lines will be sent. */
+static void leave_lines(struct http_connection *connection) {
+    void (*ended)(void *context) = connection->ended;
+    if (ended != NULL) {
+        connection->ended = NULL;
+        connection->phase = PHASE_WRITTEN;
+        ended(connection->ended_context);
+    }
+}
+
+static void close_connection(struct http_connection *connection) {
+    leave_lines(connection);
+    if (!connection->is_closing) {
+        connection->is_closing = true;
+        uv_close((uv_handle_t *)&connection->client.stream, on_closed);
+        uv_close((uv_handle_t *)&connection->timer, on_closed);
+    } else {
+        free_if_done(connection); /* the client had gone before its response began */
+    }
+}
+
+static void on_timeout(uv_timer_t *timer) {
+    close_connection(timer->data);
+}
+
+static void on_shut_down(uv_shutdown_t *shutdown, int status) {
+    (void)shutdown, (void)status;
+}
+
+/* The client has the response. To close the connection while it still sends would take the response away from it. */
+static void finish(struct http_connection *connection, int status) {
+    bool is_over = status != 0 || connection->is_half_closed || connection->server->has_stopped;
+    connection->phase = PHASE_OVER;
+    if (is_over || connection->is_closing ||
+        uv_shutdown(&connection->shutdown, &connection->client.stream, on_shut_down) != 0) {
+        close_connection(connection);
+        return;
+    }
+    (void)uv_timer_start(&connection->timer, on_timeout, LINGER_MS, 0);
+}
+
+/* ---- Responses ---- */
+
+static void on_written(uv_write_t *write, int status) {
+    finish(write->data, status);
+}
+
+void http_respond(struct http_request *request, unsigned status, const char *type, char *body, size_t size) {
+    struct http_connection *connection = (struct http_connection *)(void *)request;
+    const char *allow = request->allow != NULL && status == 405 ? request->allow : NULL;
+    bool has_body = request->method == NULL || strcmp(request->method, "HEAD") != 0;
+    connection->phase = PHASE_WRITTEN;
+    connection->body = body;
+    if (connection->is_closing) {
+        free_if_done(connection);
+        return;
+    }
+    size_t length = http_head_begin(connection->head, status);
+    length += (size_t)snprintf(connection->head + length, HTTP_HEAD_SIZE - length,
+                               "%s%s%s%sContent-Type: %s\r\nContent-Length: %zu\r\n\r\n",
+                               allow != NULL ? "Allow: " : "", allow != NULL ? allow : "", allow != NULL ? "\r\n" : "",
+                               request->fields != NULL ? request->fields : "", type, size);
+    uv_buf_t parts[] = {uv_buf_init(connection->head, (unsigned)length),
+                        uv_buf_init(body, has_body ? (unsigned)size : 0)};
+    connection->write.data = connection;
+    (void)uv_timer_start(&connection->timer, on_timeout, RESPONSE_MS, 0);
+    if (uv_write(&connection->write, &connection->client.stream, parts, 2, on_written) != 0) {
+        close_connection(connection);
+    }
+}
+
+void http_refuse(struct http_request *request, unsigned status, const char *reason) {
+    char body[200];
+    snprintf(body, sizeof body, "{\"error\": \"%s\"}\n", reason);
+    char *copy = strdup(body);
+    http_respond(request, status, "application/json", copy, copy != NULL ? strlen(copy) : 0);
+}
+
+/* ---- Responses with lines ---- */
+
+struct line {
+    uv_write_t write;
+    struct http_connection *connection;
+    char text[];
+};
+
+static void on_line_written(uv_write_t *write, int status) {
+    struct line *line = write->data;
+    struct http_connection *connection = line->connection;
+    free(line);
+    connection->lines--;
+    if (status != 0) {
+        close_connection(connection);
+    } else if (connection->lines == 0 && connection->has_last_line) {
+        leave_lines(connection);
+        finish(connection, 0);
+    }
+}
+
+static void write_line(struct http_connection *connection, const char *text, const char *end) {
+    size_t size = strlen(text), end_size = strlen(end);
+    struct line *line = malloc(sizeof *line + size + end_size);
+    if (connection->is_closing || line == NULL) {
+        free(line);
+        close_connection(connection);
+        return;
+    }
+    memcpy(line->text, text, size);
+    memcpy(line->text + size, end, end_size);
+    line->write.data = line;
+    line->connection = connection;
+    uv_buf_t bytes = uv_buf_init(line->text, (unsigned)(size + end_size));
+    connection->lines++;
+    if (uv_write(&line->write, &connection->client.stream, &bytes, 1, on_line_written) != 0) {
+        connection->lines--;
+        free(line);
+        close_connection(connection);
+    }
+}
+
+void http_begin_lines(struct http_request *request, const char *type, const char *text, void (*ended)(void *context),
+                      void *context) {
+    struct http_connection *connection = (struct http_connection *)(void *)request;
+    char head[HTTP_HEAD_SIZE];
+    size_t length = http_head_begin(head, 200);
+    snprintf(head + length, sizeof head - length, "%sContent-Type: %s\r\n\r\n",
+             request->fields != NULL ? request->fields : "", type);
+    connection->ended = ended;
+    connection->ended_context = context;
+    connection->unread_most = UNREAD_MOST + strlen(text);
+    give_place_back(connection);
+    write_line(connection, head, text);
+}
+
+bool http_send_line(struct http_request *request, const char *line) {
+    struct http_connection *connection = (struct http_connection *)(void *)request;
+    if (uv_stream_get_write_queue_size(&connection->client.stream) > connection->unread_most) {
+        return false;
+    }
+    write_line(connection, line, "\n");
+    return true;
+}
+
+void http_send_last_line(struct http_request *request, const char *line) {
+    struct http_connection *connection = (struct http_connection *)(void *)request;
+    connection->has_last_line = true;
+    if (line != NULL) {
+        write_line(connection, line, "\n");
+    } else if (connection->lines == 0) {
+        leave_lines(connection);
+        finish(connection, 0);
+    }
+}
+
+void http_end_lines(struct http_request *request) {
+    struct http_connection *connection = (struct http_connection *)(void *)request;
+    connection->ended = NULL;
+    connection->phase = PHASE_WRITTEN;
+    connection->has_last_line = true;
+    if (connection->lines == 0) {
+        finish(connection, 0);
+    } else {
+        (void)uv_timer_start(&connection->timer, on_timeout, RESPONSE_MS, 0);
+    }
+}
+
+/* ---- Requests ---- */
+
+static void handle(struct http_connection *connection) {
+    const struct http_message *message = connection->message;
+    const struct http_server *server = connection->server;
+    struct http_request *request = &connection->request;
+    request->method = http_message_method(message);
+    if (http_message_hosts(message) > 1 || (server->is_tcp && http_message_hosts(message) == 0)) {
+        http_refuse(request, 400, "one Host field is expected");
+        return;
+    }
+    connection->target = strdup(http_message_target(message));
+    if (connection->target == NULL) {
+        close_connection(connection);
+        return;
+    }
+    http_target_split(connection->target, &request->path, &request->query);
+    request->body = http_message_body(message, &request->body_size);
+    request->is_tcp = server->is_tcp;
+    request->host = http_message_field(message, HTTP_HOST);
+    request->authorization = http_message_field(message, HTTP_AUTHORIZATION);
+    request->last_event_id = http_message_field(message, HTTP_LAST_EVENT_ID);
+    connection->phase = PHASE_HANDLER;
+    (void)uv_timer_stop(&connection->timer);
+    server->handler(server->context, request);
+}
+
+static void read_request(struct http_connection *connection, const char *bytes, size_t size) {
+    static const char proceed[] = "HTTP/1.1 100 Continue\r\n\r\n";
+    const char *reason;
+    switch (http_message_read(connection->message, bytes, size)) {
+    case HTTP_COMPLETE:
+        handle(connection);
+        break;
+    case HTTP_REFUSED: {
+        unsigned status = http_message_refusal(connection->message, &reason);
+        http_refuse(&connection->request, status, reason);
+        break;
+    }
+    case HTTP_INCOMPLETE:
+    default:
+        if (http_message_wants_continue(connection->message)) {
+            uv_buf_t answer = uv_buf_init((char *)proceed, sizeof proceed - 1);
+            (void)uv_try_write(&connection->client.stream, &answer, 1);
+        }
+        break;
+    }
+}
+
+/* Returns true if nobody reads the response. Over TCP only writing shows that. */
+static bool is_gone(const struct http_connection *connection) {
+    struct pollfd client = {.fd = -1};
+    return uv_fileno((const uv_handle_t *)&connection->client.stream, &client.fd) != 0 ||
+           (poll(&client, 1, 0) > 0 && (client.revents & (POLLHUP | POLLERR)) != 0);
+}
+
+static void on_look(uv_timer_t *timer) {
+    struct http_connection *connection = timer->data;
+    if (is_gone(connection)) {
+        close_connection(connection);
+    }
+}
+
+/* A client that sends no more may still wait for the response. */
+static void on_end_of_requests(struct http_connection *connection, ssize_t why) {
+    bool is_due = connection->phase == PHASE_HANDLER || connection->phase == PHASE_WRITTEN;
+    if (why != UV_EOF || !is_due || is_gone(connection)) {
+        close_connection(connection);
+        return;
+    }
+    connection->is_half_closed = true;
+    if (connection->phase == PHASE_HANDLER) {
+        (void)uv_timer_start(&connection->timer, on_look, LOOK_MS, LOOK_MS);
+    }
+}
+
+static void on_bytes(uv_stream_t *stream, ssize_t size, const uv_buf_t *buffer) {
+    struct http_connection *connection = stream->data;
+    if (size < 0) {
+        on_end_of_requests(connection, size);
+    } else if (size > 0 && connection->phase == PHASE_REQUEST) {
+        read_request(connection, buffer->base, (size_t)size);
+    }
+}
+
+static void provide_buffer(uv_handle_t *handle, size_t size, uv_buf_t *buffer) {
+    struct http_connection *connection = handle->data;
+    (void)size;
+    *buffer = uv_buf_init(connection->bytes, sizeof connection->bytes);
+}
+
+/* ---- The beginning ---- */
+
+static struct http_connection *new_connection(struct http_server *server) {
+    struct http_connection *connection = calloc(1, sizeof *connection);
+    struct http_message *message = http_message_new(HTTP_IS_REQUEST, BODY_MOST);
+    if (connection == NULL || message == NULL) {
+        free(connection);
+        http_message_free(message);
+        return NULL;
+    }
+    connection->server = server;
+    connection->message = message;
+    connection->next = server->connections;
+    server->connections = connection;
+    connection->takes_place = true;
+    server->count++;
+    uv_loop_t *loop = server->loop;
+    if (server->is_tcp) {
+        (void)uv_tcp_init(loop, &connection->client.tcp);
+    } else {
+        (void)uv_pipe_init(loop, &connection->client.pipe, 0);
+    }
+    (void)uv_timer_init(loop, &connection->timer);
+    connection->client.stream.data = connection->timer.data = connection;
+    connection->open_handles = 2;
+    return connection;
+}
+
+void http_connection_open(struct http_server *server, int client) {
+    struct http_connection *connection = new_connection(server);
+    if (connection == NULL) {
+        close(client);
+        return;
+    }
+    int failed =
+        server->is_tcp ? uv_tcp_open(&connection->client.tcp, client) : uv_pipe_open(&connection->client.pipe, client);
+    if (failed != 0) {
+        close(client);
+        close_connection(connection);
+    } else if (uv_read_start(&connection->client.stream, provide_buffer, on_bytes) != 0) {
+        close_connection(connection);
+    } else {
+        (void)uv_timer_start(&connection->timer, on_timeout, REQUEST_MS, 0);
+    }
+}
+
+void http_connection_stop(struct http_connection *connection) {
+    bool is_due = connection->phase == PHASE_HANDLER || connection->phase == PHASE_WRITTEN;
+    if (!is_due || connection->ended != NULL) {
+        close_connection(connection);
+    }
+}
+
+void http_connection_abort_pending(struct http_connection *connection) {
+    if (connection->phase == PHASE_HANDLER) {
+        close_connection(connection);
+    }
+}
+
+struct http_connection *http_connection_next(const struct http_connection *connection) {
+    return connection->next;
+}

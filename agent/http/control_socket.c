@@ -1,0 +1,185 @@
+#include "agent/http/control_socket.h"
+
+#include "agent/base/systemd.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <grp.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/time.h>
+#include <unistd.h>
+
+enum { CLIENTS_WAITING = 64, CONNECT_SECONDS = 5 };
+
+/* ---- Paths ---- */
+
+/* A folder that only this user can write to. */
+static const char *own_folder(char folder[SOCKET_PATH_SIZE]) {
+    const char *runtime = getenv("XDG_RUNTIME_DIR");
+    if (runtime != NULL && runtime[0] == '/' && strlen(runtime) < SOCKET_PATH_SIZE) {
+        snprintf(folder, SOCKET_PATH_SIZE, "%s", runtime);
+    } else {
+        snprintf(folder, SOCKET_PATH_SIZE, "/tmp/selkie-%u", (unsigned)geteuid());
+    }
+    return folder;
+}
+
+void control_socket_default(char path[SOCKET_PATH_SIZE]) {
+    char folder[SOCKET_PATH_SIZE];
+    if (systemd_path(path, SOCKET_PATH_SIZE, "RUNTIME_DIRECTORY", "agent.sock")) {
+        return;
+    }
+    if (geteuid() == 0) {
+        snprintf(path, SOCKET_PATH_SIZE, "%s", SOCKET_OF_SYSTEM);
+    } else if (snprintf(path, SOCKET_PATH_SIZE, "%s/selkie.sock", own_folder(folder)) >= (int)SOCKET_PATH_SIZE) {
+        snprintf(path, SOCKET_PATH_SIZE, "/tmp/selkie-%u/selkie.sock", (unsigned)geteuid());
+    }
+}
+
+/* Make the folder of the default path if it is missing. In /tmp it may belong to somebody else, who could take the
+ * place of the agent. */
+static bool make_default_folder(const char *path, struct error *error) {
+    char folder[SOCKET_PATH_SIZE];
+    struct stat about;
+    snprintf(folder, sizeof folder, "%s", path);
+    *strrchr(folder, '/') = '\0';
+    bool is_root = geteuid() == 0;
+    (void)mkdir(folder, is_root ? 0755 : 0700); /* to open the socket fails if this does */
+    if (!is_root && lstat(folder, &about) == 0 && (!S_ISDIR(about.st_mode) || about.st_uid != geteuid())) {
+        return error_set(error, "the folder %s belongs to another user: choose another socket, with --socket", folder);
+    }
+    return true;
+}
+
+static bool make_address(const char *path, struct sockaddr_un *address, struct error *error) {
+    *address = (struct sockaddr_un){.sun_family = AF_UNIX};
+    int length = snprintf(address->sun_path, sizeof address->sun_path, "%s", path);
+    return length < (int)sizeof address->sun_path || error_set(error, "the path of the socket is too long: %s", path);
+}
+
+/* ---- The agent's end ---- */
+
+static bool is_socket(const char *path) {
+    struct stat about;
+    return lstat(path, &about) == 0 && S_ISSOCK(about.st_mode);
+}
+
+/* Returns -1 and sets errno: to EAGAIN if an agent is there and too many clients wait for it already. */
+static int connect_to(const struct sockaddr_un *address) {
+    static const struct timeval wait = {.tv_sec = CONNECT_SECONDS};
+    int file = socket(AF_UNIX, SOCK_STREAM, 0);
+    if (file >= 0) {
+        (void)setsockopt(file, SOL_SOCKET, SO_SNDTIMEO, &wait, sizeof wait);
+    }
+    if (file >= 0 && connect(file, (const struct sockaddr *)address, sizeof *address) != 0) {
+        int why = errno;
+        close(file);
+        errno = why;
+        file = -1;
+    }
+    return file;
+}
+
+/* Remove the socket of a dead agent. */
+static void remove_stale(const struct sockaddr_un *address) {
+    int file = is_socket(address->sun_path) ? connect_to(address) : -1;
+    if (file >= 0) {
+        close(file);
+    } else if (errno == ECONNREFUSED) {
+        (void)unlink(address->sun_path);
+    }
+}
+
+static void give_to_group(const char *path) {
+    const struct group *group = getgrnam(SOCKET_GROUP);
+    struct stat about;
+    bool is_shared = group != NULL && ((stat(path, &about) == 0 && about.st_gid == group->gr_gid) ||
+                                       chown(path, (uid_t)-1, group->gr_gid) == 0);
+    (void)chmod(path, is_shared ? 0660 : 0600);
+}
+
+/* Only the owner can connect. */
+static bool listen_at(int file, const struct sockaddr_un *address) {
+    mode_t before = umask(0177);
+    bool good = bind(file, (const struct sockaddr *)address, sizeof *address) == 0;
+    (void)umask(before);
+    return good && listen(file, CLIENTS_WAITING) == 0;
+}
+
+int control_socket_open(const char *path, struct error *error) {
+    struct sockaddr_un address;
+    char usual[SOCKET_PATH_SIZE];
+    control_socket_default(usual);
+    if ((strcmp(path, usual) == 0 && !make_default_folder(path, error)) || !make_address(path, &address, error)) {
+        return -1;
+    }
+    errno = 0;
+    remove_stale(&address);
+    int file = socket(AF_UNIX, SOCK_STREAM, 0);
+    if (file >= 0 && fcntl(file, F_SETFD, FD_CLOEXEC) == 0 && listen_at(file, &address)) {
+        give_to_group(path);
+        return file;
+    }
+    if (errno == EADDRINUSE && is_socket(path)) {
+        error_set(error, "another agent uses the socket %s: stop that one, or choose another path with --socket PATH",
+                  path);
+    } else {
+        error_set(error, "cannot open the socket %s: %s: choose another path with --socket", path, strerror(errno));
+    }
+    if (file >= 0) {
+        close(file);
+    }
+    return -1;
+}
+
+/* ---- The end of the commands ---- */
+
+static bool is_nobody_there(int error) {
+    return error == ENOENT || error == ECONNREFUSED;
+}
+
+/* Connect to the agent of this user, or else to that of the system. In /tmp somebody else could have made a socket. */
+static int connect_to_default(struct sockaddr_un *address) {
+    struct stat about;
+    address->sun_family = AF_UNIX;
+    control_socket_default(address->sun_path);
+    bool is_own = lstat(address->sun_path, &about) == 0 && about.st_uid == geteuid();
+    int file = is_own ? connect_to(address) : -1;
+    if (file < 0 && (!is_own || is_nobody_there(errno))) {
+        snprintf(address->sun_path, sizeof address->sun_path, "%s", SOCKET_OF_SYSTEM);
+        file = connect_to(address);
+    }
+    return file;
+}
+
+int control_socket_connect(const char *path, bool *no_agent, struct error *error) {
+    struct sockaddr_un address;
+    *no_agent = false;
+    if (!make_address(path, &address, error)) {
+        return -1;
+    }
+    int file = path[0] != '\0' ? connect_to(&address) : connect_to_default(&address);
+    if (file >= 0) {
+        return file;
+    }
+    int why = errno;
+    *no_agent = is_nobody_there(why);
+    if (why == ECONNREFUSED && !is_socket(address.sun_path)) {
+        error_set(error, "%s is not the socket of an agent", address.sun_path);
+    } else if (*no_agent && path[0] == '\0') {
+        error_set(error, "no agent runs on this machine: start one with `selkie agent`");
+    } else if (*no_agent) {
+        error_set(error, "no agent runs at %s: start one with `selkie agent --socket %s`", path, path);
+    } else if (why == EAGAIN) {
+        error_set(error, "the agent at %s does not answer: is it stopped?", address.sun_path);
+    } else if (why == EACCES) {
+        error_set(error, "you may not use %s: be root, or a member of the group " SOCKET_GROUP, address.sun_path);
+    } else {
+        error_set(error, "cannot connect to %s: %s", address.sun_path, strerror(why));
+    }
+    return -1;
+}

@@ -1,0 +1,73 @@
+#include "agent/leader.h"
+
+#include "agent/agent_state.h"
+#include "agent/base/systemd.h"
+#include "agent/events/notify.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+enum { TICK_MS = 20, END_MS = 30000 /* for handlers, when the agent leaves */ };
+
+bool lead_use_settings(struct agent *agent, const struct agent_options *options, struct error *error) {
+    int failed = selkie_node_set_can_lead(agent->member.node, options->lead, options->quorum);
+    return failed == 0 || error_set(error, "--lead: %s", selkie_node_strerror(failed));
+}
+
+/* ---- Telling ---- */
+
+static bool is_told(const struct selkie_node_leader *told, const struct selkie_node_leader *leader) {
+    return told->term == leader->term && told->is_self == leader->is_self &&
+           memcmp(&told->address, &leader->address, sizeof told->address) == 0;
+}
+
+static void log_leader(const struct agent *agent, const struct occurrence *occurrence) {
+    const struct selkie_node_member *member = &occurrence->member;
+    char address[SELKIE_INET_TEXT_SIZE];
+    if (occurrence->term == 0) {
+        log_write_event(&agent->options.log, SELKIE_LOG_INFO, "nobody leads");
+        return;
+    }
+    log_write_event(&agent->options.log, SELKIE_LOG_INFO, "%s%s%s leads, term %" PRIu64, member->name,
+                    member->name[0] != '\0' ? " " : "", selkie_inet_format(&member->address, address),
+                    occurrence->term);
+}
+
+void lead_tell(struct agent *agent, const struct selkie_node_leader *leader) {
+    static const struct selkie_node_leader none = {.struct_size = sizeof none};
+    bool has_ended = agent->is_leaving && leader != NULL && leader->is_self;
+    const struct selkie_node_leader *now = leader != NULL && !has_ended ? leader : &none;
+    if (is_told(&agent->lead.told, now)) {
+        return;
+    }
+    agent->lead.told = *now;
+    struct occurrence occurrence = occurrence_from_leader(agent->member.node, now);
+    log_leader(agent, &occurrence);
+    (void)tell_occurrence(agent, &occurrence);
+}
+
+/* ---- The end ---- */
+
+static void on_tick(uv_timer_t *timer) {
+    struct agent *agent = timer->data;
+    struct lead *lead = &agent->lead;
+    if (!handlers_hear_of_leader(&agent->handlers) || uv_now(&agent->loop) >= lead->ends_ms) {
+        uv_close((uv_handle_t *)timer, NULL);
+        lead->ended(agent);
+    }
+}
+
+void lead_end(struct agent *agent, void (*ended)(struct agent *agent)) {
+    struct lead *lead = &agent->lead;
+    lead_tell(agent, lead->told.is_self ? NULL : &lead->told);
+    if (!handlers_hear_of_leader(&agent->handlers)) {
+        ended(agent);
+        return;
+    }
+    systemd_notify("EXTEND_TIMEOUT_USEC=45000000"); /* for them, and for leaving */
+    lead->ended = ended;
+    lead->ends_ms = uv_now(&agent->loop) + END_MS;
+    (void)uv_timer_init(&agent->loop, &lead->timer);
+    lead->timer.data = agent;
+    (void)uv_timer_start(&lead->timer, on_tick, TICK_MS, TICK_MS);
+}

@@ -1,0 +1,121 @@
+#include "agent/settings/key_file.h"
+
+#include "cli/memory.h"
+#include "cli/text_file.h"
+#include "selkie/file.h"
+#include "selkie/key_file.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include <uv.h>
+
+enum { DIGITS = 2 * SELKIE_KEY_SIZE };
+
+static void wipe(void *memory, size_t size) {
+    volatile unsigned char *bytes = memory; /* so that the compiler does not leave it out */
+    while (size-- > 0) {
+        bytes[size] = 0;
+    }
+}
+
+bool key_file_parse(const char *text, const char *path, struct cluster_keys *keys, struct error *error) {
+    struct selkie_keys found;
+    int failed = selkie_keys_read(&found, text, strlen(text));
+    *keys = (struct cluster_keys){.count = 0};
+    if (failed == SELKIE_NODE_E_TOO_MANY) {
+        return error_set(error, "%s:%u: at most %u keys are expected", path, found.line, SELKIE_KEYS_MAX);
+    }
+    if (failed != 0 && found.line > 0) {
+        return error_set(error,
+                         "%s:%u: this is not a key: %d hexadecimal digits are expected, as `selkie keygen` prints them",
+                         path, found.line, DIGITS);
+    }
+    if (failed != 0) {
+        return error_set(error, "%s: there is no key in it: `selkie keygen >%s` makes one", path, path);
+    }
+    memcpy(keys->bytes, found.bytes, sizeof keys->bytes);
+    keys->count = found.count;
+    wipe(&found, sizeof found);
+    return true;
+}
+
+/* Serf's keys are base64 texts of 16 bytes or more, which can also begin with a slash. */
+static bool is_surely_path(const char *text) {
+    static const char base64[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/=";
+    return strchr(text, '.') != NULL || (text[0] == '/' && (strlen(text) < 22 || text[strspn(text, base64)] != '\0'));
+}
+
+bool key_file_may_be_key(const char *path) {
+    return !is_surely_path(path) && access(path, F_OK) != 0;
+}
+
+static char *read_text(const char *path, struct error *error) {
+    if (key_file_may_be_key(path)) {
+        error_set(error, "there is no such file. A file with the key is expected, not the key itself");
+        return NULL;
+    }
+    return text_file_read(path, error);
+}
+
+static void free_text(char *text, size_t size) {
+    wipe(text, size);
+    free(text);
+}
+
+bool key_file_read(const char *path, struct cluster_keys *keys, struct error *error) {
+    char *text = read_text(path, error);
+    if (text == NULL) {
+        return false;
+    }
+    bool good = key_file_parse(text, path, keys, error);
+    free_text(text, strlen(text));
+    return good;
+}
+
+bool key_file_change(const char *path, const struct selkie_node_key_change *change, bool *is_in_place,
+                     struct error *error) {
+    struct cluster_keys keys;
+    char *text = read_text(path, error);
+    if (text == NULL) {
+        return false;
+    }
+    size_t old_size = strlen(text), room = old_size + SELKIE_KEYS_TEXT_MORE;
+    char *changed = memory_resize(NULL, room, 1);
+    size_t size = selkie_keys_write(changed, room, text, old_size, change);
+    bool good = key_file_parse(changed, path, &keys, error);
+    int failed = good ? selkie_file_replace(path, changed, size, is_in_place) : 0;
+    free_text(text, old_size);
+    free_text(changed, size);
+    cluster_keys_wipe(&keys);
+    return good && (failed == 0 || error_set(error, "%s: %s", path, strerror(-failed)));
+}
+
+void key_format(char text[DIGITS + 1], const unsigned char *key) {
+    for (size_t i = 0; i < SELKIE_KEY_SIZE; i++) {
+        snprintf(text + 2 * i, 3, "%02x", key[i]);
+    }
+}
+
+bool key_file_print_new(FILE *out) {
+    unsigned char key[SELKIE_KEY_SIZE];
+    char digits[DIGITS + 1];
+    if (uv_random(NULL, NULL, key, sizeof key, 0, NULL) != 0) {
+        return false;
+    }
+    key_format(digits, key);
+    fprintf(out, "%s\n", digits);
+    wipe(key, sizeof key);
+    wipe(digits, sizeof digits);
+    return true;
+}
+
+void cluster_keys_wipe(struct cluster_keys *keys) {
+    wipe(keys, sizeof *keys);
+}
+
+bool key_file_is_public(const char *path) {
+    struct stat about;
+    return stat(path, &about) == 0 && S_ISREG(about.st_mode) && (about.st_mode & S_IROTH) != 0;
+}

@@ -1,0 +1,39 @@
+/* Files with keys of a cluster: see selkie/key_file.h. */
+#ifndef SELKIE_AGENT_SETTINGS_KEY_FILE_H
+#define SELKIE_AGENT_SETTINGS_KEY_FILE_H
+
+#include "cli/error.h"
+#include "selkie/node.h"
+
+#include <stdio.h>
+
+struct cluster_keys {
+    unsigned char bytes[SELKIE_KEYS_MAX * SELKIE_KEY_SIZE];
+    size_t count;
+};
+
+/* Write a key as 64 hexadecimal digits. */
+void key_format(char text[2 * SELKIE_KEY_SIZE + 1], const unsigned char *key);
+
+/* Returns true if this may be a key in the place of a file, as Serf takes it. Such a text must not get into a log. */
+bool key_file_may_be_key(const char *path);
+
+bool key_file_read(const char *path, struct cluster_keys *keys, struct error *error);
+
+/* The same for the text of a file; `path` is only for errors. */
+bool key_file_parse(const char *text, const char *path, struct cluster_keys *keys, struct error *error);
+
+/* Make a change in the file. Its comments stay. *is_in_place: see selkie/file.h. */
+bool key_file_change(const char *path, const struct selkie_node_key_change *change, bool *is_in_place,
+                     struct error *error);
+
+/* Write a line with a new key. Returns false if the system has no random numbers. */
+bool key_file_print_new(FILE *out);
+
+/* Overwrite keys that are not needed any more. */
+void cluster_keys_wipe(struct cluster_keys *keys);
+
+/* Returns true if other users of this machine can read the file. */
+bool key_file_is_public(const char *path);
+
+#endif

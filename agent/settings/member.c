@@ -1,0 +1,125 @@
+#include "agent/settings/member.h"
+
+#include "agent/base/tag_text.h"
+#include "agent/events/notify.h"
+#include "agent/own_member.h"
+#include "agent/settings/address_text.h"
+#include "cli/memory.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { SPARE = 16 * SELKIE_DATA_MAX };
+
+/* ---- Tags ---- */
+
+void member_get_tags(const struct agent *agent, struct tag_list *tags) {
+    struct selkie_node_member self = own_member(agent->member.node);
+    struct error ignored;
+    *tags = (struct tag_list){""};
+    for (const char *tag = self.tags; *tag != '\0'; tag += strlen(tag) + 1) {
+        (void)tag_list_set(tags, tag, &ignored); /* there is room for all tags of a member */
+    }
+}
+
+/* `value`: NULL to remove the tag. */
+static bool set_tag(struct agent *agent, const char *tag, const char *value, struct error *error) {
+    char *key = memory_copy_part(tag, strcspn(tag, "="));
+    int failed = selkie_node_set_tag(agent->member.node, key, value);
+    if (failed != 0) {
+        error_set(error, "the tag %s: %s", key, selkie_node_strerror(failed));
+    }
+    free(key);
+    return failed == 0;
+}
+
+/* Does the list lack this tag, or have another value for it? */
+static bool is_new(const char *tag, const struct tag_list *list) {
+    size_t key_length = strcspn(tag, "=");
+    const char *old = tag_list_find(list, tag, key_length);
+    return old == NULL || strcmp(old, tag + key_length + 1) != 0;
+}
+
+static bool change_tags(struct agent *agent, const struct tag_list *before, const struct tag_list *after,
+                        struct error *error) {
+    bool good = true;
+    for (const char *tag = NULL; good && (tag = tag_list_next(before, tag)) != NULL;) {
+        bool stays = tag_list_find(after, tag, strcspn(tag, "=")) != NULL;
+        good = stays || set_tag(agent, tag, NULL, error);
+    }
+    for (const char *tag = NULL; good && (tag = tag_list_next(after, tag)) != NULL;) {
+        good = !is_new(tag, before) || set_tag(agent, tag, strchr(tag, '=') + 1, error);
+    }
+    return good;
+}
+
+/* Make the changes between `before` and `after` in another list. */
+static bool merge(struct tag_list *tags, const struct tag_list *before, const struct tag_list *after,
+                  struct error *error) {
+    bool good = true;
+    for (const char *tag = NULL; (tag = tag_list_next(before, tag)) != NULL;) {
+        if (tag_list_find(after, tag, strcspn(tag, "=")) == NULL) {
+            tag_list_remove(tags, tag);
+        }
+    }
+    for (const char *tag = NULL; good && (tag = tag_list_next(after, tag)) != NULL;) {
+        good = !is_new(tag, before) || tag_list_set(tags, tag, error);
+    }
+    return good;
+}
+
+/* Section 31 of docs/protocol.md has the format. */
+bool member_check_size(const struct agent *agent, const struct tag_list *tags, size_t service_name_size,
+                       struct error *error) {
+    enum { SERVICE_REST = 4 };
+    struct selkie_node_member self = own_member(agent->member.node);
+    size_t tags_size = tags != NULL ? tag_list_size(tags) + 1 : tag_text_size(self.tags);
+    size_t services = selkie_node_services_size(&self) + (service_name_size > 0 ? service_name_size + SERVICE_REST : 0);
+    size_t size = 1 + strlen(self.name) + 1 + tags_size;
+    if (services <= 1) { /* there are none: the end of their list, and the flags before it, can be missing */
+        return size <= SELKIE_DATA_MAX ||
+               error_set(error, "these tags have %zu bytes, with the name of the member: " TAG_LIST_LIMIT, size);
+    }
+    size += 1 + services;
+    return size <= SELKIE_DATA_MAX ||
+           error_set(error, "the name, tags and services of this member have %zu bytes: at most 1,000 are possible",
+                     size);
+}
+
+/* To go back, there has to be memory even if that was what went wrong. */
+bool member_set_tags(struct agent *agent, const struct tag_list *before, const struct tag_list *after,
+                     struct error *error) {
+    struct tag_list old, new, reached;
+    struct error ignored;
+    member_get_tags(agent, &old);
+    new = old;
+    if (!merge(&new, before, after, error) || !member_check_size(agent, &new, 0, error)) {
+        return false;
+    }
+    void *spare = memory_try_malloc(SPARE);
+    bool good = spare != NULL ? change_tags(agent, &old, &new, error) : error_set(error, "out of memory");
+    free(spare);
+    if (!good) {
+        member_get_tags(agent, &reached);
+        (void)change_tags(agent, &reached, &old, &ignored);
+    }
+    tell_own_data(agent);
+    return good;
+}
+
+/* ---- Seeds ---- */
+
+bool member_set_seeds(struct agent *agent, const char *seeds, struct error *error) {
+    int failed = selkie_node_join(agent->member.node, seeds);
+    if (failed == SELKIE_NODE_E_TOO_MANY) {
+        return error_set(error, "these are %u seeds: at most %u are expected", address_text_count(seeds),
+                         SELKIE_NODE_SEEDS_MAX);
+    }
+    if (failed != 0) {
+        return (failed != SELKIE_NODE_E_BAD_SEED || address_text_check_seeds(seeds, error)) &&
+               error_set(error, "%s", selkie_node_strerror(failed));
+    }
+    snprintf(agent->seeds, sizeof agent->seeds, "%s", seeds);
+    return true;
+}

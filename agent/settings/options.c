@@ -1,0 +1,476 @@
+#include "agent/settings/options.h"
+
+#include "agent/base/redact.h"
+#include "agent/base/systemd.h"
+#include "agent/settings/address_text.h"
+#include "agent/settings/profile.h"
+#include "cli/arguments.h"
+#include "cli/config_file.h"
+#include "cli/config_value.h"
+#include "cli/memory.h"
+#include "cli/plain_text.h"
+#include "selkie/uv.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <uv.h>
+
+enum { QUORUM_MOST = 16384 };
+enum { SOURCE_FILE = 1, SOURCE_ENVIRONMENT, SOURCE_FLAGS };
+
+/* ---- Settings ---- */
+
+static bool add_seeds(struct agent_options *options, const char *text, struct error *error) {
+    size_t length = strlen(options->seeds);
+    int more = snprintf(options->seeds + length, sizeof options->seeds - length, "%s%s", length > 0 ? "," : "", text);
+    return (size_t)more < sizeof options->seeds - length ||
+           error_set(error, "all seeds have at most %d characters together", SEEDS_SIZE - 1);
+}
+
+/* In a file, a comment can follow without a space, because no host has a #. */
+static bool read_hosts(struct agent_options *options, const char *text, struct error *error) {
+    char *written = memory_copy_part(text, options->source == SOURCE_FILE ? strcspn(text, "#") : strlen(text));
+    char *hosts = plain_value(written);
+    bool good = seed_commands_refuse(hosts, error) && address_text_check_seeds(hosts, error) &&
+                add_seeds(options, hosts, error);
+    free(hosts);
+    free(written);
+    return good;
+}
+
+/* Add seeds to those of the same source, and forget those of others. */
+static bool read_seeds(void *values, const struct setting *setting, const char *text, struct error *error) {
+    struct agent_options *options = values;
+    const char *command = seed_command_of(text);
+    char name[SEED_COMMAND_NAME_SIZE];
+    (void)setting;
+    if (options->seeds_source != options->source) {
+        options->seeds[0] = options->seed_commands.texts[0] = '\0';
+        options->seeds_source = options->source;
+    }
+    return command != NULL
+               ? seed_commands_add(&options->seed_commands, command, name, error) && add_seeds(options, name, error)
+               : read_hosts(options, text, error);
+}
+
+/* The node explains what is wrong with a link-local address, which has a %. */
+static bool read_address(void *values, const struct setting *setting, const char *text, struct error *error) {
+    struct selkie_inet address;
+    unsigned port = strcmp(setting->name, "http") == 0 ? HTTP_PORT : SELKIE_UV_PORT;
+    int length = snprintf((char *)values + setting->offset, setting->size, "%s", text);
+    return ((size_t)length < setting->size ||
+            error_set(error, "an address has at most %zu characters", setting->size - 1)) &&
+           address_text_check(text, 0, error) &&
+           (strchr(text, '%') != NULL || address_text_read(text, port, &address, error));
+}
+
+static bool check_dns(const char *list, struct error *error) {
+    const char *text;
+    size_t length;
+    bool good = true;
+    while (good && (text = address_text_next(&list, &length)) != NULL) {
+        char *address = memory_copy_part(text, length);
+        struct selkie_inet ignored;
+        good = address_text_check(address, 0, error) && address_text_read(address, DNS_PORT, &ignored, error);
+        free(address);
+    }
+    return good;
+}
+
+/* Add addresses to those of the same source, and forget those of others. */
+static bool read_dns(void *values, const struct setting *setting, const char *text, struct error *error) {
+    struct agent_options *options = values;
+    (void)setting;
+    if (options->dns_source != options->source) {
+        options->dns[0] = '\0';
+        options->dns_source = options->source;
+    }
+    size_t length = strlen(options->dns);
+    int more = snprintf(options->dns + length, sizeof options->dns - length, "%s%s", length > 0 ? "," : "", text);
+    return check_dns(text, error) &&
+           ((size_t)more < sizeof options->dns - length ||
+            error_set(error, "all addresses have at most %d characters together", DNS_SIZE - 1));
+}
+
+static bool set_tag(struct agent_options *options, const char *text, struct error *error) {
+    char *tag = plain_pair(text);
+    bool good = tag_list_set(&options->tags, tag, error);
+    free(tag);
+    return good;
+}
+
+/* A variable of the environment can have several, with commas between them. In a file, quotes can protect spaces, and
+ * others are gone already. */
+static bool read_tag(void *values, const struct setting *setting, const char *text, struct error *error) {
+    struct agent_options *options = values;
+    (void)setting;
+    if (options->source == SOURCE_FILE) {
+        return tag_list_set(&options->tags, text, error);
+    }
+    if (options->source == SOURCE_FLAGS) {
+        return set_tag(options, text, error);
+    }
+    bool good = true;
+    while (*text != '\0' && good) {
+        size_t length = strcspn(text, ",");
+        char *tag = memory_copy_part(text, length);
+        good = tag[plain_blanks(tag)] == '\0' || set_tag(options, tag, error);
+        free(tag);
+        text += length + (text[length] == ',');
+    }
+    return good;
+}
+
+/* Several can have commas between them. */
+static bool read_services(void *values, const struct setting *setting, const char *text, struct error *error) {
+    struct agent_options *options = values;
+    bool good = true;
+    (void)setting;
+    while (*text != '\0' && good) {
+        size_t length = strcspn(text, ",");
+        char *service = plain_trimmed(text, length);
+        good = *service == '\0' || service_settings_add(&options->services, service, options->source, error);
+        free(service);
+        text += length + (text[length] == ',');
+    }
+    return good;
+}
+
+static const char *const clear_names[] = {"refuse", "accept", "send", NULL}; /* in the order of enum selkie_clear */
+static const char *const profile_names[] = {"lan", "wan", "local", NULL};
+
+/* `member-join="./program -v"` in a file means what it means in a shell. `program`: a part of the text, or NULL. */
+static void unquote_program(char *text, const char *program) {
+    if (program != NULL) {
+        char *unquoted = config_value_unquoted(program);
+        memcpy(text + (program - text), unquoted, strlen(unquoted) + 1);
+        free(unquoted);
+    }
+}
+
+/* Add a handler to those of the same source, and forget those of others. */
+static bool read_handler(void *values, const struct setting *setting, const char *text, struct error *error) {
+    struct agent_options *options = values;
+    (void)setting;
+    if (options->handlers_source != options->source) {
+        options->handlers.texts[0] = '\0';
+        options->handlers_source = options->source;
+    }
+    char *handler = handler_tidy(text);
+    if (options->source == SOURCE_FILE) {
+        unquote_program(handler, handler_program(handler));
+    }
+    bool good = handler_list_add(&options->handlers, handler, error);
+    free(handler);
+    return good;
+}
+
+/* The same for checks. */
+static bool read_check(void *values, const struct setting *setting, const char *text, struct error *error) {
+    struct agent_options *options = values;
+    (void)setting;
+    if (options->checks_source != options->source) {
+        options->checks.texts[0] = '\0';
+        options->checks_source = options->source;
+    }
+    char *check = plain_pair(text);
+    if (options->source == SOURCE_FILE) {
+        const char *equals = strchr(check, '=');
+        unquote_program(check, equals != NULL ? equals + 1 : NULL);
+    }
+    bool good = check_list_add(&options->checks, check, error);
+    free(check);
+    return good;
+}
+
+#define TEXT(field) SETTING_FIELD(struct agent_options, field, SETTING_TEXT, 0, 0)
+#define ADDRESS(field)                                                                                                 \
+    SETTING_FUNCTION, 0, 0, offsetof(struct agent_options, field), ADDRESS_SIZE, NULL, read_address, 0
+#define SWITCH(field) SETTING_FIELD(struct agent_options, field, SETTING_SWITCH, 0, 1)
+#define CHOICE(field, names) SETTING_ONE_OF(struct agent_options, field, names)
+
+static const struct setting cluster_settings[] = {
+    {"join", "HOST", "another member, by name or address; can be given several times, or with commas",
+     SETTING_READ(SETTING_COMMAND_FUNCTION, read_seeds, 0)},
+    {"key", "FILE", "encrypt with the key in this file, which all members need: `selkie keygen` makes one", TEXT(key)},
+    {"unencrypted", "MODE",
+     "refuse, accept or send packets without encryption, to give a running cluster its first key (refuse)",
+     CHOICE(clear, clear_names)},
+    {"cluster", "NAME", "members of clusters with other names are ignored (selkie)", TEXT(cluster)},
+    {"trusted-network", NULL, "run without a key where others can reach this machine: they can all control the cluster",
+     SWITCH(trusted_network)},
+    {"profile", "NAME", "the kind of network: lan, wan for slow ones, or local for members on one machine (lan)",
+     CHOICE(profile, profile_names)},
+    {"failed-after", "TIME",
+     "how long other members may be silent before they count as failed; set it equally everywhere, because the lowest "
+     "value decides (5s; 10s with the profile wan)",
+     SETTING_FIELD(struct agent_options, failed_after_us, SETTING_DURATION, PROFILE_LEAST_PROBE_PERIOD,
+                   SELKIE_NODE_FAILED_AFTER_MAX)},
+    {"propagation-every", "TIME",
+     "how often one member measures how long events take to reach the others; 0: never, if all members have that (1m)",
+     SETTING_FIELD(struct agent_options, propagation_every_us, SETTING_DURATION, 0, SELKIE_PROPAGATION_EVERY_MAX)},
+    SETTING_END};
+
+static const struct setting member_settings[] = {
+    {"name", "NAME", "its name, for people (the name of the machine)", TEXT(name)},
+    {"tag", "KEY=VALUE", "describe this member to the others, as in role=web; can be given several times",
+     SETTING_READ(SETTING_PAIR_FUNCTION, read_tag, 0)},
+    {"bind", "ADDRESS", "receive at this address and port (all addresses with a key, otherwise 127.0.0.1; port 7946)",
+     ADDRESS(bind)},
+    {"advertise", "ADDRESS", "others reach this member here (the address of --bind, or the one that leads to others)",
+     ADDRESS(advertise)},
+    {"snapshot", "FILE", "remember the cluster in this file, for a restart without seeds", TEXT(snapshot)},
+    {"replay", NULL, "also get the events that others remember from before this member joined", SWITCH(replay)},
+    {"socket", "PATH", "other commands reach the agent here (" SOCKET_OF_SYSTEM " for root)", TEXT(socket)},
+    {"http", "ADDRESS",
+     "serve /metrics, /healthz and the read-only API at this address and port, as in 127.0.0.1:9746 (off)",
+     ADDRESS(http)},
+    {"http-token", "FILE",
+     "clients of --http need the token in this file to use the API. Only loopback addresses serve it without a token",
+     TEXT(http_token)},
+    {"dns", "ADDRESS",
+     "answer DNS questions for members and services at this address and port, as in 127.0.0.1:8600; can be given "
+     "several times, or with commas (off)",
+     SETTING_READ(SETTING_FUNCTION, read_dns, 0)},
+    SETTING_END};
+
+static const struct setting service_settings[] = {
+    {"service", "NAME:PORT",
+     "tell the others which services this machine offers, as in web:8080; can be given several times, or with commas",
+     SETTING_READ(SETTING_FUNCTION, read_services, 0)},
+    {"check", "NAME=CHECK",
+     "check whether a service works: with a program that ends with 0, or tcp:PORT, or http://HOST:PORT/PATH; can be "
+     "given several times",
+     SETTING_READ(SETTING_COMMAND_FUNCTION, read_check, 0)},
+    {"check-every", "TIME", "how often to check (10s)",
+     SETTING_FIELD(struct agent_options, check_every_us, SETTING_DURATION, SELKIE_MS(100), DURATION_MAX_US)},
+    SETTING_END};
+
+static const struct setting leader_settings[] = {
+    {"lead", NULL, "this member can lead the cluster, and votes in leader elections", SWITCH(lead)},
+    {"quorum", "N",
+     "lead only with the votes of N members, including this one: more than half of the members with --lead, and the "
+     "same "
+     "number on all of them",
+     SETTING_FIELD(struct agent_options, quorum, SETTING_COUNT, 1, QUORUM_MOST)},
+    SETTING_END};
+
+static const struct setting handler_settings[] = {
+    {"on", "EVENT=PROGRAM",
+     "run a program when something happens: member-join, member-update, member-left, member-failed, member-suspect, "
+     "member-recover, member-forgotten, event, query, or * for all; service-passing, service-failing, "
+     "service-draining, service-removed, or service for all; leader; event:NAME, query:NAME and service-failing:NAME "
+     "choose one, and member-join:KEY=VALUE members with a tag; can be given several times",
+     SETTING_READ(SETTING_COMMAND_FUNCTION, read_handler, 0)},
+    {"handler-timeout", "TIME", "stop a program after this time (1m; with --serf-handlers never)",
+     SETTING_FIELD(struct agent_options, handler_timeout_us, SETTING_DURATION, 1000, DURATION_MAX_US)},
+    {"serf-handlers", NULL, "tell the programs what Serf tells its handlers, in the same form", SWITCH(serf_handlers)},
+    SETTING_END};
+
+static const struct setting log_settings[] = {
+    {"log-level", "LEVEL", "how much to log: error, warning or info (info)", CHOICE(log.level, log_level_names)},
+    {"log-format", "FORMAT", "the form of its lines: text or json (text)", CHOICE(log.format, log_format_names)},
+    SETTING_END};
+
+static const struct setting other_settings[] = {
+    {"config", "FILE", "read settings from this file: one a line, without dashes", TEXT(config)},
+    {"help", NULL, "print this help", SWITCH(help)},
+    SETTING_END};
+
+static const struct setting_group groups[] = {
+    {"The cluster", cluster_settings, 0, false, NULL},
+    {"This member", member_settings, 0, false, NULL},
+    {"Services of this member", service_settings, 0, false, NULL},
+    {"The leader of the cluster", leader_settings, 0, false, NULL},
+    {"Programs that the agent runs", handler_settings, 0, false, NULL},
+    {"The log, on standard error", log_settings, 0, false, NULL},
+    {"Other", other_settings, 0, true, NULL},
+};
+
+const struct setting_groups agent_settings = {"agent", groups, sizeof groups / sizeof *groups};
+
+/* ---- Sources ---- */
+
+static bool is_blank(const char *text) {
+    return text[plain_blanks(text)] == '\0';
+}
+
+/* "log-level" has the variable SELKIE_LOG_LEVEL. */
+static const char *variable_of(const struct setting *setting, char name[80]) {
+    snprintf(name, 80, "SELKIE_%s", setting->name);
+    for (char *c = name; *c != '\0'; c++) {
+        *c = (char)(*c == '-' ? '_' : toupper((unsigned char)*c));
+    }
+    return getenv(name);
+}
+
+/* Empty variables count as not set: the first member of a compose file has nobody to join. */
+static bool read_environment(struct agent_options *options, struct error *error) {
+    char name[80];
+    for (size_t i = 0; i < agent_settings.count; i++) {
+        const struct setting_group *group = &agent_settings.groups[i];
+        for (const struct setting *setting = group->settings; setting->name != NULL && !group->only_flags; setting++) {
+            const char *value = variable_of(setting, name);
+            if (value != NULL && !is_blank(value) && !setting_read(setting, options, value, error)) {
+                error_prefix(error, "%s: ", name);
+                return false;
+            }
+        }
+    }
+    return true;
+}
+
+/* Like arguments_read_flags, but an error does not repeat a command or URL that may hold a secret. */
+static bool read_flags(struct agent_options *options, const struct arguments *arguments, struct error *error) {
+    for (size_t i = 0; i < arguments->flag_count; i++) {
+        const struct argument_flag *flag = &arguments->flags[i];
+        const struct setting *setting = flag->found.setting;
+        const char *value = flag->value != NULL ? flag->value : "";
+        if (!found_setting_read(&flag->found, options, value, error)) {
+            bool is_secret = setting->kind == SETTING_COMMAND_FUNCTION && value[redact_length(value)] != '\0';
+            const char *shown = is_secret ? "" : value;
+            error_prefix(error, "--%s%s%s: ", setting->name, *shown != '\0' ? " " : "", shown);
+            return false;
+        }
+    }
+    return true;
+}
+
+/* An empty SELKIE_KEY is a mistake in most cases, and the packets of this member could be read by all. */
+static bool check_key(const struct agent_options *options, struct error *error) {
+    const char *key = getenv("SELKIE_KEY");
+    return options->help || options->key[0] != '\0' || key == NULL || !is_blank(key) ||
+           error_set(error, "SELKIE_KEY is empty: a file with a key is expected. Unset it to run without a key");
+}
+
+/* A name with a typing error would leave the service without a check. */
+static bool check_checks(const struct agent_options *options, struct error *error) {
+    for (const char *text = options->checks.texts; *text != '\0' && !options->help; text += strlen(text) + 1) {
+        int length = (int)strcspn(text, "=");
+        const char *service = NULL;
+        while ((service = service_settings_next(options, service)) != NULL && !check_is_for(text, service)) {
+        }
+        if (service == NULL) {
+            return error_set(error, "--check %.*s: this member has no such service: add --service %.*s:PORT", length,
+                             text, length, text);
+        }
+    }
+    return true;
+}
+
+static bool check_quorum(const struct agent_options *options, struct error *error) {
+    return options->quorum == 0 || options->lead || options->help ||
+           error_set(error, "--quorum is for members that can lead: add --lead");
+}
+
+static bool check_propagation(const struct agent_options *options, struct error *error) {
+    char given[VALUE_TEXT_SIZE], least[VALUE_TEXT_SIZE];
+    uint64_t us = options->propagation_every_us;
+    return us == 0 || us >= SELKIE_PROPAGATION_EVERY_MIN ||
+           error_set(error, "--propagation-every %s is too short: at least %s is expected, or 0 for never",
+                     format_duration(given, us), format_duration(least, SELKIE_PROPAGATION_EVERY_MIN));
+}
+
+static const char *config_path(const struct arguments *arguments) {
+    const char *path = getenv("SELKIE_CONFIG");
+    for (size_t i = 0; i < arguments->flag_count; i++) {
+        if (strcmp(arguments->flags[i].found.setting->name, "config") == 0) {
+            path = arguments->flags[i].value;
+        }
+    }
+    return path != NULL && !is_blank(path) ? path : NULL;
+}
+
+/* Without quotes, the arguments of a program become words of the agent's command line. They may be secrets. */
+static bool refuse_word(const struct arguments *arguments, const struct argument_word *word, struct error *error) {
+    for (size_t i = 0; i < arguments->flag_count && word->value_before != NULL; i++) {
+        const struct argument_flag *flag = &arguments->flags[i];
+        const struct setting *setting = flag->found.setting;
+        if (flag->value == word->value_before && setting->kind == SETTING_COMMAND_FUNCTION &&
+            (setting->read != read_seeds || seed_command_of(flag->value) != NULL)) {
+            return error_set(error, "unexpected word after --%s: put a program and its arguments in quotes",
+                             setting->name);
+        }
+    }
+    return error_set(error, "unexpected \"%s\": did you mean --join %s?", word->text, word->text);
+}
+
+static bool read_all(struct agent_options *options, const struct arguments *arguments, struct error *error) {
+    const char *path = config_path(arguments);
+    if (arguments->word_count > 0) {
+        return refuse_word(arguments, &arguments->words[0], error);
+    }
+    options->source = SOURCE_FILE;
+    if (path != NULL && !config_file_read(path, &agent_settings, options, error)) {
+        error_prefix(error, "--config: ");
+        return false;
+    }
+    options->source = SOURCE_ENVIRONMENT;
+    if (!read_environment(options, error)) {
+        return false;
+    }
+    options->source = SOURCE_FLAGS;
+    return read_flags(options, arguments, error) && check_key(options, error) && profile_check(options, error) &&
+           handler_list_check(&options->handlers, options->serf_handlers, error) && check_checks(options, error) &&
+           check_quorum(options, error) && check_propagation(options, error);
+}
+
+bool agent_options_read(struct agent_options *options, int argc, char **argv, struct error *error) {
+    struct arguments arguments;
+    *options = (struct agent_options){
+        .log = {.level = SELKIE_LOG_INFO}, .check_every_us = SELKIE_S(10), .propagation_every_us = SELKIE_S(60)};
+    size_t name_size = sizeof options->name;
+    memcpy(options->cluster, "selkie", sizeof "selkie");
+    (void)uv_os_gethostname(options->name, &name_size);
+    control_socket_default(options->socket);
+    (void)systemd_path(options->snapshot, sizeof options->snapshot, "STATE_DIRECTORY", "snapshot");
+    bool good = arguments_parse(&arguments, &agent_settings, argc, argv, error) && read_all(options, &arguments, error);
+    arguments_free(&arguments);
+    return good;
+}
+
+/* ---- Settings that take effect when the agent starts ---- */
+
+static const char *const fixed[] = {"name",
+                                    "bind",
+                                    "advertise",
+                                    "cluster",
+                                    "socket",
+                                    "snapshot",
+                                    "profile",
+                                    "failed-after",
+                                    "trusted-network",
+                                    "http",
+                                    "propagation-every",
+                                    NULL};
+
+static const struct setting *find(const char *name) {
+    return setting_groups_find(&agent_settings, name).setting;
+}
+
+static bool differs(const struct setting *setting, const struct agent_options *a, const struct agent_options *b) {
+    const char *in_a = (const char *)a + setting->offset, *in_b = (const char *)b + setting->offset;
+    bool is_text = setting->kind == SETTING_TEXT || setting->read == read_address;
+    return is_text ? strcmp(in_a, in_b) != 0 : memcmp(in_a, in_b, setting->size) != 0;
+}
+
+const char *agent_options_difference(const struct agent_options *a, const struct agent_options *b, const char *from) {
+    size_t i = 0;
+    while (from != NULL && fixed[i] != from) {
+        i++;
+    }
+    i += from != NULL;
+    while (fixed[i] != NULL && !differs(find(fixed[i]), a, b)) {
+        i++;
+    }
+    return fixed[i];
+}
+
+void agent_options_keep(struct agent_options *options, const struct agent_options *running) {
+    for (size_t i = 0; fixed[i] != NULL; i++) {
+        const struct setting *setting = find(fixed[i]);
+        memcpy((char *)options + setting->offset, (const char *)running + setting->offset, setting->size);
+    }
+}

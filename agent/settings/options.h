@@ -1,0 +1,65 @@
+/* The settings of `selkie agent`. Each is a flag, an environment variable and a line of the configuration file. */
+#ifndef SELKIE_AGENT_SETTINGS_OPTIONS_H
+#define SELKIE_AGENT_SETTINGS_OPTIONS_H
+
+#include "agent/base/log.h"
+#include "agent/checks/check_list.h"
+#include "agent/handlers/handler.h"
+#include "agent/http/control_socket.h"
+#include "agent/join/seed_commands.h"
+#include "agent/settings/services.h"
+#include "agent/settings/tag_list.h"
+#include "cli/setting_groups.h"
+
+enum { PATH_SIZE = 1024, ADDRESS_SIZE = 80, DNS_SIZE = 1024, SEEDS_SIZE = 8192, NAME_SIZE = 256 };
+
+/* The ports of addresses that are given without one. */
+#define HTTP_PORT 9746u
+#define DNS_PORT 8600u
+
+enum agent_profile { PROFILE_LAN, PROFILE_WAN, PROFILE_LOCAL };
+
+/* Texts that are empty were not given. */
+struct agent_options {
+    char name[NAME_SIZE];
+    struct tag_list tags;
+    struct service_settings services;
+    char bind[ADDRESS_SIZE], advertise[ADDRESS_SIZE];
+    char seeds[SEEDS_SIZE]; /* separated by commas */
+    struct seed_commands seed_commands;
+    char cluster[NAME_SIZE];
+    char key[PATH_SIZE], snapshot[PATH_SIZE], config[PATH_SIZE];
+    char socket[SOCKET_PATH_SIZE];
+    char http[ADDRESS_SIZE], http_token[PATH_SIZE];
+    char dns[DNS_SIZE]; /* addresses, separated by commas */
+    enum agent_profile profile;
+    uint64_t failed_after_us;      /* 0: that of the profile */
+    uint64_t propagation_every_us; /* 0: never */
+    enum selkie_clear clear;
+    bool replay;
+    bool lead;
+    uint32_t quorum; /* of members that can lead; 0: none */
+    struct handler_list handlers;
+    bool serf_handlers;
+    uint64_t handler_timeout_us;
+    struct check_list checks;
+    uint64_t check_every_us;
+    bool trusted_network;
+    struct log log;
+    bool help;
+    unsigned source; /* the file, the environment or the flags: which one is read */
+    unsigned seeds_source, handlers_source, checks_source, dns_source; /* where these are from */
+};
+
+extern const struct setting_groups agent_settings;
+
+/* Flags win over the environment, and that wins over the file. */
+bool agent_options_read(struct agent_options *options, int argc, char **argv, struct error *error);
+
+/* Returns the next setting that differs and takes effect only when the agent starts. `from`: NULL, or the last one. */
+const char *agent_options_difference(const struct agent_options *a, const struct agent_options *b, const char *from);
+
+/* Copy all settings that take effect only when the agent starts. */
+void agent_options_keep(struct agent_options *options, const struct agent_options *running);
+
+#endif

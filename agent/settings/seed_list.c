@@ -1,0 +1,63 @@
+#include "agent/settings/seed_list.h"
+
+#include "agent/settings/address_text.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* Remove a seed, and what separates it from the next one or, if it is the last, from the one before. */
+static void drop(char *list, size_t at, size_t length) {
+    const char *rest = list + at + length;
+    size_t next_length;
+    const char *next = address_text_next(&rest, &next_length);
+    if (next != NULL) {
+        memmove(list + at, next, strlen(next) + 1);
+    } else {
+        list[at > 0 ? at - 1 : 0] = '\0';
+    }
+}
+
+/* Drop the first seed that is a member, or leads to this agent. */
+static bool drop_member(const struct agent *agent, char *list, bool also_of_settings) {
+    struct selkie_cursor cursor = {0};
+    struct selkie_node_seed seed;
+    while (selkie_node_next_seed(agent->member.node, &cursor, &seed)) {
+        size_t length = strlen(seed.text);
+        const char *found = address_text_find(list, seed.text, length);
+        bool may_go = also_of_settings || address_text_find(agent->options.seeds, seed.text, length) == NULL;
+        if (found != NULL && may_go && (seed.is_member || seed.is_self)) {
+            drop(list, (size_t)(found - list), length);
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool has_room(const char *list, size_t length) {
+    return address_text_count(list) < SELKIE_NODE_SEEDS_MAX && strlen(list) + length + 2 <= SEEDS_SIZE;
+}
+
+static bool add(const struct agent *agent, char *list, const char *seed, size_t length, struct error *error) {
+    if (address_text_find(list, seed, length) != NULL) {
+        return true;
+    }
+    while (!has_room(list, length)) {
+        if (!drop_member(agent, list, false) && !drop_member(agent, list, true)) {
+            return error_set(error, "these are too many seeds: the agent still looks for %u others",
+                             address_text_count(list));
+        }
+    }
+    size_t end = strlen(list);
+    snprintf(list + end, SEEDS_SIZE - end, "%s%.*s", end > 0 ? "," : "", (int)length, seed);
+    return true;
+}
+
+bool seed_list_add(const struct agent *agent, char list[SEEDS_SIZE], const char *seeds, struct error *error) {
+    const char *seed;
+    size_t length;
+    bool good = true;
+    while (good && (seed = address_text_next(&seeds, &length)) != NULL) {
+        good = add(agent, list, seed, length, error);
+    }
+    return good;
+}

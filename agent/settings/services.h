@@ -1,0 +1,38 @@
+/* The services of this member, as --service gives them: `web:8080`. Their names are compared without case. */
+#ifndef SELKIE_AGENT_SETTINGS_SERVICES_H
+#define SELKIE_AGENT_SETTINGS_SERVICES_H
+
+#include "cli/error.h"
+
+#include <stddef.h>
+#include <stdint.h>
+
+enum { SERVICE_NAME_SIZE = 64, SERVICES_MOST = 100 /* no member has room for more */ };
+
+struct agent_options;
+
+struct service_setting {
+    char name[SERVICE_NAME_SIZE];
+    uint16_t port;
+    unsigned source; /* which of flags, variables and file has it */
+};
+
+struct service_settings {
+    struct service_setting items[SERVICES_MOST];
+    size_t count;
+};
+
+/* Add `web:8080`, or change the port that another source gave to the service. */
+bool service_settings_add(struct service_settings *settings, const char *text, unsigned source, struct error *error);
+
+/* Returns NULL if there is none with this name. */
+const struct service_setting *service_settings_find(const struct service_settings *settings, const char *name);
+
+/* Returns the next name of a service of this member: those of --service, and then the one that its tags describe. `last`:
+ * NULL, or the one before. */
+const char *service_settings_next(const struct agent_options *options, const char *last);
+
+/* Returns true if members accept this as the name of a service. */
+bool service_name_is_valid(const char *name);
+
+#endif

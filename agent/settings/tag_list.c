@@ -1,0 +1,77 @@
+#include "agent/settings/tag_list.h"
+
+#include "cli/utf8.h"
+#include "selkie/selkie.h"
+
+#include <string.h>
+
+const char *tag_list_next(const struct tag_list *list, const char *tag) {
+    tag = tag != NULL ? tag + strlen(tag) + 1 : list->text;
+    return *tag != '\0' ? tag : NULL;
+}
+
+const char *tag_list_find(const struct tag_list *list, const char *key, size_t key_length) {
+    for (const char *tag = NULL; (tag = tag_list_next(list, tag)) != NULL;) {
+        if (strncmp(tag, key, key_length) == 0 && tag[key_length] == '=') {
+            return tag + key_length + 1;
+        }
+    }
+    return NULL;
+}
+
+size_t tag_list_size(const struct tag_list *list) {
+    size_t size = 0;
+    for (const char *tag = NULL; (tag = tag_list_next(list, tag)) != NULL;) {
+        size += strlen(tag) + 1;
+    }
+    return size;
+}
+
+static void drop(struct tag_list *list, const char *key, size_t key_length) {
+    const char *value = tag_list_find(list, key, key_length);
+    if (value != NULL) {
+        char *tag = list->text + (value - list->text) - key_length - 1, *next = tag + strlen(tag) + 1;
+        memmove(tag, next, sizeof list->text - (size_t)(next - list->text));
+    }
+}
+
+/* The node refuses these texts without their names. */
+static bool check(const char *tag, struct error *error) {
+    const char *equals = strchr(tag, '=');
+    if (equals == NULL || equals == tag) {
+        return error_set(error, "\"%s\" is not a tag: KEY=VALUE is expected, as in role=web", tag);
+    }
+    int key_length = (int)(equals - tag);
+    for (size_t length, at = 0; tag[at] != '\0'; at += length) {
+        uint32_t character = utf8_decode(tag + at, &length);
+        if (character < 0x20 || (character >= 0x7f && character < 0xa0)) {
+            return error_set(error, "the tag %.*s has %s: text without control characters is expected", key_length, tag,
+                             character == '\t'   ? "a tab"
+                             : character == '\n' ? "a line end"
+                                                 : "a control character");
+        }
+        if (character == UTF8_INVALID && length == 1) {
+            return error_set(error, "the tag %.*s is not UTF-8", key_length, tag);
+        }
+    }
+    return strlen(tag) < SELKIE_DATA_MAX ||
+           error_set(error, "the tag %.*s has %zu bytes: " TAG_LIST_LIMIT, key_length, tag, strlen(tag));
+}
+
+bool tag_list_set(struct tag_list *list, const char *tag, struct error *error) {
+    if (!check(tag, error)) {
+        return false;
+    }
+    drop(list, tag, strcspn(tag, "="));
+    size_t size = tag_list_size(list), more = strlen(tag) + 1;
+    if (size + more + 1 > sizeof list->text) {
+        return error_set(error, "these tags have %zu bytes: " TAG_LIST_LIMIT, size + more);
+    }
+    memcpy(list->text + size, tag, more);
+    list->text[size + more] = '\0';
+    return true;
+}
+
+void tag_list_remove(struct tag_list *list, const char *key) {
+    drop(list, key, strcspn(key, "="));
+}

@@ -1,0 +1,32 @@
+/* Tags of a member, as settings give them: `role=web`. */
+#ifndef SELKIE_AGENT_SETTINGS_TAG_LIST_H
+#define SELKIE_AGENT_SETTINGS_TAG_LIST_H
+
+#include "cli/error.h"
+
+#include <stddef.h>
+
+enum { TAG_LIST_SIZE = 2048 }; /* more than a member can have */
+
+#define TAG_LIST_LIMIT "the name and all tags of a member have at most 1,000 bytes together"
+
+struct tag_list {
+    char text[TAG_LIST_SIZE]; /* `key=value` texts, each ended by a zero, and then an empty one */
+};
+
+/* Add `key=value`, or change the value of this key. */
+bool tag_list_set(struct tag_list *list, const char *tag, struct error *error);
+
+/* `key`: the key, or the whole tag. */
+void tag_list_remove(struct tag_list *list, const char *key);
+
+/* Returns the number of bytes in use, without the empty text at the end. */
+size_t tag_list_size(const struct tag_list *list);
+
+/* Returns the next tag, or the first one after NULL. NULL: there is no other. */
+const char *tag_list_next(const struct tag_list *list, const char *tag);
+
+/* Returns the value of a key. NULL: there is none. */
+const char *tag_list_find(const struct tag_list *list, const char *key, size_t key_length);
+
+#endif

@@ -1,0 +1,106 @@
+#include "agent/settings/token.h"
+
+#include "cli/plain_text.h"
+#include "cli/text_file.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+enum { TOKEN_LEAST = 16 };
+
+/* ---- The file ---- */
+
+static bool is_key(const char *text, const struct cluster_keys *keys) {
+    struct cluster_keys found;
+    struct error ignored;
+    bool is_one = false;
+    if (key_file_parse(text, "", &found, &ignored)) {
+        for (size_t i = 0; i < keys->count; i++) {
+            is_one |= memcmp(keys->bytes + i * SELKIE_KEY_SIZE, found.bytes, SELKIE_KEY_SIZE) == 0;
+        }
+    }
+    cluster_keys_wipe(&found);
+    return is_one;
+}
+
+static bool check(const char *token, const struct cluster_keys *keys, struct error *error) {
+    size_t length = strlen(token);
+    for (const char *c = token; *c != '\0'; c++) {
+        if (*c <= ' ' || *c > '~') {
+            return error_set(error, "one line of letters, digits and signs without spaces is expected");
+        }
+    }
+    if (length < TOKEN_LEAST || length >= HTTP_TOKEN_SIZE) {
+        return error_set(error, "a token of %d to %d characters is expected: `selkie keygen` makes a good one",
+                         TOKEN_LEAST, HTTP_TOKEN_SIZE - 1);
+    }
+    return !is_key(token, keys) || error_set(error, "this is a key of the cluster, which nobody else may know: "
+                                                    "`selkie keygen` makes another one");
+}
+
+bool http_token_read(const char *path, const struct cluster_keys *keys, char token[HTTP_TOKEN_SIZE],
+                     struct error *error) {
+    if (path[0] == '\0') {
+        token[0] = '\0';
+        return true;
+    }
+    char *text = text_file_read(path, error);
+    if (text == NULL) {
+        error_prefix(error, "--http-token: ");
+        return false;
+    }
+    char *trimmed = plain_trimmed(text, strlen(text));
+    bool good = check(trimmed, keys, error);
+    if (good) {
+        memcpy(token, trimmed, strlen(trimmed) + 1);
+    } else {
+        error_prefix(error, "--http-token: %s: ", path);
+    }
+    free(trimmed);
+    free(text);
+    return good;
+}
+
+/* ---- Requests ---- */
+
+/* It takes the same time wherever they differ. */
+static bool is_same(const char *token, const char *given) {
+    size_t length = strlen(token), given_length = strlen(given);
+    unsigned char difference = length != given_length;
+    for (size_t i = 0; i < given_length; i++) {
+        difference |= (unsigned char)(token[i % (length + 1)] ^ given[i]);
+    }
+    return difference == 0;
+}
+
+/* Decodes base64 up to the first character that is none. */
+static void decode(const char *from, char *to) {
+    static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+    unsigned bits = 0, count = 0;
+    const char *digit;
+    for (; *from != '\0' && (digit = strchr(digits, *from)) != NULL; from++) {
+        bits = (bits << 6 | (unsigned)(digit - digits)) & 0xffffu;
+        count += 6;
+        if (count >= 8) {
+            count -= 8;
+            *to++ = (char)(bits >> count & 0xffu);
+        }
+    }
+    *to = '\0';
+}
+
+bool http_token_matches(const char *token, const char *authorization) {
+    char pair[512];
+    const char *value = authorization + strcspn(authorization, " ");
+    value += strspn(value, " ");
+    if (token[0] == '\0' || strlen(value) >= sizeof pair) {
+        return false;
+    }
+    if (strncasecmp(authorization, "Bearer ", strlen("Bearer ")) == 0) {
+        return is_same(token, value);
+    }
+    decode(value, pair);
+    const char *colon = strchr(pair, ':');
+    return strncasecmp(authorization, "Basic ", strlen("Basic ")) == 0 && colon != NULL && is_same(token, colon + 1);
+}
