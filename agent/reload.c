@@ -17,7 +17,7 @@ static bool check_first_key(const struct agent *agent, const struct cluster_keys
     bool is_first = agent->keys.count == 0 && keys->count > 0;
     bool is_alone = selkie_active_count(selkie_node_engine(agent->member.node)) == 0;
     return !is_first || is_alone || clear == SELKIE_CLEAR_SEND ||
-           error_set(error, "--key: the other members have no key: add --unencrypted send, as docs/agent.md says");
+           error_set(error, "--key: the other members have no key: add --unencrypted send, as docs/key-rotation.md says");
 }
 
 static bool read_keys(const struct agent *agent, const struct agent_options *options, struct cluster_keys *keys,

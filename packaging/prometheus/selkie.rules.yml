@@ -1,4 +1,4 @@
-# Alarms for clusters of `selkie agent`. docs/agent.md says how Prometheus reaches the agents, and what to do.
+# Alarms for clusters of `selkie agent`. docs/monitoring.md says how Prometheus reaches the agents, and what to do.
 # Each cluster is a job of its own, whose name begins with "selkie". Scrape it at least once a minute.
 # A rolling restart causes no alarm, if each agent leaves (SIGTERM) and is back within ten minutes.
 #

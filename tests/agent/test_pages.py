@@ -7,7 +7,8 @@ import unittest
 from _agents import _selkie
 
 COMMANDS = re.findall(r"^  ([a-z-]+)  ", _selkie.run("help")[1].partition("Topics")[0], re.M)
-MANUAL = ("README.md", "docs/agent.md", "docs/api.md", "docs/from-serf.md", "docs/library.md", "docs/security.md")
+MANUAL = [_selkie.SOURCE / "README.md", *sorted(_selkie.SOURCE.glob("docs/*.md"))]
+MANUAL.remove(_selkie.SOURCE / "docs/protocol.md")  # its strings only look like commands
 
 
 class Pages(unittest.TestCase):
@@ -20,7 +21,7 @@ class Pages(unittest.TestCase):
         flags = {command: re.findall(r"^  (--[a-z-]+)", _selkie.run("help", command)[1], re.M) for command in COMMANDS}
         named = 0
         for page in MANUAL:
-            text = (_selkie.SOURCE / page).read_text().replace("\\\n", " ")  # a command can go on in the next line
+            text = page.read_text().replace("\\\n", " ")  # a command can go on in the next line
             for command, arguments in re.findall(r"(?:`|^ {4,})selkie ([a-z-]+)([^`\n]*)", text, re.M):
                 named += 1
                 self.assertIn(command, [*COMMANDS, "help"], page)

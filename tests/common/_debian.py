@@ -53,7 +53,7 @@ def is_current():
 
 
 def install():
-    """Selkie and the libraries that it needs, with a key, as docs/agent.md says."""
+    """Selkie and the libraries that it needs, with a key, as docs/getting-started.md says."""
     into = {**os.environ, "DESTDIR": str(ROOT)}
     call("cmake", "--install", _selkie.BUILD, "--component", "program", "--prefix", "/usr", env=into)
     for library in re.findall(r"=> (/\S+)", call("ldd", _selkie.SELKIE).stdout):

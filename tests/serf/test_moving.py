@@ -32,7 +32,7 @@ SERF = {
 def steps():
     """The commands and settings of the page, in their order."""
     page = (_agents._selkie.SOURCE / "docs/from-serf.md").read_text()
-    order = re.search(r"^## The order$(.*?)^## ", page, re.M | re.S).group(1)
+    order = re.search(r"^## Migration steps$(.*?)^## ", page, re.M | re.S).group(1)
     blocks = re.findall(r"(?:^ {7}\S.*\n)+", order, re.M)
     return [re.sub(r"^ {7}", "", block, flags=re.M) for block in blocks]
 

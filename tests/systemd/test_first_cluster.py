@@ -1,4 +1,4 @@
-"""The first cluster of docs/agent.md: a new installation says that it lacks a key, and then the lines of the page make
+"""The first cluster of docs/getting-started.md: a new installation says that it lacks a key, and then the lines of the page make
 an encrypted cluster with services in DNS."""
 
 import re
@@ -22,7 +22,7 @@ OTHER_AGENT = """systemd-run --unit other --property NetworkNamespacePath=/run/n
 
 def typed_lines():
     """What the page says that somebody types, without comments."""
-    page = (_selkie.SOURCE / "docs/agent.md").read_text()
+    page = (_selkie.SOURCE / "docs/getting-started.md").read_text()
     block = re.search(r"^## Start a cluster\n(?:(?!    ).*\n)*((?:    .*\n)+)", page, re.M).group(1)
     return [re.sub(r"\s+#.*", "", line) for line in textwrap.dedent(block).splitlines()]
 

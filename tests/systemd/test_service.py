@@ -1,4 +1,4 @@
-"""The unit of selkie under a systemd that runs: what users of docs/agent.md do with it."""
+"""The unit of selkie under a systemd that runs: what users of docs/getting-started.md do with it."""
 
 import time
 import unittest
