@@ -12,12 +12,10 @@
 #   make soak         let the swarm look at new seeds for SOAK_SECONDS
 #   make fuzz         run each fuzzer for FUZZ_SECONDS
 #   make cross        32 bits, big-endian, and bare metal
-#   make bench        what an engine costs (BENCH_ARGS="--json --codec packed --n 1000,100000": only that), then the two below
+#   make bench        what an engine costs (BENCH_ARGS="--json --codec packed --n 1000,100000": only that), then bench-sim
 #   make bench-sim    how fast and how large a simulated cluster is (BENCH_SIZES="100 1000")
-#   make bench-parts  what a timer in the schedule costs, and an item in the queue
 #   make bench-detection  how soon members know of simulated faults (BENCH_ARGS=--full: with many seeds)
 #   make bench-count  the same operations as instruction counts, under valgrind
-#   make bench-plot   docs/dev/performance.svg and the figures of docs/dev/performance.md, measured anew (or BENCH_JSON=file)
 #   make tuning       the tables and charts of lab/docs/tuning.md, anew: a quarter of an hour (TUNING="crash loss": only these)
 #   make papers       rerun the experiments of the papers on SWIM, Lifeguard and Rapid (PAPERS_ARGS=--full: lab/docs/papers.md and its charts)
 #   make lint         the linters of C, shell and Python
@@ -33,13 +31,12 @@ FUZZ_SECONDS ?= 60
 SOAK_SECONDS ?= 600
 BENCH_SIZES ?= 100 1000 10000
 BENCH_ARGS ?=
-BENCH_JSON ?=
 TUNING ?=
 URL ?=
 PAPERS_ARGS ?=
 JOBS ?= $(shell nproc 2>/dev/null || echo 2)
 
-.PHONY: all lab demo check test nightly mutants soak fuzz cross bench bench-build bench-sim bench-parts bench-agents bench-detection bench-count bench-plot papers tuning lint tidy format amalgamation install uninstall packages release clean
+.PHONY: all lab demo check test nightly mutants soak fuzz cross bench bench-build bench-sim bench-agents bench-detection bench-count papers tuning lint tidy format amalgamation install uninstall packages release clean
 
 all:
 	@scripts/build default --target product -j $(JOBS)
@@ -85,14 +82,10 @@ cross:
 # --no-print-directory).
 bench: bench-build
 	@build/bench/bench/bench_engine $(BENCH_ARGS)
-	@$(if $(strip $(BENCH_ARGS)),,$(MAKE) --no-print-directory bench-sim bench-parts)
+	@$(if $(strip $(BENCH_ARGS)),,$(MAKE) --no-print-directory bench-sim)
 
 bench-sim: bench-build
 	@build/bench/bench/bench_sim $(BENCH_SIZES)
-
-bench-parts: bench-build
-	@build/bench/bench/bench_schedule
-	@build/bench/bench/bench_queue
 
 # What nodes and agents cost, compared with serf if it is installed. Takes half an hour.
 bench-agents: bench-build
@@ -109,15 +102,6 @@ bench-count:
 	@scripts/setup --check bench
 	@scripts/build release -j $(JOBS)
 	@bench/instructions
-
-bench-plot: bench-build
-	@scripts/setup --check bench
-	@scripts/build release -j $(JOBS)
-	@$(if $(BENCH_JSON),,for run in 1 2 3; do build/bench/bench/bench_engine --json >build/bench/run$$run.json || exit 1; done)
-	@$(if $(BENCH_JSON),,bench/quickest build/bench/run?.json >build/bench/results.json)
-	@for op in gossip_known gossip_news; do bench/instructions --profile $$op && echo; done >build/bench/profile.txt
-	@bench/table $(or $(BENCH_JSON),build/bench/results.json) --profile build/bench/profile.txt
-	@bench/plot $(or $(BENCH_JSON),build/bench/results.json)
 
 tuning:
 	@scripts/setup --check test

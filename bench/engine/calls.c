@@ -3,59 +3,38 @@
 
 #include <string.h>
 
-static int make(struct bench_world *world, const struct bench_call *call) {
-    switch (call->kind) {
-    case BENCH_PACKET:
-        return selkie_handle_data(world->engine, call->packet->bytes, call->packet->size);
-    case BENCH_TIMER:
-        return selkie_handle_timer(world->engine, call->timer);
-    case BENCH_GOSSIP:
-        return selkie_gossip(world->engine);
-    default:
-        return selkie_apply_many(world->engine, call->members, call->count, call->disseminate);
+static void before_call(const struct bench_world *world) {
+    if (world->watch != NULL) {
+        world->watch->before(world->watch->ctx);
     }
 }
 
-static void make_watched(struct bench_world *world, struct bench_call call) {
-    world->watch->before(world->watch->ctx);
-    int result = make(world, &call);
-    world->watch->after(world->watch->ctx, &call);
+static void after_call(const struct bench_world *world, int result) {
+    if (world->watch != NULL) {
+        world->watch->after(world->watch->ctx);
+    }
     bench_must(result == SELKIE_OK);
 }
 
-/* Without an observer, the benchmark calls the engine directly. */
 void bench_packet_in(struct bench_world *world, const struct bench_packet *packet) {
-    if (world->watch == NULL) {
-        bench_must(selkie_handle_data(world->engine, packet->bytes, packet->size) == SELKIE_OK);
-    } else {
-        make_watched(world, (struct bench_call){.kind = BENCH_PACKET, .packet = packet});
-    }
+    before_call(world);
+    after_call(world, selkie_handle_data(world->engine, packet->bytes, packet->size));
 }
 
 void bench_timer_due(struct bench_world *world, const struct selkie_timer *timer) {
     struct selkie_timer copy = *timer; /* it may be the world's own, which the call changes */
-    if (world->watch == NULL) {
-        bench_must(selkie_handle_timer(world->engine, &copy) == SELKIE_OK);
-    } else {
-        make_watched(world, (struct bench_call){.kind = BENCH_TIMER, .timer = &copy});
-    }
+    before_call(world);
+    after_call(world, selkie_handle_timer(world->engine, &copy));
 }
 
 void bench_gossip(struct bench_world *world) {
-    if (world->watch == NULL) {
-        bench_must(selkie_gossip(world->engine) == SELKIE_OK);
-    } else {
-        make_watched(world, (struct bench_call){.kind = BENCH_GOSSIP});
-    }
+    before_call(world);
+    after_call(world, selkie_gossip(world->engine));
 }
 
 void bench_apply(struct bench_world *world, const struct selkie_member *members, size_t count, bool disseminate) {
-    if (world->watch == NULL) {
-        bench_must(selkie_apply_many(world->engine, members, count, disseminate) == SELKIE_OK);
-    } else {
-        make_watched(world, (struct bench_call){
-                                .kind = BENCH_MEMBERS, .members = members, .count = count, .disseminate = disseminate});
-    }
+    before_call(world);
+    after_call(world, selkie_apply_many(world->engine, members, count, disseminate));
 }
 
 /* The probe's timer, then the answer, then the timer of the indirect probe, which finds it answered. */

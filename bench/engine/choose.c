@@ -101,12 +101,6 @@ static const char *choose_repeat(struct bench_choice *choice, const char *word) 
     return choice->repeat > 0 ? NULL : complain("--repeat takes %d to %d, not %s", REPEAT_LEAST, REPEAT_MOST, word);
 }
 
-static const char *choose_compare(struct bench_choice *choice, const char *path) {
-    choice->compare = path;
-    const char *wrong = bench_read_earlier(path);
-    return wrong == NULL ? NULL : complain("--compare takes a file that --json wrote; %s %s", path, wrong);
-}
-
 static const char *choose_one(struct bench_choice *choice, int option, const char *word) {
     switch (option) {
     case 'j':
@@ -126,8 +120,6 @@ static const char *choose_one(struct bench_choice *choice, int option, const cha
         return choose_names(choice, optarg);
     case 'r':
         return choose_repeat(choice, optarg);
-    case 'e':
-        return choose_compare(choice, optarg);
     case ':':
         return complain("%s needs a value", word);
     default:
@@ -149,15 +141,11 @@ static void choose_usual(struct bench_choice *choice) {
 }
 
 const char *bench_choose(struct bench_choice *choice, int argc, char **argv) {
-    static const struct option options[] = {{"json", no_argument, NULL, 'j'},
-                                            {"once", no_argument, NULL, 'o'},
-                                            {"built-by", no_argument, NULL, 'b'},
-                                            {"n", required_argument, NULL, 'n'},
-                                            {"codec", required_argument, NULL, 'c'},
-                                            {"op", required_argument, NULL, 'w'},
-                                            {"repeat", required_argument, NULL, 'r'},
-                                            {"compare", required_argument, NULL, 'e'},
-                                            {NULL, 0, NULL, 0}};
+    static const struct option options[] = {
+        {"json", no_argument, NULL, 'j'},         {"once", no_argument, NULL, 'o'},
+        {"built-by", no_argument, NULL, 'b'},     {"n", required_argument, NULL, 'n'},
+        {"codec", required_argument, NULL, 'c'},  {"op", required_argument, NULL, 'w'},
+        {"repeat", required_argument, NULL, 'r'}, {NULL, 0, NULL, 0}};
     choose_usual(choice);
     opterr = 0;
     for (int option; (option = getopt_long(argc, argv, ":", options, NULL)) != -1;) {

@@ -4,9 +4,8 @@
 #include <stdio.h>
 
 static const char usage[] =
-    "usage: bench_engine [--json] [--codec NAME,..] [--n N,..] [--op NAME,..] [--repeat R] [--compare FILE]\n"
-    "                    [--once] [--built-by]\n"
-    "  codecs: packed, bincode1; N: members, 100 to 1000000; R: repetitions, 7 to 50; FILE: written by --json\n";
+    "usage: bench_engine [--json] [--codec NAME,..] [--n N,..] [--op NAME,..] [--repeat R] [--once] [--built-by]\n"
+    "  codecs: packed, bincode1; N: members, 100 to 1000000; R: repetitions, 7 to 50\n";
 
 int main(int argc, char **argv) {
     struct bench_choice choice;

@@ -1,9 +1,6 @@
 /* Repeating, taking the time, and the median of it. */
 #include "measure.h"
 
-#include "floor.h"
-#include "reference.h"
-
 #include <stdlib.h>
 
 static int by_size(const void *a, const void *b) {
@@ -67,8 +64,6 @@ void bench_measure(const struct bench_operation *operation, const struct selkie_
     figure->value = ns[repeat / 2];
     figure->least = ns[0];
     figure->most = ns[repeat - 1];
-    figure->reference = bench_reference_ns(operation, codec, figure->members);
-    figure->floor = bench_floor_ns(figure->members, &operation->floor);
 }
 
 uint64_t bench_once(const struct bench_operation *operation, const struct selkie_codec *codec, uint32_t members) {

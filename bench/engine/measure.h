@@ -5,7 +5,7 @@
 #include "operations.h"
 #include "report.h"
 
-/* How long an operation takes, what it takes the reference model, and the least that it could. */
+/* How long an operation takes. */
 void bench_measure(const struct bench_operation *operation, const struct selkie_codec *codec, unsigned repeat,
                    struct bench_figure *figure);
 

@@ -213,15 +213,15 @@ static uint64_t run_populate(void) {
 }
 
 const struct bench_operation bench_operations[] = {
-    {"ping_ack", begin_populated, ready_pings, run_packets, end, {1, 42, false}},
-    {"gossip_known", begin_known, ready_known, run_updates, end, {1, 11, true}},
-    {"gossip_news", begin_news, ready_news, run_news, end, {1, 11, true}},
-    {"probe_cycle", begin_populated, NULL, run_cycles, end, {2, 42, false}},
-    {"gossip_idle", begin_populated, NULL, run_gossips, end, {3, 66, true}},
-    {"gossip_full", begin_full_even, ready_full, run_full, end, {3, 4200, true}},
-    {"gossip_full_uneven", begin_full_uneven, ready_full, run_full, end, {3, 4200, true}},
-    {"announce_feed", begin_populated, ready_announces, run_announces, end, {1, 1400, false}},
-    {"populate", begin_populate, ready_populate, run_populate, end, {1, 11, true}},
+    {"ping_ack", begin_populated, ready_pings, run_packets, end},
+    {"gossip_known", begin_known, ready_known, run_updates, end},
+    {"gossip_news", begin_news, ready_news, run_news, end},
+    {"probe_cycle", begin_populated, NULL, run_cycles, end},
+    {"gossip_idle", begin_populated, NULL, run_gossips, end},
+    {"gossip_full", begin_full_even, ready_full, run_full, end},
+    {"gossip_full_uneven", begin_full_uneven, ready_full, run_full, end},
+    {"announce_feed", begin_populated, ready_announces, run_announces, end},
+    {"populate", begin_populate, ready_populate, run_populate, end},
 };
 
 const size_t bench_operation_count = sizeof bench_operations / sizeof *bench_operations;

@@ -12,7 +12,6 @@
 #ifndef BENCH_OPERATIONS_H
 #define BENCH_OPERATIONS_H
 
-#include "floor.h"
 #include "world.h"
 
 struct bench_operation {
@@ -27,8 +26,6 @@ struct bench_operation {
     /* Do it a number of times. How often. */
     uint64_t (*run)(void);
     void (*end)(void);
-
-    struct bench_floor floor; /* of each */
 };
 
 /* Everything is done so many times less often than usual; 1 at first. */

@@ -44,10 +44,6 @@ struct bench_identity bench_identity(uint32_t n) {
     return identity;
 }
 
-uint32_t bench_number(const struct bench_identity *identity) {
-    return (uint32_t)identity->bytes[1] << 16 | (uint32_t)identity->bytes[2] << 8 | identity->bytes[3];
-}
-
 static struct bench_identity ours(void) {
     struct bench_identity identity = {{11, 0, 0, 0, 0x1f, 0x90, 0, 1}};
     return identity;
@@ -69,20 +65,16 @@ bool bench_codec(struct selkie_codec *codec, const char *name) {
 static void send_to(void *ctx, const void *identity, const void *bytes, size_t size) {
     struct bench_world *world = ctx;
     memcpy(&world->last_to, identity, sizeof world->last_to);
+    (void)bytes;
     world->sent++;
     world->sent_bytes += size;
-    if (world->watch != NULL && world->watch->sent != NULL) {
-        world->watch->sent(world->watch->ctx, identity, bytes, size);
-    }
 }
 
 static bool submit_after(void *ctx, const struct selkie_timer *timer, uint64_t delay_us) {
     struct bench_world *world = ctx;
+    (void)delay_us;
     world->last_timer[0] = world->last_timer[1];
     world->last_timer[1] = *timer;
-    if (world->watch != NULL && world->watch->submitted != NULL) {
-        world->watch->submitted(world->watch->ctx, timer, delay_us);
-    }
     return true;
 }
 
@@ -138,7 +130,7 @@ void bench_begin(struct bench_world *world, const struct selkie_codec *codec, co
     bench_must(selkie_new_with(&world->engine, &allocator, &options) == SELKIE_OK);
     write_ack(world);
     if (world->watch != NULL) {
-        world->watch->begun(world->watch->ctx, world, &options);
+        world->watch->begun(world->watch->ctx);
     }
 }
 

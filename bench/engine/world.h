@@ -45,10 +45,9 @@ uint32_t bench_updates_per_packet(const struct selkie_codec *codec, uint16_t inc
 /* "packed" or "bincode1". False: there is no such codec. */
 bool bench_codec(struct selkie_codec *codec, const char *name);
 
-/* The n-th member's identity, and back. These of its bytes differ from member to member. */
+/* The n-th member's identity. These of its bytes differ from member to member. */
 enum { BENCH_MEMBER_AT = 1, BENCH_MEMBER_BYTES = 3 };
 struct bench_identity bench_identity(uint32_t n);
-uint32_t bench_number(const struct bench_identity *identity);
 
 /* The time, and that of the processor, which goes on only while we run but takes longer to ask for. */
 double bench_now_ns(void);
@@ -65,17 +64,7 @@ void bench_end(struct bench_world *world);
 enum { BATCH = 125 };
 void bench_populate(struct bench_world *world, uint32_t count, bool disseminate);
 
-/* What the engine was asked to do. */
-struct bench_call {
-    enum { BENCH_PACKET, BENCH_TIMER, BENCH_GOSSIP, BENCH_MEMBERS } kind;
-    const struct bench_packet *packet;
-    const struct selkie_timer *timer;
-    const struct selkie_member *members;
-    size_t count;
-    bool disseminate;
-};
-
-/* Ask it. The call has to succeed. */
+/* Calls on the engine, which have to succeed. */
 void bench_packet_in(struct bench_world *world, const struct bench_packet *packet);
 void bench_timer_due(struct bench_world *world, const struct selkie_timer *timer);
 void bench_gossip(struct bench_world *world);
@@ -84,16 +73,13 @@ void bench_apply(struct bench_world *world, const struct selkie_member *members,
 /* A whole probe cycle. Nothing else may have submitted a timer since the last one. */
 void bench_probe(struct bench_world *world);
 
-/* Observes the calls of engines and what the engines do. All functions get `ctx`; `sent` and `submitted` may be NULL.
- * */
+/* Observes the calls of engines. All functions get `ctx`. */
 struct bench_watch {
     void *ctx;
-    void (*begun)(void *ctx, const struct bench_world *world, const struct selkie_options *options);
+    void (*begun)(void *ctx);
     void (*ended)(void *ctx);
     void (*before)(void *ctx);
-    void (*after)(void *ctx, const struct bench_call *call);
-    void (*sent)(void *ctx, const void *identity, const void *bytes, size_t size);
-    void (*submitted)(void *ctx, const struct selkie_timer *timer, uint64_t delay_us);
+    void (*after)(void *ctx);
 };
 
 /* Look on at all engines that begin from now on. NULL: at none. */

@@ -26,10 +26,8 @@ static struct bench_world world;
 static uint64_t chance;
 static uint32_t updates, packets_of_news;
 
-static void on_begun(void *ctx, const struct bench_world *begun, const struct selkie_options *options) {
+static void on_begun(void *ctx) {
     struct times *times = ctx;
-    (void)begun;
-    (void)options;
     times->count = 0;
 }
 
@@ -43,10 +41,9 @@ static void before(void *ctx) {
     times->began = bench_now_ns();
 }
 
-static void after(void *ctx, const struct bench_call *call) {
+static void after(void *ctx) {
     struct times *times = ctx;
     float took = (float)(bench_now_ns() - times->began);
-    (void)call;
     bench_must(times->count < times->room);
     if (times->first || took < times->ns[times->count]) {
         times->ns[times->count] = took;

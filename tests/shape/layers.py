@@ -39,7 +39,6 @@ MAY = {
     "fuzz": (PUBLIC | {"fuzz", "node", "uv", "cli", "agent", "tests/agent"}, None),
     "bench": (PUBLIC | {"common"}, None),
     "bench/dns": (PUBLIC | {"agent"}, None),
-    "bench/engine": ({"model"} | PUBLIC, None),
     "tests/base": ({"base"} | PUBLIC, None),
     "tests/engine": ({"engine", "base"} | PUBLIC, None),
     "tests/codec": ({"codec", "base"} | PUBLIC, None),
