@@ -23,7 +23,7 @@
 #   make amalgamation one .c and one .h, in build/amalgamation
 #   make install      to PREFIX, below DESTDIR if that is set; `make uninstall` with the same two removes it
 #   make packages     the packages for Debian, in build/packages
-#   make release      all files of a release, in build/selkie-VERSION; URL=... is the folder where they will be published
+#   make release      all files of a release, in build/selkie-VERSION
 #   make clean
 
 PREFIX ?= /usr/local
@@ -32,7 +32,6 @@ SOAK_SECONDS ?= 600
 BENCH_SIZES ?= 100 1000 10000
 BENCH_ARGS ?=
 TUNING ?=
-URL ?=
 PAPERS_ARGS ?=
 JOBS ?= $(shell nproc 2>/dev/null || echo 2)
 
@@ -140,7 +139,7 @@ packages:
 
 release:
 	@scripts/setup test packages static
-	@JOBS=$(JOBS) scripts/release $(URL)
+	@JOBS=$(JOBS) scripts/release
 
 clean:
 	rm -rf build
