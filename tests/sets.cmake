@@ -17,7 +17,7 @@ selkie_test_set(nightly 3600 .*/packages/.*) # builds them twice
 
 # Large clusters, partitions of minutes, and clusters that restart, on networks of the test's own.
 selkie_test_set(nightly 7200 .*/convergence/nightly_.*)
-selkie_test_set(nightly 1800 .*/network/nightly_.*)
+selkie_test_set(nightly 1800 .*/network/slow_.*)
 
 # Before a merge, a test runs in one build: with the sanitizers, which see most, or optimised if it is slow. It runs in
 # the other one at night.
