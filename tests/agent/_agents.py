@@ -126,10 +126,11 @@ class Agents:
 
 def until(condition, *agents):
     """Wait until it is true, and return what it returned."""
-    deadline = time.monotonic() + DEADLINE
+    deadline, pause = time.monotonic() + DEADLINE, 0.02
     while not (result := condition()):
         if time.monotonic() > deadline:
             names = ", ".join(agent.log.stem for agent in agents)
             raise AssertionError(f"not within {DEADLINE} s: see the logs above{names and ' of ' + names}")
-        time.sleep(0.02)
+        time.sleep(pause)
+        pause = min(1.3 * pause, 0.2)  # most conditions start a program, which other tests have to wait for
     return result
