@@ -12,6 +12,7 @@ import time
 import unittest
 
 import _selkie
+from _command import call
 
 ROOT = _selkie.SOURCE / "build/debian"
 PACKAGES = (
@@ -22,10 +23,6 @@ SERVICES = ("dnsmasq", "haproxy", "nginx", "systemd-resolved", "unbound")  # a t
 LOCK = pathlib.Path(tempfile.gettempdir(), "selkie-debian.lock")  # two at a time would share their control groups
 DEADLINE = 60
 KEY = "/var/lib/selkie/cluster.key"
-
-
-def call(*command, env=None):
-    return subprocess.run([str(word) for word in command], capture_output=True, text=True, check=True, env=env)
 
 
 def codename():
@@ -56,30 +53,29 @@ def install():
     """Selkie and the libraries that it needs, with a key, as docs/getting-started.md says."""
     into = {**os.environ, "DESTDIR": str(ROOT)}
     call("cmake", "--install", _selkie.BUILD, "--component", "program", "--prefix", "/usr", env=into)
-    for library in re.findall(r"=> (/\S+)", call("ldd", _selkie.SELKIE).stdout):
+    for library in re.findall(r"=> (/\S+)", call("ldd", _selkie.SELKIE)):
         if not list(ROOT.glob(f"usr/lib/**/{pathlib.Path(library).name}")):
             shutil.copy(library, ROOT / "usr/lib")
     call("ldconfig", "-r", ROOT)
     call("systemd-sysusers", f"--root={ROOT}")
     key = ROOT / "new.key"
-    key.write_text(call(_selkie.SELKIE, "keygen").stdout)
+    key.write_text(call(_selkie.SELKIE, "keygen"))
     call("chroot", ROOT, "install", "-D", "-o", "selkie", "-g", "selkie", "-m", "600", "/new.key", KEY)
     key.unlink()
     call("systemctl", f"--root={ROOT}", "enable", "selkie")
 
 
 def prepare():
-    """Skip the tests where no such Debian can be made or booted."""
+    """Skip the tests where no container can run. With root and the tools, a Debian that cannot be made is an error."""
     os.environ["PATH"] += ":/usr/sbin:/sbin"
     missing = [program for program in ("mmdebstrap", "systemd-nspawn") if not shutil.which(program)]
     if missing or os.geteuid() != 0:
         raise unittest.SkipTest(f"there is no {missing[0]}" if missing else "only root can boot a Debian")
-    if not is_current():
-        try:
+    with open(LOCK, "a") as lock:  # no container may run while its files change
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not is_current():
             make()
-        except subprocess.CalledProcessError as error:
-            raise unittest.SkipTest(f"mmdebstrap: {error.stderr.strip().splitlines()[-1]}") from error
-    install()
+        install()
     with Debian("") as debian:
         if not debian.is_up():
             raise unittest.SkipTest(f"systemd-nspawn boots nothing here: {debian.console()}")
