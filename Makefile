@@ -6,8 +6,8 @@
 #   make demo         watch five agents on this machine find, lose and find each other again
 #   make check-FOLDER the tests of tests/FOLDER alone, with sanitizers: check-engine, check-agent, ...
 #   make check        the tests that find most, with sanitizers: a few minutes
-#   make test         everything that has to pass before a merge: gcc and clang, with and without sanitizers
-#   make nightly      the rest, and the search for new faults: hours
+#   make test         the tests that have to pass before a merge: less than 10 minutes on 2 cores
+#   make slow         upgrades, packages, containers, clang, mutants and more (PHASES="cross fuzz": only these phases)
 #   make mutants      plant each bug of tests/mutants in a copy; a test must fail (generated bugs: scripts/mutants --help)
 #   make soak         let the swarm look at new seeds for SOAK_SECONDS
 #   make fuzz         run each fuzzer for FUZZ_SECONDS
@@ -31,11 +31,13 @@ FUZZ_SECONDS ?= 60
 SOAK_SECONDS ?= 600
 BENCH_SIZES ?= 100 1000 10000
 BENCH_ARGS ?=
+TEST_ARGS ?=
+PHASES ?=
 TUNING ?=
 PAPERS_ARGS ?=
 JOBS ?= $(shell nproc 2>/dev/null || echo 2)
 
-.PHONY: all lab demo check test nightly mutants soak fuzz cross bench bench-build bench-sim bench-agents bench-detection bench-count papers tuning lint tidy format amalgamation install uninstall packages release clean
+.PHONY: all lab demo check test slow mutants soak fuzz cross bench bench-build bench-sim bench-agents bench-detection bench-count papers tuning lint tidy format amalgamation install uninstall packages release clean
 
 all:
 	@scripts/build default --target product -j $(JOBS)
@@ -50,16 +52,16 @@ demo:
 
 check test:
 	@scripts/setup test
-	@JOBS=$(JOBS) scripts/test $@
+	@JOBS=$(JOBS) scripts/test $(TEST_ARGS) $@ $(PHASES)
 
 check-%:
 	@scripts/setup --check test
 	@scripts/build asan --target tests_$* -j $(JOBS)
 	@ctest --test-dir build/asan -R '^asan/$*/' -j $(JOBS) --output-on-failure --no-tests=error
 
-nightly:
-	@scripts/setup lint bench papers cross packages
-	@JOBS=$(JOBS) scripts/test nightly
+slow:
+	@scripts/setup slow
+	@JOBS=$(JOBS) scripts/test slow $(PHASES)
 
 mutants:
 	@scripts/setup --check test
@@ -138,7 +140,7 @@ packages:
 	@JOBS=$(JOBS) scripts/packages
 
 release:
-	@scripts/setup test packages static
+	@scripts/setup slow
 	@JOBS=$(JOBS) scripts/release
 
 clean:

@@ -1,36 +1,68 @@
 # How a test is registered, for all folders that have some, and to which sets it belongs.
 
-# selkie_test_set(<set> <seconds> <pattern>...): tests whose <build>/<folder>/<name> matches one of the patterns belong
-# to the set, and fail after so many seconds. The first that matches decides; tests/sets.cmake has them all.
+# scripts/test runs each of these, except `manual`.
+set(selkie_sets check test network containers upgrades packages install clang fuzz swarm large manual)
+
+# The programs that the tests of a set run, so that `make check` and `make test` build nothing else.
+add_custom_target(set_check)
+add_custom_target(set_test)
+foreach(target product selkie_sim_program)
+    if(TARGET ${target} AND NOT SELKIE_TEST_PREFIX STREQUAL "tsan/")
+        add_dependencies(set_check ${target})
+    endif()
+endforeach()
+add_dependencies(set_test set_check)
+
+# selkie_test_set(<set> <seconds> <pattern>...): tests whose <preset>/<directory>/<name> matches one of the patterns
+# belong to the set, and fail after so many seconds. The first match decides; tests/sets.cmake has all patterns.
 function(selkie_test_set set seconds)
+    if(NOT set IN_LIST selkie_sets)
+        message(FATAL_ERROR "selkie: unknown set of tests ${set}; expected one of ${selkie_sets}")
+    endif()
     foreach(pattern IN LISTS ARGN)
         set_property(GLOBAL APPEND PROPERTY selkie_test_sets "${set} ${seconds} ${pattern}")
     endforeach()
 endfunction()
 
-# The labels and the timeout of a test.
-function(selkie_find_test_set name labels timeout)
+# selkie_waiting_tests(<pattern>...): these tests get the label `waits`.
+function(selkie_waiting_tests)
+    set_property(GLOBAL APPEND PROPERTY selkie_waiting_tests ${ARGN})
+endfunction()
+
+function(selkie_find_test_set name result_set result_timeout)
     get_property(rows GLOBAL PROPERTY selkie_test_sets)
     foreach(row IN LISTS rows)
         string(REGEX MATCH "^([a-z]+) ([0-9]+) (.+)$" row "${row}")
-        set(set ${CMAKE_MATCH_1})
-        set(seconds ${CMAKE_MATCH_2})
+        set(${result_set} ${CMAKE_MATCH_1} PARENT_SCOPE)
+        set(${result_timeout} ${CMAKE_MATCH_2} PARENT_SCOPE)
         if(name MATCHES "^${CMAKE_MATCH_3}$")
-            if(set STREQUAL "check")
-                list(APPEND set test)
-            endif()
-            set(${labels} "${set}" PARENT_SCOPE)
-            set(${timeout} ${seconds} PARENT_SCOPE)
             return()
         endif()
     endforeach()
     message(FATAL_ERROR "selkie: tests/sets.cmake has no set for the test ${name}")
 endfunction()
 
+function(selkie_test_labels name set result)
+    set(labels ${set})
+    if(set STREQUAL "check")
+        list(APPEND labels test)
+    endif()
+    get_property(patterns GLOBAL PROPERTY selkie_waiting_tests)
+    list(JOIN patterns "|" waiting)
+    if(name MATCHES "^(${waiting})$")
+        list(APPEND labels waits)
+    endif()
+    set(${result} "${labels}" PARENT_SCOPE)
+endfunction()
+
 # selkie_register(<name> <command>...)
 function(selkie_register name)
     set(name ${SELKIE_TEST_PREFIX}${name})
-    selkie_find_test_set(${name} labels timeout)
+    selkie_find_test_set(${name} set timeout)
+    selkie_test_labels(${name} ${set} labels)
+    if(TARGET set_${set} AND TARGET ${ARGV1})
+        add_dependencies(set_${set} ${ARGV1})
+    endif()
     add_test(NAME ${name} COMMAND ${ARGN} WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
     set(environment
         "ASAN_OPTIONS=detect_leaks=1:detect_stack_use_after_return=1:strict_string_checks=1"
@@ -40,7 +72,7 @@ function(selkie_register name)
         "SELKIE_CC=${CMAKE_C_COMPILER}"
         "PYTHONDONTWRITEBYTECODE=1")
     set_tests_properties(${name} PROPERTIES
-        LABELS "${labels}" TIMEOUT ${timeout} ENVIRONMENT "${environment}"
+        LABELS "${labels}" TIMEOUT ${timeout} COST ${timeout} ENVIRONMENT "${environment}"
         SKIP_RETURN_CODE 77
         SKIP_REGULAR_EXPRESSION "PASSED  . 0 test.s.\\.\n[^F]*SKIPPED TEST.S.\n*$" # all of a program of cmocka
         ENVIRONMENT_MODIFICATION "PATH=path_list_append:${PROJECT_SOURCE_DIR}/build/tools") # of scripts/unpack

@@ -1,53 +1,60 @@
-# Which set each test belongs to, and after how many seconds it has failed. docs/dev/testing.md says what the sets are
-# for.
+# The set and the timeout of each test. docs/dev/testing.md describes the sets.
 #
-# A test of the set `check` also runs in `test`. Names are <build>/<folder>/<test>, where <build> is a preset, and the
-# first pattern that matches decides. A timeout ends tests that hang. It is many times what the test takes on 2 cores,
-# because others run beside it.
+# A test is named <preset>/<directory>/<test>, and the first pattern that matches decides. The sets are `check` (which
+# `make test` runs too), `test`, the phases of `make slow`, and `manual`. A timeout only ends a test that hangs, so it is
+# many times what the test takes. Tests with longer timeouts start first.
 
-# Quick tests among slow ones.
-selkie_test_set(test 900 .*/install/make .*/install/optional_parts)
+# Tests that mostly wait for timers and sockets. Many of them run at a time, beside the compilers and the other tests.
+selkie_waiting_tests(".*/(agent|api|examples|mosquitto|network|python|serf|thread|uv)/.*")
 
-# Take minutes, or hold what a single change rarely breaks.
-selkie_test_set(nightly 1800
-    .*/upgrade/with_.* .*/determinism/.* .*/lab/papers .*/fuzz/coverage .*/shape/lint .*/lab/test_tuning
-    .*/discovery/test_kubernetes .*/static/.*)
-selkie_test_set(nightly 600 .*/bench/instructions .*/install/.*)
-selkie_test_set(nightly 3600 .*/packages/.*) # builds them twice
+# ---- tools, and checks before a release ----
 
-# Large clusters, partitions of minutes, and clusters that restart, on networks of the test's own.
-selkie_test_set(nightly 7200 .*/convergence/nightly_.*)
-selkie_test_set(nightly 1800 .*/network/slow_.*)
+selkie_test_set(manual 3600
+    .*/lab/papers .*/lab/test_tuning .*/shape/lint
+    .*/determinism/.* # scripts/cross runs it, with more machines
+    ".*/(packages|static)/test_same_bytes") # build everything a second time
 
-# Before a merge, a test runs in one build: with the sanitizers, which see most, or optimised if it is slow. It runs in
-# the other one at night.
-set(slow
+# ---- make slow ----
+
+selkie_test_set(network 1800 release/network/slow_.*)
+selkie_test_set(containers 1800 "release/(discovery|systemd)/.*")
+selkie_test_set(upgrades 1800 release/upgrade/with_.*)
+selkie_test_set(packages 3600 "release/(packages|static)/.*")
+selkie_test_set(test 600 release/install/make)
+selkie_test_set(install 1800 release/install/.*)
+selkie_test_set(fuzz 1800 release/fuzz/coverage clang/fuzz/smoke_.*)
+selkie_test_set(swarm 1800 release/.*swarm/more_seeds)
+selkie_test_set(large 1800
+    release/convergence/large_.* release/examples/test_simulated_cache release/leader_model/slow_.* release/bench/.*)
+selkie_test_set(manual 1800 .*/examples/test_simulated_cache)
+
+# ---- make check and make test ----
+
+# A test runs in one build: with sanitizers, which find most, or optimised if it computes for long.
+set(optimised
     cluster/test_codecs cluster/test_scale cluster/test_waiting convergence/.*
-    examples/test_guide examples/test_poll40 examples/test_simulated_cache examples/test_simulator examples/test_tuning
-    examples/test_udp_agent
-    lab/pages lab/test_help lab/test_program node/messages/test_owner_changes sim_node/test_nodes)
-foreach(test IN LISTS slow)
-    selkie_test_set(nightly 900 asan/${test})
+    examples/test_guide examples/test_poll40 examples/test_simulator examples/test_tuning examples/test_udp_agent
+    lab/pages lab/test_help lab/test_program node/.*test_event_delivery node/.*test_owner_changes sim_node/test_nodes)
+foreach(test IN LISTS optimised)
     selkie_test_set(test 900 release/${test})
+    selkie_test_set(manual 900 "(asan|clang)/${test}")
 endforeach()
-selkie_test_set(test 900 asan/agent/test_troubles asan/faults/test_allocation asan/node/test_memory)
+selkie_test_set(test 900 asan/agent/test_troubles asan/faults/test_allocation asan/node/.*test_memory
+    asan/node_swarm/first_seeds)
 selkie_test_set(check 600 asan/.*)
-selkie_test_set(nightly 300
+selkie_test_set(manual 300
     "release/(agent|base|cli|cluster|codec|engine|examples|faults|fuzz|lab|node|parts|sim.*|thread|upgrade|uv)/.*")
 
-# The first run makes a Debian, which takes minutes.
-selkie_test_set(test 1800 "release/(discovery|systemd)/.*")
-
-# What only this build has, and random runs, which get further here: more seeds of the swarm, more steps of the model.
+# The tests that only this build has, and the randomised tests, which get further here.
 selkie_test_set(test 900 release/.*)
 
-# Only programs with threads can have what ThreadSanitizer looks for.
+# Only programs with threads can have data races.
 selkie_test_set(test 900 tsan/thread/.*)
-selkie_test_set(never 300 tsan/.*)
+selkie_test_set(manual 300 tsan/.*)
 
-# Of the tests of clang, only the fuzzers find what the others do not.
-selkie_test_set(test 600 clang/fuzz/smoke_.*)
-selkie_test_set(nightly 300 clang/.*)
+# A second compiler, in `make slow`. The tests that drive whole programs in real time would add little there.
+selkie_test_set(manual 600 "clang/(agent|examples)/.*")
+selkie_test_set(clang 600 clang/.*)
 
-# Builds that no set runs: presets for debugging, copies with a mutant.
+# Builds that no set runs: presets for debugging, and copies with a mutant.
 selkie_test_set(test 300 .*)

@@ -1,4 +1,5 @@
-# A merge needs .ci/run on Debian, and the tests on Ubuntu. Both install the packages that they need.
+# A merge needs .ci/run on Debian, and the tests on Ubuntu; `make slow` runs every night. All install the packages that
+# they need. GitHub sets CI, so a skipped test fails unless tests/allowed_skips.txt lists it.
 name: ci
 on:
   push:
@@ -16,8 +17,10 @@ jobs:
     name: ${{ matrix.run }} on ${{ matrix.image }}
     if: github.event_name != 'schedule'
     runs-on: ubuntu-latest
-    container: ${{ matrix.image }}
-    timeout-minutes: 60
+    container:
+      image: ${{ matrix.image }}
+      options: --privileged --init # the tests create network namespaces, and their orphans have to be reaped
+    timeout-minutes: 30
     strategy:
       fail-fast: false
       matrix:
@@ -25,20 +28,24 @@ jobs:
           - image: "debian:12"
             run: .ci/run
           - image: "ubuntu:24.04" # its linters are newer, and find other things
-            run: make test
+            run: CI= make test # it does not package every program that the tests use, so skips are allowed
     steps:
       - run: apt-get update -q && apt-get install -y -q --no-install-recommends ca-certificates git make
       - uses: actions/checkout@v4
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE" # the checkout belongs to another user
       - run: ${{ matrix.run }}
 
-  nightly:
+  slow:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
     runs-on: ubuntu-latest
-    container: debian:12
-    timeout-minutes: 350
+    container:
+      image: debian:12
+      options: --privileged --init # the tests also boot containers
+    timeout-minutes: 90
     steps:
       - run: apt-get update -q && apt-get install -y -q --no-install-recommends ca-certificates git make
       - uses: actions/checkout@v4
         with:
-          fetch-depth: 0 # some tests build earlier versions
-      - run: make nightly
+          fetch-depth: 0 # the upgrade tests build earlier versions
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: make slow

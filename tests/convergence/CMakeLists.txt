@@ -11,6 +11,6 @@ foreach(name IN LISTS names)
 endforeach()
 if(SELKIE_CHECK_TREE) # optimised
     foreach(name newcomer restart burst partition crash-apart broadcasts crashes crash)
-        selkie_register(convergence/nightly_${name} convergence --nightly --jobs 2 ${name})
+        selkie_register(convergence/large_${name} convergence --large --jobs 2 ${name})
     endforeach()
 endif()

@@ -1,4 +1,4 @@
-/* The table of cases. Small ones run in `make test`, the others in `make nightly`. */
+/* The table of cases. The small ones run in `make test`; tests/sets.cmake says where the large ones run. */
 #include "cases.h"
 
 #define SECONDS(most)                                                                                                  \

@@ -12,19 +12,18 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-static const char usage[] =
-    "usage: convergence [OPTION]... [CASE]...\n"
-    "Simulate clusters and print a table. Exit status 1: a figure is above its limit.\n"
-    "  --nightly       the cases of `make nightly` instead of those of `make test`; --all: both\n"
-    "  --seeds A..B    instead of the seeds of the case\n"
-    "  --members N, --loss PERCENT, --part PERCENT, --seconds N, --departed N, --wan, --lan\n"
-    "                  instead of the values of the case; its limits stay\n"
-    "  --no-checks     without the simulator's checks: faster\n"
-    "  --jobs N        processes at the same time (1)\n"
-    "  --list          print the cases\n";
+static const char usage[] = "usage: convergence [OPTION]... [CASE]...\n"
+                            "Simulate clusters and print a table. Exit status 1: a figure is above its limit.\n"
+                            "  --large         the large cases instead of the small ones; --all: both\n"
+                            "  --seeds A..B    instead of the seeds of the case\n"
+                            "  --members N, --loss PERCENT, --part PERCENT, --seconds N, --departed N, --wan, --lan\n"
+                            "                  instead of the values of the case; its limits stay\n"
+                            "  --no-checks     without the simulator's checks: faster\n"
+                            "  --jobs N        processes at the same time (1)\n"
+                            "  --list          print the cases\n";
 
 struct arguments {
-    bool nightly, all, list, wan, lan;
+    bool large, all, list, wan, lan;
     bool set;             /* an option replaces a value of the cases */
     uint64_t first, last; /* seeds; 0: those of the case */
     struct setting instead;
@@ -190,7 +189,7 @@ static bool is_chosen(const struct row *row, const struct arguments *arguments) 
     if (arguments->set) {
         return named && (row == cases || strcmp(row[-1].name, row->name) != 0);
     }
-    return named && (arguments->all || row->nightly == arguments->nightly);
+    return named && (arguments->all || row->large == arguments->large);
 }
 
 static uint32_t number(const char *text) {
@@ -212,7 +211,7 @@ static void read_seeds(const char *text, struct arguments *arguments) {
     }
 }
 
-enum { ALL = 256, DEPARTED, HELP, JOBS, LAN, LIST, LOSS, MEMBERS, NIGHTLY, NO_CHECKS, PART, SECONDS, SEEDS, WAN };
+enum { ALL = 256, DEPARTED, HELP, JOBS, LAN, LARGE, LIST, LOSS, MEMBERS, NO_CHECKS, PART, SECONDS, SEEDS, WAN };
 
 static void take(int option, struct arguments *arguments) {
     switch (option) {
@@ -222,8 +221,8 @@ static void take(int option, struct arguments *arguments) {
     case HELP:
         fputs(usage, stdout);
         exit(0);
-    case NIGHTLY:
-        arguments->nightly = true;
+    case LARGE:
+        arguments->large = true;
         break;
     case LIST:
         arguments->list = true;
@@ -273,7 +272,7 @@ static struct arguments read_arguments(int argc, char **argv) {
                                             {"list", no_argument, NULL, LIST},
                                             {"loss", required_argument, NULL, LOSS},
                                             {"members", required_argument, NULL, MEMBERS},
-                                            {"nightly", no_argument, NULL, NIGHTLY},
+                                            {"large", no_argument, NULL, LARGE},
                                             {"no-checks", no_argument, NULL, NO_CHECKS},
                                             {"part", required_argument, NULL, PART},
                                             {"seconds", required_argument, NULL, SECONDS},

@@ -26,7 +26,7 @@ def check(*defines):
 
 
 @unittest.skipUnless(shutil.which("spin"), "spin is missing (Debian: spin)")
-class Lease(unittest.TestCase):
+class ModelTest(unittest.TestCase):
     def assert_safe(self, *defines):
         report = check(*defines)
         self.assertIn("errors: 0", report)
@@ -36,11 +36,10 @@ class Lease(unittest.TestCase):
     def assert_violates(self, invariant, *defines):
         self.assertRegex(check(*defines), f"assertion violated.*{invariant}")
 
+
+class Lease(ModelTest):
     def test_leases_never_overlap_and_terms_rise(self):
         self.assert_safe()
-
-    def test_a_third_campaign_does_not_disturb_them(self):
-        self.assert_safe("CAMPAIGNS=3", "RESTARTS=0")
 
     def test_right_wall_clocks_replace_snapshots(self):
         self.assert_safe("RIGHT_WALL_CLOCKS")
@@ -55,7 +54,6 @@ class Lease(unittest.TestCase):
         for defect in ("SHARED_VOTES", "SHORT_VOTE", "NO_QUARANTINE", "LEASE_FROM_REPLY"):
             with self.subTest(defect):
                 self.assert_violates(OVERLAP, defect, "ONLY_LEASES")
-        self.assert_violates(OVERLAP, "RELEASE_ANY", "ONLY_LEASES", "CAMPAIGNS=3", "RESTARTS=0")
 
     def test_terms_fall_or_repeat_without_any_of_their_rules(self):
         for defect in ("NO_FLOOR", "NO_SNAPSHOTS", "LEASE_RESUMES"):

@@ -140,8 +140,8 @@ class Network:
     def agree(self, what, *parts, within=_agents.DEADLINE):
         """Wait until the members of each part, or all, know exactly each other, and print how many seconds it took.
 
-        `within` states how fast members have to be. Only nightly tests give it, because other tests run beside them
-        before a merge.
+        `within` states how fast members have to be. Only the tests of `make slow` give it, so that a busy machine
+        cannot block a merge.
         """
         start = time.monotonic()
         parts = parts or [self.members]

@@ -11,5 +11,8 @@ if(NOT CMAKE_BUILD_TYPE STREQUAL "Release")
     set(seeds 150) # a sanitizer, or no optimisation
 endif()
 selkie_register(node_swarm/first_seeds node_swarm --seeds 1 ${seeds} --require-coverage)
+if(SELKIE_CHECK_TREE) # optimised
+    selkie_register(node_swarm/more_seeds node_swarm --quiet --seeds 1001 3000)
+endif()
 selkie_register(node_swarm/regression_seeds node_swarm --file ${CMAKE_CURRENT_SOURCE_DIR}/seeds.txt)
 selkie_register(node_swarm/same_seed_same_trace node_swarm --seeds 1 10 --twice --only determinism)

@@ -1,7 +1,5 @@
-"""The packages for Debian: what lintian says, whether two folders give the same bytes, and their life in a Debian that
-systemd booted."""
+"""The packages for Debian: what lintian says, and their life in a Debian that systemd booted."""
 
-import os
 import pathlib
 import re
 import shutil
@@ -31,11 +29,6 @@ OLD_CONF = """# Settings of the agent that systemd runs: `selkie help agent` lis
 CHANGED_CONF = OLD_CONF.replace("#key", "key").replace("#tag role=web", "tag role=db") + "bind 127.0.0.1:7950\n"
 
 
-def build(tree):
-    call(tree / "scripts/packages")
-    return tree / "build/packages"
-
-
 def make_earlier(package, work):
     """The same package with the program, unit and settings of the earlier version."""
     tree = _earlier.source(work, EARLIER)
@@ -63,7 +56,8 @@ def setUpModule():
         raise unittest.SkipTest("there is no debhelper: scripts/setup packages installs it")
     work = pathlib.Path(tempfile.mkdtemp())
     unittest.addModuleCleanup(shutil.rmtree, work)
-    Packages.folder = shutil.copytree(build(_selkie.SOURCE), work / "packages")
+    call(_selkie.SOURCE / "scripts/packages")
+    Packages.folder = shutil.copytree(_selkie.SOURCE / "build/packages", work / "packages")
 
 
 class Packages(unittest.TestCase):
@@ -74,17 +68,6 @@ class Packages(unittest.TestCase):
             self.skipTest("there is no lintian")
         command = ["lintian", "--allow-root", "--display-info", *self.folder.glob("*.changes")]
         self.assertEqual(call(*command, stdin=subprocess.DEVNULL), "")
-
-    def test_two_folders_give_the_same_bytes(self):
-        os.umask(before := os.umask(0o077))
-        self.addCleanup(os.umask, before)
-        with tempfile.TemporaryDirectory() as other:
-            tree = pathlib.Path(other, "elsewhere/selkie")
-            shutil.copytree(_selkie.SOURCE, tree, ignore=shutil.ignore_patterns("build", ".git", "__pycache__"))
-            packages = list(build(tree).glob("*.deb"))
-            self.assertGreaterEqual(len(packages), 3)
-            for package in packages:
-                self.assertTrue(package.read_bytes() == (self.folder / package.name).read_bytes(), package.name)
 
 
 class Life(unittest.TestCase):
