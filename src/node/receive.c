@@ -21,7 +21,7 @@
 static void receive_for_engine(selkie_node *node, const struct selkie_inet *from, const struct opened *opened) {
     struct notice notice;
     if (notice_read(&notice, opened->payload, opened->size)) {
-        if (node->leave.begun) {
+        if (node_is_leaving(node)) {
             leave_receive(node, &notice);
         } else if (memcmp(&notice.about, node_self(node), sizeof notice.about) == 0) {
             sent_new_session(node, SESSION_MIN);

@@ -11,7 +11,7 @@ static void on_notify(void *ctx, const struct selkie_notification *notification)
     if (node->engine == NULL) {
         return;
     }
-    if (notification->kind == SELKIE_NOTIFY_DEFUNCT && !node->leave.begun && !node->moving) {
+    if (notification->kind == SELKIE_NOTIFY_DEFUNCT && node->life_cycle == NODE_RUNNING) {
         problem_report(node, PROBLEM_DEFUNCT, NULL, NULL);
     }
     if (notification->kind == SELKIE_NOTIFY_DEFUNCT) {

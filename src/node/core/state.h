@@ -51,7 +51,16 @@ enum deadline {
     DEADLINE_COUNT
 };
 
+/*     NODE_MOVING <--> NODE_RUNNING --> NODE_LEAVING --> NODE_LEFT */
+enum life_cycle {
+    NODE_RUNNING, /* whether or not it has joined a cluster */
+    NODE_MOVING,  /* inside selkie_node_move: the old identity leaves, and the new one is not there yet */
+    NODE_LEAVING, /* since selkie_node_leave: new work is refused */
+    NODE_LEFT     /* other members have confirmed the leave, or it has timed out */
+};
+
 struct selkie_node {
+    enum life_cycle life_cycle;
     struct selkie_allocator allocator;
     struct selkie_host host;
     selkie *engine;
@@ -86,11 +95,15 @@ struct selkie_node {
     uint64_t ping_secret;
     struct leave leave;
     struct leader leader;
-    bool moving;              /* to another address, and so leaving the old one */
     struct snapshot snapshot; /* of the run before */
     size_t absent_place;      /* so far its members have been looked at: join/absent.h */
     bool absent_asked;        /* for all that are absent */
 };
+
+/* Returns true from selkie_node_leave on, also after the node has left. */
+static inline bool node_is_leaving(const selkie_node *node) {
+    return node->life_cycle == NODE_LEAVING || node->life_cycle == NODE_LEFT;
+}
 
 void node_random(const selkie_node *node, void *bytes, size_t size);
 

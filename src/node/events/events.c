@@ -143,13 +143,13 @@ static bool waits_for_clock(const selkie_node *node, const struct event_draft *d
 
 /* Returns true if an event may be published now. Otherwise starts what it has to wait for. */
 static bool clear_to_publish(selkie_node *node, const struct event_draft *draft) {
-    if (events_are_arriving(&node->events) && !node->leave.begun) {
+    if (events_are_arriving(&node->events) && !node_is_leaving(node)) {
         return false;
     }
     if (!make_log_space(node, 1, event_log_footprint(draft->size))) {
         return false;
     }
-    if (is_alone(node) || node->leave.begun) { /* for a member that leaves, it is now or never */
+    if (is_alone(node) || node_is_leaving(node)) { /* for a member that leaves, it is now or never */
         return true;
     }
     if (waits_for_clock(node, draft)) {
@@ -208,7 +208,7 @@ int events_send(selkie_node *node, enum event_kind kind, const void *text, size_
                                       .text = text,
                                       .text_size = size,
                                       .size = event_head_size(node_self(node)) + size};
-    if (node->leave.begun) {
+    if (node_is_leaving(node)) {
         return SELKIE_NODE_E_LEAVING;
     }
     if (draft.size > selkie_broadcast_limit(node->engine)) {

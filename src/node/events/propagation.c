@@ -114,7 +114,8 @@ static void send_marker(selkie_node *node) {
 }
 
 void propagation_run(selkie_node *node) {
-    bool is_member = selkie_active_count(node->engine) > 0 && !node->leave.begun && !events_are_arriving(&node->events);
+    bool is_member =
+        selkie_active_count(node->engine) > 0 && !node_is_leaving(node) && !events_are_arriving(&node->events);
     if (is_member && events_start_clock(node)) { /* a marker has the time of the latest event, and 0 is not valid */
         send_marker(node);
         node_set_deadline(node, DEADLINE_MARKER, node->propagation.every_us);

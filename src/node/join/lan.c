@@ -104,7 +104,7 @@ static bool is_near(const selkie_node *node, const struct selkie_inet *from) {
 
 void lan_receive(selkie_node *node, const struct selkie_inet *from, const struct opened *question) {
     uint64_t random;
-    if (!node->seeds.lan.is_on || node->leave.begun || selkie_inet_is_placeholder(node_self(node)) ||
+    if (!node->seeds.lan.is_on || node_is_leaving(node) || selkie_inet_is_placeholder(node_self(node)) ||
         is_for_others(node, from, question)) {
         return;
     }

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/panic.h"
 #include "node/core/state.h"
 #include "node/messages/inbox.h"
 #include "node/messages/messages.h"
@@ -29,7 +30,8 @@ static bool is_heard(const selkie_node *node) {
 }
 
 static void finish(selkie_node *node, bool heard) {
-    node->leave.done = true;
+    SELKIE_ASSERT(node_is_leaving(node));
+    node->life_cycle = NODE_LEFT;
     node->leave.heard = heard;
     node->deadlines[DEADLINE_LEAVE] = node->deadlines[DEADLINE_LEFT] = NEVER;
 }
@@ -71,7 +73,7 @@ void leave_give_up(selkie_node *node) {
 
 static void add_witness(selkie_node *node, const struct selkie_inet *witness) {
     struct leave *leave = &node->leave;
-    if (leave->done || leave->witness_count == LEAVE_WITNESSES) {
+    if (node->life_cycle == NODE_LEFT || leave->witness_count == LEAVE_WITNESSES) {
         return;
     }
     for (uint32_t i = 0; i < leave->witness_count; i++) {
@@ -100,10 +102,11 @@ void leave_receive(selkie_node *node, const struct notice *notice) {
 }
 
 bool leave_deliver(selkie_node *node) {
-    if (node->leave.delays_farewell && !node->leave.done && !messages_wait_for_owners(node) && say_farewell(node)) {
+    if (node->leave.delays_farewell && node->life_cycle == NODE_LEAVING && !messages_wait_for_owners(node) &&
+        say_farewell(node)) {
         return true; /* the host may have to be told of what follows from it */
     }
-    if (!node->leave.done || node->leave.told) {
+    if (node->life_cycle != NODE_LEFT || node->leave.told) {
         return false;
     }
     node->leave.told = true;
@@ -114,11 +117,11 @@ bool leave_deliver(selkie_node *node) {
 }
 
 int leave_start(selkie_node *node, uint64_t timeout_us) {
-    if (node->leave.begun) {
+    if (node_is_leaving(node)) {
         return SELKIE_NODE_E_LEAVING;
     }
     inbox_ack_all(node, true);
-    node->leave.begun = true;
+    node->life_cycle = NODE_LEAVING;
     node_set_deadline(node, DEADLINE_LEFT, timeout_us);
     node->leave.delays_farewell = true;
     if (messages_hand_over(node)) {
@@ -152,7 +155,7 @@ static void tell_all(selkie_node *node, const struct selkie_inet *who) {
 
 int leave_force(selkie_node *node, const struct selkie_inet *address) {
     struct selkie_member member;
-    if (node->leave.begun) {
+    if (node_is_leaving(node)) {
         return SELKIE_NODE_E_LEAVING;
     }
     if (selkie_inet_same_address(address, node_self(node)) || !selkie_find(node->engine, address, &member)) {

@@ -8,10 +8,8 @@
 enum { LEAVE_WITNESSES = 3 };
 
 struct leave {
-    bool begun;
     bool delays_farewell; /* for want of memory, or for the handover: only a member learns when a next owner fails */
-    bool done;            /* host.left is to be called */
-    bool told;            /* it was */
+    bool told;            /* host.left has been called */
     bool heard;
     bool others_leave;    /* some of them told us so */
     uint64_t answered_at; /* when gossip came last */

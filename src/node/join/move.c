@@ -42,11 +42,13 @@ static bool took_effect(selkie_node *node, int engine_error) {
 /* Without the farewell, others would report that the old identity failed. */
 static int take(selkie_node *node, const struct selkie_inet *identity) {
     inbox_ack_all(node, true);
-    node->moving = true;
+    node->life_cycle = NODE_MOVING;
     bool has_moved = took_effect(node, reserve(node)) && took_effect(node, replace(node, identity)) &&
                      took_effect(node, selkie_leave(node->engine)) &&
                      took_effect(node, selkie_change_identity(node->engine, identity));
-    node->moving = false;
+    if (node->life_cycle == NODE_MOVING) { /* unless a callback has started to leave */
+        node->life_cycle = NODE_RUNNING;
+    }
     if (!has_moved) {
         return SELKIE_NODE_E_NO_MEMORY;
     }
@@ -63,7 +65,7 @@ int move_to(selkie_node *node, struct selkie_inet identity) {
     struct selkie_inet former = *node_self(node);
     uint64_t least = selkie_inet_generation(&former) + 1;
     bool is_encrypted = node->keys.count > 0 && node->clear == SELKIE_CLEAR_REFUSE;
-    if (node->leave.begun) {
+    if (node_is_leaving(node)) {
         return SELKIE_NODE_E_LEAVING;
     }
     if (selkie_inet_member_complaint(&identity) != NULL || selkie_inet_generation(&identity) > CODEC_GENERATION_MAX) {

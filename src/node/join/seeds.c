@@ -262,7 +262,7 @@ void seeds_meet(selkie_node *node, const struct selkie_inet *address) {
     while (number < seeds->count && !seeds->list[number].is_lan) {
         number++;
     }
-    if (number == seeds->count || node->leave.begun) {
+    if (number == seeds->count || node_is_leaving(node)) {
         return;
     }
     for (uint32_t i = seeds->target_count; i-- > 0;) {
@@ -396,7 +396,7 @@ void seeds_hurry(selkie_node *node) {
     for (uint32_t i = 0; i < seeds->count; i++) {
         seeds->list[i].visit_at = seeds->list[i].visit_pause_us = 0;
     }
-    if (!node->leave.begun && node->deadlines[DEADLINE_JOIN] > node->now + PAUSE_FIRST) {
+    if (!node_is_leaving(node) && node->deadlines[DEADLINE_JOIN] > node->now + PAUSE_FIRST) {
         wait_for_next(node);
     }
 }
@@ -445,7 +445,7 @@ static void announce(selkie_node *node) {
 
 bool seeds_receive(selkie_node *node, uint64_t token, const struct selkie_inet *member) {
     struct target *target = find_target(&node->seeds, token);
-    if (target == NULL || node->leave.begun) {
+    if (target == NULL || node_is_leaving(node)) {
         return target != NULL;
     }
     if (target->seed != SEED_SNAPSHOT) {
@@ -526,7 +526,7 @@ void seeds_found(selkie_node *node, uint32_t lookup, const struct selkie_inet *a
         return;
     }
     uint32_t number = finish_lookup(seeds, lookup);
-    if (number < seeds->count && !node->leave.begun) {
+    if (number < seeds->count && !node_is_leaving(node)) {
         seeds->list[number].not_found = 0;
         seeds->list[number].complaint[0] = '\0';
         drop_targets(seeds, number, addresses, count);
@@ -599,7 +599,7 @@ int seeds_join(selkie_node *node, const char *given) {
     const char *text = given != NULL ? given : "";
     uint32_t count;
     size_t size;
-    int error = node->leave.begun ? SELKIE_NODE_E_LEAVING : measure(node, text, &count, &size);
+    int error = node_is_leaving(node) ? SELKIE_NODE_E_LEAVING : measure(node, text, &count, &size);
     if (error != 0) {
         return error;
     }

@@ -229,7 +229,7 @@ bool leader_deliver(selkie_node *node) {
 
 int leader_set(selkie_node *node, bool can_lead, uint32_t quorum) {
     struct leader *leader = &node->leader;
-    if (node->leave.begun) {
+    if (node_is_leaving(node)) {
         return SELKIE_NODE_E_LEAVING;
     }
     if (can_lead != leader->can_lead) {
@@ -253,7 +253,7 @@ int leader_raise_term(selkie_node *node, uint64_t term) {
     if (term > SELKIE_NODE_RAISED_TERM_MAX) {
         return SELKIE_NODE_E_INVALID;
     }
-    if (node->leave.begun) {
+    if (node_is_leaving(node)) {
         return SELKIE_NODE_E_LEAVING;
     }
     if (find_leader(node, node->now).term <= term) {

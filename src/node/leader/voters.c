@@ -9,7 +9,7 @@
 #define CONFIRM_AFTER_US SELKIE_S(15)
 
 bool voters_is_member(const selkie_node *node) {
-    return !node->leave.begun && selkie_connection(node->engine) != SELKIE_UNDEAD &&
+    return !node_is_leaving(node) && selkie_connection(node->engine) != SELKIE_UNDEAD &&
            !selkie_inet_is_placeholder(node_self(node));
 }
 
@@ -54,7 +54,7 @@ static bool is_known_voter(const selkie_node *node, const struct selkie_member *
 uint32_t selkie_node_leader_voters(const selkie_node *node) {
     struct selkie_cursor cursor = {0};
     struct selkie_member member;
-    uint32_t count = node->leader.can_lead && !node->leave.begun;
+    uint32_t count = node->leader.can_lead && !node_is_leaving(node);
     while (selkie_next(node->engine, &cursor, &member)) {
         count += is_known_voter(node, &member);
     }

@@ -52,7 +52,7 @@ bool duplicate_names_may_be_former(const selkie_node *node, const struct selkie_
 static bool is_replaced_by_us(const selkie_node *node, const struct selkie_member *failed,
                               const struct contact *contact, const char *name) {
     return selkie_inet_generation(node_self(node)) > start_of(failed) && !were_together(contact, node->began) &&
-           !node->leave.begun && strcmp(own_name(node), name) == 0;
+           !node_is_leaving(node) && strcmp(own_name(node), name) == 0;
 }
 
 bool duplicate_names_find_live(const selkie_node *node, const struct selkie_member *failed,

@@ -22,9 +22,9 @@ static struct selkie_node_member describe_self(const selkie_node *node) {
     bool down = selkie_connection(node->engine) == SELKIE_UNDEAD;
     struct selkie_node_member self = {.struct_size = sizeof self,
                                       .address = *node_self(node),
-                                      .status = node->leave.begun ? SELKIE_MEMBER_LEFT
-                                                : down            ? SELKIE_MEMBER_FAILED
-                                                                  : SELKIE_MEMBER_ALIVE,
+                                      .status = node_is_leaving(node) ? SELKIE_MEMBER_LEFT
+                                                : down                ? SELKIE_MEMBER_FAILED
+                                                                      : SELKIE_MEMBER_ALIVE,
                                       .is_self = true,
                                       .since_us = node->since_us};
     label(&self, node->tags.data, node->tags.size);

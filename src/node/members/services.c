@@ -73,7 +73,7 @@ static struct selkie_node_member self_of(const selkie_node *node) {
 static int change(selkie_node *node, const struct service *service, bool keeps) {
     unsigned char list[SELKIE_DATA_MAX];
     struct selkie_writer writer = {list, sizeof list, false};
-    if (node->leave.begun) {
+    if (node_is_leaving(node)) {
         return SELKIE_NODE_E_LEAVING;
     }
     service_list_change(self_of(node).services, service, keeps, &writer);

@@ -213,7 +213,7 @@ int tags_set(selkie_node *node, const char *key, const char *value) {
     if (key[0] == '\0' || strchr(key, '=') != NULL || !tags_is_text(key) || (value != NULL && !tags_is_text(value))) {
         return SELKIE_NODE_E_INVALID;
     }
-    if (node->leave.begun) {
+    if (node_is_leaving(node)) {
         return SELKIE_NODE_E_LEAVING;
     }
     const char *services = tags_read(node->tags.data, node->tags.size).services;

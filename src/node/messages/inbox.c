@@ -525,7 +525,7 @@ static void take_handled(selkie_node *node, struct inbox *inbox) {
         inbox->handled++;
         intake_remove(node, received);
     }
-    if (inbox->channel != 0 && node->leave.begun) { /* the program may end soon */
+    if (inbox->channel != 0 && node_is_leaving(node)) { /* the program may end soon */
         report(node, inbox);
     } else if (inbox->channel != 0) {
         report_later(node, inbox, REPORT_AFTER);

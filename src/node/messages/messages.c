@@ -92,7 +92,7 @@ static int take(const selkie_node *node, const struct selkie_node_message *given
         receivers->key_size > SELKIE_NODE_MESSAGE_MAX) {
         return SELKIE_NODE_E_MESSAGE_TOO_LARGE;
     }
-    if (node->leave.begun) {
+    if (node_is_leaving(node)) {
         return SELKIE_NODE_E_LEAVING;
     }
     *message = make_message(node, &copy, receivers);
@@ -262,7 +262,7 @@ void messages_moved(selkie_node *node) {
 
 /* Other hosts handle their messages before the present call returns. */
 bool messages_hand_over(selkie_node *node) {
-    SELKIE_ASSERT(node->leave.begun); /* so this node owns no keys */
+    SELKIE_ASSERT(node_is_leaving(node)); /* so this node owns no keys */
     return node->host.confirms_messages && intake_return_own(node);
 }
 

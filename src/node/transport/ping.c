@@ -7,7 +7,7 @@
 
 /* The token is the time of the question, made unpredictable. So nothing has to be kept for each ping. */
 int ping_send(selkie_node *node, const struct selkie_inet *address) {
-    if (node->leave.begun) {
+    if (node_is_leaving(node)) {
         return SELKIE_NODE_E_LEAVING;
     }
     if (selkie_inet_member_complaint(address) != NULL) {

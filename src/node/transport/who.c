@@ -37,7 +37,7 @@ void who_answer(selkie_node *node, const struct selkie_inet *from, const void *p
     unsigned char head[TOKEN_AT], me[PACKET_MAX];
     struct selkie_writer writer = {me, sizeof me, false};
     uint64_t token;
-    if (!selkie_get(&reader, head, sizeof head) || !selkie_get_u64(&reader, &token) || node->leave.begun ||
+    if (!selkie_get(&reader, head, sizeof head) || !selkie_get_u64(&reader, &token) || node_is_leaving(node) ||
         selkie_inet_is_placeholder(node_self(node))) {
         return;
     }
