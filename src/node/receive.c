@@ -18,17 +18,18 @@
 
 /* Who is held for down although it lives may be a machine that was set back to an earlier state: it repeats counters,
  * and all its packets are taken for replays. Another session helps. */
-static void receive_for_engine(selkie_node *node, const struct selkie_inet *from, const struct opened *opened) {
+static void receive_for_engine(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,
+                               size_t size) {
     struct notice notice;
-    if (notice_read(&notice, opened->payload, opened->size)) {
+    if (notice_read(&notice, payload, size)) {
         if (node_is_leaving(node)) {
             leave_receive(node, &notice);
         } else if (memcmp(&notice.about, node_self(node), sizeof notice.about) == 0) {
             sent_new_session(node, SESSION_MIN);
         }
     }
-    contacts_received(node, opened->payload, opened->size);
-    int error = selkie_handle_data(node->engine, opened->payload, opened->size);
+    contacts_received(node, payload, size);
+    int error = selkie_handle_data(node->engine, payload, size);
     if (selkie_error_class(error) == SELKIE_CLASS_PEER) {
         problem_report(node, PROBLEM_BAD_PACKET, from, selkie_strerror(error));
     }
@@ -36,12 +37,26 @@ static void receive_for_engine(selkie_node *node, const struct selkie_inet *from
 }
 
 /* The token tells which question it answers. */
-static void receive_me(selkie_node *node, const struct opened *opened) {
+static void receive_me(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload, size_t size) {
     struct who_answer answer;
-    if (who_read(&answer, opened->payload, opened->size) && !absent_receive(node, &answer) &&
+    (void)from;
+    if (who_read(&answer, payload, size) && !absent_receive(node, &answer) &&
         !seeds_receive(node, answer.token, &answer.member) &&
         !reach_receive_answer(node, answer.token, &answer.member)) {
         ping_receive(node, answer.token, &answer.member);
+    }
+}
+
+/* The engine also gets the kinds that this version does not know, and counts them as invalid. */
+static payload_handler *handler_of(uint8_t kind) {
+    switch (kind) {
+#define SELKIE_X(name, number, handler, bound, padded, resend)                                                         \
+    case PAYLOAD_##name:                                                                                               \
+        return handler;
+        PAYLOADS(SELKIE_X)
+#undef SELKIE_X
+    default:
+        return receive_for_engine;
     }
 }
 
@@ -68,17 +83,7 @@ void receive_datagram(selkie_node *node, const struct selkie_inet *from, const v
         return;
     }
     reach_note_datagram(node, from);
-    if (opened.payload[0] == PAYLOAD_WHO) {
-        who_answer(node, from, opened.payload, opened.size);
-    } else if (opened.payload[0] == PAYLOAD_ME) {
-        receive_me(node, &opened);
-    } else if (!event_repair_receive(node, from, opened.payload, opened.size) &&
-               !queries_receive_payload(node, from, opened.payload, opened.size) &&
-               !messages_receive(node, opened.payload, opened.size) &&
-               !propagation_receive(node, opened.payload, opened.size) &&
-               !leader_receive(node, from, opened.payload, opened.size)) {
-        receive_for_engine(node, from, &opened);
-    }
+    handler_of(opened.payload[0])(node, from, opened.payload, opened.size);
 }
 
 void receive_refusal(selkie_node *node, const struct selkie_inet *address) {

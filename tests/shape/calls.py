@@ -26,7 +26,7 @@ class Folder:
         for path in _tree.c_files(name):
             file = path.relative_to(_tree.SOURCE / name).with_suffix("").as_posix()
             text = _tree.without_comments(path.read_text())
-            texts[file] += re.sub(r"^\w[\w ]*[ *]\w+\([^{};]*\);$|offsetof\(.*", "", text, flags=re.MULTILINE)
+            texts[file] += re.sub(r"^\w[\w ]*[ *]\w+\([^{};]*\);$|offsetof\(.*|^ +X\(.*", "", text, flags=re.MULTILINE)
             for kind, function in FUNCTION.findall(text):
                 is_hidden = path.suffix == ".c" and kind.startswith("static")
                 (hidden[file] if is_hidden else homes[function]).add(function if is_hidden else file)

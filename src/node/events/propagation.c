@@ -124,17 +124,14 @@ void propagation_run(selkie_node *node) {
     }
 }
 
-bool propagation_receive(selkie_node *node, const unsigned char *payload, size_t size) {
+void propagation_receive(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload, size_t size) {
     struct propagation *propagation = &node->propagation;
     struct selkie_reader reader = {payload + 1, size - 1, false};
     uint64_t id;
-    if (payload[0] != PAYLOAD_CONFIRMATION) {
-        return false;
-    }
+    (void)from;
     if (selkie_get_u64(&reader, &id) && propagation->latest.is_ours && id == propagation->latest.id) {
         add_delay(&propagation->delays, node->now - propagation->latest.seen_at);
     }
-    return true;
 }
 
 /* ---- Markers of others ---- */

@@ -35,7 +35,7 @@ void propagation_run(selkie_node *node);
 /* Gossip brought a marker. Returns true if it is new, and has to be passed on. */
 bool propagation_receive_marker(selkie_node *node, const struct event_head *head);
 
-/* Handles a confirmation. Returns false if the payload is of another kind. */
-bool propagation_receive(selkie_node *node, const unsigned char *payload, size_t size);
+/* Handles a confirmation. */
+void propagation_receive(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload, size_t size);
 
 #endif

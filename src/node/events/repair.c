@@ -322,27 +322,30 @@ void event_repair_run(selkie_node *node) {
     compare_periodically(node);
 }
 
-bool event_repair_receive(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,
-                          size_t size) {
+void event_repair_receive_known(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,
+                                size_t size) {
     struct selkie_reader reader = {payload + 1, size - 1, false};
-    bool has_joined =
-        node->events.knows_clock || node->events.joined_at != 0; /* others may know us before we know them */
-    switch (payload[0]) {
-    case PAYLOAD_KNOWN:
-        if (has_joined) {
-            hear_known(node, from, &reader);
-        }
-        return true;
-    case PAYLOAD_WANT:
-        hear_want(node, from, &reader);
-        return true;
-    case PAYLOAD_EVENTS:
-        hear_events(node, &reader);
-        return true;
-    case PAYLOAD_ASK:
-        hear_ask(node, from, &reader);
-        return true;
-    default:
-        return false;
+    bool has_joined = node->events.knows_clock || node->events.joined_at != 0;
+    if (has_joined) { /* others may know us before we know them */
+        hear_known(node, from, &reader);
     }
+}
+
+void event_repair_receive_want(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,
+                               size_t size) {
+    struct selkie_reader reader = {payload + 1, size - 1, false};
+    hear_want(node, from, &reader);
+}
+
+void event_repair_receive_events(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,
+                                 size_t size) {
+    struct selkie_reader reader = {payload + 1, size - 1, false};
+    (void)from;
+    hear_events(node, &reader);
+}
+
+void event_repair_receive_ask(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,
+                              size_t size) {
+    struct selkie_reader reader = {payload + 1, size - 1, false};
+    hear_ask(node, from, &reader);
 }

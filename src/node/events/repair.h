@@ -15,7 +15,14 @@
 /* The deadline. */
 void event_repair_run(selkie_node *node);
 
-/* Handles a payload of one of the kinds for this. Returns false if it is none of them. */
-bool event_repair_receive(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload, size_t size);
+/* Handlers of payloads: see transport/payloads.h. */
+void event_repair_receive_known(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,
+                                size_t size);
+void event_repair_receive_want(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,
+                               size_t size);
+void event_repair_receive_events(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,
+                                 size_t size);
+void event_repair_receive_ask(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,
+                              size_t size);
 
 #endif

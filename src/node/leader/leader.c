@@ -113,32 +113,37 @@ static void receive_legacy_request(selkie_node *node, const struct selkie_inet *
                                   node->leader.terms.highest);
 }
 
-bool leader_receive(selkie_node *node, const struct selkie_inet *from, const void *payload, size_t size) {
+void leader_receive_request(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,
+                            size_t size) {
     struct leader_request request;
+    if (voters_is_member(node) && leader_wire_read_request(node, &request, payload, size)) {
+        receive_request(node, from, &request);
+    }
+}
+
+void leader_receive_reply(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,
+                          size_t size) {
     struct leader_reply reply;
-    switch (*(const unsigned char *)payload) {
-    case PAYLOAD_VOTE_REQUEST:
-        if (voters_is_member(node) && leader_wire_read_request(node, &request, payload, size)) {
-            receive_request(node, from, &request);
-        }
-        return true;
-    case PAYLOAD_VOTE_REPLY:
-        if (leader_wire_read_reply(&reply, payload, size)) {
-            election_receive_reply(node, reply, false);
-        }
-        return true;
-    case PAYLOAD_LEGACY_LEADER_REQUEST:
-        if (voters_is_member(node) && leader_wire_read_legacy_request(&request.token, payload, size)) {
-            receive_legacy_request(node, from, request.token);
-        }
-        return true;
-    case PAYLOAD_LEGACY_LEADER_REPLY:
-        if (leader_wire_read_legacy_reply(&reply, payload, size)) {
-            election_receive_reply(node, reply, true);
-        }
-        return true;
-    default:
-        return false;
+    (void)from;
+    if (leader_wire_read_reply(&reply, payload, size)) {
+        election_receive_reply(node, reply, false);
+    }
+}
+
+void leader_receive_legacy_request(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,
+                                   size_t size) {
+    uint64_t token;
+    if (voters_is_member(node) && leader_wire_read_legacy_request(&token, payload, size)) {
+        receive_legacy_request(node, from, token);
+    }
+}
+
+void leader_receive_legacy_reply(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,
+                                 size_t size) {
+    struct leader_reply reply;
+    (void)from;
+    if (leader_wire_read_legacy_reply(&reply, payload, size)) {
+        election_receive_reply(node, reply, true);
     }
 }
 

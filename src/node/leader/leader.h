@@ -48,8 +48,14 @@ void leader_paused(selkie_node *node, uint64_t duration_us);
 /* This node has got another address. */
 void leader_moved(selkie_node *node);
 
-/* Handles a payload. Returns false if it is not about the leader. */
-bool leader_receive(selkie_node *node, const struct selkie_inet *from, const void *payload, size_t size);
+/* Handlers of payloads: see transport/payloads.h. */
+void leader_receive_request(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,
+                            size_t size);
+void leader_receive_reply(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload, size_t size);
+void leader_receive_legacy_request(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,
+                                   size_t size);
+void leader_receive_legacy_reply(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,
+                                 size_t size);
 
 /* At the end of a call: tells the host if the leader has changed, and then the other members. Returns false if the host
  * was not called. */

@@ -199,13 +199,16 @@ int messages_send_to_all(selkie_node *node, const struct selkie_node_message *gi
 
 /* ---- Hearing ---- */
 
-bool messages_receive(selkie_node *node, const unsigned char *payload, size_t size) {
-    if (payload[0] == PAYLOAD_SEGMENT) {
-        inbox_receive(node, payload, size);
-    } else if (payload[0] == PAYLOAD_SEGMENT_ACK) {
-        outbox_receive_ack(node, payload, size);
-    }
-    return payload[0] == PAYLOAD_SEGMENT || payload[0] == PAYLOAD_SEGMENT_ACK;
+void messages_receive_segment(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,
+                              size_t size) {
+    (void)from;
+    inbox_receive(node, payload, size);
+}
+
+void messages_receive_ack(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,
+                          size_t size) {
+    (void)from;
+    outbox_receive_ack(node, payload, size);
 }
 
 static void close_outboxes(selkie_node *node, const struct peer *peer, const struct selkie_notification *notification) {

@@ -13,8 +13,10 @@ int messages_send_to_owner(selkie_node *node, const void *key, size_t key_size, 
                            const struct selkie_node_message *given);
 int messages_send_to_all(selkie_node *node, const struct selkie_node_message *given);
 
-/* Handles a payload if it is about messages. Returns false if it is not. */
-bool messages_receive(selkie_node *node, const unsigned char *payload, size_t size);
+/* Handlers of payloads: see transport/payloads.h. */
+void messages_receive_segment(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,
+                              size_t size);
+void messages_receive_ack(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload, size_t size);
 
 /* The engine's notification. */
 void messages_notify(selkie_node *node, const struct selkie_notification *notification);

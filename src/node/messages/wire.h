@@ -9,6 +9,8 @@
 
 #include "selkie/node.h"
 
+#include "node/transport/payloads.h"
+
 enum channel_kind { CHANNEL_MESSAGES, CHANNEL_ANSWERS, CHANNEL_KINDS };
 
 enum {
@@ -41,7 +43,7 @@ struct part_report {
     unsigned char others[PARTS_MAX / 8]; /* bit i: part up_to + 1 + i came, too */
 };
 
-enum { PART_V6 = 1, PART_AT_START = 2, PART_OF_ANSWERS = 4, PART_HAS_EPOCH = 8 };
+enum { PART_V6 = 1, PART_AT_START = PAYLOAD_AT_START, PART_OF_ANSWERS = 4, PART_HAS_EPOCH = 8 };
 
 /* The number of a channel is its epoch, and then the sender's slot of the receiver. */
 static inline uint32_t wire_epoch(uint64_t channel) {
@@ -56,11 +58,6 @@ static inline bool wire_epoch_is_used(uint32_t epoch, uint32_t latest) {
 
 void wire_put_segment(struct selkie_writer *writer, const struct part_head *head);
 bool wire_get_segment(struct selkie_reader *reader, struct part_head *head);
-
-/* Returns true if a payload with a part says that. */
-static inline bool wire_is_at_start(const unsigned char *payload) {
-    return (payload[1] & PART_AT_START) != 0;
-}
 
 void wire_put_ack(struct selkie_writer *writer, const struct part_report *report);
 bool wire_get_ack(struct selkie_reader *reader, struct part_report *report);

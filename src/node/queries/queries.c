@@ -374,18 +374,20 @@ static void hear_answer_payload(selkie_node *node, const struct selkie_inet *fro
     hear_answer(node, id, &member, reader->next, reader->left, flags);
 }
 
-bool queries_receive_payload(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,
+void queries_receive_answer(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,
+                            size_t size) {
+    struct selkie_reader reader = {payload + 1, size - 1, false};
+    hear_answer_payload(node, from, &reader);
+}
+
+void queries_receive_receipt(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,
                              size_t size) {
     struct selkie_reader reader = {payload + 1, size - 1, false};
-    if (payload[0] == PAYLOAD_ANSWER) {
-        hear_answer_payload(node, from, &reader);
-    } else if (payload[0] == PAYLOAD_RECEIPT) {
-        uint64_t id;
-        if (selkie_get_u64(&reader, &id)) {
-            answers_receive_receipt(node, id);
-        }
+    uint64_t id;
+    (void)from;
+    if (selkie_get_u64(&reader, &id)) {
+        answers_receive_receipt(node, id);
     }
-    return payload[0] == PAYLOAD_ANSWER || payload[0] == PAYLOAD_RECEIPT;
 }
 
 void queries_free(selkie_node *node) {

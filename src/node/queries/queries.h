@@ -30,8 +30,10 @@ int queries_answer(selkie_node *node, uint64_t query, const void *bytes, size_t 
 /* Tells the host of a query, perhaps of ours. */
 void queries_receive(selkie_node *node, const struct event_head *head, uint64_t ends_at);
 
-/* Handles a payload of one of the kinds for this. Returns false if it is none of them. */
-bool queries_receive_payload(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,
+/* Handlers of payloads: see transport/payloads.h. */
+void queries_receive_answer(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,
+                            size_t size);
+void queries_receive_receipt(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,
                              size_t size);
 
 /* The deadline: send answers again, and end queries. */

@@ -5,28 +5,15 @@
 #include "base/panic.h"
 #include "node/core/state.h"
 #include "node/members/tags.h"
-#include "node/messages/wire.h"
 
 /* ---- Sending ---- */
 
-/* Packets of the engine name their receiver anyway, and who gets the others may not be a member yet. */
-static bool names_receiver(const selkie_node *node, const struct selkie_inet *to, uint8_t kind) {
+/* Returns false until we have the receiver's member data: it may not be a member yet, or have another address than the
+ * one that we send to. A payload that has to be bound then draws a challenge, and travels in the answer. */
+static bool binds_receiver(const selkie_node *node, const struct selkie_inet *to, const unsigned char *payload) {
     size_t size;
     const void *data = selkie_member_data(node->engine, to, &size);
-    return kind > PAYLOAD_HANDSHAKE && tags_know_receivers(data, size);
-}
-
-/* These payloads may have zeros at their end. Want then asks for events with the hash 0, which its sender may know. */
-static bool may_be_filled(uint8_t kind) {
-    return kind == PAYLOAD_WHO || kind == PAYLOAD_ME || kind == PAYLOAD_WANT || kind == PAYLOAD_EVENTS ||
-           kind == PAYLOAD_ASK || kind == PAYLOAD_RECEIPT || kind == PAYLOAD_CONFIRMATION;
-}
-
-/* For a receiver that does not know our session yet. Parts of messages are sent again anyway, but the first ones are worth
- * the time that this saves. */
-static bool may_be_missed(const unsigned char *payload) {
-    return payload[0] != PAYLOAD_HANDSHAKE && payload[0] != PAYLOAD_SEGMENT_ACK &&
-           (payload[0] != PAYLOAD_SEGMENT || wire_is_at_start(payload));
+    return payload_is_bound(payload) && tags_know_receivers(data, size);
 }
 
 /* Short payloads are filled up, so that a challenge is no larger than what it is sent for. */
@@ -34,14 +21,14 @@ static size_t seal(selkie_node *node, unsigned char *datagram, const struct selk
                    const unsigned char *payload, size_t size) {
     struct nonce nonce = sent_next_nonce(node);
     unsigned char filled[HANDSHAKE_SIZE] = {0};
-    if (may_be_missed(payload)) {
+    if (payload_is_kept(payload)) {
         sent_keep(&node->sent, nonce.counter, to, payload, size);
     }
-    if (size < sizeof filled && may_be_filled(payload[0])) {
+    if (size < sizeof filled && payload_is_padded(payload)) {
         payload = memcpy(filled, payload, size);
         size = sizeof filled;
     }
-    keys_seal(&node->keys, datagram, &nonce, names_receiver(node, to, payload[0]) ? to : NULL, payload, size);
+    keys_seal(&node->keys, datagram, &nonce, binds_receiver(node, to, payload) ? to : NULL, payload, size);
     return size + SEALED_OVERHEAD;
 }
 

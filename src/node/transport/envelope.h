@@ -3,32 +3,13 @@
 #define SELKIE_NODE_TRANSPORT_ENVELOPE_H
 
 #include "node/keys/keys.h"
+#include "node/transport/payloads.h"
 
 enum {
     DATAGRAM_MAX = 1400,
     PAYLOAD_MAX = DATAGRAM_MAX - SEALED_OVERHEAD,
     HANDSHAKE_SIZE = 26,                            /* without a payload */
     ENVELOPE_MAX = SEALED_OVERHEAD + HANDSHAKE_SIZE /* what has to be free for a payload of the engine */
-};
-
-/* The first byte of a payload. The engine's messages have their own numbers, which are below SELKIE_MESSAGES_MAX. */
-enum payload_kind {
-    PAYLOAD_WHO = SELKIE_MESSAGES_MAX, /* who is at this address? */
-    PAYLOAD_ME,                        /* the answer */
-    PAYLOAD_HANDSHAKE,                 /* see handshake.h */
-    PAYLOAD_KNOWN,                     /* see events/repair.h: events that the sender knows */
-    PAYLOAD_WANT,                      /* those of them that we want */
-    PAYLOAD_EVENTS,                    /* events */
-    PAYLOAD_ASK,                       /* which events are old? */
-    PAYLOAD_ANSWER,                    /* see queries/queries.h: to a query */
-    PAYLOAD_RECEIPT,                   /* the answer came */
-    PAYLOAD_SEGMENT,                   /* see messages/wire.h: a part of messages */
-    PAYLOAD_SEGMENT_ACK,               /* which parts came */
-    PAYLOAD_LEGACY_LEADER_REQUEST,     /* see leader/wire.h: which leader do you know? */
-    PAYLOAD_LEGACY_LEADER_REPLY,
-    PAYLOAD_CONFIRMATION, /* see events/propagation.h: a marker came */
-    PAYLOAD_VOTE_REQUEST, /* see leader/wire.h */
-    PAYLOAD_VOTE_REPLY
 };
 
 /* Sends a payload of 1 to PAYLOAD_MAX bytes. */

@@ -208,8 +208,7 @@ static bool may_count(const struct session *session, const struct selkie_inet *f
     if (is_of_engine(opened)) {
         return selkie_inet_port(&session->address) != 0;
     }
-    bool is_named = opened->names_receiver || !session->names_receivers || opened->payload[0] == PAYLOAD_WHO ||
-                    opened->payload[0] == PAYLOAD_ME;
+    bool is_named = opened->names_receiver || !session->names_receivers || !payload_is_bound(opened->payload);
     return is_named && is_at(session, from);
 }
 

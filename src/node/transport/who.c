@@ -32,7 +32,7 @@ static void put_left(const selkie_node *node, struct selkie_writer *writer, stru
     codec_put_marked_identity(writer, &absent);
 }
 
-void who_answer(selkie_node *node, const struct selkie_inet *from, const void *payload, size_t size) {
+void who_receive_request(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload, size_t size) {
     struct selkie_reader reader = {payload, size, false};
     unsigned char head[TOKEN_AT], me[PACKET_MAX];
     struct selkie_writer writer = {me, sizeof me, false};

@@ -11,7 +11,7 @@
 void who_ask(selkie_node *node, const struct selkie_inet *to, uint64_t token, const struct selkie_inet *absent);
 
 /* Answers a question. */
-void who_answer(selkie_node *node, const struct selkie_inet *from, const void *payload, size_t size);
+void who_receive_request(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload, size_t size);
 
 struct who_answer {
     uint64_t token;

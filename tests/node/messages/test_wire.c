@@ -43,7 +43,7 @@ static void parts_have_their_format(void **state) {
     wire_put_segment(&writer, &head);
     assert_int_equal(sizeof bytes - writer.left, sizeof part_sample);
     assert_memory_equal(bytes, part_sample, sizeof part_sample);
-    assert_true(wire_is_at_start(part_sample));
+    assert_true(payload_is_kept(part_sample));
     assert_true(wire_get_segment(&reader, &read));
     assert_memory_equal(&read.sender, &sender, sizeof sender);
     assert_true(read.channel == head.channel && read.number == 1 && read.before == head.before && read.is_at_start);
