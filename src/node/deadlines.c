@@ -42,30 +42,65 @@ void deadlines_notice_pause(selkie_node *node) {
     }
 }
 
+typedef void deadline_handler(selkie_node *node);
+
+/* For work that the end of every call does anyway: see call.c. */
+static void wake_only(selkie_node *node) {
+    (void)node;
+}
+
 static void revive(selkie_node *node) {
     node_check(node, selkie_restart_timers(node->engine));
 }
 
-/* The call in which an event or the snapshot is due ends by telling the host, so these deadlines need no function. */
-static void (*const work[DEADLINE_COUNT])(selkie_node *node) = {
-    [DEADLINE_JOIN] = seeds_ask,
-    [DEADLINE_LEAVE] = leave_repeat,
-    [DEADLINE_LEFT] = leave_give_up,
-    [DEADLINE_ANNOUNCE] = changes_announce,
-    [DEADLINE_ABSENT] = absent_list,
-    [DEADLINE_NAME] = changes_check_name,
-    [DEADLINE_FORGET] = duplicate_names_forget,
-    [DEADLINE_REVIVE] = revive,
-    [DEADLINE_SPREAD] = event_gossip_run,
-    [DEADLINE_COMPARE] = event_repair_run,
-    [DEADLINE_QUERY] = queries_retransmit,
-    [DEADLINE_MESSAGES] = messages_run,
-    [DEADLINE_LEADER] = election_run,
-    [DEADLINE_STALE] = known_depose_stale,
-    [DEADLINE_QUORUM] = voters_check_quorum,
-    [DEADLINE_REACH] = queries_reach,
-    [DEADLINE_MARKER] = propagation_run,
-};
+/* A deadline without a case does not compile, whatever the flags of the build. */
+#pragma GCC diagnostic error "-Wswitch"
+
+static deadline_handler *handler_of(enum deadline deadline) {
+    switch (deadline) {
+    case DEADLINE_JOIN:
+        return seeds_ask;
+    case DEADLINE_LEAVE:
+        return leave_repeat;
+    case DEADLINE_LEFT:
+        return leave_give_up;
+    case DEADLINE_ANNOUNCE:
+        return changes_announce;
+    case DEADLINE_ABSENT:
+        return absent_list;
+    case DEADLINE_NAME:
+        return changes_check_name;
+    case DEADLINE_FORGET:
+        return duplicate_names_forget;
+    case DEADLINE_REVIVE:
+        return revive;
+    case DEADLINE_SPREAD:
+        return event_gossip_run;
+    case DEADLINE_COMPARE:
+        return event_repair_run;
+    case DEADLINE_MARKER:
+        return propagation_run;
+    case DEADLINE_QUERY:
+        return queries_retransmit;
+    case DEADLINE_REACH:
+        return queries_reach;
+    case DEADLINE_ORDER:
+        return wake_only;
+    case DEADLINE_LEADER:
+        return election_run;
+    case DEADLINE_STALE:
+        return known_depose_stale;
+    case DEADLINE_QUORUM:
+        return voters_check_quorum;
+    case DEADLINE_MESSAGES:
+        return messages_run;
+    case DEADLINE_STORE:
+        return snapshot_mark_due;
+    case DEADLINE_COUNT:
+        break;
+    }
+    return NULL;
+}
 
 void deadlines_run(selkie_node *node) {
     struct selkie_timer timer;
@@ -73,9 +108,9 @@ void deadlines_run(selkie_node *node) {
         node_check(node, selkie_handle_timer(node->engine, &timer));
     }
     for (unsigned i = 0; i < DEADLINE_COUNT; i++) {
-        if (work[i] != NULL && node->deadlines[i] <= node->now) {
+        if (node->deadlines[i] <= node->now) {
             node->deadlines[i] = NEVER;
-            work[i](node);
+            handler_of((enum deadline)i)(node);
         }
     }
 }

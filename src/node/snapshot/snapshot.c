@@ -161,10 +161,15 @@ static void store(selkie_node *node) {
     node_release(node, bytes, size);
 }
 
+void snapshot_mark_due(selkie_node *node) {
+    node->snapshot.is_due = true;
+}
+
 bool snapshot_deliver(selkie_node *node) {
-    if (node->deadlines[DEADLINE_STORE] > node->now) {
+    if (!node->snapshot.is_due && node->deadlines[DEADLINE_STORE] > node->now) {
         return false;
     }
+    node->snapshot.is_due = false;
     node->deadlines[DEADLINE_STORE] = NEVER;
     store(node);
     return true;

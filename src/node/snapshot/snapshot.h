@@ -16,6 +16,7 @@ struct snapshot {
     uint64_t clock;              /* of events */
     struct selkie_inet *members; /* to ask when we are alone */
     uint32_t count, room;
+    bool is_due;               /* store it at the end of this call */
     uint64_t pause_until;      /* no list of members is stored before, unless our generation changed */
     unsigned char *remembered; /* the members of the run before: see remembered.h */
     size_t remembered_size;
@@ -42,6 +43,9 @@ bool snapshot_has_term(const selkie_node *node, uint64_t term);
 
 /* See selkie_node_stored. */
 void snapshot_stored(selkie_node *node);
+
+/* Handles DEADLINE_STORE. The host is called only at the end of a call, by snapshot_deliver. */
+void snapshot_mark_due(selkie_node *node);
 
 /* Gives it to the host if it is time. Returns false if it is not. */
 bool snapshot_deliver(selkie_node *node);
