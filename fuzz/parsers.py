@@ -72,7 +72,7 @@ PARTLY = {
     "src/node/messages/owners.c": "",
     "src/node/events/propagation.c": "",
     "src/node/queries/queries.c": "",
-    "src/node/queries/text.c": "query_text_has_tag query_text_asks",
+    "src/node/queries/text.c": "query_text_read query_text_asks",
     "src/node/snapshot/remembered.c": "",
     "src/node/transport/who.c": "",
     "src/uv/address.c": "complete",

@@ -63,26 +63,12 @@ static void fill_in(struct options *options) {
     }
 }
 
-static bool is_hexadecimal(unsigned char c) {
-    return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f') || (c >= 'A' && c <= 'F');
-}
-
-/* 32 random bytes all look like that once in 10^13 times. */
-bool options_is_file_text(const unsigned char *key) {
-    bool is_comment = key[0] == '#', is_text = true;
-    for (size_t i = 0; i < SELKIE_KEY_SIZE; i++) {
-        bool is_space = key[i] == ' ' || (key[i] >= '\t' && key[i] <= '\r');
-        is_text &= is_space || is_hexadecimal(key[i]) || (is_comment && key[i] > ' ' && key[i] <= '~');
-    }
-    return is_text;
-}
-
 static const char *complain_about_keys(const struct selkie_node_options *given) {
     if (given->key_count > SELKIE_KEYS_MAX || (given->key_count > 0 && given->keys == NULL)) {
         return "keys: expected up to 8";
     }
     for (size_t i = 0; i < given->key_count; i++) {
-        if (options_is_file_text(given->keys + i * SELKIE_KEY_SIZE)) {
+        if (keys_is_file_text(given->keys + i * SELKIE_KEY_SIZE)) {
             return "keys: this is the text of a key file: selkie_keys_read makes keys of it";
         }
     }
@@ -148,10 +134,6 @@ static const char *complain(struct options *options) {
     return selkie_config_complaint(&options->config);
 }
 
-bool options_may_be_clear(bool trusted_network, const struct selkie_inet *address) {
-    return trusted_network || selkie_inet_is_loopback(address);
-}
-
 int options_read(struct options *options, const struct selkie_node_options *given, const char **complaint) {
     memset(options, 0, sizeof *options);
     *complaint = take_structs(options, given);
@@ -164,7 +146,7 @@ int options_read(struct options *options, const struct selkie_node_options *give
         return SELKIE_NODE_E_INVALID;
     }
     bool encrypted = options->given.key_count > 0 && options->given.clear == SELKIE_CLEAR_REFUSE;
-    bool may_be_clear = options_may_be_clear(options->given.trusted_network, &options->given.address);
+    bool may_be_clear = keys_allow_plaintext(options->given.trusted_network, &options->given.address);
     return encrypted || may_be_clear ? 0 : SELKIE_NODE_E_INSECURE;
 }
 

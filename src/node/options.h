@@ -11,12 +11,6 @@ struct options {
     struct selkie_allocator allocator;
 };
 
-/* Returns true if what should be a key is the beginning of a key file, which many take for the key. */
-bool options_is_file_text(const unsigned char *key);
-
-/* Returns true if clear packets may count for a node with this address. */
-bool options_may_be_clear(bool trusted_network, const struct selkie_inet *address);
-
 /* Returns 0, INVALID or INSECURE. *complaint: static text that says why it is INVALID. */
 int options_read(struct options *options, const struct selkie_node_options *given, const char **complaint);
 

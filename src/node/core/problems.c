@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "node/core/fnv.h"
 #include "node/core/state.h"
 
 #define PAUSE_FIRST SELKIE_S(1) /* between two lines of one kind, too */
@@ -25,10 +26,10 @@ static const struct {
  * if it has not come for long. Reasons that share a place share their pauses, so that there are few lines in any
  * case. */
 static bool is_due(selkie_node *node, enum problem problem, const char *reason) {
-    uint32_t hash = 2166136261; /* FNV-1a */
+    uint32_t hash = FNV_INIT;
     for (const char *c = reason; *c != '\0'; c++) {
         bool is_any_digit = problem == PROBLEM_PAUSE && *c >= '0' && *c <= '9'; /* how long it was, roughly */
-        hash = (hash ^ (unsigned char)(is_any_digit ? '0' : *c)) * 16777619;
+        hash = fnv_add(hash, is_any_digit ? "0" : c, 1);
     }
     struct repeated *repeated = &node->problems.lines[problem].repeated[(hash >> 16) % PROBLEM_REASONS];
     if (node->now < repeated->quiet_until) {

@@ -3,6 +3,7 @@
 #include <sodium.h>
 
 #define REVIVE_AFTER SELKIE_S(1)
+#define STORE_DELAY SELKIE_S(1) /* after a change, since more may follow */
 
 void node_check(selkie_node *node, int engine_error) {
     if (engine_error == SELKIE_E_TIMER_LOST || engine_error == SELKIE_E_NO_MEMORY) {
@@ -19,4 +20,36 @@ void node_random(const selkie_node *node, void *bytes, size_t size) {
     } else {
         randombytes_buf(bytes, size);
     }
+}
+
+void snapshot_change(selkie_node *node, bool now) {
+    uint64_t *deadline = &node->deadlines[DEADLINE_STORE], soon = node->now + STORE_DELAY;
+    if (node->host.store == NULL || (!now && *deadline != NEVER)) {
+        return;
+    }
+    *deadline = now ? node->now : soon > node->snapshot.pause_until ? soon : node->snapshot.pause_until;
+}
+
+void *node_grow_array(const selkie_node *node, void *items, uint32_t *capacity, size_t item_size, uint32_t index,
+                      uint32_t initial_capacity) {
+    if (index < *capacity) {
+        return items;
+    }
+    uint64_t larger = *capacity == 0 ? initial_capacity : *capacity;
+    while (larger <= index) {
+        larger *= 2;
+    }
+    bool fits = larger <= UINT32_MAX && larger <= SIZE_MAX / item_size;
+    unsigned char *grown = fits ? node_allocate(node, (size_t)larger * item_size) : NULL;
+    if (grown == NULL) {
+        return NULL;
+    }
+    size_t old_size = *capacity * item_size;
+    if (old_size > 0) {
+        memcpy(grown, items, old_size);
+    }
+    memset(grown + old_size, 0, (size_t)larger * item_size - old_size);
+    node_release(node, items, old_size);
+    *capacity = (uint32_t)larger;
+    return grown;
 }

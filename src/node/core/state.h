@@ -124,6 +124,14 @@ static inline void node_release(const selkie_node *node, void *memory, size_t si
     }
 }
 
+/* Doubles an array until it has this index, and zeroes the new items. Returns the array, which may have moved. If there
+ * is no memory, returns NULL and leaves the array as it is. */
+void *node_grow_array(const selkie_node *node, void *items, uint32_t *capacity, size_t item_size, uint32_t index,
+                      uint32_t initial_capacity);
+
+/* Schedules a new snapshot, because something in it has changed. `now`: store it at the end of this call. */
+void snapshot_change(selkie_node *node, bool now);
+
 /* Returns a copy of the identity, because the engine's own may change in its next call. */
 static inline struct selkie_inet node_identity_of(const struct selkie_member *member) {
     struct selkie_inet identity;

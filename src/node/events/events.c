@@ -5,7 +5,6 @@
 #include "base/panic.h"
 #include "node/core/state.h"
 #include "node/members/tags.h"
-#include "node/queries/text.h"
 
 #define ORDER_WAIT SELKIE_S(1)             /* so long an event waits for those before it */
 #define PULL_TIME SELKIE_S(3)              /* so long a member pulls after a sign of a missing event */
@@ -28,11 +27,11 @@ static bool is_valid(const struct event_head *head, uint64_t *lifetime_us) {
     if (head->text_size == 0 || name[0] == '\0' || memchr(name, '\0', head->text_size) == NULL || !tags_is_name(name)) {
         return false;
     }
-    struct query_text query;
+    struct query_head query;
     if (head->kind == EVENT_KIND_PLAIN) {
         return true;
     }
-    if (!query_text_read(&query, head->text, head->text_size)) {
+    if (!event_head_read_query(head->text, head->text_size, &query)) {
         return false;
     }
     *lifetime_us = SELKIE_MS(query.lifetime_ms);

@@ -1,6 +1,7 @@
 #include "node/events/head.h"
 
 #include <sodium.h>
+#include <string.h>
 
 #include "node/core/codec.h"
 
@@ -43,4 +44,30 @@ bool event_head_read(const void *bytes, size_t size, struct event_head *head) {
     head->text = reader.next;
     head->text_size = reader.left;
     return true;
+}
+
+static bool get_list(struct selkie_reader *reader, const char **texts) {
+    *texts = (const char *)reader->next;
+    for (const char *text = *texts; !reader->failed;) {
+        const char *end = memchr(text, '\0', reader->left);
+        if (end == NULL) {
+            return false;
+        }
+        reader->left -= (size_t)(end + 1 - text);
+        reader->next = (const unsigned char *)end + 1;
+        if (end == text) {
+            return true;
+        }
+        text = end + 1;
+    }
+    return false;
+}
+
+bool event_head_read_query(const void *text, size_t size, struct query_head *head) {
+    size_t name_size = strlen(text) + 1;
+    struct selkie_reader reader = {(const unsigned char *)text + name_size, size - name_size, false};
+    bool good = selkie_get_u64(&reader, &head->id) && selkie_get_u32(&reader, &head->lifetime_ms) &&
+                get_list(&reader, &head->names) && get_list(&reader, &head->tags);
+    head->size = size - reader.left;
+    return good && head->lifetime_ms <= QUERY_LIFETIME_MAX / 1000;
 }

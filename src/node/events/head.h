@@ -37,4 +37,17 @@ uint64_t event_head_put(struct selkie_writer *writer, enum event_kind kind, uint
 /* Reads the head of a whole event. Returns false if it is malformed. */
 bool event_head_read(const void *bytes, size_t size, struct event_head *head);
 
+#define QUERY_LIFETIME_MAX SELKIE_S(3600)
+
+/* What stands between the name and the payload of a query. A list is strings, and ends with an empty one. */
+struct query_head {
+    uint64_t id;
+    uint32_t lifetime_ms;
+    const char *names, *tags; /* lists that select the members */
+    size_t size;              /* with the name */
+};
+
+/* Reads the text of a query, which begins with a name and a zero. Returns false if it is malformed. */
+bool event_head_read_query(const void *text, size_t size, struct query_head *head);
+
 #endif

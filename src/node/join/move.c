@@ -7,7 +7,6 @@
 #include "node/join/suspects.h"
 #include "node/messages/inbox.h"
 #include "node/messages/messages.h"
-#include "node/options.h"
 
 enum { UPDATES = 4 }; /* more than it takes to move */
 
@@ -74,7 +73,7 @@ int move_to(selkie_node *node, struct selkie_inet identity) {
     if (selkie_inet_same_address(&identity, &former)) {
         return 0;
     }
-    if (!is_encrypted && !options_may_be_clear(node->trusted_network, &identity)) {
+    if (!is_encrypted && !keys_allow_plaintext(node->trusted_network, &identity)) {
         return SELKIE_NODE_E_INSECURE;
     }
     if (selkie_inet_generation(&identity) < least) {

@@ -5,7 +5,6 @@
 
 #include "base/panic.h"
 #include "node/core/state.h"
-#include "node/options.h"
 
 #define FINGERPRINT "selkie key fingerprint 1"
 
@@ -14,6 +13,26 @@ enum { NONCE = 24, TAG = 16, NONCE_AT = 2 };
 _Static_assert(SELKIE_KEY_SIZE == crypto_aead_xchacha20poly1305_ietf_KEYBYTES, "a key of libsodium");
 _Static_assert(SEALED_HEAD == NONCE_AT + NONCE && SEALED_OVERHEAD == SEALED_HEAD + TAG, "as the header says");
 _Static_assert(NONCE == crypto_aead_xchacha20poly1305_ietf_NPUBBYTES, "a nonce of libsodium");
+
+/* ---- Checks of the configuration ---- */
+
+static bool is_hexadecimal(unsigned char c) {
+    return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f') || (c >= 'A' && c <= 'F');
+}
+
+/* 32 random bytes all look like that once in 10^13 times. */
+bool keys_is_file_text(const unsigned char *key) {
+    bool is_comment = key[0] == '#', is_text = true;
+    for (size_t i = 0; i < SELKIE_KEY_SIZE; i++) {
+        bool is_space = key[i] == ' ' || (key[i] >= '\t' && key[i] <= '\r');
+        is_text &= is_space || is_hexadecimal(key[i]) || (is_comment && key[i] > ' ' && key[i] <= '~');
+    }
+    return is_text;
+}
+
+bool keys_allow_plaintext(bool trusted_network, const struct selkie_inet *address) {
+    return trusted_network || selkie_inet_is_loopback(address);
+}
 
 /* ---- The ring of keys ---- */
 
@@ -56,7 +75,7 @@ static bool make_secret(struct keys *keys) {
 
 int keys_add(struct keys *keys, const void *key) {
     unsigned char hash[crypto_generichash_BYTES_MIN];
-    if (options_is_file_text((const unsigned char *)key)) {
+    if (keys_is_file_text((const unsigned char *)key)) {
         return SELKIE_NODE_E_INVALID;
     }
     if (!make_secret(keys)) {
@@ -211,7 +230,7 @@ bool keys_open(struct keys *keys, const unsigned char *datagram, size_t size, co
 /* ---- The program's calls ---- */
 
 int selkie_node_set_clear(selkie_node *node, enum selkie_clear clear) {
-    if (clear != SELKIE_CLEAR_REFUSE && !options_may_be_clear(node->trusted_network, node_self(node))) {
+    if (clear != SELKIE_CLEAR_REFUSE && !keys_allow_plaintext(node->trusted_network, node_self(node))) {
         return SELKIE_NODE_E_INSECURE;
     }
     node->clear = clear;

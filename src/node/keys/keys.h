@@ -33,6 +33,12 @@ struct keys {
     size_t with_size;
 };
 
+/* Returns true if this "key" is really the beginning of a key file's text, which is a common mistake. */
+bool keys_is_file_text(const unsigned char *key);
+
+/* Returns true if a node at this address may accept plaintext. */
+bool keys_allow_plaintext(bool trusted_network, const struct selkie_inet *address);
+
 /* Takes the name of the cluster. Returns false if there is no memory. */
 bool keys_init(selkie_node *node, const char *cluster);
 void keys_free(selkie_node *node);

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/panic.h"
+#include "node/core/fnv.h"
 #include "node/core/state.h"
 #include "node/members/service_list.h"
 
@@ -20,22 +21,16 @@ static bool make_room(selkie_node *node) {
     if (changes->end < changes->room) {
         return true;
     }
-    size_t count = changes->end - changes->first, room = changes->room;
-    if (changes->first < room / 2 || room == 0) {
-        room = room == 0 ? ROOM_FIRST : 2 * room;
-        struct change *items = node_allocate(node, room * sizeof *items);
+    if (changes->first < changes->room / 2 || changes->room == 0) { /* otherwise compacting frees enough */
+        struct change *items =
+            node_grow_array(node, changes->items, &changes->room, sizeof *items, changes->room, ROOM_FIRST);
         if (items == NULL) {
             return false;
         }
-        if (count > 0) {
-            memcpy(items, changes->items + changes->first, count * sizeof *items);
-        }
-        node_release(node, changes->items, changes->room * sizeof *items);
         changes->items = items;
-        changes->room = room;
-    } else {
-        memmove(changes->items, changes->items + changes->first, count * sizeof *changes->items);
     }
+    size_t count = changes->end - changes->first;
+    memmove(changes->items, changes->items + changes->first, count * sizeof *changes->items);
     changes->first = 0;
     changes->end = count;
     return true;
@@ -91,16 +86,16 @@ static bool append(selkie_node *node, enum selkie_node_change change, const stru
 
 static uint32_t hash_labels(const selkie_node *node, const struct selkie_member *member) {
     struct selkie_node_member described = member_describe(node, member);
-    uint32_t hash = tags_hash(TAGS_HASH_BEGIN, described.name);
+    uint32_t hash = fnv_add_string(FNV_INIT, described.name);
     for (const char *tag = described.tags; *tag != '\0'; tag += strlen(tag) + 1) {
-        hash = tags_hash(hash, tag);
+        hash = fnv_add_string(hash, tag);
     }
     return hash;
 }
 
 static uint32_t hash_services(const selkie_node *node, const struct selkie_member *member) {
     const char *services = member_describe(node, member).services;
-    return tags_hash_bytes(TAGS_HASH_BEGIN, services, service_list_size(services));
+    return fnv_add(FNV_INIT, services, service_list_size(services));
 }
 
 /* A host follows the status by the kinds of changes, so an update must not hide a suspicion that is still unreported. */

@@ -24,7 +24,7 @@ struct change {
 struct changes {
     struct change *items;
     size_t first, end; /* of those that wait */
-    size_t room;
+    uint32_t room;
     bool has_gaps;         /* some were not kept */
     uint64_t data_came_at; /* the last data that a member waited for */
 };

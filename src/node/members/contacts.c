@@ -4,6 +4,7 @@
 
 #include "base/panic.h"
 #include "node/core/codec.h"
+#include "node/core/fnv.h"
 #include "node/core/state.h"
 
 enum { ROOM_FIRST = 64, SMOOTHING = 8 };
@@ -24,7 +25,7 @@ static void free_table(selkie_node *node) {
 /* ---- The index by name: a list for each remainder of the hash. Links are slots plus 1, and 0 ends a list ---- */
 
 uint32_t contacts_hash_name(const char *name) {
-    uint32_t hash = tags_hash(TAGS_HASH_BEGIN, name);
+    uint32_t hash = fnv_add_string(FNV_INIT, name);
     return hash != 0 ? hash : 1;
 }
 

@@ -94,18 +94,6 @@ struct candidacy tags_read_candidacy(const void *data, size_t size) {
     return found;
 }
 
-/* FNV-1a. */
-uint32_t tags_hash_bytes(uint32_t hash, const void *bytes, size_t size) {
-    for (const unsigned char *at = (const unsigned char *)bytes, *end = at + size; at < end; at++) {
-        hash = (hash ^ *at) * 16777619;
-    }
-    return hash;
-}
-
-uint32_t tags_hash(uint32_t hash, const char *text) {
-    return tags_hash_bytes(hash, text, strlen(text) + 1);
-}
-
 bool tags_know_receivers(const void *data, size_t size) {
     return (tags_read(data, size).flags & KNOWS_RECEIVERS) != 0;
 }
@@ -125,6 +113,17 @@ bool tags_take_answers(const void *data, size_t size) {
 /* Agents of version 0.1, which have no `selkie run`, lack KNOWS_RECEIVERS. */
 bool tags_run_jobs(const void *data, size_t size) {
     return (tags_read(data, size).flags & (KNOWS_RECEIVERS | KNOWS_MESSAGES | RUNS_NO_JOBS)) == KNOWS_RECEIVERS;
+}
+
+bool tags_match(const struct selkie_node_member *member, const char *wanted) {
+    size_t size = strlen(wanted);
+    for (const char *tag = member->tags; *tag != '\0'; tag = after(tag)) {
+        if (strcmp(tag, wanted) == 0 ||
+            (strchr(wanted, '=') == NULL && strncmp(tag, wanted, size) == 0 && tag[size] == '=')) {
+            return true;
+        }
+    }
+    return false;
 }
 
 const char *selkie_node_tag(const struct selkie_node_member *member, const char *key) {

@@ -33,11 +33,6 @@ struct labels {
 struct labels tags_read(const void *data, size_t size);
 struct candidacy tags_read_candidacy(const void *data, size_t size);
 
-/* Adds a text to a hash, which begins with this number. */
-#define TAGS_HASH_BEGIN 2166136261u
-uint32_t tags_hash(uint32_t hash, const char *text);
-uint32_t tags_hash_bytes(uint32_t hash, const void *bytes, size_t size);
-
 /* Returns true if the member with this data understands datagrams that are authenticated with its address. */
 bool tags_know_receivers(const void *data, size_t size);
 
@@ -52,6 +47,9 @@ bool tags_take_answers(const void *data, size_t size);
 
 /* Returns true if the member with this data can own jobs. */
 bool tags_run_jobs(const void *data, size_t size);
+
+/* Returns true if the member has this tag: `role=web`, or `role` for any value. */
+bool tags_match(const struct selkie_node_member *member, const char *wanted);
 
 /* Returns true if this is UTF-8 without control characters. */
 bool tags_is_text(const char *text);

@@ -7,7 +7,6 @@
 #include "node/core/state.h"
 #include "node/members/service_list.h"
 #include "node/members/tags.h"
-#include "node/queries/text.h"
 
 enum { WEIGHT_DEFAULT = 1, WEIGHT_MAX = 100, WEIGHT_DIGITS = 3 };
 
@@ -45,7 +44,7 @@ static bool is_among(const struct selkie_node_member *member, const char *among)
         return true;
     }
     return strncmp(among, service, sizeof service - 1) == 0 ? offers(member, among + sizeof service - 1)
-                                                            : query_text_has_tag(member, among);
+                                                            : tags_match(member, among);
 }
 
 static unsigned weight_of(const struct selkie_node_member *member) {

@@ -1,7 +1,5 @@
 #include "node/messages/peers.h"
 
-#include <string.h>
-
 #include "node/core/state.h"
 
 enum { ROOM_FIRST = 64 };
@@ -12,23 +10,11 @@ struct peer *peers_find(const selkie_node *node, uint32_t slot) {
 
 struct peer *peers_at(selkie_node *node, uint32_t slot) {
     struct messages *messages = &node->messages;
-    uint32_t room = messages->room == 0 ? ROOM_FIRST : messages->room;
-    while (slot >= room) {
-        room *= 2;
+    struct peer *peers = node_grow_array(node, messages->peers, &messages->room, sizeof *peers, slot, ROOM_FIRST);
+    if (peers == NULL) {
+        return NULL;
     }
-    if (room > messages->room) {
-        struct peer *larger = node_allocate(node, room * sizeof *larger);
-        if (larger == NULL) {
-            return NULL;
-        }
-        memset(larger, 0, room * sizeof *larger);
-        if (messages->peers != NULL) {
-            memcpy(larger, messages->peers, messages->room * sizeof *larger);
-        }
-        node_release(node, messages->peers, messages->room * sizeof *larger);
-        messages->peers = larger;
-        messages->room = room;
-    }
+    messages->peers = peers;
     return &messages->peers[slot];
 }
 

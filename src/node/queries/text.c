@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "node/members/tags.h"
+
 /* As the first tag, it is skipped. Members of 86b5a87 look for it, and no member has it. */
 static const char sparing_tag[] = "=";
 
@@ -17,17 +19,6 @@ static size_t size_of_list(const char *texts) {
     return (size_t)(end - texts) + 1;
 }
 
-bool query_text_has_tag(const struct selkie_node_member *member, const char *wanted) {
-    size_t size = strlen(wanted);
-    for (const char *tag = member->tags; *tag != '\0'; tag = after(tag)) {
-        if (strcmp(tag, wanted) == 0 ||
-            (strchr(wanted, '=') == NULL && strncmp(tag, wanted, size) == 0 && tag[size] == '=')) {
-            return true;
-        }
-    }
-    return false;
-}
-
 bool query_text_asks(const struct query_text *query, const struct selkie_node_member *member) {
     const char *names = query->names, *tags = query->tags;
     bool is_named = *names == '\0';
@@ -35,7 +26,7 @@ bool query_text_asks(const struct query_text *query, const struct selkie_node_me
         is_named = strcmp(names, member->name) == 0;
     }
     for (; *tags != '\0' && is_named; tags = after(tags)) {
-        is_named = query_text_has_tag(member, tags);
+        is_named = tags_match(member, tags);
     }
     return is_named;
 }
@@ -52,34 +43,19 @@ void query_text_put(struct selkie_writer *writer, const struct query_text *query
     selkie_put(writer, query->payload, query->payload_size);
 }
 
-static bool get_list(struct selkie_reader *reader, const char **texts) {
-    *texts = (const char *)reader->next;
-    for (const char *text = *texts; !reader->failed;) {
-        const char *end = memchr(text, '\0', reader->left);
-        if (end == NULL) {
-            return false;
-        }
-        reader->left -= (size_t)(end + 1 - text);
-        reader->next = (const unsigned char *)end + 1;
-        if (end == text) {
-            return true;
-        }
-        text = end + 1;
-    }
-    return false;
-}
-
 bool query_text_read(struct query_text *query, const void *text, size_t size) {
-    query->name = text;
-    size_t name_size = strlen(query->name) + 1;
-    struct selkie_reader reader = {(const unsigned char *)text + name_size, size - name_size, false};
-    bool good = selkie_get_u64(&reader, &query->id) && selkie_get_u32(&reader, &query->lifetime_ms) &&
-                get_list(&reader, &query->names) && get_list(&reader, &query->tags);
-    query->spares_earlier = good && strcmp(query->tags, sparing_tag) == 0;
-    if (query->spares_earlier) {
-        query->tags = after(query->tags);
+    struct query_head head;
+    if (!event_head_read_query(text, size, &head)) {
+        return false;
     }
-    query->payload = reader.next;
-    query->payload_size = reader.left;
-    return good && query->lifetime_ms <= QUERY_LIFETIME_MAX / 1000;
+    bool spares_earlier = strcmp(head.tags, sparing_tag) == 0;
+    *query = (struct query_text){.name = text,
+                                 .names = head.names,
+                                 .tags = spares_earlier ? after(head.tags) : head.tags,
+                                 .id = head.id,
+                                 .lifetime_ms = head.lifetime_ms,
+                                 .payload = (const char *)text + head.size,
+                                 .payload_size = size - head.size,
+                                 .spares_earlier = spares_earlier};
+    return true;
 }

@@ -6,7 +6,7 @@
 #include "selkie/codec.h"
 #include "selkie/node.h"
 
-#define QUERY_LIFETIME_MAX SELKIE_S(3600)
+#include "node/events/head.h"
 
 struct query_text {
     const char *name, *names, *tags;
@@ -24,8 +24,5 @@ bool query_text_read(struct query_text *query, const void *text, size_t size);
 
 /* Returns true if the member has one of the names, if there are any, and all tags. */
 bool query_text_asks(const struct query_text *query, const struct selkie_node_member *member);
-
-/* Returns true if the member has this tag: `role=web`, or `role` for any value. */
-bool query_text_has_tag(const struct selkie_node_member *member, const char *wanted);
 
 #endif

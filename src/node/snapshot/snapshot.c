@@ -8,7 +8,6 @@
 #include "node/members/service_list.h"
 #include "node/snapshot/remembered.h"
 
-#define STORE_DELAY SELKIE_S(1)  /* after a change, since more may follow */
 #define STORE_PAUSE SELKIE_S(10) /* between two lists of members */
 
 /* The file is a head, sections and a checksum. Each section has a kind and a size, so that what is new can be skipped.
@@ -179,14 +178,6 @@ void snapshot_init(selkie_node *node) {
     node->epoch_ms = selkie_inet_generation(node_self(node)) - node->began / 1000;
     key_dates_init(node);
     snapshot_change(node, true);
-}
-
-void snapshot_change(selkie_node *node, bool now) {
-    uint64_t *deadline = &node->deadlines[DEADLINE_STORE], soon = node->now + STORE_DELAY;
-    if (node->host.store == NULL || (!now && *deadline != NEVER)) {
-        return;
-    }
-    *deadline = now ? node->now : soon > node->snapshot.pause_until ? soon : node->snapshot.pause_until;
 }
 
 /* ---- Terms, which have to be on disk before a vote counts ---- */

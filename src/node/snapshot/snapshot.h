@@ -32,9 +32,6 @@ bool snapshot_read(selkie_node *node, const void *bytes, size_t size);
 /* The node has its first identity and its keys: date them, and store the new generation. */
 void snapshot_init(selkie_node *node);
 
-/* Something changed that the snapshot holds. `now`: it must not wait. */
-void snapshot_change(selkie_node *node, bool now);
-
 /* Makes sure that a snapshot with a term floor of at least this term is being stored. */
 void snapshot_store_term(selkie_node *node, uint64_t term);
 

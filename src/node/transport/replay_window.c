@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/panic.h"
+#include "node/core/fnv.h"
 #include "node/core/state.h"
 
 enum { ROOM_FIRST = 16, TRIM_TRIES = 8 };
@@ -48,11 +49,7 @@ bool session_take(struct session *session, uint64_t counter) {
 
 /* Only who has the key can choose addresses, so a simple hash will do. */
 static struct session **list_of(const struct sessions *sessions, const struct selkie_inet *address) {
-    uint32_t hash = 2166136261; /* FNV-1a */
-    const unsigned char *bytes = (const unsigned char *)address;
-    for (unsigned i = 0; i < SELKIE_INET_ADDR_SIZE; i++) {
-        hash = (hash ^ bytes[i]) * 16777619;
-    }
+    uint32_t hash = fnv_add(FNV_INIT, address, SELKIE_INET_ADDR_SIZE);
     return &sessions->lists[(hash ^ hash >> 16) & (sessions->room - 1)];
 }
 

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "node/core/fnv.h"
 #include "node/members/tags.h"
 
 static size_t answer_for_member(const selkie_node *node, const char *text, char *answer, size_t room) {
@@ -10,7 +11,7 @@ static size_t answer_for_member(const selkie_node *node, const char *text, char 
     size_t size;
     const void *data =
         selkie_inet_parse(&address, text) ? selkie_member_data(selkie_node_engine(node), &address, &size) : NULL;
-    return (size_t)(data != NULL ? snprintf(answer, room, "%08" PRIx32, tags_hash_bytes(TAGS_HASH_BEGIN, data, size))
+    return (size_t)(data != NULL ? snprintf(answer, room, "%08" PRIx32, fnv_add(FNV_INIT, data, size))
                                  : snprintf(answer, room, "unknown"));
 }
 
