@@ -60,7 +60,7 @@ WHOLE_FILES = {
 
 # Files that also do other work. Their parsers are the functions that PARSING finds, and those named here.
 PARTLY = {
-    "src/node/members/contacts.c": "",
+    "src/node/members/rtt.c": "",
     "src/node/events/events.c": "is_valid",
     "src/node/queries/builtin/key_change.c": "install use remove_key key_change_apply",
     "src/node/keys/dates.c": "",

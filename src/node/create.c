@@ -26,12 +26,11 @@ void node_destroy(selkie_node *node) {
     }
     selkie_schedule_free(node->timers);
     seeds_free(node);
-    changes_free(node);
     events_free(node);
     queries_free(node);
     messages_free(node);
     leader_free(node);
-    contacts_free(node);
+    members_free(node);
     snapshot_free(node);
     sessions_free(node);
     keys_free(node);

@@ -28,7 +28,7 @@ static void receive_for_engine(selkie_node *node, const struct selkie_inet *from
             sent_new_session(node, SESSION_MIN);
         }
     }
-    contacts_received(node, payload, size);
+    rtt_note_received(node, payload, size);
     int error = selkie_handle_data(node->engine, payload, size);
     if (selkie_error_class(error) == SELKIE_CLASS_PEER) {
         problem_report(node, PROBLEM_BAD_PACKET, from, selkie_strerror(error));

@@ -18,7 +18,7 @@ static void on_notify(void *ctx, const struct selkie_notification *notification)
         node->since_us = node->now;
     }
     events_notify(node, notification);
-    contacts_note(node, notification);
+    members_notify(node, notification);
     changes_notify(node, notification);
     seeds_notify(node, notification);
     if (notification->kind == SELKIE_NOTIFY_MEMBER_UP || notification->kind == SELKIE_NOTIFY_MEMBER_DOWN ||
@@ -27,12 +27,12 @@ static void on_notify(void *ctx, const struct selkie_notification *notification)
     }
     leader_notify(node, notification);
     messages_notify(node, notification);
-    contacts_notify(node, notification);
+    members_finish_notify(node, notification);
     absent_notify(node, notification);
 }
 
 static void on_send(void *ctx, const void *identity, const void *bytes, size_t size) {
-    contacts_sent(ctx, bytes, size);
+    rtt_note_sent(ctx, bytes, size);
     envelope_send(ctx, identity, bytes, size);
 }
 

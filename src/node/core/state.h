@@ -16,8 +16,9 @@
 #include "node/keys/keys.h"
 #include "node/leader/leader.h"
 #include "node/members/changes.h"
-#include "node/members/contacts.h"
 #include "node/members/duplicate_names.h"
+#include "node/members/members.h"
+#include "node/members/slots.h"
 #include "node/members/tags.h"
 #include "node/messages/peers.h"
 #include "node/queries/queries.h"
@@ -84,7 +85,9 @@ struct selkie_node {
     unsigned char handshake_secret[16]; /* see transport/handshake.h */
     struct selkie_node_stats stats;
     struct problems problems;
-    struct contacts contacts;
+    struct slots slots;
+    struct name_index name_index;
+    struct rtt_probe rtt_probe;
     struct tags tags; /* ours */
     struct changes changes;
     struct events events;
@@ -109,10 +112,6 @@ void node_random(const selkie_node *node, void *bytes, size_t size);
 
 /* Takes note of what a call to the engine returned. */
 void node_check(selkie_node *node, int engine_error);
-
-/* Describe a member to those who use the node: valid as long as its data in the engine. Without a slot it is this node.
- */
-struct selkie_node_member member_describe(const selkie_node *node, const struct selkie_member *member);
 
 /* Memory of a known size. `memory` may be NULL. */
 static inline void *node_allocate(const selkie_node *node, size_t size) {

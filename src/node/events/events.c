@@ -286,9 +286,9 @@ void events_learn_clock(selkie_node *node, uint64_t base) {
 
 void events_notify(selkie_node *node, const struct selkie_notification *notification) {
     struct events *events = &node->events;
-    const struct contact *contact = contacts_find(&node->contacts, notification->member.slot);
-    if (notification->kind == SELKIE_NOTIFY_MEMBER_UP && contact != NULL && contact->silent_since != 0) {
-        uint64_t absence_us = node->now - contact->silent_since;
+    const struct member_history *history = history_find(node, notification->member.slot);
+    if (notification->kind == SELKIE_NOTIFY_MEMBER_UP && history != NULL && history->silent_since != 0) {
+        uint64_t absence_us = node->now - history->silent_since;
         if (absence_us > events->absence_us || node->now >= events->absence_until) {
             events->absence_us = absence_us;
         }

@@ -93,7 +93,7 @@ bool events_are_arriving(const struct events *events);
 /* We are in the cluster, and events up to this time are old. */
 void events_learn_clock(selkie_node *node, uint64_t base);
 
-/* The engine's notification, before the contacts follow it. */
+/* The engine's notification, before members/history.h follows it. */
 void events_notify(selkie_node *node, const struct selkie_notification *notification);
 
 /* Publishes what may leave the send queue, and takes the next event for the host. Returns false if there is none, or it

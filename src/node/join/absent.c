@@ -35,8 +35,8 @@ static bool is_absent(const selkie_node *node, const struct remembered *member) 
     if (!selkie_find(node->engine, &member->identity, &found)) {
         return true;
     }
-    const struct contact *contact = contacts_find(&node->contacts, found.slot);
-    return found.state == SELKIE_DOWN && (contact == NULL || contact->known_since == 0);
+    const struct member_history *history = history_find(node, found.slot);
+    return found.state == SELKIE_DOWN && (history == NULL || history->known_since == 0);
 }
 
 /* ---- Asking ---- */
@@ -87,23 +87,20 @@ static bool list(selkie_node *node, const struct remembered *absent) {
     const struct selkie_member down = {
         .struct_size = sizeof down, .identity = &absent->identity, .state = SELKIE_DOWN, .slot = SELKIE_NO_SLOT};
     struct selkie_member member;
-    bool has_room = contacts_at(node, selkie_member_count(node->engine)) != NULL;
+    bool has_room = slots_reserve(node, selkie_member_count(node->engine)) != NULL;
     if (!has_room || selkie_apply_many(node->engine, &down, 1, false) == SELKIE_E_NO_MEMORY) {
         return false;
     }
     if (!selkie_find(node->engine, &absent->identity, &member)) {
         return true; /* there are max_members */
     }
-    struct contact *contact = contacts_at(node, member.slot);
-    if (contact == NULL) {
+    if (slots_reserve(node, member.slot) == NULL) {
         return true;
     }
     bool is_news = absent->status == SELKIE_MEMBER_ALIVE;
-    contact->known_since = contact->silent_since = node->began;
-    contact->since_us = is_news ? node->now : time_of(node, absent->since_ms);
-    contact->failed = (member.flags & SELKIE_LEFT) == 0;
-    contacts_keep_data(node, contact, absent->data, absent->data_size);
-    contacts_note_name(node, &member);
+    history_restore(node, &member, is_news ? node->now : time_of(node, absent->since_ms), absent->data,
+                    absent->data_size);
+    name_index_update(node, &member);
     changes_add_absent(node, &member, is_news);
     return true;
 }

@@ -44,8 +44,8 @@ static bool has_other_seeds(const selkie_node *node) {
 }
 
 static uint64_t known_for(const selkie_node *node, const struct selkie_member *member) {
-    const struct contact *contact = contacts_find(&node->contacts, member->slot);
-    return contact != NULL ? node->now - contact->known_since : NEVER;
+    const struct member_history *history = history_find(node, member->slot);
+    return history != NULL ? node->now - history->known_since : NEVER;
 }
 
 static bool has_all_member_data(const selkie_node *node) {

@@ -40,14 +40,13 @@ uint32_t selkie_node_leader_candidates(const selkie_node *node) {
 
 /* A failed member counts, because it may be running on the other side of a partition. */
 static bool is_known_voter(const selkie_node *node, const struct selkie_member *member) {
-    const struct contact *contact = contacts_find(&node->contacts, member->slot);
     bool has_left = member->state == SELKIE_DOWN && (member->flags & SELKIE_LEFT) != 0;
-    if (has_left || (contact != NULL && contact->replaced) ||
+    if (has_left || duplicate_names_is_replaced(node, member->slot) ||
         selkie_inet_same_address(member->identity, node_self(node))) {
         return false;
     }
     size_t size = 0;
-    const void *data = contacts_data(node, member, &size);
+    const void *data = history_data(node, member, &size);
     return tags_read_candidacy(data, data != NULL ? size : 0).can_lead;
 }
 

@@ -14,6 +14,15 @@
 
 enum { ROOM_FIRST = 16 };
 
+static struct reported_member *find_reported(const selkie_node *node, uint32_t slot) {
+    struct member_slot *state = slots_find(node, slot);
+    return state != NULL ? &state->reported : NULL;
+}
+
+static struct reported_member *reserve_reported(selkie_node *node, uint32_t slot) {
+    return slots_reserve(node, slot) != NULL ? find_reported(node, slot) : NULL;
+}
+
 /* ---- Keeping ---- */
 
 static bool make_room(selkie_node *node) {
@@ -41,7 +50,7 @@ static void free_copy(selkie_node *node, const struct copied *copy) {
 }
 
 static bool copy_data(selkie_node *node, const struct selkie_member *member, struct copied *copy) {
-    const void *data = contacts_data(node, member, &copy->size);
+    const void *data = history_data(node, member, &copy->size);
     if (copy->size == 0) {
         return true;
     }
@@ -99,23 +108,23 @@ static uint32_t hash_services(const selkie_node *node, const struct selkie_membe
 }
 
 /* A host follows the status by the kinds of changes, so an update must not hide a suspicion that is still unreported. */
-static void note_reported(const selkie_node *node, struct contact *contact, enum selkie_node_change change,
+static void note_reported(const selkie_node *node, struct reported_member *reported, enum selkie_node_change change,
                           const struct selkie_member *member) {
     struct selkie_node_member described = member_describe(node, member);
     if (change == SELKIE_NODE_FORGOTTEN) {
-        contact->told_status = 0;
+        reported->status = 0;
     } else if (change != SELKIE_NODE_UPDATED && change != SELKIE_NODE_SERVICES && change != SELKIE_NODE_NAME_TAKEN) {
-        contact->told_status = 1 + (unsigned)described.status;
+        reported->status = 1 + (unsigned)described.status;
     }
     if (change == SELKIE_NODE_JOINED || change == SELKIE_NODE_RESTARTED) {
-        contact->told_generation = selkie_inet_generation(&described.address);
+        reported->generation = selkie_inet_generation(&described.address);
     }
-    contact->told_labels = hash_labels(node, member);
-    contact->told_services = hash_services(node, member);
+    reported->labels_hash = hash_labels(node, member);
+    reported->services_hash = hash_services(node, member);
 }
 
-static bool is_active_for_host(const struct contact *contact) {
-    return contact->told_status == 1 + SELKIE_MEMBER_ALIVE || contact->told_status == 1 + SELKIE_MEMBER_SUSPECT;
+static bool is_active_for_host(const struct reported_member *reported) {
+    return reported->status == 1 + SELKIE_MEMBER_ALIVE || reported->status == 1 + SELKIE_MEMBER_SUSPECT;
 }
 
 /* Once a change was not kept, those after it wait as well, so that the host is told all in order. */
@@ -123,10 +132,10 @@ static void keep(selkie_node *node, enum selkie_node_change change, const struct
     if (node->host.changed == NULL) {
         return;
     }
-    struct contact *contact = contacts_at(node, member->slot);
+    struct reported_member *reported = reserve_reported(node, member->slot);
     bool waits = node->changes.has_gaps && change != SELKIE_NODE_FORGOTTEN;
-    if (contact != NULL && !waits && append(node, change, member, NULL)) {
-        note_reported(node, contact, change, member);
+    if (reported != NULL && !waits && append(node, change, member, NULL)) {
+        note_reported(node, reported, change, member);
     } else if (!waits) {
         note_gap(node);
     }
@@ -139,7 +148,7 @@ static void keep_moved(selkie_node *node, const struct selkie_member *live, cons
         return;
     }
     if (append(node, SELKIE_NODE_MOVED, live, failed)) {
-        contacts_find(&node->contacts, failed->slot)->told_status = 0;
+        find_reported(node, failed->slot)->status = 0;
     } else {
         note_gap(node);
     }
@@ -164,8 +173,8 @@ static void keep_failed(selkie_node *node, const struct selkie_member *member) {
 }
 
 static void forget(selkie_node *node, const struct selkie_member *member) {
-    const struct contact *contact = contacts_find(&node->contacts, member->slot);
-    if (contact != NULL && contact->told_status != 0) {
+    const struct reported_member *reported = find_reported(node, member->slot);
+    if (reported != NULL && reported->status != 0) {
         keep(node, SELKIE_NODE_FORGOTTEN, member);
     }
 }
@@ -218,29 +227,30 @@ static void keep_accused(selkie_node *node, const struct selkie_member *member) 
 
 /* Data often comes again, for example after a partition. */
 static void update(selkie_node *node, const struct selkie_member *member) {
-    const struct contact *contact = contacts_find(&node->contacts, member->slot);
-    if (contact == NULL || contact->told_labels != hash_labels(node, member)) {
+    const struct reported_member *reported = find_reported(node, member->slot);
+    if (reported == NULL || reported->labels_hash != hash_labels(node, member)) {
         keep_labelled(node, SELKIE_NODE_UPDATED, member);
-    } else if (contact->told_services != hash_services(node, member)) {
+    } else if (reported->services_hash != hash_services(node, member)) {
         keep(node, SELKIE_NODE_SERVICES, member);
     }
 }
 
 /* Reports how a member that is or just was active differs from what the host knows. The kind of change follows from
  * that alone, so it is also right if earlier changes found no memory. A member is alive when it joins or restarts. */
-static void report_active(selkie_node *node, const struct contact *contact, const struct selkie_member *member) {
+static void report_active(selkie_node *node, const struct reported_member *reported,
+                          const struct selkie_member *member) {
     struct selkie_inet identity = node_identity_of(member);
     struct selkie_member alive = *member;
     alive.state = SELKIE_ALIVE;
     alive.accuser = NULL;
-    if (!is_active_for_host(contact)) {
+    if (!is_active_for_host(reported)) {
         keep_labelled(node, SELKIE_NODE_JOINED, &alive);
-    } else if (contact->told_generation != selkie_inet_generation(&identity)) {
+    } else if (reported->generation != selkie_inet_generation(&identity)) {
         keep_labelled(node, SELKIE_NODE_RESTARTED, &alive);
     } else {
         update(node, member->state == SELKIE_DOWN ? &alive : member);
     }
-    bool is_suspect_for_host = contact->told_status == 1 + SELKIE_MEMBER_SUSPECT;
+    bool is_suspect_for_host = reported->status == 1 + SELKIE_MEMBER_SUSPECT;
     if (member->state == SELKIE_SUSPECT && !is_suspect_for_host) {
         keep(node, SELKIE_NODE_SUSPECTED, member);
     } else if (member->state == SELKIE_ALIVE && is_suspect_for_host) {
@@ -251,14 +261,14 @@ static void report_active(selkie_node *node, const struct contact *contact, cons
 /* ---- Waiting for data ---- */
 
 static void await(selkie_node *node, const struct selkie_member *member) {
-    struct contact *contact = contacts_at(node, member->slot);
-    if (contact == NULL) {
+    struct reported_member *reported = reserve_reported(node, member->slot);
+    if (reported == NULL) {
         note_gap(node);
         return;
     }
-    if (!contact->waits_for_data) {
-        contact->waits_for_data = true;
-        contact->waits_since = node->now;
+    if (!reported->waits_for_data) {
+        reported->waits_for_data = true;
+        reported->waits_since = node->now;
     }
     if (node->deadlines[DEADLINE_ANNOUNCE] == NEVER) {
         node_set_deadline(node, DEADLINE_ANNOUNCE, AWAIT_US);
@@ -267,23 +277,23 @@ static void await(selkie_node *node, const struct selkie_member *member) {
 
 /* Announce a member if that is still to be done. */
 static bool announce(selkie_node *node, const struct selkie_member *member) {
-    struct contact *contact = contacts_find(&node->contacts, member->slot);
-    if (contact == NULL || !contact->waits_for_data) {
+    struct reported_member *reported = find_reported(node, member->slot);
+    if (reported == NULL || !reported->waits_for_data) {
         return false;
     }
-    contact->waits_for_data = false;
-    report_active(node, contact, member);
+    reported->waits_for_data = false;
+    report_active(node, reported, member);
     return true;
 }
 
 static bool waits_for_data(const selkie_node *node, const struct selkie_member *member) {
-    const struct contact *contact = contacts_find(&node->contacts, member->slot);
-    return contact != NULL && contact->waits_for_data;
+    const struct reported_member *reported = find_reported(node, member->slot);
+    return reported != NULL && reported->waits_for_data;
 }
 
 /* Returns when this member is announced without its data. */
-static uint64_t patience_ends(const selkie_node *node, const struct contact *contact) {
-    uint64_t first = contact->waits_since, progress = node->changes.data_came_at;
+static uint64_t patience_ends(const selkie_node *node, const struct reported_member *reported) {
+    uint64_t first = reported->waits_since, progress = node->changes.data_came_at;
     uint64_t last = first > progress ? first : progress;
     return last - first < AWAIT_MAX_US - AWAIT_US ? last + AWAIT_US : first + AWAIT_MAX_US;
 }
@@ -298,9 +308,9 @@ static void keep_down(selkie_node *node, const struct selkie_member *member) {
 
 /* The handlers of the host may still count on the member. */
 void changes_add_absent(selkie_node *node, const struct selkie_member *member, bool is_news) {
-    struct contact *contact = contacts_find(&node->contacts, member->slot);
+    struct reported_member *reported = find_reported(node, member->slot);
     struct selkie_member live;
-    contact->told_status = 1 + (unsigned)(is_news ? SELKIE_MEMBER_ALIVE : SELKIE_MEMBER_FAILED);
+    reported->status = 1 + (unsigned)(is_news ? SELKIE_MEMBER_ALIVE : SELKIE_MEMBER_FAILED);
     if (is_news) {
         keep_down(node, member);
     } else if (duplicate_names_find_live(node, member, &live)) {
@@ -310,17 +320,17 @@ void changes_add_absent(selkie_node *node, const struct selkie_member *member, b
 
 /* Tells the host how a member differs from what it was told. */
 static void catch_up(selkie_node *node, const struct selkie_member *member) {
-    struct contact *contact = contacts_at(node, member->slot);
-    if (contact == NULL) {
+    struct reported_member *reported = reserve_reported(node, member->slot);
+    if (reported == NULL) {
         note_gap(node);
         return;
     }
-    if (contact->waits_for_data) {
+    if (reported->waits_for_data) {
         return;
     }
     if (member->state != SELKIE_DOWN) {
-        report_active(node, contact, member);
-    } else if (is_active_for_host(contact)) {
+        report_active(node, reported, member);
+    } else if (is_active_for_host(reported)) {
         keep_down(node, member);
     }
 }
@@ -335,11 +345,11 @@ void changes_announce(selkie_node *node) {
     }
     cursor = (struct selkie_cursor){0};
     while (selkie_next(node->engine, &cursor, &member)) {
-        const struct contact *contact = contacts_find(&node->contacts, member.slot);
-        if (contact == NULL || !contact->waits_for_data) {
+        const struct reported_member *reported = find_reported(node, member.slot);
+        if (reported == NULL || !reported->waits_for_data) {
             continue;
         }
-        uint64_t end = patience_ends(node, contact);
+        uint64_t end = patience_ends(node, reported);
         if (end <= node->now) {
             (void)announce(node, &member);
         } else {

@@ -21,6 +21,16 @@ struct change {
     struct copied data, former_data;
 };
 
+/* What the host knows about a member. */
+struct reported_member {
+    unsigned status;      /* 1 + its status; 0: the host does not know the member */
+    uint32_t labels_hash; /* of its name and tags */
+    uint32_t services_hash;
+    uint64_t generation;
+    bool waits_for_data; /* it has joined or restarted, which is reported when its data arrives */
+    uint64_t waits_since;
+};
+
 struct changes {
     struct change *items;
     size_t first, end; /* of those that wait */

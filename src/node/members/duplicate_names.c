@@ -15,20 +15,19 @@ static uint64_t start_of(const struct selkie_member *member) {
 }
 
 /* Returns true if a live member, which is known for so long, lived beside the failed one. */
-static bool were_together(const struct contact *failed, uint64_t known_since) {
+static bool were_together(const struct member_history *failed, uint64_t known_since) {
     return failed->silent_since > known_since && failed->silent_since - known_since > DUPLICATE_NAMES_OVERLAP_US;
 }
 
 static bool get_namesake(const selkie_node *node, uint32_t slot, const char *name, struct selkie_member *member) {
     struct selkie_cursor cursor = {slot};
     return selkie_next(node->engine, &cursor, member) && member->slot == slot &&
-           strcmp(contacts_name(node, member), name) == 0;
+           strcmp(history_name(node, member), name) == 0;
 }
 
 static bool next_live(const selkie_node *node, const char *name, uint32_t *place, struct selkie_member *member) {
-    uint32_t hash = contacts_hash_name(name);
-    while (name[0] != '\0' && node->contacts.room > 0 &&
-           (*place = contacts_next_named(&node->contacts, hash, *place)) != 0) {
+    uint32_t hash = name_index_hash(name);
+    while (name[0] != '\0' && (*place = name_index_next(node, hash, *place)) != 0) {
         if (get_namesake(node, *place - 1, name, member) && member->state != SELKIE_DOWN) {
             return true;
         }
@@ -50,30 +49,30 @@ bool duplicate_names_may_be_former(const selkie_node *node, const struct selkie_
 }
 
 static bool is_replaced_by_us(const selkie_node *node, const struct selkie_member *failed,
-                              const struct contact *contact, const char *name) {
-    return selkie_inet_generation(node_self(node)) > start_of(failed) && !were_together(contact, node->began) &&
+                              const struct member_history *history, const char *name) {
+    return selkie_inet_generation(node_self(node)) > start_of(failed) && !were_together(history, node->began) &&
            !node_is_leaving(node) && strcmp(own_name(node), name) == 0;
 }
 
 bool duplicate_names_find_live(const selkie_node *node, const struct selkie_member *failed,
                                struct selkie_member *live) {
-    const struct contacts *contacts = &node->contacts;
-    const struct contact *contact = contacts_find(contacts, failed->slot);
-    const char *name = contacts_name(node, failed);
+    const struct member_history *history = history_find(node, failed->slot);
+    uint32_t hash = name_index_hash_of(node, failed->slot);
+    const char *name = history_name(node, failed);
     uint64_t latest = start_of(failed);
     struct selkie_member member;
     bool found = false;
-    if (contact == NULL || contact->name_hash == 0 || name[0] == '\0') {
+    if (hash == 0 || name[0] == '\0') {
         return false;
     }
-    if (is_replaced_by_us(node, failed, contact, name)) {
+    if (is_replaced_by_us(node, failed, history, name)) {
         *live = (struct selkie_member){
             .struct_size = sizeof *live, .identity = node_self(node), .state = SELKIE_ALIVE, .slot = SELKIE_NO_SLOT};
         return true;
     }
-    for (uint32_t link = 0; (link = contacts_next_named(contacts, contact->name_hash, link)) != 0;) {
-        const struct contact *other = &contacts->contacts[link - 1];
-        if (!other->waits_for_data && !were_together(contact, other->known_since) &&
+    for (uint32_t link = 0; (link = name_index_next(node, hash, link)) != 0;) {
+        const struct member_history *other = history_find(node, link - 1);
+        if (!slots_find(node, link - 1)->reported.waits_for_data && !were_together(history, other->known_since) &&
             get_namesake(node, link - 1, name, &member) && member.state != SELKIE_DOWN && start_of(&member) > latest) {
             latest = start_of(&member);
             *live = member;
@@ -85,15 +84,16 @@ bool duplicate_names_find_live(const selkie_node *node, const struct selkie_memb
 
 bool duplicate_names_next_failed(const selkie_node *node, const struct selkie_member *live, uint32_t *place,
                                  struct selkie_member *failed) {
-    const struct contacts *contacts = &node->contacts;
-    const struct contact *contact = contacts_find(contacts, live->slot);
-    if (contact == NULL || contact->name_hash == 0) {
+    const struct member_history *history = history_find(node, live->slot);
+    uint32_t hash = name_index_hash_of(node, live->slot);
+    if (hash == 0) {
         return false;
     }
-    while ((*place = contacts_next_named(contacts, contact->name_hash, *place)) != 0) {
-        const struct contact *other = &contacts->contacts[*place - 1];
-        if (other->silent_since != 0 && !other->replaced && !were_together(other, contact->known_since) &&
-            get_namesake(node, *place - 1, contacts_name(node, live), failed) && failed->state == SELKIE_DOWN &&
+    while ((*place = name_index_next(node, hash, *place)) != 0) {
+        const struct member_history *other = history_find(node, *place - 1);
+        if (other->silent_since != 0 && !duplicate_names_is_replaced(node, *place - 1) &&
+            !were_together(other, history->known_since) &&
+            get_namesake(node, *place - 1, history_name(node, live), failed) && failed->state == SELKIE_DOWN &&
             !(failed->flags & SELKIE_LEFT) && start_of(failed) < start_of(live)) {
             return true;
         }
@@ -103,8 +103,23 @@ bool duplicate_names_next_failed(const selkie_node *node, const struct selkie_me
 
 /* ---- Forgetting ---- */
 
+bool duplicate_names_is_replaced(const selkie_node *node, uint32_t slot) {
+    const struct member_slot *state = slots_find(node, slot);
+    return state != NULL && state->is_replaced;
+}
+
+void duplicate_names_notify(selkie_node *node, const struct selkie_notification *notification) {
+    const struct selkie_member *member = &notification->member;
+    bool may_be_back = notification->kind == SELKIE_NOTIFY_MEMBER_UP || notification->kind == SELKIE_NOTIFY_RENAME;
+    if (notification->kind == SELKIE_NOTIFY_MEMBER_DATA) {
+        name_index_update(node, member);
+    } else if (may_be_back && member->state != SELKIE_DOWN && duplicate_names_is_replaced(node, member->slot)) {
+        slots_find(node, member->slot)->is_replaced = false;
+    }
+}
+
 void duplicate_names_replace(selkie_node *node, const struct selkie_member *failed) {
-    contacts_find(&node->contacts, failed->slot)->replaced = true;
+    slots_find(node, failed->slot)->is_replaced = true;
     if (node->deadlines[DEADLINE_FORGET] == NEVER) {
         node_set_deadline(node, DEADLINE_FORGET, FORGET_US);
     }
@@ -114,12 +129,12 @@ void duplicate_names_forget(selkie_node *node) {
     struct selkie_cursor cursor = {0};
     struct selkie_member member;
     while (selkie_next(node->engine, &cursor, &member)) {
-        const struct contact *contact = contacts_find(&node->contacts, member.slot);
+        const struct member_history *history = history_find(node, member.slot);
         struct selkie_inet identity = node_identity_of(&member);
-        if (contact == NULL || !contact->replaced) {
+        if (!duplicate_names_is_replaced(node, member.slot)) {
             continue;
         }
-        if (node->now - contact->since_us >= FORGET_US) {
+        if (node->now - history->since_us >= FORGET_US) {
             node_check(node, selkie_forget(node->engine, &identity));
         } else if (node->deadlines[DEADLINE_FORGET] == NEVER) {
             node_set_deadline(node, DEADLINE_FORGET, FORGET_US);

@@ -28,6 +28,11 @@ bool duplicate_names_next_failed(const selkie_node *node, const struct selkie_me
 /* This failed member was replaced. The engine remembers it for some minutes, because others may still tell of it. */
 void duplicate_names_replace(selkie_node *node, const struct selkie_member *failed);
 
+bool duplicate_names_is_replaced(const selkie_node *node, uint32_t slot);
+
+/* Follows the engine: indexes names, and unmarks a replaced member that comes back. */
+void duplicate_names_notify(selkie_node *node, const struct selkie_notification *notification);
+
 /* The deadline: let the engine forget members that were replaced. */
 void duplicate_names_forget(selkie_node *node);
 

@@ -1,8 +1,10 @@
-/* Looking at members: the engine's, and ourselves before them. */
+#include "node/members/members.h"
+
 #include <string.h>
 
 #include "base/versioned.h"
 #include "node/core/state.h"
+#include "node/members/service_list.h"
 
 static enum selkie_member_status status_of(const struct selkie_member *member) {
     if (member->state == SELKIE_DOWN) {
@@ -41,19 +43,18 @@ struct selkie_node_member member_describe(const selkie_node *node, const struct 
     if (described.has_accuser) {
         memcpy(&described.accuser, member->accuser, sizeof described.accuser);
     }
-    const struct contact *contact = contacts_find(&node->contacts, member->slot);
-    described.round_trip_us = contact != NULL ? contact->round_trip_us : 0;
-    described.since_us = contact != NULL ? contact->since_us : 0;
+    const struct member_history *history = history_find(node, member->slot);
+    described.round_trip_us = rtt_of(node, member->slot);
+    described.since_us = history != NULL ? history->since_us : 0;
     size_t size;
-    const void *data = contacts_data(node, member, &size);
+    const void *data = history_data(node, member, &size);
     label(&described, data, size);
     return described;
 }
 
 /* A node that started without an address says farewell to the placeholder when it gets one, but never was there. */
 static bool is_hidden(const selkie_node *node, const struct selkie_member *member) {
-    const struct contact *contact = contacts_find(&node->contacts, member->slot);
-    return (contact != NULL && contact->replaced) || selkie_inet_is_placeholder(member->identity);
+    return duplicate_names_is_replaced(node, member->slot) || selkie_inet_is_placeholder(member->identity);
 }
 
 /* As much as the program's version of the struct has. */
@@ -96,4 +97,62 @@ uint64_t selkie_node_now(const selkie_node *node) {
 
 const selkie *selkie_node_engine(const selkie_node *node) {
     return node->engine;
+}
+
+/* ---- Copies, for programs that keep members ---- */
+
+/* Returns the size of texts that each end with a zero, with the empty one behind them. */
+static size_t texts_size(const char *texts) {
+    const char *end = texts;
+    while (*end != '\0') {
+        end += strlen(end) + 1;
+    }
+    return (size_t)(end - texts) + 1;
+}
+
+/* Copies to *room, which moves behind it. */
+static const char *put(char **room, const char *bytes, size_t size) {
+    const char *copy = (const char *)memcpy(*room, bytes, size);
+    *room += size;
+    return copy;
+}
+
+size_t selkie_node_copy_member(struct selkie_node_member *copy, const struct selkie_node_member *member, void *room,
+                               size_t size) {
+    size_t name = strlen(member->name) + 1, tags = texts_size(member->tags);
+    size_t former_tags = member->former_tags != NULL ? texts_size(member->former_tags) : 0;
+    size_t services = member->services != NULL ? service_list_size(member->services) : 0;
+    size_t needed = name + tags + former_tags + services;
+    char *at = (char *)room;
+    if (needed > size) {
+        return needed;
+    }
+    *copy = *member;
+    copy->name = put(&at, member->name, name);
+    copy->tags = put(&at, member->tags, tags);
+    copy->former_tags = member->former_tags != NULL ? put(&at, member->former_tags, former_tags) : NULL;
+    copy->services = member->services != NULL ? put(&at, member->services, services) : NULL;
+    return needed;
+}
+
+/* ---- Following the engine ---- */
+
+void members_notify(selkie_node *node, const struct selkie_notification *notification) {
+    history_update_status(node, notification);
+    duplicate_names_notify(node, notification);
+}
+
+void members_finish_notify(selkie_node *node, const struct selkie_notification *notification) {
+    struct member_slot *state = slots_find(node, notification->member.slot);
+    history_update_data(node, notification);
+    if (notification->kind == SELKIE_NOTIFY_MEMBER_REMOVED && state != NULL) {
+        name_index_remove(node, notification->member.slot);
+        *state = (struct member_slot){.name.head = state->name.head};
+    }
+}
+
+void members_free(selkie_node *node) {
+    changes_free(node);
+    history_free(node);
+    slots_free(node);
 }

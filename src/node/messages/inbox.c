@@ -160,9 +160,8 @@ static void count_sender(struct messages *messages, struct inbox *inbox, uint64_
  * processor. What comes from far away is for the most part still on the network. */
 static size_t share_of(const selkie_node *node, const struct inbox *inbox) {
     const struct messages *messages = &node->messages;
-    const struct contact *contact = contacts_find(&node->contacts, inbox->slot);
     uint32_t senders = messages->senders > messages->senders_before ? messages->senders : messages->senders_before;
-    size_t parts = SOCKET_PARTS * (1 + (contact != NULL ? contact->round_trip_us / FAR_US : 0));
+    size_t parts = SOCKET_PARTS * (1 + rtt_of(node, inbox->slot) / FAR_US);
     size_t share = senders > 0 ? parts / senders : parts;
     return share > REPORT_PARTS ? share : REPORT_PARTS;
 }

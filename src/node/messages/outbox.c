@@ -103,8 +103,7 @@ struct outbox *outbox_for(selkie_node *node, const struct selkie_member *member,
     }
     *outbox = (struct outbox){.slot = member->slot, .kind = kind, .to = node_identity_of(member)};
     begin_channel(node, outbox);
-    const struct contact *contact = contacts_find(&node->contacts, member->slot);
-    uint64_t round_trip_us = contact != NULL ? contact->round_trip_us : 0;
+    uint64_t round_trip_us = rtt_of(node, member->slot);
     congestion_init(&outbox->pace, round_trip_us == 0 && kind == CHANNEL_ANSWERS ? ANSWER_ROUND_TRIP : round_trip_us);
     add_to_list(&node->messages, outbox);
     peer->outboxes[kind] = outbox;

@@ -67,7 +67,7 @@ static bool has_flag(const selkie_node *node, const struct selkie_node_member *m
         return test(node->tags.data, node->tags.size);
     }
     size_t size = 0;
-    const void *data = selkie_find(node->engine, &member->address, &found) ? contacts_data(node, &found, &size) : NULL;
+    const void *data = selkie_find(node->engine, &member->address, &found) ? history_data(node, &found, &size) : NULL;
     return data == NULL || test(data, size);
 }
 

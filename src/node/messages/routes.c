@@ -36,8 +36,8 @@ static bool is_earlier_owner(struct message *message, const struct selkie_inet *
  * that was known before the message existed is no such successor of an owner that received the message. */
 static bool may_be_renamed_owner(const selkie_node *node, const struct message *message,
                                  const struct selkie_member *member) {
-    const struct contact *contact = contacts_find(&node->contacts, member->slot);
-    bool was_known = contact != NULL && contact->known_since != 0 && contact->known_since < message->created_at;
+    const struct member_history *history = history_find(node, member->slot);
+    bool was_known = history != NULL && history->known_since != 0 && history->known_since < message->created_at;
     return message->owner_count > 0 && !was_known;
 }
 

@@ -83,17 +83,17 @@ bool remembered_next_former(const selkie_node *node, size_t *place, struct remem
 /* Describes a member of the engine. Returns false if it is gone for good: it was replaced, or was forced to leave after
  * it had failed. */
 static bool describe(const selkie_node *node, const struct selkie_member *member, struct remembered *described) {
-    const struct contact *contact = contacts_find(&node->contacts, member->slot);
+    const struct member_history *history = history_find(node, member->slot);
     bool is_down = member->state == SELKIE_DOWN, has_left = is_down && (member->flags & SELKIE_LEFT) != 0;
-    uint64_t since = is_down && contact != NULL && contact->since_us != 0 ? contact->since_us : node->now;
+    uint64_t since = is_down && history != NULL && history->since_us != 0 ? history->since_us : node->now;
     memcpy(&described->identity, member->identity, sizeof described->identity);
     described->status = has_left ? SELKIE_MEMBER_LEFT : is_down ? SELKIE_MEMBER_FAILED : SELKIE_MEMBER_ALIVE;
     described->since_ms = node_date(node, since);
-    described->data = contacts_data(node, member, &described->data_size);
+    described->data = history_data(node, member, &described->data_size);
     if (described->data == NULL) {
         described->data_size = 0;
     }
-    return (contact == NULL || !(contact->replaced || (has_left && contact->failed))) &&
+    return (history == NULL || !(duplicate_names_is_replaced(node, member->slot) || (has_left && history->failed))) &&
            (!has_left || is_recent(node, described->since_ms));
 }
 
