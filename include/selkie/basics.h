@@ -32,10 +32,10 @@ typedef struct selkie selkie; /* an engine */
 #define SELKIE_S(n) ((uint64_t)(n)*1000000u)
 
 /* All errors: name, value, class, text. The class tells what to do:
- *   PEER      another member, or a program outside the cluster, sent something wrong: count it and go on
+ *   PEER      another member, or a program outside the cluster, sent something wrong: count it and continue
  *   RUNTIME   a timer was lost or came twice: the engine recovers, but check how you keep timers
  *   CALLER    the call was wrong and had no effect (ENCODE: only that packet is missing)
- *   RESOURCE  something ran out: make room and call again (TIMER_LOST: call selkie_restart_timers) */
+ *   RESOURCE  something ran out: free some and retry (TIMER_LOST: call selkie_restart_timers) */
 #define SELKIE_ERRORS(X)                                                                                               \
     X(DATA_TOO_BIG, -1, PEER, "packet or broadcast over its size limit")                                               \
     X(DECODE, -2, PEER, "packet does not decode")                                                                      \

@@ -13,7 +13,7 @@ extern "C" {
 
 struct selkie_writer {
     unsigned char *next; /* position of the next byte */
-    size_t left;         /* remaining room in bytes */
+    size_t left;         /* remaining capacity in bytes */
     bool failed;
 };
 
@@ -23,7 +23,8 @@ struct selkie_reader {
     bool failed;
 };
 
-/* Write `size` bytes, or a number. `bytes` may be NULL if `size` is 0. False: no room, or an earlier call failed. */
+/* Write `size` bytes, or a number. `bytes` may be NULL if `size` is 0. False: too little capacity is left, or an
+ * earlier call failed. */
 SELKIE_API bool selkie_put(struct selkie_writer *writer, const void *bytes, size_t size);
 SELKIE_API bool selkie_put_u8(struct selkie_writer *writer, uint8_t value);
 SELKIE_API bool selkie_put_u16(struct selkie_writer *writer, uint16_t value);

@@ -38,7 +38,7 @@ struct selkie_codec {
     uint16_t member_min;                /* smallest member in bytes, at least 1 */
     uint16_t member_max;                /* largest member in bytes */
 
-    /* encode_header and encode_member write one. Return false if it does not fit or cannot be written. */
+    /* encode_header and encode_member return false if the value does not fit or cannot be encoded. */
     bool (*encode_header)(const struct selkie_codec *codec, struct selkie_writer *writer,
                           const struct selkie_header *header);
     bool (*encode_member)(const struct selkie_codec *codec, struct selkie_writer *writer,
@@ -59,7 +59,7 @@ struct selkie_codec {
 
     const struct selkie_shortcuts *shortcuts; /* deprecated, and ignored */
 
-    /* Room for later fields. Must be zero. */
+    /* Reserved for future fields. Must be zero. */
     const void *reserved_pointers[4];
     uint64_t reserved_numbers[2];
 };

@@ -1,8 +1,8 @@
 /* An identity type for members on IP networks: an IP address, a UDP port and a generation.
  *
- * A member receives its packets at the address and port. The generation orders identities with the same address: it
- * starts as the wall clock in milliseconds, renewal adds one, and the larger one wins. All fields are big-endian arrays
- * of bytes. So you can copy identities, compare them with memcmp, store them in a file and send them unchanged.
+ * A member listens on the address and port. The generation orders identities with the same address: it
+ * starts as the wall-clock time in milliseconds, renewal adds one, and the larger one wins. All fields are big-endian
+ * arrays of bytes. So you can copy identities, compare them with memcmp, store them in a file and send them unchanged.
  *
  * IPv4 addresses are stored as IPv4-mapped IPv6 (::ffff:a.b.c.d). An address therefore has one form, whether it comes
  * from an IPv4 socket, a dual-stack socket or text. Scopes and flow labels are not stored: with link-local IPv6
@@ -40,7 +40,7 @@ SELKIE_API void selkie_inet_set_port(struct selkie_inet *inet, uint16_t port);
 SELKIE_API uint64_t selkie_inet_generation(const struct selkie_inet *inet);
 SELKIE_API void selkie_inet_set_generation(struct selkie_inet *inet, uint64_t generation);
 
-/* Returns the generation to start with: the wall clock, in milliseconds since 1970. A member must start with a larger
+/* Returns the generation to start with: wall-clock milliseconds since 1970. A member must start with a larger
  * generation than it had before. With selkie_config.refutable_down the engine corrects a generation that is too small,
  * because the clock was set back, within seconds. Without it, store the last generation in a file and start above
  * it. */
@@ -49,21 +49,21 @@ SELKIE_API uint64_t selkie_inet_generation_now(void);
 /* Returns true for an IPv4 address. */
 SELKIE_API bool selkie_inet_is_v4(const struct selkie_inet *inet);
 
-/* Returns true for 0.0.0.0 and ::. A socket can bind to them, but they are no address of a member. */
+/* Returns true for 0.0.0.0 and ::. A socket can bind to them, but a member cannot advertise them. */
 SELKIE_API bool selkie_inet_is_unspecified(const struct selkie_inet *inet);
 
 /* Returns true for 127.0.0.0/8 and ::1, which only programs on the same machine reach. */
 SELKIE_API bool selkie_inet_is_loopback(const struct selkie_inet *inet);
 
-/* Returns the address of a member that waits for its own: 192.0.0.8, the dummy address of RFC 7600. Nobody can reach
+/* Returns the address for a member that has none yet: 192.0.0.8, the dummy address of RFC 7600. Nobody can reach
  * it. The generation is 0. */
 SELKIE_API struct selkie_inet selkie_inet_placeholder(uint16_t port);
 SELKIE_API bool selkie_inet_is_placeholder(const struct selkie_inet *inet);
 
-/* Returns NULL if a member can have this address. Otherwise returns the reason, a static text to print after the
- * address and a colon: the address is 0.0.0.0, ::, multicast or broadcast, or the port is 0.
+/* Returns NULL if a member can have this address. Otherwise returns a static error message ("complaint") to print
+ * after the address and a colon: the address is 0.0.0.0, ::, multicast or broadcast, or the port is 0.
  *
- * To receive at every address of the machine, bind to one address and advertise another:
+ * To listen on every address of the machine, bind to one address and advertise another:
  *
  *     selkie_inet_parse(&at, "0.0.0.0:7946");           fd = selkie_inet_open(&at);
  *     selkie_inet_parse_member(&self, "10.0.0.5:7946"); options.identity = &self; */
@@ -94,25 +94,25 @@ SELKIE_API socklen_t selkie_inet_to_sockaddr(const struct selkie_inet *inet, int
  * sets errno on failure. */
 SELKIE_API int selkie_inet_open(struct selkie_inet *at) SELKIE_CHECK;
 
-/* Sends one packet from a UDP socket of either family. Returns false and sets errno if the system refuses it, for
+/* Sends one packet from a UDP socket of either family. Returns false and sets errno if the system rejects it, for
  * example EAFNOSUPPORT for an IPv6 address and an IPv4 socket. As always with UDP, true does not mean that it
  * arrived. */
 SELKIE_API bool selkie_inet_send(int socket, const struct selkie_inet *to, const void *bytes, size_t size);
 
 /* Receives the next packet from a UDP socket and returns its size, or 0 if there is none or it is empty. `size` should
- * be more than max_packet_size: longer packets are cut off, and then look damaged. If `from` is not NULL, the source
+ * be more than max_packet_size: longer packets are truncated, and then look corrupt. If `from` is not NULL, the source
  * address is written to it; it stays unchanged if there is no packet. */
 SELKIE_API size_t selkie_inet_receive(int socket, void *bytes, size_t size, struct selkie_inet *from);
 
-/* A machine refuses packets if no program receives at their port, for example because it was killed. Only Linux tells
- * the sender.
+/* A machine refuses packets with ICMP port unreachable if no program listens on their port, for example because the
+ * program was killed. Only Linux reports this to the sender.
  *
- * hear_refusals lets the system keep refusals for this socket. Returns false if it cannot. Then next_refusal returns
- * true for each refused packet, and writes the address that it was sent to. Call it until it returns false whenever the
- * socket is readable or poll reports POLLERR, which stays until then. Pass the addresses to selkie_node_unreachable.
+ * hear_refusals enables the socket's error queue, and returns false if it cannot. next_refusal then returns true for
+ * each refused packet, and writes the packet's destination to *by. Call it until it returns false whenever the socket
+ * is readable or poll reports POLLERR, which stays set until then. Pass the addresses to selkie_node_unreachable.
  *
- * On such a socket sendto and recvfrom can fail once with the error of an earlier packet. selkie_inet_send and
- * selkie_inet_receive take care of that. */
+ * On such a socket, sendto and recvfrom can fail once with the error of an earlier packet. selkie_inet_send and
+ * selkie_inet_receive handle that. */
 SELKIE_API bool selkie_inet_hear_refusals(int socket);
 SELKIE_API bool selkie_inet_next_refusal(int socket, struct selkie_inet *by);
 
@@ -122,11 +122,12 @@ SELKIE_API bool selkie_inet_next_refusal(int socket, struct selkie_inet *by);
  * becomes 0. Returns false and leaves *inet unchanged for any other text; selkie_inet_complaint tells the reason. */
 SELKIE_API bool selkie_inet_parse(struct selkie_inet *inet, const char *text) SELKIE_CHECK;
 
-/* The same for the address of a member (see selkie_inet_member_complaint). Returns NULL on success. Otherwise returns
- * what is wrong, a static text to print after `text` and a colon, and leaves *inet unchanged. */
+/* Parses the address of a member (see selkie_inet_member_complaint). Returns NULL on success. Otherwise returns a
+ * static error message to print after `text` and a colon, and leaves *inet unchanged. */
 SELKIE_API const char *selkie_inet_parse_member(struct selkie_inet *inet, const char *text) SELKIE_CHECK;
 
-/* Returns why selkie_inet_parse refuses this text, a static text to print after it and a colon; NULL if it does not. */
+/* Returns why selkie_inet_parse rejects `text`, as a static error message to print after the text and a colon, or NULL
+ * if the text is valid. */
 SELKIE_API const char *selkie_inet_complaint(const char *text);
 
 /* Writes the address in the form that selkie_inet_parse reads, IPv6 as in RFC 5952. `text` must have room for

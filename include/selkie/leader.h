@@ -39,7 +39,7 @@ struct selkie_node_leader {
     bool is_self;               /* this node leads */
     uint64_t term;              /* with a quorum, higher than that of every earlier leader */
 
-    /* Room for later fields. Must be zero. */
+    /* Reserved for future fields. Must be zero. */
     const void *reserved_pointers[2];
     uint64_t reserved_numbers[4];
 };

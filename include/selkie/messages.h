@@ -5,16 +5,16 @@
  *     const struct selkie_node_message message = {.struct_size = sizeof message, .name = "hello"};
  *     int error = selkie_node_send(node, &other->address, &message);
  *
- * A node takes messages if its host has the function `message` (struct selkie_host). When that returns, the message is
+ * A node accepts messages if its host has the callback `message` (struct selkie_host). When it returns, the message is
  * handled. The guarantees, whose limits docs/programs.md explains:
  * - No process gets a message twice. A message for an owner can reach several processes: see `redeliveries`.
  * - A receiver gets the messages of a sender in the order in which they were sent. When the owner of a key changes, the
  *   messages for this key keep their order among themselves, but other messages can overtake them.
- * - While the sender runs, each message is handled or host.lost reports it. A lost message may have been handled all
- *   the same. No function of the host is called for a handled message: let the receiver reply if you have to know.
+ * - While the sender runs, each message is handled or host.lost reports it. A lost message may still have been
+ *   handled. The sender gets no callback for a handled message: let the receiver reply if you have to know.
  *
- * Messages that are in flight when this node ends are lost. So before it leaves, wait until messages_sent of its
- * counters (selkie_node_get_stats) is as large as messages_handled and messages_lost together. */
+ * Messages that are in flight when this node stops are lost. So before it leaves, wait until messages_sent of its
+ * counters (selkie_node_get_stats) equals messages_handled plus messages_lost. */
 #ifndef SELKIE_MESSAGES_H
 #define SELKIE_MESSAGES_H
 
@@ -26,7 +26,7 @@ extern "C" {
 
 typedef struct selkie_node selkie_node;
 
-/* Most bytes of name and payload together. */
+/* The maximum size of name and payload together. */
 #define SELKIE_NODE_MESSAGE_MAX 65536u
 
 /* The limits of max_deliveries and message_timeout_us in struct selkie_node_options. */
@@ -35,18 +35,18 @@ typedef struct selkie_node selkie_node;
 
 struct selkie_node_message {
     size_t struct_size;
-    const char *name;    /* yours, as the number: text. NULL: "" */
-    const void *payload; /* any bytes, and a zero behind them when it comes */
-    size_t payload_size; /* without that zero */
+    const char *name;    /* application-defined text; `number` is application-defined too. NULL: "" */
+    const void *payload; /* binary data; in a received message it is followed by a zero byte */
+    size_t payload_size; /* excludes the zero byte */
     uint32_t number;
 
-    /* What the node adds when a message comes. Not used in one that you send. */
+    /* Set by the node in received messages, and ignored in messages that you send. */
     bool is_for_all;           /* selkie_node_send_to_all sent it */
-    struct selkie_inet sender; /* and its generation */
+    struct selkie_inet sender; /* includes the generation */
     uint64_t id;               /* for selkie_node_confirm */
     void *scratch;             /* host.message_scratch_size bytes for your program, aligned and not initialised */
 
-    /* Room for later fields. Must be zero. */
+    /* Reserved for future fields. Must be zero. */
     const void *reserved_pointers[1];
 
     /* How many earlier owners of the key may have received this message, and may have handled it in part or in full.
@@ -55,18 +55,18 @@ struct selkie_node_message {
     uint64_t reserved_numbers[3]; /* as reserved_pointers */
 };
 
-/* Send a message. It is copied, and on its way when the call returns.
+/* Send a message. It is copied, and queued when the call returns.
  *
  * Errors: INVALID, LEAVING, NO_MEMORY. MESSAGE_TOO_LARGE: name and payload take more than SELKIE_NODE_MESSAGE_MAX.
  *
  *   send           to the member at this address, which can be this node. UNKNOWN_MEMBER: there is none, or it left or
- *                  failed. NO_MESSAGES: it takes none. BUSY: it is slow, and max_outgoing_bytes of the options wait for
- *                  it
- *   send_to_owner  to the member that a key belongs to, which can be this node: selkie/owners.h says who it is, and what
+ *                  failed. NO_MESSAGES: it accepts none. BUSY: it is slow, and its send buffer (max_outgoing_bytes)
+ *                  is full
+ *   send_to_owner  to the member that owns a key, which can be this node: selkie/owners.h says who it is, and what
  *                  `among` means. If that member leaves or fails before it handled the message, the next owner gets it,
  *                  up to max_deliveries owners in all. When a key moves between live members, its messages wait until
  *                  the former owner has handled the earlier ones. NO_OWNER: no member can own the key. BUSY as above
- *   send_to_all    to all other live members that take messages. host.lost reports each receiver that does not confirm
+ *   send_to_all    to all other live members that accept messages. host.lost reports receivers that do not confirm
  *                  it. A receiver that is BUSY misses the messages to all until it has handled its backlog, and then
  *                  host.lost reports the first of them. Members that join or return later do not get the message, so
  *                  send them what they need when they join */
@@ -76,8 +76,8 @@ SELKIE_API int selkie_node_send_to_owner(selkie_node *node, const void *key, siz
                                          const struct selkie_node_message *message) SELKIE_CHECK;
 SELKIE_API int selkie_node_send_to_all(selkie_node *node, const struct selkie_node_message *message) SELKIE_CHECK;
 
-/* Tells the sender that this program has handled a message, for hosts with `confirms_messages`. What the message points to
- * is not valid any more. Unknown numbers have no effect. */
+/* Confirms to the sender that this program has handled a message, for hosts with `confirms_messages`. The message's
+ * pointers become invalid. Unknown IDs are ignored. */
 SELKIE_API void selkie_node_confirm(selkie_node *node, uint64_t message);
 
 #ifdef __cplusplus

@@ -1,11 +1,10 @@
 /* A complete member of a cluster, without I/O.
  *
- * A node is an engine (selkie/selkie.h) with what a member needs besides: it finds the cluster through the names of a
- * few seeds, encrypts its packets, keeps clusters apart by their names, notices pauses, and says farewell when it
- * leaves.
+ * A node is an engine (selkie/selkie.h) plus everything else that a member needs: it joins through seeds, encrypts its
+ * packets, ignores other clusters, detects pauses and leaves gracefully.
  *
  * The node has no socket, clock or thread. Your program is its host: it fills a struct selkie_host with functions that
- * send a datagram, read a clock and look up a name. It passes in what arrives. A whole loop is
+ * send a datagram, read a clock and resolve a name, and it passes in received datagrams. A complete event loop:
  *
  *     for (;;) {
  *         poll(&udp, 1, selkie_node_wait_ms(node));
@@ -16,12 +15,12 @@
  *
  * Chapters: 1 Errors  2 Members  3 Host  4 Life  5 Input  6 Inspection
  *
- * Rules that hold everywhere:
+ * General rules:
  * - One node is used by one thread at a time. Nodes share nothing.
  * - Times and durations are microseconds in a uint64_t (SELKIE_MS, SELKIE_S).
  * - A struct that you fill starts with its size: SELKIE_INIT(&options), or `.struct_size = sizeof options`.
- * - What you pass is copied. What you get belongs to the node: its comment says how long it is valid.
- * - Functions that return int return 0 on success, or a negative enum selkie_node_error. Then nothing changed. */
+ * - Arguments are copied. Results belong to the node, and their comments say how long they are valid.
+ * - Functions that return int return 0 on success, or a negative enum selkie_node_error. Failures have no effect. */
 #ifndef SELKIE_NODE_H
 #define SELKIE_NODE_H
 
@@ -84,8 +83,8 @@ SELKIE_API const char *selkie_node_error_name(int error);
 
 enum selkie_member_status {
     SELKIE_MEMBER_ALIVE,
-    SELKIE_MEMBER_SUSPECT, /* it did not answer a probe. It is still a member, and usually it is well */
-    SELKIE_MEMBER_LEFT,    /* it said farewell */
+    SELKIE_MEMBER_SUSPECT, /* it missed a probe. It is still a member, and usually refutes the suspicion */
+    SELKIE_MEMBER_LEFT,    /* it left gracefully */
     SELKIE_MEMBER_FAILED   /* it did not refute a suspicion in time */
 };
 
@@ -94,20 +93,20 @@ SELKIE_API const char *selkie_member_status_name(enum selkie_member_status statu
 
 struct selkie_node_member {
     size_t struct_size;
-    const char *name; /* never NULL; "": it has none, or its name has not arrived yet */
-    const char *tags; /* `key=value` texts, each ended by a zero, and then an empty one: see selkie_node_tag */
-    struct selkie_inet address; /* and the generation: a number that is higher each time the member starts */
+    const char *name;           /* never NULL; "": it has none, or its name has not arrived yet */
+    const char *tags;           /* zero-terminated `key=value` strings, then an empty string: see selkie_node_tag */
+    struct selkie_inet address; /* includes the generation, which increases each time the member starts */
     enum selkie_member_status status;
     bool is_self;               /* this node */
-    bool has_accuser;           /* SUSPECT: the member whose own probe failed is known */
-    struct selkie_inet accuser; /* with has_accuser: that member */
-    uint64_t round_trip_us;     /* round-trip time of probes, smoothed; 0: not known yet */
-    uint64_t since_us;          /* when this node learned of the status, in the time of host.now; 0: not known */
+    bool has_accuser;           /* SUSPECT: it is known whose probe failed */
+    struct selkie_inet accuser; /* with has_accuser: the member whose probe failed */
+    uint64_t round_trip_us;     /* smoothed RTT of probes; 0: not known yet */
+    uint64_t since_us;          /* when this node learned of the status, on the clock of host.now; 0: not known */
     struct selkie_inet former;  /* MOVED: the address of the failed member that it replaces */
     const char *former_tags;    /* MOVED: the tags of that member, which had the same name */
     const char *services;       /* private: see selkie_node_next_service */
 
-    /* Room for later fields. Must be zero. */
+    /* Reserved for future fields. Must be zero. */
     const void *reserved_pointers[3];
     uint64_t reserved_numbers[8];
 };
@@ -115,11 +114,11 @@ struct selkie_node_member {
 /* Returns the value of a member's tag, or NULL if it has no such tag. */
 SELKIE_API const char *selkie_node_tag(const struct selkie_node_member *member, const char *key);
 
-/* What a service of a member does. Programs should use those that pass. */
+/* The state of a service. Clients should use only passing services. */
 enum selkie_service_state {
     SELKIE_SERVICE_PASSING,
     SELKIE_SERVICE_FAILING,
-    SELKIE_SERVICE_DRAINING /* it is being taken out of use, whether it passes or not */
+    SELKIE_SERVICE_DRAINING /* taken out of rotation, whatever its health */
 };
 
 /* Returns the name of a state ("passing"): static, never NULL. */
@@ -127,50 +126,50 @@ SELKIE_API const char *selkie_service_state_name(enum selkie_service_state state
 
 struct selkie_node_service {
     size_t struct_size;
-    const char *name; /* a label of DNS: up to 63 letters, digits and hyphens. Case does not matter */
+    const char *name; /* a DNS label: up to 63 letters, digits and hyphens. Case-insensitive */
     enum selkie_service_state state;
-    uint16_t port;   /* 0: it comes from the tag `service`, and there is no tag `port` */
-    bool is_passing; /* its health, also while it is draining */
+    uint16_t port;   /* 0: the service is defined by the tag `service`, and there is no tag `port` */
+    bool is_passing; /* whether it is healthy, also while it is draining */
 
-    /* Room for later fields. Must be zero. */
+    /* Reserved for future fields. Must be zero. */
     const void *reserved_pointers[2];
     uint64_t reserved_numbers[4];
 };
 
-/* Iterates over the services of a member, like selkie_node_next. A member has those of selkie_node_set_service, and one
- * that its tags describe: `service=web` and `port=8080`. Of two with the same name, the first counts. What *service
- * points to is valid as long as that of *member. */
+/* Iterates over the services of a member, like selkie_node_next. These are the services set with
+ * selkie_node_set_service, and the service that its tags define: `service=web` and `port=8080`. If two have the same
+ * name, the first wins. The pointers in *service are valid as long as the pointers in *member. */
 #define selkie_node_next_service(member, cursor, service)                                                              \
     selkie_node_next_service_((member), (cursor), (service), sizeof *(service))
 SELKIE_API bool selkie_node_next_service_(const struct selkie_node_member *member, struct selkie_cursor *cursor,
                                           struct selkie_node_service *service, size_t struct_size);
 
-/* Returns how many bytes `services` of a member takes, for programs that copy members. */
+/* Returns the size of member->services in bytes, for programs that copy members. */
 SELKIE_API size_t selkie_node_services_size(const struct selkie_node_member *member);
 
-/* What can happen to members.
+/* Membership changes.
  *
  *   JOINED      it is a new member. Its name and tags are known, unless they take over a second to arrive; over ten
  *               seconds while many members join
  *   RESTARTED   it restarted before any member noticed that it was gone
  *   UPDATED     its name or tags changed, and perhaps its services
  *   SERVICES    only its services changed
- *   NAME_TAKEN  it has the same name as this node. During the first 30 s of this node, members that started earlier are
- *               not reported: one may be the former process of this node
+ *   NAME_TAKEN  duplicate name: it has this node's name. In this node's first 30 s, members that started earlier are
+ *               not reported: they may be a former process of this node
  *   SUSPECTED   it did not answer a probe
  *   RECOVERED   it refuted the suspicion
- *   LEFT        it said farewell
+ *   LEFT        it left gracefully
  *   FAILED      it did not refute the suspicion in time
  *   FORGOTTEN   it is no longer listed. It left or failed long ago, or another member replaced it
  *   MOVED       it failed at its former address, and runs at another one. It may be this node itself
- *   ACCUSED     another member, `accuser`, got no answer from the suspect. Comes after SUSPECTED for each one, if
+ *   ACCUSED     another member, `accuser`, got no answer from the suspect. Follows SUSPECTED once per accuser, if
  *               selkie_node_options.config asks for it: SELKIE_OBSERVE_MEMBER_ACCUSED
  *
- * A program that starts again at another address, as containers do, replaces the failed member with its name. Members
- * that lived side by side for over 30 s do not replace each other.
- * - If the new process joins before the old one has failed, FAILED and FORGOTTEN come for the old address, and then
- *   UPDATED for the live member. With host.wants_moves, MOVED for the live member comes instead of all three.
- * - If it joins later, FAILED comes when the old one fails, then FORGOTTEN for it and JOINED for the new one. */
+ * A program that restarts at another address, as containers do, replaces the failed member with its name. Members
+ * that were both alive for over 30 s do not replace each other.
+ * - If the new process joins before the old one fails, FAILED and FORGOTTEN are reported for the old address, then
+ *   UPDATED for the live member. With host.wants_moves, MOVED for the live member replaces all three.
+ * - If it joins later, the old process is reported as FAILED, then as FORGOTTEN, and the new process as JOINED. */
 #define SELKIE_NODE_CHANGES(X)                                                                                         \
     X(JOINED, "joined")                                                                                                \
     X(RESTARTED, "restarted")                                                                                          \
@@ -195,80 +194,80 @@ enum selkie_node_change {
 /* Returns the name of a change ("joined"): static, never NULL. */
 SELKIE_API const char *selkie_node_change_name(enum selkie_node_change change);
 
-/* An event: a name and a payload that a member sent to all. Each connected member gets it exactly once, including the
- * sender. It normally comes after the events that its sender knew when it sent this one. A delayed event can come out
- * of order; `time` tells where it belongs. */
+/* An event: a name and a payload that a member broadcast. Every connected member, including the sender, receives it
+ * exactly once. Events normally arrive in causal order. A delayed event can arrive out of order; `time` gives its
+ * position. */
 struct selkie_node_event {
     size_t struct_size;
     const char *name;          /* text */
-    const void *payload;       /* any bytes, followed by a zero */
-    size_t payload_size;       /* without that zero */
-    struct selkie_inet sender; /* and its generation */
-    uint64_t time; /* time of the cluster's Lamport clock: greater than that of all events that its sender knew */
+    const void *payload;       /* binary data, followed by a zero byte */
+    size_t payload_size;       /* excludes the zero byte */
+    struct selkie_inet sender; /* includes the generation */
+    uint64_t time;             /* Lamport timestamp: greater than that of every event that the sender had seen */
 
-    /* Room for later fields. Must be zero. */
+    /* Reserved for future fields. Must be zero. */
     const void *reserved_pointers[2];
     uint64_t reserved_numbers[4];
 };
 
-/* A query is an event with answers. Only members with one of the names and with all the tags are asked. */
+/* A query is an event that members answer. It goes only to members that have one of the names and all of the tags. */
 struct selkie_node_query {
     size_t struct_size;
-    const char *name; /* text. Nodes answer those that begin with "selkie:" by themselves */
+    const char *name; /* text. The node itself answers queries whose names begin with "selkie:" */
     const void *payload;
     size_t payload_size;
-    const char *names;   /* texts, each ended by a zero, and then an empty one. NULL: any */
-    const char *tags;    /* the same: `role=web`, or `role` for any value. NULL: any */
-    uint64_t timeout_us; /* how long members can answer. 0: 5 s; at most an hour */
+    const char *names;   /* zero-terminated strings, then an empty string. NULL: any name */
+    const char *tags;    /* same format: `role=web`, or `role` for any value. NULL: any tags */
+    uint64_t timeout_us; /* how long members have to answer. 0: 5 s; at most an hour */
 };
 
-/* A query that another member asks this one, or this one itself. */
+/* An incoming query ("question"), from another member or from this node. */
 struct selkie_node_question {
     size_t struct_size;
-    uint64_t query;      /* its number, for selkie_node_answer */
+    uint64_t query;      /* the query's ID, for selkie_node_answer */
     const char *name;    /* text */
-    const void *payload; /* any bytes, and a zero behind them */
-    size_t payload_size; /* without that zero */
+    const void *payload; /* binary data, followed by a zero byte */
+    size_t payload_size; /* excludes the zero byte */
     struct selkie_inet sender;
-    uint64_t timeout_us; /* how long the answer can take */
-    uint64_t time;       /* of the cluster's Lamport clock */
+    uint64_t timeout_us; /* how long this node has to answer */
+    uint64_t time;       /* Lamport timestamp */
 
-    /* Room for later fields. Must be zero. */
+    /* Reserved for future fields. Must be zero. */
     const void *reserved_pointers[2];
     uint64_t reserved_numbers[4];
 };
 
-/* What becomes of a query of this node. */
+/* The results of a query that this node sent. */
 enum selkie_reply_kind {
     SELKIE_REPLY_ANSWER, /* a member answered */
     SELKIE_REPLY_NONE,   /* a member has no answer */
-    SELKIE_REPLY_SILENT, /* the time is over, and this member did not answer */
-    SELKIE_REPLY_END     /* that was all. No member is meant */
+    SELKIE_REPLY_SILENT, /* the query timed out, and this member did not answer */
+    SELKIE_REPLY_END     /* the query is complete; `member` is not set */
 };
 
 struct selkie_node_reply {
     size_t struct_size;
-    uint64_t query; /* its number, from selkie_node_send_query */
+    uint64_t query; /* the query's ID, from selkie_node_send_query */
     enum selkie_reply_kind kind;
     struct selkie_inet member;
-    const void *answer; /* any bytes */
+    const void *answer; /* binary data */
     size_t answer_size;
-    bool is_cut; /* ANSWER: it was longer, and this is its beginning */
+    bool is_cut; /* ANSWER: the answer was truncated */
 
-    /* Room for later fields. Must be zero. */
+    /* Reserved for future fields. Must be zero. */
     const void *reserved_pointers[2];
     uint64_t reserved_numbers[4];
 };
 
-/* A change of the cluster's keys that another member asks for: `selkie keys` does. */
+/* A step of a key rotation, requested by another member with `selkie keys`. */
 struct selkie_node_key_change {
     size_t struct_size;
     const unsigned char *keys; /* all keys after the change, as in selkie_node_options: the first one encrypts */
     size_t key_count;
     const unsigned char *removed; /* the key that the change removes; NULL: none */
-    struct selkie_inet sender;    /* the member that asks */
+    struct selkie_inet sender;    /* the member that requests the change */
 
-    /* Room for later fields. Must be zero. */
+    /* Reserved for future fields. Must be zero. */
     const void *reserved_pointers[2];
     uint64_t reserved_numbers[4];
 };
@@ -279,103 +278,107 @@ enum selkie_log_level { SELKIE_LOG_ERROR, SELKIE_LOG_WARNING, SELKIE_LOG_INFO };
 
 /* What the node needs from your program. All but `now` and `send` may be NULL.
  *
- * From inside `changed`, `event`, `asked`, `replied`, `message`, `lost`, `leader`, `left`, `look_up`, `answered` and
- * `store` you may make any call, also selkie_node_free. From inside the others you may make none on that node. */
+ * The callbacks `changed`, `event`, `asked`, `replied`, `message`, `lost`, `leader`, `left`, `look_up`, `answered` and
+ * `store` may call any function, including selkie_node_free. The other callbacks must not call this node. */
 struct selkie_host {
     size_t struct_size;
     void *ctx; /* passed to all functions */
 
-    /* Microseconds of a clock that never goes back. It should also count while the machine is suspended, so that the node
-     * notices this: selkie_clock_with_sleep_us. */
+    /* Returns a monotonic time in microseconds. The clock should keep running while the machine is suspended, so that
+     * the node detects the suspension: see selkie_clock_with_sleep_us. */
     uint64_t (*now)(void *ctx);
 
     /* Sends a datagram. Returns 0, or an errno if it could not be sent. The node counts and logs that, and
      * continues. */
     int (*send)(void *ctx, const struct selkie_inet *to, const void *bytes, size_t size);
 
-    /* Asks for a call of selkie_node_wake at this time, instead of the time that it asked for before. UINT64_MAX: no
-     * call is needed. For loops with timers; others use selkie_node_wait_ms. */
+    /* Schedules a call of selkie_node_wake at this time, replacing the previous request. UINT64_MAX: no call is needed.
+     * For event loops with timers; other loops use selkie_node_wait_ms. */
     void (*wake_at)(void *ctx, uint64_t time_us);
 
-    /* Looks up the addresses of a host without blocking. Pass them to selkie_node_found with this number, or call
-     * selkie_node_not_found. NULL: seeds have to be addresses. */
+    /* Starts resolving a host name, without blocking. Pass `lookup` and the addresses to selkie_node_found, or call
+     * selkie_node_not_found. NULL: seeds must be IP addresses. */
     void (*look_up)(void *ctx, uint32_t lookup, const char *name);
 
-    /* Something happened to another member. *member and what it points to are valid during the call. Newer libraries
-     * may name changes that an older program does not know: ignore them. */
+    /* Reports a change of another member. *member and what it points to are valid during the call. Ignore unknown
+     * changes: newer libraries may add some. */
     void (*changed)(void *ctx, enum selkie_node_change change, const struct selkie_node_member *member);
 
-    /* selkie_node_leave is done, and this node may be freed. `heard`: other members know that it left; false: the time
-     * was over first. */
+    /* selkie_node_leave has finished, and the node may be freed. `heard` is true if other members know that it left,
+     * and false if the timeout expired first. */
     void (*left)(void *ctx, bool heard);
 
-    /* Stores the snapshot, in place of the last one: selkie/file.h replaces files safely. Pass it to the next run in
-     * selkie_node_options.snapshot. Called after changes, at most every 10 s, but at once when the generation of this node
-     * changes or it votes in an election. A vote is sent when this function returns, so write the snapshot to disk by then,
-     * or set `confirms_stores`. */
+    /* Stores the snapshot, replacing the previous snapshot; selkie/file.h replaces files atomically. Pass it to the
+     * next run in selkie_node_options.snapshot. Called after changes, at most every 10 s, but immediately when this
+     * node's generation changes or it votes in an election. The vote is sent when this function returns, so write the
+     * snapshot to disk by then, or set `confirms_stores`. */
     void (*store)(void *ctx, const void *snapshot, size_t size);
 
-    /* Logs a line, which has no line end. There is at most one a second for each kind of problem, and the same one is
-     * repeated after growing pauses, up to five minutes. */
+    /* Logs a line, which has no trailing newline. Each kind of problem is logged at most once per second, and repeats
+     * of the same problem back off to once in five minutes. */
     void (*log)(void *ctx, enum selkie_log_level level, const char *line);
 
-    /* Fills `bytes` with random numbers that nobody can predict. NULL: those of libsodium. With your own, tests can
-     * repeat a run exactly. */
+    /* Fills `bytes` with cryptographically secure random bytes. NULL: use libsodium. Tests can supply their own
+     * generator to make a run reproducible. */
     void (*random)(void *ctx, void *bytes, size_t size);
 
     /* The member at this address answered selkie_node_ping. */
     void (*answered)(void *ctx, const struct selkie_inet *address, uint64_t round_trip_us);
 
-    /* An event came. *event and what it points to are valid during the call. */
+    /* Delivers an event. *event and what it points to are valid during the call. */
     void (*event)(void *ctx, const struct selkie_node_event *event);
 
-    /* A query came: call selkie_node_answer, now or later. NULL: this node has no answers. *question and what it points
-     * to are valid during the call. */
+    /* Delivers a query: call selkie_node_answer, now or later. NULL: this node has no answer to any query. *question
+     * and what it points to are valid during the call. */
     void (*asked)(void *ctx, const struct selkie_node_question *question);
 
-    /* Something became of a query of this node. All members that were asked are named once, and then comes END. *reply
-     * and what it points to are valid during the call. */
+    /* Delivers a result of a query that this node sent: one for each queried member, and then END. *reply and what it
+     * points to are valid during the call. */
     void (*replied)(void *ctx, const struct selkie_node_reply *reply);
 
-    /* Stores the new keys of the cluster, so that this node has them after a restart. Returns NULL, or a text that says
-     * why that is not possible: then the node keeps its keys, and the member that asks gets the text. NULL: the node
-     * refuses such changes, because it would be locked out after its next start. *change is valid during the call. */
+    /* Stores the cluster's new keys, so that this node has them after a restart. Returns NULL on success. Otherwise
+     * returns an error message, which goes to the requesting member, and the node keeps its old keys. Without this
+     * callback the node refuses key changes, because it would be locked out after a restart. *change is valid during
+     * the call. */
     const char *(*store_keys)(void *ctx, const struct selkie_node_key_change *change);
 
     bool wants_moves; /* `changed` gets MOVED, instead of FAILED, FORGOTTEN and UPDATED */
 
-    /* Sends a datagram to all machines on the same network, at a port where nodes listen for that. Pass what comes there
-     * to selkie_node_receive. Returns like `send`. NULL: the seed `lan` is the name of a host. */
+    /* Sends a LAN discovery datagram to all machines on the local network, at a port on which nodes listen for
+     * discovery. Pass datagrams from that port to selkie_node_receive. Returns like `send`. NULL: the seed `lan` is an
+     * ordinary host name. */
     int (*search)(void *ctx, const void *bytes, size_t size);
 
-    /* A message came (selkie/messages.h). NULL: this node takes no messages. *message and what it points to are valid
-     * during the call, and with `confirms_messages` until selkie_node_confirm. */
+    /* Delivers a message (selkie/messages.h). NULL: this node accepts no messages. *message and what it points to are
+     * valid during the call, and with `confirms_messages` until selkie_node_confirm. */
     void (*message)(void *ctx, const struct selkie_node_message *message);
 
-    /* A message of this node was not confirmed, and will not be sent again. *message and what it points to are valid
-     * during the call. After the first four reasons, and for a redelivery, a receiver may have it all the same. `why`:
+    /* A message from this node was not confirmed, and will not be retransmitted. *message and what it points to are
+     * valid during the call. With the first four reasons, or after a redelivery, it may still have been delivered.
+     * `why`:
      *   MEMBER_DOWN     the member left, failed or restarted first
      *   TIMEOUT         it acknowledged nothing for message_timeout_us. The log names the likely cause
      *   RESET           this node moved, or the member dropped the channel, for example while it considered us failed
      *   DELIVERY_LIMIT  max_deliveries owners left or failed before they had handled it. It may crash their handlers
-     *   NO_MESSAGES     the member takes no messages
-     *   BUSY            it was slow, and did not get this message to all, nor the others to all up to this call
-     *   NO_OWNER        nobody is left who could own the key
-     *   NO_MEMORY       there was none for the message to the next owner */
+     *   NO_MESSAGES     the member accepts no messages
+     *   BUSY            it was slow, and missed this message to all and every later one up to this call
+     *   NO_OWNER        no remaining member can own the key
+     *   NO_MEMORY       out of memory while redelivering the message to the next owner */
     void (*lost)(void *ctx, const struct selkie_inet *receiver, int why, const struct selkie_node_message *message);
 
     bool confirms_messages; /* a message is handled when the program calls selkie_node_confirm, and not when `message`
-                               returns: for programs that pass it on to another thread */
+                               returns: for programs that hand messages to another thread */
 
-    /* Returns why a service of this node fails, for people who ask another member, or NULL if that is not known. */
+    /* Returns why a service of this node fails its health check, for operators who ask through another member, or NULL
+     * if the reason is unknown. */
     const char *(*explain_service)(void *ctx, const char *service);
 
-    /* The leader has changed: to another member, to this node, to another term, or to none (NULL). *leader is valid during
-     * the call. */
+    /* The leader has changed: to another member, to this node, to another term, or to none (NULL). *leader is valid
+     * during the call. */
     void (*leader)(void *ctx, const struct selkie_node_leader *leader);
 
-    /* Bytes of `scratch` that come with each message, up to 64 KiB: for a program that queues its messages. They count
-     * in max_incoming_bytes, and senders wait while there is no memory for them. */
+    /* The size of each message's `scratch` area, up to 64 KiB, for programs that queue messages. It counts towards
+     * max_incoming_bytes, and senders wait while it cannot be allocated. */
     size_t message_scratch_size;
 
     /* `store` only starts to write the snapshot, and the program calls selkie_node_stored later. */
@@ -387,84 +390,84 @@ struct selkie_host {
 #define SELKIE_KEY_SIZE 32u
 #define SELKIE_KEYS_MAX 8u
 
-/* Whether a node with keys also talks to nodes without. To encrypt a cluster that is not encrypted yet, give all nodes
+/* How a node with keys treats plaintext ("clear") packets. To enable encryption in a running cluster, give all nodes
  * the key and SEND, then set all to ACCEPT, then all to REFUSE. */
 enum selkie_clear {
-    SELKIE_CLEAR_REFUSE, /* only encrypted packets count */
-    SELKIE_CLEAR_ACCEPT, /* send encrypted ones, accept both */
-    SELKIE_CLEAR_SEND    /* send clear ones, accept both */
+    SELKIE_CLEAR_REFUSE, /* accept only encrypted packets */
+    SELKIE_CLEAR_ACCEPT, /* send encrypted packets, accept both */
+    SELKIE_CLEAR_SEND    /* send plaintext, accept both */
 };
 
-/* The options of a node. Zero stands for a sensible default; `host` and `address` are required. */
+/* The options of a node. Zero selects the default; `host` and `address` are required. */
 struct selkie_node_options {
     size_t struct_size;
     const struct selkie_host *host;
 
-    /* Where other members reach this node; it may be another address than the one that its socket is bound to. The
-     * generation has to be higher at each start: selkie_inet_set_generation(&address, selkie_inet_generation_now()).
-     * A node without an address starts with selkie_inet_placeholder, and joins after selkie_node_move. */
+    /* The advertised address, at which other members reach this node. It may differ from the socket's bind address. The
+     * generation must increase at each start: selkie_inet_set_generation(&address, selkie_inet_generation_now()). A
+     * node that has no address yet starts with selkie_inet_placeholder, and joins after selkie_node_move. */
     struct selkie_inet address;
 
-    const char *name;    /* the name of this node, for people: up to 255 bytes. NULL: none */
+    const char *name;    /* a human-readable name for this node, up to 255 bytes. NULL: none */
     const char *cluster; /* the name of the cluster. Clusters with different names ignore each other. NULL: "selkie" */
 
-    /* What host.store was given last, in an earlier run. With it this node gets a higher generation than it had, also
-     * if the clock was set back, and finds the cluster even if no seed answers. A damaged one is logged and ignored.
+    /* The last snapshot that host.store received in an earlier run. It gives this node a higher generation even if the
+     * wall clock was set back, and lets it rejoin even if no seed answers. A corrupt snapshot is logged and ignored.
      *
-     * Members of the earlier run that do not come back are listed as failed, 30 s after this node joined or after two
-     * minutes alone. `changed` gets FAILED for them, unless it got that in the earlier run, or LEFT if others know so. */
+     * Members from the snapshot that do not reappear are listed as failed 30 s after this node has joined, or after two
+     * minutes alone. `changed` gets FAILED for them, unless it did in the earlier run, or LEFT if other members know
+     * that they left. */
     const void *snapshot;
     size_t snapshot_size;
 
-    /* With keys all packets are encrypted and authenticated: `key_count` of them, SELKIE_KEY_SIZE bytes each, one after
-     * the other. The first one encrypts, all decrypt. They have to be random bytes, the same for all members. */
+    /* With keys, all packets are encrypted and authenticated. `keys` is an array of `key_count` keys of SELKIE_KEY_SIZE
+     * bytes. The first key encrypts, and all keys decrypt. Keys must be random bytes, and the same on all members. */
     const unsigned char *keys;
     size_t key_count;
-    enum selkie_clear clear; /* with keys: how to handle packets that are not encrypted */
+    enum selkie_clear clear; /* with keys: how to treat plaintext packets */
 
-    /* All hosts that can send packets to this node are trusted. Without keys, or with clear packets, that is required
-     * for all but loopback addresses, because one forged packet can declare a member failed. */
+    /* Declares that every host that can send packets to this node is trusted. Required if the node accepts plaintext on
+     * any address but loopback, because one forged packet can declare a member failed. */
     bool trusted_network;
 
     /* Settings of the protocol; NULL: selkie_config_lan. The node sets max_packet_size, refutable_down and repair. */
     const struct selkie_config *config;
-    uint32_t max_datagram_size; /* most bytes that are sent in a datagram, 500 to 1,400. 0: 1,232, which IPv6 carries
-                                   everywhere */
-    uint32_t max_members;       /* most members remembered, those that left or failed included. 0: 16,384 */
+    uint32_t max_datagram_size; /* maximum size of a sent datagram, 500 to 1,400. 0: 1,232, which fits the minimum */
+    uint32_t max_members;       /* maximum number of members, including left and failed members. 0: 16,384 */
 
     const struct selkie_allocator *allocator; /* NULL: the C library's */
 
     uint32_t seed_port; /* the port of seeds that are given without one. 0: that of `address` */
 
-    /* Also get the events that were sent before this node joined, as far as others remember them: some thousand. With a
-     * snapshot, those that came since then. */
+    /* Also deliver events that were sent before this node joined, as far as other members still have them (a few
+     * thousand). With a snapshot, only the events since the snapshot. */
     bool replay_events;
 
-    /* How long other members may be silent before they count as failed, for example because their process is paused.
-     * Set it equally everywhere, because the lowest value decides. From probe_period_us of `config` to
+    /* How long another member may be silent, for example because its process is paused, before it is considered failed.
+     * Use the same value everywhere, because the lowest value wins. From probe_period_us of `config` to
      * SELKIE_NODE_FAILED_AFTER_MAX. 0: confirmed_down_after_us of `config`. */
     uint64_t failed_after_us;
 
     /* Memory for messages, in bytes, including some 100 to 400 bytes of bookkeeping for each. 0: 16 MiB; at least
      * 128 KiB. docs/programs.md has the total. */
-    uint64_t max_outgoing_bytes; /* that wait for one member: more are BUSY */
-    uint64_t max_incoming_bytes; /* that wait for this program, from all members together: then senders wait */
+    uint64_t max_outgoing_bytes; /* send buffer per member: when it is full, sending returns BUSY */
+    uint64_t max_incoming_bytes; /* receive buffer, shared by all senders: when it is full, they wait */
 
-    /* How often to measure how long events take (selkie/propagation.h): a second to an hour. Once a minute costs each
-     * member some 15 bytes a second. 0: this node only takes part when others measure. */
+    /* How often to measure the propagation latency of events (selkie/propagation.h): a second to an hour. Once a minute
+     * costs each member about 15 bytes per second. 0: this node only takes part in the measurements of other nodes. */
     uint64_t propagation_every_us;
 
-    /* Messages are lost with TIMEOUT when their receiver has acknowledged nothing for so long. A slow receiver does
-     * acknowledge. At least SELKIE_NODE_MESSAGE_TIMEOUT_MIN; UINT64_MAX: never. 0: 60 s, or twice failed_after_us if
+    /* Messages are lost with TIMEOUT when their receiver has acknowledged nothing for this long. A slow receiver still
+ * acknowledges. At least SELKIE_NODE_MESSAGE_TIMEOUT_MIN; UINT64_MAX: never. 0: 60 s, or twice failed_after_us if
      * that is longer. */
     uint64_t message_timeout_us;
 
-    /* How many owners in a row may get one message, before it is lost with DELIVERY_LIMIT. Up to
+    /* How many successive owners may receive one message before it is lost with DELIVERY_LIMIT. Up to
      * SELKIE_NODE_DELIVERIES_MAX; 1: no redelivery. 0: 3. */
     uint32_t max_deliveries;
 
     /* This member runs the jobs that selkie_node_job_owners assigns to it, as agents do. Other members never own jobs.
-     * Not for a host that takes messages. */
+     * Not for a host that accepts messages. */
     bool runs_jobs;
 };
 
@@ -474,89 +477,92 @@ struct selkie_node_options {
  * selkie_node_options_complaint tells what is wrong. INSECURE, NO_ENTROPY, NO_MEMORY. */
 SELKIE_API int selkie_node_new(selkie_node **node, const struct selkie_node_options *options) SELKIE_CHECK;
 
-/* Returns what is wrong with options, a static text, or NULL if they are valid. */
+/* Validates options. Returns a static error message ("complaint"), or NULL if they are valid. */
 SELKIE_API const char *selkie_node_options_complaint(const struct selkie_node_options *options);
 
-/* Frees a node. NULL is allowed. Other members are not told: they will see it as failed, unless it left before. */
+/* Frees a node. NULL is allowed. Other members are not notified: unless the node has left, they will consider it
+ * failed. */
 SELKIE_API void selkie_node_free(selkie_node *node);
 
-/* Joins the cluster through seeds: names or addresses of other members, separated by commas or spaces. Each is `host`,
- * `host:port` or `[IPv6]:port`; seed_port of the options is for those without a port. A name stands for all its
- * addresses. A seed may be reached at another address than the one that it advertises. `lan` stands for all nodes on the
- * same network that have this seed and a key of the cluster, if the host has `search`. `srv:NAME` and `find:NAME` stand
- * for what host.look_up finds with that text.
+/* Joins the cluster through seeds: names or addresses of other members, separated by commas or spaces. Each seed is
+ * `host`, `host:port` or `[IPv6]:port`; the default port is seed_port of the options. A name stands for all its
+ * addresses. A seed may be reached at an address other than its advertised address. If the host has `search`, `lan`
+ * discovers all nodes on the local network that have this seed and a key of the cluster. `srv:NAME` and `find:NAME` are
+ * passed to host.look_up as they are.
  *
- * The node asks each seed until that is a member, and again when the node is alone. So seeds may start late and in any
- * order. All nodes can use the same list, including the seeds. A seed that leads to the node itself, as the address of a
- * service can, is asked again after growing pauses, up to 5 minutes. A new list replaces the old one. With NULL or "" the
- * node only asks members of its snapshot. BAD_SEED, NO_LOOKUP, NO_KEY, TOO_MANY (over SELKIE_NODE_SEEDS_MAX),
- * LEAVING, NO_MEMORY. */
+ * The node retries each seed until the seed is a member, and again whenever the node is alone, so seeds may start late
+ * and in any order. All nodes, including the seeds, can use the same list. A seed that leads to the node itself, as a
+ * load-balanced address can, is retried with a backoff of up to 5 minutes. A new list replaces the old list. With NULL
+ * or "" the node contacts only the members in its snapshot. BAD_SEED, NO_LOOKUP, NO_KEY, TOO_MANY (over
+ * SELKIE_NODE_SEEDS_MAX), LEAVING, NO_MEMORY. */
 #define SELKIE_NODE_SEEDS_MAX 64u
 SELKIE_API int selkie_node_join(selkie_node *node, const char *seeds) SELKIE_CHECK;
 
-/* Goes on at another address, where other members reach this node from now on. They see that the member at the old
- * address left, and that one with its name and tags joined. The generation counts as in selkie_node_options. With
- * the address that the node has, nothing happens. Messages in flight are lost with RESET. INVALID, LEAVING. NO_MEMORY: call it again. INSECURE: others
- * can reach the new address, packets are not encrypted, and the network was not declared trusted. */
+/* Changes the advertised address. Other members see that the member at the old address left, and that a member with the
+ * same name and tags joined. The generation is as in selkie_node_options. Passing the current address has no effect.
+ * Messages in flight are lost with RESET. INVALID, LEAVING. NO_MEMORY: call it again. INSECURE: other hosts can reach
+ * the new address, packets are not encrypted, and the network was not declared trusted. */
 SELKIE_API int selkie_node_move(selkie_node *node, const struct selkie_inet *address) SELKIE_CHECK;
 
-/* Sets a tag of this node; value NULL removes it. All members know it within a second. If you set tags before joining,
- * others have them as soon as they know the node. Key and value are UTF-8 without control characters, and the key has
- * no `=`. INVALID, TOO_LARGE, LEAVING, NO_MEMORY. */
+/* Sets a tag of this node; value NULL removes the tag. The change reaches all members within a second. Tags that are
+ * set before joining arrive together with the node. Key and value are UTF-8 without control characters, and the key
+ * contains no `=`. INVALID, TOO_LARGE, LEAVING, NO_MEMORY. */
 SELKIE_API int selkie_node_set_tag(selkie_node *node, const char *key, const char *value) SELKIE_CHECK;
 
-/* Sets a service of this node, and whether it passes its checks. All members know it within a second. Names are as in
- * struct selkie_node_service. Port 0 stands for the service that the tags of this node describe. INVALID, TOO_LARGE,
- * LEAVING, NO_MEMORY. */
+/* Registers or updates a service of this node, with the result of its health checks. The change reaches all members
+ * within a second. Names are as in struct selkie_node_service. Port 0 refers to the service that this node's tags
+ * define. INVALID, TOO_LARGE, LEAVING, NO_MEMORY. */
 SELKIE_API int selkie_node_set_service(selkie_node *node, const char *name, uint16_t port,
                                        bool is_passing) SELKIE_CHECK;
 
 /* Removes what selkie_node_set_service and selkie_node_drain_service set. UNKNOWN_SERVICE, LEAVING, NO_MEMORY. */
 SELKIE_API int selkie_node_remove_service(selkie_node *node, const char *name) SELKIE_CHECK;
 
-/* Takes a service of this node out of use, for example before its program is replaced, or puts it back. With a snapshot,
- * a service that is draining still is when the next run sets it. UNKNOWN_SERVICE, TOO_LARGE, LEAVING, NO_MEMORY. */
+/* Drains a service of this node (takes it out of rotation), for example before a deployment, or puts it back. With a
+ * snapshot, the service is still draining when the next run registers it. UNKNOWN_SERVICE, TOO_LARGE, LEAVING,
+ * NO_MEMORY. */
 SELKIE_API int selkie_node_drain_service(selkie_node *node, const char *name, bool is_draining) SELKIE_CHECK;
 
-/* Tells the other members that this node leaves. Keep the loop running until host.left is called: when others know, or
+/* Starts a graceful leave of the cluster. Keep the loop running until host.left is called: when others know, or
  * after timeout_us (UINT64_MAX: no limit). Unconfirmed messages that this node sent to its own keys first go to their
  * next owners, which may take half of timeout_us and at most a minute. LEAVING: it is leaving already. */
 SELKIE_API int selkie_node_leave(selkie_node *node, uint64_t timeout_us);
 
-/* Declares that another member has left, and tells all others, because its machine is gone for good. If it failed, it
- * no longer counts as failed. If it still runs, it comes back as restarted. UNKNOWN_MEMBER, LEAVING, NO_MEMORY. */
+/* Marks another member as left on all members, for a machine that is gone for good. A failed member then no longer
+ * counts as failed. A member that is still running comes back as restarted. UNKNOWN_MEMBER, LEAVING, NO_MEMORY. */
 SELKIE_API int selkie_node_force_leave(selkie_node *node, const struct selkie_inet *address) SELKIE_CHECK;
 
-/* Asks the member at this address for an answer, which host.answered reports. Probes may go through other members; this
- * tests the direct path in both directions. It sends one packet, which can get lost: repeat it. INVALID, LEAVING. */
+/* Pings the member at this address; host.answered reports the reply. Unlike a probe, which may go through other
+ * members, a ping tests the direct path in both directions. It is a single packet and can be lost, so retry. INVALID,
+ * LEAVING. */
 SELKIE_API int selkie_node_ping(selkie_node *node, const struct selkie_inet *address);
 
-/* Sends an event to all live members, including this one: host.event. The name is text. Name and payload take
+/* Sends an event to all live members, including this node: host.event. The name is text. Name and payload take
  * up to 1,024 bytes together, or less if max_datagram_size is below its default. INVALID, EVENT_TOO_LARGE, LEAVING,
  * NO_MEMORY. BUSY: the cluster has had 4,096 events or 1 MiB of them within 20 s, which is 200 small events per second,
  * or 48 of the largest.
  *
  * While this node runs, an accepted event reaches every member that stays connected (docs/protocol.md, section 32). It
- * may first wait in a queue, so host.event of this node can come after the call has returned. */
+ * may first wait in a queue, so host.event of this node can be called after the call has returned. */
 SELKIE_API int selkie_node_send_event(selkie_node *node, const char *name, const void *payload,
                                       size_t size) SELKIE_CHECK;
 
-/* Ask members a question: host.replied tells their answers. *number becomes that of the query. Name, payload, names and
- * tags take up to 1,000 bytes together. Errors are those of selkie_node_send_event. */
+/* Sends a query, and stores its ID in *number. host.replied delivers the answers. Name, payload, names and tags take up
+ * to 1,000 bytes together. The errors are those of selkie_node_send_event. */
 SELKIE_API int selkie_node_send_query(selkie_node *node, const struct selkie_node_query *query,
                                       uint64_t *number) SELKIE_CHECK;
 
-/* Answers a query, with up to SELKIE_NODE_MESSAGE_MAX bytes. Askers of an earlier version take 1,024, or less if
- * max_datagram_size is below its default. answer NULL: there is none, so do not wait for it. UNKNOWN_QUERY,
- * EVENT_TOO_LARGE, NO_MEMORY. */
+/* Answers a query with up to SELKIE_NODE_MESSAGE_MAX bytes. A sender that accepts answers only as datagrams limits them
+ * to 1,024 bytes, or less if max_datagram_size is below its default. `answer` NULL: tells the sender not to wait for an
+ * answer. UNKNOWN_QUERY, EVENT_TOO_LARGE, NO_MEMORY. */
 SELKIE_API int selkie_node_answer(selkie_node *node, uint64_t query, const void *answer, size_t size);
 
-/* Answers with as much as fits of a longer answer, and the asker knows that it is cut (is_cut). UNKNOWN_QUERY,
+/* Like selkie_node_answer, but truncates an answer that is too long. The sender then sees is_cut. UNKNOWN_QUERY,
  * NO_MEMORY. */
 SELKIE_API int selkie_node_answer_cut(selkie_node *node, uint64_t query, const void *answer, size_t size);
 
-/* To change the key of a running cluster, first add the new key at all nodes, then use it at all, then remove the old
- * one at all. A key has SELKIE_KEY_SIZE bytes. A node without keys encrypts with the first one that it gets.
+/* Key rotation in a running cluster: add the new key on all nodes, then use it on all nodes, then remove the old key
+ * from all nodes. A key has SELKIE_KEY_SIZE bytes. A node without keys encrypts with the first key that is added.
  *   add_key     decrypts with it from now on. TOO_MANY, NO_MEMORY. INVALID: it is the text of a key file
  *   use_key     encrypts with it. UNKNOWN_KEY
  *   remove_key  forgets it. UNKNOWN_KEY, KEY_IN_USE */
@@ -564,55 +570,54 @@ SELKIE_API int selkie_node_add_key(selkie_node *node, const unsigned char *key) 
 SELKIE_API int selkie_node_use_key(selkie_node *node, const unsigned char *key) SELKIE_CHECK;
 SELKIE_API int selkie_node_remove_key(selkie_node *node, const unsigned char *key) SELKIE_CHECK;
 
-/* Write a text that stands for a key, so that people can tell keys apart: 16 hexadecimal digits that do not reveal it.
- * Returns the text. */
+/* Writes the fingerprint of a key: 16 hexadecimal digits that identify the key without revealing it. Returns `text`. */
 #define SELKIE_FINGERPRINT_SIZE 17u
 SELKIE_API const char *selkie_key_fingerprint(const unsigned char *key, char text[SELKIE_FINGERPRINT_SIZE]);
 
-/* Changes how packets that are not encrypted are handled. INSECURE: others can reach this address, and the network was
- * not declared trusted. */
+/* Changes how plaintext packets are treated. INSECURE: other hosts can reach this address, and the network was not
+ * declared trusted. */
 SELKIE_API int selkie_node_set_clear(selkie_node *node, enum selkie_clear clear) SELKIE_CHECK;
 
 /* ---- 5 Input ----------------------------------------------------------------------------------------------------- */
 
-/* Handles a datagram. Any bytes are safe: invalid ones are counted and have no other effect. `from` is the address that
- * it came from. Receive into a buffer of at least 1,500 bytes. After a pause, first pass all datagrams that wait, and
- * then call selkie_node_wake, because they show which members are alive. */
+/* Handles a datagram with the source address `from`. Any input is safe: invalid datagrams are counted and dropped.
+ * Receive into a buffer of at least 1,500 bytes. After a pause, pass all pending datagrams before you call
+ * selkie_node_wake, because they show which members are alive. */
 SELKIE_API void selkie_node_receive(selkie_node *node, const struct selkie_inet *from, const void *bytes, size_t size);
 
-/* A datagram to this address was refused: the machine runs, but no program receives there. On Linux
- * selkie_inet_next_refusal finds such addresses. Call it for each of them, and before selkie_node_receive. It is
- * optional, and lets all members know within seconds that a process was killed. A refusal counts as a failed probe, not
- * as proof: a process that starts again at once does not fail. */
+/* Reports that a datagram to this address was refused (ICMP port unreachable): the machine is up, but no program
+ * listens on the port. On Linux, selkie_inet_next_refusal returns such addresses; pass each of them before you call
+ * selkie_node_receive. This is optional, and lets all members detect a killed process within seconds. A refusal counts
+ * as a failed probe, not as proof: a process that restarts immediately is not declared failed. */
 SELKIE_API void selkie_node_unreachable(selkie_node *node, const struct selkie_inet *address);
 
-/* For hosts with `confirms_stores`: the latest snapshot that `store` got is on disk, or writing it has failed. Until then
- * the node holds back its vote in an election. After a failure it votes, and terms depend on the wall clocks. */
+/* For hosts with `confirms_stores`: the latest snapshot that `store` got is on disk, or writing it has failed. Until
+ * then the node holds back its vote in an election. After a failure it votes, and terms depend on the wall clocks. */
 SELKIE_API void selkie_node_stored(selkie_node *node);
 
-/* Handles everything that is due. Extra calls do no harm. */
+/* Runs all timers that are due. Extra calls are harmless. */
 SELKIE_API void selkie_node_wake(selkie_node *node);
 
 /* Returns how long the loop may sleep until selkie_node_wake is due, in milliseconds for poll(2); -1: there is no
  * limit. */
 SELKIE_API int selkie_node_wait_ms(const selkie_node *node);
 
-/* Passes the addresses that host.look_up found. Their ports count for the seeds srv:NAME and find:NAME.
- * `count` 0: there are none. */
+/* Passes the addresses that host.look_up resolved. Their ports are used only for the seeds srv:NAME and find:NAME.
+ * `count` may be 0. */
 SELKIE_API void selkie_node_found(selkie_node *node, uint32_t lookup, const struct selkie_inet *addresses,
                                   size_t count);
 
-/* Tells that host.look_up found none, and why: a text such as "there is no such name". NULL: nobody knows. */
+/* Reports that host.look_up failed. `why` is an error message such as "there is no such name", or NULL. */
 SELKIE_API void selkie_node_not_found(selkie_node *node, uint32_t lookup, const char *why);
 
 /* ---- 6 Inspection ------------------------------------------------------------------------------------------------ */
 
-/* Returns the time of host.now, in which since_us of a member counts. */
+/* Returns the time of host.now, the clock of a member's since_us. */
 SELKIE_API uint64_t selkie_node_now(const selkie_node *node);
 
 /* Iterates over all members: this node first, then all others, including those that left or failed. Start with `struct
- * selkie_cursor cursor = {0};`. Returns false at the end. What *member points to is valid until the next call that is
- * not of this chapter. */
+ * selkie_cursor cursor = {0};`. Returns false at the end. What *member points to is valid until the next call of a
+ * function outside this chapter. */
 #define selkie_node_next(node, cursor, member) selkie_node_next_((node), (cursor), (member), sizeof *(member))
 SELKIE_API bool selkie_node_next_(const selkie_node *node, struct selkie_cursor *cursor,
                                   struct selkie_node_member *member, size_t struct_size);
@@ -622,23 +627,23 @@ SELKIE_API bool selkie_node_next_(const selkie_node *node, struct selkie_cursor 
 SELKIE_API bool selkie_node_find_(const selkie_node *node, const struct selkie_inet *address,
                                   struct selkie_node_member *member, size_t struct_size);
 
-/* Copies a member, to keep it. What it points to is copied to `room`. Returns how many bytes that takes; if they are more
- * than `size`, nothing was copied. */
+/* Makes a deep copy of a member, using the buffer `room` for its strings. Returns the buffer size needed; if that
+ * exceeds `size`, nothing was copied. */
 SELKIE_API size_t selkie_node_copy_member(struct selkie_node_member *copy, const struct selkie_node_member *member,
                                           void *room, size_t size);
 
-/* A seed, as selkie_node_join got it. */
+/* A seed that was passed to selkie_node_join. */
 struct selkie_node_seed {
     size_t struct_size;
     const char *text;           /* as it was written: "host1:7946" */
     bool is_member;             /* all members that answered there are active */
-    bool is_self;               /* only this node itself answers there, or it is its address */
-    uint64_t silent_for_us;     /* how long an answer has been missing; 0: none is. Members that left owe none */
-    struct selkie_inet address; /* one of those that are asked; port 0: none is known yet */
-    const char *complaint;      /* why the last lookup found nothing; NULL: it did, or there was none */
-    uint64_t address_count;     /* how many are asked */
+    bool is_self;               /* the seed is this node's address, or only this node answers there */
+    uint64_t silent_for_us;     /* how long a reply has been overdue, or 0. Left members do not count */
+    struct selkie_inet address; /* one of the seed's addresses; port 0: not resolved yet */
+    const char *complaint;      /* the error message of the last lookup; NULL: no lookup, or it succeeded */
+    uint64_t address_count;     /* how many addresses are contacted */
 
-    /* Room for later fields. Must be zero. */
+    /* Reserved for future fields. Must be zero. */
     const void *reserved_pointers[1];
     uint64_t reserved_numbers[3];
 };
@@ -652,9 +657,9 @@ SELKIE_API bool selkie_node_next_seed_(const selkie_node *node, struct selkie_cu
 #define selkie_node_get_stats(node, stats) selkie_node_get_stats_((node), (stats), sizeof *(stats))
 SELKIE_API void selkie_node_get_stats_(const selkie_node *node, struct selkie_node_stats *stats, size_t struct_size);
 
-/* Writes all metrics as text for Prometheus: members by status, how long events take, and the counters of the node and
- * its engine. Returns the length of the whole text, without the final zero. As with snprintf, text that does not fit
- * into `size` bytes is cut off. */
+/* Writes all metrics in the Prometheus text format: members by status, propagation latency, and the counters of the
+ * node and its engine. Like snprintf, it truncates the text to `size` bytes and returns the full length without the
+ * final zero. */
 SELKIE_API size_t selkie_node_metrics(const selkie_node *node, char *text, size_t size);
 
 /* Returns the engine of the node, for the functions of chapter 9 of selkie/selkie.h: counters, digest, health. */

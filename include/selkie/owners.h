@@ -1,12 +1,12 @@
-/* Who is responsible for a key. selkie/node.h includes this file.
+/* Sharding: which member owns a key, by rendezvous hashing. selkie/node.h includes this file.
  *
- * Each key belongs to one member, and all members that know the same members find the same one, without asking. A member
- * that joins or fails changes only the owners of its own share of the keys, and a suspect one keeps its keys:
+ * Each key has one owner. Members with the same member list compute the same owner, without communication. When a
+ * member joins or fails, only its own share of the keys moves. A suspect member keeps its keys:
  *
  *     struct selkie_inet owner;
  *     if (selkie_node_owners(node, "user:42", 7, "service=cache", &owner, 1) == 1)
  *
- * selkie_node_send_to_owner (selkie/messages.h) sends a message there. */
+ * selkie_node_send_to_owner (selkie/messages.h) sends a message to the owner. */
 #ifndef SELKIE_OWNERS_H
 #define SELKIE_OWNERS_H
 
@@ -18,26 +18,26 @@ extern "C" {
 
 typedef struct selkie_node selkie_node;
 
-/* Most owners of a key that can be asked for. */
+/* The maximum number of owners that one call returns. */
 #define SELKIE_NODE_OWNERS_MAX 16u
 
-/* Writes the addresses of up to `most` members that a key belongs to: the owner, and then those that take over from it,
- * in this order. Returns how many, at most SELKIE_NODE_OWNERS_MAX. This node can be one of them.
+/* Writes the addresses of up to `most` owners of a key: the current owner, and then its successors in failover order.
+ * Returns their number, at most SELKIE_NODE_OWNERS_MAX. This node can be one of them.
  *
- * `among` says which members can own keys. Pass the same everywhere:
- *   service=web   members with this service, while it passes its checks and is not draining
+ * `among` filters the members that can own keys. Pass the same filter everywhere:
+ *   service=web   members with this service, while it passes its health checks and is not draining
  *   role=cache    members with this tag
  *   role          members with this tag, whatever its value
  *   NULL          all members
  *
- * Members that take messages come before those that take none, such as agents. The tag `weight` of a member, 0 to 100,
- * says how large its share is, compared with the others. Without it, that is 1. */
+ * Members that accept messages rank before members that do not, such as agents. A member's tag `weight`, 0 to 100,
+ * sets its relative share of the keys. The default is 1. */
 SELKIE_API size_t selkie_node_owners(const selkie_node *node, const void *key, size_t key_size, const char *among,
                                      struct selkie_inet *owners, size_t most);
 
-/* The same for a job, as `selkie run` does. Only members with the option `runs_jobs`, such as agents, can own it. In
- * version 0.2 every member that takes no messages counts as an agent. *alive becomes the number of members that are alive
- * and can own the job, for a quorum. */
+/* Like selkie_node_owners, for a job of `selkie run`. Only members with the option `runs_jobs`, such as agents, can own
+ * jobs. A member of version 0.2 counts as an agent if it accepts no messages. *alive is set to the number of members
+ * that are alive and can own the job, for a quorum. */
 SELKIE_API size_t selkie_node_job_owners(const selkie_node *node, const void *job, size_t job_size, const char *among,
                                          struct selkie_inet *owners, size_t most, size_t *alive);
 

@@ -30,13 +30,13 @@ struct selkie_queue;
 /* Creates an empty queue.
  *   allocator      copied; NULL: malloc and free
  *   identity_size  size of the engine's identities, 1 to SELKIE_IDENTITY_MAX. selkie_new corrects a wrong one
- *   limit_bytes    bound for the notifications and packets that wait in the queue, each with about 350 bytes of its
- *                  own; 0: none. Timers are stored beyond it, because a lost one stops a periodic task of the engine
+ *   limit_bytes    bound for the notifications and packets that wait in the queue, each with about 350 bytes of
+ *                overhead; 0: none. Timers are stored beyond it, because a lost one stops a periodic task of the engine
  * INVALID_CONFIG, NO_MEMORY. */
 SELKIE_API int selkie_queue_new(struct selkie_queue **queue, const struct selkie_allocator *allocator,
                                 size_t identity_size, size_t limit_bytes) SELKIE_CHECK;
 
-SELKIE_API void selkie_queue_free(struct selkie_queue *queue); /* NULL is fine */
+SELKIE_API void selkie_queue_free(struct selkie_queue *queue); /* NULL is allowed */
 
 /* Returns the runtime for selkie_options. It belongs to the queue. */
 SELKIE_API const struct selkie_runtime *selkie_queue_runtime(struct selkie_queue *queue);
@@ -45,7 +45,7 @@ enum selkie_queued {
     SELKIE_QUEUED_NOTIFICATION, /* notification */
     SELKIE_QUEUED_SEND,         /* identity, bytes, size */
     SELKIE_QUEUED_TIMER,        /* timer, delay_us */
-    SELKIE_QUEUED_COUNT         /* how many kinds there are */
+    SELKIE_QUEUED_COUNT         /* the number of kinds */
 };
 
 /* One thing to do. Fields that its kind does not use are 0. */
@@ -59,7 +59,7 @@ struct selkie_queue_item {
     struct selkie_timer timer;
     uint64_t delay_us; /* 0 from selkie_queue_next_due: pass the timer to selkie_handle_timer now */
 
-    /* Room for later fields. Must be zero. */
+    /* Reserved for future fields. Must be zero. */
     const void *reserved_pointers[2];
     uint64_t reserved_numbers[2];
 };
@@ -76,8 +76,8 @@ SELKIE_API const struct selkie_queue_item *selkie_queue_next_due(struct selkie_q
  * waits or a timer is due, -1 if there is no timer. */
 SELKIE_API int selkie_queue_wait_ms(const struct selkie_queue *queue, uint64_t now_us);
 
-/* Returns how many items of this kind (enum selkie_queued) were lost since the last call for it, because the queue had
- * no room for them.
+/* Returns how many items of this kind (enum selkie_queued) were lost since the last call for it, because the queue was
+ * full or out of memory.
  *   timer         the engine's call also returned SELKIE_E_TIMER_LOST: call selkie_restart_timers
  *   notification  compare what you know with the engine's members (selkie_next)
  *   send          do nothing: networks lose packets, too */

@@ -17,15 +17,15 @@ extern "C" {
 /* Returns the system's monotonic clock in microseconds. */
 SELKIE_API uint64_t selkie_clock_us(void);
 
-/* The same with the time that the machine was suspended, if the system has such a clock. It can be `now` of a struct
- * selkie_host, and does not use `ctx`. */
+/* Like selkie_clock_us, but includes time during which the machine was suspended, if the system has such a clock.
+ * Suitable as `now` of struct selkie_host; `ctx` is unused. */
 SELKIE_API uint64_t selkie_clock_with_sleep_us(void *ctx);
 
 struct selkie_schedule;
 
-/* Creates an empty schedule with room for `reserve` timers. The room doubles when it is full. With selkie_timers_max of
- * an engine that has max_members, it never has to grow. The allocator is copied; NULL means malloc and free. It is
- * asked only to allocate and to free, never to resize. NO_MEMORY. */
+/* Creates an empty schedule with capacity for `reserve` timers. The capacity doubles when the schedule is full; with
+ * selkie_timers_max of an engine that has max_members, it never has to. The allocator is copied; NULL means malloc and
+ * free. It is only asked to allocate and to free, never to resize. NO_MEMORY. */
 SELKIE_API int selkie_schedule_new(struct selkie_schedule **schedule, const struct selkie_allocator *allocator,
                                    uint32_t reserve) SELKIE_CHECK;
 
@@ -35,11 +35,11 @@ SELKIE_API int selkie_schedule_new_in(struct selkie_schedule **schedule, void *m
                                       uint32_t timers) SELKIE_CHECK;
 SELKIE_API size_t selkie_schedule_memory_size(uint32_t timers); /* SIZE_MAX: too many timers */
 
-/* Reserves room for `more` timers, so that pushing them cannot fail. Returns false if there is no memory; then nothing
- * has changed. */
+/* Reserves capacity for `more` timers, so that pushing them cannot fail. Returns false and changes nothing if out of
+ * memory. */
 SELKIE_API bool selkie_schedule_reserve(struct selkie_schedule *schedule, uint32_t more) SELKIE_CHECK;
 
-SELKIE_API void selkie_schedule_free(struct selkie_schedule *schedule); /* NULL is fine */
+SELKIE_API void selkie_schedule_free(struct selkie_schedule *schedule); /* NULL is allowed */
 
 /* Stores a copy of *timer until `due_us`. Returns false if the schedule is full and cannot grow. */
 SELKIE_API bool selkie_schedule_push(struct selkie_schedule *schedule, const struct selkie_timer *timer,

@@ -12,7 +12,7 @@
  *     selkie_sim_free(sim);
  *
  * The simulator checks all the time that engines behave correctly (chapter 7). By default a violation prints a report
- * and ends the program.
+ * and aborts the program.
  *
  * Chapters: 1 Creation  2 Members  3 Network  4 Time  5 Inspection  6 Record  7 Checks  8 Conformance  9 Programs
  *
@@ -59,13 +59,12 @@ struct selkie_sim_options {
 
     const struct selkie_sim_link *link; /* between all members (chapter 3). NULL: 1 to 3 ms, uniform; no loss */
 
-    /* The most packets that wait for a paused or slow member, as in the buffer of a socket. Further ones are lost. 0:
-     * 256. */
+    /* The receive buffer of a paused or slow member, in packets. Further packets are dropped. 0: 256. */
     uint32_t inbox_packets;
 
     uint32_t checks_off;    /* of SELKIE_SIM_CHECK_BIT(..): checks to turn off (chapter 7) */
     uint32_t journal_bytes; /* memory for the latest events, which the report of a violation shows. 0: 256 KiB */
-    const char *replay;     /* how to have this run again, a line for the report ("swarm --seed 17"); must outlive the
+    const char *replay;     /* how to reproduce this run, a line for the report ("swarm --seed 17"); must outlive the
                                cluster. NULL: the report says which seed it was */
 
     void *ctx; /* passed to the functions. Those below may inspect the cluster and its engines, but not change them */
@@ -88,9 +87,9 @@ struct selkie_sim_options {
 
     const struct selkie_sim_program *program; /* what runs at each address (chapter 9). NULL: an engine */
 
-    /* A machine whose program ended refuses packets, and their senders learn of it (selkie_unreachable). As on Linux,
-     * a machine refuses at most 1,000 packets a second, and one a second from the same sender, after a few at once.
-     * false: such machines are silent, as if they had crashed themselves. */
+    /* A machine whose program has exited refuses packets (ICMP port unreachable), which their senders learn through
+     * selkie_unreachable. As on Linux, a machine refuses at most 1,000 packets per second, and one per second from the
+     * same sender after a short burst. false: such machines are silent, as if the machine itself had crashed. */
     bool refuses;
 };
 
@@ -98,7 +97,7 @@ struct selkie_sim_options {
 #define SELKIE_SIM_OPTIONS(...)                                                                                        \
     (&(struct selkie_sim_options){.struct_size = sizeof(struct selkie_sim_options), __VA_ARGS__})
 
-/* Returns NULL if the options are valid, otherwise a static text that tells what is wrong. */
+/* Returns NULL if the options are valid, otherwise a static error message ("complaint"). */
 SELKIE_API const char *selkie_sim_options_complaint(const struct selkie_sim_options *options);
 
 /* Creates a cluster. No member runs yet. */
@@ -134,7 +133,7 @@ SELKIE_API void selkie_sim_acquaint(selkie_sim *sim, uint64_t spread_us);
 /* The same for the members that run. The others can join later. */
 SELKIE_API void selkie_sim_acquaint_running(selkie_sim *sim, uint64_t spread_us);
 
-/* Ends a member without a farewell. Packets on their way to it are lost, unless it runs again when they arrive. */
+/* Stops a member without leaving. Packets in flight to it are lost, unless it is running again when they arrive. */
 SELKIE_API void selkie_sim_crash(selkie_sim *sim, uint32_t member);
 
 /* Crashes a member if it runs, starts it again, and joins through the same member as before, if there was one. */
@@ -144,7 +143,7 @@ SELKIE_API void selkie_sim_restart(selkie_sim *sim, uint32_t member);
  * program would do. */
 SELKIE_API void selkie_sim_set_data(selkie_sim *sim, uint32_t member, const void *data, size_t size);
 
-/* Lets a member leave the cluster. Its engine stays and is down. To end it, crash it. */
+/* Lets a member leave the cluster. Its engine stays and is down. To stop it, crash it. */
 SELKIE_API void selkie_sim_leave(selkie_sim *sim, uint32_t member);
 
 /* Pauses a member, as SIGSTOP does. Its timers become overdue, and its packets wait. */
@@ -190,7 +189,7 @@ struct selkie_sim_link {
 /* A link as an expression, in C: selkie_sim_set_link(sim, 0, 1, SELKIE_SIM_LINK(.latency_us = 500)). */
 #define SELKIE_SIM_LINK(...) (&(struct selkie_sim_link){.struct_size = sizeof(struct selkie_sim_link), __VA_ARGS__})
 
-/* Returns NULL if a link is valid, otherwise a static text that tells what is wrong. */
+/* Returns NULL if a link is valid, otherwise a static error message. */
 SELKIE_API const char *selkie_sim_link_complaint(const struct selkie_sim_link *link);
 
 /* Sets the link from one member to another. SELKIE_SIM_ALL stands for all members on either side. The most specific
@@ -222,29 +221,29 @@ SELKIE_API void selkie_sim_cut_one_way(selkie_sim *sim, uint32_t from, uint32_t 
  * on side 0. selkie_sim_is_agreed expects members to know their own side and no others. It ignores cuts. */
 SELKIE_API void selkie_sim_put_on_side(selkie_sim *sim, uint32_t member, uint32_t side);
 
-/* Splits the cluster in two: members below `first_of_second` on side 0, the others on side 1. */
+/* Partitions the cluster in two: members below `first_of_second` on side 0, the others on side 1. */
 SELKIE_API void selkie_sim_split(selkie_sim *sim, uint32_t first_of_second);
 
 /* Isolates a member, by putting it on its own side. */
 SELKIE_API void selkie_sim_isolate(selkie_sim *sim, uint32_t member);
 
-/* Splits the cluster in one direction with cuts: members from `first_of_second` on hear the others, but are not heard
- * by them. */
+/* Creates an asymmetric partition with cuts: members from `first_of_second` on receive from the others, but cannot send
+ * to them. */
 SELKIE_API void selkie_sim_split_one_way(selkie_sim *sim, uint32_t first_of_second);
 
 /* Lets each member reach only the next one by number, and with `both_ways` also the one before it. The first follows
  * the last. Uses cuts. */
 SELKIE_API void selkie_sim_ring(selkie_sim *sim, bool both_ways);
 
-/* Removes all cuts and splits. */
+/* Removes all cuts and partitions. */
 SELKIE_API void selkie_sim_heal(selkie_sim *sim);
 
-/* Limits how many bytes a second a member (SELKIE_SIM_ALL: each member) can send. Packets leave one after the other. A
- * packet is lost if more than `queue_bytes` wait before it. Packets that are lost or cut later use the bandwidth too. 0
- * bytes a second: no limit. Stays through crashes and restarts. */
+/* Limits how many bytes per second a member (SELKIE_SIM_ALL: each member) can send. Packets leave in order. A packet is
+ * dropped if more than `queue_bytes` are queued before it. Packets that are lost or cut later use the bandwidth too. A
+ * rate of 0 means no limit. Stays through crashes and restarts. */
 SELKIE_API void selkie_sim_bandwidth(selkie_sim *sim, uint32_t member, uint64_t bytes_per_s, uint32_t queue_bytes);
 
-/* Removes all faults of the network and of running members: cuts, splits, links, bandwidth limits, slowness, clock
+/* Removes all faults of the network and of running members: cuts, partitions, links, bandwidth limits, slowness, clock
  * errors and pauses. Regions stay. */
 SELKIE_API void selkie_sim_calm(selkie_sim *sim);
 
@@ -395,7 +394,7 @@ enum selkie_sim_check {
 #define SELKIE_X(name, text) SELKIE_SIM_CHECK_##name,
     SELKIE_SIM_CHECKS(SELKIE_X)
 #undef SELKIE_X
-        SELKIE_SIM_CHECK_COUNT /* how many there are */
+        SELKIE_SIM_CHECK_COUNT /* the number of checks */
 };
 #define SELKIE_SIM_CHECK_BIT(check) (UINT32_C(1) << (check)) /* of SELKIE_SIM_CHECK_DOWN, say; UINT32_MAX: of all */
 
@@ -408,15 +407,15 @@ enum selkie_sim_check {
  * announcements, broadcasts, evicting a member, selkie_paused and selkie_restart_timers. */
 SELKIE_API void selkie_sim_excuse(selkie_sim *sim, uint32_t member);
 
-/* Return how long a calm cluster takes at most until all members know of a crash or a farewell (detection), and until
+/* Return how long a calm cluster takes at most until all members know of a crash or a leave (detection), and until
  * all agree on the members, whatever happened before (convergence).
  *
- * A cluster is calm after the last call that disturbed it, if by then nothing is cut or split, no member is paused,
- * slow or has a wrong clock, no bandwidth is limited, and no link loses packets or takes half a probe_rtt (LOG_NORMAL
- * links always count as too slow). Crashes and farewells do not disturb it. Calls of your program on engines do, as far
- * as the simulator can see them. A crash or farewell less than three detection bounds after the last disturbance may
- * take three bounds to be known. A member that lost all others, or renewed its identity, has three bounds after its
- * ACTIVE.
+ * A cluster is calm after the last call that disturbed it, if by then nothing is cut or partitioned, no member is
+ * paused, slow or has a wrong clock, no bandwidth is limited, and no link loses packets or takes half a probe_rtt
+ * (LOG_NORMAL links always count as too slow). Crashes and leaves do not disturb it. Calls of your program on engines
+ * do, as far as the simulator can see them. A crash or leave less than three detection bounds after the last
+ * disturbance may take three bounds to be known. A member that lost all others, or renewed its identity, has three
+ * bounds after its ACTIVE.
  *
  * Both depend on the slowest configuration of all running members. SELKIE_SIM_NEVER means that nothing is promised and
  * checked. For detection that is so if remove_down_after is below four times the bound. For convergence it is so if
@@ -440,7 +439,7 @@ struct selkie_sim_violation {
     uint32_t about;   /* the member that it is about, or SELKIE_SIM_NOBODY */
     const char *what; /* a sentence that says exactly what is wrong */
 
-    /* Room for later fields. Must be zero. */
+    /* Reserved for future fields. Must be zero. */
     const void *reserved_pointers[1];
     uint64_t reserved_numbers[2];
 };
@@ -467,7 +466,7 @@ struct selkie_sim_conformance {
 };
 
 /* Tests an identity type and a codec. Returns true if nothing is wrong. Otherwise writes the first fault to
- * `complaint`: the function, its input, and what was expected. The text is cut off after `size` bytes; 300 are enough.
+ * `complaint`: the function, its input, and what was expected. The text is truncated to `size` bytes; 300 are enough.
  * With size 0 `complaint` may be NULL. Run the test under a sanitizer too: all memory that your functions may only read
  * has exactly the size that they may read.
  *
@@ -475,7 +474,7 @@ struct selkie_sim_conformance {
  *   sizes           size is 1 to SELKIE_IDENTITY_MAX, addr_size 1 to size
  *   make_identity   writes all bytes of an identity, none after it, and always the same
  *   wins            of two different identities with the same address exactly one wins; none wins over itself; there
- *                   are no circles; the answer is always the same; the identities are not changed
+ *                   are no cycles; the answer is always the same; the identities are not changed
  *   renew           keeps the address, and gives a different identity that wins over the old one, 1,000 times in a row
  *                   (or `rounds`); if it returns false, the identity is unchanged; it writes nothing after it
  *
@@ -483,9 +482,9 @@ struct selkie_sim_conformance {
  *   round trip      what it encodes, it decodes to the same fields, whatever bytes follow
  *   limits          header_max, member_min and member_max hold, and identity_size is the size of the type
  *   short buffers   it refuses a writer with too few bytes, and writes nothing past its end
- *   short packets   it refuses a packet that is cut off anywhere, with SELKIE_E_DECODE or SELKIE_E_VERSION, and reads
+ *   short packets   it refuses a packet that is truncated anywhere, with SELKIE_E_DECODE or SELKIE_E_VERSION, and reads
  *                   nothing past its end
- *   random bytes    it decodes random and damaged bytes only to messages, states and features that exist and that
+ *   random bytes    it decodes random and corrupt bytes only to messages, states and features that exist and that
  *                   codec->can claims. It can encode them again, within the limits
  *   no state        the result depends only on the arguments, and all bytes of an identity are written
  *
@@ -497,9 +496,10 @@ SELKIE_API bool selkie_sim_conforms(const struct selkie_sim_conformance *what, c
 
 /* ---- 9 Programs -------------------------------------------------------------------------------------------------- */
 
-/* A program that runs at each address in the place of an engine. It handles datagrams and timers, and has a clock of
- * its own. For nodes, selkie/sim_node.h has all of this chapter. All faults of chapters 2 and 3 work. Checks are off, because they are about
- * calls of engines, and `config`, `codec`, `prepare`, `notified` and `sent` of the options are not used. */
+/* A program that runs at each address instead of an engine. It handles datagrams and timers, and has its own clock. For
+ * nodes, selkie/sim_node.h implements all of this chapter. All faults of chapters 2 and 3 work. Checks are off, because
+ * they are about calls of engines, and `config`, `codec`, `prepare`, `notified` and `sent` of the options are not
+ * used. */
 struct selkie_sim_program {
     size_t struct_size;
 
@@ -507,10 +507,10 @@ struct selkie_sim_program {
      * selkie_sim_identity returns the identity that the member has from now on. */
     void *(*start)(void *ctx, selkie_sim *sim, uint32_t member);
 
-    /* Ends it without a farewell, and frees it. */
+    /* Stops the program without leaving, and frees it. */
     void (*stop)(void *program);
 
-    /* A datagram came in. from: SELKIE_SIM_NOBODY for those of selkie_sim_inject. */
+    /* A datagram arrived. `from` is SELKIE_SIM_NOBODY for datagrams from selkie_sim_inject. */
     void (*receive)(void *program, uint32_t from, const void *bytes, size_t size);
 
     /* The time of selkie_sim_wake_at has come. */

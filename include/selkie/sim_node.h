@@ -1,6 +1,7 @@
-/* Nodes in a simulated cluster: your program's own logic on top of selkie/node.h, with a thousand members in one process.
+/* Nodes in a simulated cluster: your program's own logic on top of selkie/node.h, with a thousand members in one
+ * process.
  *
- * Your program makes its node as always, and a machine of the simulator brings the clock, the network and the random
+ * Your program creates its node as usual, and a simulated machine provides the clock, the network and the random
  * numbers. So the same seed gives the same run. Everything in selkie/sim.h works with nodes, except what is only for
  * engines:
  *
@@ -27,7 +28,7 @@
 extern "C" {
 #endif
 
-/* What a member runs on. Valid until the member ends. */
+/* The simulated machine that a member runs on. Valid until the member stops. */
 typedef struct selkie_sim_machine selkie_sim_machine;
 
 /* Your program, as the simulator calls it. `start` is required. All functions get `ctx`, and may call selkie_sim_at. */
@@ -38,23 +39,23 @@ struct selkie_sim_nodes {
     /* A member starts, for the first time or again. Call selkie_sim_start_node once. */
     void (*start)(void *ctx, selkie_sim *sim, uint32_t member, selkie_sim_machine *machine);
 
-    /* A member ends without a farewell. Its node is freed after this call, so do not free it yourself. */
+    /* A member stops without leaving. Its node is freed after this call, so do not free it yourself. */
     void (*stop)(void *ctx, uint32_t member);
 
     /* A node sends a datagram, which may get lost. */
     void (*sent)(void *ctx, uint32_t member, const struct selkie_inet *to, size_t size);
 };
 
-/* Creates a cluster, like selkie_sim_new. *nodes must outlive it. Of the options, `type`, `make_identity`, `program` and
- * `ctx` are not used, and neither is what is only for engines. */
+/* Creates a cluster, like selkie_sim_new. *nodes must outlive it. Of the options, `type`, `make_identity`, `program`
+ * and `ctx` are not used, and neither is what is only for engines. */
 SELKIE_API selkie_sim *selkie_sim_new_nodes(const struct selkie_sim_options *options,
                                             const struct selkie_sim_nodes *nodes);
 
-/* Creates the node of a member that starts, like selkie_node_new, with the same errors. It joins when the simulator lets
- * it (selkie_sim_join, selkie_sim_form), or when you call selkie_node_join.
+/* Creates the node of a member that starts, like selkie_node_new, with the same errors. It joins when the simulator
+ * lets it (selkie_sim_join, selkie_sim_form), or when you call selkie_node_join.
  *
- * The options are those of your program, but `address` is not used. `host` may be NULL. Its now, send, search, wake_at and
- * random are not used. No key is needed, because the simulated network is trusted. */
+ * The options are those of your program, but `address` is not used. `host` may be NULL. Its now, send, search, wake_at
+ * and random are not used. No key is needed, because the simulated network is trusted. */
 SELKIE_API int selkie_sim_start_node(selkie_sim_machine *machine, selkie_node **node,
                                      const struct selkie_node_options *options) SELKIE_CHECK;
 

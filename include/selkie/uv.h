@@ -1,7 +1,7 @@
 /* Runs a node (selkie/node.h) on a libuv loop.
  *
  * The handle follows the conventions of libuv: init, start, close with a callback, and a `data` field that is yours. It
- * installs no signal handlers and never blocks the loop. A whole member is
+ * installs no signal handlers and never blocks the loop. A complete member:
  *
  *     struct selkie_uv_options options = {.struct_size = sizeof options, .bind = "127.0.0.1"};
  *     selkie_uv member;
@@ -33,39 +33,39 @@ struct selkie_uv {
     struct selkie_uv_inner *inner; /* private */
 };
 
-/* The port of nodes that are given none. */
+/* The default port. */
 #define SELKIE_UV_PORT 7946u
 
 /* Addresses are written "10.0.0.5", "10.0.0.5:7946", "2001:db8::5", "[2001:db8::5]:7946" or ":7946". */
 struct selkie_uv_options {
     size_t struct_size;
 
-    /* Where the node receives. "[::]" and "0.0.0.0" stand for all addresses of the machine; "[::]" includes IPv4. NULL:
-     * all addresses if the node has keys or the network is trusted, otherwise 127.0.0.1. Without a port it is
-     * SELKIE_UV_PORT. Port 0 takes a free one, and then seeds without a port are asked at SELKIE_UV_PORT. */
+    /* The address to listen on. "[::]" and "0.0.0.0" stand for all addresses of the machine; "[::]" includes IPv4.
+     * NULL: all addresses if the node has keys or the network is trusted, otherwise 127.0.0.1. The default port is
+     * SELKIE_UV_PORT. Port 0 selects a free port; seeds without a port then use SELKIE_UV_PORT. */
     const char *bind;
 
-    /* Where other members reach the node. Without a port it is the one that the node receives at. NULL: the address
-     * that it binds to. If that stands for all, it is the address from which the machine reaches seeds and members, or
-     * else that of the default route, or else the best of its interfaces. The node logs it, and moves when another one
-     * takes its place: at once if the machine lost the old one or the node is alone, otherwise after 30 s. */
+    /* The address at which other members reach the node. The default port is the bound port. NULL: the bind address. If
+     * that is a wildcard, the node uses the source address of its route to seeds and members, or else of the default
+     * route, or else the best address of its interfaces. The node logs its choice, and moves when the choice changes:
+     * immediately if the machine lost the old address or the node is alone, otherwise after 30 s. */
     const char *advertise;
 
-    /* A file that makes restarts faster (see struct selkie_node_options). It is replaced as a whole, by another thread.
-     * If that fails, for example because the disk is full, it is logged once and tried again every 10 s.
-     * selkie_uv_start reads the file, if it exists. NULL: none. */
+    /* The snapshot file, which speeds up restarts (see struct selkie_node_options). selkie_uv_start reads it if it
+     * exists, and a background thread replaces it as a whole. A failed write, for example to a full disk, is logged
+     * once and retried every 10 s. NULL: none. */
     const char *snapshot_path;
 
-    /* Everything else about the node, or NULL. `address` is not used. `host` may be NULL. Its now, send, search and wake_at
-     * are not used, and its `store` takes the place of the file. Its look_up only gets seeds of the form find:NAME, and
-     * answers with selkie_uv_found or selkie_node_not_found. The `ctx` of its functions is the handle.
+    /* All other options of the node, or NULL. `address` is not used. `host` may be NULL. Its now, send, search and
+     * wake_at are not used, and its `store` replaces the snapshot file. Its look_up gets only seeds of the form
+     * find:NAME, and answers with selkie_uv_found or selkie_node_not_found. The `ctx` of its callbacks is the handle.
      *
-     * `allocator` is called in the thread of the loop only, so it need not be thread-safe. The handle itself uses malloc
-     * and free, also in threads of its own. One that you give to uv_replace_allocator has to be thread-safe, because
-     * libuv uses it in all threads. */
+     * `allocator` is called only on the loop's thread, so it need not be thread-safe. The handle itself uses malloc and
+     * free, also on background threads. An allocator that you give to uv_replace_allocator must be thread-safe, because
+     * libuv uses it on all threads. */
     const struct selkie_node_options *node;
 
-    /* If no interface has an address that others can reach, start all the same, and join when there is one. Until then
+    /* If no interface has an address that others can reach, start anyway, and join when there is one. Until then
      * the node has the address selkie_inet_placeholder. false: selkie_uv_start returns UV_EADDRNOTAVAIL. */
     bool wait_for_address;
 };
@@ -73,26 +73,27 @@ struct selkie_uv_options {
 /* Prepares a handle. After success selkie_uv_close is required, even if selkie_uv_start fails. UV_ENOMEM, UV_EMFILE. */
 SELKIE_API int selkie_uv_init(uv_loop_t *loop, selkie_uv *handle) SELKIE_CHECK;
 
-/* Opens the socket and makes the node, which then waits for selkie_node_join. On failure nothing has changed, and the
+/* Opens the socket and creates the node, which then waits for selkie_node_join. On failure nothing has changed, and the
  * call can be repeated with other options. UV_EACCES: others can reach the address, and there is no key. */
 SELKIE_API int selkie_uv_start(selkie_uv *handle, const struct selkie_uv_options *options) SELKIE_CHECK;
 
-/* Returns why the last selkie_uv_start failed, as a sentence that names the option. Valid until the next call. */
+/* Returns the error message ("complaint") of the last selkie_uv_start, which names the option. Valid until the next
+ * call. */
 SELKIE_API const char *selkie_uv_complaint(const selkie_uv *handle);
 
-/* Returns the address and port that the node receives at. Needs a handle that is started. */
+/* Returns the address and port that the node listens on. The handle must be started. */
 SELKIE_API struct selkie_inet selkie_uv_bound(const selkie_uv *handle);
 
-/* Tells which hosts a seed of the form find:NAME stands for, after host.look_up asked for them with this number. `hosts`
- * has names and addresses, with or without a port, and commas or white space between them. */
+/* Resolves a seed of the form find:NAME, in reply to the call of host.look_up with this `lookup`. `hosts` lists names
+ * and addresses, with or without a port, separated by commas or white space. */
 SELKIE_API void selkie_uv_found(selkie_uv *handle, uint32_t lookup, const char *hosts);
 
 /* Returns how often the snapshot could not be written. */
 SELKIE_API uint64_t selkie_uv_snapshot_errors(const selkie_uv *handle);
 
-/* Ends the node. Others hold it for failed, unless selkie_node_leave was done before. The callback comes after the last
- * snapshot is written; it may be NULL. Lookups of names that are under way hold up neither the loop nor the end of the
- * program. */
+/* Stops the node. Other members will consider it failed, unless selkie_node_leave has finished. The callback, which may
+ * be NULL, runs after the last snapshot has been written. Pending DNS lookups delay neither the loop nor the program's
+ * exit. */
 SELKIE_API void selkie_uv_close(selkie_uv *handle, selkie_uv_close_cb closed);
 
 #ifdef __cplusplus
