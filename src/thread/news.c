@@ -126,18 +126,26 @@ static void miss(struct news *news, uint64_t count) {
     news->missed += count;
 }
 
-/* Once some are missing, all others are until the program knows it: so there is one gap, and not many. Only messages get
- * past it. */
+static size_t *size_for(struct news *news, const struct news_item *item) {
+    return item->news.kind == SELKIE_NEWS_LOST ? &news->lost_size : &news->size;
+}
+
+/* Once some are missing, all others are until the program knows it: so there is one gap, and not many. Only messages and
+ * reports of lost messages get past it. The reports come in bursts, as large as a send queue, before the program can read
+ * any: so a burst is admitted whole. */
 struct news_item *news_publish(struct news *news) {
     struct news_list refused = {NULL, NULL};
     if (news->added.first == NULL && news->failed == 0) {
         return NULL;
     }
     pthread_mutex_lock(&news->lock);
+    bool admits_lost = news->lost_size < news->size_max;
     for (struct news_item *item; (item = remove_first(&news->added)) != NULL;) {
-        bool has_room = news->missed == 0 && item->size <= news->size_max - news->size;
+        bool has_room = item->news.kind == SELKIE_NEWS_LOST
+                            ? admits_lost
+                            : news->missed == 0 && item->size <= news->size_max - news->size;
         if (has_room || item->size == 0) {
-            news->size += item->size;
+            *size_for(news, item) += item->size;
             news->published++;
             append(&news->waiting, item);
         } else {
@@ -159,7 +167,7 @@ struct news_item *news_next(struct news *news) {
         item = describe_missed(news->missed);
         news->missed = item != NULL ? 0 : news->missed;
     } else if ((item = remove_first(&news->waiting)) != NULL) {
-        news->size -= item->size;
+        *size_for(news, item) -= item->size;
         news->taken++;
     }
     update_file(news);

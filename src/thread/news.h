@@ -38,6 +38,7 @@ struct news {
     pthread_mutex_t lock; /* of all that follows */
     struct news_list waiting;
     size_t size, size_max;     /* of those that wait */
+    size_t lost_size;          /* of the reports of lost messages that wait, which have a limit of their own */
     uint64_t published, taken; /* how many ever */
     uint64_t missed;           /* how many are missing, and behind which one that is published */
     uint64_t missed_behind;

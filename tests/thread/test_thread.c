@@ -430,6 +430,25 @@ static void await_received(selkie_thread *thread, int count) {
     }
 }
 
+/* When a receiver ends, all that waited for it is reported at once. */
+static void a_burst_of_lost_messages_is_reported_in_full(void **state) {
+    enum { COUNT = 200 };
+    struct pair pair = start_pair();
+    const struct selkie_node_message message = message_with("", "never handled");
+    (void)state;
+    for (unsigned i = 0; i < COUNT; i++) {
+        send_to(pair.first, pair.second, &message);
+    }
+    pthread_mutex_lock(&pair.first->news.lock);
+    pair.first->news.size_max = 20000; /* less than the reports take */
+    pthread_mutex_unlock(&pair.first->news.lock);
+    selkie_thread_stop(pair.second, ENOUGH);
+    for (unsigned i = 0; i < COUNT; i++) {
+        selkie_news_free(await(pair.first, SELKIE_NEWS_LOST));
+    }
+    selkie_thread_stop(pair.first, ENOUGH);
+}
+
 /* The program of the second node asks for no news until some are missing. */
 static void a_program_that_does_not_ask_stays_a_member(void **state) {
     struct pair pair = start_pair();
@@ -655,6 +674,7 @@ int main(void) {
         cmocka_unit_test(a_node_that_stops_hands_its_own_messages_over),
         cmocka_unit_test(the_news_of_messages_count_in_the_limit),
         cmocka_unit_test(the_text_of_a_message_cuts_a_long_name_between_characters),
+        cmocka_unit_test(a_burst_of_lost_messages_is_reported_in_full),
         cmocka_unit_test(a_program_that_does_not_ask_stays_a_member),
         cmocka_unit_test(calls_return_what_the_function_returns),
         cmocka_unit_test(a_program_may_leave_before_it_stops),
