@@ -51,7 +51,13 @@ void lead_tell(struct agent *agent, const struct selkie_node_leader *leader) {
 static void on_tick(uv_timer_t *timer) {
     struct agent *agent = timer->data;
     struct lead *lead = &agent->lead;
-    if (!handlers_hear_of_leader(&agent->handlers) || uv_now(&agent->loop) >= lead->ends_ms) {
+    bool is_running = handlers_hear_of_leader(&agent->handlers), is_late = uv_now(&agent->loop) >= lead->ends_ms;
+    if (is_running && is_late) {
+        log_write(&agent->options.log, SELKIE_LOG_WARNING,
+                  "a leader handler has not finished after %d s: leaving anyway, so its service may still run",
+                  END_MS / 1000);
+    }
+    if (!is_running || is_late) {
         uv_close((uv_handle_t *)timer, NULL);
         lead->ended(agent);
     }

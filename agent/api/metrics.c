@@ -93,6 +93,7 @@ static void print_leader(FILE *out, const struct agent *agent) {
                  "live members that can lead the cluster");
     print_number(out, "leader_voters", "gauge", selkie_node_leader_voters(node),
                  "members that can lead, including those that are suspect or have failed");
+    print_number(out, "leader_voter", "gauge", agent->options.lead, "1 if this member can lead and vote");
     print_number(out, "leader_quorum", "gauge", agent->options.quorum, "the quorum of this member; 0: none is set");
 }
 

@@ -35,7 +35,10 @@ static void print_leader(const json_t *leader) {
 static void explain(const json_t *answer, struct error *error) {
     uint64_t can_lead = (uint64_t)json_integer_value(json_object_get(answer, "can_lead")),
              quorum = (uint64_t)json_integer_value(json_object_get(answer, "quorum"));
-    if (can_lead == 0) {
+    uint64_t voters = (uint64_t)json_integer_value(json_object_get(answer, "voters"));
+    if (can_lead == 0 && voters > 0) {
+        error_set(error, "there is no leader: no voter is reachable (%" PRIu64 " failed or suspect)", voters);
+    } else if (can_lead == 0) {
         error_set(error, "there is no leader, and no live member can lead: start agents with --lead");
     } else if (can_lead < quorum) {
         error_set(error, "there is no leader: --quorum is %" PRIu64 ", and %" PRIu64 " that can lead %s alive", quorum,

@@ -74,20 +74,29 @@ static struct waiting *find_same(const struct queue *queue, const struct occurre
     return old;
 }
 
-/* There is only one leader: who led before does not matter any more. */
-static struct waiting *find_leader(const struct queue *queue) {
-    struct waiting *old = queue->first;
-    while (old != NULL && !old->occurrence.is_about_leader) {
-        old = old->next;
-    }
-    return old;
-}
-
-static void replace(struct queue *queue, const struct occurrence *occurrence) {
-    struct waiting *old = occurrence->is_about_leader ? find_leader(queue) : find_same(queue, occurrence);
+static void discard(struct queue *queue, struct waiting *old) {
     if (old != NULL) {
         remove_from(queue, old);
         free(old);
+    }
+}
+
+/* Earlier leaders no longer matter. But a service has to stop between two terms of this member, or it would keep the old
+ * term as its fencing token. */
+static void discard_earlier_leaders(struct queue *queue, bool keeps_stop) {
+    for (struct waiting *old = queue->first, *next; old != NULL; old = next) {
+        next = old->next;
+        if (old->occurrence.is_about_leader && (!keeps_stop || old->occurrence.member.is_self)) {
+            discard(queue, old);
+        }
+    }
+}
+
+static void replace(struct queue *queue, const struct occurrence *occurrence) {
+    if (occurrence->is_about_leader) {
+        discard_earlier_leaders(queue, occurrence->member.is_self);
+    } else {
+        discard(queue, find_same(queue, occurrence));
     }
 }
 

@@ -44,7 +44,8 @@
     X(message_parts_repeated, "message segments that were retransmitted")                                              \
     X(messages_redelivered, "messages sent to the next owner of a key that an earlier owner may have received")        \
     X(message_stalls, "times that a member acknowledged no messages for 10 s: the log names the likely cause")         \
-    X(quorum_warnings, "checks that found that the quorum is not a majority of the voters")
+    X(quorum_warnings, "checks that found that the quorum is not a majority of the voters")                            \
+    X(elections_timed_out, "campaigns of this node that did not get a quorum of votes in time")
 
 struct selkie_node_stats {
     size_t struct_size;

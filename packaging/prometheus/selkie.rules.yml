@@ -86,7 +86,9 @@ groups:
 
       # A voter that restarts at another address counts twice for some seconds.
       - alert: SelkieQuorumTooSmall
-        expr: count by (job) (selkie_leader_quorum > 0 and 2 * selkie_leader_quorum <= selkie_leader_voters) > 0
+        expr: >-
+          count by (job) (selkie_leader_voter == 1 and 2 * selkie_leader_quorum <= selkie_leader_voters)
+          and max by (job) (selkie_leader_quorum) > 0
         for: 2m
         labels: {severity: critical}
         annotations:
@@ -142,8 +144,8 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} cannot write its snapshot'
           description: >-
-            Is the disk full, or does the folder belong to another user? Without the snapshot the agent needs a seed after
-            its next start.
+            The disk may be full, or the directory may belong to another user. Without its snapshot the agent needs a seed
+            after a restart, and the terms of leaders depend on the wall clocks.
 
       - alert: SelkieForeignPackets
         expr: increase(selkie_ignored_no_key_total[15m]) > 50

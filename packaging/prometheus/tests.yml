@@ -59,6 +59,8 @@ tests:
     input_series:
       - {series: 'selkie_leader_voters{instance="a"}', values: 3x4 4 3x3 4x20}
       - {series: 'selkie_leader_quorum{instance="a"}', values: 2x19 3x10}
+      - {series: 'selkie_leader_voter{instance="a"}', values: 1x30}
+      - {series: 'selkie_leader_voter{instance="follower"}', values: 0x24 1x5} # it becomes a voter without a quorum
       - {series: 'selkie_leader_voters{instance="follower"}', values: 4x30}
       - {series: 'selkie_leader_quorum{instance="follower"}', values: 0x30}
     promql_expr_test:
@@ -67,6 +69,9 @@ tests:
         eval_time: 15m
         exp_samples: [{labels: '{alertname="SelkieQuorumTooSmall"}', value: 1}]
       - {expr: 'ALERTS{alertstate="firing"}', eval_time: 22m}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 29m
+        exp_samples: [{labels: '{alertname="SelkieQuorumTooSmall"}', value: 1}]
 
   # Prometheus asks the agents at different moments, so they never seem to agree. The leader changes all the time, and
   # shows at none of them or at two. One machine takes five minutes to boot.

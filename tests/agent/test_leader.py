@@ -94,6 +94,19 @@ class Leader(Case):
             ],
         )
 
+    def test_a_busy_handler_stops_the_service_between_two_terms(self):
+        """Otherwise the service would go on with the old term as its fencing token."""
+        gate = self.folder / "gate"
+        wait = f'[ $do = stop ] || until [ -e {gate} ]; do sleep 0.1; done'
+        (self.folder / "service").write_text(SERVICE.replace('sleep "$2"', wait))
+        member = self.start("m1", "--lead")
+        until(lambda: "begins to start" in self.read("runs"), member)
+        member.json("leader", "--raise-term", Terms.FAR)
+        gate.touch()
+        self.leader([member])
+        done = [line.split()[-1] for line in self.read("runs").splitlines() if "has done" in line]
+        self.assertEqual(done[-3:], ["start", "stop", "start"])
+
     def test_handlers_are_told_as_others_are(self):
         member = self.start("m1", "--lead", "--tag", "role=db")
         _, term = self.leader([member])

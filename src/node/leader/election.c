@@ -10,7 +10,7 @@
 #define RENEW_AFTER_US SELKIE_MS(1250)   /* after the start of the lease */
 #define BACKOFF_US SELKIE_MS(500)        /* the maximum of the random pause after a campaign that failed */
 
-enum { TIMEOUTS_MAX = 7 };
+enum { TIMEOUTS_MAX = 5 };
 
 _Static_assert(ROUND_US < LEASE_US && RENEW_AFTER_US < LEASE_US, "a lease is won and renewed while it runs");
 
@@ -93,14 +93,14 @@ static void start_vote_round(selkie_node *node) {
     }
 }
 
-/* After each timeout the next campaign lasts longer, because the voters may be waiting for slow disks. */
+/* After each timeout the next campaign lasts twice as long, because the voters may be waiting for slow disks. */
 static void become_candidate(selkie_node *node) {
     struct election *election = &node->leader.election;
     SELKIE_ASSERT(election->role == ROLE_PRE_CANDIDATE && has_quorum_setting(node));
     election->role = ROLE_CANDIDATE;
     node_random(node, &election->campaign, sizeof election->campaign);
     election->campaign |= 1; /* 0 stands for none */
-    election->gives_up_at = node->now + (election->timeouts + 1) * ROUND_US;
+    election->gives_up_at = node->now + (ROUND_US << election->timeouts);
     start_vote_round(node);
 }
 
@@ -148,6 +148,7 @@ void election_review(selkie_node *node) {
     }
     if (!is_vacant_for_us(node)) {
         turn_cancel(node);
+        node->leader.election.timeouts = 0;
     } else if (node->deadlines[DEADLINE_LEADER] == NEVER) {
         wake_at(node, node->now);
     }
@@ -211,6 +212,7 @@ static void run_candidate(selkie_node *node) {
     struct election *election = &node->leader.election;
     const struct round *round = &node->leader.round;
     if (node->now >= election->gives_up_at) {
+        problem_report(node, PROBLEM_ELECTION, NULL, "voters may be unreachable, or slow to write their snapshots");
         election->timeouts += election->timeouts < TIMEOUTS_MAX;
         abandon_campaign(node);
     } else if (is_round_over(node)) {

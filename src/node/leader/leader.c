@@ -80,6 +80,9 @@ static bool would_vote(const selkie_node *node) {
 }
 
 static void receive_request(selkie_node *node, const struct selkie_inet *from, const struct leader_request *request) {
+    if (request->type == REQUEST_VOTE || request->type == REQUEST_RENEW) {
+        voters_note_quorum_of_other(node);
+    }
     switch (request->type) {
     case REQUEST_PRE_VOTE:
         send_reply(node, from, request->token, would_vote(node));

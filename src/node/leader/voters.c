@@ -66,6 +66,13 @@ void voters_changed(selkie_node *node) {
     }
 }
 
+void voters_note_quorum_of_other(selkie_node *node) {
+    if (node->leader.can_lead && node->leader.quorum == 0) {
+        problem_report(node, PROBLEM_QUORUM, NULL,
+                       "other voters have a quorum, and this voter has none; set the same on all");
+    }
+}
+
 void voters_check_quorum(selkie_node *node) {
     struct leader *leader = &node->leader;
     uint32_t voters = selkie_node_leader_voters(node), majority = voters / 2 + 1;

@@ -16,6 +16,9 @@ bool voters_next(const selkie_node *node, struct selkie_cursor *cursor, struct s
 /* The voters or the quorum may have changed: check the quorum soon. */
 void voters_changed(selkie_node *node);
 
+/* Another voter has asked for a vote, so it has a quorum. Warns if this voter has none. */
+void voters_note_quorum_of_other(selkie_node *node);
+
 /* The deadline: warns if the quorum is no majority. */
 void voters_check_quorum(selkie_node *node);
 

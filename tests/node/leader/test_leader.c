@@ -346,6 +346,16 @@ static void a_quorum_that_is_no_majority_is_reported(void **state) {
     network_end(&cluster);
 }
 
+/* Rules: P36.26 */
+static void a_voter_that_lacks_the_quorum_of_the_others_is_reported(void **state) {
+    (void)state;
+    unsigned follower = (election_settle(3, 2, 25) + 1) % 3;
+    assert_int_equal(selkie_node_set_can_lead(election_node(follower), true, 0), 0);
+    network_run(&cluster, SELKIE_S(3));
+    assert_int_not_equal(network_logged(&cluster, follower, "this voter has none"), 0);
+    network_end(&cluster);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_first_in_the_order_leads),
@@ -367,6 +377,7 @@ int main(void) {
         cmocka_unit_test(any_member_can_raise_the_term),
         cmocka_unit_test(members_that_can_lead_are_counted),
         cmocka_unit_test(a_quorum_that_is_no_majority_is_reported),
+        cmocka_unit_test(a_voter_that_lacks_the_quorum_of_the_others_is_reported),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -263,12 +263,12 @@ static void voters_with_slow_disks_elect_a_leader(void **state) {
     (void)state;
     uint64_t given[3] = {0}, done_at[3] = {0};
     election_form(3, 2, 12);
-    for (unsigned step = 0; step < 6000 && election_agreed(0, 3) == NOBODY; step++) {
+    for (unsigned step = 0; step < 30000 && election_agreed(0, 3) == NOBODY; step++) {
         for (unsigned i = 0; i < 3; i++) {
             election_node(i)->host.confirms_stores = true;
             if (given[i] != cluster.members[i].stored) {
                 given[i] = cluster.members[i].stored;
-                done_at[i] = cluster.now + SELKIE_S(2);
+                done_at[i] = cluster.now + SELKIE_S(14);
             } else if (cluster.now == done_at[i]) {
                 selkie_node_stored(election_node(i));
             }
@@ -276,6 +276,7 @@ static void voters_with_slow_disks_elect_a_leader(void **state) {
         network_run(&cluster, SELKIE_MS(10));
     }
     assert_int_not_equal(election_agreed(0, 3), NOBODY);
+    assert_int_not_equal(network_logged(&cluster, (unsigned)election_agreed(0, 3), "an election timed out"), 0);
     network_end(&cluster);
 }
 
