@@ -142,13 +142,14 @@ static bool waits_for_clock(const selkie_node *node, const struct event_draft *d
 
 /* Returns true if an event may be published now. Otherwise starts what it has to wait for. */
 static bool clear_to_publish(selkie_node *node, const struct event_draft *draft) {
-    if (events_are_arriving(&node->events) && !node_is_leaving(node)) {
+    bool is_last_chance = node_is_leaving(node) && !node->leave.delays_farewell;
+    if (events_are_arriving(&node->events) && !is_last_chance) {
         return false;
     }
     if (!make_log_space(node, 1, event_log_footprint(draft->size))) {
         return false;
     }
-    if (is_alone(node) || node_is_leaving(node)) { /* for a member that leaves, it is now or never */
+    if (is_alone(node) || is_last_chance) {
         return true;
     }
     if (waits_for_clock(node, draft)) {
@@ -177,6 +178,7 @@ static bool publish(selkie_node *node, const struct event_draft *draft) {
     }
     events->clock++;
     events->heard_at = node->now;
+    events->published_at = node->now;
     node->stats.events_sent++;
     snapshot_change(node, false);
     if (!is_alone(node)) { /* if the engine refuses the broadcast, repair spreads the event */
@@ -198,6 +200,14 @@ static void publish_queued(selkie_node *node) {
         }
         event_queue_pop(node);
     }
+}
+
+/* Gossip sends new events first, so after a while the backlog holds only those of other members. */
+bool events_are_in_flight(const selkie_node *node) {
+    const struct events *events = &node->events;
+    bool is_gossiping = events->published_at != 0 && node->now - events->published_at < SELKIE_S(2) &&
+                        node->deadlines[DEADLINE_SPREAD] != NEVER;
+    return !is_alone(node) && (events->queue.count > 0 || is_gossiping);
 }
 
 int events_send(selkie_node *node, enum event_kind kind, const void *text, size_t size, uint64_t lifetime_us) {

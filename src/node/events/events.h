@@ -37,6 +37,7 @@ struct events {
     uint64_t old;            /* they are older than our membership: the same, or more if we replay events */
     uint64_t told_time;      /* of the latest one that was told */
     uint64_t heard_at;       /* when the last one came; 0: none */
+    uint64_t published_at;   /* when we published our latest; 0: never */
     uint64_t spread_at;      /* when we passed some on */
     unsigned spreads;        /* how often we will do so */
     unsigned marker_spreads; /* how often with the latest marker */
@@ -102,6 +103,9 @@ bool events_next(selkie_node *node, struct event_copy *next);
 
 /* Tells the host of an event that is no query. */
 void events_deliver(selkie_node *node, const struct event_head *head);
+
+/* Returns true while own events are queued or still being gossiped, so that leaving would lose them. */
+bool events_are_in_flight(const selkie_node *node);
 
 void events_free(selkie_node *node);
 

@@ -101,8 +101,12 @@ void leave_receive(selkie_node *node, const struct notice *notice) {
     }
 }
 
+static bool has_work_in_flight(const selkie_node *node) {
+    return messages_wait_for_owners(node) || events_are_in_flight(node);
+}
+
 bool leave_deliver(selkie_node *node) {
-    if (node->leave.delays_farewell && node->life_cycle == NODE_LEAVING && !messages_wait_for_owners(node) &&
+    if (node->leave.delays_farewell && node->life_cycle == NODE_LEAVING && !has_work_in_flight(node) &&
         say_farewell(node)) {
         return true; /* the host may have to be told of what follows from it */
     }
@@ -120,11 +124,12 @@ int leave_start(selkie_node *node, uint64_t timeout_us) {
     if (node_is_leaving(node)) {
         return SELKIE_NODE_E_LEAVING;
     }
-    inbox_ack_all(node, true);
     node->life_cycle = NODE_LEAVING;
+    inbox_ack_all(node, true);
     node_set_deadline(node, DEADLINE_LEFT, timeout_us);
     node->leave.delays_farewell = true;
-    if (messages_hand_over(node)) {
+    messages_hand_over(node);
+    if (has_work_in_flight(node)) {
         node_set_deadline(node, DEADLINE_LEAVE, timeout_us / 2 < HANDOVER_MAX ? timeout_us / 2 : HANDOVER_MAX);
     } else {
         leave_repeat(node);

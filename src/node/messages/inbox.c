@@ -188,6 +188,7 @@ static void report(selkie_node *node, struct inbox *inbox) {
     struct part_report report = {.channel = inbox->channel,
                                  .up_to = inbox->up_to,
                                  .hash = inbox->hash,
+                                 .is_leaving = node_is_leaving(node),
                                  .handled = inbox->handled,
                                  .room = room_for(node, inbox)};
     uint64_t delay_us = node->now - inbox->came_at;

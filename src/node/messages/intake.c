@@ -96,12 +96,11 @@ static void take_next_own(selkie_node *node) {
 }
 
 /* The host keeps what it was given, and may still handle it: for the next owner that is a redelivery. */
-bool intake_return_own(selkie_node *node) {
+void intake_return_own(selkie_node *node) {
     struct messages *messages = &node->messages;
-    size_t before = messages->routes.returned.count;
     for (struct received *at = messages->intakes[CHANNEL_MESSAGES].first; at != NULL; at = at->next) {
         if (at->delivery != NULL && at->own->route != NULL) {
-            at->delivery->why = SELKIE_NODE_E_LEAVING;
+            at->delivery->why = SELKIE_NODE_E_MEMBER_DOWN;
             routes_return(node, at->delivery, true);
             at->delivery = NULL;
         }
@@ -109,13 +108,12 @@ bool intake_return_own(selkie_node *node) {
     for (size_t left = messages->own.count; left > 0; left--) {
         struct delivery *delivery = delivery_queue_pop(&messages->own);
         if (delivery->message->route != NULL) {
-            delivery->why = SELKIE_NODE_E_LEAVING;
+            delivery->why = SELKIE_NODE_E_MEMBER_DOWN;
             routes_return(node, delivery, false);
         } else {
             delivery_queue_push(&messages->own, delivery);
         }
     }
-    return messages->routes.returned.count > before;
 }
 
 /* An own message is taken only when it is told at once, so the host knows all own messages in the intake. */

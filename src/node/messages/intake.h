@@ -44,8 +44,8 @@ void intake_remove(selkie_node *node, struct received *received);
 /* Returns true if another message to this node itself is within the limit. */
 bool intake_takes_own(const selkie_node *node);
 
-/* Gives this node's unhandled messages for its own keys back to their routes. Returns false if there are none. */
-bool intake_return_own(selkie_node *node);
+/* Gives this node's unhandled messages for its own keys back to their routes. */
+void intake_return_own(selkie_node *node);
 
 /* Takes the next message or answer that the host does not know; NULL: there is none. */
 struct received *intake_next_undelivered(selkie_node *node, enum channel_kind kind);

@@ -225,7 +225,7 @@ static void close_outboxes(selkie_node *node, const struct peer *peer, const str
 
 void messages_notify(selkie_node *node, const struct selkie_notification *notification) {
     uint32_t slot = notification->member.slot;
-    const struct peer *peer = peers_find(node, slot);
+    struct peer *peer = peers_find(node, slot);
     if (peer == NULL) {
         return;
     }
@@ -234,6 +234,7 @@ void messages_notify(selkie_node *node, const struct selkie_notification *notifi
     case SELKIE_NOTIFY_RENAME:
     case SELKIE_NOTIFY_MEMBER_REMOVED:
         close_outboxes(node, peer, notification);
+        peer->is_leaving = false;
         break;
     case SELKIE_NOTIFY_MEMBER_DATA:
         node_lower_deadline(node, DEADLINE_MESSAGES, node->now); /* messages may wait for that */
@@ -264,9 +265,11 @@ void messages_moved(selkie_node *node) {
 }
 
 /* Other hosts handle their messages before the present call returns. */
-bool messages_hand_over(selkie_node *node) {
+void messages_hand_over(selkie_node *node) {
     SELKIE_ASSERT(node_is_leaving(node)); /* so this node owns no keys */
-    return node->host.confirms_messages && intake_return_own(node);
+    if (node->host.confirms_messages) {
+        intake_return_own(node);
+    }
 }
 
 bool messages_wait_for_owners(const selkie_node *node) {

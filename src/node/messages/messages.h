@@ -27,9 +27,8 @@ void messages_run(selkie_node *node);
 /* This node has another address, so its receivers take it for another sender. */
 void messages_moved(selkie_node *node);
 
-/* This node begins to leave: passes the messages that it sent to its own keys on to their next owners. Returns false if
- * there are none. */
-bool messages_hand_over(selkie_node *node);
+/* This node begins to leave: passes the messages that it sent to its own keys on to their next owners. */
+void messages_hand_over(selkie_node *node);
 
 /* Returns true while messages for owners are neither handled nor lost. */
 bool messages_wait_for_owners(const selkie_node *node);

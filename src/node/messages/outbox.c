@@ -574,6 +574,14 @@ static void receive_reset(selkie_node *node, struct outbox *outbox, bool is_same
 }
 
 /* Where a receiver has other parts than we sent, one of the two machines was set back to an earlier state. */
+/* Two members that leave together would hand over to each other, and each would wait for the other's farewell. */
+static void pass_over(selkie_node *node, struct outbox *outbox) {
+    if (outbox->kind == CHANNEL_MESSAGES && outbox->state == OUTBOX_OPEN) {
+        peers_find(node, outbox->slot)->is_leaving = true;
+        outbox_close_soon(node, outbox);
+    }
+}
+
 void outbox_receive_ack(selkie_node *node, const unsigned char *payload, size_t size) {
     struct selkie_reader reader = {payload, size, false};
     struct part_report report;
@@ -607,6 +615,9 @@ void outbox_receive_ack(selkie_node *node, const unsigned char *payload, size_t 
     note_ack(node, outbox, has_advanced);
     find_lost(node, outbox);
     send_parts(node, outbox);
+    if (report.is_leaving && node_is_leaving(node)) {
+        pass_over(node, outbox);
+    }
 }
 
 /* ---- The deadline ---- */

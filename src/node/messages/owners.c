@@ -15,7 +15,8 @@ struct search {
     const void *key;
     size_t key_size;
     const char *among;
-    bool is_job; /* only agents can own it */
+    bool is_job;         /* only agents can own it */
+    bool is_for_message; /* members that are known to be leaving are passed over */
 };
 
 /* A member that can own the key. */
@@ -71,13 +72,22 @@ static bool has_flag(const selkie_node *node, const struct selkie_node_member *m
     return data == NULL || test(data, size);
 }
 
+static bool is_passed_over(const selkie_node *node, const struct selkie_node_member *member) {
+    struct selkie_member found;
+    if (!node_is_leaving(node) || member->is_self || !selkie_find(node->engine, &member->address, &found)) {
+        return false;
+    }
+    const struct peer *peer = peers_find(node, found.slot);
+    return peer != NULL && peer->is_leaving;
+}
+
 /* Returns its weight, or 0 if it cannot own the key. */
 static unsigned share_of(const selkie_node *node, const struct selkie_node_member *member,
                          const struct search *search) {
     bool is_live = member->status == SELKIE_MEMBER_ALIVE || member->status == SELKIE_MEMBER_SUSPECT;
     bool can_own =
         is_live && is_among(member, search->among) && (!search->is_job || has_flag(node, member, tags_run_jobs));
-    return can_own ? weight_of(member) : 0;
+    return can_own && !(search->is_for_message && is_passed_over(node, member)) ? weight_of(member) : 0;
 }
 
 /* ---- Rendezvous hashing: the member with the highest score owns the key ---- */
@@ -154,7 +164,7 @@ static size_t list(const selkie_node *node, const struct search *search, struct 
 
 bool owners_find(const selkie_node *node, const void *key, size_t key_size, const char *among,
                  struct selkie_inet *owner) {
-    const struct search search = {key, key_size, among, false};
+    const struct search search = {key, key_size, among, .is_for_message = true};
     struct candidate first;
     size_t alive;
     bool found = find(node, &search, &first, 1, &alive) == 1 && peers_take_messages(node, &first.address);
@@ -166,13 +176,13 @@ bool owners_find(const selkie_node *node, const void *key, size_t key_size, cons
 
 size_t selkie_node_owners(const selkie_node *node, const void *key, size_t key_size, const char *among,
                           struct selkie_inet *owners, size_t most) {
-    const struct search search = {key, key_size, among, false};
+    const struct search search = {key, key_size, among, .is_job = false};
     size_t alive;
     return list(node, &search, owners, most, &alive);
 }
 
 size_t selkie_node_job_owners(const selkie_node *node, const void *job, size_t job_size, const char *among,
                               struct selkie_inet *owners, size_t most, size_t *alive) {
-    const struct search search = {job, job_size, among, true};
+    const struct search search = {job, job_size, among, .is_job = true};
     return list(node, &search, owners, most, alive);
 }

@@ -9,6 +9,7 @@ struct messages {
     struct peer { /* by slot of the engine */
         struct outbox *outboxes[CHANNEL_KINDS];
         struct inbox *inboxes[CHANNEL_KINDS];
+        bool is_leaving; /* at the same time as this node, so it gets no more messages for owners */
     } * peers;
     uint32_t room;
 

@@ -5,7 +5,13 @@
 #include "node/core/codec.h"
 #include "node/transport/envelope.h"
 
-enum { REPORT_UNKNOWN = 1, FRAME_FOR_ALL = 1, FRAME_MAY_BE_RENAMED = 2, FRAME_REDELIVERIES_SHIFT = 4 };
+enum {
+    REPORT_UNKNOWN = 1,
+    ACK_IS_LEAVING = 2,
+    FRAME_FOR_ALL = 1,
+    FRAME_MAY_BE_RENAMED = 2,
+    FRAME_REDELIVERIES_SHIFT = 4
+};
 
 _Static_assert(SELKIE_NODE_DELIVERIES_MAX - 1 <= UINT8_MAX >> FRAME_REDELIVERIES_SHIFT, "redeliveries fit the flags");
 
@@ -43,7 +49,8 @@ void wire_put_ack(struct selkie_writer *writer, const struct part_report *report
         size--;
     }
     selkie_put_u8(writer, PAYLOAD_SEGMENT_ACK);
-    selkie_put_u8(writer, report->is_unknown ? REPORT_UNKNOWN : 0);
+    selkie_put_u8(writer,
+                  (uint8_t)((report->is_unknown ? REPORT_UNKNOWN : 0) | (report->is_leaving ? ACK_IS_LEAVING : 0)));
     selkie_put_u64(writer, report->channel);
     selkie_put_u64(writer, report->up_to);
     selkie_put_u32(writer, report->hash);
@@ -60,6 +67,7 @@ bool wire_get_ack(struct selkie_reader *reader, struct part_report *report) {
         return false;
     }
     report->is_unknown = (flags & REPORT_UNKNOWN) != 0;
+    report->is_leaving = (flags & ACK_IS_LEAVING) != 0;
     selkie_get_u64(reader, &report->channel);
     selkie_get_u64(reader, &report->up_to);
     selkie_get_u32(reader, &report->hash);

@@ -35,6 +35,7 @@ struct part_head {
 struct part_report {
     uint64_t channel;
     bool is_unknown;                     /* the receiver does not have this channel any more */
+    bool is_leaving;                     /* the receiver is leaving, and may not have said farewell yet */
     uint64_t up_to;                      /* all parts up to this one came */
     uint32_t hash;                       /* of the channel up to there */
     uint64_t handled;                    /* messages that the program has handled */

@@ -298,6 +298,22 @@ static void a_sender_that_joins_a_busy_cluster_loses_nothing(void **state) {
 }
 
 /* Rules: P32.11 */
+static void a_burst_sent_just_before_leaving_arrives(void **state) {
+    (void)state;
+    form(5);
+    for (unsigned i = 0; i < 200; i++) {
+        assert_int_equal(offer(0, 500), 0);
+    }
+    assert_int_equal(selkie_node_leave(network.members[0].node, SELKIE_S(5)), 0);
+    while (!network.members[0].left) {
+        network_run(&network, 100);
+    }
+    assert_true(network.members[0].heard);
+    network_crash(&network, 0);
+    expect_exactly_once(10);
+}
+
+/* Rules: P32.11 */
 static void an_event_sent_just_before_leaving_arrives(void **state) {
     (void)state;
     form(5);
@@ -459,6 +475,7 @@ int main(void) {
         cmocka_unit_test(a_joining_sender_refuses_what_it_cannot_send),
         cmocka_unit_test(a_queued_event_outlasts_a_lack_of_memory),
         cmocka_unit_test(a_sender_that_joins_a_busy_cluster_loses_nothing),
+        cmocka_unit_test(a_burst_sent_just_before_leaving_arrives),
         cmocka_unit_test(an_event_sent_just_before_leaving_arrives),
         cmocka_unit_test(a_first_member_that_restarts_without_seeds_is_heard),
         cmocka_unit_test(members_of_merged_clusters_hear_each_other),

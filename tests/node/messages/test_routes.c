@@ -319,6 +319,40 @@ static void a_handover_goes_on_when_the_next_owner_leaves_too(void **state) {
     ledger_free();
 }
 
+/* Each hands over to the other, and neither has said farewell yet. */
+/* Rules: P34.18, P34.26 */
+static void two_members_that_leave_together_hand_over_to_a_third(void **state) {
+    (void)state;
+    const struct selkie_node_message message = {.struct_size = sizeof message, .number = 99};
+    form_with_own_key();
+    ledger.processes[1].is_slow = true;
+    uint32_t other_key = ledger_key("102");
+    assert_int_equal(selkie_node_send_to_owner(ledger_node(1), &other_key, sizeof other_key, NULL, &message), 0);
+    put(2);
+    leave(0);
+    leave(1);
+    ledger_run(SELKIE_S(1));
+    assert_int_equal(ledger.processes[2].count, 3);
+    assert_int_equal(ledger.lost_count, 0);
+    ledger_run(SELKIE_S(2));
+    assert_true(ledger.network.members[0].left && ledger.network.members[1].left);
+    ledger_free();
+}
+
+/* Rules: P34.18 */
+static void a_member_that_leaves_waits_for_its_messages_to_other_owners(void **state) {
+    (void)state;
+    form(3, "12");
+    put(1);
+    leave(0);
+    ledger_run(SELKIE_S(1));
+    assert_false(ledger.network.members[0].left);
+    ledger_confirm(1, 1);
+    ledger_run(SELKIE_MS(300));
+    assert_true(ledger.network.members[0].left);
+    ledger_free();
+}
+
 /* Rules: P34.18 */
 static void a_handover_takes_at_most_half_of_the_timeout(void **state) {
     (void)state;
@@ -381,6 +415,8 @@ int main(void) {
         cmocka_unit_test(a_restarted_owner_that_resets_the_channel_gets_the_messages),
         cmocka_unit_test(a_member_hands_its_own_messages_over_before_it_leaves),
         cmocka_unit_test(a_handover_goes_on_when_the_next_owner_leaves_too),
+        cmocka_unit_test(two_members_that_leave_together_hand_over_to_a_third),
+        cmocka_unit_test(a_member_that_leaves_waits_for_its_messages_to_other_owners),
         cmocka_unit_test(a_handover_takes_at_most_half_of_the_timeout),
         cmocka_unit_test(inherited_messages_wait_for_a_full_queue_and_are_handed_over_too),
         cmocka_unit_test(the_last_member_is_told_that_nobody_takes_over),
