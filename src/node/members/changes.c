@@ -167,8 +167,8 @@ static void keep_failed(selkie_node *node, const struct selkie_member *member) {
     }
     keep(node, SELKIE_NODE_FAILED, member);
     keep(node, SELKIE_NODE_FORGOTTEN, member);
-    const struct contact *contact = live.slot != SELKIE_NO_SLOT ? contacts_find(&node->contacts, live.slot) : NULL;
-    if (contact != NULL && contact->told_status != 0) { /* otherwise JOINED is still to come */
+    const struct reported_member *reported = live.slot != SELKIE_NO_SLOT ? find_reported(node, live.slot) : NULL;
+    if (reported != NULL && reported->status != 0) { /* otherwise JOINED is still to come */
         keep(node, SELKIE_NODE_UPDATED, &live);
     }
 }
