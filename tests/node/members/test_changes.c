@@ -262,6 +262,30 @@ static void a_member_that_is_back_before_its_absence_was_reported_has_restarted(
 }
 
 /* Rules: P31.45, P31.47 */
+static void a_member_that_moved_is_not_updated_before_it_has_joined(void **state) {
+    (void)state;
+    network_begin(&network, 3, 7);
+    memset(ledger, UNLISTED, sizeof ledger);
+    network_start(&network, 0, "");
+    network.options.name = "moving";
+    network_start(&network, 1, "10.0.0.1");
+    network_run(&network, SELKIE_S(5));
+    network_crash(&network, 1);
+    network_date(&network, 2);
+    network_start(&network, 2, "10.0.0.1");
+    network_run(&network, SELKIE_MS(500));
+    assert_int_equal(network.members[0].changes[SELKIE_NODE_JOINED], 2);
+    struct selkie_member moved;
+    assert_true(selkie_find(network.members[0].node->engine, &network.members[2].address, &moved));
+    /* As if there had been no memory for JOINED. */
+    slots_find(network.members[0].node, moved.slot)->reported.status = 0;
+    network_run(&network, SELKIE_S(15));
+    assert_int_equal(network.members[0].changes[SELKIE_NODE_FORGOTTEN], 1);
+    assert_int_equal(network.members[0].changes[SELKIE_NODE_UPDATED], 0);
+    network_end(&network);
+}
+
+/* Rules: P31.45, P31.47 */
 static void a_suspect_that_restarts_and_is_suspected_again_is_reported_as_suspect(void **state) {
     (void)state;
     start_ledger();
@@ -291,6 +315,7 @@ int main(void) {
         cmocka_unit_test(a_suspicion_waits_for_the_name_too),
         cmocka_unit_test(the_changes_add_up_to_the_list_even_after_a_lack_of_memory),
         cmocka_unit_test(a_member_that_is_back_before_its_absence_was_reported_has_restarted),
+        cmocka_unit_test(a_member_that_moved_is_not_updated_before_it_has_joined),
         cmocka_unit_test(a_suspect_that_restarts_and_is_suspected_again_is_reported_as_suspect),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
