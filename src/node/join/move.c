@@ -51,6 +51,9 @@ static int take(selkie_node *node, const struct selkie_inet *identity) {
     if (!has_moved) {
         return SELKIE_NODE_E_NO_MEMORY;
     }
+    /* With a new identity the engine probes nobody until it hears from a member, and what it has just sent may be lost. An
+     * empty batch makes it resume at once (P5.3). */
+    node_check(node, selkie_apply_many(node->engine, NULL, 0, false));
     messages_moved(node);
     snapshot_change(node, true);
     leader_moved(node);

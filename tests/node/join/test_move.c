@@ -56,6 +56,25 @@ static void all_follow_and_none_reports_a_failure(void **state) {
     }
 }
 
+/* The seed cannot help, because it has left. */
+static void a_member_whose_move_is_lost_in_the_network_reconnects(void **state) {
+    (void)state;
+    network_begin(&network, 3, 12);
+    network_start_all(&network, "10.0.0.1");
+    network_run(&network, SELKIE_S(5));
+    assert_int_equal(selkie_node_leave(network.members[0].node, SELKIE_S(1)), 0);
+    network_run(&network, SELKIE_S(1));
+    network_crash(&network, 0);
+    network_run(&network, SELKIE_S(10));
+    network.partition = 2;
+    network.members[2].address = network_address("10.0.0.9:7946");
+    assert_int_equal(selkie_node_move(network.members[2].node, &network.members[2].address), 0);
+    network_run(&network, SELKIE_S(1));
+    network.partition = 0;
+    assert_true(network_until_agreed(&network, SELKIE_S(30)) <= SELKIE_S(30));
+    network_end(&network);
+}
+
 static void two_nodes_swap_their_addresses(void **state) {
     (void)state;
     for (uint64_t seed = 0; seed < 50; seed++) {
@@ -163,6 +182,7 @@ static void a_node_without_an_address_waits_for_one(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(all_follow_and_none_reports_a_failure),
+        cmocka_unit_test(a_member_whose_move_is_lost_in_the_network_reconnects),
         cmocka_unit_test(two_nodes_swap_their_addresses),
         cmocka_unit_test(addresses_that_none_can_use_are_refused),
         cmocka_unit_test(a_node_without_a_key_stays_on_its_machine),
