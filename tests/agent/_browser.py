@@ -1,6 +1,6 @@
-"""A headless Chromium, which is told what to do through two pipes (the Chrome DevTools Protocol).
+"""A headless Chromium, driven over two pipes with the Chrome DevTools Protocol.
 
-SELKIE_BROWSER names another program than chromium, and SELKIE_PICTURES a folder for a picture of each step."""
+SELKIE_BROWSER overrides the browser's executable. SELKIE_PICTURES is a directory for a screenshot of each step."""
 
 import base64
 import json
@@ -13,7 +13,7 @@ import unittest
 
 from _agents import until
 
-PICTURES = os.environ.get("SELKIE_PICTURES")  # a folder for pictures of each step
+PICTURES = os.environ.get("SELKIE_PICTURES")
 FLAGS = (
     "--headless",
     "--hide-scrollbars",
@@ -25,25 +25,25 @@ FLAGS = (
     "--disable-sync",
     "--no-first-run",
     "--no-proxy-server",
-    "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",  # it looks up no names
+    "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",  # no DNS queries
 )
-COMPLAINTS = ("Runtime.exceptionThrown", "Runtime.consoleAPICalled", "Log.entryAdded")
+ERROR_EVENTS = ("Runtime.exceptionThrown", "Runtime.consoleAPICalled", "Log.entryAdded")
 
 
 class Browser:
-    """One page, on this machine or in a network namespace. It ends with its `with` block."""
+    """A single tab, optionally in a network namespace. The browser exits at the end of the `with` block."""
 
     def __init__(self, namespace=None):
         program = shutil.which(os.environ.get("SELKIE_BROWSER", "chromium"))
         if program is None:
             raise unittest.SkipTest("chromium is not installed, and SELKIE_BROWSER names no other program")
-        self.folder = tempfile.mkdtemp(prefix="selkie-browser-")
+        self.directory = tempfile.mkdtemp(prefix="selkie-browser-")
         for_browser, self.commands = os.pipe()
         self.answers, from_browser = os.pipe()
-        flags = [*FLAGS, f"--user-data-dir={self.folder}"]
+        flags = [*FLAGS, f"--user-data-dir={self.directory}"]
         if os.geteuid() == 0:
-            flags.append("--no-sandbox")  # it does not start as root otherwise
-        # It reads from file 3, and writes to file 4. Some shells take no numbers above 9 behind `<&`.
+            flags.append("--no-sandbox")  # required to run as root
+        # Chromium reads from descriptor 3 and writes to 4. Some shells reject descriptors above 9 after `<&`.
         redirect = f'exec "$0" "$@" 3</dev/fd/{for_browser} 4>/dev/fd/{from_browser}'
         entered = ["nsenter", f"--net=/run/netns/{namespace}"] if namespace else []
         self.process = subprocess.Popen(
@@ -52,14 +52,14 @@ class Browser:
             stdin=subprocess.DEVNULL,
             stdout=subprocess.DEVNULL,
             stderr=subprocess.DEVNULL,
-            env={**os.environ, "HOME": self.folder},
+            env={**os.environ, "HOME": self.directory},
         )
         os.close(for_browser)
         os.close(from_browser)
         self.number = 0
         self.unread = b""
         self.session = {}
-        self.complaints = []
+        self.errors = []
 
     def __enter__(self):
         target = next(one for one in self.call("Target.getTargets")["targetInfos"] if one["type"] == "page")
@@ -70,16 +70,16 @@ class Browser:
         return self
 
     def __exit__(self, *_):
-        os.close(self.commands)  # it ends then
+        os.close(self.commands)  # makes the browser exit
         os.close(self.answers)
         self.process.wait()
-        shutil.rmtree(self.folder, ignore_errors=True)  # its helpers may still write there
+        shutil.rmtree(self.directory, ignore_errors=True)  # child processes may still be writing to it
 
     def read(self):
         while b"\0" not in self.unread:
             part = os.read(self.answers, 1 << 20)
             if not part:
-                raise AssertionError("the browser ended")
+                raise AssertionError("the browser exited")
             self.unread += part
         message, _, self.unread = self.unread.partition(b"\0")
         return json.loads(message)
@@ -89,8 +89,8 @@ class Browser:
         message = {"id": self.number, "method": method, "params": parameters, **self.session}
         os.write(self.commands, json.dumps(message).encode() + b"\0")
         while (answer := self.read()).get("id") != self.number:
-            if answer.get("method") in COMPLAINTS:
-                self.complaints.append(answer["params"])
+            if answer.get("method") in ERROR_EVENTS:
+                self.errors.append(answer["params"])
         if "error" in answer:
             raise AssertionError(f"{method}: {answer['error']}")
         return answer["result"]
@@ -104,7 +104,7 @@ class Browser:
         )
 
     def value(self, script):
-        """What this JavaScript results in."""
+        """Evaluate a JavaScript expression and return its value."""
         answer = self.call("Runtime.evaluate", expression=script, returnByValue=True)
         if "exceptionDetails" in answer:
             raise AssertionError(answer["exceptionDetails"])
@@ -117,28 +117,28 @@ class Browser:
     def text(self, selector):
         return self.value(f"(document.querySelector({json.dumps(selector)}) || {{}}).innerText || ''")
 
-    def until_says(self, *parts, selector="#verdict"):
-        """Wait until this element has all these texts."""
+    def wait_for_text(self, *parts, selector="#summary"):
+        """Wait until the element contains all the given strings."""
 
-        def says():
+        def contains_all():
             text = self.text(selector)
             return all(part in text for part in parts)
 
         try:
-            until(says)
+            until(contains_all)
         except AssertionError:
             raise AssertionError(f"{selector} lacks {parts}: {self.text(selector)}") from None
 
     def check_widths(self, step):
-        """On a phone and on a screen, nothing is cut off at the side."""
+        """Check that the page does not overflow horizontally on a phone or a desktop."""
         for width, height in ((390, 844), (1440, 900)):
             self.resize(width, height)
             if self.value("document.documentElement.scrollWidth") > width:
                 raise AssertionError(f"{step}: the page is wider than {width} pixels")
-            self.draw(f"{step}-{width}", captureBeyondViewport=True)
+            self.screenshot(f"{step}-{width}", captureBeyondViewport=True)
 
-    def draw(self, name, **options):
-        """Write a picture of what the window shows, if SELKIE_PICTURES asks for that."""
+    def screenshot(self, name, **options):
+        """Save a screenshot if SELKIE_PICTURES is set."""
         if PICTURES:
             picture = self.call("Page.captureScreenshot", **options)["data"]
             (pathlib.Path(PICTURES) / f"{name}.png").write_bytes(base64.b64decode(picture))

@@ -1,4 +1,4 @@
-"""The dashboard for Grafana: a real Prometheus knows what its panels ask for."""
+"""The Grafana dashboard: every panel's query returns data from a real Prometheus."""
 
 import contextlib
 import http.client
@@ -22,8 +22,8 @@ scrape_configs:
 
 
 class Dashboard(unittest.TestCase):
-    def ask(self, query):
-        """The results, or none while Prometheus starts."""
+    def run_query(self, query):
+        """Return the query's results, or an empty list while Prometheus is starting."""
         connection = http.client.HTTPConnection(self.address, timeout=_agents.DEADLINE)
         with contextlib.closing(connection):
             try:
@@ -35,7 +35,7 @@ class Dashboard(unittest.TestCase):
         self.assertIn(answer.status, (200, 503), text)
         return json.loads(text)["data"]["result"] if answer.status == 200 else []
 
-    def test_each_panel_finds_something(self):
+    def test_every_panel_has_data(self):
         program = _prometheus.find("prometheus")
         dashboard = json.loads((_selkie.SOURCE / "packaging/grafana/selkie.json").read_text())
         agents = self.enterContext(_agents.Agents())
@@ -59,7 +59,7 @@ class Dashboard(unittest.TestCase):
             for target in panel["targets"]:
                 query = target["expr"].replace("$job", "selkie").replace("$__rate_interval", "1m")
                 with self.subTest(panel["title"]):
-                    found = until(lambda query=query: self.ask(query), agent)
+                    found = until(lambda query=query: self.run_query(query), agent)
                     labels = set(re.findall(r"{{(\w+)}}", target["legendFormat"]))
                     self.assertLessEqual(labels, found[0]["metric"].keys())
 

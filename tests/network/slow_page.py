@@ -1,4 +1,4 @@
-"""The page of the agent in Chromium: during a partition, after it, and with many members."""
+"""The web UI in Chromium: during and after a network partition, and with many members."""
 
 import contextlib
 import functools
@@ -13,7 +13,7 @@ import unittest
 
 import _network
 
-import _browser  # noqa: I100  the folder comes from _network
+import _browser  # noqa: I100  _network adds its directory to the path
 
 PAGE = pathlib.Path(os.environ["SELKIE_BUILD_DIR"]) / "agent/page_text.html"
 ZONES = "abc"
@@ -21,7 +21,7 @@ NAMES = ("web", "db", "cache")
 
 
 class Partition(unittest.TestCase):
-    def test_a_stranger_reads_what_is_wrong(self):
+    def test_the_summary_explains_a_partition(self):
         network = self.enterContext(_network.Network())
         for number, zone in enumerate(3 * ZONES, 1):
             host = network.add_host(f"10.0.0.{number}/24")
@@ -34,31 +34,31 @@ class Partition(unittest.TestCase):
         larger, smaller = (self.enterContext(_browser.Browser(part[0].namespace)) for part in reversed(parts))
         for browser in (larger, smaller):
             browser.open("http://127.0.0.1:9746/")
-            browser.until_says("All is well: all 9 members are alive and agree who is there.")
+            browser.wait_for_text("Healthy: all 9 members are alive and agree on the member list.")
 
         network.divide(*parts)
-        larger.until_says("All 3 members with zone=c failed together", "perhaps the network is split")
-        larger.until_says("3 members failed", selector="#events")
-        larger.until_says("5 members confirmed a test event", selector="#propagation")
+        larger.wait_for_text("All 3 members with zone=c failed together", "possible network partition")
+        larger.wait_for_text("3 members failed", selector="#events")
+        larger.wait_for_text("5 members acked a test event", selector="#propagation")
         self.assertEqual(larger.value("parseInt(document.querySelector('#views span').style.width)"), 66)
         larger.check_widths("partition")
         larger.resize(1280, 384)
-        larger.draw("page")
-        smaller.until_says("Only 3 of 9 members are alive", "cut off")
+        larger.screenshot("page")
+        smaller.wait_for_text("Only 3 of 9 members are alive", "minority side")
         smaller.check_widths("smaller-part")
 
         network.filter()
         for browser in (larger, smaller):
-            browser.until_says("All is well: all 9 members are alive and agree who is there.")
-            browser.until_says("9\nalive", "0\nfailed", selector="#counts")
-            self.assertEqual(browser.complaints, [])
+            browser.wait_for_text("Healthy: all 9 members are alive and agree on the member list.")
+            browser.wait_for_text("9\nalive", "0\nfailed", selector="#counts")
+            self.assertEqual(browser.errors, [])
         larger.check_widths("healed")
 
         network.divide(network.members[0::3], network.members[2::3])
-        larger.until_says("All members are alive, but all 3 members with zone=c do not answer this one")
-        larger.value("document.getElementById('ask').click()")
-        larger.until_says("all 3 members with zone=c did not answer", selector="#reached")
-        larger.until_says("3 of 9 members reach all others. 3 did not say whom they reach.", selector="#paths")
+        larger.wait_for_text("All members are alive, but all 3 members with zone=c are unreachable from this agent")
+        larger.value("document.getElementById('test-reachability').click()")
+        larger.wait_for_text("all 3 members with zone=c did not respond", selector="#reached")
+        larger.wait_for_text("3 of 9 members can reach all others. 3 did not report results.", selector="#paths")
         larger.check_widths("paths")
 
 
@@ -70,7 +70,7 @@ class Mock(http.server.ThreadingHTTPServer):
     def __init__(self, members):
         super().__init__(("127.0.0.1", 0), Handler)
         self.members = [self.describe(number) for number in range(members)]
-        self.other_view = None  # the zone whose members see others
+        self.other_view = None  # the zone whose members report a different view
         self.events = queue.Queue()
 
     def describe(self, number):
@@ -121,7 +121,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         if path == "/v1/events":
             self.send_events()
         elif self.path == "/v1/reachability?from=all":
-            time.sleep(len(self.server.members) / 100)  # as an agent that waits for a silent member
+            time.sleep(len(self.server.members) / 100)  # like an agent waiting for an unresponsive member
             paths = [self.server.describe_paths(member) for member in self.server.members]
             self.answer("application/json", json.dumps({"members": paths}).encode())
         elif path == "/":
@@ -147,7 +147,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.send_response(200)
         self.send_header("Content-Type", "text/event-stream")
         self.end_headers()
-        with contextlib.suppress(ConnectionError):  # the browser ended
+        with contextlib.suppress(ConnectionError):  # the browser exited
             while True:
                 self.wfile.write(self.next_event())
 
@@ -171,28 +171,28 @@ class Large(unittest.TestCase):
         self.addCleanup(mock.shutdown)
         browser = self.enterContext(_browser.Browser())
         browser.open(f"http://127.0.0.1:{mock.server_port}/")
-        browser.until_says(f"All is well: all {members} members are alive and agree who is there.")
+        browser.wait_for_text(f"Healthy: all {members} members are alive and agree on the member list.")
         return mock, browser
 
     def test_a_third_of_1000_members_fails(self):
         mock, browser = self.open(1000)
         self.assertEqual(browser.value("document.querySelectorAll('#groups i').length"), 1000)
-        browser.value("document.getElementById('ask').click()")
-        browser.until_says("666 of 1000 members reach all others.", selector="#paths")
-        browser.until_says("zone=a", "all", "none", selector="#matrix")
-        browser.until_says("within 42 ms", "half took up to 25 ms", "% up to 2.5 s", selector="#propagation")
-        browser.until_says("more than 2.5 s: 1", selector="#delays")
+        browser.value("document.getElementById('test-reachability').click()")
+        browser.wait_for_text("666 of 1000 members can reach all others.", selector="#paths")
+        browser.wait_for_text("zone=a", "all", "none", selector="#matrix")
+        browser.wait_for_text("within 42 ms", "p50 up to 25 ms", "p99 up to 2.5 s", selector="#propagation")
+        browser.wait_for_text("more than 2.5 s: 1", selector="#latency")
         browser.check_widths("thousand")
         mock.fail([2])
-        browser.until_says("web-2 failed", "web-0 got no answer")
-        browser.until_says("web-2 failed", "web-0 suspected it", selector="#events")
+        browser.wait_for_text("web-2 failed", "reported by web-0")
+        browser.wait_for_text("web-2 failed", "suspected by web-0", selector="#events")
         mock.fail(range(5, 1000, 3))
-        browser.until_says("All 333 members with zone=c failed together")
-        browser.until_says("members failed", selector="#events")  # one or two lines: they came within seconds
+        browser.wait_for_text("All 333 members with zone=c failed together")
+        browser.wait_for_text("members failed", selector="#events")  # one or two lines: they came within seconds
         browser.check_widths("thousand-outage")
-        browser.type("#find", "web-99")
-        browser.until_says("1 of 1000 members", selector="#found")
-        self.assertEqual(browser.complaints, [])
+        browser.type("#search", "web-99")
+        browser.wait_for_text("1 of 1000 members", selector="#found")
+        self.assertEqual(browser.errors, [])
         durations = "performance.getEntriesByName('selkie: draw').map(({duration}) => duration).sort((a, b) => a - b)"
         times = browser.value(durations)
         print(f"{len(times)} drawings took {times[len(times) // 2]:.0f} ms in the median, {times[-1]:.0f} at most")
@@ -200,12 +200,12 @@ class Large(unittest.TestCase):
     def test_a_third_of_100_members_disagrees(self):
         mock, browser = self.open(100)
         mock.other_view = "b"
-        browser.until_says("All 33 members with zone=b see other members than this one")
-        browser.until_says("All 33 members with zone=b see different members", selector="#agreement")
+        browser.wait_for_text("All 33 members with zone=b see a different member list from this agent")
+        browser.wait_for_text("All 33 members with zone=b see a different member list", selector="#convergence")
         browser.check_widths("disagreement")
         mock.other_view = None
-        browser.until_says("All is well: all 100 members are alive and agree who is there.")
-        self.assertEqual(browser.complaints, [])
+        browser.wait_for_text("Healthy: all 100 members are alive and agree on the member list.")
+        self.assertEqual(browser.errors, [])
 
 
 if __name__ == "__main__":

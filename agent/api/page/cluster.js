@@ -1,64 +1,64 @@
-/* What the page knows of the cluster, from lists and events of the agent. */
+/* The UI's model of the cluster, built from the agent's member list and event stream. */
 
-const REFRESH_MS = 5000;    /* events bring changes at once; this brings round-trip times */
-const KEPT_EVENTS = 1000;
+const REFRESH_MS = 5000;    /* events deliver changes immediately; polling updates the RTTs */
+const MAX_EVENTS = 1000;
 
 const states = ['alive', 'suspect', 'failed', 'left'];
-const urgency = {failed: 0, suspect: 1, alive: 2, left: 3};
+const stateOrder = {failed: 0, suspect: 1, alive: 2, left: 3};
 const members = new Map();    /* by address */
-const events = new Map();     /* by id, oldest first: after a lost connection some come twice */
-const troubled = new Set();   /* services that do not work, and their members */
-const link = {answers: false, events: false};
+const events = new Map();     /* by id, oldest first; the id removes duplicates after a reconnect */
+const unhealthyServices = new Set();   /* "service address" of each service instance that is not passing */
+const link = {polling: false, events: false};
 let agent = {};
-let lostAt = null;            /* null: connected */
-let heardAt = 0;
+let lostAt = null;            /* null while connected */
+let refreshedAt = 0;
 
-const localTime = (text) => Date.parse(text) - ahead;
+const localTime = (text) => Date.parse(text) - clockOffset;
 const nameOf = (member) => member.name || member.address;
 const tagOf = ({tags}, key) => tags && Object.hasOwn(tags, key) ? tags[key] : undefined;
 const presentMembers = () => [...members.values()].filter((member) => member.status !== 'left');
 
-/* Puts web-2 before web-10, and 10.0.0.9 before 10.0.0.10. A collator does that too, but is slow for 1,000 members. */
+/* Natural sort order: web-2 before web-10, 10.0.0.9 before 10.0.0.10. Intl.Collator is too slow for 1,000 members. */
 const sortKey = (text) => text.toLowerCase().replace(/\d+/g, (digits) => digits.padStart(12, '0'));
 const compare = (a, b) => a < b ? -1 : a > b ? 1 : 0;
 
-function learn(news) {
-  const member = {...members.get(news.address), ...news};
-  if (news.since) member.since = localTime(news.since);
+function updateMember(update) {
+  const member = {...members.get(update.address), ...update};
+  if (update.since) member.since = localTime(update.since);
   member.pairs = Object.entries(member.tags || {}).map(([key, value]) => `${key}=${value}`);
-  member.offers = (member.services || []).map(({name, port, state}) =>
+  member.serviceLabels = (member.services || []).map(({name, port, state}) =>
     `${name}${port ? `:${port}` : ''}${state === 'passing' ? '' : ` ${state}`}`);
-  member.words = [member.name, member.address, `state=${member.status}`, ...member.pairs, ...member.offers]
+  member.words = [member.name, member.address, `state=${member.status}`, ...member.pairs, ...member.serviceLabels]
     .map((word) => word.toLowerCase());
   member.rank = sortKey(nameOf(member));
   members.set(member.address, member);
 }
 
-/* Each service of a new member works. That is only news after it did not. */
-function isNews({kind, service, member}) {
+/* A new member reports each of its services as passing. Show that event only if the service has recovered. */
+function isNoteworthy({kind, service, member}) {
   if (!service) return true;
   const key = `${service.name} ${member.address}`;
-  if (kind === 'service-passing') return troubled.delete(key);
-  troubled.add(key);
+  if (kind === 'service-passing') return unhealthyServices.delete(key);
+  unhealthyServices.add(key);
   return true;
 }
 
-function learnEvent(event) {
-  if (events.has(event.id) || !isNews(event)) return;
+function recordEvent(event) {
+  if (events.has(event.id) || !isNoteworthy(event)) return;
   events.set(event.id, event);
-  if (events.size > KEPT_EVENTS) events.delete(events.keys().next().value);
-  if (event.past || !event.kind.startsWith('member-')) return;    /* the list of members is newer than past events */
+  if (events.size > MAX_EVENTS) events.delete(events.keys().next().value);
+  if (event.past || !event.kind.startsWith('member-')) return;    /* the member list is newer than past events */
   if (event.kind === 'member-forgotten') members.delete(event.member.address);
-  else learn(hasStatus(event.member) ? event.member : {...event.member, since: event.time});
+  else updateMember(hasStatus(event.member) ? event.member : {...event.member, since: event.time});
   refreshSoon();
-  askViewsWithin(pauseBetweenViews() / 5);
+  scheduleViewPoll(viewPollInterval() / 5);
 }
 
 function hasStatus({address, status}) {
   return members.has(address) && members.get(address).status === status;
 }
 
-/* A list that was on its way when something happened does not have that yet. */
+/* A member list that was in flight during an event is already stale, so fetch the list again. */
 function refreshSoon() {
   clearTimeout(link.timer);
   link.timer = setTimeout(refresh, 1000);
@@ -67,23 +67,23 @@ function refreshSoon() {
 async function refresh() {
   try {
     const [list, about] = await Promise.all([get('v1/members'), get('v1/agent')]);
-    const there = new Set(list.members.map((member) => member.address));
-    [...members.keys()].forEach((address) => there.has(address) || members.delete(address));
-    list.members.forEach(learn);
+    const listed = new Set(list.members.map((member) => member.address));
+    [...members.keys()].forEach((address) => listed.has(address) || members.delete(address));
+    list.members.forEach(updateMember);
     agent = about;
-    heardAt = Date.now();
-    noteLink('answers', true);
+    refreshedAt = Date.now();
+    setLinkState('polling', true);
   } catch (error) {
-    noteLink('answers', false);
+    setLinkState('polling', false);
   }
   drawSoon();
 }
 
-/* The page is live only while both work. Either one alone would show a cluster that changes now and then. */
-function noteLink(part, works) {
-  link[part] = works;
-  if (link.answers && link.events) lostAt = null;
-  else if (!works) lostAt = lostAt || Date.now();
+/* The UI is live only while both polling and the event stream work. With only one of them, it would miss changes. */
+function setLinkState(part, isUp) {
+  link[part] = isUp;
+  if (link.polling && link.events) lostAt = null;
+  else if (!isUp) lostAt = lostAt || Date.now();
 }
 
 function groupBy(items, keyOf) {

@@ -1,47 +1,47 @@
-/* Where the data comes from: the API of the agent that served this page. */
+/* The client for the API of the agent that served this page. */
 
-/* Without the name and password that somebody may have put into the address: browsers refuse to send those. */
+/* Omits any user name and password in the URL, because fetch() rejects URLs with credentials. */
 const BASE = location.origin + location.pathname;
-const SILENCE_MS = 25000;    /* the agent sends a heartbeat every 10 s */
+const STREAM_TIMEOUT_MS = 25000;    /* the agent sends a heartbeat every 10 s */
 const KINDS = ['*', 'service-passing', 'service-failing', 'service-draining', 'leader', 'log:warning'];
-let ahead = 0;               /* of this machine's clock: so much is that of the agent's */
+let clockOffset = 0;               /* the agent's clock minus the browser's, in milliseconds */
 
-/* The field Date has whole seconds, so small differences mean nothing. */
-function noteClock(response) {
+/* The Date header has a resolution of one second, so ignore small offsets. */
+function updateClockOffset(response) {
   const difference = Date.parse(response.headers.get('Date')) - Date.now();
-  ahead = Math.abs(difference) > 2000 ? difference : 0;
+  clockOffset = Math.abs(difference) > 2000 ? difference : 0;
 }
 
-/* A connection can die without a word, as when a laptop sleeps. So an answer that takes this long counts as none. */
+/* A connection can die silently, for example when a laptop sleeps, so every request has a timeout. */
 async function get(path, timeoutMs = 8000) {
   const response = await fetch(BASE + path, {signal: AbortSignal.timeout(timeoutMs)});
   if (!response.ok) throw new Error(`${path}: ${response.status}`);
-  noteClock(response);
+  updateClockOffset(response);
   return response.json();
 }
 
-function listen(listener) {
+function subscribe(listener) {
   const stream = new EventSource(`${BASE}v1/events?last=200&${KINDS.map((kind) => `event=${kind}`).join('&')}`);
-  let heard = Date.now();
-  const tell = ({type, lastEventId, data}) => {
-    heard = Date.now();
+  let receivedAt = Date.now();
+  const dispatch = ({type, lastEventId, data}) => {
+    receivedAt = Date.now();
     if (type !== 'heartbeat') listener.event({id: lastEventId, past: type === 'past', ...JSON.parse(data)});
   };
-  const again = () => {
-    clearInterval(watch);
+  const reconnect = () => {
+    clearInterval(watchdog);
     stream.close();
     listener.connected(false);
-    setTimeout(listen, 3000, listener);
+    setTimeout(subscribe, 3000, listener);
   };
-  const watch = setInterval(() => Date.now() - heard > SILENCE_MS && again(), 1000);
-  ['message', 'past', 'heartbeat'].forEach((type) => stream.addEventListener(type, tell));
+  const watchdog = setInterval(() => Date.now() - receivedAt > STREAM_TIMEOUT_MS && reconnect(), 1000);
+  ['message', 'past', 'heartbeat'].forEach((type) => stream.addEventListener(type, dispatch));
   stream.onopen = () => {
-    heard = Date.now();
+    receivedAt = Date.now();
     listener.connected(true);
   };
   stream.onerror = () => {
     listener.connected(false);
-    /* The browser tries again by itself, but not after an answer such as 503. */
-    if (stream.readyState === EventSource.CLOSED) again();
+    /* The browser reconnects automatically, except after an HTTP error such as 503. */
+    if (stream.readyState === EventSource.CLOSED) reconnect();
   };
 }

@@ -1,70 +1,70 @@
-/* Whether all see the same members: they tell the digest of their view. One that cannot be reached tells nothing. */
+/* Membership convergence. Each reachable member reports its view, which is a digest of its member list. */
 
-const MOST_VIEWS = 6;              /* right after a change there can be many, for a second */
-const views = new Map();           /* digests by address, as all told at one time */
-const disagreements = new Map();   /* by address: how often in a row it saw other members than this one */
-const silences = new Map();        /* by address: how often in a row it did not answer */
+const MAX_VIEWS = 6;              /* there can be many views for a second after a change */
+const views = new Map();           /* digests by address, all from the same poll */
+const disagreements = new Map();   /* by address: consecutive polls in which its view differed from ours */
+const missedPolls = new Map();        /* by address: consecutive polls that it did not answer */
 let viewsTimer = null;
 let viewsDue = Infinity;
 
-/* All members answer this, so large clusters are asked less often. */
-const pauseBetweenViews = () => 15000 + 50 * members.size;
+/* Every member responds to a poll, so larger clusters are polled less often. */
+const viewPollInterval = () => 15000 + 50 * members.size;
 
-function askViewsWithin(milliseconds) {
+function scheduleViewPoll(milliseconds) {
   const due = Date.now() + milliseconds;
   if (due >= viewsDue) return;
   clearTimeout(viewsTimer);
   viewsDue = due;
-  viewsTimer = setTimeout(refreshViews, milliseconds);
+  viewsTimer = setTimeout(pollViews, milliseconds);
 }
 
-async function refreshViews() {
+async function pollViews() {
   const answers = document.hidden || lostAt ? null : await get('v1/views').catch(() => null);
   if (answers) {
-    learnViews(answers.members);
+    updateViews(answers.members);
     drawSoon();
   }
   viewsDue = Infinity;
-  askViewsWithin(pauseBetweenViews());
+  scheduleViewPoll(viewPollInterval());
 }
 
-function learnViews(answers) {
+function updateViews(answers) {
   views.clear();
   answers.forEach(({address, view}) => view && views.set(address, view));
-  countRound(disagreements, [...views.keys()].filter((address) => !agrees(address)));
-  countRound(silences, answers.filter(({answered}) => answered === false).map(({address}) => address));
+  updateStreaks(disagreements, [...views.keys()].filter((address) => !agrees(address)));
+  updateStreaks(missedPolls, answers.filter(({answered}) => answered === false).map(({address}) => address));
 }
 
-function countRound(rounds, addresses) {
-  const before = new Map(rounds);
-  rounds.clear();
-  addresses.forEach((address) => rounds.set(address, (before.get(address) || 0) + 1));
+function updateStreaks(streaks, addresses) {
+  const before = new Map(streaks);
+  streaks.clear();
+  addresses.forEach((address) => streaks.set(address, (before.get(address) || 0) + 1));
 }
 
 const agrees = (address) => views.get(address) === views.get(agent.address);
 
-/* Members disagree for a moment after each change, and one answer can be lost. So only twice in a row counts. */
-const disagreesForLong = ({address}) => disagreements.get(address) > 1;
-const isSilentForLong = ({address}) => silences.get(address) > 1;
+/* Views differ briefly after each change, and a response can be lost, so both conditions need two polls in a row. */
+const keepsDisagreeing = ({address}) => disagreements.get(address) > 1;
+const staysUnreachable = ({address}) => missedPolls.get(address) > 1;
 
 function drawViews(all) {
   const known = all.filter(({address, status}) => status === 'alive' && views.has(address));
   const shares = groupBy(known, ({address}) => views.get(address))
-    .map(([digest, some]) => ({digest, mine: agrees(some[0].address), some, share: some.length / known.length}))
+    .map(([digest, subset]) => ({digest, mine: agrees(subset[0].address), subset, share: subset.length / known.length}))
     .sort((a, b) => b.mine - a.mine || b.some.length - a.some.length);
-  $('agreement').hidden = known.length < 2 || !views.has(agent.address);
+  $('convergence').hidden = known.length < 2 || !views.has(agent.address);
   const makeShare = () => make('li', '', make('p'), make('span'));
-  sync($('views'), shares.slice(0, MOST_VIEWS), ({digest}) => digest, makeShare, drawShare);
+  reconcile($('views'), shares.slice(0, MAX_VIEWS), ({digest}) => digest, makeShare, drawShare);
 }
 
-function drawShare(item, {digest, mine, some, share}) {
-  const others = some.filter((member) => !member.self);
+function drawShare(item, {digest, mine, subset, share}) {
+  const others = subset.filter((member) => !member.self);
   const who = others.length === 0 ? ['No other member'] :
-    share === 1 ? [`All ${some.length} members that answer`] : capitalize(describeSome(others));
+    share === 1 ? [`All ${subset.length} responding members`] : capitalize(describeMembers(others));
   const sees = share < 1 && others.length < 2 ? ' sees ' : ' see ';
   setClass(item, mine ? '' : 'other');
   setContent(item.firstChild,
-    [...who, sees, !mine ? 'different members' : share === 1 ? 'the same members' : 'the same members as this one']);
-  item.lastChild.style.width = `${100 * some.length / presentMembers().length}%`;    /* not full while some fail */
+    [...who, sees, !mine ? 'a different member list' : `the same member list${share === 1 ? '' : ' as this agent'}`]);
+  item.lastChild.style.width = `${100 * subset.length / presentMembers().length}%`;    /* failed members leave a gap */
   item.title = `view ${digest}`;
 }

@@ -1,21 +1,21 @@
-/* What happened, the latest first. */
+/* The event timeline, newest first. */
 
-const happenings = {
-  'member-join': ['alive', 'joined'], 'member-update': ['none', 'changed'], 'member-left': ['left', 'left'],
-  'member-failed': ['failed', 'failed'], 'member-suspect': ['suspect', 'may have failed'],
-  'member-recover': ['alive', 'answered after all'], 'member-forgotten': ['none', 'forgotten'],
+const memberEvents = {
+  'member-join': ['alive', 'joined'], 'member-update': ['none', 'updated'], 'member-left': ['left', 'left'],
+  'member-failed': ['failed', 'failed'], 'member-suspect': ['suspect', 'became suspect'],
+  'member-recover': ['alive', 'recovered'], 'member-forgotten': ['none', 'forgotten'],
 };
-const healths = {
-  'service-passing': ['alive', 'works'], 'service-failing': ['suspect', 'fails its checks'],
-  'service-draining': ['left', 'is taken out of use'],
+const serviceEvents = {
+  'service-passing': ['alive', 'is healthy'], 'service-failing': ['suspect', 'is failing its health checks'],
+  'service-draining': ['left', 'is draining'],
 };
 
-/* When a rack loses power, one line about 40 members says more than 40 lines. */
-function gatherIncidents() {
+/* Merges member events of one kind that are close in time, so that a rack that loses power takes one line, not 40. */
+function groupEvents() {
   const incidents = [];
   for (const event of events.values()) {
     const {id, kind, member} = event, time = localTime(event.time);
-    const last = happenings[kind] && incidents.findLast((incident) => incident.kind === kind);
+    const last = memberEvents[kind] && incidents.findLast((incident) => incident.kind === kind);
     if (last && time - last.time < 5000 && !last.addresses.has(member.address)) {
       last.events.push(event);
       last.addresses.add(member.address);
@@ -26,8 +26,8 @@ function gatherIncidents() {
 }
 
 function drawEvents() {
-  const incidents = gatherIncidents();
-  sync($('events'), incidents.slice(0, ui.incidents), ({id}) => id, makeIncident, drawIncident);
+  const incidents = groupEvents();
+  reconcile($('events'), incidents.slice(0, ui.incidents), ({id}) => id, makeIncident, drawIncident);
   $('older').hidden = incidents.length <= ui.incidents;
 }
 
@@ -45,38 +45,39 @@ function drawIncident(item, incident) {
   setContent(more, detail);
 }
 
-function describeIncident({kind, events: some}) {
-  const [event] = some;
-  if (healths[kind]) return describeService(event);
+function describeIncident({kind, events: batch}) {
+  const [event] = batch;
+  if (serviceEvents[kind]) return describeService(event);
   if (kind === 'leader') return describeLeader(event);
-  if (!happenings[kind]) return {state: 'none', ...kind === 'log' ? describeLog(event) : describeMessage(event)};
-  const [state, verb] = happenings[kind];
-  if (some.length === 1) return {state, title: [called(event.member), ` ${verb}`], detail: accuse(event)};
-  return {state, title: [`${some.length} members ${verb}`], detail: enumerate(some.map((one) => called(one.member)))};
+  if (!memberEvents[kind]) return {state: 'none', ...kind === 'log' ? describeLog(event) : describeMessage(event)};
+  const [state, verb] = memberEvents[kind];
+  const names = batch.map(({member}) => nameElement(member));
+  if (names.length === 1) return {state, title: [names[0], ` ${verb}`], detail: describeReporters(event)};
+  return {state, title: [`${names.length} members ${verb}`], detail: formatList(names)};
 }
 
 function describeService({kind, service, member}) {
-  const [state, verb] = healths[kind];
-  return {state, title: [make('bdi', '', service.name), ' of ', called(member), ` ${verb}`], detail: []};
+  const [state, verb] = serviceEvents[kind];
+  return {state, title: [make('bdi', '', service.name), ' on ', nameElement(member), ` ${verb}`], detail: []};
 }
 
 function describeLeader({member}) {
-  return {state: 'none', title: member ? [called(member), ' leads'] : ['Nobody leads'], detail: []};
+  return {state: 'none', title: member ? [nameElement(member), ' is the leader'] : ['No leader'], detail: []};
 }
 
 function describeMessage({kind, name, payload, member}) {
   const title = payload ? [freeText(name), ': ', freeText(payload)] : [freeText(name)];
-  return {title, detail: [`${kind} from `, called(member)]};
+  return {title, detail: [`${kind} from `, nameElement(member)]};
 }
 
-const describeLog = ({level, message}) => ({title: [freeText(message)], detail: [`${level} in the log of this agent`]});
+const describeLog = ({level, message}) => ({title: [freeText(message)], detail: [`${level} in this agent's log`]});
 
-/* Payloads can have thousands of bytes. The start tells what they are about. */
+/* Payloads can be thousands of bytes long, so show only the beginning. */
 const freeText = (text) => make('bdi', 'free', text.length > 100 ? `${text.slice(0, 100)}…` : text);
 
-function accuse({kind, member}) {
-  const [first, ...confirmers] = witnesses(member).map(calledAt);
+function describeReporters({kind, member}) {
+  const [first, ...confirmers] = reporters(member).map(nameElementAt);
   if (!first) return [];
-  if (kind === 'member-suspect') return [first, ' got no answer'];
-  return [first, ' suspected it', ...(confirmers.length ? ['; ', ...enumerate(confirmers), ' confirmed it'] : [])];
+  if (kind === 'member-suspect') return ['no ack to a probe from ', first];
+  return ['suspected by ', first, ...(confirmers.length ? ['; confirmed by ', ...formatList(confirmers)] : [])];
 }

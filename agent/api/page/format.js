@@ -1,4 +1,4 @@
-/* Words for times and members. */
+/* Formatting of times and member lists. */
 
 const clock = new Intl.DateTimeFormat('en', {hour: '2-digit', minute: '2-digit', second: '2-digit', hourCycle: 'h23'});
 const day = new Intl.DateTimeFormat('en', {month: 'short', day: 'numeric'});
@@ -19,25 +19,26 @@ function milliseconds(seconds) {
   return `${Number((1000 * seconds).toPrecision(2))} ms`;
 }
 
-const called = (member) => make('bdi', '', nameOf(member));
-const calledAt = (address) => called(members.get(address) || {address});
+const nameElement = (member) => make('bdi', '', nameOf(member));
+const nameElementAt = (address) => nameElement(members.get(address) || {address});
 
 /* a; a and b; a, b and c; a, b and 7 others */
-function enumerate(names) {
+function formatList(names) {
   const shown = names.length > 3 ? names.slice(0, 2) : names;
   const last = names.length > 3 ? `${names.length - 2} others` : null;
   const all = last ? [...shown, last] : shown;
   return all.flatMap((name, i) => i === 0 ? [name] : [i === all.length - 1 ? ' and ' : ', ', name]);
 }
 
-const witnesses = (member) => [...new Set([member.suspected_by, ...(member.confirmed_by || [])])].filter(Boolean);
+const reporters = (member) => [...new Set([member.suspected_by, ...(member.confirmed_by || [])])].filter(Boolean);
 
-/* The values of a tag that these members have and no others: often the cause, such as one zone or two. */
-function sharedTag(some) {
-  const chosen = new Set(some), present = presentMembers();
-  for (const key of Object.keys(some[0].tags || {})) {
-    const values = new Set(some.map((member) => tagOf(member, key)));
-    const isShared = !values.has(undefined) && values.size <= 2 && some.length >= 2 * values.size;
+/* Returns up to two values of a tag that select exactly these members, or null. Such a tag, for example the zone, often
+ * points to the cause of an outage. */
+function sharedTag(subset) {
+  const chosen = new Set(subset), present = presentMembers();
+  for (const key of Object.keys(subset[0].tags || {})) {
+    const values = new Set(subset.map((member) => tagOf(member, key)));
+    const isShared = !values.has(undefined) && values.size <= 2 && subset.length >= 2 * values.size;
     if (isShared && present.every((member) => chosen.has(member) || !values.has(tagOf(member, key)))) {
       return [...values].sort(compare).map((value) => `${key}=${value}`);
     }
@@ -46,10 +47,11 @@ function sharedTag(some) {
 }
 
 /* "all 4 members with zone=c", or their names, or "7 of 12 members" */
-function describeSome(some) {
-  const pairs = some.length < presentMembers().length && sharedTag(some);
-  if (pairs) return [`all ${some.length} members with `, ...enumerate(pairs.map((pair) => make('bdi', '', pair)))];
-  return some.length <= 3 ? enumerate(some.map(called)) : [`${some.length} of ${presentMembers().length} members`];
+function describeMembers(subset) {
+  const pairs = subset.length < presentMembers().length && sharedTag(subset);
+  if (pairs) return [`all ${subset.length} members with `, ...formatList(pairs.map((pair) => make('bdi', '', pair)))];
+  if (subset.length <= 3) return formatList(subset.map(nameElement));
+  return [`${subset.length} of ${presentMembers().length} members`];
 }
 
 const capitalize = ([first, ...rest]) =>

@@ -1,20 +1,20 @@
-/* What people can press, and the clocks. The page begins here. */
+/* The entry point: input handlers and timers. */
 
-function find(text) {
-  ui.find = text;
-  if ($('find').value !== text) $('find').value = text;
+function setSearch(text) {
+  ui.search = text;
+  if ($('search').value !== text) $('search').value = text;
   ui.rows = 50;
   draw();
-  /* On a phone the table is far below the dot or count that was chosen. */
-  if ($('find').getBoundingClientRect().bottom > innerHeight - 150) $('find').scrollIntoView();
+  /* On a phone, the table is far below the dot or count that was tapped. */
+  if ($('search').getBoundingClientRect().bottom > innerHeight - 150) $('search').scrollIntoView();
 }
 
-/* Screen readers hear the sentence when it is about something new, and has been for a second: not each step of a storm.
- * They do not hear it each second because of "41 s ago". */
+/* Announces the summary to screen readers once its topic has changed and then been stable for a second. This skips the
+ * steps of a burst of changes, and updates that only change a time such as "41 s ago". */
 function announce() {
   if (ui.topic !== ui.announced && ui.topic === ui.topicBefore) {
     ui.announced = ui.topic;
-    setText($('announcement'), $('verdict').textContent);
+    setText($('announcement'), $('summary').textContent);
   }
   ui.topicBefore = ui.topic;
 }
@@ -25,7 +25,7 @@ function togglePause() {
   draw();
 }
 
-$('find').oninput = () => find($('find').value);
+$('search').oninput = () => setSearch($('search').value);
 $('group-by').onchange = () => {
   ui.groupBy = $('group-by').value;
   draw();
@@ -39,21 +39,21 @@ $('older').onclick = () => {
   draw();
 };
 $('pause').onclick = togglePause;
-$('ask').onclick = askAll;
+$('test-reachability').onclick = testReachability;
 
-listen({
+subscribe({
   event(event) {
-    learnEvent(event);
+    recordEvent(event);
     drawSoon();
   },
   connected(isConnected) {
     if (isConnected && !link.events) refresh();
-    noteLink('events', isConnected);
+    setLinkState('events', isConnected);
     drawSoon();
   },
 });
 setInterval(refresh, REFRESH_MS);
-askViewsWithin(1000);
+scheduleViewPoll(1000);
 setInterval(() => {
   drawSoon();
   announce();

@@ -1,7 +1,7 @@
-/* What all parts of the page draw with. */
+/* Rendering helpers shared by all parts of the UI. */
 
 const $ = (id) => document.getElementById(id);
-const ui = {find: '', sort: 1, down: false, rows: 50, incidents: 7, groupBy: null, paused: false};
+const ui = {search: '', sort: 1, descending: false, rows: 50, incidents: 7, groupBy: null, paused: false};
 let drawing = false;
 
 function setClass(element, className) {
@@ -13,8 +13,9 @@ function setContent(element, parts) {
   if (element.textContent !== text) element.replaceChildren(...parts);
 }
 
-/* Makes `parent` show `items`, one element each. Elements stay with their item: a browser redraws only what changed. */
-function sync(parent, items, keyOf, create, update) {
+/* Reconciles the children of `parent` with `items`. Elements are reused by key, so the browser repaints only
+ * changes. */
+function reconcile(parent, items, keyOf, create, update) {
   const old = parent.byKey || new Map(), now = new Map();
   items.forEach((item) => now.set(keyOf(item), old.get(keyOf(item)) || create(item)));
   old.forEach((element, key) => now.has(key) || element.remove());
@@ -28,11 +29,11 @@ function sync(parent, items, keyOf, create, update) {
   parent.byKey = now;
 }
 
-/* Hundreds of events can come at once. They cost one drawing, and people do not read more than five a second. */
+/* Coalesces bursts of events into at most five renders per second. */
 function drawSoon() {
   if (drawing || ui.paused) return;
   drawing = true;
-  /* No animation frame: a tab in the background gets none, and its title should still tell of a failure. */
+  /* Not requestAnimationFrame: it does not fire in a background tab, whose title must still show failures. */
   setTimeout(() => {
     drawing = false;
     if (!ui.paused) draw();
@@ -41,7 +42,7 @@ function drawSoon() {
 
 function draw() {
   const start = performance.now(), all = [...members.values()].sort((a, b) => compare(a.rank, b.rank));
-  drawGlance(all);
+  drawOverview(all);
   drawGroups(all);
   drawTable(all);
   drawEvents();
@@ -50,19 +51,19 @@ function draw() {
   performance.measure('selkie: draw', {start});
 }
 
-/* Other machines choose names, tags and payloads. They reach the page only through the next two functions, as text and
- * never as markup, and without the characters that turn the direction of what follows: these can fake other names. */
-const tame = (text) => text.replace(/[\u200e\u200f\u202a-\u202e\u2066-\u2069]/g, '\ufffd');
+/* Names, tags and payloads are untrusted. They enter the DOM only through make() and setText(): as text, never as
+ * markup, and without bidirectional control characters, which could be used to spoof another name. */
+const sanitize = (text) => text.replace(/[\u200e\u200f\u202a-\u202e\u2066-\u2069]/g, '\ufffd');
 
 function make(tag, className, ...content) {
   const element = document.createElement(tag);
   if (className) element.className = className;
-  element.append(...content.map((part) => typeof part === 'string' ? tame(part) : part));
+  element.append(...content.map((part) => typeof part === 'string' ? sanitize(part) : part));
   return element;
 }
 
-/* Writing the same text again would cost a layout. */
+/* Skips unchanged text, because writing it would trigger a layout. */
 function setText(element, text) {
-  const tamed = tame(text);
-  if (element.textContent !== tamed) element.textContent = tamed;
+  const sanitized = sanitize(text);
+  if (element.textContent !== sanitized) element.textContent = sanitized;
 }

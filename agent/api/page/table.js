@@ -1,36 +1,37 @@
-/* The table of members, and the search, which is the only filter: counts, groups and dots fill it in. */
+/* The member table. The search box is its only filter: clicking a count, group or dot fills in the search box. */
 
 const columns = [
   {title: 'Member', text: nameOf, order: (member) => member.rank},
-  {title: 'State', text: (member) => member.status, order: (member) => urgency[member.status]},
+  {title: 'State', text: (member) => member.status, order: (member) => stateOrder[member.status]},
   {title: 'Since', text: (member) => age(member.since), order: (member) => -(member.since || 0)},
-  {title: 'Round trip', text: (member) => member.self ? 'this one' : milliseconds(member.rtt_s),
+  {title: 'RTT', text: (member) => member.self ? 'self' : milliseconds(member.rtt_s),
     order: (member) => member.rtt_s || 0},
   {title: 'Address', text: (member) => member.address, order: (member) => sortKey(member.address)},
-  {title: 'Services', text: (member) => member.offers.join(', '), order: (member) => member.offers.join()},
+  {title: 'Services', text: (member) => member.serviceLabels.join(', '),
+    order: (member) => member.serviceLabels.join()},
   {title: 'Tags', text: (member) => member.pairs.join('  '), order: (member) => member.pairs.join()},
 ];
 
-/* zone=a finds exactly that, and not zone=ab. Anything else finds whatever contains it. */
-function choose(all) {
-  const text = ui.find.trim().toLowerCase();
+/* Exact matches win, so zone=a does not match zone=ab. Without an exact match, search for substrings. */
+function filterMembers(all) {
+  const text = ui.search.trim().toLowerCase();
   if (!text) return all;
   const exact = all.filter((member) => member.words.includes(text));
   return exact.length ? exact : all.filter((member) => member.words.some((word) => word.includes(text)));
 }
 
-function order(some) {
-  const by = columns[ui.sort].order, direction = ui.down ? -1 : 1;
-  const keyed = some.map((member) => ({member, key: by(member)}));
-  /* Equal ones stay as they were: sorted by name. */
+function sortMembers(subset) {
+  const by = columns[ui.sort].order, direction = ui.descending ? -1 : 1;
+  const keyed = subset.map((member) => ({member, key: by(member)}));
+  /* The sort is stable, so ties stay sorted by name. */
   return keyed.sort((a, b) => direction * compare(a.key, b.key)).map(({member}) => member);
 }
 
 function drawTable(all) {
-  const some = choose(all), rest = some.length - ui.rows;
-  sync($('table').tHead.rows[0], columns, ({title}) => title, makeHeading, drawHeading);
-  sync($('table').tBodies[0], order(some).slice(0, ui.rows), (member) => member.address, makeRow, drawRow);
-  setText($('found'), ui.find ? `${some.length} of ${all.length} members` : '');
+  const subset = filterMembers(all), rest = subset.length - ui.rows;
+  reconcile($('table').tHead.rows[0], columns, ({title}) => title, makeHeading, drawHeading);
+  reconcile($('table').tBodies[0], sortMembers(subset).slice(0, ui.rows), (member) => member.address, makeRow, drawRow);
+  setText($('found'), ui.search ? `${subset.length} of ${all.length} members` : '');
   $('more').hidden = rest <= 0;
   setText($('more'), `Show ${rest} more`);
 }
@@ -40,7 +41,7 @@ function makeHeading(column) {
   heading.scope = 'col';
   heading.setAttribute('role', 'columnheader');
   button.onclick = () => {
-    ui.down = ui.sort === index && !ui.down;
+    ui.descending = ui.sort === index && !ui.descending;
     ui.sort = index;
     draw();
   };
@@ -48,7 +49,7 @@ function makeHeading(column) {
 }
 
 function drawHeading(heading, column) {
-  if (columns[ui.sort] === column) heading.setAttribute('aria-sort', ui.down ? 'descending' : 'ascending');
+  if (columns[ui.sort] === column) heading.setAttribute('aria-sort', ui.descending ? 'descending' : 'ascending');
   else heading.removeAttribute('aria-sort');
 }
 
