@@ -1,17 +1,17 @@
-# An agent on each machine of Kubernetes, as a member with the machine's name and address.
+# Runs an agent on every Kubernetes node, with the node's name and address.
 #
 #     selkie keygen >cluster.key
 #     kubectl create secret generic selkie --from-file=cluster.key
 #     kubectl apply -f daemonset.yaml
 #
-# `registry.example.com/selkie:latest` is your copy of the image of selkie.
+# Replace `registry.example.com/selkie:latest` with your copy of the selkie image.
 apiVersion: v1
 kind: Service
 metadata:
   name: selkie
 spec:
-  clusterIP: None # the name `selkie` has the addresses of all agents
-  publishNotReadyAddresses: true # an agent is ready when it has found the others, so they have to find it first
+  clusterIP: None # headless: the name `selkie` resolves to all agents
+  publishNotReadyAddresses: true # an agent is ready only after joining, so it must be discoverable before then
   selector:
     app: selkie
   ports:
@@ -33,14 +33,14 @@ spec:
         app: selkie
     spec:
       hostNetwork: true
-      dnsPolicy: ClusterFirstWithHostNet # else the name `selkie` is unknown
+      dnsPolicy: ClusterFirstWithHostNet # needed to resolve the name `selkie`
       tolerations:
-        - operator: Exists # all machines, also those of the control plane
+        - operator: Exists # all nodes, including the control plane
       containers:
         - name: selkie
           image: registry.example.com/selkie:latest
           securityContext:
-            runAsUser: 0 # the key and the folder of the socket belong to root
+            runAsUser: 0 # root owns the key and the socket's directory
           command:
             - selkie
             - agent
@@ -52,7 +52,7 @@ spec:
           env:
             - name: SELKIE_SOCKET # for `kubectl exec`
               value: /run/selkie/agent.sock
-          startupProbe: # a rollout goes on when the new agent has found another one
+          startupProbe: # a rollout continues once the new agent has joined
             exec:
               command: [selkie, wait, --members=2, --timeout=4s]
             timeoutSeconds: 5
@@ -77,7 +77,7 @@ spec:
           secret:
             secretName: selkie
             defaultMode: 0400
-        - name: socket # pods that mount this folder, and programs of the machine, can ask the agent
+        - name: socket # gives host processes, and pods that mount this directory, access to the agent's API
           hostPath:
             path: /run/selkie
             type: DirectoryOrCreate

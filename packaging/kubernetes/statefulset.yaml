@@ -1,18 +1,18 @@
-# A web server in three pods, and beside each an agent, so that the pods are members of one cluster.
+# Three web server pods that form a selkie cluster, each with an agent as a sidecar.
 #
 #     selkie keygen >cluster.key
 #     kubectl create secret generic selkie --from-file=cluster.key
 #     kubectl apply -f statefulset.yaml
 #     kubectl exec web-0 -c selkie -- selkie members
 #
-# `registry.example.com/selkie:latest` is your copy of the image of selkie, and `web` your program.
+# Replace `registry.example.com/selkie:latest` with your copy of the selkie image, and `web` with your application.
 apiVersion: v1
 kind: Service
 metadata:
   name: web
 spec:
-  clusterIP: None # the name `web` has the addresses of all pods
-  publishNotReadyAddresses: true # a pod is ready when it has found the others, so they have to find it first
+  clusterIP: None # headless: the name `web` resolves to all pods
+  publishNotReadyAddresses: true # a pod is ready only after joining, so it must be discoverable before then
   selector:
     app: web
   ports:
@@ -37,7 +37,7 @@ spec:
         app: web
     spec:
       securityContext:
-        fsGroup: 65534 # may read the key
+        fsGroup: 65534 # lets the agent read the key
       containers:
         - name: web
           image: registry.example.com/web:latest
@@ -46,7 +46,7 @@ spec:
           lifecycle:
             preStop:
               exec:
-                command: [sleep, "5"] # the agent leaves at once, and then nobody sends requests here
+                command: [sleep, "5"] # keep serving while the agent leaves and traffic drains
         - name: selkie
           securityContext:
             runAsNonRoot: true
@@ -71,7 +71,7 @@ spec:
               protocol: UDP
             - name: metrics
               containerPort: 9746
-          startupProbe: # a rollout goes on when the new agent has found another one
+          startupProbe: # a rollout continues once the new agent has joined
             exec:
               command: [selkie, wait, --members=2, --timeout=4s]
             timeoutSeconds: 5
@@ -95,5 +95,5 @@ spec:
           secret:
             secretName: selkie
             defaultMode: 0440
-        - name: socket # mount it in your container, too, if your program asks the agent
+        - name: socket # also mount this in your container if your application uses the agent's API
           emptyDir: {}

@@ -1,8 +1,9 @@
-# Alarms for clusters of `selkie agent`. docs/monitoring.md says how Prometheus reaches the agents, and what to do.
-# Each cluster is a job of its own, whose name begins with "selkie". Scrape it at least once a minute.
-# A rolling restart causes no alarm, if each agent leaves (SIGTERM) and is back within ten minutes.
+# Alert rules for clusters of `selkie agent`. See docs/monitoring.md for the setup, and docs/troubleshooting.md.
+# Use one job per cluster, with a name that starts with "selkie", and scrape it at least once a minute.
+# A rolling restart fires no alert if each agent leaves gracefully (SIGTERM) and is back within ten minutes.
 #
-# Each agent has a line selkie_member_status for each member. In a large cluster, let Prometheus keep those of a few:
+# Every agent exports one selkie_member_status series per member. To limit the cardinality in a large cluster, keep
+# these series from only a few agents:
 #
 #     metric_relabel_configs:
 #       - {source_labels: [__name__, instance], regex: 'selkie_member_status;host[3-9].*', action: drop}
@@ -14,9 +15,9 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.name }} ({{ $labels.address }}) failed'
+          summary: '{{ $labels.name }} ({{ $labels.address }}) has failed'
           description: >-
-            It does not answer the other members. Start it again. If its machine is gone for good, run
+            The member does not respond to probes. Restart it. If its machine is gone for good, run
             `selkie force-leave {{ $labels.address }}`.
 
       - alert: SelkieServiceFails
@@ -24,18 +25,18 @@ groups:
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: 'the service {{ $labels.service }} fails at {{ $labels.instance }}'
-          description: '`selkie services --state failing` says why.'
+          summary: 'the service {{ $labels.service }} on {{ $labels.instance }} is failing its health check'
+          description: Run `selkie services --state failing` to see the reason.
 
       - alert: SelkieAgentDown
         expr: up{job=~"selkie.*"} == 0
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: 'the agent at {{ $labels.instance }} gives no metrics'
-          description: Look at `systemctl status selkie` there, and whether Prometheus reaches the port of --http.
+          summary: 'Prometheus cannot scrape the agent on {{ $labels.instance }}'
+          description: Check `systemctl status selkie` on that machine, and that Prometheus can reach the --http port.
 
-      # Agents are scraped at different moments. So one has to know fewer members than another for minutes on end.
+      # Agents are scraped at different times, so fire only if one agent sees fewer members than another for minutes.
       - alert: SelkieMembersDisagree
         expr: >-
           max by (job) (min_over_time(selkie_members{status="alive"}[3m]))
@@ -45,44 +46,44 @@ groups:
         annotations:
           summary: agents see different numbers of live members
           description: >-
-            The cluster is split: a network is down, or some agents have another key or cluster name. Compare
-            `selkie info` and `selkie reachability` on machines of both sides.
+            There is a network partition, or some agents have a different key or cluster name. Compare `selkie info` and
+            `selkie reachability` on one machine of each side.
 
       - alert: SelkieHeldForFailed
         expr: selkie_failures == 1
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: 'the other members hold the agent at {{ $labels.instance }} for failed'
-          description: It cannot come back by itself. Restart it.
+          summary: 'the other members consider the agent on {{ $labels.instance }} failed'
+          description: The agent cannot rejoin by itself. Restart it.
 
       - alert: SelkieSeedSilent
         expr: max by (job, seed) (selkie_seed_silent_seconds) > 600
         labels: {severity: warning}
         annotations:
-          summary: 'the seed {{ $labels.seed }} does not answer'
+          summary: 'the seed {{ $labels.seed }} is not responding'
           description: >-
-            No member runs there, or it has another key or cluster name. Start it, or take it out of the settings `join`
-            and reload the agents.
+            No agent is running at that address, or the agent has a different key or cluster name. Start the agent, or
+            remove the seed from the `join` setting and reload the agents.
 
       - alert: SelkieNoLeader
         expr: max by (job) (selkie_leader_term) == 0 and max by (job) (selkie_leader_candidates) > 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: no member leads the cluster
-          description: '`selkie leader` says whether a quorum is missing: then start the members that failed.'
+          summary: the cluster has no leader
+          description: Run `selkie leader` to see the reason. If the quorum is lost, restart the failed voters.
 
-      # When the leader changes, the last scrapes can show both.
+      # During a failover, the latest scrapes can show both the old and the new leader.
       - alert: SelkieTwoLeaders
         expr: count by (job) (selkie_leader == 1 and selkie_leader offset 1m == 1) > 1
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: 'the cluster has {{ $value }} leaders'
+          summary: 'the cluster has {{ $value }} leaders (split brain)'
           description: >-
-            There is a network partition, or some agents have another key or cluster name. Set `quorum` to more than half of
-            the agents with `lead`, so that only one side has a leader.
+            There is a network partition, or some agents have a different key or cluster name. Set `quorum` to a
+            majority of the voters (the agents with `lead`), so that only one side can elect a leader.
 
       # A voter that restarts at another address counts twice for some seconds.
       - alert: SelkieQuorumTooSmall
@@ -101,10 +102,10 @@ groups:
         expr: max by (job) (increase(selkie_members_flapped_total[1h])) > 3
         labels: {severity: warning}
         annotations:
-          summary: members fail and come back
+          summary: members are flapping
           description: >-
-            Their programs crash, or healthy members are taken for failed. The log names them: `selkie monitor --last 100
-            member-failed member-join`. For slow networks there is `profile wan`.
+            Members repeatedly fail and rejoin, because they crash or because of false positives. To list them, run
+            `selkie monitor --last 100 member-failed member-join`. On a slow network, set `profile wan`.
 
       - alert: SelkieEventsSlow
         expr: >-
@@ -113,30 +114,30 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: events take more than 2.5 seconds to reach many members
-          description: Their machines or the network are overloaded. Look at `selkie rtt`, and at the load.
+          summary: propagation latency is above 2.5 seconds for more than 20% of samples
+          description: Machines or the network are overloaded. Check `selkie rtt` and the load on the machines.
 
       - alert: SelkieAgentImpaired
         expr: selkie_awareness > 0
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: 'the agent at {{ $labels.instance }} misses answers of several members'
-          description: Its machine or its network is overloaded.
+          summary: 'the agent on {{ $labels.instance }} keeps missing acks from several members'
+          description: The agent's own machine or network is probably overloaded.
 
       - alert: SelkieHandlersFail
         expr: increase(selkie_handlers_failed_total[15m]) > 0
         labels: {severity: warning}
         annotations:
-          summary: 'handlers fail at {{ $labels.instance }}'
-          description: The log of the agent has their last lines.
+          summary: 'event handlers are failing on {{ $labels.instance }}'
+          description: The agent's log has the last lines of each failed handler's output.
 
       - alert: SelkieHandlersTooSlow
         expr: increase(selkie_handler_events_dropped_total[15m]) > 0
         labels: {severity: critical}
         annotations:
-          summary: 'events were dropped at {{ $labels.instance }}'
-          description: A handler takes longer than the time between events. Make it quicker, or let it choose events.
+          summary: 'events were dropped on {{ $labels.instance }}'
+          description: A handler cannot keep up with its events. Make it faster, or subscribe it to fewer events.
 
       - alert: SelkieSnapshotFails
         expr: increase(selkie_snapshot_errors_total[15m]) > 0
@@ -151,7 +152,7 @@ groups:
         expr: increase(selkie_ignored_no_key_total[15m]) > 50
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.instance }} gets packets that none of its keys decrypts'
+          summary: '{{ $labels.instance }} is receiving packets that it cannot decrypt'
           description: >-
-            A member has another key, or somebody attacks. The log names the address; `selkie keys` lists the keys of all
-            members.
+            A member has a different key, or the agent is under attack. The agent's log shows the source address, and
+            `selkie keys` lists the keys of all members.

@@ -1,9 +1,9 @@
-# Tests of the alarms: promtool test rules packaging/prometheus/tests.yml
+# Tests of the alert rules: promtool test rules packaging/prometheus/tests.yml
 rule_files: [selkie.rules.yml]
 evaluation_interval: 1m
 
 tests:
-  - name: a member fails, and all agents say so
+  - name: a member fails, and all agents report it
     interval: 1m
     input_series:
       - series: selkie_member_status{name="web-1", address="10.0.0.5:7946", status="alive", instance="a"}
@@ -19,9 +19,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, name: web-1, address: '10.0.0.5:7946'}
             exp_annotations:
-              summary: web-1 (10.0.0.5:7946) failed
+              summary: web-1 (10.0.0.5:7946) has failed
               description: >-
-                It does not answer the other members. Start it again. If its machine is gone for good, run
+                The member does not respond to probes. Restart it. If its machine is gone for good, run
                 `selkie force-leave 10.0.0.5:7946`.
 
   - name: a partition
@@ -73,8 +73,8 @@ tests:
         eval_time: 29m
         exp_samples: [{labels: '{alertname="SelkieQuorumTooSmall"}', value: 1}]
 
-  # Prometheus asks the agents at different moments, so they never seem to agree. The leader changes all the time, and
-  # shows at none of them or at two. One machine takes five minutes to boot.
+  # Prometheus scrapes the agents at different times, so they never seem to agree. The leader keeps changing, so scrapes
+  # show no leader or two. One machine takes five minutes to boot.
   - name: a planned rolling restart
     interval: 1m
     input_series:
@@ -104,7 +104,7 @@ tests:
         eval_time: 40m
         exp_samples: [{labels: '{alertname="SelkieEventsSlow", job="slow"}', value: 1}]
 
-  - name: one alarm for each kind of trouble, and none for the healthy agent
+  - name: one alert for each kind of problem, and none for the healthy agent
     interval: 1m
     input_series:
       - {series: 'up{job="selkie", instance="bad"}', values: 0x30}

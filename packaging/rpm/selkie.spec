@@ -1,9 +1,9 @@
-# The static program as an RPM, for any distribution with systemd. scripts/pack gives the version, and the folder with
-# all files.
+# Packages the static binary for any distribution with systemd. scripts/pack passes in the version and the directory
+# with the files.
 Name: selkie
 Version: %{version}
 Release: 1
-Summary: Member of a cluster without a central server
+Summary: Gossip-based cluster membership and service discovery
 License: MIT
 AutoReqProv: no
 %define __os_install_post %{nil}
@@ -11,9 +11,10 @@ AutoReqProv: no
 %define _build_id_links none
 
 %description
-The agent of selkie tells each machine which others are in the cluster, which left and which failed. It checks services,
-and answers DNS queries for them. It carries events and queries, runs programs when something happens, and encrypts its
-packets.
+The selkie agent tracks the members of a cluster and detects failures with the
+SWIM gossip protocol, without a central server. It also provides health checks,
+service discovery over DNS, leader election, events, queries and event handlers.
+Traffic between members is encrypted with a shared key.
 
 %install
 cp -a %{content}/. %{buildroot}
