@@ -42,7 +42,7 @@ class Partition(unittest.TestCase):
         larger.wait_for_text("5 members acked a test event", selector="#propagation")
         self.assertEqual(larger.value("parseInt(document.querySelector('#views span').style.width)"), 66)
         larger.check_widths("partition")
-        larger.resize(1280, 384)
+        larger.resize(1280, 372)
         larger.screenshot("page")
         smaller.wait_for_text("Only 3 of 9 members are alive", "minority side")
         smaller.check_widths("smaller-part")
