@@ -5,9 +5,9 @@
 
 enum { TEXT_SIZE = 80 };
 
-/* ---- Text ---- */
+/* ---- Parsing ---- */
 
-/* Writes the address in the form of selkie_inet_parse, with brackets around IPv6 and a port. */
+/* Normalizes an address for selkie_inet_parse: adds the default port, and brackets around IPv6. */
 static int complete(char text[TEXT_SIZE], const char *given, unsigned port) {
     const char *colon = strchr(given, ':'), *bracket = strchr(given, ']');
     if (given[0] == '[') {
@@ -38,7 +38,7 @@ bool address_read(struct selkie_inet *address, const char *text) {
     return true;
 }
 
-/* ---- Kinds ---- */
+/* ---- Classification ---- */
 
 bool address_is_link_local(const struct selkie_inet *address) {
     return address->ip[0] == 0xfe && (address->ip[1] & 0xc0) == 0x80;
@@ -48,7 +48,7 @@ bool address_is_self_assigned(const struct selkie_inet *address) {
     return selkie_inet_is_v4(address) && address->ip[12] == 169 && address->ip[13] == 254;
 }
 
-/* All members can reach IPv4 addresses, but not all have IPv6. */
+/* IPv4 ranks above IPv6, because not all members have IPv6. */
 unsigned address_rating(const struct selkie_inet *address) {
     const uint8_t *ip = address->ip, *v4 = ip + 12;
     if (selkie_inet_member_complaint(address) != NULL || selkie_inet_is_loopback(address)) {

@@ -1,4 +1,4 @@
-/* The address that a node tells others, if the program gave none and it receives at all addresses of the machine. */
+/* Automatic selection of the advertised address, for a node that listens on all interfaces and was given no address. */
 #ifndef SELKIE_UV_ADVERTISE_H
 #define SELKIE_UV_ADVERTISE_H
 
@@ -7,20 +7,20 @@
 struct selkie_uv_inner;
 
 struct advertised {
-    bool is_chosen;                 /* by us, and so it follows the network */
-    bool is_missing;                /* there is none yet: the node neither sends nor receives */
-    char interface[INTERFACE_NAME]; /* which has the address */
-    struct place better;            /* a better place that may not last */
-    uint64_t better_since_ms;       /* in the time of the loop */
+    bool is_chosen;                 /* chosen automatically, so it tracks network changes */
+    bool is_missing;                /* no address yet: the node neither sends nor receives */
+    char interface[INTERFACE_NAME]; /* the interface that has the address */
+    struct local_address better;    /* a better address that has not persisted long enough yet */
+    uint64_t better_since_ms;       /* loop time */
 };
 
-/* Chooses the address of a new node; its port stays. Returns false if there is none. */
-bool advertise_begin(struct selkie_uv_inner *inner, struct selkie_inet *address);
+/* Chooses the IP address of a new node, and keeps the port. Returns false if there is no usable address. */
+bool advertise_init(struct selkie_uv_inner *inner, struct selkie_inet *address);
 
-/* Starts to follow the network. */
-void advertise_follow(struct selkie_uv_inner *inner);
+/* Starts checking periodically for address changes. */
+void advertise_start_tracking(struct selkie_uv_inner *inner);
 
-/* Looks now whether the node should have another address. */
+/* Checks immediately whether the node should switch to another address. */
 void advertise_check(struct selkie_uv_inner *inner);
 
 #endif

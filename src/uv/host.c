@@ -1,4 +1,4 @@
-/* What the node needs from its host, on libuv: a clock, a timer, a socket and files. */
+/* The node's host callbacks on libuv: a clock, a timer, a socket and files. */
 #include "uv/host.h"
 
 #include <errno.h>
@@ -10,11 +10,11 @@
 
 enum {
     DATAGRAM_SIZE = 1500,
-    PASS_MAX = 64,     /* datagrams in one pass of the loop, so that its other handles have their turn */
-    WAITING_MAX = 4096 /* datagrams before overdue timers: more than a socket holds, except under a flood */
+    BATCH_MAX = 64,    /* datagrams per loop iteration, so that other handles are not starved */
+    WAITING_MAX = 4096 /* datagrams read before due timers run; exceeds the socket buffer, but bounds a flood */
 };
 
-/* ---- Functions of the host ---- */
+/* ---- Host callbacks ---- */
 
 static struct selkie_uv_inner *inner_of(void *ctx) {
     return ((selkie_uv *)ctx)->inner;
@@ -23,7 +23,7 @@ static struct selkie_uv_inner *inner_of(void *ctx) {
 static int send_datagram(void *ctx, const struct selkie_inet *to, const void *bytes, size_t size) {
     struct selkie_uv_inner *inner = inner_of(ctx);
     if (inner->advertised.is_missing) {
-        return 0; /* others would learn an address that is none */
+        return 0; /* other members would learn the placeholder address */
     }
     return selkie_inet_send(inner->socket, to, bytes, size) ? 0 : errno;
 }
@@ -35,7 +35,7 @@ static int search(void *ctx, const void *bytes, size_t size) {
 static void look_up(void *ctx, uint32_t number, const char *name) {
     struct selkie_uv_inner *inner = inner_of(ctx);
     if (strncmp(name, FIND, strlen(FIND)) != 0) {
-        lookup_begin(inner, number, name, false);
+        lookup_start(inner, number, name, false);
     } else if (inner->find != NULL) {
         inner->find(ctx, number, name);
     } else {
@@ -49,24 +49,25 @@ static void store(void *ctx, const void *snapshot, size_t size) {
 
 /* ---- Events ---- */
 
-/* These come before the datagrams: a program that starts again has another identity, and was not refused. */
-static void receive_refusals(struct selkie_uv_inner *inner, unsigned most) {
+/* Reads ICMP errors. They are handled before datagrams, so that an error from before a member's restart is not
+ * attributed to the member's new identity. */
+static void receive_refusals(struct selkie_uv_inner *inner, unsigned limit) {
     struct selkie_inet by;
-    for (; most > 0 && !inner->closing && selkie_inet_next_refusal(inner->socket, &by); most--) {
+    for (; limit > 0 && !inner->closing && selkie_inet_next_refusal(inner->socket, &by); limit--) {
         selkie_node_unreachable(inner->handle->node, &by);
     }
 }
 
-static void receive(struct selkie_uv_inner *inner, unsigned most) {
+static void receive(struct selkie_uv_inner *inner, unsigned limit) {
     unsigned char bytes[DATAGRAM_SIZE];
     struct sockaddr_storage address;
     struct selkie_inet from;
-    receive_refusals(inner, most);
-    for (; most > 0 && !inner->closing; most--) {
+    receive_refusals(inner, limit);
+    for (; limit > 0 && !inner->closing; limit--) {
         socklen_t address_size = sizeof address;
         ssize_t size = recvfrom(inner->socket, bytes, sizeof bytes, 0, (struct sockaddr *)&address, &address_size);
         if (size < 0 && (errno == EAGAIN || errno == EWOULDBLOCK)) {
-            return; /* any other error is about a packet that we sent */
+            return; /* any other error refers to a datagram that we sent */
         }
         if (size >= 0 && !inner->advertised.is_missing &&
             selkie_inet_from_sockaddr(&from, (struct sockaddr *)&address, address_size)) {
@@ -78,9 +79,9 @@ static void receive(struct selkie_uv_inner *inner, unsigned most) {
 static void on_readable(uv_poll_t *poll, int status, int events) {
     struct selkie_uv_inner *inner = poll->data;
     (void)events;
-    receive(inner, PASS_MAX);
+    receive(inner, BATCH_MAX);
     if (status < 0 && !inner->closing) {
-        (void)uv_poll_start(poll, UV_READABLE, on_readable); /* libuv stopped it: reading the errors cleared them */
+        (void)uv_poll_start(poll, UV_READABLE, on_readable); /* libuv stopped on an error, which is now cleared */
     }
 }
 
@@ -91,8 +92,8 @@ static void start_timer(struct selkie_uv_inner *inner) {
     (void)uv_timer_start(&inner->timer, on_timer, (wait_us + 999) / 1000, 0);
 }
 
-/* libuv runs timers before it reads sockets. After a pause of the process the waiting datagrams show which members
- * are well, so they come first. */
+/* libuv runs timers before it polls sockets. After the process was paused, the queued datagrams show which members are
+ * healthy, so read them before any timeout fires. */
 static void on_timer(uv_timer_t *timer) {
     struct selkie_uv_inner *inner = timer->data;
     if (selkie_clock_with_sleep_us(NULL) >= inner->wake_at) {
@@ -102,7 +103,7 @@ static void on_timer(uv_timer_t *timer) {
         }
     }
     if (!inner->closing && inner->wake_at != NEVER && !uv_is_active((uv_handle_t *)timer)) {
-        start_timer(inner); /* it was early: libuv's time is that of the beginning of the pass */
+        start_timer(inner); /* fired early, because libuv caches the time at the start of an iteration */
     }
 }
 
@@ -118,8 +119,8 @@ static void wake_at(void *ctx, uint64_t time_us) {
 
 void host_listen(struct selkie_uv_inner *inner) {
     inner->poll.data = inner;
-    (void)uv_poll_start(&inner->poll, UV_READABLE, on_readable); /* does not fail for a handle that is valid */
-    advertise_follow(inner);
+    (void)uv_poll_start(&inner->poll, UV_READABLE, on_readable); /* cannot fail for a valid handle */
+    advertise_start_tracking(inner);
 }
 
 /* ---- The host ---- */

@@ -1,4 +1,4 @@
-/* The host of the node: it passes datagrams, time, names and snapshots between libuv and the node. */
+/* The node's host: connects the node to libuv for datagrams, time, name resolution and snapshots. */
 #ifndef SELKIE_UV_HOST_H
 #define SELKIE_UV_HOST_H
 
@@ -6,10 +6,10 @@
 
 struct selkie_uv_inner;
 
-/* Adds ours to the functions of the program, which may have none. */
+/* Adds the libuv callbacks to the application's callbacks, if any. */
 void host_fill(struct selkie_uv_inner *inner, struct selkie_host *host);
 
-/* Passes datagrams to the node from now on. */
+/* Starts delivering datagrams to the node. */
 void host_listen(struct selkie_uv_inner *inner);
 
 #endif

@@ -7,11 +7,11 @@
 #include <time.h>
 #include <unistd.h>
 
-#define SEPARATORS ", \t\r\n\"" /* with quotes: a list in JSON is read, too */
+#define SEPARATORS ", \t\r\n\"" /* includes quotes, so that a JSON array parses too */
 
-enum { PORT_MOST = 65535 };
+enum { PORT_MAX = 65535 };
 
-/* Members choose different hosts, because they start at different nanoseconds. */
+/* Seeds the generator from the time and the process id, so that members sample different hosts. */
 void hosts_begin(struct hosts *hosts) {
     struct timespec now;
     clock_gettime(CLOCK_REALTIME, &now);
@@ -24,21 +24,21 @@ void hosts_add(struct hosts *hosts, const char *name, size_t length, uint16_t po
     if (length == 0 || length >= HOST_SIZE) {
         return;
     }
-    uint32_t place = hosts->seen++;
-    if (place >= HOSTS_MAX) {
-        place = (uint32_t)nrand48(hosts->random) % hosts->seen;
+    uint32_t index = hosts->seen++;
+    if (index >= HOSTS_MAX) {
+        index = (uint32_t)nrand48(hosts->random) % hosts->seen;
     } else {
         hosts->count++;
     }
-    if (place < HOSTS_MAX) {
-        struct host *host = &hosts->list[place];
+    if (index < HOSTS_MAX) {
+        struct host *host = &hosts->list[index];
         memcpy(host->name, name, length);
         host->name[length] = '\0';
         host->port = port;
     }
 }
 
-/* Cuts the port off. Returns false if that is no port. */
+/* Splits off the port, if any. Returns false if the port is invalid. */
 static bool read_port(const char *host, size_t *length, uint16_t *port) {
     const char *end = host + *length, *colon = end;
     while (colon > host && colon[-1] != ':' && colon[-1] != ']') {
@@ -53,7 +53,7 @@ static bool read_port(const char *host, size_t *length, uint16_t *port) {
     unsigned long number = strtoul(colon, &rest, 10);
     *length = (size_t)(colon - 1 - host);
     *port = (uint16_t)number;
-    return rest == end && number > 0 && number <= PORT_MOST;
+    return rest == end && number > 0 && number <= PORT_MAX;
 }
 
 static void read_host(struct hosts *hosts, const char *host, size_t length) {
@@ -61,7 +61,7 @@ static void read_host(struct hosts *hosts, const char *host, size_t length) {
     if (!read_port(host, &length, &port)) {
         return;
     }
-    if (length == 1 && strchr("[]", host[0]) != NULL) { /* of such a list */
+    if (length == 1 && strchr("[]", host[0]) != NULL) { /* a bracket of a JSON array */
         return;
     }
     bool has_brackets = length >= 2 && host[0] == '[' && host[length - 1] == ']';

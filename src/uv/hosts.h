@@ -1,5 +1,5 @@
-/* Hosts that a name server or a program names as seeds. Of more than HOSTS_MAX, some are kept at random: each member asks
- * others, so all find each other with few packets. */
+/* A list of seed hosts from DNS or from a program's output. Beyond HOSTS_MAX, the list keeps a random sample (reservoir
+ * sampling). Each member then contacts different hosts, so the cluster forms with few packets. */
 #ifndef SELKIE_UV_HOSTS_H
 #define SELKIE_UV_HOSTS_H
 
@@ -9,24 +9,24 @@
 enum { HOSTS_MAX = 32, HOST_SIZE = 256 };
 
 struct host {
-    char name[HOST_SIZE]; /* or its address */
-    uint16_t port;        /* 0: none was named */
+    char name[HOST_SIZE]; /* a host name or an IP address */
+    uint16_t port;        /* 0 if not given */
 };
 
 struct hosts {
     struct host list[HOSTS_MAX];
     uint32_t count;
-    uint32_t seen;            /* with those that were not kept */
+    uint32_t seen;            /* includes hosts that were not kept */
     unsigned short random[3]; /* see nrand48 */
 };
 
 void hosts_begin(struct hosts *hosts);
 
-/* Adds a host. A name that is too long is left out. */
+/* Adds a host. Ignores a name that is too long. */
 void hosts_add(struct hosts *hosts, const char *name, size_t length, uint16_t port);
 
-/* Adds those of a text: `host`, `host:port` or `[IPv6]:port`, with white space or commas between them, or as a list in
- * JSON. The rest of a line behind # does not count. */
+/* Parses and adds hosts of the form `host`, `host:port` or `[IPv6]:port`, separated by white space or commas, or given
+ * as a JSON array. # starts a comment that runs to the end of the line. */
 void hosts_read(struct hosts *hosts, const char *text);
 
 #endif

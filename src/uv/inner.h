@@ -1,4 +1,4 @@
-/* What a handle consists of. Each part has a header of its own; this one puts them together. */
+/* The private state of a selkie_uv handle. Each component has its own header. */
 #ifndef SELKIE_UV_INNER_H
 #define SELKIE_UV_INNER_H
 
@@ -14,30 +14,30 @@
 struct selkie_uv_inner {
     selkie_uv *handle;
     uv_timer_t timer;
-    uv_timer_t follower; /* looks whether the advertised address changed */
-    uv_timer_t retry;    /* runs while a snapshot waits for another attempt */
-    uv_async_t found;    /* a name was looked up */
-    uv_poll_t poll;      /* of the socket */
-    int socket;          /* -1: none */
-    int family;          /* of the socket */
+    uv_timer_t address_timer; /* checks whether the advertised address has changed */
+    uv_timer_t retry;         /* retries a failed snapshot write */
+    uv_async_t found;         /* signals that a resolver thread has finished */
+    uv_poll_t poll;           /* watches the socket */
+    int socket;               /* -1: none */
+    int family;               /* the socket's address family */
     struct selkie_inet bound;
     struct advertised advertised;
     struct lan_listener lan;
-    uint64_t wake_at; /* when selkie_node_wake is due; NEVER: there is no need */
+    uint64_t wake_at; /* when selkie_node_wake is due, or NEVER */
     struct lookups *lookups;
-    void (*find)(void *ctx, uint32_t lookup, const char *name); /* host.look_up of the program, or NULL */
+    void (*find)(void *ctx, uint32_t lookup, const char *name); /* the application's host.look_up, or NULL */
     struct snapshot_file snapshot;
     void (*log)(void *ctx, enum selkie_log_level level, const char *line); /* may be NULL */
     bool closing;
-    unsigned open_handles; /* of libuv */
+    unsigned open_handles; /* libuv handles that are not closed yet */
     selkie_uv_close_cb closed;
     char complaint[300];
 };
 
-/* Writes a line to the log of the program, as printf does. */
+/* Formats a line as printf does, and passes it to the application's log callback. */
 void inner_log(const struct selkie_uv_inner *inner, enum selkie_log_level level, const char *format, ...);
 
-/* Calls the close callback and free everything, if nothing is left to wait for. */
+/* Frees the state and calls the close callback, once all handles are closed and no write is pending. */
 void inner_finish_close(struct selkie_uv_inner *inner);
 
 #endif

@@ -1,4 +1,4 @@
-/* The addresses of this machine: those of its interfaces that work, and the one that packets to others come from. */
+/* This machine's addresses: those of its active interfaces, and the source address of a route. */
 #ifndef SELKIE_UV_INTERFACES_H
 #define SELKIE_UV_INTERFACES_H
 
@@ -6,23 +6,24 @@
 
 enum { INTERFACE_NAME = 64 };
 
-/* An address that the node can advertise. The port is that of the node. */
-struct place {
+/* An interface address that the node can advertise, with the node's port. */
+struct local_address {
     struct selkie_inet address;
     char interface[INTERFACE_NAME];
 };
 
-/* Finds the interface that has this address now. Returns false if none has, or if others cannot reach it there. */
-bool interfaces_find(const struct selkie_inet *address, struct place *place);
+/* Finds the interface that currently has this address. Returns false if there is none, or if other members cannot reach
+ * the address. */
+bool interfaces_find(const struct selkie_inet *address, struct local_address *local);
 
-/* Finds the best address of all interfaces. `family`: AF_INET for IPv4 only. Returns false if there is none. */
-bool interfaces_best(int family, struct place *place);
+/* Finds the best-rated address of all interfaces; only IPv4 if `family` is AF_INET. Returns false if there is none. */
+bool interfaces_best(int family, struct local_address *local);
 
-/* Finds the address from which this machine sends to `to`. No packet is sent. Returns false if there is no way. */
+/* Finds the source address for packets to `to`, without sending a packet. Returns false if there is no route. */
 bool interfaces_source(const struct selkie_inet *to, struct selkie_inet *source);
 
-/* Returns true for what is better than nothing only: an address that the machine gave itself because it got none, or
- * that of a bridge for containers and virtual machines, which many machines have. */
-bool interfaces_is_makeshift(const struct place *place);
+/* Returns true for an address of last resort: a self-assigned address, or the address of a bridge for containers or
+ * virtual machines, which is often the same on many machines. */
+bool interfaces_is_last_resort(const struct local_address *local);
 
 #endif

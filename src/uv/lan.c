@@ -11,7 +11,7 @@
 #include "uv/address.h"
 #include "uv/inner.h"
 
-enum { DATAGRAM_SIZE = 1500, PASS_MAX = 64 };
+enum { DATAGRAM_SIZE = 1500, BATCH_MAX = 64 };
 
 /* ---- Listening ---- */
 
@@ -21,7 +21,7 @@ static void on_readable(uv_poll_t *poll, int status, int events) {
     struct selkie_inet from;
     (void)status;
     (void)events;
-    for (unsigned i = 0; i < PASS_MAX && !inner->closing; i++) {
+    for (unsigned i = 0; i < BATCH_MAX && !inner->closing; i++) {
         struct sockaddr_storage address;
         socklen_t address_size = sizeof address;
         ssize_t size = recvfrom(inner->lan.socket, bytes, sizeof bytes, 0, (struct sockaddr *)&address, &address_size);
@@ -36,7 +36,7 @@ static void on_readable(uv_poll_t *poll, int status, int events) {
     }
 }
 
-/* Several nodes of a machine share the port, and each gets all questions. */
+/* Nodes on one machine share the port, and each receives every discovery request. */
 static bool configure(int opened, int family) {
     static const int on = 1, off = 0;
     return setsockopt(opened, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) == 0 &&
@@ -44,7 +44,7 @@ static bool configure(int opened, int family) {
            fcntl(opened, F_SETFL, O_NONBLOCK) == 0 && fcntl(opened, F_SETFD, FD_CLOEXEC) == 0;
 }
 
-/* Returns -1 after an error, which is in errno. */
+/* Returns the socket, or -1 with errno set. */
 static int open_socket(int family) {
     struct selkie_inet at;
     struct sockaddr_storage address;
@@ -53,15 +53,15 @@ static int open_socket(int family) {
     size = size > 0 ? selkie_inet_to_sockaddr(&at, family, &address) : 0;
     int opened = socket(family, SOCK_DGRAM, 0);
     if (opened >= 0 && (!configure(opened, family) || bind(opened, (struct sockaddr *)&address, size) != 0)) {
-        int why = errno;
+        int error = errno;
         close(opened);
-        errno = why;
+        errno = error;
         return -1;
     }
     return opened;
 }
 
-/* A node that receives at this port already hears the questions there. */
+/* A node that is bound to LAN_PORT needs no listener: its own socket receives the requests. */
 static void listen_for_others(struct selkie_uv_inner *inner) {
     struct lan_listener *lan = &inner->lan;
     if (lan->is_open || selkie_inet_port(&inner->bound) == LAN_PORT) {
@@ -71,8 +71,8 @@ static void listen_for_others(struct selkie_uv_inner *inner) {
     if (lan->socket < 0 && errno == EAFNOSUPPORT) {
         lan->socket = open_socket(AF_INET);
     }
-    int why = lan->socket < 0 ? -errno : uv_poll_init(inner->handle->loop, &lan->poll, lan->socket);
-    if (why == 0) {
+    int error = lan->socket < 0 ? -errno : uv_poll_init(inner->handle->loop, &lan->poll, lan->socket);
+    if (error == 0) {
         lan->is_open = true;
         lan->poll.data = inner;
         inner->open_handles++;
@@ -80,9 +80,9 @@ static void listen_for_others(struct selkie_uv_inner *inner) {
     } else if (!lan->is_reported) {
         lan->is_reported = true;
         inner_log(inner, SELKIE_LOG_WARNING, "lan: others on this network cannot find this node: UDP port %d: %s",
-                  LAN_PORT, uv_strerror(why));
+                  LAN_PORT, uv_strerror(error));
     }
-    if (why != 0 && lan->socket >= 0) {
+    if (error != 0 && lan->socket >= 0) {
         close(lan->socket);
     }
 }
@@ -94,10 +94,10 @@ void lan_close(struct selkie_uv_inner *inner, uv_close_cb closed) {
     }
 }
 
-/* ---- Asking ---- */
+/* ---- Sending discovery requests ---- */
 
-/* Answers go to the address that the question comes from. A question to a link comes from a link-local address, if the
- * sender does not choose one. */
+/* Responses go to the request's source address. Set it explicitly, because the default source for link-local multicast
+ * is a link-local address. */
 static bool send_v6(const struct selkie_uv_inner *inner, const struct sockaddr_in6 *source, unsigned interface,
                     struct iovec *bytes) {
     struct sockaddr_in6 to = {.sin6_family = AF_INET6, .sin6_port = htons(LAN_PORT), .sin6_scope_id = interface};
@@ -122,7 +122,7 @@ static bool send_v6(const struct selkie_uv_inner *inner, const struct sockaddr_i
     return sendmsg(inner->socket, &message, 0) >= 0;
 }
 
-/* A network of two machines has no broadcast address. */
+/* A /31 or /32 network has no broadcast address. */
 static bool send_v4(const struct selkie_uv_inner *inner, const uv_interface_address_t *at, const struct iovec *bytes) {
     struct sockaddr_in to = at->address.address4;
     struct selkie_inet all;
@@ -133,30 +133,31 @@ static bool send_v4(const struct selkie_uv_inner *inner, const uv_interface_addr
            selkie_inet_send(inner->socket, &all, bytes->iov_base, bytes->iov_len);
 }
 
-/* Others have to reach this node at the address. A bridge for containers is used only if it is all that there is. */
-static bool is_usable(const struct selkie_uv_inner *inner, const uv_interface_address_t *at, bool is_makeshift) {
-    struct place place = {.interface = ""};
+/* Other members must be able to reach this node at the address. `is_last_resort` selects addresses of last resort, such
+ * as container bridges, instead of regular addresses. */
+static bool is_usable(const struct selkie_uv_inner *inner, const uv_interface_address_t *at, bool is_last_resort) {
+    struct local_address local = {.interface = ""};
     if (at->is_internal ||
-        !selkie_inet_from_sockaddr(&place.address, (const struct sockaddr *)&at->address, sizeof at->address) ||
-        (inner->family == AF_INET && !selkie_inet_is_v4(&place.address))) {
+        !selkie_inet_from_sockaddr(&local.address, (const struct sockaddr *)&at->address, sizeof at->address) ||
+        (inner->family == AF_INET && !selkie_inet_is_v4(&local.address))) {
         return false;
     }
-    strncat(place.interface, at->name, sizeof place.interface - 1);
-    selkie_inet_set_port(&place.address, 1); /* any, to have a valid address */
+    strncat(local.interface, at->name, sizeof local.interface - 1);
+    selkie_inet_set_port(&local.address, 1); /* a valid address needs a port */
     bool is_bound = selkie_inet_is_unspecified(&inner->bound) ||
-                    memcmp(place.address.ip, inner->bound.ip, sizeof place.address.ip) == 0;
-    return is_bound && address_rating(&place.address) > 0 && interfaces_is_makeshift(&place) == is_makeshift;
+                    memcmp(local.address.ip, inner->bound.ip, sizeof local.address.ip) == 0;
+    return is_bound && address_rating(&local.address) > 0 && interfaces_is_last_resort(&local) == is_last_resort;
 }
 
-/* IPv6 addresses of one interface follow each other, and one is enough. */
+/* Sends one IPv6 request per interface. This relies on an interface's IPv6 addresses being adjacent in `all`. */
 static bool send_to_all(const struct selkie_uv_inner *inner, const uv_interface_address_t *all, int count,
-                        bool is_makeshift, struct iovec *bytes) {
+                        bool is_last_resort, struct iovec *bytes) {
     const char *done = "";
     bool sent = false;
     for (int i = 0; i < count; i++) {
         const uv_interface_address_t *at = &all[i];
         bool is_v4 = at->address.address4.sin_family == AF_INET;
-        if (!is_usable(inner, at, is_makeshift) || (!is_v4 && strcmp(at->name, done) == 0)) {
+        if (!is_usable(inner, at, is_last_resort) || (!is_v4 && strcmp(at->name, done) == 0)) {
             continue;
         }
         bool good =
@@ -172,7 +173,7 @@ int lan_search(struct selkie_uv_inner *inner, const void *bytes, size_t size) {
     struct iovec content = {(void *)bytes, size};
     uv_interface_address_t *all;
     int count;
-    if (selkie_inet_is_loopback(&inner->bound)) { /* nobody else reaches it */
+    if (selkie_inet_is_loopback(&inner->bound)) { /* other machines cannot reach this node */
         return ENETUNREACH;
     }
     listen_for_others(inner);
@@ -182,7 +183,7 @@ int lan_search(struct selkie_uv_inner *inner, const void *bytes, size_t size) {
     (void)setsockopt(inner->socket, SOL_SOCKET, SO_BROADCAST, &on, sizeof on);
     errno = ENETUNREACH;
     bool sent = send_to_all(inner, all, count, false, &content) || send_to_all(inner, all, count, true, &content);
-    int why = errno;
+    int error = errno;
     uv_free_interface_addresses(all, count);
-    return sent ? 0 : why;
+    return sent ? 0 : error;
 }

@@ -1,5 +1,5 @@
-/* The seed `lan`: questions to all machines on the same networks. They travel by IPv4 broadcast and by IPv6 multicast to
- * all hosts of a link, at a port where every node with that seed listens. Answers come to the socket of the node. */
+/* LAN discovery, for the seed `lan`. Requests go by IPv4 broadcast and IPv6 all-nodes multicast to LAN_PORT, on which
+ * every node with that seed listens. Responses arrive on the node's own socket. */
 #ifndef SELKIE_UV_LAN_H
 #define SELKIE_UV_LAN_H
 
@@ -13,15 +13,15 @@ enum { LAN_PORT = 17946 };
 
 struct lan_listener {
     uv_poll_t poll;
-    int socket;       /* with `is_open` */
-    bool is_open;     /* from the first question on: a node that asks also answers */
-    bool is_reported; /* that the port is taken */
+    int socket;       /* valid if `is_open` */
+    bool is_open;     /* opened with the first request: a node that searches also responds */
+    bool is_reported; /* the failure to open the port has been logged */
 };
 
-/* host.search of the node. Returns an errno if no interface could send it. */
+/* Implements host.search. Returns 0, or an errno value if the request could not be sent on any interface. */
 int lan_search(struct selkie_uv_inner *inner, const void *bytes, size_t size);
 
-/* Closes the socket; `closed` gets the handle, if there is one. */
+/* Closes the listener, if it is open, with `closed` as the close callback. */
 void lan_close(struct selkie_uv_inner *inner, uv_close_cb closed);
 
 #endif

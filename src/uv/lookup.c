@@ -14,32 +14,32 @@
 
 #define SRV "srv:"
 
-enum { ADDRESSES_MAX = 128 /* more than a node asks */, REASON_SIZE = 400 };
+enum { ADDRESSES_MAX = 128 /* more than a node contacts */, REASON_SIZE = 400 };
 
 struct lookup {
     struct lookups *lookups;
-    struct lookup *next; /* among those that are done */
+    struct lookup *next; /* in the list of finished lookups */
     uint32_t number;
     int family;
     struct selkie_inet addresses[ADDRESSES_MAX];
     size_t count;
-    const char *complaint; /* why there is none */
+    const char *error; /* why no address was found */
     char reason[REASON_SIZE];
-    bool is_list; /* what a program printed: complaints name the host */
-    char hosts[]; /* a text for hosts_read, or srv:NAME */
+    bool is_list; /* `hosts` is a program's output, so errors must name the host */
+    char hosts[]; /* input for hosts_read, or srv:NAME */
 };
 
-/* Belongs to the handle and to each thread: the last one frees it. */
+/* Reference-counted state that is shared by the handle and the resolver threads. */
 struct lookups {
     pthread_mutex_t lock;
-    unsigned owners;
-    struct selkie_uv_inner *inner; /* NULL: nobody waits for answers any more */
+    unsigned references;
+    struct selkie_uv_inner *inner; /* NULL once the handle is closing */
     struct lookup *done;
 };
 
-/* Ends with the lock free. */
-static void disown(struct lookups *lookups) {
-    bool is_last = --lookups->owners == 0;
+/* Drops a reference. The caller holds the lock, and this function releases it. */
+static void unref_and_unlock(struct lookups *lookups) {
+    bool is_last = --lookups->references == 0;
     pthread_mutex_unlock(&lookups->lock);
     if (is_last) {
         pthread_mutex_destroy(&lookups->lock);
@@ -47,9 +47,9 @@ static void disown(struct lookups *lookups) {
     }
 }
 
-/* ---- In a thread of its own ---- */
+/* ---- On a resolver thread ---- */
 
-/* Link-local addresses are of no use without their interface. */
+/* Skips link-local addresses, which are unusable without an interface index. */
 static void keep_addresses(struct lookup *lookup, const struct addrinfo *found, uint16_t port) {
     for (; found != NULL && lookup->count < ADDRESSES_MAX; found = found->ai_next) {
         struct selkie_inet *address = &lookup->addresses[lookup->count];
@@ -60,42 +60,42 @@ static void keep_addresses(struct lookup *lookup, const struct addrinfo *found, 
     }
 }
 
-static void look_up_host(struct lookup *lookup, const struct host *host) {
+static void resolve_host(struct lookup *lookup, const struct host *host) {
     /* A name may have addresses of families that this socket or machine cannot reach. */
     struct addrinfo hints = {.ai_family = lookup->family, .ai_socktype = SOCK_DGRAM, .ai_flags = AI_ADDRCONFIG},
                     *found = NULL;
-    bool is_number = host->name[strspn(host->name, "0123456789")] == '\0'; /* 500 would be taken for 0.0.1.244 */
+    bool is_number = host->name[strspn(host->name, "0123456789")] == '\0'; /* 500 would parse as 0.0.1.244 */
     int error = is_number ? EAI_NONAME : getaddrinfo(host->name, NULL, &hints, &found);
     if (error == 0) {
         keep_addresses(lookup, found, host->port);
         freeaddrinfo(found);
-    } else if (lookup->complaint == NULL) {
+    } else if (lookup->error == NULL) {
         snprintf(lookup->reason, sizeof lookup->reason, "%s%s%s", lookup->is_list ? host->name : "",
                  lookup->is_list ? ": " : "", gai_strerror(error));
-        lookup->complaint = lookup->reason;
+        lookup->error = lookup->reason;
     }
 }
 
-static void look_up_all(struct lookup *lookup) {
+static void resolve_all(struct lookup *lookup) {
     struct hosts hosts;
     hosts_begin(&hosts);
     if (strncmp(lookup->hosts, SRV, strlen(SRV)) == 0) {
-        lookup->complaint = srv_look_up(&hosts, lookup->hosts + strlen(SRV));
+        lookup->error = srv_look_up(&hosts, lookup->hosts + strlen(SRV));
     } else {
         hosts_read(&hosts, lookup->hosts);
     }
-    if (hosts.count == 0 && lookup->complaint == NULL) {
-        lookup->complaint = "no host is named";
+    if (hosts.count == 0 && lookup->error == NULL) {
+        lookup->error = "no host is named";
     }
     for (uint32_t i = 0; i < hosts.count; i++) {
-        look_up_host(lookup, &hosts.list[i]);
+        resolve_host(lookup, &hosts.list[i]);
     }
 }
 
-static void *look_up(void *argument) {
+static void *run_resolver(void *argument) {
     struct lookup *lookup = argument;
     struct lookups *lookups = lookup->lookups;
-    look_up_all(lookup);
+    resolve_all(lookup);
     pthread_mutex_lock(&lookups->lock);
     if (lookups->inner != NULL) {
         lookup->next = lookups->done;
@@ -104,11 +104,11 @@ static void *look_up(void *argument) {
     } else {
         free(lookup);
     }
-    disown(lookups);
+    unref_and_unlock(lookups);
     return NULL;
 }
 
-/* Signals are for the threads of the program. */
+/* Blocks all signals in the new thread, so that they are delivered to the application's threads. */
 static int start_thread(struct lookup *lookup) {
     sigset_t all, before;
     pthread_attr_t attributes;
@@ -120,13 +120,13 @@ static int start_thread(struct lookup *lookup) {
     (void)pthread_attr_setdetachstate(&attributes, PTHREAD_CREATE_DETACHED);
     sigfillset(&all);
     pthread_sigmask(SIG_SETMASK, &all, &before);
-    error = pthread_create(&thread, &attributes, look_up, lookup);
+    error = pthread_create(&thread, &attributes, run_resolver, lookup);
     pthread_sigmask(SIG_SETMASK, &before, NULL);
     pthread_attr_destroy(&attributes);
     return error;
 }
 
-/* ---- In the thread of the loop ---- */
+/* ---- On the loop thread ---- */
 
 static struct lookup *take_done(struct lookups *lookups) {
     pthread_mutex_lock(&lookups->lock);
@@ -151,7 +151,7 @@ static void on_found(uv_async_t *async) {
         if (lookup->count > 0) {
             selkie_node_found(inner->handle->node, lookup->number, lookup->addresses, lookup->count);
         } else {
-            selkie_node_not_found(inner->handle->node, lookup->number, lookup->complaint);
+            selkie_node_not_found(inner->handle->node, lookup->number, lookup->error);
         }
     }
     free_all(done);
@@ -173,7 +173,7 @@ int lookups_open(struct selkie_uv_inner *inner) {
     uv_unref((uv_handle_t *)&inner->found);
     inner->found.data = inner;
     pthread_mutex_init(&lookups->lock, NULL);
-    lookups->owners = 1;
+    lookups->references = 1;
     lookups->inner = inner;
     inner->lookups = lookups;
     return 0;
@@ -183,12 +183,12 @@ void lookups_close(struct selkie_uv_inner *inner) {
     struct lookups *lookups = inner->lookups;
     pthread_mutex_lock(&lookups->lock);
     struct lookup *done = lookups->done;
-    lookups->inner = NULL; /* from now on, threads free what they found */
-    disown(lookups);
+    lookups->inner = NULL; /* from now on, threads free their own results */
+    unref_and_unlock(lookups);
     free_all(done);
 }
 
-void lookup_begin(struct selkie_uv_inner *inner, uint32_t number, const char *hosts, bool is_list) {
+void lookup_start(struct selkie_uv_inner *inner, uint32_t number, const char *hosts, bool is_list) {
     size_t size = strlen(hosts) + 1;
     struct lookup *lookup = malloc(sizeof *lookup + size);
     if (lookup != NULL) {
@@ -196,13 +196,13 @@ void lookup_begin(struct selkie_uv_inner *inner, uint32_t number, const char *ho
         lookup->family = inner->family == AF_INET ? AF_INET : AF_UNSPEC;
         memcpy(lookup->hosts, hosts, size);
         pthread_mutex_lock(&inner->lookups->lock);
-        inner->lookups->owners++;
+        inner->lookups->references++;
         pthread_mutex_unlock(&inner->lookups->lock);
         if (start_thread(lookup) == 0) {
             return;
         }
         pthread_mutex_lock(&inner->lookups->lock);
-        disown(inner->lookups);
+        unref_and_unlock(inner->lookups);
     }
     free(lookup);
     selkie_node_not_found(inner->handle->node, number, "no memory for a thread");

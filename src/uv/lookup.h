@@ -1,5 +1,5 @@
-/* Looks up names of seeds. Each lookup has a thread of its own, because one can take half a minute while a name server
- * is silent. libuv's threads would keep snapshots waiting, and the end of the program. */
+/* Resolves the host names of seeds. Each lookup has its own thread, because it can block for half a minute if a name
+ * server does not respond. On libuv's thread pool, that would delay snapshot writes and the process's exit. */
 #ifndef SELKIE_UV_LOOKUP_H
 #define SELKIE_UV_LOOKUP_H
 
@@ -9,14 +9,14 @@
 struct selkie_uv_inner;
 struct lookups;
 
-/* Makes what lookups need, before the first one. Returns an error of libuv. */
+/* Initializes the state that lookups share. Returns 0 or a libuv error. */
 int lookups_open(struct selkie_uv_inner *inner);
 
-/* Lets all lookups end without an answer. `found` is to be closed after that. */
+/* Abandons all pending lookups. Close the async handle `found` only after this call. */
 void lookups_close(struct selkie_uv_inner *inner);
 
-/* Looks up hosts, a text for hosts_read, or `srv:NAME`. The answer goes to selkie_node_found. `is_list`: the text is not
- * the seed itself, so a complaint has to name the host. */
-void lookup_begin(struct selkie_uv_inner *inner, uint32_t number, const char *hosts, bool is_list);
+/* Resolves `hosts`, which is input for hosts_read or `srv:NAME`, and passes the result to selkie_node_found. Set
+ * `is_list` if `hosts` is not the seed itself, so that an error message names the host. */
+void lookup_start(struct selkie_uv_inner *inner, uint32_t number, const char *hosts, bool is_list);
 
 #endif

@@ -12,14 +12,14 @@
 
 enum {
     TOTAL_MAX = 1 << 20, /* a snapshot is much smaller */
-    RETRY_MS = 10000     /* after it could not be written */
+    RETRY_MS = 10000     /* delay after a failed write */
 };
 
 /* ---- Reading ---- */
 
-/* Reads a file that may get shorter meanwhile. */
+/* Reads up to `size` bytes. The file may shrink during the read. */
 static int read_fully(int file, size_t size, struct snapshot_content *content) {
-    content->bytes = malloc(size + 1); /* more than nothing */
+    content->bytes = malloc(size + 1); /* avoids malloc(0) */
     if (content->bytes == NULL) {
         return UV_ENOMEM;
     }
@@ -32,19 +32,19 @@ static int read_fully(int file, size_t size, struct snapshot_content *content) {
 }
 
 static int read_open(int file, struct snapshot_content *content) {
-    struct stat about;
-    if (fstat(file, &about) != 0) {
+    struct stat info;
+    if (fstat(file, &info) != 0) {
         return -errno;
     }
-    if (!S_ISREG(about.st_mode)) {
-        return S_ISDIR(about.st_mode) ? UV_EISDIR : UV_EINVAL;
+    if (!S_ISREG(info.st_mode)) {
+        return S_ISDIR(info.st_mode) ? UV_EISDIR : UV_EINVAL;
     }
-    return about.st_size <= TOTAL_MAX ? read_fully(file, (size_t)about.st_size, content) : UV_EFBIG;
+    return info.st_size <= TOTAL_MAX ? read_fully(file, (size_t)info.st_size, content) : UV_EFBIG;
 }
 
 int snapshot_file_read(const char *path, struct snapshot_content *content) {
     *content = (struct snapshot_content){NULL, 0};
-    int file = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK); /* does not wait if it is a pipe */
+    int file = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK); /* do not block on a FIFO */
     if (file < 0) {
         return errno == ENOENT ? 0 : -errno;
     }
@@ -57,23 +57,23 @@ int snapshot_file_read(const char *path, struct snapshot_content *content) {
     return error;
 }
 
-/* ---- Writing, in another thread ---- */
+/* ---- Writing, on the thread pool ---- */
 
 static void write_snapshot(uv_work_t *work) {
     struct snapshot_file *file = &((struct selkie_uv_inner *)work->data)->snapshot;
     file->error = selkie_file_replace(file->path, file->writing.bytes, file->writing.size, &file->is_in_place);
 }
 
-/* ---- On the thread of the loop ---- */
+/* ---- On the loop thread ---- */
 
-static void begin_next(struct selkie_uv_inner *inner);
+static void start_next_write(struct selkie_uv_inner *inner);
 
 static void on_retry(uv_timer_t *timer) {
-    begin_next(timer->data);
+    start_next_write(timer->data);
 }
 
-/* Log only what changed: the disk may stay full for days. */
-static void report(struct selkie_uv_inner *inner, int error) {
+/* Logs only changes, because the disk may stay full for days. */
+static void log_result(struct selkie_uv_inner *inner, int error) {
     struct snapshot_file *file = &inner->snapshot;
     if (error != 0 && error != file->reported) {
         inner_log(inner, SELKIE_LOG_ERROR, "cannot write the snapshot %s: %s; trying again every %d s", file->path,
@@ -91,7 +91,7 @@ static void report(struct selkie_uv_inner *inner, int error) {
     }
 }
 
-/* Writes the same again later, unless there is a newer one by then. */
+/* Schedules a retry with the same content, unless a newer snapshot replaces it. */
 static void keep_for_retry(struct selkie_uv_inner *inner) {
     struct snapshot_file *file = &inner->snapshot;
     if (file->next.bytes == NULL) {
@@ -101,7 +101,7 @@ static void keep_for_retry(struct selkie_uv_inner *inner) {
     (void)uv_timer_start(&inner->retry, on_retry, RETRY_MS, 0);
 }
 
-/* A failure counts too: a full disk must not keep the cluster from electing a leader. */
+/* A failed write is confirmed too: a full disk must not keep the cluster from electing a leader. */
 static void confirm_store(const struct selkie_uv_inner *inner) {
     if (!inner->closing && inner->handle->node != NULL) {
         selkie_node_stored(inner->handle->node);
@@ -114,7 +114,7 @@ static void on_written(uv_work_t *work, int status) {
     int error = status != 0 ? status : file->error;
     file->busy = false;
     file->errors += error != 0;
-    report(inner, error);
+    log_result(inner, error);
     bool was_latest = file->next.bytes == NULL, is_retried = error != 0 && !inner->closing;
     if (is_retried) {
         keep_for_retry(inner);
@@ -122,7 +122,7 @@ static void on_written(uv_work_t *work, int status) {
     free(file->writing.bytes);
     file->writing = (struct snapshot_content){NULL, 0};
     if (!is_retried) {
-        begin_next(inner);
+        start_next_write(inner);
     }
     if (was_latest || error != 0) {
         confirm_store(inner);
@@ -130,7 +130,7 @@ static void on_written(uv_work_t *work, int status) {
     inner_finish_close(inner);
 }
 
-static void begin_next(struct selkie_uv_inner *inner) {
+static void start_next_write(struct selkie_uv_inner *inner) {
     struct snapshot_file *file = &inner->snapshot;
     if (file->busy || file->next.bytes == NULL) {
         return;
@@ -139,7 +139,7 @@ static void begin_next(struct selkie_uv_inner *inner) {
     file->next = (struct snapshot_content){NULL, 0};
     file->work.data = inner;
     file->busy = true;
-    (void)uv_queue_work(inner->handle->loop, &file->work, write_snapshot, on_written); /* does not fail */
+    (void)uv_queue_work(inner->handle->loop, &file->work, write_snapshot, on_written); /* cannot fail */
 }
 
 void snapshot_file_store(struct selkie_uv_inner *inner, const void *bytes, size_t size) {
@@ -153,5 +153,5 @@ void snapshot_file_store(struct selkie_uv_inner *inner, const void *bytes, size_
     memcpy(copy, bytes, size);
     free(file->next.bytes);
     file->next = (struct snapshot_content){copy, size};
-    begin_next(inner);
+    start_next_write(inner);
 }

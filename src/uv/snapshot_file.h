@@ -1,4 +1,4 @@
-/* The file with the snapshot of the node. Another thread writes it, one version after the other. */
+/* The node's snapshot file. Writes run on libuv's thread pool, one at a time. */
 #ifndef SELKIE_UV_SNAPSHOT_FILE_H
 #define SELKIE_UV_SNAPSHOT_FILE_H
 
@@ -17,19 +17,19 @@ struct snapshot_content {
 struct snapshot_file {
     char *path; /* NULL: there is no file */
     uv_work_t work;
-    struct snapshot_content writing; /* belongs to the other thread while `busy` */
-    struct snapshot_content next;    /* to be written after that */
+    struct snapshot_content writing; /* owned by the worker thread while `busy` */
+    struct snapshot_content next;    /* the next content to write */
     bool busy;
-    int error;                           /* of the last write, from libuv; 0: none */
-    uint64_t errors;                     /* writes that failed */
-    bool is_in_place, in_place_reported; /* the last write was: see selkie/file.h */
-    int reported;                        /* the error that was logged last; 0: none, or it is over */
+    int error;                           /* the libuv error of the last write, or 0 */
+    uint64_t errors;                     /* number of failed writes */
+    bool is_in_place, in_place_reported; /* the last write was in place; see selkie/file.h */
+    int reported;                        /* the last logged error, or 0 after a successful write */
 };
 
-/* Reads a whole file, if it exists. Returns 0 or an error of libuv. The caller frees the bytes. */
+/* Reads the whole file; a missing file counts as empty. Returns 0 or a libuv error. The caller frees the bytes. */
 int snapshot_file_read(const char *path, struct snapshot_content *content);
 
-/* Writes these bytes soon. They are copied. */
+/* Copies the bytes, and writes them asynchronously. */
 void snapshot_file_store(struct selkie_uv_inner *inner, const void *bytes, size_t size);
 
 #endif

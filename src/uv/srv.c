@@ -11,11 +11,11 @@
 
 enum { ANSWER_SIZE = 65535, QUESTIONS_AT = 4, ANSWERS_AT = 6, PORT_AT = 4, TARGET_AT = 6 };
 
-static uint16_t number(const unsigned char *at) {
+static uint16_t read_u16(const unsigned char *at) {
     return (uint16_t)(at[0] << 8 | at[1]);
 }
 
-static const char *explain(int error) {
+static const char *resolver_error_text(int error) {
     switch (error) {
     case HOST_NOT_FOUND:
         return "there is no such name";
@@ -28,33 +28,33 @@ static const char *explain(int error) {
     }
 }
 
-/* glibc keeps ns_parserr and the like in libresolv, which programs would have to link. So the answer is read here.
+/* glibc keeps ns_parserr and the like in libresolv, which programs would have to link. So the response is parsed here.
  *
- * Returns the first byte behind a name and the `more` bytes that follow it, or NULL if the answer ends before. */
+ * Skips a name and `more` further bytes. Returns the next byte, or NULL if the response is truncated. */
 static const unsigned char *skip(const unsigned char *at, const unsigned char *end, int more) {
     int name = dn_skipname(at, end);
     return name >= 0 && end - at >= name + more ? at + name + more : NULL;
 }
 
-/* A dot as the target says that there is no such service. */
+/* The target "." means that the service is not available. */
 static void add_host(struct hosts *hosts, const unsigned char *answer, const unsigned char *data,
                      const unsigned char *end) {
     char target[NS_MAXDNAME];
     if (end - data > TARGET_AT && dn_expand(answer, end, data + TARGET_AT, target, sizeof target) > 0 &&
         target[0] != '\0' && strcmp(target, ".") != 0) {
-        hosts_add(hosts, target, strlen(target), number(data + PORT_AT));
+        hosts_add(hosts, target, strlen(target), read_u16(data + PORT_AT));
     }
 }
 
-/* Adds the host of a record, and returns the first byte behind it, or NULL if the answer ends before. */
+/* Adds the host of an SRV record. Returns the byte after the record, or NULL if the response is truncated. */
 static const unsigned char *read_record(struct hosts *hosts, const unsigned char *answer, const unsigned char *at,
                                         const unsigned char *end) {
     const unsigned char *data = skip(at, end, NS_RRFIXEDSZ);
-    if (data == NULL || end - data < number(data - NS_INT16SZ)) {
+    if (data == NULL || end - data < read_u16(data - NS_INT16SZ)) {
         return NULL;
     }
-    const unsigned char *next = data + number(data - NS_INT16SZ);
-    if (number(data - NS_RRFIXEDSZ) == ns_t_srv) {
+    const unsigned char *next = data + read_u16(data - NS_INT16SZ);
+    if (read_u16(data - NS_RRFIXEDSZ) == ns_t_srv) {
         add_host(hosts, answer, data, next);
     }
     return next;
@@ -63,10 +63,10 @@ static const unsigned char *read_record(struct hosts *hosts, const unsigned char
 const char *srv_read_answer(struct hosts *hosts, const unsigned char *answer, size_t size) {
     const unsigned char *end = answer + size;
     const unsigned char *at = size >= NS_HFIXEDSZ ? answer + NS_HFIXEDSZ : NULL;
-    for (int i = 0; at != NULL && i < number(answer + QUESTIONS_AT); i++) {
+    for (int i = 0; at != NULL && i < read_u16(answer + QUESTIONS_AT); i++) {
         at = skip(at, end, NS_QFIXEDSZ);
     }
-    for (int i = 0; at != NULL && i < number(answer + ANSWERS_AT); i++) {
+    for (int i = 0; at != NULL && i < read_u16(answer + ANSWERS_AT); i++) {
         at = read_record(hosts, answer, at, end);
     }
     if (hosts->count > 0) {
@@ -75,15 +75,15 @@ const char *srv_read_answer(struct hosts *hosts, const unsigned char *answer, si
     return at != NULL ? "its SRV records name no host" : "the answer of the name server is not valid";
 }
 
-/* Each thread has a resolver of its own: in glibc as a variable of the thread, and in musl there is no state. */
+/* res_query is thread-safe: its state is thread-local in glibc, and musl has no state. */
 const char *srv_look_up(struct hosts *hosts, const char *name) {
     unsigned char *answer = malloc(ANSWER_SIZE);
     if (answer == NULL) {
         return "out of memory";
     }
     int size = res_query(name, ns_c_in, ns_t_srv, answer, ANSWER_SIZE);
-    const char *complaint =
-        size < 0 ? explain(h_errno) : srv_read_answer(hosts, answer, size < ANSWER_SIZE ? (size_t)size : ANSWER_SIZE);
+    const char *error = size < 0 ? resolver_error_text(h_errno)
+                                 : srv_read_answer(hosts, answer, size < ANSWER_SIZE ? (size_t)size : ANSWER_SIZE);
     free(answer);
-    return complaint;
+    return error;
 }

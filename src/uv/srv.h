@@ -1,14 +1,14 @@
-/* SRV records: hosts and ports of a service in DNS (RFC 2782). */
+/* Resolves DNS SRV records (RFC 2782) to hosts and ports. */
 #ifndef SELKIE_UV_SRV_H
 #define SELKIE_UV_SRV_H
 
 #include "uv/hosts.h"
 
-/* Asks the name servers of the system, which can take long, and adds the hosts. All count, whatever their priority.
- * Returns NULL, or why there is none: a static text. */
+/* Queries the system's name servers, which can block for a long time, and adds all targets regardless of priority.
+ * Returns NULL, or a static error message if no host was found. */
 const char *srv_look_up(struct hosts *hosts, const char *name);
 
-/* Adds the hosts of a name server's answer, as far as it is valid. Returns as above. */
+/* Adds the hosts in a DNS response, up to the first malformed record. Returns the same as srv_look_up. */
 const char *srv_read_answer(struct hosts *hosts, const unsigned char *answer, size_t size);
 
 #endif

@@ -1,4 +1,4 @@
-/* Starting a node: from the options to a socket, an address and the node itself. */
+/* Starts a node: opens the socket, chooses the advertised address, and creates the node. */
 #include "selkie/uv.h"
 
 #include <errno.h>
@@ -13,7 +13,7 @@
 #include "uv/host.h"
 #include "uv/inner.h"
 
-static int complain(struct selkie_uv_inner *inner, int error, const char *format, ...) {
+static int set_error(struct selkie_uv_inner *inner, int error, const char *format, ...) {
     va_list arguments;
     va_start(arguments, format);
     vsnprintf(inner->complaint, sizeof inner->complaint, format, arguments);
@@ -29,16 +29,16 @@ static int read_address(struct selkie_uv_inner *inner, struct selkie_inet *addre
     }
     bool is_address = address_read(&read, text);
     if (strchr(text, '%') != NULL || (is_address && address_is_link_local(&read))) {
-        return complain(inner, UV_EINVAL,
-                        "%s: %s: a link-local address is valid on one link only, and means nothing to other members: "
-                        "use a global or private address, such as 2001:db8::5 or fd00::5",
-                        name, text);
+        return set_error(inner, UV_EINVAL,
+                         "%s: %s: a link-local address is valid on one link only, and means nothing to other members: "
+                         "use a global or private address, such as 2001:db8::5 or fd00::5",
+                         name, text);
     }
     if (!is_address) {
-        return complain(inner, UV_EINVAL,
-                        "%s: \"%s\" is not an address: expected one such as 10.0.0.5, 10.0.0.5:7946 or "
-                        "[2001:db8::5]:7946",
-                        name, text);
+        return set_error(inner, UV_EINVAL,
+                         "%s: \"%s\" is not an address: expected one such as 10.0.0.5, 10.0.0.5:7946 or "
+                         "[2001:db8::5]:7946",
+                         name, text);
     }
     *address = read;
     return 0;
@@ -56,13 +56,13 @@ static int open_socket(struct selkie_uv_inner *inner, const char *bind, struct s
         return error;
     }
     if (!safe && !selkie_inet_is_loopback(&at)) {
-        return complain(inner, UV_EACCES,
-                        "bind: others can reach %s, and the node has no key: give it one, bind it to 127.0.0.1, or "
-                        "declare the network trusted",
-                        selkie_inet_format(&at, text));
+        return set_error(inner, UV_EACCES,
+                         "bind: others can reach %s, and the node has no key: give it one, bind it to 127.0.0.1, or "
+                         "declare the network trusted",
+                         selkie_inet_format(&at, text));
     }
     if (selkie_inet_port(&at) == 0 && options->seed_port == 0) {
-        options->seed_port = SELKIE_UV_PORT; /* no seed has the port that this node will get */
+        options->seed_port = SELKIE_UV_PORT; /* seeds do not listen on this node's ephemeral port */
     }
     inner->socket = selkie_inet_open(&at);
     if (inner->socket < 0 && errno == EAFNOSUPPORT && (bind == NULL || bind[0] == ':') &&
@@ -70,26 +70,26 @@ static int open_socket(struct selkie_uv_inner *inner, const char *bind, struct s
         inner->socket = selkie_inet_open(&at); /* a machine without IPv6 */
     }
     if (inner->socket < 0) {
-        return complain(inner, -errno, "bind: %s: %s", selkie_inet_format(&at, text), uv_strerror(-errno));
+        return set_error(inner, -errno, "bind: %s: %s", selkie_inet_format(&at, text), uv_strerror(-errno));
     }
-    (void)selkie_inet_hear_refusals(inner->socket); /* without them, crashes are known later */
+    (void)selkie_inet_hear_refusals(inner->socket); /* optional: ICMP errors speed up crash detection */
     inner->family = selkie_inet_is_v4(&at) ? AF_INET : AF_INET6;
     inner->bound = at;
     return 0;
 }
 
-/* The node receives at all addresses of the machine, and others need one of them. */
+/* The node listens on all interfaces, so choose one address to advertise. */
 static int find_address(struct selkie_uv_inner *inner, bool can_wait, struct selkie_inet *address) {
     char text[SELKIE_INET_TEXT_SIZE];
-    if (advertise_begin(inner, address)) {
+    if (advertise_init(inner, address)) {
         inner_log(inner, SELKIE_LOG_INFO, "advertising %s, the address of %s", selkie_inet_format(address, text),
                   inner->advertised.interface);
         return 0;
     }
     if (!can_wait) {
-        return complain(inner, UV_EADDRNOTAVAIL,
-                        "advertise: no interface of this machine has an address that others can reach: set one, or "
-                        "bind to 127.0.0.1 to stay on this machine");
+        return set_error(inner, UV_EADDRNOTAVAIL,
+                         "advertise: no interface of this machine has an address that others can reach: set one, or "
+                         "bind to 127.0.0.1 to stay on this machine");
     }
     *address = selkie_inet_placeholder(selkie_inet_port(address));
     inner_log(inner, SELKIE_LOG_WARNING,
@@ -110,12 +110,12 @@ static int choose_address(struct selkie_uv_inner *inner, const struct selkie_uv_
         return error;
     }
     if (inner->family == AF_INET && !selkie_inet_is_v4(address)) {
-        return complain(inner, UV_EAFNOSUPPORT, "advertise: %s is IPv6, and the node listens on IPv4 only",
-                        selkie_inet_format(address, text));
+        return set_error(inner, UV_EAFNOSUPPORT, "advertise: %s is IPv6, and the node listens on IPv4 only",
+                         selkie_inet_format(address, text));
     }
     const char *complaint = selkie_inet_member_complaint(address);
     if (complaint != NULL) {
-        return complain(inner, UV_EINVAL, "advertise: %s: %s", selkie_inet_format(address, text), complaint);
+        return set_error(inner, UV_EINVAL, "advertise: %s: %s", selkie_inet_format(address, text), complaint);
     }
     selkie_inet_set_generation(address, selkie_inet_generation_now());
     return 0;
@@ -138,7 +138,7 @@ static int make_node(struct selkie_uv_inner *inner, struct selkie_node_options *
     struct snapshot_content snapshot = {NULL, 0};
     int error = snapshot_path != NULL ? snapshot_file_read(snapshot_path, &snapshot) : 0;
     if (error != 0) {
-        return complain(inner, error, "snapshot %s: %s", snapshot_path, uv_strerror(error));
+        return set_error(inner, error, "snapshot %s: %s", snapshot_path, uv_strerror(error));
     }
     if (snapshot.size > 0) {
         options->snapshot = snapshot.bytes;
@@ -150,29 +150,29 @@ static int make_node(struct selkie_uv_inner *inner, struct selkie_node_options *
         return 0;
     }
     const char *complaint = selkie_node_options_complaint(options);
-    return complain(inner, uv_error_of(error), "%s", complaint != NULL ? complaint : selkie_node_strerror(error));
+    return set_error(inner, uv_error_of(error), "%s", complaint != NULL ? complaint : selkie_node_strerror(error));
 }
 
 static int keep_path(struct selkie_uv_inner *inner, const char *path) {
     free(inner->snapshot.path);
     inner->snapshot.path = path != NULL ? strdup(path) : NULL;
-    return path == NULL || inner->snapshot.path != NULL ? 0 : complain(inner, UV_ENOMEM, "out of memory");
+    return path == NULL || inner->snapshot.path != NULL ? 0 : set_error(inner, UV_ENOMEM, "out of memory");
 }
 
-/* Copies a struct of the program, if there is one. */
-static int take(struct selkie_uv_inner *inner, void *to, size_t size, const void *from, const char *name) {
+/* Copies a versioned struct from the application, unless `from` is NULL. */
+static int copy_struct(struct selkie_uv_inner *inner, void *to, size_t size, const void *from, const char *name) {
     return from == NULL || versioned_take(to, size, from, VERSIONED_ANY)
                ? 0
-               : complain(inner, UV_EINVAL,
-                          "%s: struct_size is not set, or a field that this version does not know is set", name);
+               : set_error(inner, UV_EINVAL,
+                           "%s: struct_size is not set, or a field that this version does not know is set", name);
 }
 
 static int start(struct selkie_uv_inner *inner, const struct selkie_uv_options *options) {
     struct selkie_node_options node = {.struct_size = sizeof node};
     struct selkie_host host = {.struct_size = sizeof host};
-    int error = take(inner, &node, sizeof node, options->node, "node");
+    int error = copy_struct(inner, &node, sizeof node, options->node, "node");
     if (error == 0) {
-        error = take(inner, &host, sizeof host, node.host, "host");
+        error = copy_struct(inner, &host, sizeof host, node.host, "host");
     }
     if (error == 0) {
         error = keep_path(inner, options->snapshot_path);
@@ -190,7 +190,7 @@ static int start(struct selkie_uv_inner *inner, const struct selkie_uv_options *
         error = make_node(inner, &node, options->snapshot_path);
     }
     if (error == 0 && (error = uv_poll_init(inner->handle->loop, &inner->poll, inner->socket)) != 0) {
-        complain(inner, error, "%s", uv_strerror(error));
+        set_error(inner, error, "%s", uv_strerror(error));
     }
     return error;
 }
@@ -199,9 +199,9 @@ int selkie_uv_start(selkie_uv *handle, const struct selkie_uv_options *given) {
     struct selkie_uv_inner *inner = handle->inner;
     struct selkie_uv_options options = {.struct_size = sizeof options};
     if (handle->node != NULL || inner->closing) {
-        return complain(inner, UV_EALREADY, "the node is started already, or closed");
+        return set_error(inner, UV_EALREADY, "the node is started already, or closed");
     }
-    int error = take(inner, &options, sizeof options, given, "options");
+    int error = copy_struct(inner, &options, sizeof options, given, "options");
     if (error == 0) {
         error = start(inner, &options);
     }

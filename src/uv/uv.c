@@ -1,4 +1,4 @@
-/* The life of a handle. */
+/* The life cycle of a selkie_uv handle. */
 #include "selkie/uv.h"
 
 #include <stdlib.h>
@@ -24,10 +24,10 @@ int selkie_uv_init(uv_loop_t *loop, selkie_uv *handle) {
         return error;
     }
     inner->open_handles = 4;
-    (void)uv_timer_init(loop, &inner->timer); /* does not fail */
-    (void)uv_timer_init(loop, &inner->follower);
+    (void)uv_timer_init(loop, &inner->timer); /* cannot fail */
+    (void)uv_timer_init(loop, &inner->address_timer);
     (void)uv_timer_init(loop, &inner->retry);
-    inner->timer.data = inner->follower.data = inner->retry.data = inner;
+    inner->timer.data = inner->address_timer.data = inner->retry.data = inner;
     return 0;
 }
 
@@ -44,7 +44,7 @@ struct selkie_inet selkie_uv_bound(const selkie_uv *handle) {
 }
 
 void selkie_uv_found(selkie_uv *handle, uint32_t lookup, const char *hosts) {
-    lookup_begin(handle->inner, lookup, hosts, true);
+    lookup_start(handle->inner, lookup, hosts, true);
 }
 
 static void on_closed(uv_handle_t *uv_handle) {
@@ -62,7 +62,7 @@ void selkie_uv_close(selkie_uv *handle, selkie_uv_close_cb closed) {
     handle->node = NULL;
     uv_close((uv_handle_t *)&inner->found, on_closed);
     uv_close((uv_handle_t *)&inner->timer, on_closed);
-    uv_close((uv_handle_t *)&inner->follower, on_closed);
+    uv_close((uv_handle_t *)&inner->address_timer, on_closed);
     uv_close((uv_handle_t *)&inner->retry, on_closed);
     lan_close(inner, on_closed);
     if (inner->socket >= 0) {

@@ -9,33 +9,33 @@
 
 #include <cmocka.h>
 
-static bool is_makeshift(const char *interface, const char *address) {
-    struct place place;
-    snprintf(place.interface, sizeof place.interface, "%s", interface);
-    assert_true(selkie_inet_parse(&place.address, address));
-    return interfaces_is_makeshift(&place);
+static bool is_last_resort(const char *interface, const char *address) {
+    struct local_address local;
+    snprintf(local.interface, sizeof local.interface, "%s", interface);
+    assert_true(selkie_inet_parse(&local.address, address));
+    return interfaces_is_last_resort(&local);
 }
 
 static void bridges_for_containers_are_better_than_nothing_only(void **state) {
     (void)state;
-    assert_true(is_makeshift("docker0", "172.17.0.1:1"));
-    assert_true(is_makeshift("br-5f0a3c21d9e7", "172.18.0.1:1"));
-    assert_true(is_makeshift("virbr0", "192.168.122.1:1"));
-    assert_true(is_makeshift("eth0", "169.254.7.7:1"));
-    assert_false(is_makeshift("eth0", "172.17.0.2:1")); /* in a container */
-    assert_false(is_makeshift("br0", "10.0.0.5:1"));    /* a bridge that has the network card */
-    assert_false(is_makeshift("vmbr0", "10.0.0.5:1"));
-    assert_false(is_makeshift("wg0", "[fd00::5]:1"));
+    assert_true(is_last_resort("docker0", "172.17.0.1:1"));
+    assert_true(is_last_resort("br-5f0a3c21d9e7", "172.18.0.1:1"));
+    assert_true(is_last_resort("virbr0", "192.168.122.1:1"));
+    assert_true(is_last_resort("eth0", "169.254.7.7:1"));
+    assert_false(is_last_resort("eth0", "172.17.0.2:1")); /* in a container */
+    assert_false(is_last_resort("br0", "10.0.0.5:1"));    /* a bridge that has the network card */
+    assert_false(is_last_resort("vmbr0", "10.0.0.5:1"));
+    assert_false(is_last_resort("wg0", "[fd00::5]:1"));
 }
 
 static void loopback_addresses_are_of_no_use_to_others(void **state) {
     (void)state;
     struct selkie_inet address, source;
-    struct place place;
+    struct local_address local;
     assert_true(selkie_inet_parse(&address, "127.0.0.1:7946"));
-    assert_false(interfaces_find(&address, &place));
+    assert_false(interfaces_find(&address, &local));
     assert_true(interfaces_source(&address, &source));
-    assert_false(interfaces_find(&source, &place));
+    assert_false(interfaces_find(&source, &local));
 }
 
 int main(void) {
