@@ -1,5 +1,5 @@
-/* Functions with plain arguments for those that take a struct, so that Python neither fills structs nor keeps alive what
- * they point to. native.py includes this file in the module. */
+/* Wrappers with plain arguments for the functions that take a struct, so that Python does not have to fill in structs
+ * or keep their pointers alive. native.py compiles this file into the extension module. */
 #include <string.h>
 
 #include "selkie/thread.h"

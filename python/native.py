@@ -1,5 +1,5 @@
-"""What the package uses of the C library. The C compiler compares it with the headers, so a struct that grows does no
-harm. setup.py runs this file, in its folder."""
+"""The cffi declarations of the C API that the package uses. The C compiler checks them against the headers, so structs
+can grow safely. setup.py runs this file from its own directory."""
 
 from __future__ import annotations
 
@@ -113,7 +113,7 @@ ffi.cdef(
     #define SELKIE_INET_TEXT_SIZE ...
     #define SELKIE_NODE_OWNERS_MAX ...
 
-    /* Of calls.c. */
+    /* Defined in calls.c. */
     selkie_thread *start(const char *seeds, const char *key_file, const char *bind, const char *advertise,
                          const char *snapshot, const char *name, const char *tags, const char *cluster,
                          bool trusted_network, uint64_t message_timeout_us, uint32_t max_deliveries, char *complaint);
@@ -133,7 +133,7 @@ ffi.set_source(
     pathlib.Path("calls.c").read_text(),
     include_dirs=["../include"],
     libraries=["uv", "sodium", "resolv", "pthread"],
-    # Other modules of the same process may bring another version of the library. This one stays loaded, because a name
-    # of a seed may still be looked up.
+    # Hide the library's symbols, because other modules in the process may contain another version. Never unload the
+    # module, because a resolver thread may still be running.
     extra_link_args=["-Wl,--exclude-libs,ALL", "-Wl,-z,nodelete"],
 )

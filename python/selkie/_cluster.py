@@ -1,4 +1,4 @@
-"""A member of a cluster in an asyncio program. The C library runs it in a thread of its own (selkie/thread.h)."""
+"""A cluster member for asyncio programs. The C library runs the member in a background thread (selkie/thread.h)."""
 
 from __future__ import annotations
 
@@ -16,11 +16,11 @@ Path = Union[str, "os.PathLike[str]", None]
 
 
 def c_text(text: Optional[str]) -> Any:
-    """A text or a path for the C library, where it ends at the first zero."""
+    """Encodes a string or path as a C string, which cannot contain NUL."""
     if text is None:
         return ffi.NULL
     if "\0" in text:
-        raise ValueError(f"{text!r} has a zero byte")
+        raise ValueError(f"{text!r} contains a NUL byte")
     return text.encode(errors="surrogateescape")
 
 
@@ -31,15 +31,15 @@ def c_path(path: Path) -> Any:
 def c_tags(tags: Mapping[str, str]) -> Any:
     for key in tags:
         if "=" in key or not key:
-            raise ValueError(f"{key!r} is no key of a tag: it is empty or has a =")
+            raise ValueError(f"{key!r} is not a valid tag key: expected a non-empty string without '='")
     return c_texts(f"{key}={value}" for key, value in tags.items())
 
 
 def c_texts(texts: Iterable[str]) -> Any:
-    """Texts, each ended by a zero, and then an empty one."""
+    """Encodes a list as NUL-terminated strings, followed by an empty string."""
     found = [c_text(text) for text in texts]
     if b"" in found:
-        raise ValueError("an empty text is no name and no tag")
+        raise ValueError("names and tags must not be empty")
     return b"".join(text + b"\0" for text in found) + b"\0" if found else ffi.NULL
 
 
@@ -53,19 +53,19 @@ def check(error: int) -> None:
 
 
 class Cluster:
-    """A member of a cluster, which lives as long as `async with`. `async for` gives what happens there: let one task
-    do that. Call all methods in the thread of the loop. They raise selkie.Error if they fail.
+    """A cluster member. It joins on entering `async with`, and leaves on exit. `async for` yields its notifications;
+    iterate from one task only. Call all methods from the event loop's thread. They raise selkie.Error on failure.
 
-    seeds            hosts where other members run, "host1,host2:7946". The first member needs none
-    key_file         of `selkie keygen`. Without a key, the member stays on this machine
-    bind, advertise  the address to listen at, and the one that others reach it at
-    snapshot         a file that helps after restarts
-    name, tags       what other members see of it
-    cluster          clusters with different names ignore each other
+    seeds            existing members to join, as in "host1,host2:7946". The first member needs none
+    key_file         a file from `selkie keygen`. Without a key, the member listens only on loopback
+    bind, advertise  the address to listen on, and the address at which other members reach this one
+    snapshot         a file that stores the member's state, so that it can rejoin after a restart
+    name, tags       the name and tags that other members see
+    cluster          the cluster's name. Clusters with different names ignore each other
     trusted_network  allow members on other machines without a key
-    leave_timeout    at most how many seconds leaving takes
-    message_timeout  after how many seconds without an ack messages are lost, at least 5. None: 60
-    max_deliveries   how many owners in a row may get one message, 1 to 16"""
+    leave_timeout    the maximum time for a graceful leave, in seconds
+    message_timeout  seconds without an ack until a message is reported lost; at least 5. None means 60
+    max_deliveries   the maximum number of successive owners that a message is delivered to, 1 to 16"""
 
     def __init__(
         self,
@@ -101,29 +101,29 @@ class Cluster:
             max_deliveries,
         )
         self._leave_timeout = leave_timeout
-        self._native: Any = None  # while it is a member
-        self._news: collections.deque[Any] = collections.deque()  # of the C library, not asked for yet
-        self._current: Any = None  # what the program got last, and may still be at
+        self._native: Any = None  # None unless the member is running
+        self._news: collections.deque[Any] = collections.deque()  # C notifications that are not yielded yet
+        self._current: Any = None  # the last notification yielded, which may still be in use
         self._has_news: asyncio.Event
         self._queries: dict[int, asyncio.Queue[Optional[Reply]]] = {}
 
-    # ---- Life ----
+    # ---- Life cycle ----
 
     async def __aenter__(self) -> Cluster:
         if self._native is not None:
-            raise RuntimeError("this member runs already")
-        complaint = ffi.new("char[]", lib.SELKIE_THREAD_COMPLAINT_SIZE)
-        native = lib.start(*self._options, complaint)
+            raise RuntimeError("this member is already running")
+        error_text = ffi.new("char[]", lib.SELKIE_THREAD_COMPLAINT_SIZE)
+        native = lib.start(*self._options, error_text)
         if native == ffi.NULL:
-            raise Error(text_of(complaint))
+            raise Error(text_of(error_text))
         self._native = native
         self._has_news = asyncio.Event()
         self._watch()
         return self
 
     async def __aexit__(self, *_: object) -> None:
-        """Leaves. It does not free messages that the program has not handled, because that would confirm them. So the
-        next owner gets them."""
+        """Leaves the cluster. Unhandled messages are not freed, because freeing a message acknowledges it. They are
+        redelivered to the next owner instead."""
         native = self._running()
         asyncio.get_running_loop().remove_reader(lib.selkie_thread_fd(native))
         for news in [self._current, *self._news]:
@@ -140,16 +140,16 @@ class Cluster:
 
     def _running(self) -> Any:
         if self._native is None:
-            raise RuntimeError("this member does not run: use `async with`")
+            raise RuntimeError("this member is not running: use `async with`")
         return self._native
 
-    # ---- News ----
+    # ---- Notifications ----
 
     def __aiter__(self) -> Cluster:
         return self
 
     async def __anext__(self) -> News:
-        """The next news. It ends when the member leaves."""
+        """Returns the next notification. The iteration ends when the member leaves."""
         if self._current is not None:
             lib.selkie_news_free(self._current)
             self._current = None
@@ -163,23 +163,24 @@ class Cluster:
         return news_of(self._current)
 
     def _watch(self) -> None:
-        asyncio.get_running_loop().add_reader(lib.selkie_thread_fd(self._native), self._take)
+        asyncio.get_running_loop().add_reader(lib.selkie_thread_fd(self._native), self._on_readable)
 
-    def _take(self) -> None:
-        """Takes what the program waits for. The C library keeps the rest, and limits how much that can be."""
+    def _on_readable(self) -> None:
+        """Reads only as many notifications as the program is waiting for. The rest stay in the C library's bounded
+        queue."""
         while self._queries or not self._news:
             news = lib.selkie_thread_next(self._native)
             if news == ffi.NULL:
                 return
             if news.kind == lib.SELKIE_NEWS_REPLY:
-                self._take_reply(news.reply)
+                self._deliver_reply(news.reply)
                 lib.selkie_news_free(news)
             else:
                 self._news.append(news)
                 self._has_news.set()
         asyncio.get_running_loop().remove_reader(lib.selkie_thread_fd(self._native))
 
-    def _take_reply(self, reply: Any) -> None:
+    def _deliver_reply(self, reply: Any) -> None:
         replies = self._queries.get(reply.query)
         if replies is not None:
             replies.put_nowait(None if reply.kind == lib.SELKIE_REPLY_END else Reply.of(reply))
@@ -188,7 +189,7 @@ class Cluster:
 
     @property
     def members(self) -> list[Member]:
-        """All members, also those that left or failed. This one is the first."""
+        """All members, including those that have left or failed. The local member is first."""
         members = lib.selkie_thread_members(self._running())
         try:
             return [Member.of(members.list[index]) for index in range(members.count)]
@@ -196,13 +197,13 @@ class Cluster:
             lib.selkie_members_free(members)
 
     def set_tag(self, key: str, value: Optional[str]) -> None:
-        """Changes a tag of this member. None removes it."""
+        """Sets a tag of this member, or removes the tag if `value` is None."""
         check(lib.selkie_thread_set_tag(self._running(), c_text(key), c_text(value)))
 
     # ---- Events and queries ----
 
     def send_event(self, name: str, payload: Content = b"") -> None:
-        """Sends up to 1,024 bytes to all members, this one included."""
+        """Broadcasts an event with a payload of up to 1,024 bytes to all members, including this one."""
         content = c_bytes(payload)
         check(lib.selkie_thread_send_event(self._running(), c_text(name), content, len(content)))
 
@@ -215,8 +216,8 @@ class Cluster:
         tags: Iterable[str] = (),
         timeout: float = 5,
     ) -> AsyncIterator[Reply]:
-        """Asks all members, or those with one of the names and all the tags: "role=web", or "role" for any value.
-        There is one reply for each."""
+        """Sends a query, and yields one reply per queried member. `names` and `tags` filter the members: a member must
+        have one of the names and all of the tags ("role=web", or "role" for any value)."""
         content, number = c_bytes(payload), ffi.new("uint64_t *")
         timeout_us = max(1, int(timeout * 1e6))
         native = self._running()
@@ -238,25 +239,26 @@ class Cluster:
             del self._queries[number[0]]
 
     def answer(self, query: int, answer: Content) -> None:
-        """Answers a query: selkie.Question has its number."""
+        """Answers a query. Pass the `query` field of the selkie.Question."""
         content = c_bytes(answer)
         check(lib.selkie_thread_answer(self._running(), query, content, len(content)))
 
     # ---- Messages ----
 
     def send(self, to: Address, name: str, payload: Content = b"", number: int = 0) -> None:
-        """Sends a message of up to 64 KiB to a member. It arrives at most once, and in the order of sending. If it is
-        not confirmed, selkie.Lost tells. `name` and `number` are yours."""
+        """Sends a message of up to 64 KiB to a member. Messages are delivered in order and at most once. A message that
+        is not acknowledged is reported as selkie.Lost. `name` and `number` are application-defined."""
         content = c_bytes(payload)
         if not isinstance(to, Address):
-            raise TypeError("messages go to the address of a member")
+            raise TypeError("`to` must be a selkie.Address, such as Member.address")
         check(lib.send_to(self._running(), bytes(to), c_text(name), content, len(content), number))
 
     def send_to_owner(
         self, key: Content, name: str, payload: Content = b"", number: int = 0, *, among: Optional[str] = None
     ) -> None:
-        """Sends one to the member that a key belongs to, which can be this one. If it fails before it handled that,
-        the next owner gets it, up to `max_deliveries` owners in all. The messages for one key keep their order."""
+        """Sends a message to the owner of a key, which may be this member. If the owner fails before handling the
+        message, it is redelivered to the next owner, up to `max_deliveries` owners in total. Messages with the same key
+        stay in order."""
         owned, content = c_bytes(key), c_bytes(payload)
         check(
             lib.send_to_owner(
@@ -265,15 +267,16 @@ class Cluster:
         )
 
     def send_to_all(self, name: str, payload: Content = b"", number: int = 0) -> None:
-        """Sends one to all other members that take messages."""
+        """Sends a message to all other members that accept messages."""
         content = c_bytes(payload)
         check(lib.send_to_all(self._running(), c_text(name), content, len(content), number))
 
     # ---- Owners ----
 
     def owners(self, key: Content, most: int = 1, *, among: Optional[str] = None) -> list[Address]:
-        """The member that a key belongs to, and those that would take over from it, in this order. `among` says who can
-        own keys: "service=web", "role=cache" (a tag), or None for all. Pass the same everywhere."""
+        """Returns up to `most` members: the key's owner, followed by its successors in failover order. `among` selects
+        the eligible members: "service=web", a tag such as "role=cache", or None for all. Use the same value on every
+        member."""
         owned = c_bytes(key)
         most = max(0, min(most, lib.SELKIE_NODE_OWNERS_MAX))
         owners = ffi.new("struct selkie_inet[]", most)
@@ -281,15 +284,15 @@ class Cluster:
         return [Address.of(owners[index]) for index in range(count)]
 
     def owns(self, key: Content, *, among: Optional[str] = None) -> bool:
-        """Whether a key belongs to this member."""
+        """Returns whether this member owns the key."""
         owned = c_bytes(key)
         return bool(lib.selkie_thread_owns(self._running(), owned, len(owned), c_text(among)))
 
-    # ---- The leader ----
+    # ---- Leader election ----
 
     def set_can_lead(self, can_lead: bool = True, quorum: int = 0) -> None:
-        """Lets this member lead and vote, or no longer. With a quorum, it leads only while that many voters vote for
-        it. Pass more than half of the voters, and the same number everywhere."""
+        """Sets whether this member is a candidate and voter in leader elections. With a quorum, the member leads only
+        while it has that many votes. Pass a majority of the voters, and the same number on every voter."""
         check(lib.selkie_thread_set_can_lead(self._running(), can_lead, quorum))
 
     def raise_term(self, term: int) -> None:
@@ -298,7 +301,7 @@ class Cluster:
 
     @property
     def leader(self) -> Optional[Leader]:
-        """The member that leads now. None: there is none."""
+        """The current leader, or None."""
         leader = ffi.new("struct selkie_node_leader *")
-        is_there = lib.selkie_thread_leader_(self._running(), leader, ffi.sizeof("struct selkie_node_leader"))
-        return Leader.of(leader) if is_there else None
+        has_leader = lib.selkie_thread_leader_(self._running(), leader, ffi.sizeof("struct selkie_node_leader"))
+        return Leader.of(leader) if has_leader else None

@@ -1,4 +1,4 @@
-"""The module that setup.py makes of native.py."""
+"""The extension module that setup.py builds from native.py."""
 
 from typing import Any
 

@@ -1,4 +1,4 @@
-"""What a program gets from the cluster: copies of what the C library tells."""
+"""Notifications and the other values that the cluster returns. All are copies of the C library's data."""
 
 from __future__ import annotations
 
@@ -17,8 +17,8 @@ def bytes_of(pointer: Any, size: int) -> bytes:
 
 
 class Error(Exception):
-    """A call that failed. `name` is for programs: "BUSY", or "" if the member could not start. selkie/node.h lists the
-    names."""
+    """A failed call. `name` is a machine-readable error code from selkie/node.h, such as "BUSY". It is "" if the member
+    could not start."""
 
     def __init__(self, text: str, name: str = "") -> None:
         super().__init__(text)
@@ -30,12 +30,13 @@ class Error(Exception):
 
 
 class Address(bytes):
-    """The address of a member in one of its lives: after a restart it has another one. str() is "10.0.0.5:7946"."""
+    """A member's address, including a generation that changes when the member restarts. str() returns the form
+    "10.0.0.5:7946"."""
 
     def __new__(cls, content: Any) -> Address:
         address = super().__new__(cls, content)
         if len(address) != ffi.sizeof("struct selkie_inet"):
-            raise ValueError("addresses come from the cluster, and are not made of text")
+            raise ValueError("an Address cannot be parsed from text: use one from the cluster, such as Member.address")
         return address
 
     def __str__(self) -> str:
@@ -52,12 +53,12 @@ class Address(bytes):
 
 @dataclasses.dataclass(frozen=True)
 class Member:
-    name: str  # "": it has none, or its name has not arrived yet
+    name: str  # "" if the member has no name, or its name is not known yet
     tags: dict[str, str]
     address: Address
     status: str  # "alive", "suspect", "left" or "failed"
     is_self: bool
-    round_trip: float  # of probes, in seconds; 0: not known yet
+    round_trip: float  # the RTT of probes in seconds, or 0 if not measured yet
 
     @classmethod
     def of(cls, member: Any) -> Member:
@@ -80,39 +81,39 @@ class Member:
 
 @dataclasses.dataclass(frozen=True)
 class News:
-    """Something happened. Later versions may have kinds that your program does not know."""
+    """The base class of notifications. Later versions may add subclasses, so ignore those that you do not know."""
 
-    text: str  # one line that says it all, for logs
+    text: str  # a one-line description, for logs
 
 
 @dataclasses.dataclass(frozen=True)
 class Log(News):
-    """A line for the log."""
+    """A log line."""
 
     level: str  # "error", "warning" or "info"
 
 
 @dataclasses.dataclass(frozen=True)
 class Change(News):
-    """Something happened to another member."""
+    """A membership change that concerns another member."""
 
-    change: str  # "joined", "left", "failed" and more: selkie/node.h explains them
+    change: str  # "joined", "left", "failed" and others; see selkie/node.h
     member: Member
 
 
 @dataclasses.dataclass(frozen=True)
 class Event(News):
-    """An event came, which can be one of this member."""
+    """An incoming event. A member also receives its own events."""
 
     name: str
     payload: bytes
     sender: Address
-    time: int  # of the cluster's Lamport clock
+    time: int  # the Lamport timestamp
 
 
 @dataclasses.dataclass(frozen=True)
 class Question(News):
-    """A query came. Cluster.answer answers it, until the program asks for the next news."""
+    """An incoming query. Call Cluster.answer before requesting the next notification."""
 
     name: str
     payload: bytes
@@ -122,20 +123,20 @@ class Question(News):
 
 @dataclasses.dataclass(frozen=True)
 class Message(News):
-    """A message came. It counts as handled when the program asks for the next news."""
+    """An incoming message. It is acknowledged when the program requests the next notification."""
 
     name: str
     payload: bytes
     number: int
     sender: Address
     is_for_all: bool
-    redeliveries: int = 0  # earlier owners of its key that may have received it, and may have crashed on it
+    redeliveries: int = 0  # earlier owners that may have received the message, and may have crashed on it
 
 
 @dataclasses.dataclass(frozen=True)
 class Lost(News):
-    """A message of this member was not confirmed, and is not sent again. `error.name` says why: "MEMBER_DOWN",
-    "TIMEOUT", "DELIVERY_LIMIT" and more, which selkie/node.h explains. It may have been handled all the same."""
+    """An outgoing message was not acknowledged and will not be retransmitted. The receiver may still have handled it.
+    `error.name` is the reason, such as "MEMBER_DOWN", "TIMEOUT" or "DELIVERY_LIMIT"; see selkie/node.h."""
 
     name: str
     payload: bytes
@@ -146,11 +147,11 @@ class Lost(News):
 
 @dataclasses.dataclass(frozen=True)
 class Leader:
-    """The member that leads the cluster."""
+    """The cluster's leader."""
 
     address: Address
     is_self: bool
-    term: int  # with a quorum, higher than that of every earlier leader
+    term: int  # with a quorum, a fencing token: higher than the term of every earlier leader
 
     @classmethod
     def of(cls, leader: Any) -> Leader:
@@ -159,26 +160,26 @@ class Leader:
 
 @dataclasses.dataclass(frozen=True)
 class LeaderChange(News):
-    """Another member leads, or none does."""
+    """The leader changed. `leader` is None if there is no leader."""
 
     leader: Optional[Leader]
 
 
 @dataclasses.dataclass(frozen=True)
 class Missed(News):
-    """The program did not ask for a long time, so notifications were dropped here. Look at the members again."""
+    """The program fell behind, and `count` notifications were dropped at this point. Read Cluster.members again."""
 
     count: int
 
 
 @dataclasses.dataclass(frozen=True)
 class Reply:
-    """What became of a query at one member."""
+    """One member's result for a query."""
 
     member: Address
-    answer: Optional[bytes]  # None: it has none
-    is_silent: bool  # it did not answer in time
-    is_cut: bool  # the answer was longer, and this is its beginning
+    answer: Optional[bytes]  # None if the member gave no answer
+    is_silent: bool  # the member did not respond before the timeout
+    is_cut: bool  # the answer was truncated
 
     @classmethod
     def of(cls, reply: Any) -> Reply:
@@ -195,7 +196,7 @@ LEVELS = {lib.SELKIE_LOG_ERROR: "error", lib.SELKIE_LOG_WARNING: "warning"}
 
 
 def news_of(news: Any) -> News:
-    """Copies news of the C library, all but replies."""
+    """Converts a C notification of any kind except a reply."""
     text = text_of(news.text)
     if news.kind == lib.SELKIE_NEWS_LOG:
         return Log(text, LEVELS.get(news.level, "info"))
