@@ -1,5 +1,5 @@
 /* A member whose packets are encrypted and authenticated with libsodium, under a key that all members share. Nobody
- * can forge or read a packet without the key. docs/security.md explains what this leaves open.
+ * can forge or read a packet without the key. docs/security.md describes the remaining risks.
  *
  *     head -c 32 /dev/urandom >key
  *     authenticated key 127.0.0.1:7001 127.0.0.1:7000     (our address, and that of another member) */
@@ -17,14 +17,14 @@ enum {
     ROOM = 2048                                                   /* more than any packet */
 };
 
-/* Write the nonce and the encrypted packet to `sealed`, which has room for size + OVERHEAD bytes. The nonce has 192
- * random bits, so no two packets share one, whichever member sends them and however often it restarts. */
+/* Writes the nonce and the ciphertext to `sealed`, which must hold size + OVERHEAD bytes. The nonce is 192 random bits,
+ * so it is never reused, even across members and restarts. */
 static void seal(const unsigned char *key, unsigned char *sealed, const void *packet, size_t size) {
     randombytes_buf(sealed, NONCE);
     crypto_aead_xchacha20poly1305_ietf_encrypt(sealed + NONCE, NULL, packet, size, NULL, 0, NULL, sealed, key);
 }
 
-/* Decrypt a packet to `packet`, which has room for size - OVERHEAD bytes. False: it was not written with this key. */
+/* Decrypts into `packet`, which must hold size - OVERHEAD bytes. Returns false if authentication fails. */
 static bool unseal(const unsigned char *key, unsigned char *packet, const unsigned char *sealed, size_t size) {
     return size >= OVERHEAD && crypto_aead_xchacha20poly1305_ietf_decrypt(packet, NULL, NULL, sealed + NONCE,
                                                                           size - NONCE, NULL, 0, sealed, key) == 0;
@@ -52,7 +52,7 @@ static selkie *make_engine(const struct selkie_inet *self, struct selkie_queue *
     selkie *engine;
     selkie_codec_packed(&codec, sizeof *self);
     selkie_config_lan(&config, 10);
-    config.max_packet_size = 1232 - OVERHEAD; /* encrypted, it is as large as IPv6 carries everywhere */
+    config.max_packet_size = 1232 - OVERHEAD; /* the encrypted packet fits the minimum IPv6 MTU */
     options.config = &config;
     options.type = selkie_inet_type();
     options.runtime = selkie_queue_runtime(queue);

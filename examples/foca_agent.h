@@ -1,5 +1,5 @@
-/* What udp_agent.c has in common with foca's example agent, so that the two can live in one cluster: the codecs by
- * name, the fields of an identity, and the broadcast with which agents greet each other. */
+/* The formats that udp_agent.c shares with foca's example agent, so that both can run in one cluster: the codec names,
+ * the fields of an identity, and the hello broadcast. */
 #ifndef FOCA_AGENT_H
 #define FOCA_AGENT_H
 
@@ -9,8 +9,8 @@
 #include <ctype.h>
 #include <string.h>
 
-/* Who says it, its version in the place of the generation, and a text that zeros fill up. Of two with the same address
- * the one with the larger version is newer. */
+/* The sender, with the hello's version in the generation field, and a zero-padded text. For the same address, the
+ * higher version is newer. */
 struct hello {
     struct selkie_inet key;
     char text[128];
@@ -21,7 +21,7 @@ static const struct selkie_field identity_fields[] = {
 static const struct selkie_field hello_fields[] = {
     {SELKIE_FIELD_SOCKADDR, 0}, {SELKIE_FIELD_U64, 0}, {SELKIE_FIELD_STRING, 128}, {SELKIE_FIELD_END, 0}};
 
-/* Fill *codec with the one of this name. False: there is none. */
+/* Initializes *codec by name. Returns false if the name is unknown. */
 static inline bool codec_by_name(struct selkie_codec *codec, const char *name) {
     selkie_codec_packed(codec, sizeof(struct selkie_inet));
     return strcmp(name, "packed") == 0     ? true
@@ -31,19 +31,19 @@ static inline bool codec_by_name(struct selkie_codec *codec, const char *name) {
                                            : false;
 }
 
-/* The generation to start with: foca's agents count seconds, ours milliseconds. */
+/* Returns the initial generation: seconds for foca's agents, and milliseconds for selkie's. */
 static inline uint64_t first_generation(const struct selkie_codec *codec) {
     return selkie_inet_generation_now() / (codec->format == NULL ? 1 : 1000);
 }
 
-/* Write a hello to `bytes`. Its size; 0: it does not fit. */
+/* Encodes a hello into `bytes`. Returns its size, or 0 if it does not fit. */
 static inline size_t hello_write(const struct selkie_codec *codec, const struct hello *hello, void *bytes,
                                  size_t room) {
     struct selkie_writer writer = {.next = bytes, .left = room};
     return selkie_put_fields(codec, &writer, hello_fields, hello) ? room - writer.left : 0;
 }
 
-/* Read one; what strangers wrote may steer a terminal, and becomes '?'. False: it is none. */
+/* Decodes a hello, and replaces bytes that could control a terminal with '?'. Returns false if it is malformed. */
 static inline bool hello_read(const struct selkie_codec *codec, const void *bytes, size_t size, struct hello *hello) {
     struct selkie_reader reader = {.next = bytes, .left = size};
     if (selkie_get_fields(codec, &reader, hello_fields, hello) != 0 || reader.left != 0)

@@ -1,4 +1,4 @@
-/* The features of an engine, each played in a simulated cluster. `guide 17` plays them with the seed 17. */
+/* Demonstrates each feature of the engine in a simulated cluster. `guide 17` uses the random seed 17. */
 #include "selkie/sim.h"
 #include <stdlib.h>
 #include <string.h>
@@ -13,7 +13,7 @@ static struct selkie_config lan(uint32_t members) {
     return config;
 }
 
-/* News goes out often enough to reach everybody in a cluster of 8. */
+/* Retransmits updates often enough to reach every member of a cluster of 8. */
 static struct selkie_config thorough(void) {
     struct selkie_config config = lan(8);
     config.adapt_multiplier = 0;
@@ -33,7 +33,7 @@ static selkie_sim *cluster(uint32_t members, uint64_t seed, const struct selkie_
     return sim;
 }
 
-/* ---- what a suspicion takes ---- */
+/* ---- memory per suspicion ---- */
 
 static void weigh(void *ctx, uint32_t member, struct selkie_options *options) {
     struct selkie_options bounded = *options;
@@ -52,14 +52,14 @@ static void weigh(void *ctx, uint32_t member, struct selkie_options *options) {
 static void health(uint64_t seed) {
     struct selkie_config config = lan(8);
     selkie_sim *sim = cluster(8, seed, &config, (struct selkie_sim_options){.prepare = weigh});
-    selkie_sim_cut_one_way(sim, SELKIE_SIM_ALL, 3); /* it hears nobody */
+    selkie_sim_cut_one_way(sim, SELKIE_SIM_ALL, 3); /* member 3 receives nothing */
     selkie_sim_run(sim, SELKIE_S(10));
     printf("one that hears nobody: awareness %u, of another %u\n", selkie_awareness(selkie_sim_engine(sim, 3)),
            selkie_awareness(selkie_sim_engine(sim, 0)));
     selkie_sim_free(sim);
 }
 
-/* ---- suspicion can be seen ---- */
+/* ---- observing suspicions ---- */
 
 static const char *name(const void *identity) { /* ours are { ip 4, port 2, generation 2 } */
     static char text[2][16];
@@ -114,13 +114,13 @@ static void suspicion(uint64_t seed) {
 
 /* ---- broadcasts ---- */
 
-struct notices { /* what a program knows of what it broadcasts */
+struct notices { /* the application's record of its broadcasts */
     unsigned waiting, sent, replaced;
 };
 
 static void done(void *ctx, const void *key, enum selkie_broadcast_end end) {
     struct notices *notices = ctx;
-    (void)key; /* which one: as our `receive` had written it */
+    (void)key; /* identifies the broadcast, as written by our `receive` */
     notices->waiting--;
     notices->sent += end == SELKIE_BROADCAST_SENT;
     notices->replaced += end == SELKIE_BROADCAST_REPLACED;
@@ -150,21 +150,21 @@ static void broadcasts(uint64_t seed) {
     unsigned char bytes[600] = {'r'};
     enum { ROUTINE = 0, URGENT = 3 };
     int result = selkie_add_broadcast(engine, "r: all is well", 14, ROUTINE);
-    result |= selkie_add_broadcast(engine, bytes, sizeof bytes, ROUTINE); /* of the same key: in its place */
-    result |= selkie_add_broadcast(engine, "u: stop", 7, URGENT);         /* before whatever is queued */
+    result |= selkie_add_broadcast(engine, bytes, sizeof bytes, ROUTINE); /* replaces a broadcast with the same key */
+    result |= selkie_add_broadcast(engine, "u: stop", 7, URGENT);         /* jumps the queue */
     printf("broadcasts: taken %s, waiting %u", result == 1 ? "all" : "not all", notices.waiting);
     selkie_sim_run(sim, SELKIE_S(5));
     printf(", and later %u; sent %u, replaced %u\n", notices.waiting, notices.sent, notices.replaced);
     selkie_sim_free(sim);
 }
 
-/* ---- coming back ---- */
+/* ---- rejoining ---- */
 
 static void alone(uint64_t seed, bool announce_while_idle) {
     struct selkie_config config = lan(2);
     config.announce_while_idle = announce_while_idle;
     selkie_sim *sim = cluster(2, seed, &config, (struct selkie_sim_options){0});
-    selkie_sim_rejoin(sim, false); /* their programs do not ask again */
+    selkie_sim_rejoin(sim, false); /* the applications do not retry the join */
     selkie_sim_split(sim, 1);
     selkie_sim_until_agreed(sim, SELKIE_S(60));
     selkie_sim_heal(sim);
@@ -182,7 +182,7 @@ static bool is_connected(const selkie_sim *sim, void *ctx) {
 static void back(uint64_t seed, bool reconnect_at_once) {
     struct selkie_config config = lan(8);
     config.reconnect_at_once = reconnect_at_once;
-    config.refutable_down = false; /* or it would keep its identity */
+    config.refutable_down = false; /* otherwise the member keeps its identity */
     selkie_sim *sim = cluster(8, seed, &config, (struct selkie_sim_options){0});
     selkie_sim_pause(sim, 3);
     selkie_sim_until_all_see(sim, 3, SELKIE_SIM_SEES_DOWN, SELKIE_S(60));
@@ -197,10 +197,10 @@ static void back(uint64_t seed, bool reconnect_at_once) {
     selkie_sim_free(sim);
 }
 
-/* ---- a pause is ours ---- */
+/* ---- local pauses ---- */
 
-/* Call it first after each nap, before any packet or timer. `wake_us`: when the nap was to end. */
-static void after_nap(selkie *engine, uint64_t wake_us, uint64_t now_us) {
+/* Call this after each sleep, before handling any packet or timer. `wake_us` is when the sleep should have ended. */
+static void after_sleep(selkie *engine, uint64_t wake_us, uint64_t now_us) {
     struct selkie_config config;
     selkie_get_config(engine, &config);
     if (now_us > wake_us + 2 * config.probe_period_us) {
@@ -210,7 +210,7 @@ static void after_nap(selkie *engine, uint64_t wake_us, uint64_t now_us) {
 
 static void pause(uint64_t seed, bool say_so) {
     struct selkie_config config = lan(8);
-    config.awareness_max = 0; /* to see what the call does by itself */
+    config.awareness_max = 0; /* isolates the effect of selkie_paused */
     selkie_sim *sim = cluster(8, seed, &config, (struct selkie_sim_options){0});
     selkie *engine = selkie_sim_engine(sim, 3);
     for (unsigned i = 0; i < 20; i++) {
@@ -218,7 +218,7 @@ static void pause(uint64_t seed, bool say_so) {
         selkie_sim_pause(sim, 3);
         selkie_sim_run(sim, SELKIE_MS(3500));
         if (say_so) {
-            after_nap(engine, wake_us, selkie_sim_now(sim));
+            after_sleep(engine, wake_us, selkie_sim_now(sim));
         }
         selkie_sim_resume(sim, 3);
         selkie_sim_run(sim, SELKIE_S(10));
@@ -232,7 +232,7 @@ static void pause(uint64_t seed, bool say_so) {
 
 /* ---- evicting ---- */
 
-/* Give up a member that will not come back. Of `address` only that much is read. */
+/* Evicts a member that will not return. Only the address part of the identity at `address` is read. */
 static int give_up(selkie *engine, const void *address, size_t identity_size) {
     struct selkie_member member;
     unsigned char identity[SELKIE_IDENTITY_MAX];
@@ -274,7 +274,7 @@ static void adapt(uint64_t seed) {
 
 /* ---- member data ---- */
 
-/* To be called for each notification: a callback may look at the engine. */
+/* Call this for each notification. A callback may read the engine's state. */
 static void look_for_data(const selkie *engine, const struct selkie_notification *notification) {
     if (notification->kind == SELKIE_NOTIFY_MEMBER_UP || notification->kind == SELKIE_NOTIFY_MEMBER_DATA) {
         size_t size;
@@ -338,7 +338,7 @@ static void leave(uint64_t seed) {
     selkie_leave(engine);
     uint64_t deadline_us = selkie_sim_now(sim) + SELKIE_S(2);
     while (selkie_farewell_pending(engine) && selkie_sim_now(sim) < deadline_us) {
-        selkie_sim_run(sim, SELKIE_MS(100)); /* in a program: its loop, for so long */
+        selkie_sim_run(sim, SELKIE_MS(100)); /* a real program runs its event loop here */
         selkie_gossip(engine);
         gossips++;
     }

@@ -1,5 +1,5 @@
-/* A member with the key file of the cluster: `keyed_node cluster.key 10.0.0.5 10.0.0.1`. `selkie keys` changes its keys as
- * it does those of agents. */
+/* A member that uses the cluster's key file: `keyed_node cluster.key 10.0.0.5 10.0.0.1`. It takes part in key rotation
+ * with `selkie keys`, like an agent. */
 #define _POSIX_C_SOURCE 200809L
 #include "selkie/file.h"
 #include "selkie/key_file.h"
@@ -21,7 +21,7 @@ static size_t read_text(char text[TEXT_SIZE]) {
     return size;
 }
 
-/* Returns why the keys cannot be stored, or NULL. */
+/* Returns NULL, or an error message if the keys cannot be stored. */
 static const char *store_keys(void *member, const struct selkie_node_key_change *change) {
     char text[TEXT_SIZE], changed[TEXT_SIZE + SELKIE_KEYS_TEXT_MORE];
     size_t size = selkie_keys_write(changed, sizeof changed, text, read_text(text), change);

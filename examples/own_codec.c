@@ -1,13 +1,13 @@
-/* A codec of one's own, and what it is worth. All members of this cluster are in one /24 subnet and use one port, so
- * that a byte is address enough, and another tells one life from the next: an identity of two bytes. Prints how many
- * members a packet can tell of, beside the 26 bytes of selkie_inet, and lets one packet tell of the whole subnet. */
+/* A custom codec, and the space that it saves. All members of this cluster share one /24 subnet and one port, so an
+ * identity needs only two bytes: the host number and a generation. Prints how many members fit in a packet, compared
+ * with the 26-byte selkie_inet, and then sends the whole subnet in one packet. */
 #include "selkie/codec.h"
 #include "selkie/inet.h"
 #include <stdio.h>
 
 struct member {
     uint8_t host;       /* the last number of 10.1.2.x; the port is always 7946 */
-    uint8_t generation; /* goes round: of two, the one up to 127 ahead of the other is the newer */
+    uint8_t generation; /* wraps around: a value that is up to 127 ahead is newer */
 };
 
 /* example: codec */
@@ -71,7 +71,7 @@ static struct selkie_codec own_codec(void) {
 }
 
 static bool wins(void *ctx, const void *a, const void *b) {
-    const struct member *left = a, *right = b; /* made of bytes: they need no alignment */
+    const struct member *left = a, *right = b; /* byte fields need no alignment */
     (void)ctx;
     return (uint8_t)(left->generation - right->generation - 1) < 127;
 }
@@ -82,11 +82,11 @@ static bool renew(void *ctx, void *identity) {
     return true;
 }
 
-/* ---- How many members a packet tells of ---- */
+/* ---- Members per packet ---- */
 
-enum { PACKET = 1232 /* reaches everybody in one piece */, SUBNET = 254 };
+enum { PACKET = 1232 /* never fragmented */, SUBNET = 254 };
 
-/* Write a Feed: header, number of members, and the same member again and again until one does not fit. */
+/* Encodes a Feed (header, member count, members), repeating one member until the packet is full. */
 static unsigned members_in_a_packet(const struct selkie_codec *codec) {
     static const unsigned char identity[SELKIE_IDENTITY_MAX] = {1};
     unsigned char packet[PACKET];
@@ -112,10 +112,10 @@ static void deliver(void *newcomer, const void *identity, const void *bytes, siz
 
 static bool drop_timer(void *ctx, const struct selkie_timer *timer, uint64_t delay_us) {
     (void)ctx, (void)timer, (void)delay_us;
-    return true; /* this program ends before any is due */
+    return true; /* the program exits before any timer is due */
 }
 
-/* An engine for 10.1.2.host, whose packets reach *newcomer. NULL: there is no memory. */
+/* Creates an engine for 10.1.2.host whose packets are delivered to *newcomer. Returns NULL if out of memory. */
 static selkie *make_engine(uint8_t host, const struct selkie_codec *codec, selkie **newcomer) {
     struct member us = {.host = host};
     struct selkie_identity_type type = {.struct_size = sizeof type, .size = sizeof us, .addr_size = 1};
@@ -130,7 +130,7 @@ static selkie *make_engine(uint8_t host, const struct selkie_codec *codec, selki
     return selkie_seed(options.seed) && selkie_new(&engine, &options) == 0 ? engine : NULL;
 }
 
-/* A member that knows all others is asked by a newcomer: how many does that one know after the answer? */
+/* A newcomer announces itself to a member that knows all others. Returns how many members the newcomer then knows. */
 static unsigned members_after_one_feed(const struct selkie_codec *codec) {
     selkie *newcomer = NULL, *nowhere = NULL;
     selkie *seed = make_engine(1, codec, &newcomer);

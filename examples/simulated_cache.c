@@ -7,7 +7,7 @@
 
 enum { MEMBERS = 1000, KEYS = 1000, CRASHES = 20 };
 
-struct cache { /* what the program keeps in one process */
+struct cache { /* the application's per-process state */
     selkie_node *node;
     bool has[KEYS];
     unsigned found, missed;

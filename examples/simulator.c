@@ -1,5 +1,5 @@
-/* Scenarios on a simulated cluster, from the smallest on; lab/docs/simulator.md goes through them. `simulator 17` plays
- * them with the seed 17. Each prints what it saw. */
+/* Scenarios on a simulated cluster, simplest first; lab/docs/simulator.md explains them. Each prints its results.
+ * `simulator 17` uses the random seed 17. */
 #include "selkie/sim.h"
 #include <stdlib.h>
 

@@ -1,12 +1,12 @@
-/* How a program tests its own part in a cluster. The program here is a service: its hosts, known by name, share
- * settings, each with a version. It brings an identity type, a codec and a broadcast handler of its own. The test tries
- * type and codec, and then plays with six hosts what happens in production: they form, somebody sets something,
- * somebody crashes and comes back, the network splits and heals. `test_your_integration 17` has another seed. */
+/* How to test an application's integration with the engine. The application here is a service whose named hosts share
+ * versioned settings. It has its own identity type, codec and broadcast handler. The test checks the type and the
+ * codec, and then simulates production scenarios with six hosts: startup, a changed setting, a crash and restart, and a
+ * network partition that heals. `test_your_integration 17` uses the random seed 17. */
 #include "selkie/sim.h"
 #include <stdlib.h>
 #include <string.h>
 
-/* ---- The program: what its own files would hold ---- */
+/* ---- The application ---- */
 
 enum { NAME = 16, KEYS = 4 };
 

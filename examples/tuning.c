@@ -1,6 +1,6 @@
-/* What a configuration does to a cluster, tried in the simulator: how soon a crash is noticed, and what that costs. A
- * beginning for what `selkie sim` cannot say: an identity, a codec or broadcasts of one's own. `tuning` prints a table,
- * `tuning 17 100` that of the seed 17 for clusters of at most 100. lab/docs/tuning.md quotes it. */
+/* Measures a configuration in the simulator: how fast a crash is detected, and at what cost in traffic. Start from this
+ * file if you need what `selkie sim` cannot model: a custom identity, codec or broadcasts. `tuning` prints a table, and
+ * `tuning 17 100` uses the random seed 17 and clusters of up to 100 members. lab/docs/tuning.md quotes this file. */
 #include "selkie/sim.h"
 #include <stdlib.h>
 

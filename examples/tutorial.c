@@ -1,8 +1,8 @@
-/* A member of a cluster inside an event loop of one's own, with callbacks, broadcasts and a farewell. Lines typed at it
- * are told to all members; at the end of the input, SIGINT or SIGTERM it leaves the cluster.
+/* A cluster member in a custom event loop, with callbacks, broadcasts and a graceful leave. It broadcasts each line of
+ * its input to all members, and leaves the cluster on end of file, SIGINT or SIGTERM.
  *
  *     tutorial 127.0.0.1:7000
- *     tutorial 127.0.0.1:7001 127.0.0.1:7000     (a second one, which joins at the first) */
+ *     tutorial 127.0.0.1:7001 127.0.0.1:7000     (a second member, which joins the first) */
 #include "selkie/codec.h"
 #include "selkie/inet.h"
 #include "selkie/schedule.h"
@@ -15,7 +15,7 @@
 
 enum { MEMBERS_MAX = 64 };
 
-struct peer { /* what this program keeps of each member */
+struct peer { /* per-member state */
     uint64_t up_since_us;
     uint32_t lines_heard;
 };
@@ -25,13 +25,13 @@ struct app {
     struct selkie_schedule *timers;
     int udp;
     struct peer peers[MEMBERS_MAX]; /* by slot */
-    uint64_t complain_due_us;       /* when to speak of a bad packet again */
+    uint64_t next_warning_us;       /* earliest time to log another bad packet */
     uint32_t lines_said;
 };
 
 static void send_to(void *ctx, const void *identity, const void *bytes, size_t size) {
     struct app *app = ctx;
-    selkie_inet_send(app->udp, identity, bytes, size); /* best effort: what is lost is the protocol's business */
+    selkie_inet_send(app->udp, identity, bytes, size); /* best effort: the protocol tolerates loss */
 }
 
 static bool submit_after(void *ctx, const struct selkie_timer *timer, uint64_t delay_us) {
@@ -49,21 +49,21 @@ static void notify(void *ctx, const struct selkie_notification *notification) {
         app->peers[member->slot] = (struct peer){.up_since_us = selkie_clock_us()};
         printf("%s is here\n", text);
         break;
-    case SELKIE_NOTIFY_RENAME: /* it has started anew, and counts its lines from 1 again */
+    case SELKIE_NOTIFY_RENAME: /* the member restarted, and numbers its lines from 1 again */
         app->peers[member->slot].lines_heard = 0;
         break;
     case SELKIE_NOTIFY_MEMBER_DOWN:
         printf("%s %s after %llu s\n", text, member->flags & SELKIE_LEFT ? "left" : "failed",
                (unsigned long long)((selkie_clock_us() - app->peers[member->slot].up_since_us) / SELKIE_S(1)));
         break;
-    default: /* there are more, and newer libraries may know others still */
+    default: /* ignore other kinds, including those of newer versions */
         break;
     }
 }
 
-struct line { /* what travels: bytes only, so that every machine reads them alike */
+struct line { /* the wire format: only bytes, so that it is portable */
     struct selkie_inet speaker;
-    unsigned char number[4]; /* of the speaker's lines, big-endian, from 1 */
+    unsigned char number[4]; /* per-speaker sequence number, big-endian, from 1 */
     char text[200];
 };
 
@@ -110,7 +110,7 @@ static void say(struct app *app, const char *text) {
     if (result < 0) {
         fprintf(stderr, "not said: %s\n", selkie_strerror(result));
     }
-    selkie_send_broadcasts(app->engine); /* now, and not only with the packets to come */
+    selkie_send_broadcasts(app->engine); /* send now instead of waiting to piggyback */
 }
 
 static int make(struct app *app, struct selkie_inet *self) {
@@ -145,13 +145,13 @@ static int make(struct app *app, struct selkie_inet *self) {
     return error != 0 ? error : selkie_new(&app->engine, &options);
 }
 
-/* A packet that is no good changes nothing. Say so at most once a second, or anybody could fill the log. */
+/* An invalid packet has no effect. Log at most one per second, so that a remote sender cannot flood the log. */
 static void receive_packet(struct app *app) {
     unsigned char bytes[2048]; /* more than max_packet_size */
     int result = selkie_handle_data(app->engine, bytes, selkie_inet_receive(app->udp, bytes, sizeof bytes, NULL));
-    if (selkie_error_class(result) == SELKIE_CLASS_PEER && selkie_clock_us() >= app->complain_due_us) {
+    if (selkie_error_class(result) == SELKIE_CLASS_PEER && selkie_clock_us() >= app->next_warning_us) {
         fprintf(stderr, "a bad packet: %s\n", selkie_strerror(result));
-        app->complain_due_us = selkie_clock_us() + SELKIE_S(1);
+        app->next_warning_us = selkie_clock_us() + SELKIE_S(1);
     }
 }
 
@@ -171,10 +171,10 @@ static void run(struct app *app) {
         uint64_t asleep_since_us = selkie_clock_us();
         int wait_ms = selkie_schedule_wait_ms(app->timers, asleep_since_us);
         if (poll(ready, 2, wait_ms < 0 || wait_ms > 1000 ? 1000 : wait_ms) < 0) {
-            ready[0].revents = ready[1].revents = 0; /* a signal came, and nothing else is known */
+            ready[0].revents = ready[1].revents = 0; /* interrupted by a signal: revents is not valid */
         }
         uint64_t asleep_us = selkie_clock_us() - asleep_since_us;
-        if (asleep_us > SELKIE_S(3)) { /* two probe periods more than the longest nap: we were stopped */
+        if (asleep_us > SELKIE_S(3)) { /* the longest sleep plus two probe periods: we were paused */
             selkie_paused(app->engine, asleep_us);
         }
         if (ready[0].revents) {
@@ -217,7 +217,7 @@ int main(int argc, char **argv) {
     }
     int error = make(&app, &self);
     if (error == 0 && argc == 3) {
-        error = selkie_join(app.engine, &seed, 1); /* or several, one after the other */
+        error = selkie_join(app.engine, &seed, 1); /* with several seeds, they are tried in turn */
     }
     if (error != 0) {
         fprintf(stderr, "%s\n", selkie_strerror(error));

@@ -1,7 +1,6 @@
-/* An agent: one member of a cluster, as a process of its own, on poll(2). It prints what it hears, a line an event, and
- * says hello to the others every 5 seconds. SIGTERM or SIGINT: it leaves the cluster and ends. It answers Announce,
- * which draws 1232 bytes, only if the packet came from the address that it names: or anybody could have them sent to
- * others. */
+/* A standalone cluster member on poll(2). It prints one line per event, broadcasts a hello every 5 seconds, and leaves
+ * the cluster on SIGTERM or SIGINT. To prevent amplification attacks, it answers an Announce (with up to 1232 bytes)
+ * only if the packet came from the address that it names. */
 #define _POSIX_C_SOURCE 200809L
 #include "foca_agent.h"
 #include "selkie/queue.h"
@@ -24,18 +23,18 @@ static const char usage[] =
 enum { JOINS_MAX = 16, HEARD_MAX = 1024 };
 struct agent {
     struct selkie_inet identity, joins[JOINS_MAX];
-    const char *bind, *reached_at, *codec_name, *file; /* as given; NULL: not */
+    const char *bind, *reached_at, *codec_name, *file; /* from the command line, or NULL */
     bool any_source, members_changed;
     int socket;
     struct selkie_codec codec;
     struct selkie_queue *queue;
     selkie *engine;
     uint64_t hello_at_us, version /* of our last hello */;
-    uint64_t bad_at_us; /* when to speak of bad packets again */
+    uint64_t bad_at_us; /* earliest time to log bad packets again */
     struct selkie_inet bad_from;
     const char *bad_why;
-    unsigned bad_count;                  /* since we last spoke of them */
-    struct selkie_inet heard[HEARD_MAX]; /* the newest of each address; a new one goes to heard_next % HEARD_MAX */
+    unsigned bad_count;                  /* bad packets since the last log line */
+    struct selkie_inet heard[HEARD_MAX]; /* the newest hello per address; a ring buffer indexed by heard_next */
     unsigned joins_count, heard_next;
 };
 
@@ -78,7 +77,7 @@ static void say_event(struct agent *agent, const struct selkie_notification *eve
         say("%s", selkie_notification_name(event->kind));
 }
 
-/* Who reads the file sees all members, from before or from after. */
+/* Replaces the file atomically, so that readers always see a complete member list. */
 static void write_members(struct agent *agent) {
     char part[4096], text[SELKIE_INET_TEXT_SIZE];
     struct selkie_cursor cursor = {0};
@@ -119,7 +118,7 @@ static void say_hello(struct agent *agent) {
     selkie_inet_set_generation(&hello.key, ++agent->version);
     snprintf(hello.text, sizeof hello.text, "hello, I know %" PRIu32 " others", selkie_active_count(agent->engine));
     size_t size = hello_write(&agent->codec, &hello, bytes, sizeof bytes);
-    (void)!selkie_add_broadcast(agent->engine, bytes, size, 0); /* without memory for it, the next one goes */
+    (void)!selkie_add_broadcast(agent->engine, bytes, size, 0); /* if out of memory, skip this hello */
     agent->hello_at_us = selkie_clock_us() + SELKIE_S(5);
 }
 
@@ -131,8 +130,8 @@ static bool is_spoofed(const struct agent *agent, const void *bytes, size_t size
     return result == 0 && header.message == SELKIE_ANNOUNCE && !selkie_inet_same_address(&source, from);
 }
 
-/* Take a packet in. NULL, or what is wrong with it. */
-static const char *take(struct agent *agent, const void *bytes, size_t size, const struct selkie_inet *from) {
+/* Handles a packet. Returns NULL, or an error message. */
+static const char *handle_packet(struct agent *agent, const void *bytes, size_t size, const struct selkie_inet *from) {
     if (!agent->any_source && is_spoofed(agent, bytes, size, from))
         return "it announces another address than it came from; --any-source would answer it";
     int result = selkie_handle_data(agent->engine, bytes, size);
@@ -142,16 +141,16 @@ static const char *take(struct agent *agent, const void *bytes, size_t size, con
 static void receive(struct agent *agent) {
     unsigned char bytes[2048]; /* more than max_packet_size */
     struct selkie_inet from = {0};
-    size_t size, rest = 64; /* no more at once: timers must not wait behind a flood */
+    size_t size, rest = 64; /* a batch limit, so that a flood cannot starve the timers */
     while (rest-- > 0 && (size = selkie_inet_receive(agent->socket, bytes, sizeof bytes, &from)) > 0) {
-        const char *why = take(agent, bytes, size, &from);
+        const char *why = handle_packet(agent, bytes, size, &from);
         if (why != NULL)
             agent->bad_count++, agent->bad_why = why, agent->bad_from = from;
     }
 }
 
-/* At most a line a second, or anybody could fill the log. */
-static void say_bad(struct agent *agent) {
+/* Logs at most one line per second, so that a remote sender cannot flood the log. */
+static void log_bad_packets(struct agent *agent) {
     char text[SELKIE_INET_TEXT_SIZE];
     if (agent->bad_count == 0 || selkie_clock_us() < agent->bad_at_us)
         return;
@@ -181,13 +180,13 @@ static void run(struct agent *agent) {
         if (selkie_clock_us() >= agent->hello_at_us)
             say_hello(agent);
         work(agent);
-        say_bad(agent);
+        log_bad_packets(agent);
         uint64_t now_us = selkie_clock_us();
         int wait_ms = selkie_queue_wait_ms(agent->queue, now_us);
-        poll(&udp, 1, wait_ms < 0 || wait_ms > 200 ? 200 : wait_ms); /* hello and signals wait no longer */
-        if (selkie_clock_us() - now_us > SELKIE_S(2))                /* two probe periods, and no nap takes that long */
+        poll(&udp, 1, wait_ms < 0 || wait_ms > 200 ? 200 : wait_ms); /* bounds the delay of hellos and signals */
+        if (selkie_clock_us() - now_us > SELKIE_S(2))                /* two probe periods, longer than any sleep */
             selkie_paused(agent->engine, selkie_clock_us() - now_us);
-        receive(agent); /* before timers: after a pause the answers to our probes are already here */
+        receive(agent); /* before timers: after a pause, the acks to our probes are already queued */
     }
     selkie_leave(agent->engine);
     for (int i = 0; work(agent), i < 20 && selkie_farewell_pending(agent->engine); i++, poll(NULL, 0, 50))
@@ -211,7 +210,7 @@ static void make_engine(struct agent *agent) {
         quit(1, "start", "no memory");
 }
 
-/* To bind to: any address and port 0 are fine. */
+/* Parses a bind address, which may be a wildcard address or have port 0. */
 static struct selkie_inet address(const char *text) {
     struct selkie_inet inet;
     if (!selkie_inet_parse(&inet, text))
