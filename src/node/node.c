@@ -2,6 +2,7 @@
 #include "selkie/node.h"
 
 #include "node/call.h"
+#include "node/core/state.h"
 #include "node/deadlines.h"
 #include "node/events/events.h"
 #include "node/join/leave.h"
@@ -16,7 +17,7 @@
 #include "node/queries/queries.h"
 #include "node/receive.h"
 #include "node/snapshot/snapshot.h"
-#include "node/transport/ping.h"
+#include "node/transport/who.h"
 
 /* ---- The cluster ---- */
 
@@ -24,8 +25,19 @@ int selkie_node_join(selkie_node *node, const char *seeds) {
     return call_end(node, seeds_join(call_begin(node), seeds));
 }
 
+static int change_address(selkie_node *node, const struct selkie_inet *address) {
+    bool is_new = !selkie_inet_same_address(address, node_self(node));
+    int error = move_to(node, *address);
+    if (error == 0 && is_new) {
+        messages_moved(node);
+        leader_moved(node);
+        seeds_hurry(node);
+    }
+    return error;
+}
+
 int selkie_node_move(selkie_node *node, const struct selkie_inet *address) {
-    return call_end(node, move_to(call_begin(node), *address));
+    return call_end(node, change_address(call_begin(node), address));
 }
 
 int selkie_node_set_tag(selkie_node *node, const char *key, const char *value) {
@@ -53,7 +65,7 @@ int selkie_node_force_leave(selkie_node *node, const struct selkie_inet *address
 }
 
 int selkie_node_ping(selkie_node *node, const struct selkie_inet *address) {
-    return call_end(node, ping_send(call_begin(node), address));
+    return call_end(node, who_ping(call_begin(node), address));
 }
 
 /* ---- Events and queries ---- */

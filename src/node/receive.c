@@ -11,7 +11,6 @@
 #include "node/queries/builtin/reach_query.h"
 #include "node/transport/handshake.h"
 #include "node/transport/notice.h"
-#include "node/transport/ping.h"
 #include "node/transport/who.h"
 
 #define SESSION_MIN SELKIE_S(10) /* so long a session lasts at least */
@@ -43,7 +42,7 @@ static void receive_me(selkie_node *node, const struct selkie_inet *from, const 
     if (who_read(&answer, payload, size) && !absent_receive(node, &answer) &&
         !seeds_receive(node, answer.token, &answer.member) &&
         !reach_receive_answer(node, answer.token, &answer.member)) {
-        ping_receive(node, answer.token, &answer.member);
+        who_receive_ping_reply(node, answer.token, &answer.member);
     }
 }
 

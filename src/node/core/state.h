@@ -12,6 +12,7 @@
 #include "node/events/events.h"
 #include "node/events/propagation.h"
 #include "node/join/leave.h"
+#include "node/join/move.h"
 #include "node/join/seeds.h"
 #include "node/keys/keys.h"
 #include "node/leader/leader.h"
@@ -96,6 +97,7 @@ struct selkie_node {
     struct messages messages;
     struct seeds seeds;
     uint64_t ping_secret;
+    struct move move;
     struct leave leave;
     struct leader leader;
     struct snapshot snapshot; /* of the run before */

@@ -41,7 +41,7 @@ static bool is_absent(const selkie_node *node, const struct remembered *member) 
 
 /* ---- Asking ---- */
 
-/* The token of these questions. A ping has it only after some hundred thousand years: transport/ping.c. */
+/* The token of these questions. A ping has it only after some hundred thousand years: transport/who.c. */
 static uint64_t token_of(const selkie_node *node) {
     return node->ping_secret ^ UINT64_C(1) << 63;
 }

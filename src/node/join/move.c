@@ -4,9 +4,10 @@
 
 #include "node/core/codec.h"
 #include "node/core/state.h"
-#include "node/join/suspects.h"
 #include "node/messages/inbox.h"
-#include "node/messages/messages.h"
+#include "node/transport/notice.h"
+
+#define NOTIFY_SUSPECTS_FOR SELKIE_S(30) /* a switch can take that long until it forwards packets */
 
 enum { UPDATES = 4 }; /* more than it takes to move */
 
@@ -51,14 +52,11 @@ static int take(selkie_node *node, const struct selkie_inet *identity) {
     if (!has_moved) {
         return SELKIE_NODE_E_NO_MEMORY;
     }
-    /* With a new identity the engine probes nobody until it hears from a member, and what it has just sent may be lost. An
-     * empty batch makes it resume at once (P5.3). */
+    /* With a new identity the engine probes nobody until it hears from a member, and what it has just sent may be lost.
+     * An empty batch makes it resume at once (P5.3). */
     node_check(node, selkie_apply_many(node->engine, NULL, 0, false));
-    messages_moved(node);
     snapshot_change(node, true);
-    leader_moved(node);
-    suspects_begin(node);
-    seeds_hurry(node);
+    node->move.notifies_until = node->now + NOTIFY_SUSPECTS_FOR;
     return 0;
 }
 
@@ -83,4 +81,20 @@ int move_to(selkie_node *node, struct selkie_inet identity) {
         selkie_inet_set_generation(&identity, least);
     }
     return take(node, &identity);
+}
+
+bool move_notify_suspects(selkie_node *node) {
+    struct selkie_cursor cursor = {0};
+    struct selkie_member member;
+    bool any = false;
+    while (node->now < node->move.notifies_until && selkie_next(node->engine, &cursor, &member)) {
+        if (member.state != SELKIE_SUSPECT) {
+            continue;
+        }
+        struct selkie_inet suspect = node_identity_of(&member);
+        member.accuser = NULL;
+        notice_send(node, &suspect, &member);
+        any = true;
+    }
+    return any;
 }

@@ -6,8 +6,8 @@
 
 #include "base/versioned.h"
 #include "node/core/state.h"
+#include "node/join/move.h"
 #include "node/join/seed_text.h"
-#include "node/join/suspects.h"
 #include "node/transport/who.h"
 
 /* The pause grows by an eighth each time. Nodes with keys exchange several packets before they know each other, so on a
@@ -362,7 +362,7 @@ void seeds_ask(selkie_node *node) {
         return;
     }
     bool missing = selkie_active_count(node->engine) == 0 && ask_known(node);
-    missing = suspects_tell(node) || missing;
+    missing = move_notify_suspects(node) || missing;
     for (uint32_t i = 0; i < seeds->count; i++) {
         missing = ask_if_missing(node, i) || missing;
     }

@@ -56,7 +56,6 @@ struct seeds {
     uint16_t default_port;
     uint64_t pause_us;
     struct lan lan;
-    uint64_t suspects_until; /* see suspects.h */
 };
 
 /* See selkie_node_join and selkie_node_found. */

@@ -23,4 +23,10 @@ struct who_answer {
 /* Returns false if the answer is malformed. */
 bool who_read(struct who_answer *answer, const void *payload, size_t size);
 
+/* See selkie_node_ping. */
+int who_ping(selkie_node *node, const struct selkie_inet *address);
+
+/* Handles a reply. Does nothing unless the token is that of a ping. */
+void who_receive_ping_reply(selkie_node *node, uint64_t token, const struct selkie_inet *member);
+
 #endif
