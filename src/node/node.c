@@ -7,6 +7,7 @@
 #include "node/events/events.h"
 #include "node/join/leave.h"
 #include "node/join/move.h"
+#include "node/join/resolve.h"
 #include "node/join/seeds.h"
 #include "node/keys/keys.h"
 #include "node/leader/leader.h"
@@ -153,11 +154,11 @@ void selkie_node_stored(selkie_node *node) {
 }
 
 void selkie_node_not_found(selkie_node *node, uint32_t lookup, const char *why) {
-    seeds_not_found(call_begin(node), lookup, why);
+    resolve_failed(call_begin(node), lookup, why);
     call_end(node, 0);
 }
 
 void selkie_node_found(selkie_node *node, uint32_t lookup, const struct selkie_inet *addresses, size_t count) {
-    seeds_found(call_begin(node), lookup, addresses, count);
+    resolve_succeeded(call_begin(node), lookup, addresses, count);
     call_end(node, 0);
 }

@@ -1,13 +1,14 @@
 #include "node/join/seeds.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "base/versioned.h"
 #include "node/core/state.h"
 #include "node/join/move.h"
+#include "node/join/resolve.h"
 #include "node/join/seed_text.h"
+#include "node/join/targets.h"
 #include "node/transport/who.h"
 
 /* The pause grows by an eighth each time. Nodes with keys exchange several packets before they know each other, so on a
@@ -20,172 +21,6 @@
 #define VISIT_FIRST SELKIE_S(3)
 #define VISIT_MAX SELKIE_S(300)
 enum { VISIT_GROWTH = 4 };
-
-/* A silent seed is reported after the first seconds, and then every quarter of an hour. So is a name without an
- * address, but at once. */
-enum { ASKED_UNTIL_REPORT = 5, ASKED_UNTIL_REMINDER = 120 };
-
-#define SEED_SNAPSHOT UINT32_MAX /* the seed of addresses that come from the snapshot */
-
-/* ---- Addresses to ask ---- */
-
-static void add_target(selkie_node *node, uint32_t seed, const struct selkie_inet *address) {
-    struct seeds *seeds = &node->seeds;
-    if (seeds->target_count >= SEED_TARGETS_MAX && seed != SEED_SNAPSHOT) {
-        problem_report(node, PROBLEM_SEEDS, address, NULL);
-        return;
-    }
-    struct target *target = &seeds->targets[seeds->target_count++];
-    *target = (struct target){.address = *address, .seed = seed};
-    node_random(node, &target->token, sizeof target->token);
-}
-
-/* An address of a seed that was looked up. Names of hosts stand for no port. */
-static struct selkie_inet with_port(const struct seed *seed, const struct selkie_inet *found) {
-    struct selkie_inet address = *found;
-    if (!seed->is_source || selkie_inet_port(found) == 0) {
-        selkie_inet_set_port(&address, seed->port);
-    }
-    return address;
-}
-
-static bool is_among(const struct selkie_inet *address, const struct seed *seed, const struct selkie_inet *found,
-                     size_t count) {
-    for (size_t i = 0; i < count; i++) {
-        struct selkie_inet other = with_port(seed, &found[i]);
-        if (selkie_inet_same_address(address, &other)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* Forgets the addresses of a seed that are not among these. */
-static void drop_targets(struct seeds *seeds, uint32_t seed, const struct selkie_inet *found, size_t count) {
-    uint32_t kept = 0;
-    for (uint32_t i = 0; i < seeds->target_count; i++) {
-        const struct target *target = &seeds->targets[i];
-        if (target->seed != seed || (count > 0 && is_among(&target->address, &seeds->list[seed], found, count))) {
-            seeds->targets[kept++] = seeds->targets[i];
-        }
-    }
-    seeds->target_count = kept;
-}
-
-/* An address of the seed; IPv4 before IPv6, which not all machines have. */
-static struct selkie_inet address_of(const struct seeds *seeds, uint32_t seed) {
-    struct selkie_inet found = {.port = {0}};
-    for (uint32_t i = 0; i < seeds->target_count; i++) {
-        const struct selkie_inet *address = &seeds->targets[i].address;
-        if (seeds->targets[i].seed == seed &&
-            (selkie_inet_port(&found) == 0 || (selkie_inet_is_v4(address) && !selkie_inet_is_v4(&found)))) {
-            found = *address;
-        }
-    }
-    return found;
-}
-
-/* ---- Asking ---- */
-
-static bool is_self(const selkie_node *node, const struct selkie_inet *address) {
-    return selkie_inet_same_address(address, node_self(node));
-}
-
-static bool is_active(const selkie_node *node, const struct selkie_inet *address) {
-    struct selkie_member member;
-    return is_self(node, address) || (selkie_find(node->engine, address, &member) && member.state != SELKIE_DOWN);
-}
-
-/* Who is there, as far as we know. */
-static const struct selkie_inet *member_at(const struct target *target) {
-    return target->answered ? &target->member : &target->address;
-}
-
-static bool is_missing(const selkie_node *node, const struct target *target) {
-    return !is_active(node, member_at(target));
-}
-
-/* Members that left are forgotten after a while, so the target remembers it. */
-static void note_whether_left(const selkie_node *node, struct target *target) {
-    struct selkie_member member;
-    if (selkie_find(node->engine, member_at(target), &member)) {
-        target->left = member.state == SELKIE_DOWN && (member.flags & SELKIE_LEFT) != 0;
-    }
-}
-
-static void ask(selkie_node *node, struct target *target) {
-    note_whether_left(node, target);
-    if (!target->left && target->asked++ % ASKED_UNTIL_REMINDER == ASKED_UNTIL_REPORT) {
-        problem_report(node, PROBLEM_SILENT_SEED, &target->address,
-                       "does a member run there, with the same key and cluster name?");
-    }
-    who_ask(node, &target->address, target->token, NULL);
-}
-
-/* How many addresses of a seed there are of each kind. */
-struct outcome {
-    uint32_t all;
-    uint32_t own;      /* which lead to this node */
-    uint32_t others;   /* with another active member */
-    uint32_t missing;  /* without an active member */
-    uint32_t lost;     /* of these: where one answered before */
-    uint32_t expected; /* of these: where none left on purpose */
-};
-
-static struct outcome outcome_of(const selkie_node *node, uint32_t seed) {
-    struct outcome outcome = {0};
-    for (uint32_t i = 0; i < node->seeds.target_count; i++) {
-        const struct target *target = &node->seeds.targets[i];
-        if (target->seed != seed) {
-            continue;
-        }
-        bool missing = is_missing(node, target), own = is_self(node, member_at(target));
-        outcome.all++;
-        outcome.own += own;
-        outcome.others += !own && !missing;
-        outcome.missing += missing;
-        outcome.lost += missing && target->answered;
-        outcome.expected += missing && !target->left;
-    }
-    return outcome;
-}
-
-/* Logs what was found of a seed, once until nothing is. */
-static void tell_found(selkie_node *node, uint32_t number) {
-    struct seed *seed = &node->seeds.list[number];
-    uint64_t count = outcome_of(node, number).all;
-    char line[SEED_HOST_SIZE + 80], text[SELKIE_INET_TEXT_SIZE], more[30] = "";
-    if (seed->was_told || count == 0 || node->host.log == NULL) {
-        return;
-    }
-    seed->was_told = true;
-    struct selkie_inet address = address_of(&node->seeds, number);
-    if (count > 1) {
-        snprintf(more, sizeof more, " and %" PRIu64 " more", count - 1);
-    }
-    snprintf(line, sizeof line, "%s: found %s%s", seed->text, selkie_inet_format(&address, text), more);
-    node->host.log(node->host.ctx, SELKIE_LOG_INFO, line);
-}
-
-/* Asks all of a seed's addresses that are missing. */
-static struct outcome ask_seed(selkie_node *node, uint32_t seed) {
-    for (uint32_t i = 0; i < node->seeds.target_count; i++) {
-        struct target *target = &node->seeds.targets[i];
-        if (target->seed == seed && is_missing(node, target)) {
-            ask(node, target);
-        } else if (target->seed == seed) {
-            target->unjoined_answers = 0;
-        }
-    }
-    return outcome_of(node, seed);
-}
-
-static void look_up(selkie_node *node, struct seed *seed) {
-    if (seed->name != NULL && seed->lookup == 0 && node->host.look_up != NULL) {
-        seed->lookup = ++node->seeds.lookups != 0 ? node->seeds.lookups : ++node->seeds.lookups;
-        node->host.look_up(node->host.ctx, seed->lookup, seed->name); /* which may answer at once */
-    }
-}
 
 static void wait_for_next(selkie_node *node) {
     struct seeds *seeds = &node->seeds;
@@ -202,12 +37,16 @@ static void wait_for_next(selkie_node *node) {
 static bool ask_known(selkie_node *node) {
     const struct snapshot *snapshot = &node->snapshot;
     uint32_t random;
-    drop_targets(&node->seeds, SEED_SNAPSHOT, NULL, 0);
+    for (uint32_t i = node->seeds.target_count; i-- > 0;) {
+        if (node->seeds.targets[i].seed == SEED_SNAPSHOT) {
+            targets_remove(&node->seeds, i);
+        }
+    }
     node_random(node, &random, sizeof random);
     for (uint32_t i = 0; i < snapshot->count && i < SEED_KNOWN_MAX; i++) {
-        add_target(node, SEED_SNAPSHOT, &snapshot->members[(random % snapshot->count + i) % snapshot->count]);
+        targets_add(node, SEED_SNAPSHOT, &snapshot->members[(random % snapshot->count + i) % snapshot->count]);
     }
-    return ask_seed(node, SEED_SNAPSHOT).missing > 0;
+    return targets_ask_missing(node, SEED_SNAPSHOT).missing > 0;
 }
 
 /* ---- Members on the same network ---- */
@@ -215,14 +54,12 @@ static bool ask_known(selkie_node *node) {
 /* Forgets those that do not answer, because others will. */
 static void drop_silent(selkie_node *node, uint32_t seed) {
     struct seeds *seeds = &node->seeds;
-    uint32_t kept = 0;
-    for (uint32_t i = 0; i < seeds->target_count; i++) {
+    for (uint32_t i = seeds->target_count; i-- > 0;) {
         const struct target *target = &seeds->targets[i];
-        if (target->seed != seed || target->asked < ASKED_UNTIL_REPORT || !is_missing(node, target)) {
-            seeds->targets[kept++] = *target;
+        if (target->seed == seed && target->asked >= ASKED_UNTIL_REPORT && target_is_missing(node, target)) {
+            targets_remove(seeds, i);
         }
     }
-    seeds->target_count = kept;
 }
 
 static void ask_lan(selkie_node *node, struct seed *seed) {
@@ -239,7 +76,7 @@ static void ask_lan(selkie_node *node, struct seed *seed) {
 static bool search_lan(selkie_node *node, uint32_t number) {
     struct seed *seed = &node->seeds.list[number];
     drop_silent(node, number);
-    bool is_any_missing = ask_seed(node, number).missing > 0;
+    bool is_any_missing = targets_ask_missing(node, number).missing > 0;
     if (selkie_active_count(node->engine) > 0) {
         seed->silent_at = seed->not_found = 0;
         seed->complaint[0] = '\0';
@@ -275,14 +112,13 @@ void seeds_meet(selkie_node *node, const struct selkie_inet *address) {
         }
     }
     if (count >= SEED_LAN_MAX) {
-        memmove(&seeds->targets[oldest], &seeds->targets[oldest + 1],
-                (--seeds->target_count - oldest) * sizeof *seeds->targets);
+        targets_remove(seeds, oldest);
     }
     count = seeds->target_count;
-    add_target(node, number, address);
+    targets_add(node, number, address);
     if (seeds->target_count > count) {
-        tell_found(node, number);
-        ask(node, &seeds->targets[count]);
+        targets_log_found(node, number);
+        target_ask(node, &seeds->targets[count]);
     }
 }
 
@@ -290,15 +126,16 @@ void seeds_meet(selkie_node *node, const struct selkie_inet *address) {
 
 /* Only this node can ever answer at its own address. On the same network there may be others that joined each other. */
 static bool is_worth_a_visit(const selkie_node *node, uint32_t seed) {
-    struct outcome outcome = outcome_of(node, seed);
+    struct target_summary summary = targets_summarize(node, seed);
     if (node->seeds.list[seed].is_lan) {
         return selkie_active_count(node->engine) > 0;
     }
     bool is_elsewhere = node->seeds.list[seed].name != NULL;
     for (uint32_t i = 0; i < node->seeds.target_count && !is_elsewhere; i++) {
-        is_elsewhere = node->seeds.targets[i].seed == seed && !is_self(node, &node->seeds.targets[i].address);
+        is_elsewhere =
+            node->seeds.targets[i].seed == seed && !targets_is_own_address(node, &node->seeds.targets[i].address);
     }
-    return outcome.all > 0 && outcome.own == outcome.all && is_elsewhere;
+    return summary.all > 0 && summary.own == summary.all && is_elsewhere;
 }
 
 static void visit(selkie_node *node, uint32_t seed) {
@@ -308,11 +145,11 @@ static void visit(selkie_node *node, uint32_t seed) {
     }
     for (uint32_t i = 0; i < node->seeds.target_count; i++) {
         const struct target *target = &node->seeds.targets[i];
-        if (target->seed == seed && !is_self(node, &target->address)) {
+        if (target->seed == seed && !targets_is_own_address(node, &target->address)) {
             who_ask(node, &target->address, target->token, NULL);
         }
     }
-    look_up(node, &node->seeds.list[seed]);
+    resolve_start(node, &node->seeds.list[seed]);
 }
 
 /* The first pause begins when the seed has led here, and each one is longer. All members of a large cluster together ask
@@ -343,16 +180,16 @@ static bool ask_if_missing(selkie_node *node, uint32_t number) {
     if (seed->is_lan) {
         return search_lan(node, number);
     }
-    struct outcome outcome = ask_seed(node, number);
-    if (outcome.all > 0 && outcome.expected == 0) {
+    struct target_summary summary = targets_ask_missing(node, number);
+    if (summary.all > 0 && summary.expected == 0) {
         seed->silent_at = 0;
-    } else if (outcome.all > 0 && seed->silent_at == 0) {
+    } else if (summary.all > 0 && seed->silent_at == 0) {
         seed->silent_at = node->now;
     }
-    if (outcome.all > 0 && outcome.missing == 0) {
+    if (summary.all > 0 && summary.missing == 0) {
         return false;
     }
-    look_up(node, seed);
+    resolve_start(node, seed);
     return true;
 }
 
@@ -454,86 +291,12 @@ bool seeds_receive(selkie_node *node, uint64_t token, const struct selkie_inet *
     target->answered = true;
     target->left = false;
     target->member = *member;
-    if (!is_active(node, member)) {
+    if (!targets_is_active_member(node, member)) {
         report_unreached(node, target);
         announce(node);
     }
     target->asked = 0;
     return true;
-}
-
-/* ---- Lookups ---- */
-
-static void add_targets(selkie_node *node, uint32_t seed, const struct selkie_inet *found, size_t count) {
-    struct seeds *seeds = &node->seeds;
-    for (size_t i = 0; i < count; i++) {
-        struct selkie_inet address = with_port(&seeds->list[seed], &found[i]);
-        bool known = false;
-        for (uint32_t j = 0; j < seeds->target_count && !known; j++) {
-            known = seeds->targets[j].seed == seed && selkie_inet_same_address(&seeds->targets[j].address, &address);
-        }
-        if (!known && selkie_inet_member_complaint(&address) == NULL) {
-            add_target(node, seed, &address);
-        }
-    }
-}
-
-/* A name may vanish with the member that left. */
-static void report_lookup(selkie_node *node, uint32_t number, const char *why) {
-    struct seed *seed = &node->seeds.list[number];
-    struct outcome outcome = outcome_of(node, number);
-    char details[SEED_HOST_SIZE + SEED_COMPLAINT_SIZE];
-    bool is_new = strncmp(seed->complaint, why, sizeof seed->complaint - 1) != 0;
-    snprintf(seed->complaint, sizeof seed->complaint, "%s", why);
-    if (outcome.all > 0 && outcome.expected == 0) {
-        return;
-    }
-    seed->was_told = false;
-    if (seed->silent_at == 0) {
-        seed->silent_at = node->now;
-    }
-    if (seed->not_found++ % ASKED_UNTIL_REMINDER == 0 || is_new) {
-        snprintf(details, sizeof details, "%s%s%s", seed->name, *why != '\0' ? ": " : "", why);
-        problem_report(node, PROBLEM_LOOK_UP, NULL, details);
-    } else {
-        node->stats.lookups_failed++;
-    }
-}
-
-/* Returns the number of the seed for which this was asked, or that of none. */
-static uint32_t finish_lookup(struct seeds *seeds, uint32_t lookup) {
-    uint32_t number = 0;
-    while (number < seeds->count && (lookup == 0 || seeds->list[number].lookup != lookup)) {
-        number++;
-    }
-    if (number < seeds->count) {
-        seeds->list[number].lookup = 0;
-    }
-    return number;
-}
-
-void seeds_not_found(selkie_node *node, uint32_t lookup, const char *why) {
-    uint32_t number = finish_lookup(&node->seeds, lookup);
-    if (number < node->seeds.count) {
-        report_lookup(node, number, why != NULL ? why : "");
-    }
-}
-
-void seeds_found(selkie_node *node, uint32_t lookup, const struct selkie_inet *addresses, size_t count) {
-    struct seeds *seeds = &node->seeds;
-    if (count == 0) {
-        seeds_not_found(node, lookup, NULL);
-        return;
-    }
-    uint32_t number = finish_lookup(seeds, lookup);
-    if (number < seeds->count && !node_is_leaving(node)) {
-        seeds->list[number].not_found = 0;
-        seeds->list[number].complaint[0] = '\0';
-        drop_targets(seeds, number, addresses, count);
-        add_targets(node, number, addresses, count);
-        tell_found(node, number);
-        ask_seed(node, number);
-    }
 }
 
 /* ---- The list ---- */
@@ -585,7 +348,7 @@ static void set_seeds(selkie_node *node, const char *text, char *place, size_t s
         uint32_t number = seeds->count++;
         seeds->list[number] = (struct seed){.text = keep_text(&place, seed.text), .port = seed.port};
         if (seed.is_address) {
-            add_target(node, number, &seed.address);
+            targets_add(node, number, &seed.address);
         } else if (seed.is_lan && node->host.search != NULL) {
             seeds->list[number].is_lan = seeds->lan.is_on = true;
         } else {
@@ -627,14 +390,14 @@ bool selkie_node_next_seed_(const selkie_node *node, struct selkie_cursor *curso
     }
     cursor->next_slot++;
     const struct seed *seed = &node->seeds.list[number];
-    struct outcome outcome = outcome_of(node, number);
+    struct target_summary summary = targets_summarize(node, number);
     struct selkie_node_seed found = {.text = seed->text,
                                      .is_member = seed->is_lan ? selkie_active_count(node->engine) > 0
-                                                               : outcome.others > 0 && outcome.lost == 0,
-                                     .is_self = outcome.all > 0 && outcome.own == outcome.all,
-                                     .address = address_of(&node->seeds, number),
+                                                               : summary.others > 0 && summary.lost == 0,
+                                     .is_self = summary.all > 0 && summary.own == summary.all,
+                                     .address = targets_preferred_address(&node->seeds, number),
                                      .complaint = seed->complaint[0] != '\0' ? seed->complaint : NULL,
-                                     .address_count = outcome.all};
+                                     .address_count = summary.all};
     if (!found.is_member && !found.is_self && seed->silent_at != 0) {
         found.silent_for_us = node->host.now(node->host.ctx) - seed->silent_at;
     }

@@ -58,10 +58,8 @@ struct seeds {
     struct lan lan;
 };
 
-/* See selkie_node_join and selkie_node_found. */
+/* See selkie_node_join. */
 int seeds_join(selkie_node *node, const char *given);
-void seeds_found(selkie_node *node, uint32_t lookup, const struct selkie_inet *addresses, size_t count);
-void seeds_not_found(selkie_node *node, uint32_t lookup, const char *why);
 
 /* The deadline: ask all that are missing. */
 void seeds_ask(selkie_node *node);
