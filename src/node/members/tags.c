@@ -9,7 +9,7 @@
 enum {
     VERSION = 1,
     NAME_SIZE_MAX = 255,
-    KNOWS_EVENTS = 1, /* all do, but members of 86b5a87 send events only to those that say so */
+    KNOWS_EVENTS = 1, /* always set, and never read */
     KNOWS_RECEIVERS = 2,
     KNOWS_MESSAGES = 4, /* its program takes them */
     KNOWS_ANSWERS = 8,  /* that come like messages */
@@ -110,7 +110,7 @@ bool tags_take_answers(const void *data, size_t size) {
     return (tags_read(data, size).flags & KNOWS_ANSWERS) != 0;
 }
 
-/* Agents of version 0.1, which have no `selkie run`, lack KNOWS_RECEIVERS. */
+/* A member whose flags we do not have lacks KNOWS_RECEIVERS, and so owns no jobs. */
 bool tags_run_jobs(const void *data, size_t size) {
     return (tags_read(data, size).flags & (KNOWS_RECEIVERS | KNOWS_MESSAGES | RUNS_NO_JOBS)) == KNOWS_RECEIVERS;
 }

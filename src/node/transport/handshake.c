@@ -15,7 +15,7 @@
 enum {
     GREET_CHALLENGE = 1, /* return this, with the payload that was missed */
     GREET_ANSWER = 2,    /* what you asked for */
-    GREET_NAMES = 4,     /* with the answer: payloads of this session name their receiver */
+    GREET_NAMES = 4,     /* in every answer: version 0.2 insists on bound payloads only after it */
     GREET_USED = 8       /* counters up to `missed` are used in the session that stands in the place of the challenge */
 };
 
@@ -73,7 +73,7 @@ static bool read_greeting(struct greeting *greeting, struct selkie_reader *reade
 }
 
 /* The place of the answer, which this is not, has the session of the packet. No challenge is larger than the packet.
- * Members of version 0.1 need a whole one, but their packets do not name the receiver. */
+ * Only one for a bound datagram is truncated: other payloads may count only inside the answer, and so need `missed`. */
 void handshake_challenge(selkie_node *node, const struct selkie_inet *to, const struct opened *opened) {
     const struct nonce *nonce = &opened->nonce;
     const struct greeting greeting = {.flags = GREET_CHALLENGE,
@@ -95,19 +95,15 @@ uint64_t handshake_missed(const selkie_node *node, const struct opened *opened) 
     return is_challenge && greeting.answer == node->sent.session ? greeting.missed : 0;
 }
 
-/* Returns true if a greeting from this address names a packet of ours. Nodes of version 0.1 do not say of which session it
- * is. If a later version is there now, such a greeting was recorded. */
-static bool misses_packet(const selkie_node *node, const struct selkie_inet *from, const struct greeting *greeting) {
-    const struct session *there = sessions_at(&node->sessions, from);
-    bool may_be_old = greeting->answer == 0 && (there == NULL || !there->names_receivers);
-    return (greeting->flags & GREET_ANSWER) == 0 && (greeting->answer == node->sent.session || may_be_old);
+static bool misses_packet(const selkie_node *node, const struct greeting *greeting) {
+    return (greeting->flags & GREET_ANSWER) == 0 && greeting->answer == node->sent.session;
 }
 
 static void answer(selkie_node *node, const struct selkie_inet *to, const struct greeting *theirs, uint64_t session,
                    bool known) {
     struct greeting greeting = {.flags = GREET_ANSWER | GREET_NAMES, .answer = theirs->challenge};
     size_t size = 0;
-    const void *payload = misses_packet(node, to, theirs) ? sent_take(&node->sent, theirs->missed, to, &size) : NULL;
+    const void *payload = misses_packet(node, theirs) ? sent_take(&node->sent, theirs->missed, to, &size) : NULL;
     if (payload != NULL) {
         greeting.missed = theirs->missed;
     }
@@ -164,7 +160,6 @@ static bool hear_greeting(selkie_node *node, const struct selkie_inet *from, con
         if (session == NULL) {
             return false;
         }
-        session->names_receivers = (greeting.flags & GREET_NAMES) != 0;
         sessions_place(&node->sessions, session, from);
     }
     bool known = is_at(session, from);
@@ -208,7 +203,7 @@ static bool may_count(const struct session *session, const struct selkie_inet *f
     if (is_of_engine(opened)) {
         return selkie_inet_port(&session->address) != 0;
     }
-    bool is_named = opened->names_receiver || !session->names_receivers || !payload_is_bound(opened->payload);
+    bool is_named = opened->names_receiver || !payload_is_bound(opened->payload);
     return is_named && is_at(session, from);
 }
 

@@ -16,7 +16,6 @@ struct session {
     uint64_t used_at;
     struct selkie_inet address;         /* where it is; port 0: another session is there now */
     struct session *next;               /* in the list of its address */
-    bool names_receivers;               /* see handshake.h */
     uint64_t seen[SESSION_WINDOW / 64]; /* bit counter % SESSION_WINDOW: it came, of the last SESSION_WINDOW counters */
 };
 

@@ -417,11 +417,12 @@ static bool keep_answer(struct network *where, struct datagram *datagram) {
 /* Rules: P31.17 */
 static void a_challenge_is_answered_in_the_stored_format(void **state) {
     (void)state;
-    static const unsigned char challenge[26] = {34, 1, 1, 2, 3, 4, 5, 6, 7, 8, 0, 0, 0, 0, 0, 0, 0, 0, 1};
+    unsigned char challenge[26] = {34, 1, 1, 2, 3, 4, 5, 6, 7, 8, 0, 0, 0, 0, 0, 0, 0, 0, 1};
     unsigned char datagram[sizeof challenge + SEALED_OVERHEAD], answer[100];
     begin(2, 11);
     network.on_datagram = keep_answer;
     network_start(&network, 0, "10.0.0.2"); /* asks who is there, in its first packet */
+    selkie_put_u64(&(struct selkie_writer){challenge + 10, 8, false}, node(0)->sent.session);
     for (unsigned i = 0; i < 2; i++) {
         struct nonce nonce = {.session = 5, .counter = i + 1}, read;
         keys_seal(&node(0)->keys, datagram, &nonce, NULL, challenge, sizeof challenge);

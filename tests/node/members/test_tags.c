@@ -216,7 +216,7 @@ static void data_stays_as_it_is(void **state) {
     assert_int_equal(size, sizeof sample - 1);
     assert_memory_equal(data, sample, size);
     assert_true(tags_know_receivers(sample, size));
-    assert_false(tags_know_receivers("\1name\0\0\1", 8)); /* of 86b5a87 */
+    assert_false(tags_know_receivers("\1name\0\0\1", 8)); /* flag 1 only */
     assert_true(tags_take_answers(sample, size));
     assert_false(tags_take_answers("\1name\0\0\7", 8));
     for (size_t cut = 0; cut < size - 1; cut++) { /* what is cut off has no name and no tags */

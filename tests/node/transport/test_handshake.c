@@ -198,6 +198,9 @@ static void a_missed_payload_goes_only_to_its_destination_and_only_once(void **s
     assert_int_equal(response.size, HANDSHAKE_SIZE);
     assert_int_equal(send_greeting(&destination, stale), PAYLOAD_HANDSHAKE);
     assert_int_equal(response.size, HANDSHAKE_SIZE);
+    stale.answer = 0; /* of no session */
+    assert_int_equal(send_greeting(&destination, stale), PAYLOAD_HANDSHAKE);
+    assert_int_equal(response.size, HANDSHAKE_SIZE);
     assert_int_equal(send_greeting(&destination, challenge), PAYLOAD_HANDSHAKE);
     assert_int_equal(response.size, HANDSHAKE_SIZE + sizeof who);
     assert_int_equal(response.greeting.answer, 5);
@@ -250,15 +253,11 @@ static void only_packets_of_the_engine_count_from_another_address(void **state) 
 }
 
 /* Rules: P31.23 */
-static void a_peer_that_uses_form_02_has_to_use_it(void **state) {
+static void a_bound_payload_counts_only_in_form_02(void **state) {
     (void)state;
-    struct remote peer = known_peer(7, 1), earlier = new_peer(8, 2);
+    struct remote peer = known_peer(7, 1);
     assert_int_equal(send_for(NULL, &peer, ask, sizeof ask), PAYLOAD_HANDSHAKE);
     assert_int_equal(send_for(node_self(node), &peer, ask, sizeof ask), PAYLOAD_KNOWN);
-    struct greeting answer = draw_challenge(&earlier);
-    answer.flags = ANSWER;
-    assert_int_equal(send_greeting(&earlier, answer), PAYLOAD_ME);
-    assert_int_equal(send_for(NULL, &earlier, ask, sizeof ask), PAYLOAD_KNOWN);
 }
 
 /* Rules: P31.24 */
@@ -389,7 +388,7 @@ int main(void) {
         WITH_NODE(datagrams_from_before_the_handshake_do_not_count),
         WITH_NODE(a_new_session_ends_the_previous_one_at_its_address),
         WITH_NODE(only_packets_of_the_engine_count_from_another_address),
-        WITH_NODE(a_peer_that_uses_form_02_has_to_use_it),
+        WITH_NODE(a_bound_payload_counts_only_in_form_02),
         WITH_NODE(a_packet_for_another_member_draws_no_challenge),
         WITH_NODE(an_answer_is_worthless_once_a_session_is_forgotten),
         WITH_NODE(a_duplicate_far_behind_is_told_the_highest_counter),
