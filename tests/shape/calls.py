@@ -1,5 +1,6 @@
 """The files of a folder call each other in one direction only. Where the folder's README.md lists them, it does so from
-the top down, and each calls only functions of files further down. Elsewhere no more than two files need each other."""
+the top down, and each calls only functions of files further down. Elsewhere no more than two files need each other.
+Where the README.md has a table of modules, each subdirectory calls only the modules in its row."""
 
 import collections
 import re
@@ -11,6 +12,8 @@ OTHERS = [
     *("src/node", "src/base", "src/codec", "src/parts", "src/uv", "src/thread", "src/sim", "src/sim_node", "src/cli"),
     *("agent", "lab"),
 ]
+MODULAR = ["src/node"]
+TOP = "top level"
 MOST = 2  # such as a server and its connections
 FUNCTION = re.compile(r"^(\w[\w *]*?)\b(\w+)\([^;{}]*\) \{$", re.MULTILINE)
 NAME = re.compile(r"(?<![.>\w])(?<!enum )(?<!struct )(?:\w+(?=\()|\w+_\w+)")  # called, or given as a value
@@ -65,9 +68,31 @@ class Folder:
             if order.index(home) < order.index(file)
         ]
 
+    def modules(self):
+        """The modules that each module may call, from the table in README.md."""
+        text = (_tree.SOURCE / self.name / "README.md").read_text().partition("\n## Modules\n")[2].partition("\n## ")[0]
+        rows = re.findall(rf"^\| (?:`(\w+)/`|({TOP})) \|.*\| (.*) \|$", text, re.MULTILINE)
+        return {name or top: set(callees.split(", ")) - {"nothing"} for name, top, callees in rows}
+
+    def forbidden(self):
+        def module_of(file):
+            return file.partition("/")[0] if "/" in file else TOP
+
+        allowed, present = self.modules(), {module_of(file) for file in self.files}
+        named = set(allowed).union(*allowed.values()) - {"all"}
+        wrong = [f"{self.name}/README.md has no row for the module {x}" for x in present - set(allowed)]
+        wrong += [f"{self.name}/README.md names the module {x}, which is not there" for x in named - present]
+        return sorted(wrong) or [
+            f"{self.name}: {file} needs {function} of {home}, but README.md does not let {caller} call {module_of(home)}"
+            for file, caller in sorted((file, module_of(file)) for file in self.files)
+            for function, home in sorted(self.needs[file])
+            if not {"all", module_of(home)} & {caller, *allowed[caller]}
+        ]
+
 
 folders = [Folder(name) for name in LISTED + OTHERS]
 complaints = [f"{folder.name}: there are no files" for folder in folders if not folder.files]
 for folder in folders:
     complaints += folder.upward() if folder.name in LISTED else folder.circles()
+    complaints += folder.forbidden() if folder.name in MODULAR else []
 _tree.finish(complaints, sum(len(folder.files) for folder in folders), "files")
