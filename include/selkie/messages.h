@@ -6,7 +6,7 @@
  *     int error = selkie_node_send(node, &other->address, &message);
  *
  * A node accepts messages if its host has the callback `message` (struct selkie_host). When it returns, the message is
- * handled. The guarantees, whose limits docs/programs.md explains:
+ * handled. The guarantees, whose limits docs/messages.md explains:
  * - No process gets a message twice. A message for an owner can reach several processes: see `redeliveries`.
  * - A receiver gets the messages of a sender in the order in which they were sent. When the owner of a key changes, the
  *   messages for this key keep their order among themselves, but other messages can overtake them.

@@ -449,7 +449,7 @@ struct selkie_node_options {
     uint64_t failed_after_us;
 
     /* Memory for messages, in bytes, including some 100 to 400 bytes of bookkeeping for each. 0: 16 MiB; at least
-     * 128 KiB. docs/programs.md has the total. */
+     * 128 KiB. docs/messages.md has the total. */
     uint64_t max_outgoing_bytes; /* send buffer per member: when it is full, sending returns BUSY */
     uint64_t max_incoming_bytes; /* receive buffer, shared by all senders: when it is full, they wait */
 

@@ -221,5 +221,5 @@ void engine_config_help(FILE *out) {
     fprintf(out,
             "\nIf max_transmissions or suspect_to_down_after is set, adapt_multiplier is off unless it is set, too.\n"
             "If probe_period is set to no more than probe_rtt, probe_rtt is reduced in proportion.\n"
-            "docs/library.md and lab/docs/tuning.md say how to choose.\n");
+            "docs/engine.md and lab/docs/tuning.md say how to choose.\n");
 }
