@@ -11,6 +11,7 @@
 #include "cli/plain_text.h"
 #include "selkie/uv.h"
 
+#include <assert.h>
 #include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -185,76 +186,82 @@ static bool read_check(void *values, const struct setting *setting, const char *
     return good;
 }
 
-#define TEXT(field) SETTING_FIELD(struct agent_options, field, SETTING_TEXT, 0, 0)
-#define ADDRESS(field)                                                                                                 \
-    SETTING_FUNCTION, 0, 0, offsetof(struct agent_options, field), ADDRESS_SIZE, NULL, read_address, 0
-#define SWITCH(field) SETTING_FIELD(struct agent_options, field, SETTING_SWITCH, 0, 1)
-#define CHOICE(field, names) SETTING_ONE_OF(struct agent_options, field, names)
+/* When a changed value takes effect. Every row below has to say so; the value is stored as the `id` of the setting. */
+enum { ON_RELOAD = 1, ON_RESTART };
+
+#define FIELD(field) offsetof(struct agent_options, field), sizeof(((struct agent_options *)0)->field)
+#define NUMBER(field, kind, min, max, when) (kind), (min), (max), FIELD(field), NULL, NULL, (when)
+#define DURATION(field, min, max, when) NUMBER(field, SETTING_DURATION, min, max, when)
+#define SWITCH(field, when) NUMBER(field, SETTING_SWITCH, 0, 1, when)
+#define TEXT(field, when) SETTING_TEXT, 0, 0, FIELD(field), NULL, NULL, (when)
+#define ADDRESS(field, when) SETTING_FUNCTION, 0, 0, FIELD(field), NULL, read_address, (when)
+#define CHOICE(field, names, when) SETTING_CHOICE, 0, 0, FIELD(field), (names), NULL, (when)
 
 static const struct setting cluster_settings[] = {
     {"join", "HOST", "another member, by name or address; can be given several times, or with commas",
-     SETTING_READ(SETTING_COMMAND_FUNCTION, read_seeds, 0)},
-    {"key", "FILE", "encrypt with the key in this file, which all members need: `selkie keygen` makes one", TEXT(key)},
+     SETTING_READ(SETTING_COMMAND_FUNCTION, read_seeds, ON_RELOAD)},
+    {"key", "FILE", "encrypt with the key in this file, which all members need: `selkie keygen` makes one",
+     TEXT(key, ON_RELOAD)},
     {"unencrypted", "MODE",
      "refuse, accept or send packets without encryption, to give a running cluster its first key (refuse)",
-     CHOICE(clear, clear_names)},
-    {"cluster", "NAME", "members of clusters with other names are ignored (selkie)", TEXT(cluster)},
+     CHOICE(clear, clear_names, ON_RELOAD)},
+    {"cluster", "NAME", "members of clusters with other names are ignored (selkie)", TEXT(cluster, ON_RESTART)},
     {"trusted-network", NULL, "run without a key where others can reach this machine: they can all control the cluster",
-     SWITCH(trusted_network)},
+     SWITCH(trusted_network, ON_RESTART)},
     {"profile", "NAME", "the kind of network: lan, wan for slow ones, or local for members on one machine (lan)",
-     CHOICE(profile, profile_names)},
+     CHOICE(profile, profile_names, ON_RESTART)},
     {"failed-after", "TIME",
      "how long other members may be silent before they count as failed; set it equally everywhere, because the lowest "
      "value decides (5s; 10s with the profile wan)",
-     SETTING_FIELD(struct agent_options, failed_after_us, SETTING_DURATION, PROFILE_LEAST_PROBE_PERIOD,
-                   SELKIE_NODE_FAILED_AFTER_MAX)},
+     DURATION(failed_after_us, PROFILE_LEAST_PROBE_PERIOD, SELKIE_NODE_FAILED_AFTER_MAX, ON_RESTART)},
     {"propagation-every", "TIME",
      "how often one member measures how long events take to reach the others; 0: never, if all members have that (1m)",
-     SETTING_FIELD(struct agent_options, propagation_every_us, SETTING_DURATION, 0, SELKIE_PROPAGATION_EVERY_MAX)},
+     DURATION(propagation_every_us, 0, SELKIE_PROPAGATION_EVERY_MAX, ON_RESTART)},
     SETTING_END};
 
 static const struct setting member_settings[] = {
-    {"name", "NAME", "its name, for people (the name of the machine)", TEXT(name)},
+    {"name", "NAME", "its name, for people (the name of the machine)", TEXT(name, ON_RESTART)},
     {"tag", "KEY=VALUE", "describe this member to the others, as in role=web; can be given several times",
-     SETTING_READ(SETTING_PAIR_FUNCTION, read_tag, 0)},
+     SETTING_READ(SETTING_PAIR_FUNCTION, read_tag, ON_RELOAD)},
     {"bind", "ADDRESS", "receive at this address and port (all addresses with a key, otherwise 127.0.0.1; port 7946)",
-     ADDRESS(bind)},
+     ADDRESS(bind, ON_RESTART)},
     {"advertise", "ADDRESS", "others reach this member here (the address of --bind, or the one that leads to others)",
-     ADDRESS(advertise)},
-    {"snapshot", "FILE", "remember the cluster in this file, for a restart without seeds", TEXT(snapshot)},
-    {"replay", NULL, "also get the events that others remember from before this member joined", SWITCH(replay)},
-    {"socket", "PATH", "other commands reach the agent here (" SOCKET_OF_SYSTEM " for root)", TEXT(socket)},
+     ADDRESS(advertise, ON_RESTART)},
+    {"snapshot", "FILE", "remember the cluster in this file, for a restart without seeds", TEXT(snapshot, ON_RESTART)},
+    {"replay", NULL, "also get the events that others remember from before this member joined",
+     SWITCH(replay, ON_RESTART)},
+    {"socket", "PATH", "other commands reach the agent here (" SOCKET_OF_SYSTEM " for root)", TEXT(socket, ON_RESTART)},
     {"http", "ADDRESS",
      "serve /metrics, /healthz and the read-only API at this address and port, as in 127.0.0.1:9746 (off)",
-     ADDRESS(http)},
+     ADDRESS(http, ON_RESTART)},
     {"http-token", "FILE",
      "clients of --http need the token in this file to use the API. Only loopback addresses serve it without a token",
-     TEXT(http_token)},
+     TEXT(http_token, ON_RELOAD)},
     {"dns", "ADDRESS",
      "answer DNS questions for members and services at this address and port, as in 127.0.0.1:8600; can be given "
      "several times, or with commas (off)",
-     SETTING_READ(SETTING_FUNCTION, read_dns, 0)},
+     SETTING_READ(SETTING_FUNCTION, read_dns, ON_RELOAD)},
     SETTING_END};
 
 static const struct setting service_settings[] = {
     {"service", "NAME:PORT",
      "tell the others which services this machine offers, as in web:8080; can be given several times, or with commas",
-     SETTING_READ(SETTING_FUNCTION, read_services, 0)},
+     SETTING_READ(SETTING_FUNCTION, read_services, ON_RELOAD)},
     {"check", "NAME=CHECK",
      "check whether a service works: with a program that ends with 0, or tcp:PORT, or http://HOST:PORT/PATH; can be "
      "given several times",
-     SETTING_READ(SETTING_COMMAND_FUNCTION, read_check, 0)},
+     SETTING_READ(SETTING_COMMAND_FUNCTION, read_check, ON_RELOAD)},
     {"check-every", "TIME", "how often to check (10s)",
-     SETTING_FIELD(struct agent_options, check_every_us, SETTING_DURATION, SELKIE_MS(100), DURATION_MAX_US)},
+     DURATION(check_every_us, SELKIE_MS(100), DURATION_MAX_US, ON_RELOAD)},
     SETTING_END};
 
 static const struct setting leader_settings[] = {
-    {"lead", NULL, "this member can lead the cluster, and votes in leader elections", SWITCH(lead)},
+    {"lead", NULL, "this member can lead the cluster, and votes in leader elections", SWITCH(lead, ON_RELOAD)},
     {"quorum", "N",
      "lead only with the votes of N members, including this one: more than half of the members with --lead, and the "
      "same "
      "number on all of them",
-     SETTING_FIELD(struct agent_options, quorum, SETTING_COUNT, 1, QUORUM_MOST)},
+     NUMBER(quorum, SETTING_COUNT, 1, QUORUM_MOST, ON_RELOAD)},
     SETTING_END};
 
 static const struct setting handler_settings[] = {
@@ -263,20 +270,22 @@ static const struct setting handler_settings[] = {
      "member-recover, member-forgotten, event, query, or * for all; service-passing, service-failing, "
      "service-draining, service-removed, or service for all; leader; event:NAME, query:NAME and service-failing:NAME "
      "choose one, and member-join:KEY=VALUE members with a tag; can be given several times",
-     SETTING_READ(SETTING_COMMAND_FUNCTION, read_handler, 0)},
+     SETTING_READ(SETTING_COMMAND_FUNCTION, read_handler, ON_RELOAD)},
     {"handler-timeout", "TIME", "stop a program after this time (1m; with --serf-handlers never)",
-     SETTING_FIELD(struct agent_options, handler_timeout_us, SETTING_DURATION, 1000, DURATION_MAX_US)},
-    {"serf-handlers", NULL, "tell the programs what Serf tells its handlers, in the same form", SWITCH(serf_handlers)},
+     DURATION(handler_timeout_us, 1000, DURATION_MAX_US, ON_RELOAD)},
+    {"serf-handlers", NULL, "tell the programs what Serf tells its handlers, in the same form",
+     SWITCH(serf_handlers, ON_RELOAD)},
     SETTING_END};
 
-static const struct setting log_settings[] = {
-    {"log-level", "LEVEL", "how much to log: error, warning or info (info)", CHOICE(log.level, log_level_names)},
-    {"log-format", "FORMAT", "the form of its lines: text or json (text)", CHOICE(log.format, log_format_names)},
-    SETTING_END};
+static const struct setting log_settings[] = {{"log-level", "LEVEL", "how much to log: error, warning or info (info)",
+                                               CHOICE(log.level, log_level_names, ON_RELOAD)},
+                                              {"log-format", "FORMAT", "the form of its lines: text or json (text)",
+                                               CHOICE(log.format, log_format_names, ON_RELOAD)},
+                                              SETTING_END};
 
 static const struct setting other_settings[] = {
-    {"config", "FILE", "read settings from this file: one a line, without dashes", TEXT(config)},
-    {"help", NULL, "print this help", SWITCH(help)},
+    {"config", "FILE", "read settings from this file: one a line, without dashes", TEXT(config, ON_RESTART)},
+    {"help", NULL, "print this help", SWITCH(help, ON_RESTART)},
     SETTING_END};
 
 static const struct setting_group groups[] = {
@@ -431,23 +440,22 @@ bool agent_options_read(struct agent_options *options, int argc, char **argv, st
     return good;
 }
 
-/* ---- Settings that take effect when the agent starts ---- */
+/* ---- Settings that need a restart ---- */
 
-static const char *const fixed[] = {"name",
-                                    "bind",
-                                    "advertise",
-                                    "cluster",
-                                    "socket",
-                                    "snapshot",
-                                    "profile",
-                                    "failed-after",
-                                    "trusted-network",
-                                    "http",
-                                    "propagation-every",
-                                    NULL};
-
-static const struct setting *find(const char *name) {
-    return setting_groups_find(&agent_settings, name).setting;
+/* Returns the next setting that needs a restart, or NULL. `after`: the name of the previous one, or NULL to start. */
+static const struct setting *next_restart_setting(const char *after) {
+    bool is_past = after == NULL;
+    for (size_t i = 0; i < agent_settings.count; i++) {
+        for (const struct setting *setting = groups[i].settings; setting->name != NULL; setting++) {
+            /* A setting without a field of its own cannot be compared or kept. */
+            assert(setting->id == ON_RELOAD || (setting->id == ON_RESTART && setting->size > 0));
+            if (is_past && setting->id == ON_RESTART) {
+                return setting;
+            }
+            is_past = is_past || strcmp(setting->name, after) == 0;
+        }
+    }
+    return NULL;
 }
 
 static bool differs(const struct setting *setting, const struct agent_options *a, const struct agent_options *b) {
@@ -456,21 +464,17 @@ static bool differs(const struct setting *setting, const struct agent_options *a
     return is_text ? strcmp(in_a, in_b) != 0 : memcmp(in_a, in_b, setting->size) != 0;
 }
 
-const char *agent_options_difference(const struct agent_options *a, const struct agent_options *b, const char *from) {
-    size_t i = 0;
-    while (from != NULL && fixed[i] != from) {
-        i++;
+const char *agent_options_difference(const struct agent_options *a, const struct agent_options *b, const char *after) {
+    const struct setting *setting = next_restart_setting(after);
+    while (setting != NULL && !differs(setting, a, b)) {
+        setting = next_restart_setting(setting->name);
     }
-    i += from != NULL;
-    while (fixed[i] != NULL && !differs(find(fixed[i]), a, b)) {
-        i++;
-    }
-    return fixed[i];
+    return setting != NULL ? setting->name : NULL;
 }
 
 void agent_options_keep(struct agent_options *options, const struct agent_options *running) {
-    for (size_t i = 0; fixed[i] != NULL; i++) {
-        const struct setting *setting = find(fixed[i]);
+    const struct setting *setting = next_restart_setting(NULL);
+    for (; setting != NULL; setting = next_restart_setting(setting->name)) {
         memcpy((char *)options + setting->offset, (const char *)running + setting->offset, setting->size);
     }
 }

@@ -56,10 +56,11 @@ extern const struct setting_groups agent_settings;
 /* Flags win over the environment, and that wins over the file. */
 bool agent_options_read(struct agent_options *options, int argc, char **argv, struct error *error);
 
-/* Returns the next setting that differs and takes effect only when the agent starts. `from`: NULL, or the last one. */
-const char *agent_options_difference(const struct agent_options *a, const struct agent_options *b, const char *from);
+/* Returns the name of the next setting that differs and needs a restart, or NULL. `after`: the previous result, or NULL
+ * to start. */
+const char *agent_options_difference(const struct agent_options *a, const struct agent_options *b, const char *after);
 
-/* Copy all settings that take effect only when the agent starts. */
+/* Copies the settings that need a restart from `running`, so that `options` describes what is in effect. */
 void agent_options_keep(struct agent_options *options, const struct agent_options *running);
 
 #endif

@@ -34,7 +34,7 @@ struct setting {
     size_t offset, size;        /* of its field */
     const char *const *choices; /* end with NULL */
     bool (*read)(void *values, const struct setting *setting, const char *text, struct error *error);
-    unsigned id; /* for `read`, if several settings share it */
+    unsigned id; /* free for the owner of the table, for example to tell apart settings that share `read` */
 };
 
 /* The ends of the rows of a table:

@@ -70,6 +70,15 @@ class Settings(unittest.TestCase):
         limit = "--propagation-every 100ms is too short: at least 1s is expected, or 0 for never"
         self.assertIn(limit, agent.run("reload")[2])
 
+    def test_a_reload_reports_each_setting_that_needs_a_restart(self):
+        self.config.write_text("name one\n")
+        agent = self.agents.start("--config", self.config)
+        self.config.write_text("name one\nreplay yes\n")
+        for _ in range(2):  # the running value is kept, so the second reload reports it again
+            self.assertEqual(agent.json("reload"), {"waiting_for_restart": ["replay"]})
+        self.config.write_text("name two\nreplay yes\ncluster other\nlog-level warning\n")
+        self.assertCountEqual(agent.json("reload")["waiting_for_restart"], ["name", "replay", "cluster"])
+
     def test_sighup_changes_tags_seeds_and_the_log(self):
         seed = self.agents.start("--name", "seed")
         self.config.write_text("name one\ntag role=web\ntag old=1\n")
