@@ -5,7 +5,6 @@
 #include "agent/settings/member.h"
 #include "agent/settings/profile.h"
 
-#include <string.h>
 #include <sys/mman.h>
 
 /* ---- The node ---- */
@@ -19,7 +18,8 @@ static bool explain(const struct agent *agent, int failed, struct error *error) 
     const struct agent_options *options = &agent->options;
     const char *complaint = selkie_uv_complaint(&agent->member);
     const char *address = options->advertise[0] != '\0' ? options->advertise : options->bind;
-    bool is_exposed = failed == UV_EACCES && strstr(complaint, "others can reach") != NULL;
+    enum selkie_uv_cause cause = selkie_uv_start_cause(&agent->member);
+    bool is_exposed = cause == SELKIE_UV_CAUSE_INSECURE;
     if (is_exposed && agent->keys.count == 0) {
         return error_set(error,
                          "others can reach %s, and there is no key: use --key FILE (`selkie keygen` makes one), or "
@@ -32,9 +32,8 @@ static bool explain(const struct agent *agent, int failed, struct error *error) 
                          "--trusted-network if they may, until all members have the key");
     }
     const char *advice = failed == UV_EADDRINUSE ? ": does another agent run? --bind 127.0.0.1:0 takes a free port"
-                         : failed == UV_EACCES && strncmp(complaint, "bind", 4) == 0
-                             ? ": only root may use ports below 1024"
-                             : "";
+                         : failed == UV_EACCES && cause == SELKIE_UV_CAUSE_BIND ? ": only root may use ports below 1024"
+                                                                                : "";
     return error_set(error, "%s%s", complaint, advice);
 }
 

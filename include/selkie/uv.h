@@ -81,6 +81,17 @@ SELKIE_API int selkie_uv_start(selkie_uv *handle, const struct selkie_uv_options
  * call. */
 SELKIE_API const char *selkie_uv_complaint(const selkie_uv *handle);
 
+/* Tells apart failures of selkie_uv_start that return the same libuv error, such as UV_EACCES. Later versions may add
+ * values: treat an unknown value like SELKIE_UV_CAUSE_OTHER. */
+enum selkie_uv_cause {
+    SELKIE_UV_CAUSE_OTHER,    /* none of the following, or no failure */
+    SELKIE_UV_CAUSE_INSECURE, /* the node would accept plaintext from a network that is not declared trusted */
+    SELKIE_UV_CAUSE_BIND      /* the operating system refused to open or bind the socket */
+};
+
+/* Returns the cause of the failure of the last selkie_uv_start. */
+SELKIE_API enum selkie_uv_cause selkie_uv_start_cause(const selkie_uv *handle);
+
 /* Returns the address and port that the node listens on. The handle must be started. */
 SELKIE_API struct selkie_inet selkie_uv_bound(const selkie_uv *handle);
 

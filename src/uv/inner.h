@@ -32,6 +32,7 @@ struct selkie_uv_inner {
     unsigned open_handles; /* libuv handles that are not closed yet */
     selkie_uv_close_cb closed;
     char complaint[300];
+    enum selkie_uv_cause start_cause;
 };
 
 /* Formats a line as printf does, and passes it to the application's log callback. */

@@ -56,6 +56,7 @@ static int open_socket(struct selkie_uv_inner *inner, const char *bind, struct s
         return error;
     }
     if (!safe && !selkie_inet_is_loopback(&at)) {
+        inner->start_cause = SELKIE_UV_CAUSE_INSECURE;
         return set_error(inner, UV_EACCES,
                          "bind: others can reach %s, and the node has no key: give it one, bind it to 127.0.0.1, or "
                          "declare the network trusted",
@@ -70,6 +71,7 @@ static int open_socket(struct selkie_uv_inner *inner, const char *bind, struct s
         inner->socket = selkie_inet_open(&at); /* a machine without IPv6 */
     }
     if (inner->socket < 0) {
+        inner->start_cause = SELKIE_UV_CAUSE_BIND;
         return set_error(inner, -errno, "bind: %s: %s", selkie_inet_format(&at, text), uv_strerror(-errno));
     }
     (void)selkie_inet_hear_refusals(inner->socket); /* optional: ICMP errors speed up crash detection */
@@ -149,6 +151,9 @@ static int make_node(struct selkie_uv_inner *inner, struct selkie_node_options *
     if (error == 0) {
         return 0;
     }
+    if (error == SELKIE_NODE_E_INSECURE) {
+        inner->start_cause = SELKIE_UV_CAUSE_INSECURE;
+    }
     const char *complaint = selkie_node_options_complaint(options);
     return set_error(inner, uv_error_of(error), "%s", complaint != NULL ? complaint : selkie_node_strerror(error));
 }
@@ -198,6 +203,7 @@ static int start(struct selkie_uv_inner *inner, const struct selkie_uv_options *
 int selkie_uv_start(selkie_uv *handle, const struct selkie_uv_options *given) {
     struct selkie_uv_inner *inner = handle->inner;
     struct selkie_uv_options options = {.struct_size = sizeof options};
+    inner->start_cause = SELKIE_UV_CAUSE_OTHER;
     if (handle->node != NULL || inner->closing) {
         return set_error(inner, UV_EALREADY, "the node is started already, or closed");
     }

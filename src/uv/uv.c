@@ -35,6 +35,10 @@ const char *selkie_uv_complaint(const selkie_uv *handle) {
     return handle->inner != NULL ? handle->inner->complaint : "out of memory or file descriptors";
 }
 
+enum selkie_uv_cause selkie_uv_start_cause(const selkie_uv *handle) {
+    return handle->inner != NULL ? handle->inner->start_cause : SELKIE_UV_CAUSE_OTHER;
+}
+
 uint64_t selkie_uv_snapshot_errors(const selkie_uv *handle) {
     return handle->inner != NULL ? handle->inner->snapshot.errors : 0;
 }

@@ -327,8 +327,10 @@ static void bad_options_are_refused_with_a_complaint(void **state) {
     prepare(&member, &loop);
     expect_complaint(&member, OPTIONS(.bind = "nonsense"), UV_EINVAL, "bind: \"nonsense\" is not an address");
     expect_complaint(&member, OPTIONS(.bind = "0.0.0.0:0"), UV_EACCES, "the node has no key");
+    assert_int_equal(selkie_uv_start_cause(&member.handle), SELKIE_UV_CAUSE_INSECURE);
     expect_complaint(&member, OPTIONS(.bind = seed), UV_EADDRINUSE, "address already in use");
     expect_complaint(&member, OPTIONS(.bind = ":0", .advertise = "10.0.0.5"), UV_EACCES, "there is no key");
+    assert_int_equal(selkie_uv_start_cause(&member.handle), SELKIE_UV_CAUSE_INSECURE);
     expect_complaint(&member, OPTIONS(.bind = "127.0.0.1:0", .advertise = "224.0.0.1", .node = &encrypted), UV_EINVAL,
                      "advertise: 224.0.0.1:");
     expect_complaint(&member, OPTIONS(.bind = "127.0.0.1:0", .advertise = "2001:db8::1", .node = &encrypted),
