@@ -1,10 +1,10 @@
 /* The life of an agent, and its signals. */
 #include "agent/agent_state.h"
+#include "agent/banner.h"
 #include "agent/base/systemd.h"
 #include "agent/base/watchdog.h"
 #include "agent/checks/settings.h"
 #include "agent/commands.h"
-#include "agent/invite.h"
 #include "agent/leave.h"
 #include "agent/reload.h"
 #include "agent/reserve.h"

@@ -1,8 +1,8 @@
 /* Finds the handler of a request. */
 #include "agent/api/api.h"
 
+#include "agent/api/access.h"
 #include "agent/api/requests.h"
-#include "agent/api/visitors.h"
 #include "agent/reserve.h"
 
 #include <string.h>

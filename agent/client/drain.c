@@ -1,6 +1,6 @@
 /* `selkie drain` and `selkie undrain`: take services of this machine out of use, and back. */
-#include "agent/client/member_answers.h"
 #include "agent/client/member_list.h"
+#include "agent/client/member_query.h"
 #include "agent/commands.h"
 #include "selkie/schedule.h"
 

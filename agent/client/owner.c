@@ -1,6 +1,6 @@
 /* `selkie owner`: the member that a key belongs to. */
 #include "agent/client/member_list.h"
-#include "agent/client/owner_question.h"
+#include "agent/client/owner_request.h"
 #include "agent/commands.h"
 #include "cli/table.h"
 #include "selkie/owners.h"

@@ -1,6 +1,6 @@
 /* `selkie rtt`: how long packets take to members and back. */
 #include "agent/client/member_list.h"
-#include "agent/client/rtt_of_others.h"
+#include "agent/client/remote_rtt.h"
 #include "agent/commands.h"
 #include "cli/memory.h"
 #include "cli/table.h"

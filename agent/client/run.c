@@ -1,6 +1,6 @@
 /* `selkie run --one`: a job in the crontab of all machines runs on one of them. */
 #include "agent/client/member_list.h"
-#include "agent/client/owner_question.h"
+#include "agent/client/owner_request.h"
 #include "agent/commands.h"
 #include "cli/memory.h"
 

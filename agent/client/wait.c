@@ -1,6 +1,6 @@
 /* `selkie wait`: wait until enough members are alive, and agree. */
-#include "agent/client/member_answers.h"
 #include "agent/client/member_list.h"
+#include "agent/client/member_query.h"
 #include "agent/commands.h"
 #include "agent/member_filter.h"
 #include "cli/memory.h"

@@ -2,7 +2,7 @@
 #ifndef SELKIE_AGENT_HANDLERS_RUN_H
 #define SELKIE_AGENT_HANDLERS_RUN_H
 
-#include "agent/handlers/details.h"
+#include "agent/handlers/input.h"
 #include "agent/handlers/queue.h"
 #include "agent/programs/invocation.h"
 #include "agent/programs/program.h"

@@ -2,7 +2,7 @@
  * have no CORS fields. But if the name of its host leads to this machine, the browser takes the agent for that host.
  * Then the field Host has that name. With a token all names are fine: a browser sends it only to the host for which
  * somebody typed it. */
-#include "agent/api/visitors.h"
+#include "agent/api/access.h"
 
 #include "agent/api/respond.h"
 

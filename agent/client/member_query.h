@@ -1,6 +1,6 @@
 /* What members answer to a query of their nodes. */
-#ifndef SELKIE_AGENT_CLIENT_MEMBER_ANSWERS_H
-#define SELKIE_AGENT_CLIENT_MEMBER_ANSWERS_H
+#ifndef SELKIE_AGENT_CLIENT_MEMBER_QUERY_H
+#define SELKIE_AGENT_CLIENT_MEMBER_QUERY_H
 
 #include "agent/client/client.h"
 

@@ -1,4 +1,4 @@
-#include "agent/client/member_answers.h"
+#include "agent/client/member_query.h"
 
 #include "agent/client/member_list.h"
 

@@ -1,6 +1,6 @@
 /* Says where the agent runs, and with which command another one joins it. */
-#ifndef SELKIE_AGENT_INVITE_H
-#define SELKIE_AGENT_INVITE_H
+#ifndef SELKIE_AGENT_BANNER_H
+#define SELKIE_AGENT_BANNER_H
 
 #include "agent/agent_state.h"
 

@@ -1,4 +1,4 @@
-#include "agent/invite.h"
+#include "agent/banner.h"
 
 #include "agent/own_member.h"
 #include "agent/settings/address_text.h"

@@ -1,6 +1,6 @@
 /* The round-trip times that another member measures. */
-#ifndef SELKIE_AGENT_CLIENT_RTT_OF_OTHERS_H
-#define SELKIE_AGENT_CLIENT_RTT_OF_OTHERS_H
+#ifndef SELKIE_AGENT_CLIENT_REMOTE_RTT_H
+#define SELKIE_AGENT_CLIENT_REMOTE_RTT_H
 
 #include "agent/client/client.h"
 

@@ -1,6 +1,6 @@
 /* What a handler is told: variables of its environment, and text on its standard input. */
-#ifndef SELKIE_AGENT_HANDLERS_DETAILS_H
-#define SELKIE_AGENT_HANDLERS_DETAILS_H
+#ifndef SELKIE_AGENT_HANDLERS_INPUT_H
+#define SELKIE_AGENT_HANDLERS_INPUT_H
 
 #include "agent/events/event.h"
 #include "agent/programs/environment.h"

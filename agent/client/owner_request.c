@@ -1,4 +1,4 @@
-#include "agent/client/owner_question.h"
+#include "agent/client/owner_request.h"
 
 #include "agent/http/target.h"
 #include "cli/memory.h"

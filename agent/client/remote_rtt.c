@@ -1,5 +1,5 @@
 /* Members answer the query `selkie:rtt`: src/node/queries/builtin/rtt_query.h says how. */
-#include "agent/client/rtt_of_others.h"
+#include "agent/client/remote_rtt.h"
 
 #include "agent/client/member_list.h"
 

@@ -1,6 +1,6 @@
 /* Asks the agent who owns a key, for `selkie owner` and `selkie run`. */
-#ifndef SELKIE_AGENT_CLIENT_OWNER_QUESTION_H
-#define SELKIE_AGENT_CLIENT_OWNER_QUESTION_H
+#ifndef SELKIE_AGENT_CLIENT_OWNER_REQUEST_H
+#define SELKIE_AGENT_CLIENT_OWNER_REQUEST_H
 
 #include "agent/client/client.h"
 

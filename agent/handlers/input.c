@@ -1,4 +1,4 @@
-#include "agent/handlers/details.h"
+#include "agent/handlers/input.h"
 
 #include "agent/agent_state.h"
 #include "agent/own_member.h"

@@ -1,6 +1,6 @@
 /* Who may read the API through --http. */
-#ifndef SELKIE_AGENT_API_VISITORS_H
-#define SELKIE_AGENT_API_VISITORS_H
+#ifndef SELKIE_AGENT_API_ACCESS_H
+#define SELKIE_AGENT_API_ACCESS_H
 
 #include "agent/agent_state.h"
 
