@@ -4,6 +4,7 @@
 #include "agent/events/describe.h"
 #include "agent/leave.h"
 #include "agent/own_member.h"
+#include "agent/reload.h"
 #include "agent/settings/member.h"
 #include "agent/settings/seed_list.h"
 #include "cli/memory.h"
@@ -173,4 +174,16 @@ void patch_tags(struct agent *agent, struct http_request *request) {
         respond_error(request, 400, error.text);
     }
     json_decref(changes);
+}
+
+void post_reload(struct agent *agent, struct http_request *request) {
+    struct error error;
+    json_t *waiting = reload_settings(agent, &error);
+    if (waiting == NULL) {
+        respond_error(request, 400, error.text);
+        return;
+    }
+    json_t *object = json_object();
+    json_put(object, "waiting_for_restart", waiting);
+    respond(request, 200, object);
 }
