@@ -329,6 +329,7 @@ static void bad_options_are_refused_with_a_complaint(void **state) {
     expect_complaint(&member, OPTIONS(.bind = "0.0.0.0:0"), UV_EACCES, "the node has no key");
     assert_int_equal(selkie_uv_start_cause(&member.handle), SELKIE_UV_CAUSE_INSECURE);
     expect_complaint(&member, OPTIONS(.bind = seed), UV_EADDRINUSE, "address already in use");
+    assert_int_equal(selkie_uv_start_cause(&member.handle), SELKIE_UV_CAUSE_BIND);
     expect_complaint(&member, OPTIONS(.bind = ":0", .advertise = "10.0.0.5"), UV_EACCES, "there is no key");
     assert_int_equal(selkie_uv_start_cause(&member.handle), SELKIE_UV_CAUSE_INSECURE);
     expect_complaint(&member, OPTIONS(.bind = "127.0.0.1:0", .advertise = "224.0.0.1", .node = &encrypted), UV_EINVAL,
@@ -339,6 +340,7 @@ static void bad_options_are_refused_with_a_complaint(void **state) {
                      "advertise: fe80::1: a link-local address");
     expect_complaint(&member, OPTIONS(.bind = "[fe80::1%eth0]:0"), UV_EINVAL, "bind: [fe80::1%eth0]:0: a link-local");
     expect_complaint(&member, OPTIONS(.bind = ":0", .snapshot_path = "/"), UV_EISDIR, "snapshot /: ");
+    assert_int_equal(selkie_uv_start_cause(&member.handle), SELKIE_UV_CAUSE_OTHER);
     struct {
         struct selkie_uv_options known;
         uint64_t more;
