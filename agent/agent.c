@@ -98,6 +98,6 @@ const struct command agent_command = {
     .summary = "run a member of a cluster",
     .main = agent_main,
     .description =
-        "Runs a member of a cluster until it is told to leave, by SIGTERM, Ctrl-C or `selkie leave`. Each flag\n"
-        "can also be an environment variable: SELKIE_LOG_LEVEL=error.\n",
+        "Runs a member of a cluster until SIGTERM, Ctrl-C or `selkie leave` stops it. Each flag can also be set\n"
+        "as an environment variable, such as SELKIE_LOG_LEVEL=error.\n",
     .options = &the_agent.options};

@@ -18,7 +18,7 @@ static int start_simulator(const struct command *command, int argc, char **argv)
 }
 
 static const struct command sim_command = {
-    .name = "sim", .summary = "run a simulated cluster, and report what happened", .main = start_simulator};
+    .name = "sim", .summary = "run a simulated cluster, and report the results", .main = start_simulator};
 
 /* In the order of `selkie help`. */
 static const struct command *const commands[] = {
@@ -46,7 +46,7 @@ static void print_commands(FILE *out) {
     print_row(out, "help [TOPIC]", "explain a command or topic");
     print_row(out, "version", "print the version");
     fprintf(out, "\nTopics besides the commands:\n\n");
-    print_row(out, "settings", "the settings of the protocol");
+    print_row(out, "settings", "the settings of the SWIM protocol");
 }
 
 /* NULL: there is none. */

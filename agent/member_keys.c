@@ -10,15 +10,15 @@ bool member_read_keys(const struct agent_options *options, struct cluster_keys *
         return true;
     }
     if (key_file_may_be_key(options->key)) {
-        return error_set(error, "--key takes a file, not the key itself, and there is no such file: `selkie keygen "
-                                ">cluster.key` makes one");
+        return error_set(error, "--key takes a file, not the key itself, and there is no such file: create one with "
+                                "`selkie keygen >cluster.key`");
     }
     if (access(options->key, F_OK) != 0) {
         return error_set(error, "--key takes a file: %s: %s", options->key, strerror(errno));
     }
     if (key_file_is_public(options->key)) {
-        log_write(&options->log, SELKIE_LOG_WARNING, "all users of this machine can read %s: chmod 600 prevents that",
-                  options->key);
+        log_write(&options->log, SELKIE_LOG_WARNING,
+                  "all users of this machine can read %s: restrict it with chmod 600", options->key);
     }
     if (!key_file_read(options->key, keys, error)) {
         error_prefix(error, "--key: ");
@@ -77,7 +77,7 @@ const char *member_store_keys(void *ctx, const struct selkie_node_key_change *ch
     }
     if (is_in_place && !is_reported) {
         log_write(&agent->options.log, SELKIE_LOG_WARNING,
-                  "%s is written in place, because it cannot be renamed over: a power failure can damage it", path);
+                  "%s cannot be replaced atomically, so it is written in place: a power failure can damage it", path);
         is_reported = true;
     }
     memcpy(agent->keys.bytes, change->keys, change->key_count * SELKIE_KEY_SIZE);

@@ -70,7 +70,7 @@ static void on_leader(void *ctx, const struct selkie_node_leader *leader) {
 static void on_left(void *ctx, bool heard) {
     struct agent *agent = agent_of(ctx);
     log_write(&agent->options.log, heard ? SELKIE_LOG_INFO : SELKIE_LOG_WARNING, "%s",
-              heard ? "left the cluster" : "left, but no other member answered: they may report a failure");
+              heard ? "left the cluster" : "left, but no other member confirmed it: they may report a failure");
     api_tell_left(agent, heard);
     handlers_stop(agent);
     checks_stop(&agent->checks);

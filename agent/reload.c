@@ -17,7 +17,8 @@ static bool check_first_key(const struct agent *agent, const struct cluster_keys
     bool is_first = agent->keys.count == 0 && keys->count > 0;
     bool is_alone = selkie_active_count(selkie_node_engine(agent->member.node)) == 0;
     return !is_first || is_alone || clear == SELKIE_CLEAR_SEND ||
-           error_set(error, "--key: the other members have no key: add --unencrypted send, as docs/key-rotation.md says");
+           error_set(error,
+                     "--key: the other members have no key: add --unencrypted send, as docs/key-rotation.md says");
 }
 
 static bool read_keys(const struct agent *agent, const struct agent_options *options, struct cluster_keys *keys,
@@ -26,7 +27,7 @@ static bool read_keys(const struct agent *agent, const struct agent_options *opt
         return false;
     }
     if (keys->count == 0 && agent->keys.count > 0) {
-        return error_set(error, "--key: there is none any more: restart the agent to run without a key");
+        return error_set(error, "--key: a reload cannot remove the key: restart the agent to run without a key");
     }
     return check_first_key(agent, keys, options->clear, error);
 }
@@ -97,7 +98,7 @@ static json_t *list_waiting(const struct agent *agent, const struct agent_option
     json_t *names = json_array();
     for (const char *name = NULL; (name = agent_options_difference(&agent->options, options, name)) != NULL;) {
         json_append(names, json_string(name));
-        log_write(&options->log, SELKIE_LOG_WARNING, "%s changed: that takes effect when the agent starts again", name);
+        log_write(&options->log, SELKIE_LOG_WARNING, "%s changed: restart the agent to apply it", name);
     }
     return names;
 }
@@ -126,9 +127,9 @@ json_t *reload_settings(struct agent *agent, struct error *error) {
     json_t *waiting = use(agent, options, error);
     free(options);
     if (waiting != NULL) {
-        log_write(&agent->options.log, SELKIE_LOG_INFO, "read the settings again");
+        log_write(&agent->options.log, SELKIE_LOG_INFO, "reloaded the settings");
     } else {
-        log_write(&agent->options.log, SELKIE_LOG_ERROR, "read the settings again, but keeps the old ones: %s",
+        log_write(&agent->options.log, SELKIE_LOG_ERROR, "reload failed, keeping the current settings: %s",
                   error->text);
     }
     return waiting;

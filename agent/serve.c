@@ -8,12 +8,12 @@
 #include <time.h>
 
 static void on_client_waits(void *agent, int why) {
-    log_write(&((struct agent *)agent)->options.log, SELKIE_LOG_ERROR, "a command has to wait for an answer: %s",
-              uv_strerror(why));
+    log_write(&((struct agent *)agent)->options.log, SELKIE_LOG_ERROR,
+              "cannot accept a connection on the control socket for now: %s", uv_strerror(why));
 }
 
 static void on_visitor_waits(void *agent, int why) {
-    log_write(&((struct agent *)agent)->options.log, SELKIE_LOG_ERROR, "a client of --http has to wait: %s",
+    log_write(&((struct agent *)agent)->options.log, SELKIE_LOG_ERROR, "cannot accept a --http connection for now: %s",
               uv_strerror(why));
 }
 

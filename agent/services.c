@@ -117,7 +117,7 @@ static bool refuse(const struct agent *agent, const char *name, struct error *er
         suggestion_add(&suggestion, known);
     }
     error_set(error, "this member has no service \"%s\"", name);
-    return suggestion_complete(&suggestion, "", "`selkie services` lists those of all members", error);
+    return suggestion_complete(&suggestion, "", "`selkie services` lists the services of all members", error);
 }
 
 bool services_drain(struct agent *agent, const char *name, bool is_draining, struct error *error) {

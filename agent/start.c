@@ -22,16 +22,16 @@ static bool explain(const struct agent *agent, int failed, struct error *error) 
     bool is_exposed = cause == SELKIE_UV_CAUSE_INSECURE;
     if (is_exposed && agent->keys.count == 0) {
         return error_set(error,
-                         "others can reach %s, and there is no key: use --key FILE (`selkie keygen` makes one), or "
-                         "--trusted-network if everybody there may control the cluster",
+                         "%s is reachable from the network, and there is no key: use --key FILE (`selkie keygen` "
+                         "generates one), or --trusted-network if everyone on the network may control the cluster",
                          address);
     }
     if (is_exposed) {
         return error_set(error,
-                         "others can reach this machine, and --unencrypted lets them all control the cluster: add "
-                         "--trusted-network if they may, until all members have the key");
+                         "this machine is reachable from the network, and --unencrypted lets anyone there control the "
+                         "cluster: if that is acceptable, add --trusted-network until all members have the key");
     }
-    const char *advice = failed == UV_EADDRINUSE ? ": does another agent run? --bind 127.0.0.1:0 takes a free port"
+    const char *advice = failed == UV_EADDRINUSE ? ": is another agent running? --bind 127.0.0.1:0 picks a free port"
                          : failed == UV_EACCES && cause == SELKIE_UV_CAUSE_BIND ? ": only root may use ports below 1024"
                                                                                 : "";
     return error_set(error, "%s%s", complaint, advice);

@@ -35,16 +35,17 @@ bool visitor_may_read(const struct agent *agent, struct http_request *request) {
             return true;
         }
         request->fields = COMMON_FIELDS "WWW-Authenticate: Basic realm=\"selkie\", charset=\"UTF-8\"\r\n";
-        respond_error(request, 401, "the token of --http-token is expected, as a password or as \"Bearer TOKEN\"");
+        respond_error(request, 401,
+                      "authentication required: send the token of --http-token as a password or as \"Bearer TOKEN\"");
         return false;
     }
     if (!selkie_inet_is_loopback(&agent->visitors_at)) {
         respond_error(request, 403,
-                      "others can reach this address: only /metrics and /healthz are served without --http-token");
+                      "this is not a loopback address: only /metrics and /healthz are served without --http-token");
         return false;
     }
     if (!is_address(request->host)) {
-        respond_error(request, 403, "without --http-token, the host in the URL has to be an address or localhost");
+        respond_error(request, 403, "without --http-token, the host in the URL must be an IP address or localhost");
         return false;
     }
     return true;

@@ -68,7 +68,7 @@ static void handle(const struct route *route, struct agent *agent, struct http_r
     struct error error;
     if (!is_possible(route, request->method)) {
         request->allow = strcmp(route->method, "GET") == 0 ? "GET, HEAD" : route->method;
-        error_set(&error, "%s %s is not possible: %s is expected", request->method, request->path, route->method);
+        error_set(&error, "%s %s is not allowed: use %s", request->method, request->path, route->method);
         respond_error(request, 405, error.text);
     } else if (!has_what_it_takes(route, request, &error)) {
         respond_error(request, 400, error.text);
@@ -110,7 +110,7 @@ void api_handle_visitor(void *agent, struct http_request *request) {
     if (route == NULL) {
         refuse_unknown(request);
     } else if (route->who == FOR_OWNER) {
-        respond_error(request, 403, "only the control socket takes requests that change something");
+        respond_error(request, 403, "requests that change state are only accepted on the control socket");
     } else {
         handle(route, agent, request);
     }

@@ -28,7 +28,7 @@ static bool read_seeds(char text[SEEDS_SIZE], const json_t *seeds, struct error 
             return error_set(error, "a name or address is expected for each seed");
         }
         if (length + strlen(word) + 2 > SEEDS_SIZE) {
-            return error_set(error, "these are too many seeds");
+            return error_set(error, "too many seeds");
         }
         length += (size_t)snprintf(text + length, SEEDS_SIZE - length, "%s%s", length > 0 ? "," : "", word);
     }
@@ -69,7 +69,7 @@ void post_join(struct agent *agent, struct http_request *request) {
 
 void post_leave(struct agent *agent, struct http_request *request) {
     if (agent->leave_request_count == LEAVE_REQUESTS_MOST) {
-        respond_error(request, 503, "too many requests wait until the agent has left");
+        respond_error(request, 503, "too many leave requests are pending");
         return;
     }
     agent->leave_requests[agent->leave_request_count++] = request;
@@ -94,18 +94,18 @@ static bool force_leave(struct agent *agent, const json_t *address, struct error
     struct selkie_inet wanted;
     struct selkie_node_member member;
     if (text == NULL || !selkie_inet_parse(&wanted, text)) {
-        return error_set(error, "\"address\" is expected: that of a member, as in \"10.0.0.5:7946\"");
+        return error_set(error, "\"address\" is expected: the address of a member, such as \"10.0.0.5:7946\"");
     }
     if (!selkie_node_find(agent->member.node, &wanted, &member)) {
         return error_set(error, "there is no member %s", text);
     }
     if (member.status == SELKIE_MEMBER_ALIVE) {
-        return error_set(error, "%s is alive: `selkie leave` on its machine lets it leave", text);
+        return error_set(error, "%s is alive: run `selkie leave` on its machine instead", text);
     }
     if (member.status == SELKIE_MEMBER_LEFT) {
         return true;
     }
-    log_write(&agent->options.log, SELKIE_LOG_INFO, "%s %s counts as left, as a command asks", member.name, text);
+    log_write(&agent->options.log, SELKIE_LOG_INFO, "force-leave: marked %s %s as left", member.name, text);
     int failed = selkie_node_force_leave(agent->member.node, &wanted);
     return failed == 0 || error_set(error, "%s", selkie_node_strerror(failed));
 }
@@ -130,7 +130,9 @@ void post_force_leave(struct agent *agent, struct http_request *request) {
 /* The value null removes a tag. */
 static bool change_tag(struct tag_list *list, const char *key, const json_t *value, struct error *error) {
     if (strchr(key, '=') != NULL || (!json_is_string(value) && !json_is_null(value))) {
-        return error_set(error, "the tag \"%s\" is not valid: a text or null is expected, and no = in the key", key);
+        return error_set(
+            error,
+            "the tag \"%s\" is not valid: the value must be a string or null, and the key must not contain =", key);
     }
     if (json_is_null(value)) {
         tag_list_remove(list, key);

@@ -9,13 +9,13 @@ static unsigned send_event(struct agent *agent, const json_t *body, struct error
         return 400;
     }
     if (payload != NULL && !json_is_string(payload)) {
-        error_set(error, "\"payload\" is not a text");
+        error_set(error, "\"payload\" is not a string");
         return 400;
     }
     int failed = selkie_node_send_event(agent->member.node, json_string_value(name), json_string_value(payload),
                                         json_string_length(payload));
     if (failed == SELKIE_NODE_E_INVALID) {
-        error_set(error, "the name of an event is up to 255 bytes of text without control characters");
+        error_set(error, "an event name is at most 255 bytes of text without control characters");
     } else if (failed != 0) {
         error_set(error, "%s", selkie_node_strerror(failed));
     }

@@ -37,7 +37,7 @@ static void print_members(FILE *out, const selkie_node *node) {
     char address[SELKIE_INET_TEXT_SIZE];
     struct selkie_cursor cursor = {0};
     struct selkie_node_member member;
-    print_head(out, "member_status", "gauge", "1 for each member, with its status as a label");
+    print_head(out, "member_status", "gauge", "1 for each member, labelled with its status");
     while (selkie_node_next(node, &cursor, &member)) {
         print_label(out, "selkie_member_status{name", member.name);
         print_label(out, ",address", selkie_inet_format(&member.address, address));
@@ -49,7 +49,8 @@ static void print_members(FILE *out, const selkie_node *node) {
 static void print_seeds(FILE *out, const struct agent *agent) {
     struct selkie_cursor cursor = {0};
     struct selkie_node_seed seed;
-    print_head(out, "seed_silent_seconds", "gauge", "how long a seed has not answered; 0: it did, or was not asked");
+    print_head(out, "seed_silent_seconds", "gauge",
+               "how long a seed has not responded; 0 if it responded or was not contacted");
     while (selkie_node_next_seed(agent->member.node, &cursor, &seed)) {
         char *text = seed_commands_explain(&agent->options.seed_commands, seed.text);
         print_label(out, "selkie_seed_silent_seconds{seed", text);
@@ -63,7 +64,7 @@ static void print_services(FILE *out, const selkie_node *node) {
     struct selkie_node_member self = own_member(node);
     struct selkie_cursor cursor = {0};
     struct selkie_node_service service;
-    print_head(out, "service_state", "gauge", "1 for each service of this member, with its state as a label");
+    print_head(out, "service_state", "gauge", "1 for each service of this member, labelled with its state");
     while (selkie_node_next_service(&self, &cursor, &service)) {
         print_label(out, "selkie_service_state{service", service.name);
         print_label(out, ",state", selkie_service_state_name(service.state));
@@ -73,13 +74,13 @@ static void print_services(FILE *out, const selkie_node *node) {
 
 static void print_dns(FILE *out, const struct dns *dns) {
     const struct dns_counts counts = dns_counts(dns);
-    print_head(out, "dns_questions_total", "counter", "DNS questions, with what became of them as a label");
+    print_head(out, "dns_questions_total", "counter", "DNS queries, labelled with their result");
     for (unsigned i = 0; i < DNS_RESULTS; i++) {
         print_label(out, "selkie_dns_questions_total{result", dns_result_names[i]);
         fprintf(out, "} %" PRIu64 "\n", counts.questions[i]);
     }
     print_number(out, "dns_clients_dropped_total", "counter", counts.dropped_clients,
-                 "DNS clients over TCP that were disconnected because there were too many");
+                 "DNS clients over TCP that were disconnected at the connection limit");
 }
 
 /* Only an agent that leads counts itself, so that the sum tells how many leaders there are. */
@@ -87,31 +88,31 @@ static void print_leader(FILE *out, const struct agent *agent) {
     const selkie_node *node = agent->member.node;
     struct selkie_node_leader leader = {.term = 0};
     bool is_there = selkie_node_leader(node, &leader);
-    print_number(out, "leader", "gauge", is_there && leader.is_self, "1 if this member leads the cluster");
-    print_number(out, "leader_term", "gauge", leader.term, "the term of the leader that this member knows; 0: none");
+    print_number(out, "leader", "gauge", is_there && leader.is_self, "1 if this member is the leader");
+    print_number(out, "leader_term", "gauge", leader.term, "the term of the current leader; 0 if there is none");
     print_number(out, "leader_candidates", "gauge", selkie_node_leader_candidates(node),
-                 "live members that can lead the cluster");
+                 "leader candidates that are alive");
     print_number(out, "leader_voters", "gauge", selkie_node_leader_voters(node),
-                 "members that can lead, including those that are suspect or have failed");
-    print_number(out, "leader_voter", "gauge", agent->options.lead, "1 if this member can lead and vote");
-    print_number(out, "leader_quorum", "gauge", agent->options.quorum, "the quorum of this member; 0: none is set");
+                 "leader candidates, including suspect and failed ones");
+    print_number(out, "leader_voter", "gauge", agent->options.lead, "1 if this member is a leader candidate and votes");
+    print_number(out, "leader_quorum", "gauge", agent->options.quorum,
+                 "the quorum configured on this member; 0 if there is none");
 }
 
 static void print_agent(FILE *out, const struct agent *agent) {
-    print_head(out, "build_info", "gauge", "1, with the version of selkie as a label");
+    print_head(out, "build_info", "gauge", "always 1, labelled with the version of selkie");
     print_label(out, "selkie_build_info{version", selkie_version());
     fputs("} 1\n", out);
     print_number(out, "handlers_failed_total", "counter", agent->handlers.counts.failed,
-                 "runs of handlers that failed, could not start or took too long");
+                 "handler runs that failed, could not start or timed out");
     print_number(out, "handler_events_dropped_total", "counter", agent->handlers.counts.dropped,
-                 "events and queries that were dropped because too much waited for a handler");
-    print_number(out, "checks_failed_total", "counter", agent->checks.failed,
-                 "checks of services that failed or took too long");
+                 "events and queries that were dropped because a handler's queue was full");
+    print_number(out, "checks_failed_total", "counter", agent->checks.failed, "health checks that failed or timed out");
     print_number(out, "snapshot_errors_total", "counter", selkie_uv_snapshot_errors(&agent->member),
-                 "times that the snapshot could not be written");
+                 "failed writes of the snapshot");
     print_dns(out, agent->dns);
     print_number(out, "start_time_seconds", "gauge", agent->started_at,
-                 "when the agent started, in seconds since 1970");
+                 "when the agent started, in seconds since the Unix epoch");
 }
 
 static void print_all(FILE *out, const struct agent *agent) {
@@ -148,8 +149,8 @@ void get_metrics(struct agent *agent, struct http_request *request) {
 /* An agent that knows no other member is healthy: otherwise the first one of a cluster would never be. */
 void get_health(struct agent *agent, struct http_request *request) {
     struct selkie_node_member self = own_member(agent->member.node);
-    const char *text = agent->is_leaving || self.status == SELKIE_MEMBER_LEFT ? "the agent leaves the cluster\n"
-                       : self.status == SELKIE_MEMBER_FAILED ? "the other members hold this one for failed\n"
+    const char *text = agent->is_leaving || self.status == SELKIE_MEMBER_LEFT ? "the agent is leaving the cluster\n"
+                       : self.status == SELKIE_MEMBER_FAILED ? "the other members consider this member failed\n"
                                                              : "ok\n";
     bool is_healthy = strcmp(text, "ok\n") == 0;
     http_respond(request, is_healthy ? 200 : 503, "text/plain; charset=utf-8", memory_copy(text), strlen(text));

@@ -284,7 +284,7 @@ static bool read_events(struct monitor *monitor, const json_t *events, struct er
     size_t i;
     const json_t *event;
     if (events != NULL && !json_is_array(events)) {
-        return error_set(error, "\"events\" is not a list of texts");
+        return error_set(error, "\"events\" is not a list of strings");
     }
     if (json_array_size(events) == 0) {
         return want_all(monitor, error);
@@ -292,7 +292,7 @@ static bool read_events(struct monitor *monitor, const json_t *events, struct er
     json_array_foreach(events, i, event) {
         const char *text = json_string_value(event);
         if (text == NULL) {
-            return error_set(error, "\"events\" is not a list of texts");
+            return error_set(error, "\"events\" is not a list of strings");
         }
         if (!want(monitor, text, error)) {
             return false;
@@ -304,7 +304,7 @@ static bool read_events(struct monitor *monitor, const json_t *events, struct er
 static bool read_extent(struct extent *extent, const json_t *body, struct error *error) {
     const json_t *last = json_object_get(body, "last"), *follow = json_object_get(body, "follow");
     if (last != NULL && !(json_is_integer(last) && json_integer_value(last) >= 0)) {
-        return error_set(error, "\"last\" is not a whole number from 0 on");
+        return error_set(error, "\"last\" is not a whole number of 0 or more");
     }
     if (follow != NULL && !json_is_boolean(follow)) {
         return error_set(error, "\"follow\" is not true or false");
@@ -319,7 +319,7 @@ void post_monitor(struct agent *agent, struct http_request *request) {
     struct error error = {""};
     struct extent extent = {.last = 0};
     if (count_monitors(agent, false) == MONITORS_MOST) {
-        respond_error(request, 503, "too many monitors listen already");
+        respond_error(request, 503, "too many monitors are connected");
         return;
     }
     json_t *body = read_object(request, fields);
@@ -352,7 +352,7 @@ static bool read_query(struct monitor *monitor, char *query, struct extent *exte
     while (good && http_target_next(&query, &name, &value)) {
         if (strcmp(name, "last") == 0) {
             uint64_t last;
-            good = read_number(value, &last, '\0') || error_set(error, "\"last\" is not a whole number from 0 on");
+            good = read_number(value, &last, '\0') || error_set(error, "\"last\" is not a whole number of 0 or more");
             extent->last = last < SIZE_MAX ? (size_t)last : SIZE_MAX;
         } else if (strcmp(name, "event") == 0) {
             is_choice = true;
@@ -383,7 +383,7 @@ void get_events(struct agent *agent, struct http_request *request) {
         return;
     }
     if (count_monitors(agent, true) == MONITORS_MOST) {
-        respond_error(request, 503, "too many clients listen already");
+        respond_error(request, 503, "too many clients are connected");
         return;
     }
     struct monitor *monitor = new_monitor(agent, request, true);

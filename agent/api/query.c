@@ -103,12 +103,12 @@ static bool read_texts(char to[TEXTS_SIZE], const json_t *body, const char *fiel
     const json_t *texts = json_object_get(body, field), *text;
     size_t i, size = 0;
     if (texts != NULL && !json_is_array(texts)) {
-        return error_set(error, "\"%s\" is not a list of texts", field);
+        return error_set(error, "\"%s\" is not a list of strings", field);
     }
     json_array_foreach(texts, i, text) {
         size_t length = json_string_length(text);
         if (length == 0 || strlen(json_string_value(text)) != length) {
-            return error_set(error, "\"%s\" is not a list of texts", field);
+            return error_set(error, "\"%s\" is not a list of strings", field);
         }
         if (length + 2 > TEXTS_SIZE - size) {
             return error_set(error, "\"%s\" is too long", field);
@@ -136,7 +136,7 @@ static bool send_query(struct query_request *request, const json_t *body, unsign
         return error_set(error, "\"name\" is expected: the name of the query");
     }
     if (payload != NULL && !json_is_string(payload)) {
-        return error_set(error, "\"payload\" is not a text");
+        return error_set(error, "\"payload\" is not a string");
     }
     if (timeout != NULL && !(json_number_value(timeout) >= 0.001 && json_number_value(timeout) <= 3600)) {
         return error_set(error, "\"timeout_s\" is not a number from 0.001 to 3600");
@@ -147,7 +147,7 @@ static bool send_query(struct query_request *request, const json_t *body, unsign
     }
     int failed = selkie_node_send_query(request->agent->member.node, &query, &request->number);
     if (failed == SELKIE_NODE_E_INVALID) {
-        return error_set(error, "the name of a query is up to 255 bytes of text without control characters");
+        return error_set(error, "a query name is at most 255 bytes of text without control characters");
     }
     *status = status_of(failed);
     return failed == 0 || error_set(error, "%s", selkie_node_strerror(failed));

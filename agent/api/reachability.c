@@ -47,7 +47,7 @@ static void finish(struct agent *agent) {
     }
     for (size_t i = 0; i < check->request_count; i++) {
         if (agent->is_leaving) {
-            respond_error(check->requests[i], 503, "the agent leaves the cluster");
+            respond_error(check->requests[i], 503, "the agent is leaving the cluster");
             continue;
         }
         json_t *object = json_object();
@@ -141,7 +141,7 @@ static bool read_from(char *query, bool *from_all, struct error *error) {
             good = suggestion_refuse("parameter", name, names, error);
         } else {
             *from_all = strcmp(value, "all") == 0;
-            good = *from_all || error_set(error, "from=%s is not possible: from=all is expected", value);
+            good = *from_all || error_set(error, "from=%s is not supported: from=all is expected", value);
         }
     }
     return good;
@@ -166,7 +166,7 @@ void get_reachability(struct agent *agent, struct http_request *request) {
     }
     struct reachability *check = agent->reachability;
     if (check->request_count == REQUESTS_MOST) {
-        respond_error(request, 503, "too many requests wait for this already");
+        respond_error(request, 503, "too many requests of this kind are pending");
         return;
     }
     check->requests[check->request_count++] = request;

@@ -69,7 +69,7 @@ void reachability_of_all_stop(struct agent *agent) {
     struct reachability_of_all *check = agent->reachability_of_all;
     if (check != NULL) {
         for (size_t i = 0; i < check->request_count; i++) {
-            respond_error(check->requests[i], 503, "the agent leaves the cluster");
+            respond_error(check->requests[i], 503, "the agent is leaving the cluster");
         }
         end(agent);
     }
@@ -153,7 +153,7 @@ void get_reachability_of_all(struct agent *agent, struct http_request *request) 
     }
     struct reachability_of_all *check = agent->reachability_of_all;
     if (check->request_count == REQUESTS_MOST) {
-        respond_error(request, 503, "too many requests wait for this already");
+        respond_error(request, 503, "too many requests of this kind are pending");
         return;
     }
     check->requests[check->request_count++] = request;

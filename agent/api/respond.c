@@ -46,7 +46,7 @@ static json_t *parse(const struct http_request *request, struct error *error) {
     } else if (value == NULL) {
         error_set(error, "the body is not JSON: line %d, column %d: %s", invalid.line, invalid.column, invalid.text);
     } else if (!json_is_object(value)) {
-        error_set(error, "the body is another value: a JSON object is expected");
+        error_set(error, "the body is not a JSON object");
         json_decref(value);
         value = NULL;
     }

@@ -115,6 +115,6 @@ void get_views(struct agent *agent, struct http_request *request) {
     } else if (agent->views->request_count < REQUESTS_MOST) {
         agent->views->requests[agent->views->request_count++] = request;
     } else {
-        respond_error(request, 503, "too many requests wait for this already");
+        respond_error(request, 503, "too many requests of this kind are pending");
     }
 }

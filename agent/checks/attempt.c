@@ -44,7 +44,7 @@ static void explain(char complaint[COMPLAINT_SIZE], const struct invocation *inv
     if (end->error != 0) {
         snprintf(complaint, COMPLAINT_SIZE, "%s", invocation_error(invocation, end->error));
     } else if (end->signal != 0) {
-        snprintf(complaint, COMPLAINT_SIZE, "ended by signal %d%s%s", end->signal, separator, line);
+        snprintf(complaint, COMPLAINT_SIZE, "killed by signal %d%s%s", end->signal, separator, line);
     } else {
         snprintf(complaint, COMPLAINT_SIZE, "exit code %" PRId64 "%s%s", end->exit_code, separator, line);
     }

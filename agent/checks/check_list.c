@@ -33,5 +33,5 @@ bool check_list_add(struct check_list *list, const char *text, struct error *err
     }
     return target_read(&target, equals + 1, error) &&
            (text_list_append(list->texts, sizeof list->texts, text) ||
-            error_set(error, "all checks have at most %d characters together", CHECKS_SIZE - 2));
+            error_set(error, "the checks exceed the limit of %d characters in total", CHECKS_SIZE - 2));
 }

@@ -55,9 +55,10 @@ static void log_change(const struct check *check) {
     const struct checks *checks = check->checks;
     const struct check *failing = find(checks, check->service, HEALTH_FAILING);
     if (check->health.state == HEALTH_FAILING) {
-        log_write(checks->log, SELKIE_LOG_WARNING, "the service %s fails: %s", check->service, check->reason);
+        log_write(checks->log, SELKIE_LOG_WARNING, "the service %s is failing: %s", check->service, check->reason);
     } else if (failing != NULL) {
-        log_write(checks->log, SELKIE_LOG_WARNING, "the service %s still fails: %s", check->service, failing->reason);
+        log_write(checks->log, SELKIE_LOG_WARNING, "the service %s is still failing: %s", check->service,
+                  failing->reason);
     }
 }
 
@@ -159,7 +160,7 @@ static void on_time(uv_timer_t *timer) {
         return;
     }
     bool is_first = !check->is_decided;
-    snprintf(complaint, sizeof complaint, "no answer after %g s", (double)health_timeout_ms(checks->every_ms) / 1000);
+    snprintf(complaint, sizeof complaint, "timed out after %g s", (double)health_timeout_ms(checks->every_ms) / 1000);
     decide(check, is_first && is_late(check) ? RESULT_LATE : RESULT_FAILED, complaint);
     (void)uv_timer_start(timer, on_time, health_pause_ms(&check->health, checks->every_ms), 0);
     if (is_first) {

@@ -109,9 +109,9 @@ static void on_response(uv_stream_t *stream, ssize_t size, const uv_buf_t *buffe
     if (http_message_status(connection->response) != 0) {
         judge(connection);
     } else if (progress == HTTP_REFUSED) {
-        fail(connection, "the answer is not HTTP");
+        fail(connection, "the response is not HTTP");
     } else {
-        fail(connection, size == UV_EOF ? "closed the connection without an answer" : uv_strerror((int)size));
+        fail(connection, size == UV_EOF ? "closed the connection without a response" : uv_strerror((int)size));
     }
 }
 

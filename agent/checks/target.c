@@ -29,7 +29,7 @@ static bool read_host(const char *text, char host[TARGET_HOST_SIZE], struct erro
                          text);
     }
     if (length >= TARGET_HOST_SIZE) {
-        return error_set(error, "the name of a host has at most %d bytes", TARGET_HOST_SIZE - 1);
+        return error_set(error, "a host name has at most %d bytes", TARGET_HOST_SIZE - 1);
     }
     memcpy(host, text + has_brackets, length + 1 - has_brackets);
     host[has_brackets ? length - 2 : length] = '\0';
@@ -66,7 +66,7 @@ static bool read_tcp(struct target *target, const char *place, struct error *err
         return address_text_read_port(place, &target->port, error);
     }
     if (strchr(place, '@') != NULL) {
-        return error_set(error, "a TCP check has no user: tcp:PORT or tcp:HOST:PORT is expected");
+        return error_set(error, "a TCP check takes no user name: tcp:PORT or tcp:HOST:PORT is expected");
     }
     return read_place(target, place, strlen(place), 0, error);
 }
@@ -79,14 +79,14 @@ static bool read_http(struct target *target, const char *place, struct error *er
     for (size_t i = 0; i < target->path_length; i++) {
         unsigned char c = (unsigned char)target->path[i];
         if (c <= ' ' || c > '~') {
-            return error_set(error, "the URL has a character that needs a percent sign, such as %%20 for a space");
+            return error_set(error, "the URL has a character that must be percent-encoded, such as %%20 for a space");
         }
     }
     if (memchr(place, '@', length) == NULL && read_place(target, place, length, HTTP_PORT_OF_URLS, error)) {
         return true;
     }
     if (strchr(place, '@') != NULL) { /* a password with a slash looks like a wrong port, which the error would quote */
-        return error_set(error, "the URL has a user: use a program for that, such as curl -fsS URL");
+        return error_set(error, "credentials in the URL are not supported: use a program, such as curl -fsS URL");
     }
     return false;
 }
@@ -99,7 +99,7 @@ static bool read_program(struct target *target, const char *text, struct error *
     }
     size_t count = invocation_argument_count(text);
     return count <= ARGUMENTS_MOST ||
-           error_set(error, "the program has %zu arguments, and %d are possible", count, ARGUMENTS_MOST);
+           error_set(error, "the program has %zu arguments, and the limit is %d", count, ARGUMENTS_MOST);
 }
 
 /* Returns what follows the beginning, or NULL if the text does not have it. */
@@ -115,7 +115,8 @@ bool target_read(struct target *target, const char *text, struct error *error) {
         return error_set(error, "a program, tcp:PORT or http://HOST:PORT/PATH is expected");
     }
     if (behind(text, "https://") != NULL) {
-        return error_set(error, "checks have no TLS: use a program, such as curl -fsS %.*s", redact_length(text), text);
+        return error_set(error, "HTTP checks do not support TLS: use a program, such as curl -fsS %.*s",
+                         redact_length(text), text);
     }
     if ((place = behind(text, "http://")) != NULL) {
         return read_http(target, place, error);

@@ -19,7 +19,7 @@ enum { RESPONSE_MOST = 1 << 28, WAIT_SECONDS = 15, LONG_WAIT_SECONDS = 60 };
 
 static const struct setting common_settings[] = {
     {"json", NULL, "print JSON", FIELD(json, SETTING_SWITCH)},
-    {"socket", "PATH", "ask the agent with this control socket (that of this user, or else of the system)",
+    {"socket", "PATH", "the control socket of the agent (this user's socket, or else the system's)",
      FIELD(socket, SETTING_TEXT)},
     {"help", NULL, "print this help", FIELD(help, SETTING_SWITCH)},
     SETTING_END};
@@ -108,8 +108,8 @@ static bool send_request(int file, const char *method, const char *target, const
 
 /* `why`: an errno; 0: the connection ended. */
 static bool complain_of_silence(int why, struct error *error) {
-    return error_set(error, "the agent does not answer: %s",
-                     why == 0                              ? "it ended meanwhile"
+    return error_set(error, "the agent does not respond: %s",
+                     why == 0                              ? "it has exited"
                      : why == EAGAIN || why == EWOULDBLOCK ? "is it stopped?"
                                                            : strerror(why));
 }
@@ -127,7 +127,7 @@ static bool read_response(int file, struct http_message *message, struct error *
         }
         progress = http_message_read(message, bytes, (size_t)size);
     }
-    return progress == HTTP_COMPLETE || error_set(error, "the answer is not valid: is this the socket of an agent?");
+    return progress == HTTP_COMPLETE || error_set(error, "the response is not valid: is this the socket of an agent?");
 }
 
 /* Wait so long for each answer; 0: without a limit. */
@@ -181,7 +181,7 @@ static bool is_awake(const struct client_options *options, int *code, struct err
 
 static bool complain_of_refusal(const json_t *answer, struct error *error) {
     const char *refusal = json_string_value(json_object_get(answer, "error"));
-    return error_set(error, "%s", refusal != NULL ? refusal : "the agent refused");
+    return error_set(error, "%s", refusal != NULL ? refusal : "the agent refused the request");
 }
 
 json_t *client_request(const struct client_options *options, const char *method, const char *target, json_t *body,
@@ -197,7 +197,7 @@ json_t *client_request(const struct client_options *options, const char *method,
     const char *text = http_message_body(message, &size);
     json_t *object = json_loadb(text, size, 0, &invalid);
     if (object == NULL) {
-        error_set(error, "the answer is not valid: %s", invalid.text);
+        error_set(error, "the response is not valid: %s", invalid.text);
     } else if (http_message_status(message) >= 300) {
         complain_of_refusal(object, error);
         json_decref(object);

@@ -18,7 +18,7 @@ struct drain_options {
 };
 
 static const struct setting drain_settings[] = {
-    {"timeout", "TIME", "how long to wait until all members know it (30s)",
+    {"timeout", "TIME", "how long to wait until the change has reached all members (30s)",
      SETTING_FIELD(struct drain_options, timeout_us, SETTING_DURATION, 0, DURATION_MAX_US)},
     SETTING_END};
 
@@ -31,7 +31,7 @@ static bool all_know(json_t *answers, const char *own_address, struct error *err
     json_t *answer;
     json_object_foreach(answers, address, answer) {
         if (strcmp(json_string_value(answer), own) != 0 || *own == '\0') {
-            return error_set(error, "done, but %s does not know it yet", address);
+            return error_set(error, "done, but the change has not reached %s yet", address);
         }
     }
     return true;
@@ -92,14 +92,14 @@ static int undrain(void *options, const struct arguments *arguments, struct erro
 
 const struct command drain_command = {
     .name = "drain",
-    .summary = "take a service of this machine out of use",
+    .summary = "take a service of this machine out of rotation",
     .main = client_main,
     .words = "SERVICE...",
     .description =
-        "Takes services of this machine out of use, for example before a new version starts. Returns when all\n"
-        "members know it. The services stay so until `selkie undrain`, also after a restart if the agent has a\n"
-        "snapshot.\n",
-    .flags = {.title = "How long it takes", .settings = drain_settings},
+        "Takes services of this machine out of rotation, for example before a deployment. Returns when the change\n"
+        "has reached all members. The services stay drained until `selkie undrain`, even across a restart if the\n"
+        "agent has a snapshot.\n",
+    .flags = {.title = "Waiting", .settings = drain_settings},
     .least_words = 1,
     .most_words = SERVICES_AT_ONCE,
     .options = &(struct drain_options){.timeout_us = 30000000},
@@ -107,11 +107,13 @@ const struct command drain_command = {
 
 const struct command undrain_command = {
     .name = "undrain",
-    .summary = "put a service of this machine back into use",
+    .summary = "put a drained service back into rotation",
     .main = client_main,
     .words = "SERVICE...",
-    .description = "Puts services back into use that `selkie drain` took out. Returns when all members know it.\n",
-    .flags = {.title = "How long it takes", .settings = drain_settings},
+    .description =
+        "Puts services that `selkie drain` took out back into rotation. Returns when the change has reached all\n"
+        "members.\n",
+    .flags = {.title = "Waiting", .settings = drain_settings},
     .least_words = 1,
     .most_words = SERVICES_AT_ONCE,
     .options = &(struct drain_options){.timeout_us = 30000000},

@@ -34,12 +34,12 @@ static int send_event(void *options, const struct arguments *arguments, struct e
 
 const struct command event_command = {
     .name = "event",
-    .summary = "tell something to all members",
+    .summary = "send a custom event to all members",
     .main = client_main,
     .words = "NAME [PAYLOAD]",
     .description =
-        "Sends an event to all members that are alive, this one included: a name, and a text if there is more\n"
-        "to say. Together they take up to 1,024 bytes. Each member gets the event once.\n",
+        "Sends a custom event to all live members, including this one. An event has a name and an optional payload,\n"
+        "which together are limited to 1,024 bytes. Each member receives the event once.\n",
     .least_words = 1,
     .most_words = 2,
     .options = &(struct client_options){.json = false},

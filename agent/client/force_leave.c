@@ -21,7 +21,7 @@ static bool check_name(const json_t *members, const char *name, struct error *er
             alive = member;
         }
     }
-    return alive != NULL ? error_set(error, "%s is alive: `selkie leave` on its machine lets it leave",
+    return alive != NULL ? error_set(error, "%s is alive: run `selkie leave` on its machine instead",
                                      member_text(alive, "address"))
                          : error_set(error, "there is no member \"%s\": `selkie members` lists them", name);
 }
@@ -73,11 +73,12 @@ static int force_leave(void *options, const struct arguments *arguments, struct 
 
 const struct command force_leave_command = {
     .name = "force-leave",
-    .summary = "take a member that failed for one that left",
+    .summary = "mark a failed member as left",
     .main = client_main,
     .words = "MEMBER...",
-    .description = "Takes members that failed for members that left, because their machines are gone for good. All\n"
-                   "other members hear of it. MEMBER: a name or an address. One that still runs comes back.\n",
+    .description =
+        "Marks failed members as left, on all members. Use it for machines that are gone for good. MEMBER is a name\n"
+        "or an address. A member that is still running rejoins.\n",
     .least_words = 1,
     .most_words = 10000,
     .options = &(struct client_options){.json = false},

@@ -90,7 +90,7 @@ static void print_table(const json_t *agent) {
     format_counts(counts, sizeof counts, json_object_get(agent, "members"));
     add(&table, "name", member_text(agent, "name"));
     add(&table, "address", member_text(agent, "address"));
-    add(&table, "receives at", member_text(agent, "bound"));
+    add(&table, "listens on", member_text(agent, "bound"));
     add(&table, "cluster", member_text(agent, "cluster"));
     add(&table, "encrypted", json_is_true(json_object_get(agent, "encrypted")) ? "yes" : "no");
     add(&table, "members", counts);
@@ -100,7 +100,7 @@ static void print_table(const json_t *agent) {
         double failed_after_s = json_number_value(json_object_get(agent, "failed_after_s"));
         add(&table, "failed-after", human_duration(time, failed_after_s * 1e6));
     }
-    add(&table, "runs for", human_duration(time, json_number_value(json_object_get(agent, "uptime_s")) * 1e6));
+    add(&table, "uptime", human_duration(time, json_number_value(json_object_get(agent, "uptime_s")) * 1e6));
     add(&table, "version", member_text(agent, "version"));
     if (json_is_string(json_object_get(agent, "http"))) {
         add(&table, "metrics at", member_text(agent, "http"));
@@ -129,11 +129,11 @@ static int show_info(void *options, const struct arguments *arguments, struct er
 
 const struct command info_command = {
     .name = "info",
-    .summary = "describe the agent",
+    .summary = "show the state of the local agent",
     .main = client_main,
     .description =
-        "Describes the agent of this machine, with its handlers and seeds. Agents that show the same view know\n"
-        "the same members. An agent that is impaired misses answers of several members, so it takes more time\n"
-        "before it suspects one.\n",
+        "Shows the state of the local agent, with its handlers and seeds. Agents that show the same view have the\n"
+        "same member list. An impaired agent is missing acks from several members, so it waits longer before it\n"
+        "suspects a member.\n",
     .options = &(struct client_options){.json = false},
     .run = show_info};

@@ -10,7 +10,7 @@
 
 #define POLL_US UINT64_C(100000)
 #define NAMES_US UINT64_C(3000000) /* members of other programs may have no name */
-#define GOES_ON "This agent goes on trying, until it reads its settings again (SIGHUP)"
+#define GOES_ON "The agent keeps trying until it reloads its settings (SIGHUP)"
 
 struct join_options {
     struct client_options common;
@@ -18,7 +18,7 @@ struct join_options {
 };
 
 static const struct setting join_settings[] = {
-    {"wait", "TIME", "how long to wait until one of the hosts answers; 0: not at all (10s)",
+    {"wait", "TIME", "how long to wait for one of the hosts to respond; 0 does not wait (10s)",
      SETTING_FIELD(struct join_options, wait_us, SETTING_DURATION, 0, DURATION_MAX_US)},
     SETTING_END};
 
@@ -90,11 +90,11 @@ static void print_joined(const struct join_options *options, const json_t *agent
 
 static void complain(const struct progress *progress, struct error *error) {
     if (progress->not_found != NULL) {
-        error_set(error, "found no address of %s: is the name right? " GOES_ON, progress->not_found);
+        error_set(error, "cannot resolve %s: is the name right? " GOES_ON, progress->not_found);
     } else if (progress->self != NULL && !progress->is_awaited) {
-        error_set(error, "%s leads to this agent itself. " GOES_ON, progress->self);
+        error_set(error, "%s is the address of this agent itself. " GOES_ON, progress->self);
     } else {
-        error_set(error, "no answer yet: does an agent run there, with the same key and cluster name? " GOES_ON);
+        error_set(error, "no response yet: is an agent running there, with the same key and cluster name? " GOES_ON);
     }
 }
 
@@ -167,12 +167,12 @@ static int join(void *values, const struct arguments *arguments, struct error *e
 
 const struct command join_command = {
     .name = "join",
-    .summary = "let the agent join other members",
+    .summary = "join a cluster through other members",
     .main = client_main,
     .words = "HOST...",
     .description =
-        "Lets the agent of this machine join the cluster of other agents. HOST: a name or an address, with a\n"
-        "port if that is not the one of this agent.\n",
+        "Makes the local agent join the cluster of other agents. HOST is a name or an address. Add a port if it\n"
+        "differs from the port of this agent.\n",
     .flags = {.title = "Waiting", .settings = join_settings},
     .least_words = 1,
     .most_words = 64,

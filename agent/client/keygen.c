@@ -21,7 +21,7 @@ static int print_key(void *options, const struct arguments *arguments, struct er
     (void)arguments;
     hide_from_others(STDOUT_FILENO);
     if (!key_file_print_new(stdout)) {
-        error_set(error, "the system has no random numbers");
+        error_set(error, "cannot get random numbers from the operating system");
         return EXIT_FAILURE;
     }
     return EXIT_SUCCESS;
@@ -29,9 +29,10 @@ static int print_key(void *options, const struct arguments *arguments, struct er
 
 const struct command keygen_command = {
     .name = "keygen",
-    .summary = "print a new key, which encrypts a cluster",
+    .summary = "generate an encryption key for a cluster",
     .main = client_main,
     .words = ">FILE",
-    .description = "Prints a new key. Give the file to all agents of the cluster, with --key FILE.\n"
-                   "Whoever has it can control the cluster, so only its owner can read the file.\n",
+    .description =
+        "Prints a new encryption key. Pass the file to all agents of the cluster with --key FILE. Anyone who has\n"
+        "the key can control the cluster, so the file is made readable only by its owner.\n",
     .run = print_key};

@@ -83,7 +83,7 @@ static void print_away(const json_t *members) {
     json_array_foreach(members, i, member) {
         if (key_member_is_away(member)) {
             char *name = printable_copy(key_member_name(member));
-            printf("%s left %s ago, and may come back with the keys that it had then\n", name, absence(member, text));
+            printf("%s left %s ago, and may rejoin with the keys that it had then\n", name, absence(member, text));
             free(name);
         }
     }
@@ -99,7 +99,7 @@ static void print_failed(const struct keys_options *options) {
     json_array_foreach(members, i, member) {
         if (strcmp(member_text(member, "status"), "failed") == 0) {
             char *name = printable_copy(key_member_name(member));
-            printf("%s failed, and may come back with the keys that it had then\n", name);
+            printf("%s failed, and may rejoin with the keys that it had then\n", name);
             free(name);
         }
     }
@@ -201,7 +201,7 @@ static bool none_failed(const struct keys_options *options, int *code, struct er
     json_array_foreach(members, i, member) {
         if (good && strcmp(member_text(member, "status"), "failed") == 0) {
             good = error_set(error,
-                             "%s failed, and could be locked out when it comes back: wait for it, or `selkie "
+                             "%s failed, and could be locked out when it rejoins: wait for it, or run `selkie "
                              "force-leave %s` if it is gone for good",
                              key_member_name(member), key_member_name(member));
         }
@@ -253,7 +253,7 @@ static bool may_use(const json_t *members, const char *key, struct error *error)
         }
         return key_member_is_away(member)
                    ? refuse_for_away(member, "does not have this key", error)
-                   : error_set(error, "%s does not have this key: `selkie keys install FILE` first",
+                   : error_set(error, "%s does not have this key: run `selkie keys install FILE` first",
                                key_member_name(member));
     }
     return true;
@@ -283,11 +283,11 @@ static bool may_remove(const json_t *members, const char *key, struct error *err
             return refuse_for_away(member, is_used ? "encrypts with this key" : "needs this key", error);
         }
         if (is_used) {
-            return error_set(error, "%s encrypts with this key: `selkie keys use` another first",
+            return error_set(error, "%s encrypts with this key: switch to another key with `selkie keys use` first",
                              key_member_name(member));
         }
         if (unheard != NULL) {
-            return error_set(error, "%s needs this key: it does not have the one that %s encrypts with",
+            return error_set(error, "%s needs this key: it does not have the key that %s encrypts with",
                              key_member_name(member), key_member_name(unheard));
         }
     }
@@ -347,24 +347,24 @@ static int run(void *options, const struct arguments *arguments, struct error *e
     return EXIT_USAGE;
 }
 
-static const struct setting changes[] = {
-    {"force", NULL,
-     "change keys although a member is away, failed, does not answer, or needs the key: it may be locked out",
-     SETTING_FIELD(struct keys_options, force, SETTING_SWITCH, 0, 1)},
-    SETTING_END};
+static const struct setting changes[] = {{"force", NULL,
+                                          "change keys even if a member has left, has failed, does not answer or needs "
+                                          "the key; that member may be locked out",
+                                          SETTING_FIELD(struct keys_options, force, SETTING_SWITCH, 0, 1)},
+                                         SETTING_END};
 
 const struct command keys_command = {
     .name = "keys",
-    .summary = "list or change the keys of all members",
+    .summary = "list or rotate the encryption keys of all members",
     .main = client_main,
     .words = "[ACTION]",
     .description =
-        "Lists or changes the keys of all members. A key is shown as its fingerprint, of which the first digits are\n"
-        "enough. To change the key of a cluster, install a new one, use it, and remove the old one.\n\n"
+        "Lists or changes the encryption keys of all members. KEY is the fingerprint of a key, or a prefix of it.\n"
+        "For a key rotation, install the new key, use it, and then remove the old key.\n\n"
         "Actions\n"
-        "  list                        print which keys there are, as without an action\n"
-        "  install FILE                give all members the key in this file: `selkie keygen` makes one\n"
-        "  use KEY                     let all members encrypt with this key\n"
+        "  list                        list the installed keys (the default)\n"
+        "  install FILE                install the key in this file, from `selkie keygen`, on all members\n"
+        "  use KEY                     make all members encrypt with this key\n"
         "  remove KEY                  remove a key that no member needs\n",
     .flags = {.title = "Changes", .settings = changes},
     .most_words = 2,

@@ -39,13 +39,14 @@ static void explain(const json_t *answer, struct error *error) {
     if (can_lead == 0 && voters > 0) {
         error_set(error, "there is no leader: no voter is reachable (%" PRIu64 " failed or suspect)", voters);
     } else if (can_lead == 0) {
-        error_set(error, "there is no leader, and no live member can lead: start agents with --lead");
+        error_set(error, "there is no leader, and no candidate is alive: start agents with --lead");
     } else if (can_lead < quorum) {
-        error_set(error, "there is no leader: --quorum is %" PRIu64 ", and %" PRIu64 " that can lead %s alive", quorum,
-                  can_lead, can_lead == 1 ? "is" : "are");
+        error_set(error, "there is no leader: %" PRIu64 " %s alive, and the quorum is %" PRIu64, can_lead,
+                  can_lead == 1 ? "candidate is" : "candidates are", quorum);
     } else {
-        error_set(error, "there is no leader yet: %" PRIu64 " that can lead %s alive%s", can_lead,
-                  can_lead == 1 ? "is" : "are", quorum == 0 ? ", and may need more for their --quorum" : "");
+        error_set(error, "there is no leader yet: %" PRIu64 " %s alive%s", can_lead,
+                  can_lead == 1 ? "candidate is" : "candidates are",
+                  quorum == 0 ? ", which may be fewer than the candidates' --quorum" : "");
     }
 }
 
@@ -106,10 +107,10 @@ static int show_leader(void *values, const struct arguments *arguments, struct e
 
 const struct command leader_command = {
     .name = "leader",
-    .summary = "print which member leads the cluster",
+    .summary = "print the leader of the cluster",
     .main = client_main,
     .description =
-        "Prints the name, the address and the term of the leader. The agents with --lead elect one of them. With a\n"
+        "Prints the name, the address and the term of the leader. The agents with --lead elect the leader. With a\n"
         "quorum, each new leader has a higher term, which serves as a fencing token.\n",
     .flags = {.title = "Repairing terms", .settings = leader_settings},
     .options = &(struct leader_options){.raise_term = 0},

@@ -18,15 +18,16 @@ static int leave(void *options, const struct arguments *arguments, struct error 
         json_decref(answer);
     }
     if (!heard) {
-        error_set(error, "the agent left and ended, but no other member answered: they may report a failure");
+        error_set(error, "the agent left and exited, but no other member confirmed it: they may report a failure");
     }
     return heard ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 
 const struct command leave_command = {
     .name = "leave",
-    .summary = "make the agent leave the cluster, and end",
+    .summary = "leave the cluster gracefully and stop the agent",
     .main = client_main,
-    .description = "Makes the agent of this machine leave the cluster and end. Waits until other members know.\n",
+    .description =
+        "Makes the local agent leave the cluster gracefully and exit. Waits until other members have confirmed it.\n",
     .options = &(struct client_options){.takes_long = true},
     .run = leave};

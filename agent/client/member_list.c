@@ -9,7 +9,7 @@ json_t *member_list_get(const struct client_options *options, int *code, struct 
     json_t *answer = client_request(options, "GET", "/v1/members", NULL, code, error);
     json_t *members = json_incref(json_object_get(answer, "members"));
     if (answer != NULL && members == NULL) {
-        error_set(error, "the answer has no members: is this the socket of an agent?");
+        error_set(error, "the response has no members: is this the socket of an agent?");
     }
     json_decref(answer);
     return members;

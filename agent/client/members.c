@@ -34,14 +34,15 @@ static bool read_tag(void *values, const struct setting *setting, const char *te
 }
 
 static const struct setting filters[] = {
-    {"status", "STATUS", "only members with this status: alive, suspect, left or failed; can be given several times",
+    {"status", "STATUS", "only members with this status: alive, suspect, left or failed; can be repeated",
      SETTING_READ(SETTING_FUNCTION, read_status, 0)},
     {"tag", "KEY=VALUE",
-     "only members with this tag; KEY alone: with any value; VALUE can have * and ?; all have to match",
+     "only members with this tag; KEY alone matches any value, and VALUE can contain * and ?; if repeated, all tags "
+     "must match",
      SETTING_READ(SETTING_TEXT_FUNCTION, read_tag, 0)},
-    {"name", "NAME", "only members with this name; it can have * and ?",
+    {"name", "NAME", "only members with this name, which can contain * and ?",
      SETTING_FIELD(struct members_options, name, SETTING_TEXT, 0, 0)},
-    {"watch", NULL, "show the list again when something changes, until Ctrl-C",
+    {"watch", NULL, "refresh the list whenever it changes, until Ctrl-C",
      SETTING_FIELD(struct members_options, watch, SETTING_SWITCH, 0, 1)},
     SETTING_END};
 
@@ -232,10 +233,11 @@ static int list_members(void *values, const struct arguments *arguments, struct 
 
 const struct command members_command = {
     .name = "members",
-    .summary = "list the members that the agent knows",
+    .summary = "list the members of the cluster",
     .main = client_main,
-    .description = "Lists the members of the cluster, as the agent of this machine knows them, and since when they\n"
-                   "have their status. Those that failed come first.\n",
-    .flags = {.title = "Which members", .settings = filters},
+    .description =
+        "Lists the members of the cluster as the local agent sees them, with each member's status and when it last\n"
+        "changed. Failed members come first.\n",
+    .flags = {.title = "Filters", .settings = filters},
     .options = &(struct members_options){.watch = false},
     .run = list_members};

@@ -19,9 +19,9 @@ struct monitor_options {
 #define NOT_GIVEN UINT64_MAX
 
 static const struct setting monitor_settings[] = {
-    {"last", "N", "print the latest N that happened before, and end",
+    {"last", "N", "print the last N past events, and exit",
      SETTING_FIELD(struct monitor_options, last, SETTING_COUNT, 0, LAST_MOST)},
-    {"follow", NULL, "with --last: go on with what happens from now on",
+    {"follow", NULL, "with --last, continue with new events instead of exiting",
      SETTING_FIELD(struct monitor_options, follow, SETTING_SWITCH, 0, 1)},
     SETTING_END};
 
@@ -103,7 +103,7 @@ static int monitor(void *values, const struct arguments *arguments, struct error
     } else if (options->last != NOT_GIVEN && !options->follow) {
         return EXIT_SUCCESS;
     } else if (!ferror(stdout)) {
-        error_set(error, "the agent ended");
+        error_set(error, "the agent exited");
     }
     return code;
 }
@@ -112,13 +112,13 @@ static int monitor(void *values, const struct arguments *arguments, struct error
 
 const struct command monitor_command = {
     .name = "monitor",
-    .summary = "print events and the log as they occur",
+    .summary = "stream events and log lines",
     .main = client_main,
     .words = "[EVENT...]",
     .description =
-        "Prints events and lines of the log as they occur, until Ctrl-C. EVENT chooses some: `log`, `log:warning`,\n"
-        "and those of `selkie agent --on`, such as member-failed, member-join:role=web or event:deploy.\n",
-    .flags = {.title = "What happened before", .settings = monitor_settings},
+        "Streams events and log lines until Ctrl-C. EVENT filters them: `log`, `log:warning`, or any event type of\n"
+        "`selkie agent --on`, such as member-failed, member-join:role=web or event:deploy.\n",
+    .flags = {.title = "History", .settings = monitor_settings},
     .most_words = EVENTS_MOST,
     .options = &(struct monitor_options){.last = NOT_GIVEN},
     .run = monitor};

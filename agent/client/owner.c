@@ -13,11 +13,11 @@ struct owner_options {
 };
 
 static const struct setting owner_settings[] = {
-    {"service", "NAME", "only members with this service, while it passes its checks and is not draining",
+    {"service", "NAME", "only members where this service is passing and not draining",
      SETTING_FIELD(struct owner_options, question.service, SETTING_TEXT, 0, 0)},
-    {"tag", "KEY=VALUE", "only members with this tag; KEY alone: with any value",
+    {"tag", "KEY=VALUE", "only members with this tag; KEY alone matches any value",
      SETTING_FIELD(struct owner_options, question.tag, SETTING_TEXT, 0, 0)},
-    {"n", "N", "also print who takes over from the owner, in this order: N members",
+    {"n", "N", "print N members: the owner, and then its successors in failover order",
      SETTING_FIELD(struct owner_options, question.count, SETTING_COUNT, 1, SELKIE_NODE_OWNERS_MAX)},
     {"job", NULL, "KEY is a job of `selkie run`, which only agents can own",
      SETTING_FIELD(struct owner_options, question.is_job, SETTING_SWITCH, 0, 1)},
@@ -51,7 +51,7 @@ static int find_owner(void *values, const struct arguments *arguments, struct er
         json_decref(answer);
     }
     if (!found && !options->common.json) {
-        error_set(error, "no member can own it: `selkie members` lists their tags");
+        error_set(error, "no member is eligible: `selkie members` lists their tags");
     }
     return found ? EXIT_SUCCESS : EXIT_FAILURE;
 }
@@ -60,14 +60,14 @@ static int find_owner(void *values, const struct arguments *arguments, struct er
 
 const struct command owner_command = {
     .name = "owner",
-    .summary = "find the member that a key belongs to",
+    .summary = "find the member that owns a key",
     .main = client_main,
     .words = "KEY",
     .description =
-        "Prints the name and the address of the member that a key belongs to. All members that know the same\n"
-        "members find the same one. A member that joins or fails changes only the owners of its own share of the\n"
-        "keys. The tag `weight` of a member, 0 to 100, says how large its share is. Without it, that is 1.\n",
-    .flags = {.title = "Which members can own it", .settings = owner_settings},
+        "Prints the name and the address of the member that owns a key, by consistent hashing. Members with the\n"
+        "same member list find the same owner. When a member joins or fails, only its own share of the keys moves.\n"
+        "The tag `weight`, from 0 to 100, sets the size of a member's share. The default is 1.\n",
+    .flags = {.title = "Eligible members", .settings = owner_settings},
     .least_words = 1,
     .most_words = 1,
     .options = &(struct owner_options){.question.count = 1},

@@ -23,7 +23,7 @@ static char *make_target(const struct owner_question *question, const char *key)
 json_t *owner_question_ask(const struct owner_question *question, const char *key, const struct client_options *options,
                            int *code, struct error *error) {
     if (question->service[0] != '\0' && question->tag[0] != '\0') {
-        error_set(error, "--service and --tag exclude each other");
+        error_set(error, "--service and --tag cannot be used together");
         *code = EXIT_USAGE;
         return NULL;
     }

@@ -29,11 +29,11 @@ static bool add_text(void *values, const struct setting *setting, const char *te
 }
 
 static const struct setting filters[] = {
-    {"tag", "KEY=VALUE", "only members with this tag; KEY alone: with any value; can be given several times",
+    {"tag", "KEY=VALUE", "only members with this tag; KEY alone matches any value; can be repeated",
      SETTING_READ(SETTING_TEXT_FUNCTION, add_text, 0)},
-    {"name", "NAME", "only the member with this name; can be given several times",
+    {"name", "NAME", "only the member with this name; can be repeated",
      SETTING_READ(SETTING_TEXT_FUNCTION, add_text, 1)},
-    {"timeout", "TIME", "how long members can answer (5s)",
+    {"timeout", "TIME", "how long to wait for answers (5s)",
      SETTING_FIELD(struct query_options, timeout_us, SETTING_DURATION, 1000, 3600000000)},
     SETTING_END};
 
@@ -77,7 +77,7 @@ static bool on_reply(void *context, const json_t *line) {
         char *shown = printable_copy(*name != '\0' ? name : member_text(line, "address"));
         print_answer(shown, member_text(line, "answer"));
         if (is_cut) {
-            printf("  (cut off: it is too long)\n");
+            printf("  (truncated: the answer is too long)\n");
         }
         free(shown);
     }
@@ -130,9 +130,9 @@ static int finish(const struct output *output, struct error *error) {
         print_missing(output->missing);
     }
     if (!output->is_complete) {
-        error_set(error, "the agent ended before all answers came, or this command read them too slowly");
+        error_set(error, "the agent exited before all answers arrived, or this command read them too slowly");
     } else if (output->answers == 0 && !is_any_missing && !output->json) {
-        error_set(error, "no member is asked: `selkie members` lists their names and tags");
+        error_set(error, "no member matches: `selkie members` lists their names and tags");
     }
     bool is_good = output->is_complete && output->answers > 0 && !is_any_missing && output->cut == 0;
     return is_good ? EXIT_SUCCESS : EXIT_FAILURE;
@@ -153,13 +153,14 @@ static int query(void *values, const struct arguments *arguments, struct error *
 
 const struct command query_command = {
     .name = "query",
-    .summary = "ask members, and print their answers",
+    .summary = "send a query to members, and print their answers",
     .main = client_main,
     .words = "NAME [PAYLOAD]",
     .description =
-        "Asks members, prints each answer when it comes, and then lists the members that gave none. Agents with\n"
-        "--on query:NAME=PROGRAM answer. The exit code is 1 if an answer is missing or cut off.\n",
-    .flags = {.title = "Which members", .settings = filters},
+        "Sends a query to members, prints each answer as it arrives, and then lists the members that did not\n"
+        "answer. Agents answer with the handler --on query:NAME=PROGRAM. The exit status is 1 if an answer is\n"
+        "missing or truncated.\n",
+    .flags = {.title = "Filters", .settings = filters},
     .least_words = 1,
     .most_words = 2,
     .options = &(struct query_options){.timeout_us = 5000000},

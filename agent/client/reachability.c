@@ -15,7 +15,7 @@ struct reachability_options {
 };
 
 static const struct setting reachability_settings[] = {
-    {"all", NULL, "ask all members whom they reach, not only the agent of this machine",
+    {"all", NULL, "test from every member, not only from the local agent",
      SETTING_FIELD(struct reachability_options, all, SETTING_SWITCH, 0, 1)},
     SETTING_END};
 
@@ -91,7 +91,7 @@ static void print_paths(const json_t *members) {
         if (json_is_array(misses)) {
             print_misses(members, misses);
         } else if (json_is_true(json_object_get(member, "answered"))) {
-            printf("is unknown: it cannot tell whom it reaches");
+            printf("is unknown: it did not report which members it reaches");
         } else {
             printf("did not answer");
         }
@@ -144,13 +144,13 @@ static int check(void *values, const struct arguments *arguments, struct error *
 
 const struct command reachability_command = {
     .name = "reachability",
-    .summary = "check which members answer this one, or who reaches whom",
+    .summary = "test the network connectivity between members",
     .main = client_main,
     .description =
-        "Asks all members that are alive or suspect for an answer, and lists those that gave none within 1.5\n"
-        "seconds. A member can be alive and silent: others reach it, but packets between it and this machine\n"
-        "are lost. Look for a firewall. With --all, all members do this, and the result lists who does not reach\n"
-        "whom. That takes some seconds. The exit code is 1 if a member did not answer or does not reach another.\n",
-    .flags = {.title = "Who asks", .settings = reachability_settings},
+        "Pings all members that are alive or suspect, and lists the members that did not answer within 1.5 seconds.\n"
+        "A member can be alive and still not answer: other members reach it, but packets between it and this\n"
+        "machine are lost, often at a firewall. With --all, every member pings every other member, which takes a\n"
+        "few seconds. The exit status is 1 if a member did not answer or cannot reach another member.\n",
+    .flags = {.title = "Scope", .settings = reachability_settings},
     .options = &(struct reachability_options){.common = {.takes_long = true}},
     .run = check};

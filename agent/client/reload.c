@@ -9,7 +9,7 @@ static void print_waiting(const json_t *names) {
     size_t i;
     const json_t *name;
     json_array_foreach(names, i, name) {
-        printf("%s changed: that takes effect when the agent starts again\n", json_string_value(name));
+        printf("%s changed: restart the agent to apply it\n", json_string_value(name));
     }
 }
 
@@ -19,8 +19,8 @@ static int reload(void *options, const struct arguments *arguments, struct error
     json_t *answer = client_request(options, "POST", "/v1/reload", NULL, &code, error);
     if (answer == NULL) {
         if (strstr(error->text, "there is no /v1/reload") != NULL) {
-            error_set(error, "the agent is older than this command, and cannot tell whether it read its settings: "
-                             "restart it, or send it SIGHUP and read its log");
+            error_set(error, "the agent is older than this command, and cannot confirm a reload: restart it, or send "
+                             "it SIGHUP and read its log");
         }
         return code;
     }
@@ -35,9 +35,10 @@ static int reload(void *options, const struct arguments *arguments, struct error
 
 const struct command reload_command = {
     .name = "reload",
-    .summary = "let the agent read its settings again",
+    .summary = "reload the settings of the agent",
     .main = client_main,
-    .description = "Lets the agent of this machine read its settings again, and waits for the result. If one is not\n"
-                   "valid, all stay as they were.\n",
+    .description =
+        "Makes the local agent reload its settings, and waits for the result. If any setting is invalid, the agent\n"
+        "keeps all of its current settings.\n",
     .options = &(struct client_options){.json = false},
     .run = reload};

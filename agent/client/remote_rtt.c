@@ -69,7 +69,8 @@ static bool ask_some(const struct client_options *options, const json_t *origin,
     bool good = !is_silent && take_times(member_text(answer.line, "answer"), members, count);
     if (!good) {
         error_set(error,
-                  is_silent ? "%s does not answer" : "%s does not tell its times: its version of selkie is too old",
+                  is_silent ? "%s does not answer"
+                            : "%s did not report its round-trip times: its version of selkie is too old",
                   name);
         *code = EXIT_FAILURE;
     }

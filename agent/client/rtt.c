@@ -15,10 +15,10 @@ struct rtt_options {
     char from[MEMBER_SIZE]; /* a name or address; "": the agent of this machine */
 };
 
-static const struct setting rtt_settings[] = {
-    {"from", "MEMBER", "the times that this member measures, instead of the agent of this machine",
-     SETTING_FIELD(struct rtt_options, from, SETTING_TEXT, 0, 0)},
-    SETTING_END};
+static const struct setting rtt_settings[] = {{"from", "MEMBER",
+                                               "show the times measured by this member instead of the local agent",
+                                               SETTING_FIELD(struct rtt_options, from, SETTING_TEXT, 0, 0)},
+                                              SETTING_END};
 
 static double rtt_of(const json_t *member) {
     return json_number_value(json_object_get(member, "rtt_s"));
@@ -142,14 +142,13 @@ static int show_rtt(void *values, const struct arguments *arguments, struct erro
 
 const struct command rtt_command = {
     .name = "rtt",
-    .summary = "print how long packets take to other members",
+    .summary = "print the round-trip times to other members",
     .main = client_main,
     .words = "[MEMBER...]",
     .description =
-        "Prints how long packets take to members and back, the slowest first. MEMBER: a name or an address;\n"
-        "without one: all that are alive. The agent measures that with each probe, so it takes some time\n"
-        "until it knows all.\n",
-    .flags = {.title = "Who measures", .settings = rtt_settings},
+        "Prints the round-trip time (RTT) to members, slowest first. MEMBER is a name or an address; the default is\n"
+        "all live members. The agent measures the RTT with each probe, so it takes a while to cover all members.\n",
+    .flags = {.title = "Source", .settings = rtt_settings},
     .most_words = 10000,
     .options = &(struct rtt_options){.from = ""},
     .run = show_rtt};

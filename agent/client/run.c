@@ -22,15 +22,15 @@ struct run_options {
 };
 
 static const struct setting run_settings[] = {
-    {"one", "JOB", "the name of the job: different ones run on different machines",
+    {"one", "JOB", "the name of the job; different jobs are spread across the machines",
      SETTING_FIELD(struct run_options, job, SETTING_TEXT, 0, 0)},
-    {"service", "NAME", "only on machines with this service, while it passes its checks and is not draining",
+    {"service", "NAME", "only on machines where this service is passing and not draining",
      SETTING_FIELD(struct run_options, question.service, SETTING_TEXT, 0, 0)},
-    {"tag", "KEY=VALUE", "only on machines with this tag; KEY alone: with any value",
+    {"tag", "KEY=VALUE", "only on machines with this tag; KEY alone matches any value",
      SETTING_FIELD(struct run_options, question.tag, SETTING_TEXT, 0, 0)},
-    {"quorum", "N", "only while at least N machines that could run it are alive, with this one (1)",
+    {"quorum", "N", "only while at least N eligible machines are alive, including this one (1)",
      SETTING_FIELD(struct run_options, quorum, SETTING_COUNT, 1, QUORUM_MOST)},
-    {"verbose", NULL, "name the machine where the job runs, if that is another one",
+    {"verbose", NULL, "if the job runs on another machine, print which one",
      SETTING_FIELD(struct run_options, verbose, SETTING_SWITCH, 0, 1)},
     SETTING_END};
 
@@ -40,8 +40,7 @@ static bool check_quorum(const struct run_options *options, const json_t *answer
     uint64_t alive = (uint64_t)json_integer_value(json_object_get(answer, "alive"));
     return alive >= options->quorum ||
            error_set(error, "%s does not run: --quorum is %" PRIu64 ", and %" PRIu64 " %s", options->job,
-                     options->quorum, alive,
-                     alive == 1 ? "machine that can run it is alive" : "machines that can run it are alive");
+                     options->quorum, alive, alive == 1 ? "eligible machine is alive" : "eligible machines are alive");
 }
 
 /* Returns true if the job runs here. Otherwise *code becomes the exit code. */
@@ -98,9 +97,10 @@ const struct command run_command = {
     .main = client_main,
     .words = "--one JOB COMMAND...",
     .description =
-        "Runs a job on one machine, although it stands in the crontab of all. It is the same machine each time,\n"
-        "until that leaves or fails. Elsewhere this command ends with success and prints nothing.\n",
-    .flags = {.title = "Where it runs", .settings = run_settings},
+        "Runs a job on only one machine, even though it is in the crontab of every machine. The same machine runs\n"
+        "it each time, until that machine leaves or fails. On the other machines, this command prints nothing and\n"
+        "exits with status 0.\n",
+    .flags = {.title = "Placement", .settings = run_settings},
     .least_words = 1,
     .most_words = SIZE_MAX,
     .runs_program = true,

@@ -24,11 +24,11 @@ static bool read_state(void *values, const struct setting *setting, const char *
 }
 
 static const struct setting filters[] = {
-    {"name", "NAME", "only services with this name; it can have * and ?",
+    {"name", "NAME", "only services with this name, which can contain * and ?",
      SETTING_FIELD(struct services_options, name, SETTING_TEXT, 0, 0)},
-    {"state", "STATE", "only services with this state: passing, failing or draining; can be given several times",
+    {"state", "STATE", "only services in this state: passing, failing or draining; can be repeated",
      SETTING_READ(SETTING_FUNCTION, read_state, 0)},
-    {"member", "NAME", "only services of members with this name; it can have * and ?",
+    {"member", "NAME", "only services of members with this name, which can contain * and ?",
      SETTING_FIELD(struct services_options, member, SETTING_TEXT, 0, 0)},
     SETTING_END};
 
@@ -174,8 +174,9 @@ const struct command services_command = {
     .name = "services",
     .summary = "list the services of all members",
     .main = client_main,
-    .description = "Lists the services of all members that are alive or suspect, with their states, and why they\n"
-                   "fail.\n",
-    .flags = {.title = "Which services", .settings = filters},
+    .description =
+        "Lists the services of all members that are alive or suspect, with their health and the reason for any\n"
+        "failing health check.\n",
+    .flags = {.title = "Filters", .settings = filters},
     .options = &(struct services_options){.name = ""},
     .run = list_services};

@@ -17,7 +17,7 @@ struct stats_options {
 
 static const struct setting stats_settings[] = {
     {"all", NULL, "also print counters that are 0", SWITCH(all)},
-    {"prometheus", NULL, "print the text format of Prometheus", SWITCH(prometheus)},
+    {"prometheus", NULL, "print the Prometheus text format", SWITCH(prometheus)},
     SETTING_END};
 
 struct counter {
@@ -82,10 +82,11 @@ static int show_stats(void *values, const struct arguments *arguments, struct er
 
 /* ---- The command ---- */
 
-const struct command stats_command = {.name = "stats",
-                                      .summary = "print what the agent counts",
-                                      .main = client_main,
-                                      .description = "Prints what the agent counted since it started.\n",
-                                      .flags = {.title = "Output", .settings = stats_settings},
-                                      .options = &(struct stats_options){.all = false},
-                                      .run = show_stats};
+const struct command stats_command = {
+    .name = "stats",
+    .summary = "print the counters of the agent",
+    .main = client_main,
+    .description = "Prints the counters of the local agent, which start at 0 when the agent starts.\n",
+    .flags = {.title = "Output", .settings = stats_settings},
+    .options = &(struct stats_options){.all = false},
+    .run = show_stats};

@@ -198,14 +198,14 @@ static int run(void *options, const struct arguments *arguments, struct error *e
 
 const struct command tags_command = {
     .name = "tags",
-    .summary = "show or change the tags of this machine's member",
+    .summary = "show or change the tags of this member",
     .main = client_main,
     .words = "[ACTION]",
     .description =
-        "Shows or changes the tags of this machine's member, which all others see. Changes are gone when the\n"
-        "agent ends: tags that stay belong into its settings.\n\n"
+        "Shows or changes the tags of this member, which all other members see. Changes are lost when the agent\n"
+        "stops, so put permanent tags in its settings.\n\n"
         "Actions\n"
-        "  list                        print all tags, as without an action\n"
+        "  list                        print all tags (the default)\n"
         "  get KEY                     print the value of a tag\n"
         "  set KEY=VALUE...            add tags, or change their values\n"
         "  delete KEY...               remove tags\n",

@@ -30,15 +30,16 @@ static bool read_tag(void *values, const struct setting *setting, const char *te
 }
 
 static const struct setting wait_settings[] = {
-    {"members", "N", "so many members, with this one (1)",
+    {"members", "N", "the number of members to wait for, including this one (1)",
      SETTING_FIELD(struct wait_options, members, SETTING_COUNT, 1, 16384)},
-    {"service", "NAME", "only members where this service passes its checks count",
+    {"service", "NAME", "count only members where this service is passing",
      SETTING_FIELD(struct wait_options, service, SETTING_TEXT, 0, 0)},
-    {"tag", "KEY=VALUE", "only members with this tag count; VALUE can have * and ?; all have to match",
+    {"tag", "KEY=VALUE",
+     "count only members with this tag; VALUE can contain * and ?; if repeated, all tags must match",
      SETTING_READ(SETTING_TEXT_FUNCTION, read_tag, 0)},
-    {"name", "NAME", "only members with this name count; it can have * and ?",
+    {"name", "NAME", "count only members with this name, which can contain * and ?",
      SETTING_FIELD(struct wait_options, name, SETTING_TEXT, 0, 0)},
-    {"timeout", "TIME", "give up after this time; 0: look once (1m)",
+    {"timeout", "TIME", "give up after this time; 0 checks once (1m)",
      SETTING_FIELD(struct wait_options, timeout_us, SETTING_DURATION, 0, DURATION_MAX_US)},
     SETTING_END};
 
@@ -193,12 +194,12 @@ static int wait_for_members(void *values, const struct arguments *arguments, str
 
 const struct command wait_command = {
     .name = "wait",
-    .summary = "wait until members are alive",
+    .summary = "wait until enough members are alive",
     .main = client_main,
     .description =
-        "Waits until the agent of this machine runs, so many members are alive, and they agree who is a member:\n"
-        "for start scripts, startup probes and rolling restarts. After the timeout, the exit code is 1, and one\n"
-        "line says what is missing.\n",
+        "Waits until the local agent is running, enough members are alive, and they agree on the member list. Use\n"
+        "it in start scripts, startup probes and rolling restarts. On timeout, it prints what is missing and exits\n"
+        "with status 1.\n",
     .flags = {.title = "What to wait for", .settings = wait_settings},
     .options = &(struct wait_options){.members = 1, .timeout_us = 60000000},
     .run = wait_for_members};

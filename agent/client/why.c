@@ -72,11 +72,12 @@ static int why(void *values, const struct arguments *arguments, struct error *er
 
 const struct command why_command = {
     .name = "why",
-    .summary = "print who says that a member failed",
+    .summary = "explain why a member is considered failed",
     .main = client_main,
     .words = "MEMBER",
-    .description = "Prints the status of a member, who suspected it and who confirmed that, and what happened to it\n"
-                   "before. MEMBER: a name or an address.\n",
+    .description =
+        "Prints the status of a member, which member suspected it, which members confirmed the suspicion, and its\n"
+        "recent events. MEMBER is a name or an address.\n",
     .least_words = 1,
     .most_words = 1,
     .options = &(struct client_options){.socket = ""},

@@ -73,7 +73,7 @@ static bool wait_until(struct demo *demo, size_t member, const char *status, con
         return error_set(error, "interrupted");
     }
     if (!done) {
-        return error_set(error, "%s: not all agents know that after a minute", step);
+        return error_set(error, "%s: this has not reached all agents after a minute", step);
     }
     snprintf(line, sizeof line, "%-40s all know after %s", step, human_duration(time, (double)(now - begin)));
     demo_screen_print(&demo->screen, line);
@@ -109,9 +109,9 @@ static bool start_all(struct demo *demo, struct error *error) {
 
 static bool play(struct demo *demo, struct error *error) {
     return start_all(demo, error) && hit(demo, EVE, SIGKILL, "failed", "eve crashes", error) &&
-           restart(demo, EVE, "eve starts again", error) && hit(demo, BOB, SIGSTOP, "failed", "bob freezes", error) &&
-           hit(demo, BOB, SIGCONT, NULL, "bob goes on", error) &&
-           hit(demo, DAN, SIGTERM, "left", "dan leaves", error) && restart(demo, DAN, "dan starts again", error);
+           restart(demo, EVE, "eve restarts", error) && hit(demo, BOB, SIGSTOP, "failed", "bob freezes", error) &&
+           hit(demo, BOB, SIGCONT, NULL, "bob resumes", error) &&
+           hit(demo, DAN, SIGTERM, "left", "dan leaves", error) && restart(demo, DAN, "dan restarts", error);
 }
 
 /* ---- The command ---- */
@@ -136,9 +136,9 @@ static int run_demo(void *options, const struct arguments *arguments, struct err
 
 const struct command demo_command = {
     .name = "demo",
-    .summary = "watch five agents on this machine",
+    .summary = "run a demo cluster of five agents on this machine",
     .main = client_main,
     .description =
-        "Runs five agents on this machine, which form an encrypted cluster. One crashes, one freezes and one\n"
-        "leaves, and all return. Prints how long it takes until the others know. It ends by itself.\n",
+        "Runs an encrypted cluster of five agents on this machine. One agent crashes, one freezes and one leaves,\n"
+        "and all three come back. The demo prints how long the others take to notice each change, and then exits.\n",
     .run = run_demo};

@@ -86,7 +86,7 @@ static bool wait_for_address(struct demo_agent *agent, struct error *error) {
         }
         if (waitpid(agent->process, NULL, WNOHANG) != 0) {
             agent->process = 0;
-            return error_set(error, "%s does not start", agent->name);
+            return error_set(error, "%s failed to start", agent->name);
         }
         (void)nanosleep(&pause, NULL);
     }
@@ -160,7 +160,7 @@ static bool make_key(const struct demo_agents *demo, struct error *error) {
     FILE *out = file >= 0 ? fdopen(file, "w") : NULL;
     bool good = out != NULL && key_file_print_new(out);
     good = (out == NULL || fclose(out) == 0) && good;
-    return good || error_set(error, "cannot make a key in %s", demo->folder);
+    return good || error_set(error, "cannot create a key in %s", demo->folder);
 }
 
 bool demo_agents_begin(struct demo_agents *demo, struct error *error) {
@@ -173,7 +173,7 @@ bool demo_agents_begin(struct demo_agents *demo, struct error *error) {
     snprintf(demo->folder, sizeof demo->folder, "%s/selkie-demo-XXXXXX", parent);
     if (uv_exepath(demo->program, &size) != 0 || mkdtemp(demo->folder) == NULL) {
         demo->folder[0] = '\0';
-        return error_set(error, "cannot make a folder in %s: %s", parent, strerror(errno));
+        return error_set(error, "cannot create a directory in %s: %s", parent, strerror(errno));
     }
     for (size_t i = 0; i < DEMO_AGENT_COUNT; i++) {
         struct demo_agent *agent = &demo->agents[i];

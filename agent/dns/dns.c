@@ -64,7 +64,7 @@ static void complain_of_service(struct dns *dns, struct directory_entry *service
     if (now - service->complained_at_ms >= COMPLAINT_MS) {
         service->complained_at_ms = now;
         log_write(&dns->agent->options.log, SELKIE_LOG_WARNING,
-                  "all members with the service %.*s fail its checks, so DNS answers with all of them",
+                  "all instances of the service %.*s are failing their health checks, so DNS returns all of them",
                   (int)strcspn(service->name, "."), service->name);
     }
 }
@@ -95,7 +95,8 @@ struct dns_counts dns_counts(const struct dns *dns) {
 
 static void on_client_waits(void *context, int error) {
     const struct dns *dns = context;
-    log_write(&dns->agent->options.log, SELKIE_LOG_ERROR, "a client of --dns has to wait: %s", uv_strerror(error));
+    log_write(&dns->agent->options.log, SELKIE_LOG_ERROR, "cannot accept a --dns connection for now: %s",
+              uv_strerror(error));
 }
 
 const struct selkie_inet *dns_next_address(const struct dns *dns, const struct selkie_inet *last) {
@@ -152,7 +153,7 @@ static bool open_one(struct dns *dns, const char *address, const struct selkie_i
     struct dns_listener **end = &dns->listeners, *listener = dns_listener_open(&dns->tcp, address, error);
     const struct dns_listener *overlap = listener == NULL ? find_overlap(dns, wanted) : NULL;
     if (overlap != NULL) {
-        error_set(error, "this agent has the port at %s: restart it without that address",
+        error_set(error, "this agent already uses the port at %s: restart it without that address",
                   selkie_inet_format(&overlap->bound, text));
     }
     if (listener == NULL) {
@@ -163,7 +164,7 @@ static bool open_one(struct dns *dns, const char *address, const struct selkie_i
         end = &(*end)->next;
     }
     *end = listener;
-    log_write(&dns->agent->options.log, SELKIE_LOG_INFO, "answering DNS for the domain selkie at %s",
+    log_write(&dns->agent->options.log, SELKIE_LOG_INFO, "serving DNS for the domain selkie at %s",
               selkie_inet_format(&listener->bound, text));
     return true;
 }

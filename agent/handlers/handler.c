@@ -118,7 +118,7 @@ static bool check_kind(const struct item *item, struct error *error) {
         error_set(error, "unknown event \"%.*s\"", redact_length(name), name);
         suggestion_complete(&suggestion, "", "see `selkie help agent`", error);
     } else if (strcmp(name, "leader") == 0 && item->filter != NULL) {
-        is_known = error_set(error, "leader takes no tag: its handlers have to hear of all leaders");
+        is_known = error_set(error, "leader takes no tag filter: its handlers must see every change of leader");
     }
     free(name);
     return is_known;
@@ -148,7 +148,7 @@ static bool check(const char *text, struct error *error) {
 bool handler_list_add(struct handler_list *list, const char *text, struct error *error) {
     return check(text, error) &&
            (text_list_append(list->texts, sizeof list->texts, text) ||
-            error_set(error, "all handlers have at most %d characters together", HANDLERS_SIZE - 2));
+            error_set(error, "the handlers exceed the limit of %d characters in total", HANDLERS_SIZE - 2));
 }
 
 bool handler_list_check(const struct handler_list *list, bool for_serf, struct error *error) {
@@ -156,7 +156,7 @@ bool handler_list_check(const struct handler_list *list, bool for_serf, struct e
         size_t count = invocation_argument_count(handler_program(text));
         if (count > ARGUMENTS_MOST) {
             char *program = memory_copy_part(text, strcspn(text, " "));
-            error_set(error, "--on %s: the program has %zu arguments, and %d are possible", program, count,
+            error_set(error, "--on %s: the program has %zu arguments, and the limit is %d", program, count,
                       ARGUMENTS_MOST);
             free(program);
             return false;

@@ -59,7 +59,7 @@ static void answer(const struct run *run, const struct program_end *end, bool is
     }
     bool has_answer = is_good && (output->size > 0 || !agent->options.serf_handlers);
     if (has_answer && output->size > SELKIE_NODE_MESSAGE_MAX) {
-        log_write(&agent->options.log, SELKIE_LOG_WARNING, "the answer of the handler %s is cut off after %u bytes",
+        log_write(&agent->options.log, SELKIE_LOG_WARNING, "the answer of the handler %s was truncated to %u bytes",
                   run->invocation.name, SELKIE_NODE_MESSAGE_MAX);
     }
     (void)selkie_node_answer_cut(agent->member.node, query, has_answer ? output->first : NULL, (size_t)output->size);
@@ -71,7 +71,7 @@ static void complain(struct agent *agent, struct handler *handler) {
     if (handler->dropped > 0) {
         const char *program = handler_program(handler->text);
         log_write(&agent->options.log, SELKIE_LOG_ERROR,
-                  "dropped %" PRIu64 " events for the handler %.*s: over 1 MiB of them waited for it", handler->dropped,
+                  "dropped %" PRIu64 " events for the handler %.*s: its queue exceeded 1 MiB", handler->dropped,
                   redact_length(program), program);
         handler->dropped = 0;
         handler->complained_ms = uv_now(&agent->loop);
@@ -92,7 +92,7 @@ static void complain_of_slow(const struct agent *agent) {
         if (!run->is_known_as_slow && uv_now(&agent->loop) - run->began_ms > TIMEOUT_MS) {
             run->is_known_as_slow = true;
             log_write(&agent->options.log, SELKIE_LOG_WARNING,
-                      "the handler %s has run for over a minute, and events wait for it", run->invocation.name);
+                      "the handler %s has run for over a minute, and events are queued for it", run->invocation.name);
         }
     }
 }

@@ -40,9 +40,9 @@ void run_log_failure(const struct run *run, const struct program_end *end) {
         log_write(log, SELKIE_LOG_ERROR, "cannot run the handler %s: %s", name,
                   invocation_error(&run->invocation, end->error));
     } else if (end->was_stopped) {
-        log_write(log, SELKIE_LOG_WARNING, "stopped the handler %s: it took too long", name);
+        log_write(log, SELKIE_LOG_WARNING, "stopped the handler %s: it timed out", name);
     } else if (end->signal != 0) {
-        log_write(log, SELKIE_LOG_WARNING, "the handler %s was ended by signal %d", name, end->signal);
+        log_write(log, SELKIE_LOG_WARNING, "the handler %s was killed by signal %d", name, end->signal);
     } else {
         log_write(log, SELKIE_LOG_WARNING, "the handler %s failed with exit code %" PRId64, name, end->exit_code);
     }

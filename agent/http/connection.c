@@ -263,7 +263,7 @@ static void handle(struct http_connection *connection) {
     struct http_request *request = &connection->request;
     request->method = http_message_method(message);
     if (http_message_hosts(message) > 1 || (server->is_tcp && http_message_hosts(message) == 0)) {
-        http_refuse(request, 400, "one Host field is expected");
+        http_refuse(request, 400, "exactly one Host header is expected");
         return;
     }
     connection->target = strdup(http_message_target(message));

@@ -50,7 +50,7 @@ static bool make_default_folder(const char *path, struct error *error) {
     bool is_root = geteuid() == 0;
     (void)mkdir(folder, is_root ? 0755 : 0700); /* to open the socket fails if this does */
     if (!is_root && lstat(folder, &about) == 0 && (!S_ISDIR(about.st_mode) || about.st_uid != geteuid())) {
-        return error_set(error, "the folder %s belongs to another user: choose another socket, with --socket", folder);
+        return error_set(error, "the directory %s belongs to another user: choose another path with --socket", folder);
     }
     return true;
 }
@@ -125,7 +125,7 @@ int control_socket_open(const char *path, struct error *error) {
         return file;
     }
     if (errno == EADDRINUSE && is_socket(path)) {
-        error_set(error, "another agent uses the socket %s: stop that one, or choose another path with --socket PATH",
+        error_set(error, "another agent uses the socket %s: stop that agent, or choose another path with --socket PATH",
                   path);
     } else {
         error_set(error, "cannot open the socket %s: %s: choose another path with --socket", path, strerror(errno));
@@ -171,13 +171,14 @@ int control_socket_connect(const char *path, bool *no_agent, struct error *error
     if (why == ECONNREFUSED && !is_socket(address.sun_path)) {
         error_set(error, "%s is not the socket of an agent", address.sun_path);
     } else if (*no_agent && path[0] == '\0') {
-        error_set(error, "no agent runs on this machine: start one with `selkie agent`");
+        error_set(error, "no agent is running on this machine: start one with `selkie agent`");
     } else if (*no_agent) {
-        error_set(error, "no agent runs at %s: start one with `selkie agent --socket %s`", path, path);
+        error_set(error, "no agent is running at %s: start one with `selkie agent --socket %s`", path, path);
     } else if (why == EAGAIN) {
-        error_set(error, "the agent at %s does not answer: is it stopped?", address.sun_path);
+        error_set(error, "the agent at %s does not respond: is it stopped?", address.sun_path);
     } else if (why == EACCES) {
-        error_set(error, "you may not use %s: be root, or a member of the group " SOCKET_GROUP, address.sun_path);
+        error_set(error, "permission denied for %s: run as root, or as a member of the group " SOCKET_GROUP,
+                  address.sun_path);
     } else {
         error_set(error, "cannot connect to %s: %s", address.sun_path, strerror(why));
     }

@@ -245,8 +245,8 @@ unsigned http_message_refusal(const struct http_message *message, const char **r
         unsigned status;
         const char *reason;
     } refusals[] = {{400, "this is not an HTTP request"}, {413, "the body is too large"},
-                    {414, "the path is too long"},        {431, "the head of the request is too large"},
-                    {501, "this method is not known"},    {503, "out of memory: try again later"}};
+                    {414, "the path is too long"},        {431, "the request headers are too large"},
+                    {501, "unknown HTTP method"},         {503, "out of memory: try again later"}};
     size_t i = 0;
     while (refusals[i].status != message->refusal) {
         i++;

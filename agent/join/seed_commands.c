@@ -33,13 +33,12 @@ const char *seed_command_of(const char *text) {
 bool seed_commands_add(struct seed_commands *commands, const char *command, char name[SEED_COMMAND_NAME_SIZE],
                        struct error *error) {
     if (command[strspn(command, " \t")] == '\0') {
-        return error_set(error, "a program that prints hosts is expected behind " EXEC);
+        return error_set(error, "a program that prints hosts is expected after " EXEC);
     }
     write_name(name, command);
     return seed_commands_find(commands, name) != NULL ||
            text_list_append(commands->texts, sizeof commands->texts, command) ||
-           error_set(error, "all programs that print hosts have at most %d characters together",
-                     SEED_COMMANDS_SIZE - 2);
+           error_set(error, "the seed programs exceed the limit of %d characters in total", SEED_COMMANDS_SIZE - 2);
 }
 
 const char *seed_commands_find(const struct seed_commands *commands, const char *name) {
@@ -58,11 +57,10 @@ bool seed_commands_refuse(const char *hosts, struct error *error) {
     size_t length;
     while ((host = address_text_next(&hosts, &length)) != NULL) {
         if (begins(host, EXEC) || begins(host, FIND)) {
-            return error_set(
-                error,
-                "%.*s runs a program: that is possible only in the settings of the agent, with a --join, a "
-                "line `join` or SELKIE_JOIN of its own",
-                (int)strlen(EXEC), host);
+            return error_set(error,
+                             "%.*s runs a program, which is only allowed in the settings of the agent, as a separate "
+                             "--join, `join` line or SELKIE_JOIN",
+                             (int)strlen(EXEC), host);
         }
     }
     return true;

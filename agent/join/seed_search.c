@@ -36,18 +36,18 @@ struct seed_search {
 /* Returns false if it printed no hosts, and says why. */
 static bool check(char complaint[COMPLAINT_SIZE], const struct invocation *invocation, const struct program_end *end) {
     if (end->error != 0) {
-        snprintf(complaint, COMPLAINT_SIZE, "it cannot run: %s", invocation_error(invocation, end->error));
+        snprintf(complaint, COMPLAINT_SIZE, "the program cannot run: %s", invocation_error(invocation, end->error));
     } else if (end->was_stopped) {
-        snprintf(complaint, COMPLAINT_SIZE, "it took longer than %d s", TIMEOUT_MS / 1000);
+        snprintf(complaint, COMPLAINT_SIZE, "the program timed out after %d s", TIMEOUT_MS / 1000);
     } else if (end->signal != 0) {
-        snprintf(complaint, COMPLAINT_SIZE, "it was ended by signal %d", end->signal);
+        snprintf(complaint, COMPLAINT_SIZE, "the program was killed by signal %d", end->signal);
     } else if (end->exit_code != 0) {
         char *line = invocation_redact(invocation, end->output->error);
         snprintf(complaint, COMPLAINT_SIZE, "exit code %" PRId64 "%s%s", end->exit_code, *line != '\0' ? ": " : "",
                  line);
         free(line);
     } else if (end->output->size > HOSTS_MOST) {
-        snprintf(complaint, COMPLAINT_SIZE, "it printed more than %d KiB", HOSTS_MOST / 1024);
+        snprintf(complaint, COMPLAINT_SIZE, "the program printed more than %d KiB", HOSTS_MOST / 1024);
     } else {
         return true;
     }
@@ -88,7 +88,7 @@ static void on_due(uv_timer_t *timer) {
     const struct agent_options *options = &search->agent->options;
     const char *command = seed_commands_find(&options->seed_commands, search->name);
     if (command == NULL) {
-        selkie_node_not_found(search->agent->member.node, search->lookup, "the settings do not have it any more");
+        selkie_node_not_found(search->agent->member.node, search->lookup, "the program is no longer in the settings");
         return;
     }
     search->invocation = invocation_make(command, false);

@@ -129,5 +129,6 @@ const char *invocation_complaint(const struct invocation *invocation) {
 
 const char *invocation_error(const struct invocation *invocation, int error) {
     const char *complaint = error == UV_ENOENT ? invocation_complaint(invocation) : uv_strerror(error);
-    return complaint != NULL ? complaint : "its first line names a program that is missing, or has a Windows line end";
+    return complaint != NULL ? complaint
+                             : "the interpreter in its first line is missing, or that line has a Windows line ending";
 }

@@ -53,18 +53,17 @@ static bool check_host(const char *seed, struct error *error) {
     static const char known[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ" DIGITS "-._:[]%";
     const char *unknown = seed[0] == '-' ? seed : seed + strspn(seed, known);
     const char *advice = ((unsigned char)*unknown & 0x80) != 0
-                             ? ". DNS has another form of names with other letters, which begins with xn--"
+                             ? ". Write an internationalized name in Punycode, which begins with xn--"
                              : "";
     if (strstr(seed, "://") != NULL) {
-        return error_set(error, "\"%.*s\" is a URL: the name or address of a host is expected", redact_length(seed),
-                         seed);
+        return error_set(error, "\"%.*s\" is a URL: a host name or an address is expected", redact_length(seed), seed);
     }
     if (*unknown != '\0') {
-        return error_set(error, "\"%s\" is not the name of a host: letters from a to z, digits, - and . are expected%s",
-                         seed, advice);
+        return error_set(error, "\"%s\" is not a host name: letters from a to z, digits, - and . are expected%s", seed,
+                         advice);
     }
     return strlen(seed) <= HOST_MOST ||
-           error_set(error, "\"%s\" is too long: the name of a host has at most %d bytes", seed, HOST_MOST);
+           error_set(error, "\"%s\" is too long: a host name has at most %d bytes", seed, HOST_MOST);
 }
 
 /* A host that is an address: can a member have it? */

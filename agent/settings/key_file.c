@@ -33,7 +33,7 @@ bool key_file_parse(const char *text, const char *path, struct cluster_keys *key
                          path, found.line, DIGITS);
     }
     if (failed != 0) {
-        return error_set(error, "%s: there is no key in it: `selkie keygen >%s` makes one", path, path);
+        return error_set(error, "%s: the file contains no key: create one with `selkie keygen >%s`", path, path);
     }
     memcpy(keys->bytes, found.bytes, sizeof keys->bytes);
     keys->count = found.count;

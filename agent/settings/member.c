@@ -79,12 +79,11 @@ bool member_check_size(const struct agent *agent, const struct tag_list *tags, s
     size_t size = 1 + strlen(self.name) + 1 + tags_size;
     if (services <= 1) { /* there are none: the end of their list, and the flags before it, can be missing */
         return size <= SELKIE_DATA_MAX ||
-               error_set(error, "these tags have %zu bytes, with the name of the member: " TAG_LIST_LIMIT, size);
+               error_set(error, "these tags and the member name have %zu bytes: " TAG_LIST_LIMIT, size);
     }
     size += 1 + services;
     return size <= SELKIE_DATA_MAX ||
-           error_set(error, "the name, tags and services of this member have %zu bytes: at most 1,000 are possible",
-                     size);
+           error_set(error, "the name, tags and services of this member have %zu bytes: the limit is 1,000", size);
 }
 
 /* To go back, there has to be memory even if that was what went wrong. */
@@ -113,7 +112,7 @@ bool member_set_tags(struct agent *agent, const struct tag_list *before, const s
 bool member_set_seeds(struct agent *agent, const char *seeds, struct error *error) {
     int failed = selkie_node_join(agent->member.node, seeds);
     if (failed == SELKIE_NODE_E_TOO_MANY) {
-        return error_set(error, "these are %u seeds: at most %u are expected", address_text_count(seeds),
+        return error_set(error, "too many seeds: there are %u, and the limit is %u", address_text_count(seeds),
                          SELKIE_NODE_SEEDS_MAX);
     }
     if (failed != 0) {

@@ -27,7 +27,7 @@ static bool add_seeds(struct agent_options *options, const char *text, struct er
     size_t length = strlen(options->seeds);
     int more = snprintf(options->seeds + length, sizeof options->seeds - length, "%s%s", length > 0 ? "," : "", text);
     return (size_t)more < sizeof options->seeds - length ||
-           error_set(error, "all seeds have at most %d characters together", SEEDS_SIZE - 1);
+           error_set(error, "the seeds exceed the limit of %d characters in total", SEEDS_SIZE - 1);
 }
 
 /* In a file, a comment can follow without a space, because no host has a #. */
@@ -92,7 +92,7 @@ static bool read_dns(void *values, const struct setting *setting, const char *te
     int more = snprintf(options->dns + length, sizeof options->dns - length, "%s%s", length > 0 ? "," : "", text);
     return check_dns(text, error) &&
            ((size_t)more < sizeof options->dns - length ||
-            error_set(error, "all addresses have at most %d characters together", DNS_SIZE - 1));
+            error_set(error, "the addresses exceed the limit of %d characters in total", DNS_SIZE - 1));
 }
 
 static bool set_tag(struct agent_options *options, const char *text, struct error *error) {
@@ -198,103 +198,113 @@ enum { ON_RELOAD = 1, ON_RESTART };
 #define CHOICE(field, names, when) SETTING_CHOICE, 0, 0, FIELD(field), (names), NULL, (when)
 
 static const struct setting cluster_settings[] = {
-    {"join", "HOST", "another member, by name or address; can be given several times, or with commas",
+    {"join", "HOST", "a seed: the name or address of a member to join through; can be repeated, or separated by commas",
      SETTING_READ(SETTING_COMMAND_FUNCTION, read_seeds, ON_RELOAD)},
-    {"key", "FILE", "encrypt with the key in this file, which all members need: `selkie keygen` makes one",
+    {"key", "FILE", "encrypt gossip with the key in this file, which all members need; `selkie keygen` generates one",
      TEXT(key, ON_RELOAD)},
     {"unencrypted", "MODE",
-     "refuse, accept or send packets without encryption, to give a running cluster its first key (refuse)",
+     "refuse, accept or send plaintext packets; used to enable encryption in a running cluster (refuse)",
      CHOICE(clear, clear_names, ON_RELOAD)},
-    {"cluster", "NAME", "members of clusters with other names are ignored (selkie)", TEXT(cluster, ON_RESTART)},
-    {"trusted-network", NULL, "run without a key where others can reach this machine: they can all control the cluster",
+    {"cluster", "NAME", "the name of the cluster; members with another cluster name are ignored (selkie)",
+     TEXT(cluster, ON_RESTART)},
+    {"trusted-network", NULL,
+     "allow running without a key on a non-loopback address; anyone on the network can then control the cluster",
      SWITCH(trusted_network, ON_RESTART)},
-    {"profile", "NAME", "the kind of network: lan, wan for slow ones, or local for members on one machine (lan)",
+    {"profile", "NAME",
+     "the timing profile: lan, wan for high-latency networks, or local for members on one machine (lan)",
      CHOICE(profile, profile_names, ON_RESTART)},
     {"failed-after", "TIME",
-     "how long other members may be silent before they count as failed; set it equally everywhere, because the lowest "
-     "value decides (5s; 10s with the profile wan)",
+     "how long a member may be silent before it is considered failed; use the same value on all members, because the "
+     "lowest value wins (5s; 10s with the wan profile)",
      DURATION(failed_after_us, PROFILE_LEAST_PROBE_PERIOD, SELKIE_NODE_FAILED_AFTER_MAX, ON_RESTART)},
     {"propagation-every", "TIME",
-     "how often one member measures how long events take to reach the others; 0: never, if all members have that (1m)",
+     "how often the cluster measures the propagation latency of events; 0 on all members turns this off (1m)",
      DURATION(propagation_every_us, 0, SELKIE_PROPAGATION_EVERY_MAX, ON_RESTART)},
     SETTING_END};
 
 static const struct setting member_settings[] = {
-    {"name", "NAME", "its name, for people (the name of the machine)", TEXT(name, ON_RESTART)},
-    {"tag", "KEY=VALUE", "describe this member to the others, as in role=web; can be given several times",
+    {"name", "NAME", "the name of this member (the host name)", TEXT(name, ON_RESTART)},
+    {"tag", "KEY=VALUE", "a tag that the other members see, such as role=web; can be repeated",
      SETTING_READ(SETTING_PAIR_FUNCTION, read_tag, ON_RELOAD)},
-    {"bind", "ADDRESS", "receive at this address and port (all addresses with a key, otherwise 127.0.0.1; port 7946)",
+    {"bind", "ADDRESS",
+     "listen for gossip on this address and port (all addresses with a key, otherwise 127.0.0.1; port 7946)",
      ADDRESS(bind, ON_RESTART)},
-    {"advertise", "ADDRESS", "others reach this member here (the address of --bind, or the one that leads to others)",
+    {"advertise", "ADDRESS",
+     "the address that other members use to reach this member (the --bind address, or the local address that routes to "
+     "them)",
      ADDRESS(advertise, ON_RESTART)},
-    {"snapshot", "FILE", "remember the cluster in this file, for a restart without seeds", TEXT(snapshot, ON_RESTART)},
-    {"replay", NULL, "also get the events that others remember from before this member joined",
-     SWITCH(replay, ON_RESTART)},
-    {"socket", "PATH", "other commands reach the agent here (" SOCKET_OF_SYSTEM " for root)", TEXT(socket, ON_RESTART)},
+    {"snapshot", "FILE",
+     "save the known members in this file, so that the agent can rejoin without seeds after a restart",
+     TEXT(snapshot, ON_RESTART)},
+    {"replay", NULL, "also receive recent events that were sent before this member joined", SWITCH(replay, ON_RESTART)},
+    {"socket", "PATH", "the control socket, which the other commands connect to (" SOCKET_OF_SYSTEM " for root)",
+     TEXT(socket, ON_RESTART)},
     {"http", "ADDRESS",
-     "serve /metrics, /healthz and the read-only API at this address and port, as in 127.0.0.1:9746 (off)",
+     "serve /metrics, /healthz, the web UI and the read-only API on this address and port, such as 127.0.0.1:9746 "
+     "(off)",
      ADDRESS(http, ON_RESTART)},
     {"http-token", "FILE",
-     "clients of --http need the token in this file to use the API. Only loopback addresses serve it without a token",
+     "require the token in this file for the API on --http; without a token, the API is only served on loopback "
+     "addresses",
      TEXT(http_token, ON_RELOAD)},
     {"dns", "ADDRESS",
-     "answer DNS questions for members and services at this address and port, as in 127.0.0.1:8600; can be given "
-     "several times, or with commas (off)",
+     "answer DNS queries for members and services on this address and port, such as 127.0.0.1:8600; can be repeated, "
+     "or separated by commas (off)",
      SETTING_READ(SETTING_FUNCTION, read_dns, ON_RELOAD)},
     SETTING_END};
 
 static const struct setting service_settings[] = {
     {"service", "NAME:PORT",
-     "tell the others which services this machine offers, as in web:8080; can be given several times, or with commas",
+     "register a service of this machine, such as web:8080; can be repeated, or separated by commas",
      SETTING_READ(SETTING_FUNCTION, read_services, ON_RELOAD)},
     {"check", "NAME=CHECK",
-     "check whether a service works: with a program that ends with 0, or tcp:PORT, or http://HOST:PORT/PATH; can be "
-     "given several times",
+     "the health check of a service: tcp:PORT, http://HOST:PORT/PATH, or a program that exits with status 0 if the "
+     "service is healthy; can be repeated",
      SETTING_READ(SETTING_COMMAND_FUNCTION, read_check, ON_RELOAD)},
-    {"check-every", "TIME", "how often to check (10s)",
+    {"check-every", "TIME", "the interval between health checks (10s)",
      DURATION(check_every_us, SELKIE_MS(100), DURATION_MAX_US, ON_RELOAD)},
     SETTING_END};
 
 static const struct setting leader_settings[] = {
-    {"lead", NULL, "this member can lead the cluster, and votes in leader elections", SWITCH(lead, ON_RELOAD)},
+    {"lead", NULL, "make this member a candidate and a voter in leader elections", SWITCH(lead, ON_RELOAD)},
     {"quorum", "N",
-     "lead only with the votes of N members, including this one: more than half of the members with --lead, and the "
-     "same "
+     "the votes that a leader needs, including its own; use more than half of the members with --lead, and the same "
      "number on all of them",
      NUMBER(quorum, SETTING_COUNT, 1, QUORUM_MOST, ON_RELOAD)},
     SETTING_END};
 
 static const struct setting handler_settings[] = {
     {"on", "EVENT=PROGRAM",
-     "run a program when something happens: member-join, member-update, member-left, member-failed, member-suspect, "
-     "member-recover, member-forgotten, event, query, or * for all; service-passing, service-failing, "
-     "service-draining, service-removed, or service for all; leader; event:NAME, query:NAME and service-failing:NAME "
-     "choose one, and member-join:KEY=VALUE members with a tag; can be given several times",
+     "run a handler on an event. Event types: member-join, member-update, member-left, member-failed, member-suspect, "
+     "member-recover, member-forgotten, event and query, or * for all of these; service-passing, service-failing, "
+     "service-draining and service-removed, or service for all four; and leader. Filter by name with event:NAME, "
+     "query:NAME or service-failing:NAME, and by tag with member-join:KEY=VALUE. Can be repeated",
      SETTING_READ(SETTING_COMMAND_FUNCTION, read_handler, ON_RELOAD)},
-    {"handler-timeout", "TIME", "stop a program after this time (1m; with --serf-handlers never)",
+    {"handler-timeout", "TIME", "stop a handler that runs for longer than this (1m; no limit with --serf-handlers)",
      DURATION(handler_timeout_us, 1000, DURATION_MAX_US, ON_RELOAD)},
-    {"serf-handlers", NULL, "tell the programs what Serf tells its handlers, in the same form",
+    {"serf-handlers", NULL, "give handlers the same environment variables and input as Serf does",
      SWITCH(serf_handlers, ON_RELOAD)},
     SETTING_END};
 
-static const struct setting log_settings[] = {{"log-level", "LEVEL", "how much to log: error, warning or info (info)",
-                                               CHOICE(log.level, log_level_names, ON_RELOAD)},
-                                              {"log-format", "FORMAT", "the form of its lines: text or json (text)",
-                                               CHOICE(log.format, log_format_names, ON_RELOAD)},
-                                              SETTING_END};
+static const struct setting log_settings[] = {
+    {"log-level", "LEVEL", "the log level: error, warning or info (info)",
+     CHOICE(log.level, log_level_names, ON_RELOAD)},
+    {"log-format", "FORMAT", "the log format: text or json (text)", CHOICE(log.format, log_format_names, ON_RELOAD)},
+    SETTING_END};
 
 static const struct setting other_settings[] = {
-    {"config", "FILE", "read settings from this file: one a line, without dashes", TEXT(config, ON_RESTART)},
+    {"config", "FILE", "read settings from this file, one per line and without the leading dashes",
+     TEXT(config, ON_RESTART)},
     {"help", NULL, "print this help", SWITCH(help, ON_RESTART)},
     SETTING_END};
 
 static const struct setting_group groups[] = {
-    {"The cluster", cluster_settings, 0, false, NULL},
+    {"Cluster", cluster_settings, 0, false, NULL},
     {"This member", member_settings, 0, false, NULL},
-    {"Services of this member", service_settings, 0, false, NULL},
-    {"The leader of the cluster", leader_settings, 0, false, NULL},
-    {"Programs that the agent runs", handler_settings, 0, false, NULL},
-    {"The log, on standard error", log_settings, 0, false, NULL},
+    {"Services and health checks", service_settings, 0, false, NULL},
+    {"Leader election", leader_settings, 0, false, NULL},
+    {"Event handlers", handler_settings, 0, false, NULL},
+    {"Logging, to standard error", log_settings, 0, false, NULL},
     {"Other", other_settings, 0, true, NULL},
 };
 
@@ -371,7 +381,7 @@ static bool check_checks(const struct agent_options *options, struct error *erro
 
 static bool check_quorum(const struct agent_options *options, struct error *error) {
     return options->quorum == 0 || options->lead || options->help ||
-           error_set(error, "--quorum is for members that can lead: add --lead");
+           error_set(error, "--quorum only applies to leader candidates: add --lead");
 }
 
 static bool check_propagation(const struct agent_options *options, struct error *error) {

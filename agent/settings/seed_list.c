@@ -43,7 +43,7 @@ static bool add(const struct agent *agent, char *list, const char *seed, size_t 
     }
     while (!has_room(list, length)) {
         if (!drop_member(agent, list, false) && !drop_member(agent, list, true)) {
-            return error_set(error, "these are too many seeds: the agent still looks for %u others",
+            return error_set(error, "too many seeds: the agent is still trying to join %u others",
                              address_text_count(list));
         }
     }

@@ -32,10 +32,9 @@ static bool read_service(const char *text, struct service_setting *service, stru
     char name[SERVICE_NAME_SIZE + 1];
     snprintf(name, sizeof name, "%.*s", length, text);
     if (!service_name_is_valid(name)) {
-        return error_set(error,
-                         "\"%.*s\" is not the name of a service: up to 63 letters, digits and hyphens are expected, so "
-                         "that DNS can answer for it",
-                         (int)(colon - text), text);
+        return error_set(
+            error, "\"%.*s\" is not a service name: a DNS label of up to 63 letters, digits and hyphens is expected",
+            (int)(colon - text), text);
     }
     memcpy(service->name, name, sizeof service->name);
     return address_text_read_port(colon + 1, &service->port, error);
@@ -48,8 +47,8 @@ bool service_settings_add(struct service_settings *settings, const char *text, u
     }
     const struct service_setting *known = service_settings_find(settings, service.name);
     if (known != NULL && known->source == source && known->port != service.port) {
-        return error_set(error, "the service %s has port %u already, and one port a member is expected", known->name,
-                         known->port);
+        return error_set(error, "the service %s already has port %u, and a service has one port per member",
+                         known->name, known->port);
     }
     if (known == NULL && settings->count == SERVICES_MOST) {
         return error_set(error, "at most %d services are expected", SERVICES_MOST);

@@ -47,7 +47,7 @@ static bool check(const char *tag, struct error *error) {
         if (character < 0x20 || (character >= 0x7f && character < 0xa0)) {
             return error_set(error, "the tag %.*s has %s: text without control characters is expected", key_length, tag,
                              character == '\t'   ? "a tab"
-                             : character == '\n' ? "a line end"
+                             : character == '\n' ? "a line break"
                                                  : "a control character");
         }
         if (character == UTF8_INVALID && length == 1) {

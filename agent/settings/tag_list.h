@@ -8,7 +8,7 @@
 
 enum { TAG_LIST_SIZE = 2048 }; /* more than a member can have */
 
-#define TAG_LIST_LIMIT "the name and all tags of a member have at most 1,000 bytes together"
+#define TAG_LIST_LIMIT "the name and tags of a member are limited to 1,000 bytes in total"
 
 struct tag_list {
     char text[TAG_LIST_SIZE]; /* `key=value` texts, each ended by a zero, and then an empty one */

@@ -28,15 +28,15 @@ static bool check(const char *token, const struct cluster_keys *keys, struct err
     size_t length = strlen(token);
     for (const char *c = token; *c != '\0'; c++) {
         if (*c <= ' ' || *c > '~') {
-            return error_set(error, "one line of letters, digits and signs without spaces is expected");
+            return error_set(error, "one line of printable ASCII characters without spaces is expected");
         }
     }
     if (length < TOKEN_LEAST || length >= HTTP_TOKEN_SIZE) {
-        return error_set(error, "a token of %d to %d characters is expected: `selkie keygen` makes a good one",
+        return error_set(error, "a token of %d to %d characters is expected: generate one with `selkie keygen`",
                          TOKEN_LEAST, HTTP_TOKEN_SIZE - 1);
     }
-    return !is_key(token, keys) || error_set(error, "this is a key of the cluster, which nobody else may know: "
-                                                    "`selkie keygen` makes another one");
+    return !is_key(token, keys) || error_set(error, "this is an encryption key of the cluster, which must stay secret: "
+                                                    "generate a separate token with `selkie keygen`");
 }
 
 bool http_token_read(const char *path, const struct cluster_keys *keys, char token[HTTP_TOKEN_SIZE],

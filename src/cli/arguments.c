@@ -89,7 +89,7 @@ static bool take_flag(struct arguments *arguments, const struct setting_groups *
                          *at + 1 < argc ? ", not " : "", *at + 1 < argc ? argv[*at + 1] : "");
     }
     if (expected != NULL && flag.value[plain_blanks(flag.value)] == '\0') { /* often an unset variable of a shell */
-        return error_set(error, "--%s needs a value: %s, not an empty text", flag.found.setting->name, expected);
+        return error_set(error, "--%s needs a value: %s, not an empty string", flag.found.setting->name, expected);
     }
     arguments->flags =
         memory_for_one_more(arguments->flags, arguments->flag_count, &arguments->flag_room, sizeof *arguments->flags);

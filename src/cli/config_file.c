@@ -107,7 +107,7 @@ static bool read_line(const char *line, const struct setting_groups *groups, voi
 bool config_file_parse(const char *text, const char *path, const struct setting_groups *groups, void *values,
                        struct error *error) {
     if (text[plain_blanks(text)] == '\0') {
-        return error_set(error, "%s: this file is empty: one setting a line is expected, see `selkie help %s`", path,
+        return error_set(error, "%s: this file is empty: one setting per line is expected, see `selkie help %s`", path,
                          groups->command);
     }
     bool good = true;

@@ -88,7 +88,7 @@ static bool take_text(const char *text, char **value, struct error *error) {
     char first = plain_at(text, &length);
     *value = config_value_unquoted(text);
     if (first != '"' && first != '\'') {
-        return !has_another_flag(text) || error_set(error, "\"%s\": one setting a line is expected", text);
+        return !has_another_flag(text) || error_set(error, "\"%s\": one setting per line is expected", text);
     }
     if (quoted.next == 0) {
         return error_set(error, "the quote before \"%s\" is not closed", text + length);
@@ -120,7 +120,7 @@ static bool take_pair(const char *text, char **value, struct error *error) {
 /* Quotes in other values mean nothing (plain_value). */
 static bool take_plain(const char *text, char **value, struct error *error) {
     *value = config_value_unquoted(text);
-    return !has_another_flag(*value) || error_set(error, "\"%s\": one setting a line is expected", *value);
+    return !has_another_flag(*value) || error_set(error, "\"%s\": one setting per line is expected", *value);
 }
 
 /* The quotes and dashes of its arguments belong to a program. */

@@ -209,7 +209,7 @@ void engine_config_make(const struct engine_config *engine, uint32_t members, st
 /* ---- Help ---- */
 
 void engine_config_help(FILE *out) {
-    fprintf(out, "The settings of the protocol. Write NAME=VALUE behind --set.\n\n");
+    fprintf(out, "The settings of the SWIM protocol. Write NAME=VALUE after --set.\n\n");
     for (const struct setting *setting = engine_settings; setting->name != NULL; setting++) {
         char text[200], least[VALUE_TEXT_SIZE], most[VALUE_TEXT_SIZE];
         bool is_switch = setting->kind == SETTING_SWITCH;

@@ -80,7 +80,7 @@ static bool parse_byte_rate(const struct setting *setting, const char *text, uin
     snprintf(amount, sizeof amount, "%.*s", (int)(has_suffix ? length - 2 : length), text);
     return parse_bytes(amount, setting->most, bytes, error) &&
            (*bytes >= setting->least ||
-            error_set(error, "\"%s\" is too little: at least %" PRIu64 " is expected", text, setting->least));
+            error_set(error, "\"%s\" is too small: at least %" PRIu64 " is expected", text, setting->least));
 }
 
 static bool parse_choice(const struct setting *setting, const char *text, uint64_t *number, struct error *error) {

@@ -71,7 +71,7 @@ class Refusals(unittest.TestCase):
             first = agents.start()
             code, _, err = _selkie.run("agent", "--bind", first.address, "--socket", agents.folder / "second.sock")
             self.assertEqual(code, 1)
-            self.assertIn("address already in use: does another agent run? --bind 127.0.0.1:0 takes a free port", err)
+            self.assertIn("address already in use: is another agent running? --bind 127.0.0.1:0 picks a free port", err)
 
     def test_it_says_what_is_wrong(self):
         for flags, complaint in (

@@ -23,7 +23,7 @@ class Answers(unittest.TestCase):
                 answer = json.loads(out.splitlines()[0])
                 self.assertEqual((code, answer.get("cut", False)), (int(is_cut), is_cut), size)
                 code, out, _ = asker.run("query", "--name", "db-1", size)
-                self.assertEqual((code, "(cut off: " in out), (int(is_cut), is_cut))
+                self.assertEqual((code, "(truncated: " in out), (int(is_cut), is_cut))
 
     def test_a_member_tells_its_round_trip_times(self):
         code, out, err = self.web.run("rtt", "--from", "db-1", "web-2")

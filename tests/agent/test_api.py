@@ -50,9 +50,9 @@ class Api(unittest.TestCase):
         long_names = [f"{i:x>200}" for i in range(60)]
         for method, target, body, status, sentence in (
             ("GET", "/v1/nosuch", b"", 404, "there is no /v1/nosuch"),
-            ("DELETE", "/v1/members", b"", 405, "GET is expected"),
+            ("DELETE", "/v1/members", b"", 405, "is not allowed: use GET"),
             ("POST", "/v1/join", b"", 400, "the body is empty: a JSON object is expected"),
-            ("POST", "/v1/join", b"[]", 400, "a JSON object is expected"),
+            ("POST", "/v1/join", b"[]", 400, "is not a JSON object"),
             ("POST", "/v1/join", b'{"seeds": [],}', 400, "line 1, column 14: string or '}' expected near '}'"),
             ("POST", "/v1/join", b'{"seeds": ["a"]\n  "b": 1}', 400, "line 2, column 5"),
             ("POST", "/v1/join", b'{"seed": ["a"]}', 400, 'unknown field "seed": did you mean seeds?'),
@@ -76,7 +76,7 @@ class Api(unittest.TestCase):
             ("PATCH", "/v1/tags", b'{"a": 1}', 400, 'the tag "a" is not valid'),
             ("PATCH", "/v1/tags", b'{"a=b": "1"}', 400, 'the tag "a=b" is not valid'),
             ("PATCH", "/v1/tags", b'{"": "1"}', 400, "is not a tag"),
-            ("PATCH", "/v1/tags", b'{"a": "\\n"}', 400, "the tag a has a line end"),
+            ("PATCH", "/v1/tags", b'{"a": "\\n"}', 400, "the tag a has a line break"),
             ("PATCH", "/v1/tags", b'{"a": "\xff"}', 400, "line 1, column 7: unable to decode byte 0xff"),
         ):
             answer = self.request(method, target, body)

@@ -79,9 +79,9 @@ static void mistakes_are_explained(void **state) {
         {"web=http://:80/", "\"\" is not a host"},
         {"web=http://a:/", "\"\" is not a port"},
         {"web=http://a/b c", "%20 for a space"},
-        {"web=http://a/\r\nHost:", "needs a percent sign"},
-        {"web=http://a/\xc3\xa4", "needs a percent sign"},
-        {"web=http://me:secret@a/", "the URL has a user"},
+        {"web=http://a/\r\nHost:", "must be percent-encoded"},
+        {"web=http://a/\xc3\xa4", "must be percent-encoded"},
+        {"web=http://me:secret@a/", "credentials in the URL are not supported"},
     };
     static struct check_list list;
     (void)state;
@@ -121,7 +121,7 @@ static void a_list_has_a_limit(void **state) {
         count++;
     }
     assert_int_equal(count, CHECKS_SIZE / sizeof text);
-    assert_non_null(strstr(error.text, "all checks have at most 32766 characters together"));
+    assert_non_null(strstr(error.text, "the checks exceed the limit of 32766 characters in total"));
 }
 
 int main(void) {

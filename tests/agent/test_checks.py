@@ -73,7 +73,7 @@ class Checks(unittest.TestCase):
         second = self.agents.start(join=first)
         until(lambda: states(second) == {"web": "failing", "db": "passing"}, first, second)
         until(lambda: reasons(first) == {"web": f"{check}: exit code 3: no file", "db": None}, first)
-        self.wait_for_log(first, f"the service WEB fails: {check}: ")
+        self.wait_for_log(first, f"the service WEB is failing: {check}: ")
         good.touch()
         until(lambda: states(second)["web"] == "passing", first, second)
         good.unlink()
@@ -131,7 +131,7 @@ class Checks(unittest.TestCase):
         self.assertEqual(agent.run("reload")[0], 0)
         self.assertEqual(states(agent), {"web": "passing", "db": "passing", "api": "failing"})
         until(lambda: not is_running(f"{hang}.child"), agent)
-        self.wait_for_log(agent, "the service api fails")
+        self.wait_for_log(agent, "the service api is failing")
 
         self.settings("check-every 1h", *web, f"check other={bad}")
         self.assertEqual(agent.run("reload")[0], 1)
@@ -151,7 +151,7 @@ class Checks(unittest.TestCase):
         for name, text in programs.items():
             flags += ["--service", f"{name}:1", "--check", f"{name}={self.program(name, '#!/bin/sh' + chr(10) + text)}"]
         agent = self.agents.start(*flags, *OFTEN)
-        self.wait_for_log(agent, "forks fails: ", "hangs fails: ", "floods fails: ", "no answer after 1 s")
+        self.wait_for_log(agent, "forks is failing: ", "hangs is failing: ", "floods is failing: ", "timed out after 1 s")
         self.assertEqual(set(states(agent).values()), {"failing"})
         agent.signal(signal.SIGTERM)
         self.assertEqual(agent.exit_code(), 0)
@@ -160,7 +160,7 @@ class Checks(unittest.TestCase):
     def test_a_missing_interpreter_is_named(self):
         script = self.program("windows", "#!/bin/sh\r\nexit 0\r\n")
         agent = self.agents.start("--service", "web:1", "--check", f"web={script}", *OFTEN)
-        self.wait_for_log(agent, f"{script}: its first line names a program that is missing, or has a Windows line end")
+        self.wait_for_log(agent, f"{script}: the interpreter in its first line is missing, or that line has a Windows")
 
     def test_a_quote_without_its_end_is_named(self):
         open_quotes = ("--check", "web='curl -fsS localhost", "--on", 'event="say hello')

@@ -71,7 +71,7 @@ class Commands(unittest.TestCase):
         self.refused("did you mean delete?", "tags", "delte", "os", code=2)
         self.refused('there is no tag "os"', "tags", "get", "os")
         self.refused('there is no tag "rloe"', "tags", "delete", "role", "rloe")
-        self.refused("the name and all tags of a member have at most", "tags", "set", "small=1", "large=" + 2000 * "x")
+        self.refused("the name and tags of a member are limited to", "tags", "set", "small=1", "large=" + 2000 * "x")
         self.assertEqual(self.web.json("tags"), {"role": "web", "zone": "a"})  # all changes or none
 
     def test_rtt_is_known_after_some_probes(self):
@@ -95,7 +95,7 @@ class Commands(unittest.TestCase):
         with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as silent:
             silent.bind(("127.0.0.1", 0))
             silent_address = "127.0.0.1:%d" % silent.getsockname()[1]
-            self.refused("no answer yet", "join", "--wait", "300ms", silent_address)
+            self.refused("no response yet", "join", "--wait", "300ms", silent_address)
         self.refused("HOST... is expected", "join", code=2)
         self.refused("join: host:port:port: a seed is not host", "join", "host:port:port")
         until(lambda: self.names("--status", "alive") == ["web-1", "db-1"], self.web)
@@ -129,7 +129,7 @@ class Failures(unittest.TestCase):
             self.assertGreater(first.json("reachability")["members"][0]["rtt_s"], 0)
             code, out, err = first.run("force-leave", "second")
             self.assertEqual((code, out), (1, ""))
-            self.assertIn(f"{address} is alive: `selkie leave` on its machine", err)
+            self.assertIn(f"{address} is alive: run `selkie leave` on its machine", err)
             second.signal(signal.SIGKILL)
             code, out, err = first.run("reachability")
             self.assertEqual((code, err), (1, ""))

@@ -136,9 +136,9 @@ static void the_status_decides(void **state) {
         {"HTTP/1.1 302 Found\r\nLocation: http://127.0.0.1:1/\r\nContent-Length: 0\r\n\r\n", "HTTP 302"},
         {"HTTP/1.1 503 No\r\nContent-Length: 22\r\n\r\nno database\r\nask Peter", "HTTP 503: no database"},
         {"HTTP/1.1 404 No\r\nContent-Length: 15\r\n\r\n<html>No</html>", "HTTP 404"},
-        {"SSH-2.0-OpenSSH_9.2\r\n", "the answer is not HTTP"},
-        {"", "closed the connection without an answer"},
-        {"HTTP/1.1 200", "closed the connection without an answer"},
+        {"SSH-2.0-OpenSSH_9.2\r\n", "the response is not HTTP"},
+        {"", "closed the connection without a response"},
+        {"HTTP/1.1 200", "closed the connection without a response"},
     };
     struct service *service = start_service();
     (void)state;

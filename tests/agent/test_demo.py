@@ -9,7 +9,7 @@ import unittest
 
 from _agents import DEADLINE, _selkie
 
-STEPS = ["five agents start", "eve crashes", "eve starts", "bob freezes", "bob goes on", "dan leaves", "dan starts"]
+STEPS = ["five agents start", "eve crashes", "eve restarts", "bob freezes", "bob resumes", "dan leaves", "dan restarts"]
 
 
 def agents_of(folder):

@@ -27,7 +27,7 @@ class Dns(unittest.TestCase):
 
     def test_members_come_and_go(self):
         agent, address = self.start("--name", "one", *WEB)
-        self.assertIn(f"answering DNS for the domain selkie at {address}\n", agent.text())
+        self.assertIn(f"serving DNS for the domain selkie at {address}\n", agent.text())
         self.assertEqual(_dns.ask(address, "web.service.selkie"), ("NOERROR", 1))
         other = self.agents.start("--profile", "local", "--name", "two", *WEB, join=agent)
         until(lambda: _dns.ask(address, "_web._tcp.service.selkie", _dns.SRV) == ("NOERROR", 2), agent, other)
@@ -53,7 +53,7 @@ class Dns(unittest.TestCase):
         agent, address = self.start("--service", "web:8080", "--check", "web=false")
         for _ in range(2):
             self.assertEqual(_dns.ask(address, "_web._tcp.service.selkie", _dns.SRV), ("NOERROR", 1))
-        complaint = "all members with the service web fail its checks, so DNS answers with all of them\n"
+        complaint = "all instances of the service web are failing their health checks, so DNS returns all of them\n"
         self.assertEqual(agent.text().count(complaint), 1)
 
     def test_answers_come_from_the_address_that_was_asked(self):
@@ -149,7 +149,7 @@ class Dns(unittest.TestCase):
         config.write_text("dns 127.0.0.3:0\ndns 192.0.2.1:0\n")
         self.assertIn("--dns 192.0.2.1:0: Cannot assign requested address", agent.run("reload")[2])
         config.write_text(f"dns 0.0.0.0:{first.split(':')[1]}\n")
-        self.assertIn(f"this agent has the port at {first}: restart it without that address", agent.run("reload")[2])
+        self.assertIn(f"this agent already uses the port at {first}: restart it without that address", agent.run("reload")[2])
         self.assertEqual(agent.json("info")["dns"], [first, second])
         config.write_text("dns 127.0.0.2:0\ndns 127.0.0.3:0\n")
         self.assertEqual(agent.run("reload")[0], 0)

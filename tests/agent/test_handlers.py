@@ -139,7 +139,7 @@ class Handlers(Case):
                 with connection.getresponse() as response:
                     response.read()
                     status = response.status
-        until(lambda: f"events for the handler {wait}: over 1 MiB of them waited for it" in agent.text(), agent)
+        until(lambda: f"events for the handler {wait}: its queue exceeded 1 MiB" in agent.text(), agent)
         agent.run("leave")  # which ends the program
         agent.exit_code()
 
@@ -179,7 +179,7 @@ class Handlers(Case):
         )
         for name in ("bad", "hang", "none"):
             agent.run("event", name)
-        until(lambda: "it took too long" in agent.text() and "waiting" in agent.text(), agent)
+        until(lambda: "it timed out" in agent.text() and "waiting" in agent.text(), agent)
         text = agent.text()
         self.assertIn(f"the handler {bad} failed with exit code 3\n", text)
         self.assertIn("  20\n", text)
@@ -215,7 +215,7 @@ class Handlers(Case):
         agent = self.agents.start("--config", config)
         config.write_text(f"on event:two={keep}\n")
         agent.signal(signal.SIGHUP)
-        until(lambda: "read the settings again" in agent.text(), agent)
+        until(lambda: "reloaded the settings" in agent.text(), agent)
         agent.run("event", "one")
         agent.run("event", "two")
         until(lambda: read(pathlib.Path(f"{keep}.runs")), agent)
@@ -265,7 +265,7 @@ class Handlers(Case):
             ("member-joined=./program", "did you mean member-join?"),
             ("event,membr-left=./program", "did you mean member-left?"),
             ("member-join:role=web", "EVENT=PROGRAM is expected"),
-            ("event=./program" + 64 * " x", "the program has 64 arguments, and 63 are possible"),
+            ("event=./program" + 64 * " x", "the program has 64 arguments, and the limit is 63"),
         ):
             code, _, err = _selkie.run("agent", "--on", text)
             self.assertEqual((code, err.count("\n")), (2, 1), err)
@@ -386,7 +386,7 @@ class Queries(Case):
         code, out, err = agent.run("query", "large", "--json")
         self.assertEqual(len(json.loads(out.splitlines()[0])["answer"]), 65536)
         self.assertTrue(json.loads(out.splitlines()[0])["cut"])
-        self.assertIn("is cut off after 65536 bytes", agent.text())
+        self.assertIn("was truncated to 65536 bytes", agent.text())
 
     def test_what_is_no_query_is_refused(self):
         agent = self.agents.start()
@@ -396,7 +396,7 @@ class Queries(Case):
             (("a\nb",), 1, "without control characters"),
             (("a", 1025 * "x"), 1, "more than 1,024 bytes"),
             (("a", "--timeout", "2h"), 2, "--timeout"),
-            (("a", "--tag", "no=such"), 1, "no member is asked"),
+            (("a", "--tag", "no=such"), 1, "no member matches"),
         ):
             result, out, err = agent.run("query", *arguments)
             self.assertEqual((result, out, err.count("\n")), (code, "", 1), err)

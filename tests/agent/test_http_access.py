@@ -105,7 +105,7 @@ class Visitors(unittest.TestCase):
             ("short", "16 to 200 characters"),
             (201 * "x", "16 to 200 characters"),
             ("two words that are long", "without spaces"),
-            (key.read_text(), "this is a key of the cluster"),
+            (key.read_text(), "this is an encryption key of the cluster"),
         ):
             path = self.write("token", text)
             flags = ("--bind", "127.0.0.1:0", "--socket", self.agents.folder / "a.sock", "--key", key)

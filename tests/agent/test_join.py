@@ -56,12 +56,12 @@ class Join(unittest.TestCase):
     def test_the_agent_itself(self):
         code, out, err = self.join("--wait", "300ms", self.agent.address)
         self.assertEqual((code, out), (1, ""))
-        self.assertIn(f"{self.agent.address} leads to this agent itself", err)
+        self.assertIn(f"{self.agent.address} is the address of this agent itself", err)
 
     def test_a_name_without_an_address_ends_the_wait(self):
         code, out, err = self.join("--wait", "1h", NO_NAME)
         self.assertEqual((code, out), (1, ""))
-        self.assertIn(f"found no address of {NO_NAME}", err)
+        self.assertIn(f"cannot resolve {NO_NAME}", err)
 
     def test_names_and_tags_are_known_afterwards(self):
         """So that `selkie query --tag` can follow."""

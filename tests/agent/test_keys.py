@@ -61,7 +61,7 @@ class Keys(unittest.TestCase):
         ((old,),) = {tuple(keys) for keys in self.fingerprints().values()}
         self.assertEqual(self.keys()[1].splitlines()[1].split(), [old, "3", "of", "3", "3"])
         new_file = self.new_key("new.key")
-        self.refused("encrypts with this key: `selkie keys use` another first", "remove", old)
+        self.refused("encrypts with this key: switch to another key with `selkie keys use` first", "remove", old)
         self.assertEqual(self.keys("install", new_file)[0], 0)
         self.assertEqual(self.keys("install", new_file)[0], 0)  # again does no harm
         (keys,) = {tuple(keys) for keys in self.fingerprints().values()}
@@ -75,7 +75,7 @@ class Keys(unittest.TestCase):
             self.assertEqual(agent.file.stat().st_mode & 0o777, 0o600)
             self.assertNotIn("failed", agent.text())
         self.all[1].signal(signal.SIGHUP)  # the file has the same keys
-        until(lambda: "read the settings again" in self.all[1].text(), self.all[1])
+        until(lambda: "reloaded the settings" in self.all[1].text(), self.all[1])
         until(self.agree, *self.all)
 
     def test_a_member_that_is_away_is_not_locked_out(self):
@@ -84,7 +84,7 @@ class Keys(unittest.TestCase):
         away.signal(signal.SIGKILL)
         until(lambda: "failed" in self.all[0].members().values(), self.all[0])
         self.assertEqual(self.keys("install", self.new_key("new.key"))[0], 0)
-        self.assertIn("\nc failed, and may come back with the keys that it had then\n", self.keys()[1])
+        self.assertIn("\nc failed, and may rejoin with the keys that it had then\n", self.keys()[1])
         old, new = self.fingerprints()["a"]
         self.refused("c failed, and could be locked out", "use", new)
         self.start("c", address)
@@ -112,7 +112,7 @@ class Keys(unittest.TestCase):
         old, new = self.change()
         out = self.keys()[1]
         self.assertRegex(out, rf"{new} +2 of 2 +0 +c \(away\)")
-        self.assertRegex(out, "c left .* ago, and may come back")
+        self.assertRegex(out, "c left .* ago, and may rejoin")
         self.refused("c left", "use", new)
         self.refused("does not have this key: wait until it is back, copy the key file", "use", new)
         self.start("c")
@@ -124,7 +124,7 @@ class Keys(unittest.TestCase):
         self.refused("encrypts with this key: wait until it is back", "remove", old)
         self.start("c")
         until(self.agree, *self.all)
-        self.refused("c encrypts with this key: `selkie keys use` another first", "remove", old)
+        self.refused("c encrypts with this key: switch to another key with `selkie keys use` first", "remove", old)
         self.assertEqual(self.keys("use", new)[0], 0)
         self.assertEqual(self.keys("remove", old)[0], 0)
 
@@ -227,10 +227,10 @@ class FirstKey(unittest.TestCase):
         until(lambda: all(list(agent.members().values()) == 3 * ["alive"] for agent in all_agents), *all_agents)
 
         def change(agent, settings):
-            count = agent.text().count("read the settings again")
+            count = agent.text().count("reloaded the settings")
             (agents.folder / agent.json("info")["name"]).write_text(settings)
             agent.signal(signal.SIGHUP)
-            until(lambda: agent.text().count("read the settings again") > count, agent)
+            until(lambda: agent.text().count("reloaded the settings") > count, agent)
 
         change(all_agents[0], f"key {key}\n")
         self.assertIn("the other members have no key: add --unencrypted send", all_agents[0].text())

@@ -185,12 +185,12 @@ class Settings(Case):
         member = self.start_with_file(handler)
         until(lambda: self.read("m1.state") == "stop 0 \n", member)  # perhaps it still runs since a crash
         self.assertIsNone(json.loads(self.read("m1.input"))["member"])
-        self.refused(member, "there is no leader, and no live member can lead: start agents with --lead")
+        self.refused(member, "there is no leader, and no candidate is alive: start agents with --lead")
         self.reload(member, handler, "lead")
         _, term = self.leader([member])
         self.reload(member, handler, "lead", "quorum 2")
         until(lambda: self.read("m1.state") == "stop 0 \n", member)
-        self.refused(member, "--quorum is 2, and 1 that can lead is alive")
+        self.refused(member, "1 candidate is alive, and the quorum is 2")
         self.reload(member, handler, "lead")
         self.assertGreaterEqual(self.leader([member])[1], term)
         self.reload(member, handler, "lead no")
@@ -208,7 +208,7 @@ class Settings(Case):
 
     def test_settings_that_make_no_sense_are_refused(self):
         for flags, complaint in (
-            (("--quorum", "2"), "--quorum is for members that can lead: add --lead"),
+            (("--quorum", "2"), "--quorum only applies to leader candidates: add --lead"),
             (("--lead", "--quorum", "0"), "--quorum 0: "),
             (("--on", "leader:role=db=./program"), "leader takes no tag"),
             (("--on", "leade=./program"), "did you mean leader?"),

@@ -172,7 +172,7 @@ class Visitors(unittest.TestCase):
         first.signal(signal.SIGSTOP)  # so that leaving takes a while
         second.signal(signal.SIGTERM)
         until(lambda: "left" in second.members().values(), second)
-        self.assertEqual(get(second, "/healthz")[::2], (503, "the agent leaves the cluster\n"))
+        self.assertEqual(get(second, "/healthz")[::2], (503, "the agent is leaving the cluster\n"))
 
     def test_slow_clients_harm_nobody(self):
         agent = self.agents.start("--http", "127.0.0.1:0")

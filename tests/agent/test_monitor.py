@@ -58,7 +58,7 @@ class Monitor(unittest.TestCase):
         text = r"event deploy: v42\n\u{202e}$(x), from one " + agent.address + "\n"
         self.assertEqual(self.next(monitor).partition(" ")[2], text)
         agent.signal(signal.SIGHUP)
-        self.assertEqual(self.next(monitor).partition(" ")[2], "log info: read the settings again\n")
+        self.assertEqual(self.next(monitor).partition(" ")[2], "log info: reloaded the settings\n")
         agent.run("leave")
         self.assertIn(" log info: left the cluster\n", self.next(monitor))
         self.assertEqual(monitor.wait(_agents.DEADLINE), 1)

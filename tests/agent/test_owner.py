@@ -50,7 +50,7 @@ class Owner(unittest.TestCase):
 
     def test_wrong_arguments_are_refused(self):
         for flags, complaint in (
-            (["a", "--service", "web", "--tag", "role"], "exclude each other"),
+            (["a", "--service", "web", "--tag", "role"], "cannot be used together"),
             (["a", "-n", "17"], "16"),
             ([], "KEY"),
         ):

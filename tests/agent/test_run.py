@@ -60,7 +60,7 @@ class Run(unittest.TestCase):
             ran, done = self.on_all("--one", "backup", *flags, "--", "echo", "done")
             complaints = [err for code, _, err in done if code != 0]
             self.assertEqual((ran, len(complaints)), ([], 1), done)  # one machine says it
-            self.assertIn(f"--quorum is {flags[1]}, and {alive} machines that can run it are alive", complaints[0])
+            self.assertIn(f"--quorum is {flags[1]}, and {alive} eligible machines are alive", complaints[0])
 
     def test_verbose_names_the_machine(self):
         ran, done = self.on_all("--one", "backup", "--verbose", "echo", "done")
@@ -96,9 +96,9 @@ class Run(unittest.TestCase):
         for words, complaint in (
             (("echo", "--one", "backup"), "--one JOB is expected"),
             (("--one", "backup"), "COMMAND... is expected"),
-            (("--one", "backup", "--tag", "a", "--service", "b", "echo"), "exclude each other"),
+            (("--one", "backup", "--tag", "a", "--service", "b", "echo"), "cannot be used together"),
             (("--one", "backup", "--json", "echo"), "unknown flag"),
-            (("--one", "", "echo"), "not an empty text"),
+            (("--one", "", "echo"), "not an empty string"),
             (("--one", "backup", "--quorum", "0", "echo"), "--quorum 0: "),
         ):
             code, out, err = owner.run("run", *words)

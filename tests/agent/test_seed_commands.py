@@ -61,16 +61,16 @@ class SeedCommands(unittest.TestCase):
 
     def test_programs_that_make_no_sense(self):
         for program, error in (
-            ("./missing", "it cannot run: no such file or directory"),
-            ("sh -c 'kill -9 $$'", "it was ended by signal 9"),
-            ("head -c 65537 /dev/zero", "it printed more than 64 KiB"),
+            ("./missing", "the program cannot run: no such file or directory"),
+            ("sh -c 'kill -9 $$'", "the program was killed by signal 9"),
+            ("head -c 65537 /dev/zero", "the program printed more than 64 KiB"),
         ):
             agent = self.start("--join", f"exec:{program}")
             until(lambda agent=agent: self.seed(agent)["error"], agent)
             self.assertEqual(self.seed(agent)["error"], error)
         code, _, err = _selkie.run("agent", "--join", "exec: ")
         self.assertEqual(code, 2)
-        self.assertIn("a program that prints hosts is expected behind exec:", err)
+        self.assertIn("a program that prints hosts is expected after exec:", err)
 
     def test_in_a_file_and_in_a_variable(self):
         self.hosts.write_text(self.first.address)
@@ -92,12 +92,12 @@ class SeedCommands(unittest.TestCase):
         for seed in (f"exec:touch {marker}", f"{self.first.address},exec:touch {marker}", "find:exec-12345678"):
             code, _, err = self.first.run("join", seed)
             self.assertEqual(code, 1)
-            self.assertRegex(err, "(exec|find): runs a program: that is possible only in the settings of the agent")
+            self.assertRegex(err, "(exec|find): runs a program, which is only allowed in the settings of the agent")
         self.assertEqual(self.first.json("info")["seeds"], [])
         self.assertFalse(marker.exists())
         code, _, err = _selkie.run("agent", "--join", f"host1,exec:touch {marker}")
         self.assertEqual(code, 2)
-        self.assertIn("of its own", err)
+        self.assertIn("as a separate --join", err)
 
 
 if __name__ == "__main__":

@@ -117,7 +117,7 @@ class Services(unittest.TestCase):
         address = second.address
         second.signal(signal.SIGSTOP)
         code, out, err = first.run("drain", "--timeout", "100ms", "web")
-        self.assertEqual((code, out, err), (1, "", f"selkie drain: done, but {address} does not know it yet\n"))
+        self.assertEqual((code, out, err), (1, "", f"selkie drain: done, but the change has not reached {address} yet\n"))
         self.assertEqual(services(first), {"web:80 draining"})
         second.signal(signal.SIGCONT)
         self.assertEqual(first.run("drain", "web"), (0, "", ""))
@@ -149,7 +149,7 @@ class Services(unittest.TestCase):
         config.write_text("name one\nservice web:82\ntag large=" + "x" * 985 + "\n")
         code, out, err = agent.run("reload")
         self.assertEqual((code, out), (1, ""))
-        self.assertIn("at most 1,000 are possible", err)
+        self.assertIn("the limit is 1,000", err)
         self.assertEqual(services(agent), changed)
         config.write_text("name one\ntag service=web\n")
         self.assertEqual(agent.run("reload"), (0, "", ""))
@@ -166,12 +166,12 @@ class Services(unittest.TestCase):
     def test_what_is_no_service_is_refused(self):
         for text, complaint in (
             ("web", "has no port: NAME:PORT is expected"),
-            ("my_web:80", '"my_web" is not the name of a service'),
-            ("a" * 64 + ":80", "is not the name of a service"),
+            ("my_web:80", '"my_web" is not a service name'),
+            ("a" * 64 + ":80", "is not a service name"),
             ("web:0", '"0" is not a port: 1 to 65535 is expected'),
             ("web:65536", '"65536" is not a port'),
             ("web:8o", '"8o" is not a port'),
-            ("web:80,WEB:81", "the service web has port 80 already"),
+            ("web:80,WEB:81", "the service web already has port 80"),
         ):
             code, out, err = _selkie.run("agent", "--service", text)
             self.assertEqual((code, out, err.count("\n")), (2, "", 1), err)
@@ -181,7 +181,7 @@ class Services(unittest.TestCase):
         many = ",".join(f"{'long-name' * 6}-{i}:80" for i in range(20))
         code, out, err = _selkie.run("agent", "--bind", "127.0.0.1:0", "--service", many)
         self.assertEqual((code, out, err.count("\n")), (1, "", 1), err)
-        self.assertIn("at most 1,000 are possible", err)
+        self.assertIn("the limit is 1,000", err)
 
 
 if __name__ == "__main__":

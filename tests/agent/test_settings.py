@@ -85,9 +85,9 @@ class Settings(unittest.TestCase):
         agent = self.agents.start("--config", self.config)
         agent.run("tags", "set", "by=hand")
         self.config.write_text(f"name two\ntag role=db\nlog-format json\njoin {seed.address}\n")
-        self.reload(agent, "read the settings again")
+        self.reload(agent, "reloaded the settings")
         self.assertEqual(agent.json("info")["tags"], {"role": "db", "by": "hand"})
-        self.assertIn("name changed: that takes effect when the agent starts again", agent.text())
+        self.assertIn("name changed: restart the agent to apply it", agent.text())
         self.assertIn("level", json.loads(agent.text().splitlines()[-1]))
         until(lambda: len(agent.members()) == 2, agent)
 
@@ -107,23 +107,23 @@ class Settings(unittest.TestCase):
         before = in_use()
         for line, complaint in (
             ("bnid 127.0.0.1", 'agent.conf:6: unknown setting "bnid": did you mean bind?'),
-            ("tag large=" + 980 * "x", "bytes, with the name of the member: the name and all tags"),
-            ("join " + ",".join(f"h{i}" for i in range(64)), "these are 65 seeds: at most 64 are expected"),
+            ("tag large=" + 980 * "x", "bytes: the name and tags"),
+            ("join " + ",".join(f"h{i}" for i in range(64)), "too many seeds: there are 65, and the limit is 64"),
             ("key /nonexistent", "--key takes a file"),
             ("advertise host.example", '"host.example" is not an address'),  # it would not start again
             ("http 127.0.0.1:x", '"127.0.0.1:x" is not an address'),
         ):
             with self.subTest(line=line[:20]):
                 self.config.write_text(good.replace("warning", "info").replace("web", "db") + f"{line}\n")
-                refusals = agent.text().count("read the settings again, but keeps the old ones: ")
+                refusals = agent.text().count("reload failed, keeping the current settings: ")
                 code, out, err = agent.run("reload")
                 self.assertEqual((code, out), (1, ""))
                 self.assertIn(complaint, err)
                 self.assertEqual(in_use(), before)
-                self.assertEqual(agent.text().count("but keeps the old ones: "), refusals + 1)
+                self.assertEqual(agent.text().count("keeping the current settings: "), refusals + 1)
         self.assertNotIn(" info ", agent.text())
         self.config.write_text(good.replace("one", "two").replace("web", "db"))
-        waiting = "name changed: that takes effect when the agent starts again\n"
+        waiting = "name changed: restart the agent to apply it\n"
         self.assertEqual(agent.run("reload"), (0, waiting, ""))
         self.assertEqual(agent.json("reload"), {"waiting_for_restart": ["name"]})
         self.assertEqual(agent.json("tags"), {"role": "db", "by": "hand"})
@@ -163,8 +163,8 @@ class Settings(unittest.TestCase):
             silent.bind(("127.0.0.1", 0))
         *hosts, last = ("127.0.0.1:%d" % silent.getsockname()[1] for silent in sockets)
         self.assertEqual(agent.run("join", "--wait", "0", *hosts)[0], 0)
-        self.assertIn("these are too many seeds", agent.run("join", "--wait", "0", last)[2])
-        self.reload(agent, "read the settings again")
+        self.assertIn("too many seeds", agent.run("join", "--wait", "0", last)[2])
+        self.reload(agent, "reloaded the settings")
         self.assertEqual(agent.run("join", "--wait", "0", last)[0], 0)
 
     def test_keys_change_without_a_restart(self):
@@ -178,14 +178,14 @@ class Settings(unittest.TestCase):
         for text in (keys[0] + keys[1], keys[1] + keys[0], keys[1]):  # add the new one, use it, remove the old one
             path.write_text(text)
             for agent in (first, second):
-                self.reload(agent, "read the settings again")
+                self.reload(agent, "reloaded the settings")
         third = self.agents.start("--key", path, join=first)
         everybody = {agent.address: "alive" for agent in (first, second, third)}
         for agent in (first, second, third):
             until(lambda: agent.members() == everybody, agent)
         self.assertNotIn("none of the keys", first.text() + second.text())
         path.write_text("")
-        self.reload(first, "there is no key in it")
+        self.reload(first, "the file contains no key")
 
     def test_as_many_keys_as_possible_change_at_once(self):
         path = self.agents.folder / "cluster.key"

@@ -66,7 +66,7 @@ class Troubles(unittest.TestCase):
         until(lambda: f"cannot resolve a seed: {name}" in agent.text(), agent)
         code, out, err = agent.run("join", name)
         self.assertEqual((code, out), (1, ""))
-        self.assertIn(f"found no address of {name}: is the name right?", err)
+        self.assertIn(f"cannot resolve {name}: is the name right?", err)
         agent.signal(signal.SIGKILL)
 
     def test_malformed_datagrams(self):
@@ -147,7 +147,7 @@ class Machines(unittest.TestCase):
             def is_busy():
                 """Commands that say nothing take the last descriptors."""
                 silent.enter_context(socket.socket(socket.AF_UNIX)).connect(str(agent.socket))
-                return "a command has to wait for an answer: too many open files" in agent.text()
+                return "cannot accept a connection on the control socket for now: too many open files" in agent.text()
 
             until(is_busy, agent)
             answer = pool.submit(agent.run, "members")

@@ -77,16 +77,16 @@ class Variables(unittest.TestCase):
 class Mistakes(unittest.TestCase):
     def test_a_message_names_the_value_and_the_rule(self):
         for flags, complaint in (
-            (("--key", "", "--trusted-network"), "--key needs a value: FILE, not an empty text"),
-            (("--join", " "), "--join needs a value: HOST, not an empty text"),
+            (("--key", "", "--trusted-network"), "--key needs a value: FILE, not an empty string"),
+            (("--join", " "), "--join needs a value: HOST, not an empty string"),
             (("--tag", "a=b\tc"), "the tag a has a tab: text without control characters is expected"),
-            (("--tag", "a=" + 1100 * "x"), "the tag a has 1102 bytes: the name and all tags of a member have at most"),
-            (("--tag", "a=" + 600 * "x", "--tag", "b=" + 600 * "x"), "bytes, with the name of the member: the name"),
+            (("--tag", "a=" + 1100 * "x"), "the tag a has 1102 bytes: the name and tags of a member are limited to"),
+            (("--tag", "a=" + 600 * "x", "--tag", "b=" + 600 * "x"), "bytes: the name and tags"),
             (("--bind", "127.0.0.1:99999"), "99999 is not a port: 0 to 65535 is expected"),
             (("--join", "host:99999"), "99999 is not a port: 1 to 65535 is expected"),
             (("--join", "0.0.0.0"), "--join 0.0.0.0: nobody can send to that"),
-            (("--join", "zürich"), '"zürich" is not the name of a host: letters from a to z, digits, - and . are'),
-            (("--join", ",".join(f"h{i}" for i in range(65))), "these are 65 seeds: at most 64 are expected"),
+            (("--join", "zürich"), '"zürich" is not a host name: letters from a to z, digits, - and . are'),
+            (("--join", ",".join(f"h{i}" for i in range(65))), "too many seeds: there are 65, and the limit is 64"),
             (("--on", "Event:deploy=./x"), 'unknown event "Event": did you mean event?'),
             (("--on", "./x"), '"./x" is not a handler: EVENT=PROGRAM is expected'),
         ):

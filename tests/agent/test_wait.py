@@ -41,7 +41,7 @@ class Wait(unittest.TestCase):
     def test_without_an_agent(self):
         code, out, err = _selkie.run("wait", "--timeout", "0", "--socket", self.agents.folder / "missing.sock")
         self.assertEqual((code, out, err.count("\n")), (1, "", 1), err)
-        self.assertIn("no agent runs at", err)
+        self.assertIn("no agent is running at", err)
 
     def test_members_that_do_not_answer_do_not_agree(self):
         """A member that was just stopped counts as alive for some seconds."""

@@ -173,13 +173,13 @@ static void an_error_names_the_file_and_the_line(void **state) {
     expect_error("note \"x", "f:1: the quote before \"x\" is not closed");
     expect_error("note \"x\" y", "f:1: \"y\" follows the closing quote: the end of the line is expected");
     expect_error("note Z\xfcrich", "f:1: this line is not UTF-8: save the file in that encoding");
-    expect_error("workers 1 --quiet", "f:1: \"1 --quiet\": one setting a line is expected");
+    expect_error("workers 1 --quiet", "f:1: \"1 --quiet\": one setting per line is expected");
     expect_error("workers", "f:1: workers needs a value: N");
     expect_error("hosts \"\"", "f:1: hosts needs a value: HOST");
-    expect_error("label a=b --label c=d", "f:1: \"b --label c=d\": one setting a line is expected");
+    expect_error("label a=b --label c=d", "f:1: \"b --label c=d\": one setting per line is expected");
     expect_error("label a=\"b\" c", "f:1: \"c\" follows the closing quote: the end of the line is expected");
     expect_error("label a=\"b", "f:1: the quote before \"b\" is not closed");
-    expect_error("", "f: this file is empty: one setting a line is expected, see `selkie help serve`");
+    expect_error("", "f: this file is empty: one setting per line is expected, see `selkie help serve`");
 }
 
 static void an_error_says_what_is_expected(void **state) {

@@ -40,7 +40,7 @@ class Scenarios(unittest.TestCase):
 
     def test_what_is_no_scenario_is_named(self):
         self.assertEqual(
-            printed(b""), 'selkie sim: -: this file is empty: one setting a line is expected, see `selkie help sim`\n'
+            printed(b""), 'selkie sim: -: this file is empty: one setting per line is expected, see `selkie help sim`\n'
         )
         self.assertEqual(
             printed(b"members 12\n\x89PNG\x00\x00"), "selkie sim: -:2: this is a binary file, not a text file\n"

@@ -161,7 +161,7 @@ class Hosts(unittest.TestCase):
         self.assertEqual(member.run("join", "--wait", "0", *silent)[0], 0)
         code, _, complaint = member.run("join", "--wait", "0", "10.0.2.65")
         self.assertEqual(code, 1)
-        self.assertIn("too many seeds: the agent still looks for 64 others", complaint)
+        self.assertIn("too many seeds: the agent is still trying to join 64 others", complaint)
 
 
 if __name__ == "__main__":

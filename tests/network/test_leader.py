@@ -46,7 +46,7 @@ class Leader(unittest.TestCase):
         second, later = agree(larger, term)
         chosen = next(member for member in larger if member.namespace == second)
         self.assertLess(last(first, "nobody leads"), last(chosen, f"leads, term {later}"))
-        _agents.until(lambda: "--quorum is 3, and 2 that can lead are alive" in first.run("leader")[2], first)
+        _agents.until(lambda: "2 candidates are alive, and the quorum is 3" in first.run("leader")[2], first)
 
         network.filter()
         self.assertEqual(agree(members), (second, later))

@@ -122,7 +122,7 @@ static void an_error_names_the_line(void **state) {
                  "group that was defined before is expected");
     expect_error("json", "f:1: json belongs on the command line, as --json");
     expect_error("probe_period 2s", "f:1: probe_period is set by \"set probe_period=VALUE\"");
-    expect_error("members 3 --crash 1@2s", "f:1: \"3 --crash 1@2s\": one setting a line is expected");
+    expect_error("members 3 --crash 1@2s", "f:1: \"3 --crash 1@2s\": one setting per line is expected");
     expect_error("members 10.000", "f:1: members: \"10.000\" can mean 10000 or 10: write one of these");
 }
 
