@@ -1,4 +1,4 @@
-/* Members answer the query `selkie:rtt`: src/node/queries/builtin/rtt_query.h says how. */
+/* Members answer the query `selkie:rtt`: src/node/queries/builtin/inspect.h says how. */
 #include "agent/client/remote_rtt.h"
 
 #include "agent/client/member_list.h"

@@ -9,11 +9,9 @@
 #include "node/members/tags.h"
 #include "node/messages/inbox.h"
 #include "node/queries/answers.h"
+#include "node/queries/builtin/inspect.h"
 #include "node/queries/builtin/key_query.h"
 #include "node/queries/builtin/reach_query.h"
-#include "node/queries/builtin/rtt_query.h"
-#include "node/queries/builtin/service_query.h"
-#include "node/queries/builtin/view_query.h"
 #include "node/queries/text.h"
 #include "node/transport/envelope.h"
 

@@ -1,0 +1,97 @@
+#include "node/queries/builtin/inspect.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "node/core/fnv.h"
+#include "node/core/state.h"
+#include "node/members/tags.h"
+
+/* ---- selkie:rtt ---- */
+
+enum { WORD_SIZE = 24 };
+
+static void format_rtt(const selkie_node *node, const char *text, size_t length, char word[WORD_SIZE]) {
+    char address[SELKIE_INET_TEXT_SIZE] = "";
+    struct selkie_inet wanted;
+    struct selkie_node_member member;
+    if (length < sizeof address) {
+        memcpy(address, text, length);
+    }
+    if (selkie_inet_parse(&wanted, address) && selkie_node_find(node, &wanted, &member)) {
+        snprintf(word, WORD_SIZE, "%" PRIu64 " ", member.round_trip_us);
+    } else {
+        snprintf(word, WORD_SIZE, "unknown ");
+    }
+}
+
+size_t rtt_query_answer(const selkie_node *node, const struct selkie_node_question *question, char *answer,
+                        size_t room) {
+    char word[WORD_SIZE];
+    size_t size = 0;
+    for (const char *text = question->payload; *text != '\0' && size + WORD_SIZE < room;) {
+        size_t length = strcspn(text, " ");
+        format_rtt(node, text, length, word);
+        memcpy(answer + size, word, strlen(word) + 1);
+        size += strlen(word);
+        text += length + (text[length] == ' ');
+    }
+    return size > 0 ? size - 1 : 0; /* without the trailing space */
+}
+
+/* ---- selkie:view ---- */
+
+static size_t format_member_hash(const selkie_node *node, const char *text, char *answer, size_t room) {
+    struct selkie_inet address;
+    size_t size;
+    const void *data =
+        selkie_inet_parse(&address, text) ? selkie_member_data(selkie_node_engine(node), &address, &size) : NULL;
+    return (size_t)(data != NULL ? snprintf(answer, room, "%08" PRIx32, fnv_add(FNV_INIT, data, size))
+                                 : snprintf(answer, room, "unknown"));
+}
+
+size_t view_query_answer(const selkie_node *node, const struct selkie_node_question *question, char *answer,
+                         size_t room) {
+    const char *address = question->payload;
+    return *address != '\0'
+               ? format_member_hash(node, address, answer, room)
+               : (size_t)snprintf(answer, room, "%016" PRIx64, selkie_view_digest(selkie_node_engine(node)));
+}
+
+/* ---- selkie:services ---- */
+
+enum { REASON_SHARE = 5 }; /* one reason takes at most a fifth of the answer, so that several fit */
+
+/* Writes "web: connection refused", with up to `reason_max` bytes of the reason. Returns the size, or 0 if it does not fit.
+ * The reason may be the output of a health check, so it can contain any bytes. */
+static size_t put_line(char *line, size_t room, const char *service, const char *reason, size_t reason_max) {
+    size_t length = strlen(reason);
+    if (length > reason_max) {
+        length = reason_max;
+        while (length > 0 && (reason[length] & 0xc0) == 0x80) { /* do not split a UTF-8 sequence */
+            length--;
+        }
+    }
+    size_t size = (size_t)snprintf(line, room, "%s: %.*s\n", service, (int)length, reason);
+    if (size >= room) {
+        return 0;
+    }
+    for (size_t i = 0; i + 1 < size; i++) {
+        line[i] = line[i] == '\n' ? ' ' : line[i];
+    }
+    return size;
+}
+
+size_t service_query_answer(const selkie_node *node, char *answer, size_t room) {
+    struct selkie_cursor members = {0}, services = {0};
+    struct selkie_node_member self;
+    struct selkie_node_service service;
+    size_t size = 0;
+    (void)selkie_node_next(node, &members, &self);
+    while (node->host.explain_service != NULL && selkie_node_next_service(&self, &services, &service)) {
+        const char *reason = service.is_passing ? NULL : node->host.explain_service(node->host.ctx, service.name);
+        size += reason != NULL ? put_line(answer + size, room - size, service.name, reason, room / REASON_SHARE) : 0;
+    }
+    return size;
+}

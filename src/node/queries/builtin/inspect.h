@@ -1,0 +1,26 @@
+/* Built-in queries that read a member's state. Each function writes its answer and returns the answer's size. */
+#ifndef SELKIE_NODE_QUERIES_BUILTIN_INSPECT_H
+#define SELKIE_NODE_QUERIES_BUILTIN_INSPECT_H
+
+#include "selkie/node.h"
+
+/* Round-trip times, for `selkie rtt --from`. The payload lists addresses, separated by spaces: "10.0.0.5:7946
+ * 10.0.0.6:7946". The answer has one word per address: the RTT in microseconds, "0" if it is not known yet, or
+ * "unknown" if there is no such member. */
+#define RTT_QUERY "selkie:rtt"
+size_t rtt_query_answer(const selkie_node *node, const struct selkie_node_question *question, char *answer,
+                        size_t room);
+
+/* Whether members agree. The answer is the digest of this node's view (selkie_view_digest), as 16 hexadecimal digits.
+ * If the payload is the address of a member, the answer is a hash of that member's name, tags and services as this
+ * node knows them, or "unknown". */
+#define VIEW_QUERY "selkie:view"
+size_t view_query_answer(const selkie_node *node, const struct selkie_node_question *question, char *answer,
+                         size_t room);
+
+/* Why services fail, for `selkie services`. The answer has one line per failing service, as many as fit:
+ * "web: connection refused". */
+#define SERVICE_QUERY "selkie:services"
+size_t service_query_answer(const selkie_node *node, char *answer, size_t room);
+
+#endif
