@@ -47,7 +47,6 @@ static void read_data(const unsigned char *data, size_t size) {
         FUZZ_MUST(tag[0] != '=' && strchr(tag, '='));
     }
     FUZZ_MUST(tags_know_receivers(data, size) == ((labels.flags & 2) != 0));
-    FUZZ_MUST(!tags_are_of_86b5a87(data, size) || !tags_know_receivers(data, size));
     read_services(labels.services, data, size);
     struct candidacy candidacy = tags_read_candidacy(data, size);
     FUZZ_MUST(candidacy.term <= SELKIE_NODE_TERM_MAX && (candidacy.can_lead || candidacy.term == 0));

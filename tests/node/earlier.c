@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-enum { KNOWS_RECEIVERS = 2, KNOWS_ANSWERS = 8, CASTS_VOTES = 32, RUNS_NO_JOBS = 64 };
+enum { KNOWS_ANSWERS = 8, CASTS_VOTES = 32, RUNS_NO_JOBS = 64 };
 
 static void clear_flags(selkie_node *node, int flags) {
     struct tags *own = &node->tags;
@@ -18,10 +18,6 @@ static void clear_flags(selkie_node *node, int flags) {
 
 void earlier_takes_no_long_answers(selkie_node *node) {
     clear_flags(node, KNOWS_ANSWERS | RUNS_NO_JOBS);
-}
-
-void earlier_is_of_86b5a87(selkie_node *node) {
-    clear_flags(node, KNOWS_RECEIVERS | KNOWS_ANSWERS | RUNS_NO_JOBS);
 }
 
 void earlier_casts_no_votes(selkie_node *node) {

@@ -8,9 +8,6 @@
  * a second. */
 void earlier_takes_no_long_answers(selkie_node *node);
 
-/* The same with the flags of commit 86b5a87. */
-void earlier_is_of_86b5a87(selkie_node *node);
-
 /* A member of version 0.2 that can lead. Holds until its data changes. */
 void earlier_casts_no_votes(selkie_node *node);
 

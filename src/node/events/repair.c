@@ -130,7 +130,6 @@ static void hear_known(selkie_node *node, const struct selkie_inet *from, struct
     for (uint32_t i = 0; i < events->log.count; i++) {
         set(&ours, shorten(events->log.events[i]->id, ours.salt));
     }
-    set(&ours, shorten(node->propagation.latest.id, ours.salt)); /* members of earlier versions name it, too */
     selkie_put_u8(&writer, PAYLOAD_WANT);
     selkie_put_u64(&writer, ours.salt);
     size_t head = writer.left;

@@ -98,10 +98,6 @@ bool tags_know_receivers(const void *data, size_t size) {
     return (tags_read(data, size).flags & KNOWS_RECEIVERS) != 0;
 }
 
-bool tags_are_of_86b5a87(const void *data, size_t size) {
-    return tags_read(data, size).flags == KNOWS_EVENTS;
-}
-
 bool tags_take_messages(const void *data, size_t size) {
     return (tags_read(data, size).flags & KNOWS_MESSAGES) != 0;
 }

@@ -36,9 +36,6 @@ struct candidacy tags_read_candidacy(const void *data, size_t size);
 /* Returns true if the member with this data understands datagrams that are authenticated with its address. */
 bool tags_know_receivers(const void *data, size_t size);
 
-/* Returns true if the member with this data is of commit 86b5a87. */
-bool tags_are_of_86b5a87(const void *data, size_t size);
-
 /* Returns true if the program of the member with this data takes messages. */
 bool tags_take_messages(const void *data, size_t size);
 

@@ -28,7 +28,6 @@ struct query {
         struct selkie_inet address;
         uint32_t slot; /* in ascending order */
         bool answered;
-        bool is_spared; /* it does not get the question, and has no answer */
     } members[];
 };
 
@@ -66,21 +65,6 @@ static bool is_reserved(const char *name) {
     return strncmp(name, prefix, sizeof prefix - 1) == 0;
 }
 
-/* Members of version 0.1 know only one of the reserved queries. They would give the others to their programs. */
-static void spare_earlier(const selkie_node *node, struct query_text *text, struct query *query) {
-    if (!is_reserved(text->name) || strcmp(text->name, KEY_QUERY) == 0) {
-        return;
-    }
-    for (struct asked *asked = query->members; asked < query->members + query->count; asked++) {
-        size_t size = 0;
-        const void *data = selkie_member_data(node->engine, &asked->address, &size);
-        if (asked->slot != SELKIE_NO_SLOT && tags_are_of_86b5a87(data, size)) {
-            asked->is_spared = text->spares_earlier = true;
-            query->left--;
-        }
-    }
-}
-
 static int send_query(selkie_node *node, const struct query_text *query, uint64_t lifetime_us) {
     unsigned char text[1 + EVENT_TEXT_MAX];
     struct selkie_writer writer = {text, sizeof text, false};
@@ -105,7 +89,6 @@ static int ask(selkie_node *node, struct query_text *text, uint64_t lifetime_us,
     node_random(node, &query->id, sizeof query->id);
     uint32_t listed = list_members(node, text, query);
     SELKIE_ASSERT(listed == count);
-    spare_earlier(node, text, query);
     text->id = query->id;
     text->lifetime_ms = (uint32_t)(lifetime_us / 1000);
     int error = query->left > 0 ? send_query(node, text, lifetime_us) : 0;
@@ -179,7 +162,7 @@ static void hear_answer(selkie_node *node, uint64_t id, const struct selkie_inet
         return;
     }
     struct asked *asked = find_asked(query, found.slot, member);
-    if (asked == NULL || asked->answered || asked->is_spared) {
+    if (asked == NULL || asked->answered) {
         return;
     }
     SELKIE_ASSERT(query->left > 0);
@@ -233,9 +216,8 @@ bool queries_deliver(selkie_node *node) {
         query->told++;
     }
     if (query->told < query->count) {
-        const struct asked *asked = &query->members[query->told++];
-        reply.kind = asked->is_spared ? SELKIE_REPLY_NONE : SELKIE_REPLY_SILENT;
-        reply.member = asked->address;
+        reply.kind = SELKIE_REPLY_SILENT;
+        reply.member = query->members[query->told++].address;
     } else {
         remove_query(node, query);
     }

@@ -5,7 +5,7 @@
 #include "node/members/tags.h"
 
 /* As the first tag, it is skipped. Members of 86b5a87 look for it, and no member has it. */
-static const char sparing_tag[] = "=";
+static const char ignored_tag[] = "=";
 
 static const char *after(const char *text) {
     return text + strlen(text) + 1;
@@ -36,9 +36,6 @@ void query_text_put(struct selkie_writer *writer, const struct query_text *query
     selkie_put_u64(writer, query->id);
     selkie_put_u32(writer, query->lifetime_ms);
     selkie_put(writer, query->names, size_of_list(query->names));
-    if (query->spares_earlier) {
-        selkie_put(writer, sparing_tag, sizeof sparing_tag);
-    }
     selkie_put(writer, query->tags, size_of_list(query->tags));
     selkie_put(writer, query->payload, query->payload_size);
 }
@@ -48,14 +45,12 @@ bool query_text_read(struct query_text *query, const void *text, size_t size) {
     if (!event_head_read_query(text, size, &head)) {
         return false;
     }
-    bool spares_earlier = strcmp(head.tags, sparing_tag) == 0;
     *query = (struct query_text){.name = text,
                                  .names = head.names,
-                                 .tags = spares_earlier ? after(head.tags) : head.tags,
+                                 .tags = strcmp(head.tags, ignored_tag) == 0 ? after(head.tags) : head.tags,
                                  .id = head.id,
                                  .lifetime_ms = head.lifetime_ms,
                                  .payload = (const char *)text + head.size,
-                                 .payload_size = size - head.size,
-                                 .spares_earlier = spares_earlier};
+                                 .payload_size = size - head.size};
     return true;
 }

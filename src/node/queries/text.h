@@ -14,7 +14,6 @@ struct query_text {
     uint32_t lifetime_ms;
     const void *payload;
     size_t payload_size;
-    bool spares_earlier; /* members of 86b5a87 are not asked */
 };
 
 void query_text_put(struct selkie_writer *writer, const struct query_text *query);

@@ -388,29 +388,6 @@ static void a_marker_that_repair_brings_is_ignored(void **state) {
     network_end(&network);
 }
 
-static unsigned wants;
-
-static bool count_wants(struct network *where, struct datagram *datagram) {
-    (void)where;
-    wants += datagram->bytes[SELKIE_CLUSTER_PREFIX] == PAYLOAD_WANT;
-    return true;
-}
-
-/* They name it each second. */
-static void a_member_does_not_ask_earlier_ones_for_the_latest_marker(void **state) {
-    (void)state;
-    unsigned char known[2 + 3 * 8 + 2] = {PAYLOAD_KNOWN}; /* clock, base and salt are 0 */
-    form(3, 16);
-    network.on_datagram = count_wants;
-    uint16_t hash = (uint16_t)(network.members[0].node->propagation.latest.id * UINT64_C(0x9e3779b97f4a7c15) >> 48);
-    for (unsigned other = 0; other <= 1; other++) {
-        selkie_put_u16(&(struct selkie_writer){known + sizeof known - 2, 2, false}, (uint16_t)(hash + other));
-        send_payload(0, known, sizeof known);
-        assert_int_equal(wants, other);
-    }
-    network_end(&network);
-}
-
 /* Later versions understand these bytes, too. */
 /* Rules: P32.36 */
 static void a_marker_of_this_version_is_understood(void **state) {
@@ -468,7 +445,6 @@ int main(void) {
         cmocka_unit_test(events_do_not_wait_for_markers_that_a_member_missed),
         cmocka_unit_test(only_confirmations_of_the_latest_marker_count_and_not_too_many),
         cmocka_unit_test(a_marker_that_repair_brings_is_ignored),
-        cmocka_unit_test(a_member_does_not_ask_earlier_ones_for_the_latest_marker),
         cmocka_unit_test(a_marker_of_this_version_is_understood),
         cmocka_unit_test(a_forged_marker_reaches_no_stranger_and_does_not_end_the_measuring),
     };

@@ -1,6 +1,5 @@
 /* Members tell which others they do not reach. */
 #include "common/network.h"
-#include "node/earlier.h"
 
 #include "node/core/state.h"
 #include "node/queries/text.h"
@@ -18,13 +17,12 @@ enum { MEMBERS = 5 };
 
 static struct network network;
 static char answers[MEMBERS][200];
-static unsigned answer_count, none_count;
+static unsigned answer_count;
 static bool is_over;
 
 static void note(struct member *member, const struct selkie_node_reply *reply) {
     (void)member;
     is_over = reply->kind == SELKIE_REPLY_END;
-    none_count += reply->kind == SELKIE_REPLY_NONE;
     if (reply->kind == SELKIE_REPLY_ANSWER) {
         answer_count++;
     }
@@ -48,7 +46,7 @@ static void ask(void) {
         .struct_size = sizeof query, .name = "selkie:reach", .timeout_us = SELKIE_S(15)};
     uint64_t number;
     memset(answers, 0, sizeof answers);
-    answer_count = none_count = 0;
+    answer_count = 0;
     is_over = false;
     assert_int_equal(selkie_node_send_query(network.members[0].node, &query, &number), 0);
     for (unsigned i = 0; i < 15 && !is_over; i++) {
@@ -110,37 +108,22 @@ static void a_node_that_ends_meanwhile_frees_all(void **state) {
     network_end(&network);
 }
 
-static bool last_query_spares_earlier(void) {
-    const struct event_log *log = &network.members[1].node->events.log;
-    const struct event *event = log->events[log->count - 1];
-    struct event_head head;
-    struct query_text text;
-    assert_true(event_head_read(event->bytes, event->size, &head));
-    assert_true(query_text_read(&text, head.text, head.text_size));
-    return text.spares_earlier;
-}
-
-/* They would give the question to their programs. */
+/* Version 0.2 sends this tag for as long as it lists a member of version 0.1. */
 /* Rules: P32.34 */
-static void members_of_86b5a87_are_not_asked_and_have_no_answer(void **state) {
+static void the_tag_of_version_0_2_that_selects_nothing_is_skipped(void **state) {
+    static const char body[] = "selkie:reach\0"
+                               "12345678\1\0\0\0" /* ID and lifetime */
+                               "\0"               /* no names */
+                               "=\0role\0";
+    struct query_text text;
     (void)state;
-    form(MEMBERS, 7);
-    ask();
-    assert_false(last_query_spares_earlier());
-    earlier_is_of_86b5a87(network.members[3].node);
-    network_run(&network, SELKIE_S(2));
-    uint64_t asked_at = network.now;
-    ask();
-    assert_true(last_query_spares_earlier());
-    assert_int_equal(answer_count, MEMBERS - 1);
-    assert_int_equal(none_count, 1);
-    assert_true(network.now - asked_at < SELKIE_S(5));
-    network_end(&network);
+    assert_true(query_text_read(&text, body, sizeof body));
+    assert_string_equal(text.tags, "role");
 }
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(members_of_86b5a87_are_not_asked_and_have_no_answer),
+        cmocka_unit_test(the_tag_of_version_0_2_that_selects_nothing_is_skipped),
         cmocka_unit_test(both_ends_tell_which_direction_is_cut),
         cmocka_unit_test(a_failed_member_is_asked_and_one_that_left_is_not),
         cmocka_unit_test(a_node_that_ends_meanwhile_frees_all),
