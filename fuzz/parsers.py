@@ -61,7 +61,7 @@ WHOLE_FILES = {
 PARTLY = {
     "src/node/members/rtt.c": "",
     "src/node/events/events.c": "is_valid",
-    "src/node/queries/builtin/key_change.c": "install use remove_key key_change_apply",
+    "src/node/queries/builtin/key_change.c": "prepare_install prepare_use prepare_remove key_change_apply",
     "src/node/keys/dates.c": "",
     "src/node/keys/keys.c": "",
     "src/node/join/lan.c": "is_for_others",
@@ -71,7 +71,7 @@ PARTLY = {
     "src/node/messages/owners.c": "",
     "src/node/events/propagation.c": "",
     "src/node/queries/queries.c": "",
-    "src/node/queries/text.c": "query_text_read query_text_asks",
+    "src/node/queries/text.c": "query_text_read query_text_selects",
     "src/node/snapshot/remembered.c": "",
     "src/node/transport/who.c": "",
     "src/uv/address.c": "complete",

@@ -1,52 +1,51 @@
-/* Questions of others, and our answers to them.
+/* Incoming queries, and this node's answers to them.
  *
- * An answer is kept until the asker has it, or the time is over. It travels in the channel for answers. Members of
- * earlier versions, and newcomers whose version is not known yet, get it in a datagram, again and again until they
- * confirm it. Sections 31 and 34 of docs/protocol.md have the formats. */
+ * An answer is kept until the asker has it or the query times out. It normally travels in the channel for answers. If
+ * the asker does not announce that channel in its member data, or that data has not arrived yet, the answer is sent as
+ * a datagram and retransmitted until a receipt arrives. Sections 31 and 34 of docs/protocol.md have the formats. */
 #ifndef SELKIE_NODE_QUERIES_ANSWERS_H
 #define SELKIE_NODE_QUERIES_ANSWERS_H
 
 #include "selkie/node.h"
 
 enum {
-    QUESTIONS_MAX = 64,
-    ANSWER_DATAGRAM_MAX = 1024,      /* bytes in a datagram, if those of this node can be as large */
-    ANSWER_HEAD_MAX = 1 + 1 + 8 + 24 /* what stands before them in its payload */
+    INCOMING_QUERIES_MAX = 64,
+    ANSWER_DATAGRAM_MAX = 1024,      /* bytes of an answer in a datagram, if max_datagram_size allows */
+    ANSWER_HEAD_MAX = 1 + 1 + 8 + 24 /* the header before these bytes */
 };
 
-/* Flags of an answer. Earlier versions cut answers without a word, so one that fills its datagram is whole only if it
- * says so. */
+/* Flags of an answer. An answer that fills its datagram counts as truncated unless it has ANSWER_WHOLE. */
 enum { ANSWER_V6 = 1, ANSWER_NONE = 2, ANSWER_WHOLE = 4, ANSWER_CUT = 8 };
 
-struct question {
-    struct question *next;
+struct incoming_query {
+    struct incoming_query *next;
     uint64_t id, ends_at;
     struct selkie_inet asker;
-    struct message *answer;       /* NULL: there is none yet */
-    bool waits_for_reach;         /* the answer comes when queries/builtin/reach_query.h has it */
-    uint64_t repeat_at, pause_us; /* with an answer: when we look whether it arrived */
+    struct message *answer;             /* NULL: not answered yet */
+    bool waits_for_reach;               /* queries/builtin/reach_query.h will supply the answer */
+    uint64_t retransmit_at, backoff_us; /* once answered: the retransmission timer, and its backoff */
 };
 
-/* Keeps a question. Returns NULL if there are too many, or no memory. */
-struct question *answers_add_question(selkie_node *node, uint64_t id, const struct selkie_inet *asker,
-                                      uint64_t ends_at);
+/* Records an incoming query. Returns NULL if too many are open, or if out of memory. */
+struct incoming_query *answers_add_query(selkie_node *node, uint64_t id, const struct selkie_inet *asker,
+                                         uint64_t ends_at);
 
-/* Returns NULL if the question is over, or answered. */
-struct question *answers_find_open(const selkie_node *node, uint64_t id);
+/* Returns NULL if the query has ended or is already answered. */
+struct incoming_query *answers_find_open(const selkie_node *node, uint64_t id);
 
-void answers_remove_question(selkie_node *node, struct question *question);
+void answers_remove_query(selkie_node *node, struct incoming_query *query);
 
-/* Returns how many bytes an answer to this member can have. `is_sure`: even if it is a newcomer of an earlier
- * version. */
-size_t answers_capacity(const selkie_node *node, const struct selkie_inet *asker, bool is_sure);
+/* Returns the maximum size of an answer to this member. `assume_datagram`: if the member's data has not arrived yet,
+ * assume that it accepts only datagrams. */
+size_t answers_capacity(const selkie_node *node, const struct selkie_inet *asker, bool assume_datagram);
 
 /* Sends an answer, with these flags, to another member. Returns 0 or NO_MEMORY. */
-int answers_send(selkie_node *node, struct question *question, const void *bytes, size_t size, unsigned flags);
+int answers_send(selkie_node *node, struct incoming_query *query, const void *bytes, size_t size, unsigned flags);
 
-/* Sends answers again that did not arrive, and forgets questions whose time is over. */
+/* Retransmits unacknowledged answers, and removes queries that have timed out. */
 void answers_retransmit(selkie_node *node);
 
-/* The asker has the answer that it got in a datagram. */
+/* The asker has acknowledged an answer that was sent as a datagram. */
 void answers_receive_receipt(selkie_node *node, uint64_t id);
 
 #endif

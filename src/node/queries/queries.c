@@ -17,26 +17,26 @@
 
 #define LIFETIME_DEFAULT SELKIE_S(5)
 
-/* ---- Asking ---- */
+/* ---- Outgoing queries ---- */
 
 struct query {
     struct query *next;
     uint64_t id, ends_at;
-    uint32_t count, left; /* members that are asked, and those of them that did not answer */
-    uint32_t told;        /* the host knows whether these answered */
-    struct asked {
+    uint32_t count, pending; /* targets, and how many of them have not answered */
+    uint32_t reported;       /* index of the next target to report as silent, unless it has answered */
+    struct query_target {
         struct selkie_inet address;
         uint32_t slot; /* in ascending order */
         bool answered;
-    } members[];
+    } targets[];
 };
 
-static size_t memory_of(uint32_t count) {
-    return sizeof(struct query) + count * sizeof(struct asked);
+static size_t allocation_size(uint32_t count) {
+    return sizeof(struct query) + count * sizeof(struct query_target);
 }
 
-/* Notes the members that are asked, or only count them. This node is the last one: it has no slot. */
-static uint32_t list_members(const selkie_node *node, const struct query_text *text, struct query *query) {
+/* Lists the targets in `query`, or only counts them if it is NULL. This node comes last, because it has no slot. */
+static uint32_t list_targets(const selkie_node *node, const struct query_text *text, struct query *query) {
     struct selkie_cursor cursor = {0};
     struct selkie_node_member member, self;
     struct selkie_member found;
@@ -46,20 +46,20 @@ static uint32_t list_members(const selkie_node *node, const struct query_text *t
         more = selkie_node_next(node, &cursor, &member);
         const struct selkie_node_member *next = more ? &member : &self;
         if ((next->status != SELKIE_MEMBER_ALIVE && next->status != SELKIE_MEMBER_SUSPECT) ||
-            !query_text_asks(text, next)) {
+            !query_text_selects(text, next)) {
             continue;
         }
         if (query != NULL) {
             bool is_known = more && selkie_find(node->engine, &next->address, &found);
-            query->members[count] =
-                (struct asked){.address = next->address, .slot = is_known ? found.slot : SELKIE_NO_SLOT};
+            query->targets[count] =
+                (struct query_target){.address = next->address, .slot = is_known ? found.slot : SELKIE_NO_SLOT};
         }
         count++;
     }
     return count;
 }
 
-/* Queries that nodes answer themselves. */
+/* Reserved queries are never delivered to the host. */
 static bool is_reserved(const char *name) {
     static const char prefix[] = "selkie:";
     return strncmp(name, prefix, sizeof prefix - 1) == 0;
@@ -73,50 +73,50 @@ static int send_query(selkie_node *node, const struct query_text *query, uint64_
                          : events_send(node, EVENT_KIND_QUERY, text, sizeof text - writer.left, lifetime_us);
 }
 
-static int ask(selkie_node *node, struct query_text *text, uint64_t lifetime_us, uint64_t *id) {
+static int start_query(selkie_node *node, struct query_text *text, uint64_t lifetime_us, uint64_t *id) {
     if (lifetime_us > QUERY_LIFETIME_MAX || lifetime_us < SELKIE_MS(1)) {
         return SELKIE_NODE_E_INVALID;
     }
-    if (node->queries.asked_count == QUERIES_MAX) {
+    if (node->queries.outgoing_count == QUERIES_MAX) {
         return SELKIE_NODE_E_BUSY;
     }
-    uint32_t count = list_members(node, text, NULL);
-    struct query *query = node_allocate(node, memory_of(count));
+    uint32_t count = list_targets(node, text, NULL);
+    struct query *query = node_allocate(node, allocation_size(count));
     if (query == NULL) {
         return SELKIE_NODE_E_NO_MEMORY;
     }
-    *query = (struct query){.ends_at = node->now + lifetime_us, .count = count, .left = count};
+    *query = (struct query){.ends_at = node->now + lifetime_us, .count = count, .pending = count};
     node_random(node, &query->id, sizeof query->id);
-    uint32_t listed = list_members(node, text, query);
+    uint32_t listed = list_targets(node, text, query);
     SELKIE_ASSERT(listed == count);
     text->id = query->id;
     text->lifetime_ms = (uint32_t)(lifetime_us / 1000);
-    int error = query->left > 0 ? send_query(node, text, lifetime_us) : 0;
+    int error = query->pending > 0 ? send_query(node, text, lifetime_us) : 0;
     if (error != 0) {
-        node_release(node, query, memory_of(count));
+        node_release(node, query, allocation_size(count));
         return error;
     }
-    query->next = node->queries.asked;
-    node->queries.asked = query;
-    node->queries.asked_count++;
+    query->next = node->queries.outgoing;
+    node->queries.outgoing = query;
+    node->queries.outgoing_count++;
     node_lower_deadline(node, DEADLINE_QUERY, query->ends_at);
     *id = query->id;
     return 0;
 }
 
-/* Returns true for the queries that nodes answer themselves. */
-static bool is_for_nodes(const char *name) {
+/* Returns true for the reserved queries that this version answers. */
+static bool is_builtin(const char *name) {
     return strcmp(name, KEY_QUERY) == 0 || strcmp(name, RTT_QUERY) == 0 || strcmp(name, VIEW_QUERY) == 0 ||
            strcmp(name, SERVICE_QUERY) == 0 || strcmp(name, REACH_QUERY) == 0;
 }
 
-static bool may_ask(const char *name) {
-    return name != NULL && name[0] != '\0' && tags_is_name(name) && (!is_reserved(name) || is_for_nodes(name));
+static bool is_valid_name(const char *name) {
+    return name != NULL && name[0] != '\0' && tags_is_name(name) && (!is_reserved(name) || is_builtin(name));
 }
 
 int queries_send(selkie_node *node, const struct selkie_node_query *query, uint64_t *number) {
     struct selkie_node_query given;
-    if (!versioned_take(&given, sizeof given, query, VERSIONED_ANY) || !may_ask(given.name)) {
+    if (!versioned_take(&given, sizeof given, query, VERSIONED_ANY) || !is_valid_name(given.name)) {
         return SELKIE_NODE_E_INVALID;
     }
     struct query_text text = {.name = given.name,
@@ -124,33 +124,33 @@ int queries_send(selkie_node *node, const struct selkie_node_query *query, uint6
                               .tags = given.tags != NULL ? given.tags : "",
                               .payload = given.payload,
                               .payload_size = given.payload_size};
-    return ask(node, &text, given.timeout_us != 0 ? given.timeout_us : LIFETIME_DEFAULT, number);
+    return start_query(node, &text, given.timeout_us != 0 ? given.timeout_us : LIFETIME_DEFAULT, number);
 }
 
-static struct asked *find_asked(struct query *query, uint32_t slot, const struct selkie_inet *address) {
+static struct query_target *find_target(struct query *query, uint32_t slot, const struct selkie_inet *address) {
     uint32_t begin = 0, end = query->count;
     while (begin < end) {
         uint32_t middle = begin + (end - begin) / 2;
-        if (query->members[middle].slot < slot) {
+        if (query->targets[middle].slot < slot) {
             begin = middle + 1;
         } else {
             end = middle;
         }
     }
-    bool found = begin < query->count && selkie_inet_same_address(&query->members[begin].address, address);
-    return found ? &query->members[begin] : NULL;
+    bool found = begin < query->count && selkie_inet_same_address(&query->targets[begin].address, address);
+    return found ? &query->targets[begin] : NULL;
 }
 
-static void tell(selkie_node *node, const struct selkie_node_reply *reply) {
+static void deliver_reply(selkie_node *node, const struct selkie_node_reply *reply) {
     if (node->host.replied != NULL) {
         node->host.replied(node->host.ctx, reply);
     }
 }
 
-/* Each answer counts once, although it may come several times. */
-static void hear_answer(selkie_node *node, uint64_t id, const struct selkie_inet *member, const void *answer,
-                        size_t size, unsigned flags) {
-    struct query *query = node->queries.asked;
+/* Duplicate answers are ignored. */
+static void receive_answer(selkie_node *node, uint64_t id, const struct selkie_inet *member, const void *answer,
+                           size_t size, unsigned flags) {
+    struct query *query = node->queries.outgoing;
     struct selkie_member found = {.slot = SELKIE_NO_SLOT};
     while (query != NULL && query->id != id) {
         query = query->next;
@@ -161,50 +161,51 @@ static void hear_answer(selkie_node *node, uint64_t id, const struct selkie_inet
     if (!selkie_inet_same_address(member, node_self(node)) && !selkie_find(node->engine, member, &found)) {
         return;
     }
-    struct asked *asked = find_asked(query, found.slot, member);
-    if (asked == NULL || asked->answered) {
+    struct query_target *target = find_target(query, found.slot, member);
+    if (target == NULL || target->answered) {
         return;
     }
-    SELKIE_ASSERT(query->left > 0);
-    asked->answered = true;
-    query->left--;
-    tell(node, &(struct selkie_node_reply){.struct_size = sizeof(struct selkie_node_reply),
-                                           .query = id,
-                                           .kind = flags & ANSWER_NONE ? SELKIE_REPLY_NONE : SELKIE_REPLY_ANSWER,
-                                           .member = *member,
-                                           .answer = answer,
-                                           .answer_size = size,
-                                           .is_cut = (flags & ANSWER_CUT) != 0 ||
-                                                     (size == ANSWER_DATAGRAM_MAX && (flags & ANSWER_WHOLE) == 0)});
+    SELKIE_ASSERT(query->pending > 0);
+    target->answered = true;
+    query->pending--;
+    deliver_reply(node,
+                  &(struct selkie_node_reply){.struct_size = sizeof(struct selkie_node_reply),
+                                              .query = id,
+                                              .kind = flags & ANSWER_NONE ? SELKIE_REPLY_NONE : SELKIE_REPLY_ANSWER,
+                                              .member = *member,
+                                              .answer = answer,
+                                              .answer_size = size,
+                                              .is_cut = (flags & ANSWER_CUT) != 0 ||
+                                                        (size == ANSWER_DATAGRAM_MAX && (flags & ANSWER_WHOLE) == 0)});
 }
 
-/* An answer came in the channel for them. */
-static void take_answer(selkie_node *node, const struct received *received) {
+/* Handles an answer from the channel for answers. */
+static void receive_channel_answer(selkie_node *node, const struct received *received) {
     struct selkie_reader reader = {(const unsigned char *)received->bytes + 1, received->size - 1, false};
     uint64_t id = received->id, query = 0;
     selkie_get_u64(&reader, &query);
-    hear_answer(node, query, &received->sender, reader.next, reader.left, received->number);
+    receive_answer(node, query, &received->sender, reader.next, reader.left, received->number);
     inbox_confirm(node, CHANNEL_ANSWERS, id);
 }
 
 static void remove_query(selkie_node *node, struct query *query) {
-    struct query **at = &node->queries.asked;
+    struct query **at = &node->queries.outgoing;
     while (*at != query) {
         at = &(*at)->next;
     }
     *at = query->next;
-    node->queries.asked_count--;
-    node_release(node, query, memory_of(query->count));
+    node->queries.outgoing_count--;
+    node_release(node, query, allocation_size(query->count));
 }
 
 bool queries_deliver(selkie_node *node) {
     const struct received *received = intake_next_undelivered(node, CHANNEL_ANSWERS);
     if (received != NULL) {
-        take_answer(node, received);
+        receive_channel_answer(node, received);
         return true;
     }
-    struct query *query = node->queries.asked;
-    while (query != NULL && query->left > 0 && query->ends_at > node->now) {
+    struct query *query = node->queries.outgoing;
+    while (query != NULL && query->pending > 0 && query->ends_at > node->now) {
         query = query->next;
     }
     if (query == NULL) {
@@ -212,45 +213,46 @@ bool queries_deliver(selkie_node *node) {
     }
     struct selkie_node_reply reply = {
         .struct_size = sizeof reply, .query = query->id, .kind = SELKIE_REPLY_END, .answer = ""};
-    while (query->told < query->count && query->members[query->told].answered) {
-        query->told++;
+    while (query->reported < query->count && query->targets[query->reported].answered) {
+        query->reported++;
     }
-    if (query->told < query->count) {
+    if (query->reported < query->count) {
         reply.kind = SELKIE_REPLY_SILENT;
-        reply.member = query->members[query->told++].address;
+        reply.member = query->targets[query->reported++].address;
     } else {
         remove_query(node, query);
     }
-    tell(node, &reply);
+    deliver_reply(node, &reply);
     return true;
 }
 
-/* ---- Answering ---- */
+/* ---- Incoming queries ---- */
 
-static int answer(selkie_node *node, struct question *question, const void *bytes, size_t size, bool may_cut) {
-    size_t room = answers_capacity(node, &question->asker, false), given = bytes != NULL ? size : 0;
-    unsigned flags = bytes == NULL ? ANSWER_NONE : given > room ? ANSWER_CUT : ANSWER_WHOLE;
-    if (given > room && !may_cut) {
+static int answer_query(selkie_node *node, struct incoming_query *question, const void *bytes, size_t size,
+                        bool may_truncate) {
+    size_t capacity = answers_capacity(node, &question->asker, false), given = bytes != NULL ? size : 0;
+    unsigned flags = bytes == NULL ? ANSWER_NONE : given > capacity ? ANSWER_CUT : ANSWER_WHOLE;
+    if (given > capacity && !may_truncate) {
         return SELKIE_NODE_E_EVENT_TOO_LARGE;
     }
-    given = given < room ? given : room;
+    given = given < capacity ? given : capacity;
     if (!selkie_inet_same_address(&question->asker, node_self(node))) {
         return answers_send(node, question, bytes, given, flags);
     }
     struct selkie_inet self = *node_self(node);
     uint64_t id = question->id;
-    answers_remove_question(node, question);
-    hear_answer(node, id, &self, bytes != NULL ? bytes : "", given, flags);
+    answers_remove_query(node, question);
+    receive_answer(node, id, &self, bytes != NULL ? bytes : "", given, flags);
     return 0;
 }
 
-int queries_answer(selkie_node *node, uint64_t query, const void *bytes, size_t size, bool may_cut) {
-    struct question *question = answers_find_open(node, query);
-    return question != NULL ? answer(node, question, bytes, size, may_cut) : SELKIE_NODE_E_UNKNOWN_QUERY;
+int queries_answer(selkie_node *node, uint64_t query, const void *bytes, size_t size, bool may_truncate) {
+    struct incoming_query *question = answers_find_open(node, query);
+    return question != NULL ? answer_query(node, question, bytes, size, may_truncate) : SELKIE_NODE_E_UNKNOWN_QUERY;
 }
 
-/* Names that begin with "selkie:" are not for programs. Newcomers get an answer that fits into a datagram. */
-static void answer_ourselves(selkie_node *node, const struct selkie_node_question *question) {
+/* Answers a reserved query. A new member, whose data has not arrived, gets an answer that fits into a datagram. */
+static void answer_builtin(selkie_node *node, const struct selkie_node_question *question) {
     size_t limit = answers_capacity(node, &question->sender, true), size = 0;
     char *bytes = node_allocate(node, limit), *answer = bytes;
     if (bytes == NULL) {
@@ -276,34 +278,34 @@ void queries_receive(selkie_node *node, const struct event_head *head, uint64_t 
     struct selkie_cursor cursor = {0};
     struct selkie_node_member self;
     if (ends_at <= node->now || !query_text_read(&text, head->text, head->text_size) ||
-        !selkie_node_next(node, &cursor, &self) || !query_text_asks(&text, &self)) {
+        !selkie_node_next(node, &cursor, &self) || !query_text_selects(&text, &self)) {
         return;
     }
-    struct question *question = answers_add_question(node, text.id, &head->sender, ends_at);
+    struct incoming_query *question = answers_add_query(node, text.id, &head->sender, ends_at);
     if (question == NULL) {
         return;
     }
-    const struct selkie_node_question told = {.struct_size = sizeof told,
-                                              .query = text.id,
-                                              .name = text.name,
-                                              .payload = text.payload,
-                                              .payload_size = text.payload_size,
-                                              .sender = head->sender,
-                                              .timeout_us = ends_at - node->now,
-                                              .time = head->time};
+    const struct selkie_node_question incoming = {.struct_size = sizeof incoming,
+                                                  .query = text.id,
+                                                  .name = text.name,
+                                                  .payload = text.payload,
+                                                  .payload_size = text.payload_size,
+                                                  .sender = head->sender,
+                                                  .timeout_us = ends_at - node->now,
+                                                  .time = head->time};
     if (strcmp(text.name, REACH_QUERY) == 0 && reach_start(node)) {
         question->waits_for_reach = true;
     } else if (is_reserved(text.name)) {
-        answer_ourselves(node, &told);
+        answer_builtin(node, &incoming);
     } else if (node->host.asked == NULL) {
-        (void)answer(node, question, NULL, 0, false);
+        (void)answer_query(node, question, NULL, 0, false);
     } else {
-        node->host.asked(node->host.ctx, &told);
+        node->host.asked(node->host.ctx, &incoming);
     }
 }
 
-static struct question *find_waiting(const selkie_node *node) {
-    struct question *question = node->queries.questions;
+static struct incoming_query *find_waiting(const selkie_node *node) {
+    struct incoming_query *question = node->queries.incoming;
     while (question != NULL && !question->waits_for_reach) {
         question = question->next;
     }
@@ -311,7 +313,7 @@ static struct question *find_waiting(const selkie_node *node) {
 }
 
 void queries_reach(selkie_node *node) {
-    struct question *question;
+    struct incoming_query *question;
     if (!reach_run(node)) {
         return;
     }
@@ -320,7 +322,7 @@ void queries_reach(selkie_node *node) {
         char *bytes = node_allocate(node, limit);
         size_t size = bytes != NULL ? reach_query_answer(node, bytes, limit) : 0;
         question->waits_for_reach = false;
-        (void)answer(node, question, size > 0 ? bytes : NULL, size, false);
+        (void)answer_query(node, question, size > 0 ? bytes : NULL, size, false);
         node_release(node, bytes, limit);
     }
     reach_free(node);
@@ -328,7 +330,7 @@ void queries_reach(selkie_node *node) {
 
 void queries_retransmit(selkie_node *node) {
     answers_retransmit(node);
-    for (const struct query *query = node->queries.asked; query != NULL; query = query->next) {
+    for (const struct query *query = node->queries.outgoing; query != NULL; query = query->next) {
         if (query->ends_at > node->now) {
             node_lower_deadline(node, DEADLINE_QUERY, query->ends_at);
         }
@@ -337,7 +339,7 @@ void queries_retransmit(selkie_node *node) {
 
 /* ---- Payloads ---- */
 
-static void hear_answer_payload(selkie_node *node, const struct selkie_inet *from, struct selkie_reader *reader) {
+static void receive_datagram_answer(selkie_node *node, const struct selkie_inet *from, struct selkie_reader *reader) {
     unsigned char receipt[1 + 8];
     struct selkie_writer writer = {receipt, sizeof receipt, false};
     struct selkie_inet member;
@@ -351,13 +353,13 @@ static void hear_answer_payload(selkie_node *node, const struct selkie_inet *fro
     selkie_put_u8(&writer, PAYLOAD_RECEIPT);
     selkie_put_u64(&writer, id);
     envelope_send(node, from, receipt, sizeof receipt);
-    hear_answer(node, id, &member, reader->next, reader->left, flags);
+    receive_answer(node, id, &member, reader->next, reader->left, flags);
 }
 
 void queries_receive_answer(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,
                             size_t size) {
     struct selkie_reader reader = {payload + 1, size - 1, false};
-    hear_answer_payload(node, from, &reader);
+    receive_datagram_answer(node, from, &reader);
 }
 
 void queries_receive_receipt(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,
@@ -371,11 +373,11 @@ void queries_receive_receipt(selkie_node *node, const struct selkie_inet *from, 
 }
 
 void queries_free(selkie_node *node) {
-    while (node->queries.asked != NULL) {
-        remove_query(node, node->queries.asked);
+    while (node->queries.outgoing != NULL) {
+        remove_query(node, node->queries.outgoing);
     }
-    while (node->queries.questions != NULL) {
-        answers_remove_question(node, node->queries.questions);
+    while (node->queries.incoming != NULL) {
+        answers_remove_query(node, node->queries.incoming);
     }
     reach_free(node);
 }

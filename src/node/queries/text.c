@@ -4,31 +4,31 @@
 
 #include "node/members/tags.h"
 
-/* As the first tag, it is skipped. Members of 86b5a87 look for it, and no member has it. */
+/* Version 0.2 sends this as the first tag for as long as it lists a member of version 0.1. It selects nothing. */
 static const char ignored_tag[] = "=";
 
-static const char *after(const char *text) {
+static const char *next_string(const char *text) {
     return text + strlen(text) + 1;
 }
 
 static size_t size_of_list(const char *texts) {
     const char *end = texts;
     while (*end != '\0') {
-        end = after(end);
+        end = next_string(end);
     }
     return (size_t)(end - texts) + 1;
 }
 
-bool query_text_asks(const struct query_text *query, const struct selkie_node_member *member) {
+bool query_text_selects(const struct query_text *query, const struct selkie_node_member *member) {
     const char *names = query->names, *tags = query->tags;
-    bool is_named = *names == '\0';
-    for (; *names != '\0' && !is_named; names = after(names)) {
-        is_named = strcmp(names, member->name) == 0;
+    bool is_selected = *names == '\0';
+    for (; *names != '\0' && !is_selected; names = next_string(names)) {
+        is_selected = strcmp(names, member->name) == 0;
     }
-    for (; *tags != '\0' && is_named; tags = after(tags)) {
-        is_named = tags_match(member, tags);
+    for (; *tags != '\0' && is_selected; tags = next_string(tags)) {
+        is_selected = tags_match(member, tags);
     }
-    return is_named;
+    return is_selected;
 }
 
 void query_text_put(struct selkie_writer *writer, const struct query_text *query) {
@@ -47,7 +47,7 @@ bool query_text_read(struct query_text *query, const void *text, size_t size) {
     }
     *query = (struct query_text){.name = text,
                                  .names = head.names,
-                                 .tags = strcmp(head.tags, ignored_tag) == 0 ? after(head.tags) : head.tags,
+                                 .tags = strcmp(head.tags, ignored_tag) == 0 ? next_string(head.tags) : head.tags,
                                  .id = head.id,
                                  .lifetime_ms = head.lifetime_ms,
                                  .payload = (const char *)text + head.size,

@@ -1,5 +1,5 @@
-/* The text of a query's event: its name, a zero, an id, the lifetime in milliseconds, the names and tags of the members
- * that are asked, and the payload. Lists are texts with a zero behind each, and an empty text at the end. */
+/* The body of a query's event: its name, a zero, an ID, the lifetime in milliseconds, the names and the tags that
+ * select its targets, and the payload. A list consists of zero-terminated strings, and ends with an empty string. */
 #ifndef SELKIE_NODE_QUERIES_TEXT_H
 #define SELKIE_NODE_QUERIES_TEXT_H
 
@@ -18,10 +18,10 @@ struct query_text {
 
 void query_text_put(struct selkie_writer *writer, const struct query_text *query);
 
-/* Reads a text that begins with a name and a zero. Returns false if it is malformed. */
+/* Parses a body, which must begin with a zero-terminated name. Returns false if it is malformed. */
 bool query_text_read(struct query_text *query, const void *text, size_t size);
 
-/* Returns true if the member has one of the names, if there are any, and all tags. */
-bool query_text_asks(const struct query_text *query, const struct selkie_node_member *member);
+/* Returns true if the member is a target: it has one of the names, if any are given, and all of the tags. */
+bool query_text_selects(const struct query_text *query, const struct selkie_node_member *member);
 
 #endif

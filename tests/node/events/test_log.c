@@ -243,7 +243,7 @@ static void a_query_that_ends_in_the_send_queue_is_not_published(void **state) {
     give_range(1, 4097);
     network_run(&network, SELKIE_S(30));
     assert_int_equal(node->stats.events_sent, 0);
-    assert_int_equal(node->events.queue.count + node->queries.asked_count, 0);
+    assert_int_equal(node->events.queue.count + node->queries.outgoing_count, 0);
 }
 
 /* ---- Repair ---- */

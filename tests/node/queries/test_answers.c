@@ -20,7 +20,7 @@ enum { MEMBERS_MOST = 101, MOST = SELKIE_NODE_MESSAGE_MAX };
 static struct network network;
 static const unsigned char key[SELKIE_KEY_SIZE] = {1, 2, 3};
 
-/* ---- Answers that tell who gave them ---- */
+/* ---- Answers that identify their sender ---- */
 
 static size_t size_of_answer;
 static unsigned replies[MEMBERS_MOST][SELKIE_REPLY_END + 1], whole, cut, ended;
@@ -110,7 +110,7 @@ static void answers_of_all_sizes_arrive_whole(void **state) {
     ask(0, MOST + 1, 0);
     run_until_ended(SELKIE_S(1));
     assert_int_equal(cut, 3);
-    assert_int_equal(network.members[1].node->stats.messages_sent, 0); /* they are no messages of the program */
+    assert_int_equal(network.members[1].node->stats.messages_sent, 0); /* answers do not count as messages */
     network_end(&network);
 }
 
@@ -163,7 +163,7 @@ static void a_member_that_restarts_while_it_answers_is_silent(void **state) {
     network_end(&network);
 }
 
-static void an_asker_that_was_held_for_failed_gets_its_answers(void **state) {
+static void an_asker_that_was_considered_failed_gets_its_answers(void **state) {
     (void)state;
     form(5, 5);
     ask(0, MOST, SELKIE_S(120));
@@ -199,7 +199,7 @@ static void many_long_answers_take_bounded_memory(void **state) {
         assert_int_equal(network_status(&network, 0, i), SELKIE_MEMBER_ALIVE);
     }
     network_run(&network, SELKIE_S(1));
-    assert_int_equal(network.members[1].node->queries.question_count, 0); /* it does not keep its answer */
+    assert_int_equal(network.members[1].node->queries.incoming_count, 0); /* it does not keep its answer */
     network_end(&network);
 }
 
@@ -233,7 +233,7 @@ static void keep(struct member *member, const struct selkie_node_message *messag
     (void)message;
 }
 
-/* Its program asks something before it handles the next message. */
+/* The program sends a query before it handles the next message. */
 /* Rules: P34.25 */
 static void answers_do_not_wait_for_messages(void **state) {
     (void)state;
@@ -255,8 +255,8 @@ static void answers_do_not_wait_for_messages(void **state) {
     network_end(&network);
 }
 
-/* More of them than a node keeps questions. */
-static void answers_that_arrived_make_room_for_questions(void **state) {
+/* More queries than a node keeps open. */
+static void acknowledged_answers_free_their_slots(void **state) {
     (void)state;
     form(3, 8);
     for (unsigned i = 0; i < 3 * QUERIES_MAX; i++) {
@@ -268,9 +268,9 @@ static void answers_that_arrived_make_room_for_questions(void **state) {
     network_end(&network);
 }
 
-/* ---- Other versions, and newcomers ---- */
+/* ---- Askers without a channel for answers, and new members ---- */
 
-static void members_of_earlier_versions_get_the_beginning(void **state) {
+static void an_asker_without_a_channel_gets_a_truncated_answer(void **state) {
     (void)state;
     begin(5, 9);
     network_start_all(&network, "10.0.0.1");
@@ -285,7 +285,7 @@ static void members_of_earlier_versions_get_the_beginning(void **state) {
     network_end(&network);
 }
 
-static void a_newcomer_gets_long_answers_when_its_version_is_known(void **state) {
+static void a_new_member_gets_long_answers_once_its_data_has_arrived(void **state) {
     (void)state;
     for (unsigned is_earlier = 0; is_earlier < 2; is_earlier++) {
         begin(3, 10);
@@ -305,7 +305,7 @@ static void a_newcomer_gets_long_answers_when_its_version_is_known(void **state)
         assert_null(selkie_member_data(network.members[0].node->engine, &network.members[2].address, &size));
         ask(2, 100, 0);
         run_until_ended(SELKIE_S(1));
-        assert_int_equal(whole, 3); /* short ones do not wait */
+        assert_int_equal(whole, 3); /* short answers do not wait */
         ask(2, 5000, SELKIE_S(100));
         network_run(&network, SELKIE_S(2));
         assert_int_equal(whole + cut, 1);
@@ -323,13 +323,13 @@ int main(void) {
         cmocka_unit_test(an_answer_that_is_too_long_is_refused),
         cmocka_unit_test(long_answers_arrive_despite_loss),
         cmocka_unit_test(a_member_that_restarts_while_it_answers_is_silent),
-        cmocka_unit_test(an_asker_that_was_held_for_failed_gets_its_answers),
+        cmocka_unit_test(an_asker_that_was_considered_failed_gets_its_answers),
         cmocka_unit_test(many_long_answers_take_bounded_memory),
         cmocka_unit_test(all_askers_share_the_memory_for_answers),
         cmocka_unit_test(answers_do_not_wait_for_messages),
-        cmocka_unit_test(answers_that_arrived_make_room_for_questions),
-        cmocka_unit_test(members_of_earlier_versions_get_the_beginning),
-        cmocka_unit_test(a_newcomer_gets_long_answers_when_its_version_is_known),
+        cmocka_unit_test(acknowledged_answers_free_their_slots),
+        cmocka_unit_test(an_asker_without_a_channel_gets_a_truncated_answer),
+        cmocka_unit_test(a_new_member_gets_long_answers_once_its_data_has_arrived),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

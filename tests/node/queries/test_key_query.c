@@ -1,4 +1,4 @@
-/* The query about keys: a change reaches all nodes and their hosts, and members that are away are named. */
+/* The key query: a change reaches all nodes and their hosts, and the answer lists absentees. */
 #include "common/network.h"
 
 #include "node/core/state.h"
@@ -93,9 +93,9 @@ static void leave(unsigned member) {
     network_crash(&network, member);
 }
 
-/* ---- Asking ---- */
+/* ---- Queries ---- */
 
-static char answers[MEMBERS_MOST][10000]; /* the last one of each member */
+static char answers[MEMBERS_MOST][10000]; /* the last answer of each member */
 
 static void note(struct member *member, const struct selkie_node_reply *reply) {
     (void)member;
@@ -208,7 +208,7 @@ static void a_host_may_free_its_node_when_it_gets_keys(void **state) {
     network_end(&network);
 }
 
-static void requests_that_make_no_sense_get_an_error(void **state) {
+static void invalid_requests_get_an_error(void **state) {
     (void)state;
     begin(1, 3);
     change(0, "use", 1);
@@ -225,7 +225,7 @@ static void requests_that_make_no_sense_get_an_error(void **state) {
     network_end(&network);
 }
 
-static void requests_are_flat_objects_of_texts(void **state) {
+static void requests_are_flat_objects_of_strings(void **state) {
     (void)state;
     static const char *const good[] = {"{\"do\":\"use\",\"key\":\"12\"}",
                                        " { \"key\" : \"12\" ,\n\"x\": \"\", \"do\":\"use\" } "};
@@ -262,7 +262,7 @@ static void reserved_names_are_not_for_programs(void **state) {
     network_end(&network);
 }
 
-/* ---- Members that are away ---- */
+/* ---- Absentees ---- */
 
 static void must_name(unsigned asked, unsigned away, const char *its_keys) {
     char name[40], has[40];
@@ -279,7 +279,7 @@ static void must_name_nobody(unsigned asked) {
     assert_null(strstr(answers[asked], "away"));
 }
 
-static void members_that_left_are_named_with_the_keys_that_they_had(void **state) {
+static void absentees_are_listed_with_their_keys(void **state) {
     (void)state;
     static unsigned char both[2 * SELKIE_KEY_SIZE]; /* as in the file of one that has the new key */
     begin(6, 5);
@@ -316,7 +316,7 @@ static void members_that_left_are_named_with_the_keys_that_they_had(void **state
     network_end(&network);
 }
 
-static void a_member_that_was_forced_to_leave_is_not_away(void **state) {
+static void a_member_that_was_forced_to_leave_is_no_absentee(void **state) {
     (void)state;
     begin(4, 6);
     network_crash(&network, 3);
@@ -331,7 +331,7 @@ static void a_member_that_was_forced_to_leave_is_not_away(void **state) {
 }
 
 /* It moved: the address differs, and the name is the same. */
-static void a_member_that_came_back_at_another_address_is_not_away(void **state) {
+static void a_member_that_returned_at_another_address_is_no_absentee(void **state) {
     (void)state;
     begin(4, 7);
     leave(3);
@@ -348,7 +348,7 @@ static void a_member_that_came_back_at_another_address_is_not_away(void **state)
     network_end(&network);
 }
 
-static void an_answer_in_a_datagram_names_those_that_fit(void **state) {
+static void an_answer_in_a_datagram_lists_the_absentees_that_fit(void **state) {
     (void)state;
     begin(MEMBERS_MOST, 8);
     for (unsigned i = 2; i < MEMBERS_MOST; i++) {
@@ -374,13 +374,13 @@ int main(void) {
         cmocka_unit_test(a_change_reaches_all_nodes_and_their_hosts),
         cmocka_unit_test(a_node_keeps_its_keys_if_they_are_not_stored),
         cmocka_unit_test(a_host_may_free_its_node_when_it_gets_keys),
-        cmocka_unit_test(requests_that_make_no_sense_get_an_error),
-        cmocka_unit_test(requests_are_flat_objects_of_texts),
+        cmocka_unit_test(invalid_requests_get_an_error),
+        cmocka_unit_test(requests_are_flat_objects_of_strings),
         cmocka_unit_test(reserved_names_are_not_for_programs),
-        cmocka_unit_test(members_that_left_are_named_with_the_keys_that_they_had),
-        cmocka_unit_test(a_member_that_was_forced_to_leave_is_not_away),
-        cmocka_unit_test(a_member_that_came_back_at_another_address_is_not_away),
-        cmocka_unit_test(an_answer_in_a_datagram_names_those_that_fit),
+        cmocka_unit_test(absentees_are_listed_with_their_keys),
+        cmocka_unit_test(a_member_that_was_forced_to_leave_is_no_absentee),
+        cmocka_unit_test(a_member_that_returned_at_another_address_is_no_absentee),
+        cmocka_unit_test(an_answer_in_a_datagram_lists_the_absentees_that_fit),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,4 +1,4 @@
-/* Queries: each member that is asked answers once, and members without an answer are named. */
+/* Queries: each target answers once, and targets that do not answer are reported. */
 #include "common/network.h"
 
 #include "node/core/state.h"
@@ -115,7 +115,7 @@ static void all_members_answer_once(void **state) {
 }
 
 /* Rules: P32.27 */
-static void names_and_tags_choose_members(void **state) {
+static void names_and_tags_select_members(void **state) {
     (void)state;
     form(10, 2);
     ask(NULL, "role=web\0");
@@ -153,7 +153,7 @@ static void keep_silent(struct member *member, const struct selkie_node_question
 }
 
 /* Rules: P32.29 */
-static void questions_are_bounded(void **state) {
+static void open_queries_are_bounded(void **state) {
     (void)state;
     form(3, 4);
     network.on_question = keep_silent;
@@ -166,17 +166,17 @@ static void questions_are_bounded(void **state) {
     assert_int_equal(selkie_node_send_query(network.members[0].node, &query, &number), SELKIE_NODE_E_BUSY);
     network_run(&network, SELKIE_S(4));
     assert_int_equal(questions, 3 * QUERIES_MAX); /* of three times as many */
-    assert_int_equal(network.members[0].node->queries.question_count, QUERIES_MAX);
+    assert_int_equal(network.members[0].node->queries.incoming_count, QUERIES_MAX);
     assert_int_equal(network.members[0].node->stats.queries_ignored, 2 * QUERIES_MAX);
     network_run(&network, SELKIE_S(10));
-    assert_int_equal(network.members[0].node->queries.question_count, 0);
-    assert_int_equal(network.members[0].node->queries.asked_count, 0);
+    assert_int_equal(network.members[0].node->queries.incoming_count, 0);
+    assert_int_equal(network.members[0].node->queries.outgoing_count, 0);
     assert_int_equal(selkie_node_send_query(network.members[0].node, &query, &number), 0);
     network_end(&network);
 }
 
 /* Rules: P32.30 */
-static void an_old_query_is_asked_nobody(void **state) {
+static void an_expired_query_is_not_delivered(void **state) {
     (void)state;
     form(4, 5);
     network_crash(&network, 3);
@@ -193,7 +193,7 @@ static void an_old_query_is_asked_nobody(void **state) {
 }
 
 /* Rules: P32.30 */
-static void a_query_is_checked(void **state) {
+static void an_invalid_query_is_rejected(void **state) {
     (void)state;
     static const char large[1000];
     form(2, 6);
@@ -213,8 +213,8 @@ static void a_query_is_checked(void **state) {
     network_end(&network);
 }
 
-/* Member 0 has a long answer, member 1 one that just fits into a datagram, and member 2 a short one that it need not cut.
- * Member 3 asks, and has an earlier version. */
+/* Member 0 has a long answer, member 1 an answer that just fits into a datagram, and member 2 a short answer. Member 3
+ * sends the query, and accepts answers only as datagrams. */
 static void answer_at_length(struct member *member, const struct selkie_node_question *question) {
     static const char text[1100];
     static const size_t sizes[] = {1100, 1024, 10, 1100};
@@ -237,7 +237,7 @@ static void note_cut(struct member *member, const struct selkie_node_reply *repl
 }
 
 /* Rules: P32.31 */
-static void an_asker_of_an_earlier_version_knows_that_an_answer_is_cut(void **state) {
+static void an_asker_without_a_channel_learns_that_an_answer_is_truncated(void **state) {
     (void)state;
     const struct selkie_node_query query = {.struct_size = sizeof query, .name = "who"};
     form(4, 8);
@@ -254,8 +254,8 @@ static void an_asker_of_an_earlier_version_knows_that_an_answer_is_cut(void **st
 
 /* ---- Formats ---- */
 
-/* An event and a query of the member 10.0.0.1, the answer of 10.0.0.2 in a channel, or for earlier versions in a datagram,
- * and its receipt. Later versions understand them. */
+/* An event and a query from 10.0.0.1, the answer of 10.0.0.2 in a channel and as a datagram, and its receipt. Later
+ * versions must understand these bytes. */
 #define HEAD_OF_SAMPLE "\x0a\0\0\1\x1f\x0a\1\x8b\xcf\xe5\x6b\xe8"
 #define NUMBER_OF_SAMPLE "\1\2\3\4\5\6\7\x08"
 static const char event_sample[] = "\0\1\0\0\0\0\0\0\0" HEAD_OF_SAMPLE "deploy\0v42";
@@ -289,7 +289,7 @@ static bool compare(struct network *where, struct datagram *datagram) {
     return true;
 }
 
-/* Member 1 gets an event from member 0, as if it had asked for it. */
+/* Member 1 receives an event from member 0 by repair. */
 static void give(const char *event, size_t size) {
     unsigned char datagram[SELKIE_CLUSTER_PREFIX + 200];
     struct selkie_writer writer = {datagram + SELKIE_CLUSTER_PREFIX, 200, false};
@@ -351,7 +351,7 @@ static bool drop_receipts(struct network *where, struct datagram *datagram) {
 
 /* The query stays open, because a member is silent. */
 /* Rules: P32.28, P32.32 */
-static void a_repeated_answer_counts_once(void **state) {
+static void a_retransmitted_answer_counts_once(void **state) {
     (void)state;
     form(4, 9);
     earlier_takes_no_long_answers(network.members[0].node);
@@ -407,14 +407,14 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(all_members_answer_once),
         cmocka_unit_test(short_answers_arrive_as_they_are),
-        cmocka_unit_test(names_and_tags_choose_members),
+        cmocka_unit_test(names_and_tags_select_members),
         cmocka_unit_test(a_member_that_crashed_is_silent),
-        cmocka_unit_test(questions_are_bounded),
-        cmocka_unit_test(an_old_query_is_asked_nobody),
-        cmocka_unit_test(a_query_is_checked),
-        cmocka_unit_test(an_asker_of_an_earlier_version_knows_that_an_answer_is_cut),
+        cmocka_unit_test(open_queries_are_bounded),
+        cmocka_unit_test(an_expired_query_is_not_delivered),
+        cmocka_unit_test(an_invalid_query_is_rejected),
+        cmocka_unit_test(an_asker_without_a_channel_learns_that_an_answer_is_truncated),
         cmocka_unit_test(formats_stay_as_they_are),
-        cmocka_unit_test(a_repeated_answer_counts_once),
+        cmocka_unit_test(a_retransmitted_answer_counts_once),
         cmocka_unit_test(a_query_for_nodes_of_a_later_version_does_not_reach_the_host),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,4 +1,4 @@
-/* Members tell which others they do not reach. */
+/* The reachability query: members report which other members they cannot reach. */
 #include "common/network.h"
 
 #include "node/core/state.h"
@@ -61,7 +61,7 @@ static bool cut(struct network *where, struct datagram *datagram) {
            !selkie_inet_same_address(&datagram->to, &where->members[2].address);
 }
 
-static void both_ends_tell_which_direction_is_cut(void **state) {
+static void both_ends_report_which_direction_is_cut(void **state) {
     (void)state;
     form(MEMBERS, 1);
     ask();
@@ -76,12 +76,12 @@ static void both_ends_tell_which_direction_is_cut(void **state) {
     }
     for (unsigned i = 0; i < MEMBERS; i++) {
         assert_null(network.members[i].node->queries.reach);
-        assert_int_equal(network.members[i].answers, 0); /* the program did not ask */
+        assert_int_equal(network.members[i].answers, 0); /* the query is not delivered to the program */
     }
     network_end(&network);
 }
 
-static void a_failed_member_is_asked_and_one_that_left_is_not(void **state) {
+static void a_failed_member_is_pinged_and_a_left_member_is_not(void **state) {
     (void)state;
     form(MEMBERS, 2);
     assert_int_equal(selkie_node_leave(network.members[3].node, SELKIE_S(5)), 0);
@@ -96,7 +96,7 @@ static void a_failed_member_is_asked_and_one_that_left_is_not(void **state) {
     network_end(&network);
 }
 
-static void a_node_that_ends_meanwhile_frees_all(void **state) {
+static void a_node_that_is_freed_during_the_test_leaks_nothing(void **state) {
     (void)state;
     form(2, 3);
     network_crash(&network, 1);
@@ -124,9 +124,9 @@ static void the_tag_of_version_0_2_that_selects_nothing_is_skipped(void **state)
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_tag_of_version_0_2_that_selects_nothing_is_skipped),
-        cmocka_unit_test(both_ends_tell_which_direction_is_cut),
-        cmocka_unit_test(a_failed_member_is_asked_and_one_that_left_is_not),
-        cmocka_unit_test(a_node_that_ends_meanwhile_frees_all),
+        cmocka_unit_test(both_ends_report_which_direction_is_cut),
+        cmocka_unit_test(a_failed_member_is_pinged_and_a_left_member_is_not),
+        cmocka_unit_test(a_node_that_is_freed_during_the_test_leaks_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -27,10 +27,10 @@ static void format_rtt(const selkie_node *node, const char *text, size_t length,
 }
 
 size_t rtt_query_answer(const selkie_node *node, const struct selkie_node_question *question, char *answer,
-                        size_t room) {
+                        size_t capacity) {
     char word[WORD_SIZE];
     size_t size = 0;
-    for (const char *text = question->payload; *text != '\0' && size + WORD_SIZE < room;) {
+    for (const char *text = question->payload; *text != '\0' && size + WORD_SIZE < capacity;) {
         size_t length = strcspn(text, " ");
         format_rtt(node, text, length, word);
         memcpy(answer + size, word, strlen(word) + 1);
@@ -42,30 +42,30 @@ size_t rtt_query_answer(const selkie_node *node, const struct selkie_node_questi
 
 /* ---- selkie:view ---- */
 
-static size_t format_member_hash(const selkie_node *node, const char *text, char *answer, size_t room) {
+static size_t format_member_hash(const selkie_node *node, const char *text, char *answer, size_t capacity) {
     struct selkie_inet address;
     size_t size;
     const void *data =
         selkie_inet_parse(&address, text) ? selkie_member_data(selkie_node_engine(node), &address, &size) : NULL;
-    return (size_t)(data != NULL ? snprintf(answer, room, "%08" PRIx32, fnv_add(FNV_INIT, data, size))
-                                 : snprintf(answer, room, "unknown"));
+    return (size_t)(data != NULL ? snprintf(answer, capacity, "%08" PRIx32, fnv_add(FNV_INIT, data, size))
+                                 : snprintf(answer, capacity, "unknown"));
 }
 
 size_t view_query_answer(const selkie_node *node, const struct selkie_node_question *question, char *answer,
-                         size_t room) {
+                         size_t capacity) {
     const char *address = question->payload;
     return *address != '\0'
-               ? format_member_hash(node, address, answer, room)
-               : (size_t)snprintf(answer, room, "%016" PRIx64, selkie_view_digest(selkie_node_engine(node)));
+               ? format_member_hash(node, address, answer, capacity)
+               : (size_t)snprintf(answer, capacity, "%016" PRIx64, selkie_view_digest(selkie_node_engine(node)));
 }
 
 /* ---- selkie:services ---- */
 
 enum { REASON_SHARE = 5 }; /* one reason takes at most a fifth of the answer, so that several fit */
 
-/* Writes "web: connection refused", with up to `reason_max` bytes of the reason. Returns the size, or 0 if it does not fit.
- * The reason may be the output of a health check, so it can contain any bytes. */
-static size_t put_line(char *line, size_t room, const char *service, const char *reason, size_t reason_max) {
+/* Writes "web: connection refused", with up to `reason_max` bytes of the reason. Returns the size, or 0 if it does not
+ * fit. The reason may be the output of a health check, so it can contain any bytes. */
+static size_t put_line(char *line, size_t capacity, const char *service, const char *reason, size_t reason_max) {
     size_t length = strlen(reason);
     if (length > reason_max) {
         length = reason_max;
@@ -73,8 +73,8 @@ static size_t put_line(char *line, size_t room, const char *service, const char 
             length--;
         }
     }
-    size_t size = (size_t)snprintf(line, room, "%s: %.*s\n", service, (int)length, reason);
-    if (size >= room) {
+    size_t size = (size_t)snprintf(line, capacity, "%s: %.*s\n", service, (int)length, reason);
+    if (size >= capacity) {
         return 0;
     }
     for (size_t i = 0; i + 1 < size; i++) {
@@ -83,7 +83,7 @@ static size_t put_line(char *line, size_t room, const char *service, const char 
     return size;
 }
 
-size_t service_query_answer(const selkie_node *node, char *answer, size_t room) {
+size_t service_query_answer(const selkie_node *node, char *answer, size_t capacity) {
     struct selkie_cursor members = {0}, services = {0};
     struct selkie_node_member self;
     struct selkie_node_service service;
@@ -91,7 +91,8 @@ size_t service_query_answer(const selkie_node *node, char *answer, size_t room) 
     (void)selkie_node_next(node, &members, &self);
     while (node->host.explain_service != NULL && selkie_node_next_service(&self, &services, &service)) {
         const char *reason = service.is_passing ? NULL : node->host.explain_service(node->host.ctx, service.name);
-        size += reason != NULL ? put_line(answer + size, room - size, service.name, reason, room / REASON_SHARE) : 0;
+        size += reason != NULL ? put_line(answer + size, capacity - size, service.name, reason, capacity / REASON_SHARE)
+                               : 0;
     }
     return size;
 }

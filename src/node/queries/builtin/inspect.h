@@ -9,18 +9,18 @@
  * "unknown" if there is no such member. */
 #define RTT_QUERY "selkie:rtt"
 size_t rtt_query_answer(const selkie_node *node, const struct selkie_node_question *question, char *answer,
-                        size_t room);
+                        size_t capacity);
 
 /* Whether members agree. The answer is the digest of this node's view (selkie_view_digest), as 16 hexadecimal digits.
  * If the payload is the address of a member, the answer is a hash of that member's name, tags and services as this
  * node knows them, or "unknown". */
 #define VIEW_QUERY "selkie:view"
 size_t view_query_answer(const selkie_node *node, const struct selkie_node_question *question, char *answer,
-                         size_t room);
+                         size_t capacity);
 
 /* Why services fail, for `selkie services`. The answer has one line per failing service, as many as fit:
  * "web: connection refused". */
 #define SERVICE_QUERY "selkie:services"
-size_t service_query_answer(const selkie_node *node, char *answer, size_t room);
+size_t service_query_answer(const selkie_node *node, char *answer, size_t capacity);
 
 #endif

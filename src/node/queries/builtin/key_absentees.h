@@ -1,24 +1,26 @@
-/* Members that left in the last day and may come back with the keys that they had: a machine that reboots.
+/* Absentees: members that left in the last day and may return with their old keys, such as a machine that reboots.
  *
- * A member that was forced to leave is not away, nor one that came back at another address, with the same name. */
+ * A member that was forced to leave is no absentee, and neither is a member that returned under the same name at
+ * another address. */
 #ifndef SELKIE_NODE_QUERIES_BUILTIN_KEY_ABSENTEES_H
 #define SELKIE_NODE_QUERIES_BUILTIN_KEY_ABSENTEES_H
 
 #include "selkie/node.h"
 
-enum { KEY_AWAY_MAX = 64 };
+enum { ABSENTEES_MAX = 64 };
 
-struct key_away {
+struct absentee {
     struct selkie_inet address;
     const char *name; /* valid until the next call of the engine */
-    uint64_t left_ms; /* a date: see node_date */
+    uint64_t left_ms; /* wall-clock time: see node_date */
 };
 
-/* Finds the members that are away. Those that left first come first, because they lack most. *count: how many there
- * are; of more than KEY_AWAY_MAX only the first are written. Returns false if there is no memory. */
-bool key_absentees_list(selkie_node *node, struct key_away members[KEY_AWAY_MAX], size_t *count);
+/* Lists the absentees by time of departure, oldest first, because those lack the most keys. *count is their total
+ * number, of which at most ABSENTEES_MAX are written. Returns false if out of memory. */
+bool key_absentees_list(selkie_node *node, struct absentee members[ABSENTEES_MAX], size_t *count);
 
-/* Writes the numbers of the keys that a member has that left then. The first is the one that it encrypts with. */
-size_t key_absentees_keys(const selkie_node *node, uint64_t left_ms, uint32_t numbers[SELKIE_KEYS_MAX]);
+/* Writes the indexes of the keys that a member has if it left at `left_ms`, and returns their number. The member
+ * encrypts with the first key. */
+size_t key_absentees_keys(const selkie_node *node, uint64_t left_ms, uint32_t indexes[SELKIE_KEYS_MAX]);
 
 #endif

@@ -7,19 +7,19 @@
 #include "node/core/state.h"
 #include "selkie/key_file.h"
 
-/* A change that is being made: the keys after it, and the one that it is about. */
+/* A pending change: the resulting keys, and the key that is installed, used or removed. */
 struct plan {
     struct selkie_keys keys;
     unsigned char key[SELKIE_KEY_SIZE];
-    bool is_done; /* the node has the keys already */
+    bool is_done; /* the change has no effect, because it was applied before */
 };
 
-static unsigned char *key_at(struct selkie_keys *keys, size_t number) {
-    return keys->bytes + number * SELKIE_KEY_SIZE;
+static unsigned char *key_at(struct selkie_keys *keys, size_t index) {
+    return keys->bytes + index * SELKIE_KEY_SIZE;
 }
 
-/* Returns the number of the key with this fingerprint, or keys->count. */
-static size_t find(struct selkie_keys *keys, const char *fingerprint) {
+/* Returns the index of the key with this fingerprint, or keys->count. */
+static size_t find_key(struct selkie_keys *keys, const char *fingerprint) {
     char text[SELKIE_FINGERPRINT_SIZE];
     size_t i = 0;
     while (i < keys->count && strcmp(selkie_key_fingerprint(key_at(keys, i), text), fingerprint) != 0) {
@@ -28,7 +28,7 @@ static size_t find(struct selkie_keys *keys, const char *fingerprint) {
     return i;
 }
 
-static const char *install(struct plan *plan, const char *digits) {
+static const char *prepare_install(struct plan *plan, const char *digits) {
     struct selkie_keys given;
     char fingerprint[SELKIE_FINGERPRINT_SIZE];
     if (selkie_keys_read(&given, digits, strlen(digits)) != 0) {
@@ -36,7 +36,7 @@ static const char *install(struct plan *plan, const char *digits) {
     }
     memcpy(plan->key, given.bytes, sizeof plan->key);
     sodium_memzero(&given, sizeof given);
-    plan->is_done = find(&plan->keys, selkie_key_fingerprint(plan->key, fingerprint)) < plan->keys.count;
+    plan->is_done = find_key(&plan->keys, selkie_key_fingerprint(plan->key, fingerprint)) < plan->keys.count;
     if (plan->is_done) {
         return NULL;
     }
@@ -47,41 +47,41 @@ static const char *install(struct plan *plan, const char *digits) {
     return NULL;
 }
 
-static const char *use(struct plan *plan, const char *fingerprint) {
+static const char *prepare_use(struct plan *plan, const char *fingerprint) {
     struct selkie_keys *keys = &plan->keys;
-    size_t number = find(keys, fingerprint);
-    if (number == keys->count) {
+    size_t index = find_key(keys, fingerprint);
+    if (index == keys->count) {
         return "it does not have this key";
     }
-    memcpy(plan->key, key_at(keys, number), sizeof plan->key);
-    memmove(key_at(keys, 1), keys->bytes, number * SELKIE_KEY_SIZE);
+    memcpy(plan->key, key_at(keys, index), sizeof plan->key);
+    memmove(key_at(keys, 1), keys->bytes, index * SELKIE_KEY_SIZE);
     memcpy(keys->bytes, plan->key, sizeof plan->key);
-    plan->is_done = number == 0;
+    plan->is_done = index == 0;
     return NULL;
 }
 
-static const char *remove_key(struct plan *plan, const char *fingerprint) {
+static const char *prepare_remove(struct plan *plan, const char *fingerprint) {
     struct selkie_keys *keys = &plan->keys;
-    size_t number = find(keys, fingerprint);
-    plan->is_done = number == keys->count;
+    size_t index = find_key(keys, fingerprint);
+    plan->is_done = index == keys->count;
     if (plan->is_done) {
         return NULL;
     }
-    if (number == 0) {
+    if (index == 0) {
         return "it encrypts with this key";
     }
-    memcpy(plan->key, key_at(keys, number), sizeof plan->key);
-    memmove(key_at(keys, number), key_at(keys, number + 1), (--keys->count - number) * SELKIE_KEY_SIZE);
+    memcpy(plan->key, key_at(keys, index), sizeof plan->key);
+    memmove(key_at(keys, index), key_at(keys, index + 1), (--keys->count - index) * SELKIE_KEY_SIZE);
     return NULL;
 }
 
 static const struct action {
     const char *name, *done;
-    const char *(*prepare)(struct plan *plan, const char *key); /* returns what is wrong, or NULL */
+    const char *(*prepare)(struct plan *plan, const char *key); /* returns an error message, or NULL */
     int (*apply)(selkie_node *node, const void *key);
-} actions[] = {{"install", "installed the key", install, keys_install},
-               {"use", "now encrypting with the key", use, keys_use},
-               {"remove", "removed the key", remove_key, keys_remove}};
+} actions[] = {{"install", "installed the key", prepare_install, keys_install},
+               {"use", "now encrypting with the key", prepare_use, keys_use},
+               {"remove", "removed the key", prepare_remove, keys_remove}};
 
 static const struct action *find_action(const char *name) {
     for (size_t i = 0; i < sizeof actions / sizeof *actions; i++) {
@@ -108,9 +108,9 @@ static void log_change(const selkie_node *node, const struct action *action, con
     node->host.log(node->host.ctx, error != NULL ? SELKIE_LOG_ERROR : SELKIE_LOG_INFO, line);
 }
 
-/* The host comes first: a key that it did not store would be gone after a restart. */
-static const char *make_change(selkie_node *node, const struct action *action, struct plan *plan,
-                               const struct selkie_inet *sender) {
+/* The host stores the keys first: a key that it did not store would be gone after a restart. */
+static const char *store_and_apply(selkie_node *node, const struct action *action, struct plan *plan,
+                                   const struct selkie_inet *sender) {
     const struct selkie_node_key_change stored = {.struct_size = sizeof stored,
                                                   .keys = plan->keys.bytes,
                                                   .key_count = plan->keys.count,
@@ -135,7 +135,7 @@ const char *key_change_apply(selkie_node *node, const struct key_request *reques
     memcpy(plan.keys.bytes, node->keys.secret, node->keys.count * sizeof *node->keys.secret);
     const char *error = action->prepare(&plan, request->key);
     if (error == NULL && !plan.is_done) {
-        error = make_change(node, action, &plan, sender);
+        error = store_and_apply(node, action, &plan, sender);
     }
     sodium_memzero(&plan, sizeof plan);
     return error;

@@ -1,12 +1,12 @@
-/* The query through which `selkie keys` reaches all members: what keys they have, and changes of them.
+/* The query with which `selkie keys` lists and changes the keys of all members.
  *
- * The payload is an object: {"do": "list"}, {"do": "install", "key": DIGITS}, {"do": "use", "key": FINGERPRINT} or
- * "remove". The answer has the fingerprints of all keys that the node has then, {"keys": [...]}, of which the first
- * encrypts, or an "error".
+ * The payload is a JSON object: {"do": "list"}, {"do": "install", "key": DIGITS}, {"do": "use", "key": FINGERPRINT} or
+ * the same with "remove". The answer has an "error", or the fingerprints of the node's keys after the change, {"keys":
+ * [...]}. The first key encrypts.
  *
- * The answer also lists members that are away (key_absentees.h), those that left first before the others, as far as there is
- * room: "away": [{"name": ..., "address": ..., "for_s": SECONDS, "keys": [NUMBERS]}], "away_count": all of them. The
- * numbers are places in "keys", from 0, and the first is the key with which the member would encrypt. */
+ * The answer also lists as many absentees (key_absentees.h) as fit, earliest departure first: "away": [{"name": ...,
+ * "address": ..., "for_s": SECONDS, "keys": [INDEXES]}], and their total in "away_count". The indexes refer to "keys",
+ * from 0, and the absentee would encrypt with the first. */
 #ifndef SELKIE_NODE_QUERIES_BUILTIN_KEY_QUERY_H
 #define SELKIE_NODE_QUERIES_BUILTIN_KEY_QUERY_H
 
@@ -14,7 +14,7 @@
 
 #define KEY_QUERY "selkie:keys"
 
-/* Does what is asked, and writes the answer. Returns its size. */
-size_t key_query_answer(selkie_node *node, const struct selkie_node_question *question, char *answer, size_t room);
+/* Applies the request and writes the answer. Returns the answer's size. */
+size_t key_query_answer(selkie_node *node, const struct selkie_node_question *question, char *answer, size_t capacity);
 
 #endif

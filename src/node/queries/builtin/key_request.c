@@ -13,24 +13,24 @@ struct source {
 
 /* ---- JSON ---- */
 
-static void skip_blanks(struct source *source) {
+static void skip_space(struct source *source) {
     while (source->at < source->end && *source->at != '\0' && strchr(" \t\r\n", *source->at) != NULL) {
         source->at++;
     }
 }
 
-/* Takes this character, which blanks may surround. */
-static bool take(struct source *source, char wanted) {
-    skip_blanks(source);
+/* Consumes this character and the white space around it. */
+static bool consume(struct source *source, char wanted) {
+    skip_space(source);
     if (source->at == source->end || *source->at != wanted) {
         return false;
     }
     source->at++;
-    skip_blanks(source);
+    skip_space(source);
     return true;
 }
 
-static bool take_text(struct source *source, struct text *text) {
+static bool parse_string(struct source *source, struct text *text) {
     if (source->at == source->end || *source->at != '"') {
         return false;
     }
@@ -41,13 +41,13 @@ static bool take_text(struct source *source, struct text *text) {
         }
     }
     text->size = (size_t)(source->at - text->begin);
-    return take(source, '"');
+    return consume(source, '"');
 }
 
 /* ---- Fields ---- */
 
-static bool keep(char *to, size_t room, const struct text *value) {
-    if (value->size >= room) {
+static bool copy_value(char *to, size_t capacity, const struct text *value) {
+    if (value->size >= capacity) {
         return false;
     }
     memcpy(to, value->begin, value->size);
@@ -55,31 +55,31 @@ static bool keep(char *to, size_t room, const struct text *value) {
     return true;
 }
 
-static bool is_called(const struct text *name, const char *wanted) {
+static bool text_equals(const struct text *name, const char *wanted) {
     return name->size == strlen(wanted) && memcmp(name->begin, wanted, name->size) == 0;
 }
 
-static bool take_field(struct source *source, struct key_request *request) {
+static bool parse_field(struct source *source, struct key_request *request) {
     struct text name, value;
-    if (!take_text(source, &name) || !take(source, ':') || !take_text(source, &value)) {
+    if (!parse_string(source, &name) || !consume(source, ':') || !parse_string(source, &value)) {
         return false;
     }
-    if (is_called(&name, "do")) {
-        return keep(request->what, sizeof request->what, &value);
+    if (text_equals(&name, "do")) {
+        return copy_value(request->what, sizeof request->what, &value);
     }
-    return !is_called(&name, "key") || keep(request->key, sizeof request->key, &value);
+    return !text_equals(&name, "key") || copy_value(request->key, sizeof request->key, &value);
 }
 
 bool key_request_read(struct key_request *request, const void *bytes, size_t size) {
     struct source source = {bytes, (const char *)bytes + size};
     *request = (struct key_request){.what = ""};
-    if (!take(&source, '{')) {
+    if (!consume(&source, '{')) {
         return false;
     }
     do {
-        if (!take_field(&source, request)) {
+        if (!parse_field(&source, request)) {
             return false;
         }
-    } while (take(&source, ','));
-    return take(&source, '}') && source.at == source.end && request->what[0] != '\0';
+    } while (consume(&source, ','));
+    return consume(&source, '}') && source.at == source.end && request->what[0] != '\0';
 }

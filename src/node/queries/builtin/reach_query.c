@@ -6,29 +6,29 @@
 #define TICK SELKIE_MS(50)
 
 enum {
-    ROUNDS = 5,       /* how often a member is asked */
-    ROUND_TICKS = 32, /* so long a round takes at most: the packets of a large cluster must not come all at once */
-    TICK_LEAST = 10,  /* so many are asked at once even if there are few */
-    WAIT_TICKS = 6    /* how long the last ones have to answer */
+    ROUNDS = 5,          /* pings per member */
+    ROUND_TICKS = 32,    /* maximum length of a round: a large cluster must not send all its pings at once */
+    TICK_PINGS_MIN = 10, /* minimum pings per tick */
+    WAIT_TICKS = 6       /* how long to wait for the last replies of a round */
 };
 
 struct reach {
     uint64_t token;
-    uint32_t size, silent; /* of the list, and how many did not answer */
-    uint32_t next;         /* the slot to ask next in this round */
+    uint32_t size, silent; /* entries in `others`, and how many have not replied */
+    uint32_t next;         /* the slot to ping next in this round */
     unsigned round, waited;
     struct other {
         struct selkie_inet address;
-        bool is_silent, is_heard;
-    } others[]; /* by slot; those of no member are not silent */
+        bool is_silent, was_received;
+    } others[]; /* by slot; unused slots are not silent */
 };
 
-static size_t memory_of(uint32_t size) {
+static size_t allocation_size(uint32_t size) {
     return sizeof(struct reach) + size * sizeof(struct other);
 }
 
-/* Notes the members that did not leave, or only returns how long their list is. Failed ones count: others may see them
- * alive. */
+/* Lists the members that have not left, or only returns the list's size if `reach` is NULL. Failed members are
+ * included, because other members may see them alive. */
 static uint32_t list_others(const selkie_node *node, struct reach *reach) {
     struct selkie_cursor cursor = {0};
     struct selkie_member member;
@@ -51,11 +51,11 @@ bool reach_start(selkie_node *node) {
         return true;
     }
     uint32_t size = list_others(node, NULL);
-    struct reach *reach = node_allocate(node, memory_of(size));
+    struct reach *reach = node_allocate(node, allocation_size(size));
     if (reach == NULL) {
         return false;
     }
-    memset(reach, 0, memory_of(size));
+    memset(reach, 0, allocation_size(size));
     reach->size = size;
     node_random(node, &reach->token, sizeof reach->token);
     (void)list_others(node, reach);
@@ -66,7 +66,7 @@ bool reach_start(selkie_node *node) {
 
 void reach_free(selkie_node *node) {
     if (node->queries.reach != NULL) {
-        node_release(node, node->queries.reach, memory_of(node->queries.reach->size));
+        node_release(node, node->queries.reach, allocation_size(node->queries.reach->size));
         node->queries.reach = NULL;
     }
 }
@@ -76,10 +76,11 @@ bool reach_run(selkie_node *node) {
     if (reach->silent == 0 || reach->round == ROUNDS) {
         return true;
     }
-    for (uint32_t most = reach->size / ROUND_TICKS + TICK_LEAST; reach->next < reach->size && most > 0; reach->next++) {
+    for (uint32_t budget = reach->size / ROUND_TICKS + TICK_PINGS_MIN; reach->next < reach->size && budget > 0;
+         reach->next++) {
         if (reach->others[reach->next].is_silent) {
             who_ask(node, &reach->others[reach->next].address, reach->token, NULL);
-            most--;
+            budget--;
         }
     }
     if (reach->next == reach->size && ++reach->waited == WAIT_TICKS) {
@@ -90,21 +91,21 @@ bool reach_run(selkie_node *node) {
     return false;
 }
 
-size_t reach_query_answer(const selkie_node *node, char *answer, size_t room) {
+size_t reach_query_answer(const selkie_node *node, char *answer, size_t capacity) {
     static const char head[] = "silent:";
     const struct reach *reach = node->queries.reach;
-    struct selkie_writer writer = {(unsigned char *)answer, room, false};
+    struct selkie_writer writer = {(unsigned char *)answer, capacity, false};
     char text[SELKIE_INET_TEXT_SIZE];
     selkie_put(&writer, head, sizeof head - 1);
     for (uint32_t i = 0; i < reach->size; i++) {
         const struct other *other = &reach->others[i];
         if (other->is_silent) {
-            selkie_put(&writer, " <", other->is_heard ? 2 : 1);
+            selkie_put(&writer, " <", other->was_received ? 2 : 1);
             (void)selkie_inet_format(&other->address, text);
             selkie_put(&writer, text, strlen(text));
         }
     }
-    return writer.failed ? 0 : room - writer.left;
+    return writer.failed ? 0 : capacity - writer.left;
 }
 
 static struct other *find_other(const selkie_node *node, const struct selkie_inet *address) {
@@ -120,7 +121,7 @@ static struct other *find_other(const selkie_node *node, const struct selkie_ine
 void reach_note_datagram(selkie_node *node, const struct selkie_inet *from) {
     struct other *other = find_other(node, from);
     if (other != NULL) {
-        other->is_heard = true;
+        other->was_received = true;
     }
 }
 

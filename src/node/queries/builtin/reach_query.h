@@ -1,8 +1,8 @@
-/* The query through which members learn who reaches whom.
+/* The reachability query: which members can reach each other directly.
  *
- * Who hears it asks all others for an answer, several times, and tells which gave none: "silent: 10.0.0.5:7946
- * <10.0.0.6:7946". Packets of the second one arrived meanwhile, so only those to it are lost. All members do this at the
- * same time, so both ends of a broken path know what arrives. */
+ * Each target pings all other members several times, and answers with the addresses that did not reply: "silent:
+ * 10.0.0.5:7946 <10.0.0.6:7946". A `<` says that packets from that address did arrive, so only the outgoing direction
+ * is broken. All members run the test at the same time, so both ends of a broken path see what gets through. */
 #ifndef SELKIE_NODE_QUERIES_BUILTIN_REACH_QUERY_H
 #define SELKIE_NODE_QUERIES_BUILTIN_REACH_QUERY_H
 
@@ -12,21 +12,22 @@
 
 struct reach;
 
-/* Begins to ask, unless that goes on already. Returns false if there is no memory for it. */
+/* Starts the test, unless it is running. Returns false if out of memory. */
 bool reach_start(selkie_node *node);
 
-/* Asks some more members. Returns true when all answered, or had enough time: read the answer, and free it. */
+/* Pings the next batch of members. Returns true when all have replied or timed out: then read the answer, and call
+ * reach_free. */
 bool reach_run(selkie_node *node);
 
-/* Writes the answer, and returns its size, or 0 if there is not enough room. */
-size_t reach_query_answer(const selkie_node *node, char *answer, size_t room);
+/* Writes the answer and returns its size, or 0 if it does not fit. */
+size_t reach_query_answer(const selkie_node *node, char *answer, size_t capacity);
 
 void reach_free(selkie_node *node);
 
-/* A datagram came from this address. */
+/* Records that a datagram arrived from this address. */
 void reach_note_datagram(selkie_node *node, const struct selkie_inet *from);
 
-/* A member answered with this token. Returns false if that is for somebody else. */
+/* Handles a ping reply. Returns false if its token does not belong to the test. */
 bool reach_receive_answer(selkie_node *node, uint64_t token, const struct selkie_inet *member);
 
 #endif
