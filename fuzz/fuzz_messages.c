@@ -1,4 +1,4 @@
-/* Fuzzes what arrives with messages: a malicious member sends parts and reports of its own, also in the name of others,
+/* Fuzzes what arrives with messages: a malicious member sends segments and acks of its own, also in the name of others,
  * while two nodes send each other messages on a network that loses and repeats datagrams. Memory stays bounded, and as
  * long as that member is quiet, each message arrives once and in order. */
 #include <string.h>
@@ -17,8 +17,8 @@ static struct {
     uint32_t came[WIRE_NODES + 1][WIRE_NODES]; /* the number of the latest one, by sender and receiver */
     uint64_t ids[IDS];                         /* of messages that a program has not confirmed */
     unsigned id_count;
-    struct part_head latest; /* that a node sent */
-    struct part_head own;    /* the malicious member's channel */
+    struct segment_header latest; /* that a node sent */
+    struct segment_header own;    /* the malicious member's channel */
 } world;
 
 /* ---- What must hold ---- */
@@ -69,8 +69,8 @@ static void introduce(unsigned to) {
     FUZZ_MUST(selkie_node_find(world.wire.hosts[to - 1].node, &self, &member)); /* or all that it sends is dropped */
 }
 
-/* A part, which follows from the last one more often than not. */
-static void send_part(struct input *input, unsigned to) {
+/* A segment, which follows from the last one more often than not. */
+static void send_segment(struct input *input, unsigned to) {
     unsigned char payload[PAYLOAD_MAX], contents[FRAME_HEAD + 300] = {0};
     struct selkie_writer writer = {payload, 1200, false};
     unsigned what = input_u8(input);
@@ -78,9 +78,9 @@ static void send_part(struct input *input, unsigned to) {
     const struct frame_head frame = {.size = what & 1 ? input_u16(input) * 2u : (uint32_t)size, .number = what};
     struct selkie_inet receiver = identity_of(to);
     if (world.own.channel == 0 || (what & 2) != 0) {
-        world.own = (struct part_head){.channel = 1 + input_u8(input), .before = wire_hash_begin(&receiver)};
+        world.own = (struct segment_header){.channel = 1 + input_u8(input), .before = wire_hash_begin(&receiver)};
     }
-    struct part_head head = what & 4 ? world.latest : world.own;
+    struct segment_header head = what & 4 ? world.latest : world.own;
     head.sender = identity_of(what & 8 ? 3 - to : MALICIOUS);
     head.number += 1 + (what & 16 ? input_u8(input) : 0);
     head.is_at_start = (what & 32) == 0;
@@ -96,20 +96,20 @@ static void send_part(struct input *input, unsigned to) {
     world.own.before = wire_hash(world.own.before, contents, size);
 }
 
-static void send_report(struct input *input, unsigned to) {
+static void send_ack(struct input *input, unsigned to) {
     unsigned char payload[PAYLOAD_MAX];
     struct selkie_writer writer = {payload, 1200, false};
     unsigned what = input_u8(input);
-    struct part_report report = {.channel = world.latest.channel + (what & 1),
-                                 .is_unknown = (what & 14) == 14,
-                                 .up_to = world.latest.number - 1 + input_u8(input) % 4,
-                                 .hash = world.latest.before,
-                                 .handled = input_u8(input),
-                                 .room = (uint16_t)input_u16(input),
-                                 .delay_us = input_u8(input) * 1000u};
-    report.others[0] = (unsigned char)input_u8(input);
-    report.others[sizeof report.others - 1] = (unsigned char)(what & 16);
-    wire_put_ack(&writer, &report);
+    struct ack ack = {.channel = world.latest.channel + (what & 1),
+                      .is_reset = (what & 14) == 14,
+                      .up_to = world.latest.number - 1 + input_u8(input) % 4,
+                      .hash = world.latest.before,
+                      .handled = input_u8(input),
+                      .window = (uint16_t)input_u16(input),
+                      .delay_us = input_u8(input) * 1000u};
+    ack.sack[0] = (unsigned char)input_u8(input);
+    ack.sack[sizeof ack.sack - 1] = (unsigned char)(what & 16);
+    wire_put_ack(&writer, &ack);
     deliver(to, payload, (size_t)(writer.next - payload));
 }
 
@@ -158,12 +158,12 @@ static void disturb(struct input *input) {
     }
 }
 
-/* The latest part that a node sent, so that others can be made that nearly fit. */
-static void look_at_parts(void) {
+/* The latest segment that a node sent, so that others can be made that nearly fit. */
+static void look_at_segments(void) {
     const struct datagram *datagram = &world.wire.sent[(world.wire.count + WIRE_DATAGRAMS - 1) % WIRE_DATAGRAMS];
     struct selkie_reader reader = {datagram->bytes + SELKIE_CLUSTER_PREFIX, datagram->size - SELKIE_CLUSTER_PREFIX,
                                    false};
-    struct part_head head;
+    struct segment_header head;
     if (datagram->bytes[SELKIE_CLUSTER_PREFIX] == PAYLOAD_SEGMENT && wire_get_segment(&reader, &head)) {
         world.latest = head;
     }
@@ -171,11 +171,11 @@ static void look_at_parts(void) {
 
 static void step(struct input *input) {
     unsigned what = input_u8(input), node = 1 + what / 16 % WIRE_NODES;
-    look_at_parts();
+    look_at_segments();
     if (what % 16 < 6) {
         world.is_honest = false;
         introduce(node);
-        (what % 16 < 3 ? send_part : what % 16 < 5 ? send_report : send_raw)(input, node);
+        (what % 16 < 3 ? send_segment : what % 16 < 5 ? send_ack : send_raw)(input, node);
     } else if (what % 16 < 9) {
         send_message(input, node);
     } else if (what % 16 < 11) {

@@ -1,5 +1,5 @@
-/* A cluster in which member 0 sends numbered messages, and a record of what becomes of each. Any process that gets a
- * message twice, and any loss that is reported twice for one receiver, fails the test. */
+/* A cluster in which member 0 sends numbered messages, and a record of each message's outcome. The test fails if a
+ * process receives a message twice, or if a loss is reported twice for one receiver. */
 #ifndef LEDGER_H
 #define LEDGER_H
 
@@ -46,7 +46,7 @@ int ledger_send(unsigned to, size_t size);
 int ledger_send_to_owner(uint32_t key, size_t size);
 int ledger_send_to_all(size_t size);
 
-/* Lets a slow process confirm its oldest messages, at most so many. */
+/* Lets a slow process confirm up to this many of its oldest messages. */
 void ledger_confirm(unsigned member, uint32_t count);
 
 /* Return the numbers that a process received, "1 2 3", or those that were lost for one reason. Valid until the next

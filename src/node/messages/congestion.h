@@ -1,41 +1,44 @@
-/* How fast parts of messages are sent to one receiver: the part of RFC 9002 that a cluster needs. Lost parts shrink the
- * window, arrivals let it grow, and the measured round-trip time tells when a part is lost. Counts are in parts. */
+/* Congestion control and RTT estimation for one channel: the parts of RFC 9002 (QUIC's NewReno) that a cluster needs.
+ *
+ * The congestion window counts segments. It doubles per RTT in slow start, then grows by one segment per RTT, and is
+ * halved on loss. outbox.c detects losses, retransmits and paces. inbox.c does the flow control. */
 #ifndef SELKIE_NODE_MESSAGES_CONGESTION_H
 #define SELKIE_NODE_MESSAGES_CONGESTION_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
-struct pace {
-    uint32_t window;     /* so many parts may be on their way */
-    uint32_t slow_from;  /* from here on the window grows by one for each round trip */
-    uint32_t arrived;    /* since it did */
-    uint64_t reduced_at; /* when the window last shrank: what was sent before that does not count again */
-    uint32_t round_trip; /* us, smoothed */
-    uint32_t deviation;  /* us, from that on average */
+struct congestion {
+    uint32_t window;         /* congestion window: the maximum number of segments in flight */
+    uint32_t ssthresh;       /* slow start threshold */
+    uint32_t acked;          /* segments acked since the window last grew, in congestion avoidance */
+    uint64_t recovery_start; /* when the window was last reduced; losses of earlier segments are ignored */
+    uint32_t smoothed_rtt;   /* microseconds */
+    uint32_t rttvar;         /* mean deviation of the RTT, in microseconds */
     bool is_measured;
-    unsigned timeouts; /* in a row */
+    unsigned pto_count; /* consecutive probe timeouts */
 };
 
-/* `round_trip_us`: of probes; 0: not known. */
-void congestion_init(struct pace *pace, uint64_t round_trip_us);
+/* `round_trip_us` is the RTT of the engine's probes, or 0 if it is not known. */
+void congestion_init(struct congestion *cc, uint64_t round_trip_us);
 
-/* A report came so long after its part. Where it took longer than the wait for it, one of the two was paused. */
-void congestion_sample_rtt(struct pace *pace, uint64_t took_us);
+/* Updates the RTT estimate. Ignores a sample above the probe timeout, which means that one of the processes was
+ * paused. */
+void congestion_sample_rtt(struct congestion *cc, uint64_t sample_us);
 
-/* Parts arrived. `was_full`: the window held others back. */
-void congestion_on_ack(struct pace *pace, uint32_t parts, bool was_full);
+/* New segments were acked. The window grows only if it was what limited the sender. */
+void congestion_on_ack(struct congestion *cc, uint32_t segments, bool is_cwnd_limited);
 
-/* A part that was sent then is lost. */
-void congestion_on_loss(struct pace *pace, uint64_t sent_at, uint64_t now);
+/* A segment that was sent at `sent_at` is lost. */
+void congestion_on_loss(struct congestion *cc, uint64_t sent_at, uint64_t now);
 
-/* Nothing came for so long that parts were sent to ask. */
-void congestion_on_timeout(struct pace *pace);
+/* The probe timeout has expired without an ack. The second timeout in a row collapses the window. */
+void congestion_on_timeout(struct congestion *cc);
 
-/* Returns how long after it was sent a part is lost, if a later one arrived. */
-uint64_t congestion_loss_delay(const struct pace *pace);
+/* Returns how long after its transmission a segment counts as lost, once a later segment has been acked. */
+uint64_t congestion_loss_delay(const struct congestion *cc);
 
-/* Returns how long to wait for a report before asking. */
-uint64_t congestion_probe_timeout(const struct pace *pace);
+/* Returns the probe timeout (PTO): how long to wait for an ack before sending a probe. It backs off exponentially. */
+uint64_t congestion_probe_timeout(const struct congestion *cc);
 
 #endif

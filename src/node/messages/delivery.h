@@ -1,24 +1,24 @@
-/* Outgoing messages and their memory. A message has one delivery for each receiver, and the deliveries share it.
+/* Outgoing messages and their memory. A message has one delivery per receiver, and its deliveries share it.
  *
- * A delivery is always in exactly one place: an outbox, the queue of messages to this node itself, a route, or the queue
- * of lost messages. It ends when its receiver has handled it or when the host is told that it is lost. */
+ * A delivery is always in exactly one place: an outbox, the queue of messages to this node itself, a route, or the
+ * queue of lost messages. It ends when the receiver has handled it, or when the host is notified that it is lost. */
 #ifndef SELKIE_NODE_MESSAGES_DELIVERY_H
 #define SELKIE_NODE_MESSAGES_DELIVERY_H
 
 #include "selkie/node.h"
 
 struct message {
-    struct route *route; /* of its key; NULL: it is not for an owner */
+    struct route *route; /* the route of its key; NULL: not sent to an owner */
     uint64_t created_at;
     uint32_t references;
     uint32_t frame_size;
     uint32_t key_size;
     uint32_t among_size; /* 0: any member can own the key */
     uint8_t owners_max;  /* capacity of message_owners */
-    uint8_t owner_count; /* owners that may have received it, without the present one */
+    uint8_t owner_count; /* owners that may have received it, excluding the current owner */
     bool is_for_all;
     bool is_handled;       /* by a receiver */
-    unsigned char frame[]; /* as it is sent; then a zero, the key, `among` with a zero, and the earlier owners */
+    unsigned char frame[]; /* in wire format; then a zero, the key, `among` with a zero, and the earlier owners */
 };
 
 struct delivery {
@@ -35,7 +35,7 @@ struct delivery_queue {
 };
 
 /* Returns what a block of this size takes from a typical heap, which adds a header and rounds up. For small messages
- * that is a large share of their memory. */
+ * this overhead is a large share of their memory. */
 static inline size_t heap_cost(size_t size) {
     return (size + sizeof(size_t) + 15) / 16 * 16;
 }
@@ -55,12 +55,12 @@ static inline struct selkie_inet *message_owners(struct message *message) {
 /* Returns the size of a message's allocation. */
 size_t message_size(const struct message *message);
 
-/* Returns the memory that one delivery of a message counts for in the limits. */
+/* Returns the bytes that one delivery of a message is charged against the memory limits. */
 size_t message_cost(const struct message *message);
 
 void message_release(selkie_node *node, struct message *message);
 
-/* Makes a delivery, which holds a reference to the message. Returns NULL if there is no memory. */
+/* Creates a delivery, which holds a reference to the message. Returns NULL if out of memory. */
 struct delivery *delivery_new(selkie_node *node, struct message *message, const struct selkie_inet *to);
 void delivery_free(selkie_node *node, struct delivery *delivery);
 

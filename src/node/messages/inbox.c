@@ -8,22 +8,22 @@
 #include "node/messages/wire.h"
 #include "node/transport/envelope.h"
 
-#define REPORT_AFTER SELKIE_MS(10) /* or after REPORT_PARTS */
-#define STALE_US SELKIE_S(60)      /* how long datagrams of a former process may be on the network */
+#define ACK_DELAY SELKIE_MS(10) /* an ack is delayed by this time, or until ACK_EVERY segments have arrived */
+#define STALE_US SELKIE_S(60)   /* how long datagrams of a former process may be on the network */
 #define ROUND_US SELKIE_MS(100)
-#define FAR_US SELKIE_MS(20)
+#define RTT_STEP_US SELKIE_MS(20)
 
 enum {
-    REPORT_PARTS = 2,
-    SOCKET_PARTS = 32,    /* so many fit into half of the buffer of a socket on Linux */
-    CLOSED_MAX = 4,       /* former channels of a sender without epochs, whose parts may still be on their way */
-    ROOM_FIRST = 1024,    /* bytes of a message */
-    PARTS_TO_FINISH = 192 /* of the largest message in the smallest datagrams */
+    ACK_EVERY = 2,
+    SOCKET_SEGMENTS = 32,    /* these fill half of a socket's receive buffer on Linux */
+    CLOSED_MAX = 4,          /* former channels of a sender without epochs, whose segments may still be in flight */
+    CAPACITY_FIRST = 1024,   /* bytes of a message */
+    SEGMENTS_TO_FINISH = 192 /* the largest message in the smallest datagrams */
 };
 
-/* A part that came before its turn, or that there is no memory for yet. */
-struct early {
-    struct early *next; /* with a higher number */
+/* An out-of-order segment, or a segment that is waiting for memory. */
+struct buffered_segment {
+    struct buffered_segment *next; /* in ascending order of number */
     uint64_t number;
     uint32_t before;
     uint16_t size;
@@ -31,9 +31,9 @@ struct early {
 };
 
 struct inbox {
-    struct inbox *next_reporting;
-    uint64_t report_at; /* NEVER: the sender knows all */
-    bool is_reporting;  /* in that list */
+    struct inbox *next_delayed;
+    uint64_t ack_at; /* NEVER: no ack is pending */
+    bool is_delayed; /* it is in messages.delayed_acks */
     uint32_t slot;
     enum channel_kind kind;
     struct selkie_inet sender;
@@ -42,66 +42,68 @@ struct inbox {
     unsigned closed_count;
     uint32_t epoch;          /* of the latest channel of this generation of the sender; 0: none */
     uint64_t own_generation; /* of this node, when the channel began */
-    uint64_t up_to;          /* all parts up to this one are taken in */
-    uint32_t hash;           /* of the channel up to there */
-    uint32_t taken;          /* bytes of the next part, if there was no memory for the rest */
-    struct early *early;
+    uint64_t up_to;          /* all segments up to this number are processed */
+    uint32_t hash;           /* of the channel up to `up_to` */
+    uint32_t processed;      /* bytes of the next segment that were processed before memory ran out */
+    struct buffered_segment *buffered;
     unsigned char head[FRAME_HEAD]; /* of the next message */
-    uint32_t head_size;             /* how much of it came */
+    uint32_t head_size;             /* bytes of `head` received so far */
     struct received *unfinished;
-    struct received *first, *last; /* not handled */
+    struct received *first, *last; /* complete messages that the host has not handled */
     uint64_t handled;              /* messages */
-    uint32_t unreported;           /* parts */
-    uint64_t came_at;              /* the last part that had not come before */
-    uint64_t round;                /* in which it sent parts last */
+    uint32_t unacked;              /* segments since the last ack */
+    uint64_t received_at;          /* when the last new segment arrived */
+    uint64_t round;                /* the last interval in which it sent segments */
 };
 
-/* ---- Making messages of bytes ---- */
+/* ---- Reassembly ---- */
 
-/* Appends bytes, and keeps room for a zero. Memory at most doubles, whatever size the sender has promised. */
-static bool fill(selkie_node *node, struct received *received, const unsigned char *bytes, size_t size) {
-    size_t needed = received->came + size + 1;
-    if (received->bytes == NULL || needed > received->room) {
-        size_t room = 2 * needed > ROOM_FIRST ? 2 * needed : ROOM_FIRST;
-        room = room < received->size + 1u ? room : received->size + 1u;
-        char *larger = node_allocate(node, room);
+/* Appends bytes and a terminating zero. The buffer grows to at most twice the bytes received, whatever size the sender
+ * has announced. */
+static bool append_bytes(selkie_node *node, struct received *received, const unsigned char *bytes, size_t size) {
+    size_t needed = received->filled + size + 1;
+    if (received->bytes == NULL || needed > received->capacity) {
+        size_t capacity = 2 * needed > CAPACITY_FIRST ? 2 * needed : CAPACITY_FIRST;
+        capacity = capacity < received->size + 1u ? capacity : received->size + 1u;
+        char *larger = node_allocate(node, capacity);
         if (larger == NULL) {
             return false;
         }
         if (received->bytes != NULL) {
-            memcpy(larger, received->bytes, received->came);
+            memcpy(larger, received->bytes, received->filled);
         }
-        node_release(node, received->bytes, received->room);
+        node_release(node, received->bytes, received->capacity);
         received->bytes = larger;
-        received->room = (uint32_t)room;
+        received->capacity = (uint32_t)capacity;
     }
-    SELKIE_ASSERT(received->came + size <= received->size && needed <= received->room);
-    memcpy(received->bytes + received->came, bytes, size);
-    received->came += (uint32_t)size;
-    received->bytes[received->came] = '\0';
+    SELKIE_ASSERT(received->filled + size <= received->size && needed <= received->capacity);
+    memcpy(received->bytes + received->filled, bytes, size);
+    received->filled += (uint32_t)size;
+    received->bytes[received->filled] = '\0';
     return true;
 }
 
-enum progress { ALL_TAKEN, NO_ROOM, NOT_VALID };
+enum progress { PROCESSED, BLOCKED, INVALID };
 
-/* Returns true if this process may have received messages under another identity. Each identity has a new generation. */
+/* Returns true if this process may have received messages under another identity. Each identity has a new
+ * generation. */
 static bool was_renamed(const selkie_node *node) {
     return node->messages.first_generation != selkie_inet_generation(node_self(node));
 }
 
 static enum progress begin_message(selkie_node *node, struct inbox *inbox) {
     const struct frame_head head = wire_get_frame(inbox->head);
-    uint32_t least = inbox->kind == CHANNEL_ANSWERS ? 1 + FRAME_QUERY : 1;
-    if (head.size < least || head.size - least > SELKIE_NODE_MESSAGE_MAX) {
-        return NOT_VALID;
+    uint32_t min = inbox->kind == CHANNEL_ANSWERS ? 1 + FRAME_QUERY : 1;
+    if (head.size < min || head.size - min > SELKIE_NODE_MESSAGE_MAX) {
+        return INVALID;
     }
     if (head.may_be_renamed && was_renamed(node)) { /* the reset tells the sender, and nothing arrives twice */
-        return NOT_VALID;
+        return INVALID;
     }
     if (node->messages.intakes[inbox->kind].bytes < node->messages.incoming_max) {
         inbox->unfinished = intake_make_message(node, inbox->kind, &inbox->sender, &head);
     }
-    return inbox->unfinished != NULL ? ALL_TAKEN : NO_ROOM;
+    return inbox->unfinished != NULL ? PROCESSED : BLOCKED;
 }
 
 static bool finish_message(selkie_node *node, struct inbox *inbox) {
@@ -110,7 +112,7 @@ static bool finish_message(selkie_node *node, struct inbox *inbox) {
         return false;
     }
     received->inbox = inbox;
-    *(inbox->first != NULL ? &inbox->last->next_here : &inbox->first) = received;
+    *(inbox->first != NULL ? &inbox->last->next_in_inbox : &inbox->first) = received;
     inbox->last = received;
     intake_add(node, received);
     inbox->unfinished = NULL;
@@ -118,32 +120,32 @@ static bool finish_message(selkie_node *node, struct inbox *inbox) {
     return true;
 }
 
-/* Takes in the next bytes of a channel. *used: how many, also if that is not all. */
-static enum progress take_bytes(selkie_node *node, struct inbox *inbox, const unsigned char *bytes, size_t size,
-                                uint32_t *used) {
+/* Processes the next bytes of a channel. *used counts the bytes processed, also on failure. */
+static enum progress process_bytes(selkie_node *node, struct inbox *inbox, const unsigned char *bytes, size_t size,
+                                   uint32_t *used) {
     while (*used < size) {
         if (inbox->head_size < FRAME_HEAD) {
             inbox->head[inbox->head_size++] = bytes[(*used)++];
             continue;
         }
-        enum progress begun = inbox->unfinished != NULL ? ALL_TAKEN : begin_message(node, inbox);
-        if (begun != ALL_TAKEN) {
+        enum progress begun = inbox->unfinished != NULL ? PROCESSED : begin_message(node, inbox);
+        if (begun != PROCESSED) {
             return begun;
         }
         struct received *received = inbox->unfinished;
-        size_t rest = received->size - received->came, next = size - *used < rest ? size - *used : rest;
-        if (!fill(node, received, bytes + *used, next)) {
-            return NO_ROOM;
+        size_t rest = received->size - received->filled, next = size - *used < rest ? size - *used : rest;
+        if (!append_bytes(node, received, bytes + *used, next)) {
+            return BLOCKED;
         }
         *used += (uint32_t)next;
         if (next == rest && !finish_message(node, inbox)) {
-            return NOT_VALID;
+            return INVALID;
         }
     }
-    return ALL_TAKEN;
+    return PROCESSED;
 }
 
-/* ---- Reports ---- */
+/* ---- Acks and flow control ---- */
 
 static void count_sender(struct messages *messages, struct inbox *inbox, uint64_t now) {
     uint64_t round = now / ROUND_US;
@@ -156,106 +158,107 @@ static void count_sender(struct messages *messages, struct inbox *inbox, uint64_
     inbox->round = round;
 }
 
-/* Senders share the buffer of our socket, or they would push out the answers to probes while this process waits for the
- * processor. What comes from far away is for the most part still on the network. */
-static size_t share_of(const selkie_node *node, const struct inbox *inbox) {
+/* Senders share our socket's receive buffer. Otherwise they would crowd out the acks of the engine's probes while this
+ * process waits for the CPU. A distant sender gets more, because most of its segments are still in the network. */
+static size_t socket_share(const selkie_node *node, const struct inbox *inbox) {
     const struct messages *messages = &node->messages;
     uint32_t senders = messages->senders > messages->senders_before ? messages->senders : messages->senders_before;
-    size_t parts = SOCKET_PARTS * (1 + rtt_of(node, inbox->slot) / FAR_US);
-    size_t share = senders > 0 ? parts / senders : parts;
-    return share > REPORT_PARTS ? share : REPORT_PARTS;
+    size_t segments = SOCKET_SEGMENTS * (1 + rtt_of(node, inbox->slot) / RTT_STEP_US);
+    size_t share = senders > 0 ? segments / senders : segments;
+    return share > ACK_EVERY ? share : ACK_EVERY;
 }
 
-static uint16_t room_for(const selkie_node *node, const struct inbox *inbox) {
-    size_t most = node->messages.incoming_max, bytes = node->messages.intakes[inbox->kind].bytes;
-    size_t room = bytes < most ? (most - bytes) / PAYLOAD_MAX + 1 : 0;
-    size_t least = inbox->unfinished != NULL ? PARTS_TO_FINISH : 0;
-    size_t share = share_of(node, inbox);
-    room = room > least ? room : least;
-    room = room < share ? room : share;
-    return (uint16_t)(room < PARTS_MAX ? room : PARTS_MAX);
+static uint16_t receive_window(const selkie_node *node, const struct inbox *inbox) {
+    size_t max = node->messages.incoming_max, bytes = node->messages.intakes[inbox->kind].bytes;
+    size_t window = bytes < max ? (max - bytes) / PAYLOAD_MAX + 1 : 0;
+    size_t min = inbox->unfinished != NULL ? SEGMENTS_TO_FINISH : 0;
+    size_t share = socket_share(node, inbox);
+    window = window > min ? window : min;
+    window = window < share ? window : share;
+    return (uint16_t)(window < SEGMENTS_MAX ? window : SEGMENTS_MAX);
 }
 
-static void send_report(selkie_node *node, const struct inbox *inbox, const struct part_report *report) {
+static void transmit_ack(selkie_node *node, const struct inbox *inbox, const struct ack *ack) {
     unsigned char payload[PAYLOAD_MAX];
     struct selkie_writer writer = {payload, node->payload_most, false};
-    wire_put_ack(&writer, report);
+    wire_put_ack(&writer, ack);
     envelope_send(node, &inbox->sender, payload, (size_t)(writer.next - payload));
 }
 
-/* Before its first part is here, we do not know whether a channel is for us, or for the process before. */
-static void report(selkie_node *node, struct inbox *inbox) {
-    struct part_report report = {.channel = inbox->channel,
-                                 .up_to = inbox->up_to,
-                                 .hash = inbox->hash,
-                                 .is_leaving = node_is_leaving(node),
-                                 .handled = inbox->handled,
-                                 .room = room_for(node, inbox)};
-    uint64_t delay_us = node->now - inbox->came_at;
-    inbox->report_at = NEVER;
-    inbox->unreported = 0;
+/* Until the first segment has arrived, we do not know whether the channel is for this process or for its
+ * predecessor. */
+static void send_ack(selkie_node *node, struct inbox *inbox) {
+    struct ack ack = {.channel = inbox->channel,
+                      .up_to = inbox->up_to,
+                      .hash = inbox->hash,
+                      .is_leaving = node_is_leaving(node),
+                      .handled = inbox->handled,
+                      .window = receive_window(node, inbox)};
+    uint64_t delay_us = node->now - inbox->received_at;
+    inbox->ack_at = NEVER;
+    inbox->unacked = 0;
     if (inbox->channel == 0 || inbox->up_to == 0) {
         return;
     }
-    if (report.room == 0) { /* the sender waits until it hears of room */
-        node->messages.intakes[inbox->kind].is_short = true;
+    if (ack.window == 0) { /* the sender waits for a window update */
+        node->messages.intakes[inbox->kind].is_blocked = true;
     }
-    report.delay_us = delay_us < UINT32_MAX ? (uint32_t)delay_us : UINT32_MAX;
-    for (const struct early *early = inbox->early; early != NULL; early = early->next) {
-        uint64_t place = early->number - inbox->up_to - 1;
-        report.others[place / 8] |= (unsigned char)(1u << place % 8);
+    ack.delay_us = delay_us < UINT32_MAX ? (uint32_t)delay_us : UINT32_MAX;
+    for (const struct buffered_segment *segment = inbox->buffered; segment != NULL; segment = segment->next) {
+        uint64_t index = segment->number - inbox->up_to - 1;
+        ack.sack[index / 8] |= (unsigned char)(1u << index % 8);
     }
-    send_report(node, inbox, &report);
+    transmit_ack(node, inbox, &ack);
 }
 
-static void report_later(selkie_node *node, struct inbox *inbox, uint64_t delay_us) {
+static void schedule_ack(selkie_node *node, struct inbox *inbox, uint64_t delay_us) {
     struct messages *messages = &node->messages;
     uint64_t at = node->now + delay_us;
-    inbox->report_at = at < inbox->report_at ? at : inbox->report_at;
-    node_lower_deadline(node, DEADLINE_MESSAGES, inbox->report_at);
-    if (!inbox->is_reporting) {
-        inbox->is_reporting = true;
-        inbox->next_reporting = messages->reporting;
-        messages->reporting = inbox;
+    inbox->ack_at = at < inbox->ack_at ? at : inbox->ack_at;
+    node_lower_deadline(node, DEADLINE_MESSAGES, inbox->ack_at);
+    if (!inbox->is_delayed) {
+        inbox->is_delayed = true;
+        inbox->next_delayed = messages->delayed_acks;
+        messages->delayed_acks = inbox;
     }
 }
 
 void inbox_ack_all(selkie_node *node, bool at_once) {
-    struct inbox **at = &node->messages.reporting;
+    struct inbox **at = &node->messages.delayed_acks;
     while (*at != NULL) {
         struct inbox *inbox = *at;
-        if (inbox->report_at <= node->now || (at_once && inbox->report_at != NEVER)) {
-            report(node, inbox);
+        if (inbox->ack_at <= node->now || (at_once && inbox->ack_at != NEVER)) {
+            send_ack(node, inbox);
         }
-        if (inbox->report_at == NEVER) {
-            inbox->is_reporting = false;
-            *at = inbox->next_reporting;
+        if (inbox->ack_at == NEVER) {
+            inbox->is_delayed = false;
+            *at = inbox->next_delayed;
         } else {
-            node_lower_deadline(node, DEADLINE_MESSAGES, inbox->report_at);
-            at = &inbox->next_reporting;
+            node_lower_deadline(node, DEADLINE_MESSAGES, inbox->ack_at);
+            at = &inbox->next_delayed;
         }
     }
 }
 
 /* ---- Channels ---- */
 
-static size_t cost_of_early(size_t size) {
-    return heap_cost(sizeof(struct early) + size);
+static size_t buffered_cost(size_t size) {
+    return heap_cost(sizeof(struct buffered_segment) + size);
 }
 
-static void free_early(selkie_node *node, struct inbox *inbox) {
+static void free_first_buffered(selkie_node *node, struct inbox *inbox) {
     struct intake *intake = &node->messages.intakes[inbox->kind];
-    struct early *early = inbox->early;
-    SELKIE_ASSERT(intake->early >= cost_of_early(early->size));
-    inbox->early = early->next;
-    intake->early -= cost_of_early(early->size);
-    node_release(node, early, sizeof *early + early->size);
+    struct buffered_segment *segment = inbox->buffered;
+    SELKIE_ASSERT(intake->buffered_bytes >= buffered_cost(segment->size));
+    inbox->buffered = segment->next;
+    intake->buffered_bytes -= buffered_cost(segment->size);
+    node_release(node, segment, sizeof *segment + segment->size);
 }
 
-/* Messages that are whole stay. */
+/* Complete messages stay in the intake. */
 static void close_channel(selkie_node *node, struct inbox *inbox) {
-    while (inbox->early != NULL) {
-        free_early(node, inbox);
+    while (inbox->buffered != NULL) {
+        free_first_buffered(node, inbox);
     }
     if (inbox->unfinished != NULL) {
         intake_free_message(node, inbox->unfinished);
@@ -263,7 +266,7 @@ static void close_channel(selkie_node *node, struct inbox *inbox) {
     }
     while (inbox->first != NULL) {
         struct received *received = inbox->first;
-        inbox->first = received->next_here;
+        inbox->first = received->next_in_inbox;
         received->inbox = NULL;
         if (received->is_handled) {
             intake_remove(node, received);
@@ -275,8 +278,8 @@ static void close_channel(selkie_node *node, struct inbox *inbox) {
     inbox->channel = 0;
 }
 
-/* Returns true if a part is of a channel that has ended, even if none of its parts arrived before. */
-static bool is_obsolete(const struct inbox *inbox, const struct part_head *head) {
+/* Returns true if a segment belongs to a channel that has ended, even if no segment of that channel arrived before. */
+static bool is_obsolete(const struct inbox *inbox, const struct segment_header *head) {
     if (head->has_epoch && inbox->epoch != 0 && wire_epoch_is_used(wire_epoch(head->channel), inbox->epoch)) {
         return true;
     }
@@ -288,13 +291,13 @@ static bool is_obsolete(const struct inbox *inbox, const struct part_head *head)
     return head->channel == 0;
 }
 
-static void refuse(selkie_node *node, const struct inbox *inbox, uint64_t channel) {
-    const struct part_report reset = {
-        .channel = channel, .is_unknown = true, .up_to = inbox->epoch, .hash = wire_hash_begin(node_self(node))};
-    send_report(node, inbox, &reset);
+static void send_reset(selkie_node *node, const struct inbox *inbox, uint64_t channel) {
+    const struct ack reset = {
+        .channel = channel, .is_reset = true, .up_to = inbox->epoch, .hash = wire_hash_begin(node_self(node))};
+    transmit_ack(node, inbox, &reset);
 }
 
-static void open_channel(selkie_node *node, struct inbox *inbox, const struct part_head *head) {
+static void open_channel(selkie_node *node, struct inbox *inbox, const struct segment_header *head) {
     struct messages *messages = &node->messages;
     close_channel(node, inbox);
     inbox->channel = head->channel;
@@ -302,16 +305,16 @@ static void open_channel(selkie_node *node, struct inbox *inbox, const struct pa
     inbox->own_generation = selkie_inet_generation(node_self(node));
     inbox->hash = wire_hash_begin(node_self(node));
     inbox->up_to = inbox->handled = 0;
-    inbox->taken = inbox->head_size = inbox->unreported = 0;
+    inbox->processed = inbox->head_size = inbox->unacked = 0;
     if (inbox->kind == CHANNEL_MESSAGES && !messages->has_received) {
         messages->has_received = true;
         messages->first_generation = inbox->own_generation;
     }
 }
 
-/* Returns false if the part is of another channel that does not begin with it. A channel is for one identity of this
- * node, because the sender reroutes its messages when it learns of the next one. */
-static bool find_channel(selkie_node *node, struct inbox *inbox, const struct part_head *head) {
+/* Returns false if the segment belongs to another channel and cannot open it. A channel is bound to one identity of
+ * this node, because the sender reroutes its messages when it learns of a new identity. */
+static bool find_channel(selkie_node *node, struct inbox *inbox, const struct segment_header *head) {
     if (inbox->own_generation != selkie_inet_generation(node_self(node))) {
         close_channel(node, inbox);
     }
@@ -320,7 +323,7 @@ static bool find_channel(selkie_node *node, struct inbox *inbox, const struct pa
         return true;
     }
     if (!head->is_at_start || is_obsolete(inbox, head)) {
-        refuse(node, inbox, head->channel);
+        send_reset(node, inbox, head->channel);
         return false;
     }
     open_channel(node, inbox, head);
@@ -329,32 +332,33 @@ static bool find_channel(selkie_node *node, struct inbox *inbox, const struct pa
 
 /* ---- Memory that failed senders hold ---- */
 
-/* Returns the memory in unfinished messages and kept parts, if the sender is down. */
+/* Returns the memory of the sender's incomplete message and buffered segments, or 0 unless the sender is down. */
 static size_t abandoned_bytes(const selkie_node *node, const struct inbox *inbox) {
     struct selkie_member member;
-    if (inbox == NULL || (inbox->unfinished == NULL && inbox->early == NULL) ||
+    if (inbox == NULL || (inbox->unfinished == NULL && inbox->buffered == NULL) ||
         !selkie_find(node->engine, &inbox->sender, &member) || member.state != SELKIE_DOWN) {
         return 0;
     }
     size_t bytes = inbox->unfinished != NULL ? intake_cost(node, inbox->unfinished) : 0;
-    for (const struct early *early = inbox->early; early != NULL; early = early->next) {
-        bytes += cost_of_early(early->size);
+    for (const struct buffered_segment *segment = inbox->buffered; segment != NULL; segment = segment->next) {
+        bytes += buffered_cost(segment->size);
     }
     return bytes;
 }
 
-/* Senders that are down may never finish what they began. But they may only be paused, and a closed channel loses their
- * messages. So channels are closed only while they hold more than an eighth of the limit together. */
+/* A sender that is down may never finish its message. But it may only be paused, and closing its channel loses
+ * messages. So channels are closed only while together they hold more than an eighth of the limit. */
 void inbox_reclaim(selkie_node *node, enum channel_kind kind) {
     struct messages *messages = &node->messages;
     struct intake *intake = &messages->intakes[kind];
     size_t kept = 0;
-    bool is_needed = intake->bytes >= messages->incoming_max / 2 || intake->early >= messages->incoming_max / 8;
+    bool is_needed =
+        intake->bytes >= messages->incoming_max / 2 || intake->buffered_bytes >= messages->incoming_max / 8;
     if (!is_needed || node->now - intake->reclaimed_at < RECLAIM_EVERY) {
         return;
     }
     intake->reclaimed_at = node->now;
-    for (uint32_t slot = 0; slot < messages->room; slot++) {
+    for (uint32_t slot = 0; slot < messages->peer_capacity; slot++) {
         struct inbox *inbox = messages->peers[slot].inboxes[kind];
         size_t bytes = abandoned_bytes(node, inbox);
         if (kept + bytes > messages->incoming_max / 8) {
@@ -365,93 +369,94 @@ void inbox_reclaim(selkie_node *node, enum channel_kind kind) {
     }
 }
 
-/* ---- Parts ---- */
+/* ---- Segments ---- */
 
-/* Keeps a part for later. Returns false if there is no room, or it came before. */
-static bool keep(selkie_node *node, struct inbox *inbox, const struct part_head *head, const unsigned char *bytes,
-                 size_t size) {
+/* Buffers a segment. Returns false if it is a duplicate, or if there is no memory for it. */
+static bool buffer_segment(selkie_node *node, struct inbox *inbox, const struct segment_header *head,
+                           const unsigned char *bytes, size_t size) {
     struct intake *intake = &node->messages.intakes[inbox->kind];
-    struct early **at = &inbox->early;
+    struct buffered_segment **at = &inbox->buffered;
     while (*at != NULL && (*at)->number < head->number) {
         at = &(*at)->next;
     }
     if (*at != NULL && (*at)->number == head->number) {
         return false;
     }
-    if (intake->early + cost_of_early(size) > node->messages.incoming_max / 4) {
+    if (intake->buffered_bytes + buffered_cost(size) > node->messages.incoming_max / 4) {
         return false;
     }
-    struct early *early = node_allocate(node, sizeof *early + size);
-    if (early == NULL) {
+    struct buffered_segment *segment = node_allocate(node, sizeof *segment + size);
+    if (segment == NULL) {
         return false;
     }
-    *early = (struct early){.next = *at, .number = head->number, .before = head->before, .size = (uint16_t)size};
-    memcpy(early->bytes, bytes, size);
-    intake->early += cost_of_early(size);
-    *at = early;
+    *segment =
+        (struct buffered_segment){.next = *at, .number = head->number, .before = head->before, .size = (uint16_t)size};
+    memcpy(segment->bytes, bytes, size);
+    intake->buffered_bytes += buffered_cost(size);
+    *at = segment;
     return true;
 }
 
-/* Takes in the next part. If it does not follow from those before, the sender's machine was set back to an earlier state;
- * or it means the process that had this address before us, and will soon learn of us. */
-static enum progress take_part(selkie_node *node, struct inbox *inbox, uint32_t before, const unsigned char *bytes,
-                               size_t size) {
+/* Processes the next segment in order. If its hash does not match, the sender's machine was restored to an earlier
+ * state, or the segment is for our predecessor at this address and the sender will soon learn of us. */
+static enum progress process_segment(selkie_node *node, struct inbox *inbox, uint32_t before,
+                                     const unsigned char *bytes, size_t size) {
     if (before != inbox->hash) {
-        return inbox->up_to == 0 ? NO_ROOM : NOT_VALID;
+        return inbox->up_to == 0 ? BLOCKED : INVALID;
     }
-    enum progress progress = take_bytes(node, inbox, bytes, size, &inbox->taken);
-    if (progress == ALL_TAKEN) {
+    enum progress progress = process_bytes(node, inbox, bytes, size, &inbox->processed);
+    if (progress == PROCESSED) {
         inbox->hash = wire_hash(before, bytes, size);
-        inbox->taken = 0;
+        inbox->processed = 0;
         inbox->up_to++;
-    } else if (progress == NO_ROOM) {
-        node->messages.intakes[inbox->kind].is_short = true;
+    } else if (progress == BLOCKED) {
+        node->messages.intakes[inbox->kind].is_blocked = true;
     }
     return progress;
 }
 
-/* Takes in what was kept, and now follows. A part may have come once more since it was kept. */
-static enum progress take_kept(selkie_node *node, struct inbox *inbox) {
-    enum progress progress = ALL_TAKEN;
-    while (progress == ALL_TAKEN && inbox->early != NULL && inbox->early->number <= inbox->up_to + 1) {
-        const struct early *early = inbox->early;
-        if (early->number == inbox->up_to + 1) {
-            progress = take_part(node, inbox, early->before, early->bytes, early->size);
+/* Processes the buffered segments that are now in order. A retransmission may have overtaken a buffered segment. */
+static enum progress process_buffered(selkie_node *node, struct inbox *inbox) {
+    enum progress progress = PROCESSED;
+    while (progress == PROCESSED && inbox->buffered != NULL && inbox->buffered->number <= inbox->up_to + 1) {
+        const struct buffered_segment *segment = inbox->buffered;
+        if (segment->number == inbox->up_to + 1) {
+            progress = process_segment(node, inbox, segment->before, segment->bytes, segment->size);
         }
-        if (progress == ALL_TAKEN) {
-            free_early(node, inbox);
+        if (progress == PROCESSED) {
+            free_first_buffered(node, inbox);
         }
     }
     return progress;
 }
 
-static void give_up(selkie_node *node, struct inbox *inbox) {
-    refuse(node, inbox, inbox->channel);
+static void reset_channel(selkie_node *node, struct inbox *inbox) {
+    send_reset(node, inbox, inbox->channel);
     close_channel(node, inbox);
 }
 
-static void hear_part(selkie_node *node, struct inbox *inbox, const struct part_head *head, const unsigned char *bytes,
-                      size_t size) {
-    bool is_next = head->number == inbox->up_to + 1, has_gap = inbox->early != NULL;
-    enum progress progress = is_next ? take_part(node, inbox, head->before, bytes, size) : ALL_TAKEN;
-    bool is_ahead = head->number > inbox->up_to && head->number <= inbox->up_to + PARTS_MAX;
-    if (progress != NOT_VALID && ((is_ahead && keep(node, inbox, head, bytes, size)) || is_next)) {
-        inbox->came_at = node->now;
+static void receive_segment(selkie_node *node, struct inbox *inbox, const struct segment_header *head,
+                            const unsigned char *bytes, size_t size) {
+    bool is_next = head->number == inbox->up_to + 1, has_gap = inbox->buffered != NULL;
+    enum progress progress = is_next ? process_segment(node, inbox, head->before, bytes, size) : PROCESSED;
+    bool is_ahead = head->number > inbox->up_to && head->number <= inbox->up_to + SEGMENTS_MAX;
+    if (progress != INVALID && ((is_ahead && buffer_segment(node, inbox, head, bytes, size)) || is_next)) {
+        inbox->received_at = node->now;
     }
-    if (progress == ALL_TAKEN) {
-        progress = take_kept(node, inbox);
+    if (progress == PROCESSED) {
+        progress = process_buffered(node, inbox);
     }
-    if (progress == NOT_VALID) {
-        give_up(node, inbox);
-    } else if (++inbox->unreported >= REPORT_PARTS || !is_next || has_gap) {
-        report(node, inbox);
+    if (progress == INVALID) {
+        reset_channel(node, inbox);
+    } else if (++inbox->unacked >= ACK_EVERY || !is_next || has_gap) {
+        send_ack(node, inbox);
     } else {
-        report_later(node, inbox, REPORT_AFTER);
+        schedule_ack(node, inbox, ACK_DELAY);
     }
     inbox_reclaim(node, inbox->kind);
 }
 
-/* Returns NULL for a sender that is no member, and for what an earlier process at its address has sent. */
+/* Returns NULL if the sender is not a member, or is an earlier process at a member's address. */
 static struct inbox *find_inbox(selkie_node *node, const struct selkie_inet *sender, enum channel_kind kind) {
     struct selkie_member member;
     if (selkie_inet_same_address(sender, node_self(node)) || !selkie_find(node->engine, sender, &member) ||
@@ -465,15 +470,15 @@ static struct inbox *find_inbox(selkie_node *node, const struct selkie_inet *sen
     }
     struct inbox *inbox = peer->inboxes[kind] = node_allocate(node, sizeof *inbox);
     if (inbox != NULL) {
-        *inbox = (struct inbox){.slot = member.slot, .kind = kind, .report_at = NEVER};
+        *inbox = (struct inbox){.slot = member.slot, .kind = kind, .ack_at = NEVER};
     }
     return inbox;
 }
 
-/* Returns false for a late part of a process whose successor has sent parts already. */
+/* Returns false for a late segment from a process whose successor has already sent segments. */
 static bool accept_sender(const selkie_node *node, struct inbox *inbox, const struct selkie_inet *sender) {
     uint64_t generation = selkie_inet_generation(sender), latest = selkie_inet_generation(&inbox->sender);
-    if (generation < latest && node->now - inbox->came_at < STALE_US) {
+    if (generation < latest && node->now - inbox->received_at < STALE_US) {
         return false;
     }
     if (generation != latest) {
@@ -485,7 +490,7 @@ static bool accept_sender(const selkie_node *node, struct inbox *inbox, const st
 
 void inbox_receive(selkie_node *node, const unsigned char *payload, size_t size) {
     struct selkie_reader reader = {payload, size, false};
-    struct part_head head;
+    struct segment_header head;
     if (!wire_get_segment(&reader, &head) || (head.kind == CHANNEL_MESSAGES && node->host.message == NULL)) {
         return;
     }
@@ -495,50 +500,50 @@ void inbox_receive(selkie_node *node, const unsigned char *payload, size_t size)
     }
     count_sender(&node->messages, inbox, node->now);
     if (find_channel(node, inbox, &head)) {
-        hear_part(node, inbox, &head, reader.next, reader.left);
+        receive_segment(node, inbox, &head, reader.next, reader.left);
     }
 }
 
 /* ---- The host has handled messages ---- */
 
-/* There is room again: senders go on, and what was kept is taken in. */
-static void resume(selkie_node *node, enum channel_kind kind) {
+/* Memory is available again: processes the buffered segments, and sends window updates. */
+static void resume_senders(selkie_node *node, enum channel_kind kind) {
     struct messages *messages = &node->messages;
-    messages->intakes[kind].is_short = false;
-    for (uint32_t slot = 0; slot < messages->room; slot++) {
+    messages->intakes[kind].is_blocked = false;
+    for (uint32_t slot = 0; slot < messages->peer_capacity; slot++) {
         struct inbox *inbox = messages->peers[slot].inboxes[kind];
         if (inbox == NULL || inbox->channel == 0) {
             continue;
         }
-        if (take_kept(node, inbox) == NOT_VALID) {
-            give_up(node, inbox);
+        if (process_buffered(node, inbox) == INVALID) {
+            reset_channel(node, inbox);
         } else {
-            report_later(node, inbox, 0);
+            schedule_ack(node, inbox, 0);
         }
     }
 }
 
-static void take_handled(selkie_node *node, struct inbox *inbox) {
+static void remove_handled(selkie_node *node, struct inbox *inbox) {
     while (inbox->first != NULL && inbox->first->is_handled) {
         struct received *received = inbox->first;
-        inbox->first = received->next_here;
+        inbox->first = received->next_in_inbox;
         inbox->handled++;
         intake_remove(node, received);
     }
-    if (inbox->channel != 0 && node_is_leaving(node)) { /* the program may end soon */
-        report(node, inbox);
+    if (inbox->channel != 0 && node_is_leaving(node)) { /* the program may exit soon */
+        send_ack(node, inbox);
     } else if (inbox->channel != 0) {
-        report_later(node, inbox, REPORT_AFTER);
+        schedule_ack(node, inbox, ACK_DELAY);
     }
 }
 
 void inbox_confirm(selkie_node *node, enum channel_kind kind, uint64_t id) {
     const struct intake *intake = &node->messages.intakes[kind];
     struct received *received = intake->first;
-    while (received != intake->untold && received->id != id) {
+    while (received != intake->undelivered && received->id != id) {
         received = received->next;
     }
-    if (received == intake->untold) {
+    if (received == intake->undelivered) {
         return;
     }
     received->is_handled = true;
@@ -546,25 +551,25 @@ void inbox_confirm(selkie_node *node, enum channel_kind kind, uint64_t id) {
         routes_finish(node, received->own);
     }
     if (received->inbox != NULL) {
-        take_handled(node, received->inbox);
+        remove_handled(node, received->inbox);
     } else {
         intake_remove(node, received);
     }
-    if (intake->is_short && intake->bytes < node->messages.incoming_max / 2) {
-        resume(node, kind);
+    if (intake->is_blocked && intake->bytes < node->messages.incoming_max / 2) {
+        resume_senders(node, kind);
     }
 }
 
-/* ---- The end ---- */
+/* ---- Freeing ---- */
 
 static void free_inbox(selkie_node *node, struct inbox *inbox) {
-    struct inbox **at = &node->messages.reporting;
+    struct inbox **at = &node->messages.delayed_acks;
     close_channel(node, inbox);
-    while (inbox->is_reporting && *at != inbox) {
-        at = &(*at)->next_reporting;
+    while (inbox->is_delayed && *at != inbox) {
+        at = &(*at)->next_delayed;
     }
-    if (inbox->is_reporting) {
-        *at = inbox->next_reporting;
+    if (inbox->is_delayed) {
+        *at = inbox->next_delayed;
     }
     node_release(node, inbox, sizeof *inbox);
 }
@@ -580,7 +585,7 @@ void inbox_forget(selkie_node *node, uint32_t slot) {
 }
 
 void inbox_free_all(selkie_node *node) {
-    for (uint32_t slot = 0; slot < node->messages.room; slot++) {
+    for (uint32_t slot = 0; slot < node->messages.peer_capacity; slot++) {
         inbox_forget(node, slot);
     }
     delivery_queue_free(node, &node->messages.own);
@@ -588,6 +593,6 @@ void inbox_free_all(selkie_node *node) {
         while (node->messages.intakes[kind].first != NULL) {
             intake_remove(node, node->messages.intakes[kind].first);
         }
-        SELKIE_ASSERT(node->messages.intakes[kind].bytes == 0 && node->messages.intakes[kind].early == 0);
+        SELKIE_ASSERT(node->messages.intakes[kind].bytes == 0 && node->messages.intakes[kind].buffered_bytes == 0);
     }
 }

@@ -1,7 +1,8 @@
-/* Messages from one member: parts are put in order, messages made of them, and kept until the host has handled them.
+/* The receiving side of a channel: reorders segments, reassembles messages, sends acks and does the flow control.
+ * Messages stay here until the host has handled them.
  *
- * A sender can begin a message only while there is room, and then it can always finish it. So what waits is bounded, and
- * no two senders can block each other. Memory is taken as the bytes arrive. */
+ * A sender can start a message only while the intake has capacity, and can then always finish it. So memory is bounded,
+ * and two senders cannot deadlock. Memory is allocated as the bytes arrive. */
 #ifndef SELKIE_NODE_MESSAGES_INBOX_H
 #define SELKIE_NODE_MESSAGES_INBOX_H
 
@@ -9,16 +10,16 @@
 
 #define RECLAIM_EVERY SELKIE_S(1) /* more frequent calls of inbox_reclaim do nothing */
 
-/* A payload with a part came. */
+/* Handles a segment. */
 void inbox_receive(selkie_node *node, const unsigned char *payload, size_t size);
 
 /* The host has handled a message or an answer. */
 void inbox_confirm(selkie_node *node, enum channel_kind kind, uint64_t id);
 
-/* The deadline: tell senders what came. `at_once`: also those that could wait, because this node leaves. */
+/* Timer: sends the delayed acks that are due. `at_once`: send all of them, because this node is leaving. */
 void inbox_ack_all(selkie_node *node, bool at_once);
 
-/* Frees what failed senders have left unfinished, if that memory is needed. */
+/* Frees the incomplete messages of failed senders, if their memory is needed. */
 void inbox_reclaim(selkie_node *node, enum channel_kind kind);
 
 /* The engine has forgotten this member. */

@@ -26,7 +26,7 @@ void intake_free_message(selkie_node *node, struct received *received) {
     if (received->own != NULL) {
         message_release(node, received->own);
     } else {
-        node_release(node, received->bytes, received->room);
+        node_release(node, received->bytes, received->capacity);
     }
     node_release(node, received, size_of_received(node, received->kind));
 }
@@ -44,13 +44,13 @@ void intake_add(selkie_node *node, struct received *received) {
     received->previous = intake->last;
     *(intake->last != NULL ? &intake->last->next : &intake->first) = received;
     intake->last = received;
-    if (intake->untold == NULL) {
-        intake->untold = received;
+    if (intake->undelivered == NULL) {
+        intake->undelivered = received;
     }
 }
 
-static struct received *make(selkie_node *node, enum channel_kind kind, const struct selkie_inet *sender,
-                             const struct frame_head *head, struct message *own) {
+static struct received *new_received(selkie_node *node, enum channel_kind kind, const struct selkie_inet *sender,
+                                     const struct frame_head *head, struct message *own) {
     struct received *received = node_allocate(node, size_of_received(node, kind));
     if (received != NULL) {
         *received = (struct received){.own = own,
@@ -67,24 +67,24 @@ static struct received *make(selkie_node *node, enum channel_kind kind, const st
 
 struct received *intake_make_message(selkie_node *node, enum channel_kind kind, const struct selkie_inet *sender,
                                      const struct frame_head *head) {
-    return make(node, kind, sender, head, NULL);
+    return new_received(node, kind, sender, head, NULL);
 }
 
-/* ---- Messages of this node to itself ---- */
+/* ---- Messages from this node to itself ---- */
 
 bool intake_takes_own(const selkie_node *node) {
     const struct messages *messages = &node->messages;
     return messages->intakes[CHANNEL_MESSAGES].bytes + messages->own.bytes < messages->incoming_max;
 }
 
-static void take_next_own(selkie_node *node) {
+static void admit_next_own(selkie_node *node) {
     struct messages *messages = &node->messages;
     if (messages->own.first == NULL || messages->intakes[CHANNEL_MESSAGES].bytes >= messages->incoming_max) {
         return;
     }
     struct message *message = messages->own.first->message;
     const struct frame_head head = wire_get_frame(message->frame);
-    struct received *received = make(node, CHANNEL_MESSAGES, node_self(node), &head, message);
+    struct received *received = new_received(node, CHANNEL_MESSAGES, node_self(node), &head, message);
     if (received == NULL) {
         node_lower_deadline(node, DEADLINE_MESSAGES, node->now + RETRY_US);
         return;
@@ -95,7 +95,8 @@ static void take_next_own(selkie_node *node) {
     intake_add(node, received);
 }
 
-/* The host keeps what it was given, and may still handle it: for the next owner that is a redelivery. */
+/* The host keeps the messages that it has received and may still handle them, so for the next owner they are
+ * redeliveries. */
 void intake_return_own(selkie_node *node) {
     struct messages *messages = &node->messages;
     for (struct received *at = messages->intakes[CHANNEL_MESSAGES].first; at != NULL; at = at->next) {
@@ -116,15 +117,16 @@ void intake_return_own(selkie_node *node) {
     }
 }
 
-/* An own message is taken only when it is told at once, so the host knows all own messages in the intake. */
+/* A message to self enters the intake only just before it is delivered, so the host has seen all such messages in
+ * it. */
 struct received *intake_next_undelivered(selkie_node *node, enum channel_kind kind) {
     struct intake *intake = &node->messages.intakes[kind];
-    if (kind == CHANNEL_MESSAGES && intake->untold == NULL) {
-        take_next_own(node);
+    if (kind == CHANNEL_MESSAGES && intake->undelivered == NULL) {
+        admit_next_own(node);
     }
-    struct received *received = intake->untold;
+    struct received *received = intake->undelivered;
     if (received != NULL) {
-        intake->untold = received->next;
+        intake->undelivered = received->next;
     }
     return received;
 }

@@ -1,5 +1,5 @@
-/* The queue of messages that wait for the host, from all senders and from this node itself, and the memory that they
- * count for in max_incoming_bytes. Answers to queries have a queue of their own. */
+/* The queue of messages that wait for the host, from all senders and from this node itself, and their accounting
+ * against max_incoming_bytes. Answers to queries have a separate queue. */
 #ifndef SELKIE_NODE_MESSAGES_INTAKE_H
 #define SELKIE_NODE_MESSAGES_INTAKE_H
 
@@ -7,10 +7,10 @@
 
 #include "node/messages/peers.h"
 
-/* A message, or its beginning. */
+/* A received message, which may still be incomplete. */
 struct received {
-    struct received *next, *previous; /* in the order in which they came */
-    struct received *next_here;       /* of the same sender */
+    struct received *next, *previous; /* in order of arrival */
+    struct received *next_in_inbox;   /* from the same sender */
     struct inbox *inbox;              /* NULL: it is our own, or its channel is closed */
     struct message *own;              /* this node sent it, and `bytes` point into this message; or NULL */
     struct delivery *delivery;        /* of `own`; NULL: it was handed over to the next owner */
@@ -20,13 +20,13 @@ struct received {
     uint32_t number;
     bool is_for_all, is_handled;
     uint8_t redeliveries;
-    uint32_t size; /* of name, zero and payload, without the zero behind them */
-    uint32_t came, room;
+    uint32_t size; /* of name, zero and payload, excluding the final zero */
+    uint32_t filled, capacity;
     char *bytes;
     max_align_t scratch[]; /* host.message_scratch_size bytes, unless it is an answer */
 };
 
-/* Makes a message without contents. It counts with its whole size from now on. Returns NULL if there is no memory. */
+/* Creates an empty message, which is charged with its full size at once. Returns NULL if out of memory. */
 struct received *intake_make_message(selkie_node *node, enum channel_kind kind, const struct selkie_inet *sender,
                                      const struct frame_head *head);
 
@@ -35,7 +35,7 @@ void intake_free_message(selkie_node *node, struct received *received);
 
 size_t intake_cost(const selkie_node *node, const struct received *received);
 
-/* Appends a message that is whole. */
+/* Appends a complete message to the queue. */
 void intake_add(selkie_node *node, struct received *received);
 
 /* Removes a message from the queue, and frees it. */
@@ -47,7 +47,7 @@ bool intake_takes_own(const selkie_node *node);
 /* Gives this node's unhandled messages for its own keys back to their routes. */
 void intake_return_own(selkie_node *node);
 
-/* Takes the next message or answer that the host does not know; NULL: there is none. */
+/* Returns the next message or answer that the host has not seen, and marks it as delivered. NULL: there is none. */
 struct received *intake_next_undelivered(selkie_node *node, enum channel_kind kind);
 
 #endif

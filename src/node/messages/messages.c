@@ -36,11 +36,11 @@ void messages_init(selkie_node *node, const struct selkie_node_options *options)
     messages->deliveries_max = (uint8_t)(options->max_deliveries != 0 ? options->max_deliveries : DELIVERIES_DEFAULT);
 }
 
-/* ---- What the program gives ---- */
+/* ---- Creating messages ---- */
 
-/* Who is to get a message. */
+/* The receivers of a message. */
 struct receivers {
-    const void *key; /* the owner of this */
+    const void *key; /* with is_for_owner */
     size_t key_size;
     const char *among; /* NULL: any member */
     bool is_for_owner, is_for_all;
@@ -76,9 +76,9 @@ static struct message *make_message(const selkie_node *node, const struct selkie
     return message;
 }
 
-/* Returns 0, and a message with one reference; or an error. */
-static int take(const selkie_node *node, const struct selkie_node_message *given, const struct receivers *receivers,
-                struct message **message) {
+/* Validates and copies the program's message. Returns 0 and a message with one reference, or an error. */
+static int copy_message(const selkie_node *node, const struct selkie_node_message *given,
+                        const struct receivers *receivers, struct message **message) {
     struct selkie_node_message copy;
     if (!versioned_take(&copy, sizeof copy, given, VERSIONED_ANY)) {
         return SELKIE_NODE_E_INVALID;
@@ -133,7 +133,7 @@ static int send_to(selkie_node *node, const struct selkie_inet *to, struct messa
 
 int messages_send(selkie_node *node, const struct selkie_inet *to, const struct selkie_node_message *given) {
     struct message *message;
-    int error = take(node, given, &(struct receivers){0}, &message);
+    int error = copy_message(node, given, &(struct receivers){0}, &message);
     if (error == 0) {
         error = send_to(node, to, message);
         message_release(node, message);
@@ -145,7 +145,7 @@ int messages_send_to_owner(selkie_node *node, const void *key, size_t key_size, 
                            const struct selkie_node_message *given) {
     const struct receivers receivers = {.key = key, .key_size = key_size, .among = among, .is_for_owner = true};
     struct message *message;
-    int error = take(node, given, &receivers, &message);
+    int error = copy_message(node, given, &receivers, &message);
     if (error == 0) {
         error = routes_send(node, message);
         message_release(node, message);
@@ -153,7 +153,7 @@ int messages_send_to_owner(selkie_node *node, const void *key, size_t key_size, 
     return error;
 }
 
-/* Makes an outbox and a delivery for each receiver of a message to all. Returns false if there is no memory. */
+/* Creates an outbox and a delivery for each receiver of a message to all. Returns false if out of memory. */
 static bool prepare_deliveries(selkie_node *node, struct message *message, struct delivery_queue *deliveries) {
     struct selkie_cursor cursor = {0};
     struct selkie_member member;
@@ -171,7 +171,7 @@ static bool prepare_deliveries(selkie_node *node, struct message *message, struc
     return true;
 }
 
-/* All memory is taken first, because no member must miss a message unnoticed. */
+/* All memory is allocated first, so that no member misses a message without the host being notified. */
 static int send_to_all(selkie_node *node, struct message *message) {
     struct delivery_queue deliveries = {0};
     struct selkie_member member;
@@ -189,7 +189,7 @@ static int send_to_all(selkie_node *node, struct message *message) {
 
 int messages_send_to_all(selkie_node *node, const struct selkie_node_message *given) {
     struct message *message;
-    int error = take(node, given, &(struct receivers){.is_for_all = true}, &message);
+    int error = copy_message(node, given, &(struct receivers){.is_for_all = true}, &message);
     if (error == 0) {
         error = send_to_all(node, message);
         message_release(node, message);
@@ -197,7 +197,7 @@ int messages_send_to_all(selkie_node *node, const struct selkie_node_message *gi
     return error;
 }
 
-/* ---- Hearing ---- */
+/* ---- Receiving ---- */
 
 void messages_receive_segment(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,
                               size_t size) {
@@ -237,7 +237,7 @@ void messages_notify(selkie_node *node, const struct selkie_notification *notifi
         peer->is_leaving = false;
         break;
     case SELKIE_NOTIFY_MEMBER_DATA:
-        node_lower_deadline(node, DEADLINE_MESSAGES, node->now); /* messages may wait for that */
+        node_lower_deadline(node, DEADLINE_MESSAGES, node->now); /* outboxes may be waiting for the data */
         break;
     default:
         break;
@@ -258,13 +258,13 @@ void messages_run(selkie_node *node) {
 
 /* ---- Moving and leaving ---- */
 
-/* A receiver that has not acknowledged anything would take the same channel from the new address for a new one, and get
- * its messages twice. */
+/* A receiver that has not acknowledged anything would treat the same channel from the new address as a new channel, and
+ * deliver its messages twice. */
 void messages_moved(selkie_node *node) {
     outbox_reset_all(node);
 }
 
-/* Other hosts handle their messages before the present call returns. */
+/* A host without confirms_messages handles its messages before the current call returns. */
 void messages_hand_over(selkie_node *node) {
     SELKIE_ASSERT(node_is_leaving(node)); /* so this node owns no keys */
     if (node->host.confirms_messages) {
@@ -280,9 +280,9 @@ void messages_reroute(selkie_node *node) {
     routes_run(node);
 }
 
-/* ---- Telling the host ---- */
+/* ---- Delivery to the host ---- */
 
-static struct selkie_node_message describe(const unsigned char *bytes, size_t size) {
+static struct selkie_node_message parse_frame(const unsigned char *bytes, size_t size) {
     size_t name_size = strlen((const char *)bytes) + 1;
     return (struct selkie_node_message){.struct_size = sizeof(struct selkie_node_message),
                                         .name = (const char *)bytes,
@@ -290,33 +290,33 @@ static struct selkie_node_message describe(const unsigned char *bytes, size_t si
                                         .payload_size = size - name_size};
 }
 
-static void tell_lost(selkie_node *node, struct delivery *delivery) {
+static void deliver_lost(selkie_node *node, struct delivery *delivery) {
     struct message *message = delivery->message;
     const struct frame_head head = wire_get_frame(message->frame);
-    struct selkie_node_message told = describe(message->frame + FRAME_HEAD, head.size);
+    struct selkie_node_message delivered = parse_frame(message->frame + FRAME_HEAD, head.size);
     SELKIE_ASSERT(delivery->why < 0 && message->route == NULL);
-    told.number = head.number;
-    told.is_for_all = head.is_for_all;
-    told.redeliveries = head.redeliveries;
-    told.sender = *node_self(node);
+    delivered.number = head.number;
+    delivered.is_for_all = head.is_for_all;
+    delivered.redeliveries = head.redeliveries;
+    delivered.sender = *node_self(node);
     if (node->host.lost != NULL) {
-        node->host.lost(node->host.ctx, &delivery->to, delivery->why, &told);
+        node->host.lost(node->host.ctx, &delivery->to, delivery->why, &delivered);
     }
     delivery_free(node, delivery);
 }
 
-static void tell_received(selkie_node *node, struct received *received) {
-    struct selkie_node_message told = describe((const unsigned char *)received->bytes, received->size);
-    told.number = received->number;
-    told.is_for_all = received->is_for_all;
-    told.sender = received->sender;
-    told.id = received->id;
-    told.redeliveries = received->redeliveries;
-    told.scratch = node->messages.scratch_size > 0 ? received->scratch : NULL;
+static void deliver_received(selkie_node *node, struct received *received) {
+    struct selkie_node_message delivered = parse_frame((const unsigned char *)received->bytes, received->size);
+    delivered.number = received->number;
+    delivered.is_for_all = received->is_for_all;
+    delivered.sender = received->sender;
+    delivered.id = received->id;
+    delivered.redeliveries = received->redeliveries;
+    delivered.scratch = node->messages.scratch_size > 0 ? received->scratch : NULL;
     node->stats.messages_received++;
-    node->host.message(node->host.ctx, &told);
+    node->host.message(node->host.ctx, &delivered);
     if (!node->host.confirms_messages) {
-        inbox_confirm(node, CHANNEL_MESSAGES, told.id);
+        inbox_confirm(node, CHANNEL_MESSAGES, delivered.id);
     }
 }
 
@@ -324,9 +324,9 @@ bool messages_deliver(selkie_node *node) {
     struct delivery *lost = delivery_queue_pop(&node->messages.lost);
     struct received *received = lost == NULL ? intake_next_undelivered(node, CHANNEL_MESSAGES) : NULL;
     if (lost != NULL) {
-        tell_lost(node, lost);
+        deliver_lost(node, lost);
     } else if (received != NULL) {
-        tell_received(node, received);
+        deliver_received(node, received);
     }
     return lost != NULL || received != NULL;
 }
@@ -336,5 +336,5 @@ void messages_free(selkie_node *node) {
     inbox_free_all(node);
     routes_free(node);
     delivery_queue_free(node, &node->messages.lost);
-    node_release(node, node->messages.peers, node->messages.room * sizeof *node->messages.peers);
+    node_release(node, node->messages.peers, node->messages.peer_capacity * sizeof *node->messages.peers);
 }

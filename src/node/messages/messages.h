@@ -1,10 +1,13 @@
-/* Messages to other members, and from them: selkie/messages.h has what programs see. */
+/* Reliable messages between members; selkie/messages.h is the public interface.
+ *
+ * outbox.h sends and retransmits, congestion.h has the congestion control, inbox.h receives and does the flow control,
+ * and routes.h handles messages for the owners of keys. */
 #ifndef SELKIE_NODE_MESSAGES_MESSAGES_H
 #define SELKIE_NODE_MESSAGES_MESSAGES_H
 
 #include "selkie/node.h"
 
-/* Takes the limits of valid options. */
+/* Sets the limits from validated options. */
 void messages_init(selkie_node *node, const struct selkie_node_options *options);
 
 /* See selkie_node_send, selkie_node_send_to_owner and selkie_node_send_to_all. */
@@ -18,26 +21,26 @@ void messages_receive_segment(selkie_node *node, const struct selkie_inet *from,
                               size_t size);
 void messages_receive_ack(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload, size_t size);
 
-/* The engine's notification. */
+/* Handles a notification of the engine. */
 void messages_notify(selkie_node *node, const struct selkie_notification *notification);
 
-/* The deadline: send what had to wait. */
+/* Timer: retransmissions, pacing and delayed acks. */
 void messages_run(selkie_node *node);
 
-/* This node has another address, so its receivers take it for another sender. */
+/* This node has changed its address, so its receivers see a new sender. */
 void messages_moved(selkie_node *node);
 
-/* This node begins to leave: passes the messages that it sent to its own keys on to their next owners. */
+/* This node starts to leave: hands the messages that it sent to its own keys over to their next owners. */
 void messages_hand_over(selkie_node *node);
 
 /* Returns true while messages for owners are neither handled nor lost. */
 bool messages_wait_for_owners(const selkie_node *node);
 
-/* Sends on what earlier owners did not handle. This comes before the host learns of their failure, so that the messages
- * that it sends then come later. */
+/* Reroutes the messages that earlier owners did not handle. Call it before the host learns of an owner's failure, so
+ * that messages which the host sends in response come later. */
 void messages_reroute(selkie_node *node);
 
-/* Tells the host of a message that came or is lost. Returns false if there is none. */
+/* Delivers one received or lost message to the host. Returns false if there is none. */
 bool messages_deliver(selkie_node *node);
 
 void messages_free(selkie_node *node);

@@ -4,45 +4,48 @@
 #include "node/core/state.h"
 #include "node/transport/envelope.h"
 
-/* So many parts are sent at once to all receivers together, so that messages never fill the buffers of the system and of
- * the network, which the packets of the engine need, too. */
-#define TURN_US SELKIE_MS(1)
-#define IDLE_US SELKIE_S(60)   /* so long a channel is kept without use */
-#define LEFT_US SELKIE_MS(100) /* and so long when its receiver left */
+/* Pacing: all outboxes together send at most PACING_BURST segments per interval. Otherwise messages would fill the
+ * buffers of the kernel and the network, which the engine's probes need too. */
+#define PACING_US SELKIE_MS(1)
+#define IDLE_US SELKIE_S(60)   /* an idle channel is closed after this time */
+#define LEFT_US SELKIE_MS(100) /* wait for the last acks of a member that left */
 #define RENAME_US SELKIE_S(10) /* how long the update that a member has restarted may take */
 
-/* If it is not known: answers are short for the most part, and worth a part too many, because somebody waits for them. */
-#define ANSWER_ROUND_TRIP SELKIE_MS(50)
+/* The initial RTT for answers, if none is known. Answers are mostly short and somebody is waiting for them, so a
+ * spurious retransmission costs less than a late one. */
+#define ANSWER_INITIAL_RTT SELKIE_MS(50)
 
-enum { TURN_PARTS = 64, ROOM_FIRST = 16 };
+enum { PACING_BURST = 64, CAPACITY_FIRST = 16 };
 
-enum part_state { PART_ON_WAY, PART_LOST, PART_CAME };
+enum segment_state { SEGMENT_IN_FLIGHT, SEGMENT_LOST, SEGMENT_ACKED };
 
-struct part {
-    struct delivery *delivery; /* its first byte is this one of this message */
+struct segment {
+    struct delivery *delivery; /* the segment starts in this message, at offset `from` */
     uint32_t from;
     uint16_t size;
     uint8_t state;
-    bool is_repeated;
-    uint32_t before; /* hash of the channel before it */
+    bool is_retransmit;
+    uint32_t before; /* hash of the channel before this segment */
     uint64_t sent_at;
 };
 
-static struct part *part_at(const struct outbox *outbox, uint64_t number) {
-    return &outbox->parts[number & (outbox->room - 1)];
+static struct segment *segment_at(const struct outbox *outbox, uint64_t number) {
+    return &outbox->segments[number & (outbox->capacity - 1)];
 }
 
-/* An asker decides how large the table of its parts gets, so a table that has grown counts in the limit for answers. */
+/* An asker controls how large the segment table gets, so a table that has grown is charged to the limit for answers. */
 static size_t table_cost(const struct outbox *outbox) {
-    return outbox->kind == CHANNEL_ANSWERS && outbox->room > ROOM_FIRST ? outbox->room * sizeof *outbox->parts : 0;
+    return outbox->kind == CHANNEL_ANSWERS && outbox->capacity > CAPACITY_FIRST
+               ? outbox->capacity * sizeof *outbox->segments
+               : 0;
 }
 
 static void free_table(selkie_node *node, struct outbox *outbox) {
     SELKIE_ASSERT(node->messages.answer_bytes >= table_cost(outbox));
     node->messages.answer_bytes -= table_cost(outbox);
-    node_release(node, outbox->parts, outbox->room * sizeof *outbox->parts);
-    outbox->parts = NULL;
-    outbox->room = 0;
+    node_release(node, outbox->segments, outbox->capacity * sizeof *outbox->segments);
+    outbox->segments = NULL;
+    outbox->capacity = 0;
 }
 
 /* ---- The list of outboxes ---- */
@@ -79,15 +82,15 @@ static uint32_t next_epoch(selkie_node *node) {
     return messages->epoch;
 }
 
-/* The slot in the number of the channel leads reports back here. */
+/* The channel's ID contains the slot, with which an ack finds its outbox. */
 static void begin_channel(selkie_node *node, struct outbox *outbox) {
     outbox->state = outbox->kind == CHANNEL_ANSWERS ? OUTBOX_OPEN : OUTBOX_WAITING;
     outbox->channel = (uint64_t)next_epoch(node) << 32 | outbox->slot;
     outbox->hash_sent = wire_hash_begin(&outbox->to);
-    outbox->arrived = outbox->sent = outbox->handled = 0;
-    outbox->on_way = outbox->lost = outbox->unsent_from = 0;
-    outbox->allowed = PARTS_MAX;
-    outbox->lost_at = outbox->closes_at = NEVER;
+    outbox->acked = outbox->sent = outbox->handled = 0;
+    outbox->in_flight = outbox->lost = outbox->unsent_from = 0;
+    outbox->peer_window = SEGMENTS_MAX;
+    outbox->loss_time = outbox->closes_at = NEVER;
     outbox->active_at = node->now;
     stall_restart(&outbox->stall, node->now);
 }
@@ -104,7 +107,8 @@ struct outbox *outbox_for(selkie_node *node, const struct selkie_member *member,
     *outbox = (struct outbox){.slot = member->slot, .kind = kind, .to = node_identity_of(member)};
     begin_channel(node, outbox);
     uint64_t round_trip_us = rtt_of(node, member->slot);
-    congestion_init(&outbox->pace, round_trip_us == 0 && kind == CHANNEL_ANSWERS ? ANSWER_ROUND_TRIP : round_trip_us);
+    congestion_init(&outbox->congestion,
+                    round_trip_us == 0 && kind == CHANNEL_ANSWERS ? ANSWER_INITIAL_RTT : round_trip_us);
     add_to_list(&node->messages, outbox);
     peer->outboxes[kind] = outbox;
     node_lower_deadline(node, DEADLINE_MESSAGES, node->now + IDLE_US); /* in case nothing is added */
@@ -122,8 +126,9 @@ static struct delivery *pop_delivery(selkie_node *node, struct outbox *outbox) {
     return delivery;
 }
 
-/* Answers are kept by their questions. A message to all was not meant for a member that takes no messages. */
-static void lose(selkie_node *node, const struct outbox *outbox, struct delivery *delivery, int why) {
+/* An answer is not reported, because its query keeps it for retransmission. Nor is a message to all, if the member
+ * accepts no messages. */
+static void drop_delivery(selkie_node *node, const struct outbox *outbox, struct delivery *delivery, int why) {
     if (outbox->kind == CHANNEL_ANSWERS || (delivery->message->is_for_all && why == SELKIE_NODE_E_NO_MESSAGES)) {
         delivery_free(node, delivery);
         return;
@@ -135,9 +140,9 @@ static void lose(selkie_node *node, const struct outbox *outbox, struct delivery
     delivery_queue_push(&node->messages.lost, delivery);
 }
 
-static void tell_missed_if_due(selkie_node *node, struct outbox *outbox) {
+static void report_missed_if_due(selkie_node *node, struct outbox *outbox) {
     if (outbox->missed != NULL && outbox->handled >= outbox->missed_after) {
-        lose(node, outbox, outbox->missed, SELKIE_NODE_E_BUSY);
+        drop_delivery(node, outbox, outbox->missed, SELKIE_NODE_E_BUSY);
         outbox->missed = NULL;
     }
 }
@@ -172,25 +177,26 @@ void outbox_close(selkie_node *node, struct outbox *outbox, int why) {
             delivery->why = why;
             routes_return(node, delivery, i < sent);
         } else {
-            lose(node, outbox, delivery, why);
+            drop_delivery(node, outbox, delivery, why);
         }
     }
     if (outbox->missed != NULL && why != SELKIE_NODE_E_NO_MESSAGES) {
-        lose(node, outbox, outbox->missed, SELKIE_NODE_E_BUSY);
+        drop_delivery(node, outbox, outbox->missed, SELKIE_NODE_E_BUSY);
         outbox->missed = NULL;
     }
     free_outbox(node, outbox);
 }
 
-/* Goes on in a new channel to the same process. What was sent is lost, because sending it again might deliver it twice. */
+/* Continues in a new channel to the same process. Messages that were sent are reported as lost, because retransmitting
+ * them might deliver them twice. */
 static void reset_channel(selkie_node *node, struct outbox *outbox) {
     size_t sent = count_sent(outbox);
     for (size_t i = 0; i < sent; i++) {
         node->stats.messages_lost += outbox->kind == CHANNEL_MESSAGES;
-        lose(node, outbox, pop_delivery(node, outbox), SELKIE_NODE_E_RESET);
+        drop_delivery(node, outbox, pop_delivery(node, outbox), SELKIE_NODE_E_RESET);
     }
     outbox->handled += sent;
-    tell_missed_if_due(node, outbox);
+    report_missed_if_due(node, outbox);
     outbox->missed_after -= outbox->missed != NULL ? outbox->handled : 0;
     outbox->unsent = outbox->queue.first;
     begin_channel(node, outbox);
@@ -221,28 +227,28 @@ void outbox_free_all(selkie_node *node) {
     }
 }
 
-/* ---- Sending parts ---- */
+/* ---- Sending segments ---- */
 
-static bool has_turn(selkie_node *node) {
+static bool pacer_allows(selkie_node *node) {
     struct messages *messages = &node->messages;
-    if (node->now - messages->turn_began >= TURN_US) {
-        messages->turn_began = node->now;
-        messages->turn_left = TURN_PARTS;
+    if (node->now - messages->burst_began >= PACING_US) {
+        messages->burst_began = node->now;
+        messages->burst_left = PACING_BURST;
     }
-    if (messages->turn_left == 0) {
-        node_lower_deadline(node, DEADLINE_MESSAGES, messages->turn_began + TURN_US);
+    if (messages->burst_left == 0) {
+        node_lower_deadline(node, DEADLINE_MESSAGES, messages->burst_began + PACING_US);
     }
-    return messages->turn_left > 0;
+    return messages->burst_left > 0;
 }
 
-static bool take_turn(selkie_node *node) {
-    bool has = has_turn(node);
-    node->messages.turn_left -= has;
-    return has;
+static bool pacer_consume(selkie_node *node) {
+    bool is_allowed = pacer_allows(node);
+    node->messages.burst_left -= is_allowed;
+    return is_allowed;
 }
 
-/* Copies what stands in the channel from here on, as much as fits. */
-static void copy(struct selkie_writer *writer, struct delivery **delivery, uint32_t *from) {
+/* Copies the channel's bytes from this position until the writer is full, and advances the position. */
+static void copy_stream(struct selkie_writer *writer, struct delivery **delivery, uint32_t *from) {
     while (*delivery != NULL && writer->left > 0) {
         const struct message *message = (*delivery)->message;
         size_t rest = message->frame_size - *from, size = rest < writer->left ? rest : writer->left;
@@ -255,40 +261,40 @@ static void copy(struct selkie_writer *writer, struct delivery **delivery, uint3
     }
 }
 
-static struct selkie_writer begin_part(const selkie_node *node, const struct outbox *outbox, uint64_t number,
-                                       uint32_t before, unsigned char payload[PAYLOAD_MAX]) {
+static struct selkie_writer begin_segment(const selkie_node *node, const struct outbox *outbox, uint64_t number,
+                                          uint32_t before, unsigned char payload[PAYLOAD_MAX]) {
     struct selkie_writer writer = {payload, node->payload_most, false};
-    const struct part_head head = {.sender = *node_self(node),
-                                   .channel = outbox->channel,
-                                   .number = number,
-                                   .before = before,
-                                   .is_at_start = outbox->arrived == 0,
-                                   .has_epoch = true,
-                                   .kind = outbox->kind};
+    const struct segment_header head = {.sender = *node_self(node),
+                                        .channel = outbox->channel,
+                                        .number = number,
+                                        .before = before,
+                                        .is_at_start = outbox->acked == 0,
+                                        .has_epoch = true,
+                                        .kind = outbox->kind};
     wire_put_segment(&writer, &head);
     return writer;
 }
 
-static void transmit(selkie_node *node, struct outbox *outbox, struct part *part, const unsigned char *payload,
+static void transmit(selkie_node *node, struct outbox *outbox, struct segment *segment, const unsigned char *payload,
                      const struct selkie_writer *writer) {
-    part->state = PART_ON_WAY;
-    part->sent_at = outbox->active_at = node->now;
-    outbox->on_way++;
+    segment->state = SEGMENT_IN_FLIGHT;
+    segment->sent_at = outbox->active_at = node->now;
+    outbox->in_flight++;
     envelope_send(node, &outbox->to, payload, (size_t)(writer->next - payload));
 }
 
-static bool make_room(selkie_node *node, struct outbox *outbox) {
-    if (outbox->sent - outbox->arrived < outbox->room) {
+static bool reserve_segment(selkie_node *node, struct outbox *outbox) {
+    if (outbox->sent - outbox->acked < outbox->capacity) {
         return true;
     }
     struct outbox larger = *outbox;
-    larger.room = outbox->room == 0 ? ROOM_FIRST : 2 * outbox->room;
-    larger.parts = node_allocate(node, larger.room * sizeof *larger.parts);
-    if (larger.parts == NULL) {
+    larger.capacity = outbox->capacity == 0 ? CAPACITY_FIRST : 2 * outbox->capacity;
+    larger.segments = node_allocate(node, larger.capacity * sizeof *larger.segments);
+    if (larger.segments == NULL) {
         return false;
     }
-    for (uint64_t number = outbox->arrived + 1; number <= outbox->sent; number++) {
-        *part_at(&larger, number) = *part_at(outbox, number);
+    for (uint64_t number = outbox->acked + 1; number <= outbox->sent; number++) {
+        *segment_at(&larger, number) = *segment_at(outbox, number);
     }
     free_table(node, outbox);
     *outbox = larger;
@@ -296,46 +302,46 @@ static bool make_room(selkie_node *node, struct outbox *outbox) {
     return true;
 }
 
-/* Receivers acknowledge nothing before they have taken in the first part. So that part holds only the head of a message,
- * which needs neither space in their queue nor a large datagram: a full queue never looks like a broken path. */
+/* A receiver sends no ack before it has processed the first segment. So that segment holds only a message's header,
+ * which needs neither queue space nor a large datagram: a full queue never looks like a broken path. */
 static void send_new(selkie_node *node, struct outbox *outbox) {
     unsigned char payload[PAYLOAD_MAX];
-    SELKIE_ASSERT(outbox->sent - outbox->arrived < outbox->room && outbox->room <= PARTS_MAX);
-    struct part *part = part_at(outbox, ++outbox->sent);
-    *part = (struct part){.delivery = outbox->unsent, .from = outbox->unsent_from, .before = outbox->hash_sent};
-    struct selkie_writer writer = begin_part(node, outbox, outbox->sent, part->before, payload);
+    SELKIE_ASSERT(outbox->sent - outbox->acked < outbox->capacity && outbox->capacity <= SEGMENTS_MAX);
+    struct segment *segment = segment_at(outbox, ++outbox->sent);
+    *segment = (struct segment){.delivery = outbox->unsent, .from = outbox->unsent_from, .before = outbox->hash_sent};
+    struct selkie_writer writer = begin_segment(node, outbox, outbox->sent, segment->before, payload);
     const unsigned char *contents = writer.next;
     if (outbox->sent == 1 && outbox->kind == CHANNEL_MESSAGES) {
         writer.left = FRAME_HEAD;
     }
-    copy(&writer, &outbox->unsent, &outbox->unsent_from);
-    part->size = (uint16_t)(writer.next - contents);
-    outbox->hash_sent = wire_hash(part->before, contents, part->size);
-    transmit(node, outbox, part, payload, &writer);
+    copy_stream(&writer, &outbox->unsent, &outbox->unsent_from);
+    segment->size = (uint16_t)(writer.next - contents);
+    outbox->hash_sent = wire_hash(segment->before, contents, segment->size);
+    transmit(node, outbox, segment, payload, &writer);
 }
 
-static void send_again(selkie_node *node, struct outbox *outbox, uint64_t number) {
+static void retransmit(selkie_node *node, struct outbox *outbox, uint64_t number) {
     unsigned char payload[PAYLOAD_MAX];
-    struct part *part = part_at(outbox, number);
-    struct selkie_writer writer = begin_part(node, outbox, number, part->before, payload);
-    struct delivery *delivery = part->delivery;
-    uint32_t from = part->from;
-    writer.left = part->size;
-    copy(&writer, &delivery, &from);
+    struct segment *segment = segment_at(outbox, number);
+    struct selkie_writer writer = begin_segment(node, outbox, number, segment->before, payload);
+    struct delivery *delivery = segment->delivery;
+    uint32_t from = segment->from;
+    writer.left = segment->size;
+    copy_stream(&writer, &delivery, &from);
     SELKIE_ASSERT(writer.left == 0);
-    part->is_repeated = true;
+    segment->is_retransmit = true;
     node->stats.message_parts_repeated++;
-    transmit(node, outbox, part, payload, &writer);
+    transmit(node, outbox, segment, payload, &writer);
 }
 
-static void send_question(selkie_node *node, struct outbox *outbox) {
+static void send_probe(selkie_node *node, struct outbox *outbox) {
     unsigned char payload[PAYLOAD_MAX];
-    struct selkie_writer writer = begin_part(node, outbox, 0, 0, payload);
+    struct selkie_writer writer = begin_segment(node, outbox, 0, 0, payload);
     outbox->active_at = node->now;
     envelope_send(node, &outbox->to, payload, (size_t)(writer.next - payload));
 }
 
-/* ---- What to send ---- */
+/* ---- Choosing what to send ---- */
 
 static uint64_t earlier(uint64_t one, uint64_t other) {
     return one < other ? one : other;
@@ -348,33 +354,34 @@ static uint64_t next_due(const selkie_node *node, const struct outbox *outbox) {
     if (outbox->queue.first == NULL) {
         return outbox->active_at + IDLE_US;
     }
-    uint64_t due = earlier(stall_due(node, &outbox->stall), outbox->lost_at);
-    return outbox->state == OUTBOX_OPEN ? earlier(due, outbox->active_at + congestion_probe_timeout(&outbox->pace))
-                                        : due;
+    uint64_t due = earlier(stall_due(node, &outbox->stall), outbox->loss_time);
+    return outbox->state == OUTBOX_OPEN
+               ? earlier(due, outbox->active_at + congestion_probe_timeout(&outbox->congestion))
+               : due;
 }
 
-/* Not before the next turn, because something that is due may have to wait for the window. */
-static void schedule(selkie_node *node, const struct outbox *outbox) {
-    uint64_t due = next_due(node, outbox), soon = node->now + TURN_US;
+/* No earlier than the next pacing interval, because a segment that is due may be blocked by the window. */
+static void arm_timer(selkie_node *node, const struct outbox *outbox) {
+    uint64_t due = next_due(node, outbox), soon = node->now + PACING_US;
     node_lower_deadline(node, DEADLINE_MESSAGES, due > soon ? due : soon);
 }
 
-static void send_lost(selkie_node *node, struct outbox *outbox) {
-    for (uint64_t number = outbox->arrived + 1; outbox->lost > 0 && number <= outbox->sent; number++) {
-        if (part_at(outbox, number)->state != PART_LOST) {
+static void retransmit_lost(selkie_node *node, struct outbox *outbox) {
+    for (uint64_t number = outbox->acked + 1; outbox->lost > 0 && number <= outbox->sent; number++) {
+        if (segment_at(outbox, number)->state != SEGMENT_LOST) {
             continue;
         }
-        if (outbox->on_way >= outbox->pace.window || !take_turn(node)) {
+        if (outbox->in_flight >= outbox->congestion.window || !pacer_consume(node)) {
             return;
         }
         outbox->lost--;
-        send_again(node, outbox, number);
+        retransmit(node, outbox, number);
     }
 }
 
 static bool may_send_new(const struct outbox *outbox) {
-    uint32_t most = outbox->allowed < PARTS_MAX ? outbox->allowed : PARTS_MAX;
-    return outbox->unsent != NULL && outbox->lost == 0 && outbox->sent - outbox->arrived < most;
+    uint32_t window = outbox->peer_window < SEGMENTS_MAX ? outbox->peer_window : SEGMENTS_MAX;
+    return outbox->unsent != NULL && outbox->lost == 0 && outbox->sent - outbox->acked < window;
 }
 
 static void open_if_ready(const selkie_node *node, struct outbox *outbox) {
@@ -385,23 +392,23 @@ static void open_if_ready(const selkie_node *node, struct outbox *outbox) {
     }
 }
 
-static void send_parts(selkie_node *node, struct outbox *outbox) {
+static void send_segments(selkie_node *node, struct outbox *outbox) {
     open_if_ready(node, outbox);
     if (outbox->state == OUTBOX_OPEN) {
-        send_lost(node, outbox);
-        while (may_send_new(outbox) && outbox->on_way < outbox->pace.window && make_room(node, outbox) &&
-               take_turn(node)) {
+        retransmit_lost(node, outbox);
+        while (may_send_new(outbox) && outbox->in_flight < outbox->congestion.window && reserve_segment(node, outbox) &&
+               pacer_consume(node)) {
             send_new(node, outbox);
         }
-        outbox->was_full = outbox->on_way >= outbox->pace.window;
+        outbox->is_cwnd_limited = outbox->in_flight >= outbox->congestion.window;
     }
-    SELKIE_ASSERT(outbox->arrived <= outbox->sent && outbox->on_way + outbox->lost <= outbox->sent - outbox->arrived);
-    schedule(node, outbox);
+    SELKIE_ASSERT(outbox->acked <= outbox->sent && outbox->in_flight + outbox->lost <= outbox->sent - outbox->acked);
+    arm_timer(node, outbox);
 }
 
-/* ---- Adding ---- */
+/* ---- Queueing messages ---- */
 
-/* Any member can ask for answers, so all askers share one limit, of which none can take more than a quarter. */
+/* Any member can send queries, so all askers share one limit, of which no asker gets more than a quarter. */
 bool outbox_has_capacity(const selkie_node *node, const struct outbox *outbox, size_t cost) {
     const struct messages *messages = &node->messages;
     if (outbox->kind == CHANNEL_ANSWERS) {
@@ -424,7 +431,7 @@ void outbox_push(selkie_node *node, struct outbox *outbox, struct delivery *deli
     } else {
         node->stats.messages_sent++;
     }
-    send_parts(node, outbox);
+    send_segments(node, outbox);
 }
 
 int outbox_add(selkie_node *node, struct outbox *outbox, struct message *message) {
@@ -450,76 +457,76 @@ void outbox_offer(selkie_node *node, struct outbox *outbox, struct delivery *del
     }
 }
 
-/* ---- Reports ---- */
+/* ---- Acks and loss detection ---- */
 
-/* Parts are lost if later ones came, and enough time passed for them to come, too. */
-static void find_lost(selkie_node *node, struct outbox *outbox) {
-    uint64_t after = congestion_loss_delay(&outbox->pace);
-    outbox->lost_at = NEVER;
-    for (uint64_t number = outbox->arrived + 1; number <= outbox->sent; number++) {
-        struct part *part = part_at(outbox, number);
-        if (part->state != PART_ON_WAY || part->sent_at > outbox->latest) {
+/* A segment is lost if a later segment was acked and the loss delay has passed (RFC 9002, section 6.1.2). */
+static void detect_losses(selkie_node *node, struct outbox *outbox) {
+    uint64_t after = congestion_loss_delay(&outbox->congestion);
+    outbox->loss_time = NEVER;
+    for (uint64_t number = outbox->acked + 1; number <= outbox->sent; number++) {
+        struct segment *segment = segment_at(outbox, number);
+        if (segment->state != SEGMENT_IN_FLIGHT || segment->sent_at > outbox->acked_sent_at) {
             continue;
         }
-        if (part->sent_at + after <= node->now) {
-            part->state = PART_LOST;
-            outbox->on_way--;
+        if (segment->sent_at + after <= node->now) {
+            segment->state = SEGMENT_LOST;
+            outbox->in_flight--;
             outbox->lost++;
-            congestion_on_loss(&outbox->pace, part->sent_at, node->now);
-        } else if (part->sent_at + after < outbox->lost_at) {
-            outbox->lost_at = part->sent_at + after;
+            congestion_on_loss(&outbox->congestion, segment->sent_at, node->now);
+        } else if (segment->sent_at + after < outbox->loss_time) {
+            outbox->loss_time = segment->sent_at + after;
         }
     }
 }
 
-/* Returns the hash of the channel after this part. */
+/* Returns the hash of the channel after this segment. */
 static uint32_t hash_after(const struct outbox *outbox, uint64_t number) {
-    return number == outbox->sent ? outbox->hash_sent : part_at(outbox, number + 1)->before;
+    return number == outbox->sent ? outbox->hash_sent : segment_at(outbox, number + 1)->before;
 }
 
-struct arrivals {
+struct newly_acked {
     uint32_t count;
-    uint64_t latest;  /* when the latest of them was sent */
-    bool is_repeated; /* and that was not the first time */
+    uint64_t sent_at;   /* when the newest of them was sent */
+    bool is_retransmit; /* then the ack is ambiguous, and gives no RTT sample */
 };
 
-static void arrive(struct outbox *outbox, uint64_t number, struct arrivals *arrivals) {
-    struct part *part = part_at(outbox, number);
-    if (part->state == PART_CAME) {
+static void mark_acked(struct outbox *outbox, uint64_t number, struct newly_acked *newly) {
+    struct segment *segment = segment_at(outbox, number);
+    if (segment->state == SEGMENT_ACKED) {
         return;
     }
-    outbox->on_way -= part->state == PART_ON_WAY;
-    outbox->lost -= part->state == PART_LOST;
-    part->state = PART_CAME;
-    arrivals->count++;
-    outbox->latest = part->sent_at > outbox->latest ? part->sent_at : outbox->latest;
-    if (part->sent_at >= arrivals->latest) {
-        arrivals->is_repeated = part->is_repeated || (arrivals->is_repeated && part->sent_at == arrivals->latest);
-        arrivals->latest = part->sent_at;
+    outbox->in_flight -= segment->state == SEGMENT_IN_FLIGHT;
+    outbox->lost -= segment->state == SEGMENT_LOST;
+    segment->state = SEGMENT_ACKED;
+    newly->count++;
+    outbox->acked_sent_at = segment->sent_at > outbox->acked_sent_at ? segment->sent_at : outbox->acked_sent_at;
+    if (segment->sent_at >= newly->sent_at) {
+        newly->is_retransmit = segment->is_retransmit || (newly->is_retransmit && segment->sent_at == newly->sent_at);
+        newly->sent_at = segment->sent_at;
     }
 }
 
-static struct arrivals take_arrivals(struct outbox *outbox, const struct part_report *report) {
-    struct arrivals arrivals = {0};
-    while (outbox->arrived < report->up_to) {
-        arrive(outbox, ++outbox->arrived, &arrivals);
+static struct newly_acked apply_ack(struct outbox *outbox, const struct ack *ack) {
+    struct newly_acked newly = {0};
+    while (outbox->acked < ack->up_to) {
+        mark_acked(outbox, ++outbox->acked, &newly);
     }
-    for (unsigned i = 0; i < PARTS_MAX && outbox->arrived + 1 + i <= outbox->sent; i++) {
-        if (wire_ack_has(report, i)) {
-            arrive(outbox, outbox->arrived + 1 + i, &arrivals);
+    for (unsigned i = 0; i < SEGMENTS_MAX && outbox->acked + 1 + i <= outbox->sent; i++) {
+        if (wire_ack_has(ack, i)) {
+            mark_acked(outbox, outbox->acked + 1 + i, &newly);
         }
     }
-    return arrivals;
+    return newly;
 }
 
-/* Parts that may be sent again still need their messages. */
-static void take_handled(selkie_node *node, struct outbox *outbox, uint64_t handled) {
+/* Frees the handled messages, except those that a retransmission may still need. */
+static void free_handled(selkie_node *node, struct outbox *outbox, uint64_t handled) {
     const struct delivery *needed =
-        outbox->arrived < outbox->sent ? part_at(outbox, outbox->arrived + 1)->delivery : outbox->unsent;
+        outbox->acked < outbox->sent ? segment_at(outbox, outbox->acked + 1)->delivery : outbox->unsent;
     while (outbox->handled < handled && outbox->queue.first != NULL && outbox->queue.first != needed) {
         struct delivery *delivery = pop_delivery(node, outbox);
         outbox->handled++;
-        outbox->pace.timeouts = 0;
+        outbox->congestion.pto_count = 0;
         delivery->message->is_handled = true;
         node->stats.messages_handled += outbox->kind == CHANNEL_MESSAGES;
         if (delivery->message->route != NULL) {
@@ -527,17 +534,18 @@ static void take_handled(selkie_node *node, struct outbox *outbox, uint64_t hand
         }
         delivery_free(node, delivery);
     }
-    tell_missed_if_due(node, outbox);
+    report_missed_if_due(node, outbox);
     if (outbox->queue.first == NULL && table_cost(outbox) > 0) {
-        SELKIE_ASSERT(outbox->arrived == outbox->sent);
+        SELKIE_ASSERT(outbox->acked == outbox->sent);
         free_table(node, outbox);
     }
 }
 
-/* Acks for later parts are no progress while the oldest part never arrives, for example because it is too large. */
+/* Acks for later segments are no progress while the oldest segment never arrives, for example because it is too
+ * large. */
 static void note_ack(const selkie_node *node, struct outbox *outbox, bool has_advanced) {
-    bool has_gap = outbox->arrived < outbox->sent && part_at(outbox, outbox->arrived + 1)->state != PART_CAME;
-    if (has_advanced || !has_gap || outbox->allowed == 0) {
+    bool has_gap = outbox->acked < outbox->sent && segment_at(outbox, outbox->acked + 1)->state != SEGMENT_ACKED;
+    if (has_advanced || !has_gap || outbox->peer_window == 0) {
         stall_restart(&outbox->stall, node->now);
     }
     outbox->stall.acked_at = node->now;
@@ -553,7 +561,7 @@ static struct outbox *find_channel(const selkie_node *node, uint64_t channel) {
     return NULL;
 }
 
-/* After this machine was set back to an earlier state, receivers know later epochs of this node than it does. */
+/* After this machine was restored to an earlier state, receivers know later epochs of this node than the node does. */
 static void skip_epochs(selkie_node *node, uint32_t latest) {
     if (latest != 0 && wire_epoch_is_used(node->messages.epoch, latest)) {
         node->messages.epoch = latest;
@@ -561,7 +569,7 @@ static void skip_epochs(selkie_node *node, uint32_t latest) {
 }
 
 /* A process that does not identify itself as our receiver may be its successor, which should get the messages for its
- * keys. So the outbox waits for the update on the member. Answers are sent again by their questions. */
+ * keys. So the outbox waits for the update on the member. Answers need not wait: answers.c queues them again. */
 static void receive_reset(selkie_node *node, struct outbox *outbox, bool is_same_process) {
     if (outbox->state != OUTBOX_OPEN) {
         return;
@@ -573,83 +581,83 @@ static void receive_reset(selkie_node *node, struct outbox *outbox, bool is_same
     }
 }
 
-/* Where a receiver has other parts than we sent, one of the two machines was set back to an earlier state. */
-/* Two members that leave together would hand over to each other, and each would wait for the other's farewell. */
-static void pass_over(selkie_node *node, struct outbox *outbox) {
+/* Two members that leave together would hand over to each other, and each would wait for the other to finish. */
+static void skip_leaving_member(selkie_node *node, struct outbox *outbox) {
     if (outbox->kind == CHANNEL_MESSAGES && outbox->state == OUTBOX_OPEN) {
         peers_find(node, outbox->slot)->is_leaving = true;
         outbox_close_soon(node, outbox);
     }
 }
 
+/* If the receiver's hash differs from ours, one of the two machines was restored to an earlier state. */
 void outbox_receive_ack(selkie_node *node, const unsigned char *payload, size_t size) {
     struct selkie_reader reader = {payload, size, false};
-    struct part_report report;
-    struct outbox *outbox = wire_get_ack(&reader, &report) ? find_channel(node, report.channel) : NULL;
-    if (outbox == NULL || (report.up_to < outbox->arrived && !report.is_unknown)) {
+    struct ack ack;
+    struct outbox *outbox = wire_get_ack(&reader, &ack) ? find_channel(node, ack.channel) : NULL;
+    if (outbox == NULL || (ack.up_to < outbox->acked && !ack.is_reset)) {
         return;
     }
-    if (report.is_unknown) {
-        bool is_same_process = report.hash == wire_hash_begin(&outbox->to);
+    if (ack.is_reset) {
+        bool is_same_process = ack.hash == wire_hash_begin(&outbox->to);
         if (is_same_process) {
-            skip_epochs(node, (uint32_t)report.up_to);
+            skip_epochs(node, (uint32_t)ack.up_to);
         }
         receive_reset(node, outbox, is_same_process);
         return;
     }
-    if (report.up_to > outbox->sent || hash_after(outbox, report.up_to) != report.hash) {
+    if (ack.up_to > outbox->sent || hash_after(outbox, ack.up_to) != ack.hash) {
         receive_reset(node, outbox, true);
         return;
     }
-    bool has_advanced = report.up_to > outbox->arrived;
-    struct arrivals arrivals = take_arrivals(outbox, &report);
-    uint64_t took_us = node->now - arrivals.latest;
-    if (arrivals.count > 0 && !arrivals.is_repeated && took_us >= report.delay_us) {
-        congestion_sample_rtt(&outbox->pace, took_us - report.delay_us);
+    bool has_advanced = ack.up_to > outbox->acked;
+    struct newly_acked newly = apply_ack(outbox, &ack);
+    uint64_t rtt_us = node->now - newly.sent_at;
+    if (newly.count > 0 && !newly.is_retransmit && rtt_us >= ack.delay_us) {
+        congestion_sample_rtt(&outbox->congestion, rtt_us - ack.delay_us);
     }
-    if (arrivals.count > 0) {
-        congestion_on_ack(&outbox->pace, arrivals.count, outbox->was_full);
+    if (newly.count > 0) {
+        congestion_on_ack(&outbox->congestion, newly.count, outbox->is_cwnd_limited);
     }
-    take_handled(node, outbox, report.handled);
-    outbox->allowed = report.room;
+    free_handled(node, outbox, ack.handled);
+    outbox->peer_window = ack.window;
     note_ack(node, outbox, has_advanced);
-    find_lost(node, outbox);
-    send_parts(node, outbox);
-    if (report.is_leaving && node_is_leaving(node)) {
-        pass_over(node, outbox);
+    detect_losses(node, outbox);
+    send_segments(node, outbox);
+    if (ack.is_leaving && node_is_leaving(node)) {
+        skip_leaving_member(node, outbox);
     }
 }
 
-/* ---- The deadline ---- */
+/* ---- Timers ---- */
 
-/* No report came for long. One part is enough to get one. It is the oldest, even if the congestion window is full,
- * because the receiver may have no memory for later ones. */
-static void ask(selkie_node *node, struct outbox *outbox) {
-    uint64_t number = outbox->arrived + 1;
-    if (outbox->on_way == 0) {
-        outbox->pace.timeouts++;
-        send_question(node, outbox);
+/* The probe timeout has expired. One segment is enough to elicit an ack. It is the oldest segment, even if the
+ * congestion window is full, because the receiver may have no memory for later segments. */
+static void on_probe_timeout(selkie_node *node, struct outbox *outbox) {
+    uint64_t number = outbox->acked + 1;
+    if (outbox->in_flight == 0) {
+        outbox->congestion.pto_count++;
+        send_probe(node, outbox);
         return;
     }
-    while (part_at(outbox, number)->state == PART_CAME) {
+    while (segment_at(outbox, number)->state == SEGMENT_ACKED) {
         number++;
     }
-    congestion_on_timeout(&outbox->pace);
-    if (part_at(outbox, number)->state == PART_LOST) {
+    congestion_on_timeout(&outbox->congestion);
+    if (segment_at(outbox, number)->state == SEGMENT_LOST) {
         outbox->lost--;
     } else {
-        outbox->on_way--;
+        outbox->in_flight--;
     }
-    send_again(node, outbox, number);
+    retransmit(node, outbox, number);
     if (stall_wants_probe(&outbox->stall)) {
-        send_question(node, outbox);
+        send_probe(node, outbox);
     }
 }
 
 /* Pauses of this process count before the first ack, because a retransmission would then open the channel again at a
  * receiver that has forgotten it meanwhile. */
 static bool has_timed_out(selkie_node *node, struct outbox *outbox) {
-    stall_measure(&outbox->stall, node->now, outbox->arrived > 0);
+    stall_measure(&outbox->stall, node->now, outbox->acked > 0);
     if (outbox->kind == CHANNEL_MESSAGES) {
         stall_log(node, &outbox->stall, &outbox->to, outbox->state != OUTBOX_WAITING);
     }
@@ -670,7 +678,7 @@ static int reason_to_close(selkie_node *node, struct outbox *outbox) {
     return has_timed_out(node, outbox) ? SELKIE_NODE_E_TIMEOUT : 0;
 }
 
-static void run(selkie_node *node, struct outbox *outbox) {
+static void run_timers(selkie_node *node, struct outbox *outbox) {
     if (outbox->state == OUTBOX_REFUSED && outbox->closes_at <= node->now) {
         reset_channel(node, outbox);
     }
@@ -679,26 +687,26 @@ static void run(selkie_node *node, struct outbox *outbox) {
         outbox_close(node, outbox, why);
         return;
     }
-    if (outbox->lost_at <= node->now) {
-        find_lost(node, outbox);
+    if (outbox->loss_time <= node->now) {
+        detect_losses(node, outbox);
     }
     bool awaits_ack = outbox->state == OUTBOX_OPEN && outbox->queue.first != NULL;
-    if (awaits_ack && (outbox->on_way > 0 || outbox->lost == 0) &&
-        outbox->active_at + congestion_probe_timeout(&outbox->pace) <= node->now) {
-        ask(node, outbox);
+    if (awaits_ack && (outbox->in_flight > 0 || outbox->lost == 0) &&
+        outbox->active_at + congestion_probe_timeout(&outbox->congestion) <= node->now) {
+        on_probe_timeout(node, outbox);
     }
-    send_parts(node, outbox);
+    send_segments(node, outbox);
 }
 
-/* Those that have to wait for the next turn are the first then. */
+/* Round robin: outboxes that the pacer cuts off come first in the next interval. */
 void outbox_run_all(selkie_node *node) {
     struct messages *messages = &node->messages;
     const struct outbox *last = messages->outboxes_end;
-    for (bool more = true; more && messages->outboxes != NULL && has_turn(node);) {
+    for (bool more = true; more && messages->outboxes != NULL && pacer_allows(node);) {
         struct outbox *outbox = messages->outboxes;
         more = outbox != last;
         remove_from_list(messages, outbox);
         add_to_list(messages, outbox);
-        run(node, outbox);
+        run_timers(node, outbox);
     }
 }

@@ -1,4 +1,5 @@
-/* Messages to one member: they wait here until it has handled them, and are sent in parts, again if necessary.
+/* The sending side of a channel. Messages stay here until the receiver has handled them. The outbox cuts them into
+ * segments, detects losses and retransmits; congestion.h decides how many segments may be in flight.
  *
  *     WAITING --its data arrives--> OPEN --an unknown process resets the channel--> REFUSED
  *        ^                           |                                                |
@@ -15,7 +16,7 @@
 #include "node/messages/stall.h"
 
 enum outbox_state {
-    OUTBOX_WAITING, /* for the member's data, which says whether it takes messages */
+    OUTBOX_WAITING, /* for the member's data, which says whether it accepts messages */
     OUTBOX_OPEN,
     OUTBOX_REFUSED, /* sends nothing, and waits for the update that the member has restarted */
     OUTBOX_CLOSING  /* sends nothing, and waits for late acks */
@@ -28,61 +29,61 @@ struct outbox {
     struct selkie_inet to;
     uint64_t channel;
     enum outbox_state state;
-    struct delivery_queue queue; /* what was not handled */
+    struct delivery_queue queue; /* messages that the receiver has not handled */
     struct delivery *missed;     /* the first message to all that did not fit */
-    uint64_t missed_after;       /* the host is told of that when `handled` has reached this */
+    uint64_t missed_after;       /* `missed` is reported to the host when `handled` reaches this number */
 
-    /* What was not sent yet begins here. */
+    /* The first byte that has not been sent. */
     struct delivery *unsent;
-    uint32_t unsent_from; /* in its frame */
+    uint32_t unsent_from; /* offset in its frame */
 
-    struct part *parts; /* sent, but `arrived` is lower: by number % room, a power of two */
-    uint32_t room;
-    uint64_t arrived, sent; /* numbers: all parts up to the first came, the second was sent last */
-    uint32_t hash_sent;     /* of the channel up to there */
-    uint64_t handled;       /* messages */
-    uint32_t on_way, lost;  /* how many parts */
-    uint32_t allowed;       /* by the receiver, after `arrived` */
+    struct segment *segments; /* ring buffer of the segments after `acked`; the capacity is a power of two */
+    uint32_t capacity;
+    uint64_t acked, sent;     /* segment numbers: the cumulative ack, and the last segment sent */
+    uint32_t hash_sent;       /* hash of the channel up to `sent` */
+    uint64_t handled;         /* messages that the receiver has handled */
+    uint32_t in_flight, lost; /* numbers of segments in these states */
+    uint32_t peer_window;     /* segments that the receiver allows after `acked` */
 
-    struct pace pace;
-    uint64_t latest;    /* when the latest part was sent that came */
-    uint64_t lost_at;   /* when the next part counts as lost, because later ones came; NEVER: none */
-    uint64_t active_at; /* when something was sent last */
-    bool was_full;      /* the window held parts back */
+    struct congestion congestion;
+    uint64_t acked_sent_at; /* when the newest acked segment was sent */
+    uint64_t loss_time;     /* when the next segment counts as lost; NEVER: none is overdue */
+    uint64_t active_at;     /* time of the last transmission */
+    bool is_cwnd_limited;   /* the congestion window is full */
 
     struct stall stall;
     uint64_t closes_at; /* when REFUSED or CLOSING ends */
 };
 
-/* Returns the outbox for a member, or makes it. Returns NULL if there is no memory. */
+/* Returns the outbox for a member, creating it if necessary. Returns NULL if out of memory. */
 struct outbox *outbox_for(selkie_node *node, const struct selkie_member *member, enum channel_kind kind);
 
 /* Returns true if a message with this message_cost is within the limits. */
 bool outbox_has_capacity(const selkie_node *node, const struct outbox *outbox, size_t cost);
 
-/* Adds a message, and a reference to it, and sends as much as may be sent now. Returns 0, BUSY or NO_MEMORY. */
+/* Queues a message, takes a reference to it, and sends what the windows allow. Returns 0, BUSY or NO_MEMORY. */
 int outbox_add(selkie_node *node, struct outbox *outbox, struct message *message);
 
-/* The same regardless of the limits. The outbox takes the delivery. */
+/* Like outbox_add, but ignores the limits, and takes ownership of the delivery. */
 void outbox_push(selkie_node *node, struct outbox *outbox, struct delivery *delivery);
 
-/* Takes the delivery of a message to all. If it does not fit, the member misses this and the following messages to all
- * until it has handled its backlog, and then the host is told. */
+/* Takes ownership of the delivery of a message to all. If it does not fit, the member misses this and all later
+ * messages to all until it has handled its backlog. Then the host is notified. */
 void outbox_offer(selkie_node *node, struct outbox *outbox, struct delivery *delivery);
 
 /* Frees an outbox. Its messages for owners go back to their routes, and the others are lost. */
 void outbox_close(selkie_node *node, struct outbox *outbox, int why);
 
-/* The member left. It may still confirm what it handled before. */
+/* The member has left. Waits briefly for its last acks, and then closes the outbox. */
 void outbox_close_soon(selkie_node *node, struct outbox *outbox);
 
-/* Begins new channels to all members. The messages that were in flight are lost. */
+/* Starts new channels to all members. The messages that were in flight are lost. */
 void outbox_reset_all(selkie_node *node);
 
-/* A payload with a report came. */
+/* Handles an ack or a reset. */
 void outbox_receive_ack(selkie_node *node, const unsigned char *payload, size_t size);
 
-/* The deadline. */
+/* Timer: loss detection, probe timeouts, pacing and closing. */
 void outbox_run_all(selkie_node *node);
 
 void outbox_free_all(selkie_node *node);

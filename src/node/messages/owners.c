@@ -10,7 +10,7 @@
 
 enum { WEIGHT_DEFAULT = 1, WEIGHT_MAX = 100, WEIGHT_DIGITS = 3 };
 
-/* What is asked. */
+/* The arguments of a lookup. */
 struct search {
     const void *key;
     size_t key_size;
@@ -28,7 +28,7 @@ struct candidate {
 
 /* ---- Which members can own keys ---- */
 
-static bool offers(const struct selkie_node_member *member, const char *name) {
+static bool has_passing_service(const struct selkie_node_member *member, const char *name) {
     struct selkie_cursor cursor = {0};
     struct selkie_node_service service;
     while (selkie_node_next_service(member, &cursor, &service)) {
@@ -44,7 +44,7 @@ static bool is_among(const struct selkie_node_member *member, const char *among)
     if (among == NULL) {
         return true;
     }
-    return strncmp(among, service, sizeof service - 1) == 0 ? offers(member, among + sizeof service - 1)
+    return strncmp(among, service, sizeof service - 1) == 0 ? has_passing_service(member, among + sizeof service - 1)
                                                             : tags_match(member, among);
 }
 
@@ -58,9 +58,9 @@ static unsigned weight_of(const struct selkie_node_member *member) {
     return weight < WEIGHT_MAX ? (unsigned)weight : WEIGHT_MAX;
 }
 
-/* The flags come from the same bytes as the name and tags in the member list, which may be remembered from before a failure
- * or a restart. So members with the same list find the same owners. A member of which nothing is known yet is assumed to
- * have the flag. */
+/* The flags come from the same bytes as the name and tags in the member list, which may be remembered from before a
+ * failure or a restart. So members with the same list find the same owners. A member of which nothing is known yet is
+ * assumed to have the flag. */
 static bool has_flag(const selkie_node *node, const struct selkie_node_member *member,
                      bool (*test)(const void *data, size_t size)) {
     struct selkie_member found;
@@ -81,9 +81,9 @@ static bool is_passed_over(const selkie_node *node, const struct selkie_node_mem
     return peer != NULL && peer->is_leaving;
 }
 
-/* Returns its weight, or 0 if it cannot own the key. */
-static unsigned share_of(const selkie_node *node, const struct selkie_node_member *member,
-                         const struct search *search) {
+/* Returns the member's weight, or 0 if it cannot own the key. */
+static unsigned eligible_weight(const selkie_node *node, const struct selkie_node_member *member,
+                                const struct search *search) {
     bool is_live = member->status == SELKIE_MEMBER_ALIVE || member->status == SELKIE_MEMBER_SUSPECT;
     bool can_own =
         is_live && is_among(member, search->among) && (!search->is_job || has_flag(node, member, tags_run_jobs));
@@ -92,17 +92,18 @@ static unsigned share_of(const selkie_node *node, const struct selkie_node_membe
 
 /* ---- Rendezvous hashing: the member with the highest score owns the key ---- */
 
-/* Each unit of weight draws a number, and the highest counts. So a change of the weight moves no key between others. */
+/* The score is the highest of one hash per unit of weight. So changing a member's weight moves no key between other
+ * members. */
 static uint64_t score_of(const unsigned char key[crypto_shorthash_KEYBYTES], const struct selkie_inet *address,
                          unsigned weight) {
-    unsigned char drawn[SELKIE_INET_ADDR_SIZE + 1], hash[crypto_shorthash_BYTES];
+    unsigned char input[SELKIE_INET_ADDR_SIZE + 1], hash[crypto_shorthash_BYTES];
     uint64_t highest = 0;
-    memcpy(drawn, address, SELKIE_INET_ADDR_SIZE);
+    memcpy(input, address, SELKIE_INET_ADDR_SIZE);
     for (unsigned unit = 0; unit < weight; unit++) {
         struct selkie_reader reader = {hash, sizeof hash, false};
         uint64_t score = 0;
-        drawn[SELKIE_INET_ADDR_SIZE] = (unsigned char)unit;
-        crypto_shorthash(hash, drawn, sizeof drawn, key);
+        input[SELKIE_INET_ADDR_SIZE] = (unsigned char)unit;
+        crypto_shorthash(hash, input, sizeof input, key);
         selkie_get_u64(&reader, &score);
         highest = score > highest ? score : highest;
     }
@@ -116,22 +117,23 @@ static bool is_before(const struct candidate *one, const struct candidate *other
     return one->score > other->score;
 }
 
-/* Puts a candidate into its place in the list, unless that is full of better ones. */
-static void insert(struct candidate *list, size_t *count, size_t most, const struct candidate *candidate) {
-    size_t place = *count;
-    while (place > 0 && is_before(candidate, &list[place - 1])) {
-        place--;
+/* Inserts a candidate into the sorted list, unless the list is full of better candidates. */
+static void insert_candidate(struct candidate *list, size_t *count, size_t capacity,
+                             const struct candidate *candidate) {
+    size_t index = *count;
+    while (index > 0 && is_before(candidate, &list[index - 1])) {
+        index--;
     }
-    if (place < most) {
-        *count += *count < most;
-        memmove(&list[place + 1], &list[place], (*count - place - 1) * sizeof *list);
-        list[place] = *candidate;
+    if (index < capacity) {
+        *count += *count < capacity;
+        memmove(&list[index + 1], &list[index], (*count - index - 1) * sizeof *list);
+        list[index] = *candidate;
     }
 }
 
 /* Counts in *alive the members that are alive and can own the key. */
-static size_t find(const selkie_node *node, const struct search *search, struct candidate *owners, size_t most,
-                   size_t *alive) {
+static size_t rank_owners(const selkie_node *node, const struct search *search, struct candidate *owners,
+                          size_t capacity, size_t *alive) {
     unsigned char hash[crypto_shorthash_KEYBYTES];
     struct selkie_cursor cursor = {0};
     struct selkie_node_member member;
@@ -139,23 +141,24 @@ static size_t find(const selkie_node *node, const struct search *search, struct 
     *alive = 0;
     crypto_generichash(hash, sizeof hash, search->key, search->key_size, NULL, 0);
     while (selkie_node_next(node, &cursor, &member)) {
-        unsigned weight = share_of(node, &member, search);
+        unsigned weight = eligible_weight(node, &member, search);
         if (weight > 0) {
             const struct candidate candidate = {.address = member.address,
                                                 .takes_messages =
                                                     !search->is_job && has_flag(node, &member, tags_take_messages),
                                                 .score = score_of(hash, &member.address, weight)};
-            insert(owners, &count, most, &candidate);
+            insert_candidate(owners, &count, capacity, &candidate);
             *alive += member.status == SELKIE_MEMBER_ALIVE;
         }
     }
     return count;
 }
 
-static size_t list(const selkie_node *node, const struct search *search, struct selkie_inet *owners, size_t most,
-                   size_t *alive) {
+static size_t list_owners(const selkie_node *node, const struct search *search, struct selkie_inet *owners,
+                          size_t capacity, size_t *alive) {
     struct candidate found[SELKIE_NODE_OWNERS_MAX];
-    size_t count = find(node, search, found, most < SELKIE_NODE_OWNERS_MAX ? most : SELKIE_NODE_OWNERS_MAX, alive);
+    size_t count =
+        rank_owners(node, search, found, capacity < SELKIE_NODE_OWNERS_MAX ? capacity : SELKIE_NODE_OWNERS_MAX, alive);
     for (size_t i = 0; i < count; i++) {
         owners[i] = found[i].address;
     }
@@ -167,7 +170,7 @@ bool owners_find(const selkie_node *node, const void *key, size_t key_size, cons
     const struct search search = {key, key_size, among, .is_for_message = true};
     struct candidate first;
     size_t alive;
-    bool found = find(node, &search, &first, 1, &alive) == 1 && peers_take_messages(node, &first.address);
+    bool found = rank_owners(node, &search, &first, 1, &alive) == 1 && peers_take_messages(node, &first.address);
     if (found) {
         *owner = first.address;
     }
@@ -175,14 +178,14 @@ bool owners_find(const selkie_node *node, const void *key, size_t key_size, cons
 }
 
 size_t selkie_node_owners(const selkie_node *node, const void *key, size_t key_size, const char *among,
-                          struct selkie_inet *owners, size_t most) {
+                          struct selkie_inet *owners, size_t capacity) {
     const struct search search = {key, key_size, among, .is_job = false};
     size_t alive;
-    return list(node, &search, owners, most, &alive);
+    return list_owners(node, &search, owners, capacity, &alive);
 }
 
 size_t selkie_node_job_owners(const selkie_node *node, const void *job, size_t job_size, const char *among,
-                              struct selkie_inet *owners, size_t most, size_t *alive) {
+                              struct selkie_inet *owners, size_t capacity, size_t *alive) {
     const struct search search = {job, job_size, among, .is_job = true};
-    return list(node, &search, owners, most, alive);
+    return list_owners(node, &search, owners, capacity, alive);
 }

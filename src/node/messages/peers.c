@@ -2,15 +2,16 @@
 
 #include "node/core/state.h"
 
-enum { ROOM_FIRST = 64 };
+enum { CAPACITY_FIRST = 64 };
 
 struct peer *peers_find(const selkie_node *node, uint32_t slot) {
-    return slot < node->messages.room ? &node->messages.peers[slot] : NULL;
+    return slot < node->messages.peer_capacity ? &node->messages.peers[slot] : NULL;
 }
 
 struct peer *peers_at(selkie_node *node, uint32_t slot) {
     struct messages *messages = &node->messages;
-    struct peer *peers = node_grow_array(node, messages->peers, &messages->room, sizeof *peers, slot, ROOM_FIRST);
+    struct peer *peers =
+        node_grow_array(node, messages->peers, &messages->peer_capacity, sizeof *peers, slot, CAPACITY_FIRST);
     if (peers == NULL) {
         return NULL;
     }

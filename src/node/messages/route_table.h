@@ -1,5 +1,5 @@
-/* The routes by key, and their counts of messages. Channels report here what became of a message, and routes.h
- * decides later where it goes next. */
+/* The hash table of routes, and their message counts. Outboxes record here what happened to a message, and routes.h
+ * later decides where it goes next. */
 #ifndef SELKIE_NODE_MESSAGES_ROUTE_TABLE_H
 #define SELKIE_NODE_MESSAGES_ROUTE_TABLE_H
 
@@ -7,23 +7,23 @@
 
 struct route {
     struct route *next;       /* in its bucket */
-    struct route *next_ready; /* in the list of routes to look at again */
+    struct route *next_ready; /* in routes.ready */
     uint64_t hash; /* of key and `among`. Keys that collide share a route, and at worst wait for each other */
     struct delivery_queue held;
-    uint32_t in_flight;       /* messages, the returned ones included */
-    struct selkie_inet owner; /* where they are */
-    bool has_returned;        /* they are no longer there */
-    bool is_ready;            /* it is in that list */
+    uint32_t in_flight;       /* messages, including returned messages */
+    struct selkie_inet owner; /* the receiver of these messages */
+    bool has_returned;        /* the messages came back from `owner` */
+    bool is_ready;            /* it is in routes.ready */
 };
 
 struct routes {
     struct route **buckets; /* by hash % capacity, a power of two */
     size_t capacity, count;
-    unsigned char secret[16]; /* of the hash, because keys may come from the program's clients */
+    unsigned char secret[16]; /* key of the hash, because the keys may come from the program's clients */
     struct route *ready;
     struct delivery_queue returned;
     size_t bytes;      /* of all messages that have a route */
-    size_t held_bytes; /* of those that are held */
+    size_t held_bytes; /* of the held messages */
 };
 
 /* Returns the route of a message's key, or NULL if there is no memory for it. */
@@ -31,7 +31,7 @@ struct route *routes_find_or_add(selkie_node *node, const struct message *messag
 
 void routes_remove_if_unused(selkie_node *node, struct route *route);
 
-/* Lets routes_run look at the route's held messages. */
+/* Schedules the route's held messages for routes_run. */
 void routes_mark_ready(struct routes *routes, struct route *route);
 
 /* The message no longer belongs to its route. */

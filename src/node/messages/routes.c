@@ -130,9 +130,9 @@ int routes_send(selkie_node *node, struct message *message) {
     return error;
 }
 
-/* ---- Messages that come back ---- */
+/* ---- Returned messages ---- */
 
-/* Sends a message to the present owner of its key. Returns 0, or why it is lost. */
+/* Sends a message to the current owner of its key. Returns 0, or the reason why it is lost. */
 static int reroute(selkie_node *node, struct delivery *delivery) {
     struct message *message = delivery->message;
     struct selkie_inet owner;

@@ -1,22 +1,23 @@
-/* Notices that a channel makes no progress, and tells the operator the likely cause.
+/* Detects that a channel makes no progress, and logs the likely cause.
  *
- * Membership does not notice this: probes are small, and other members relay them when the direct path is broken. */
+ * The failure detector misses this: its probes are small, and other members relay them when the direct path is
+ * broken. */
 #ifndef SELKIE_NODE_MESSAGES_STALL_H
 #define SELKIE_NODE_MESSAGES_STALL_H
 
 #include "selkie/node.h"
 
 struct stall {
-    uint64_t duration_us; /* for how long messages have waited without an ack that shows progress or a full queue */
+    uint64_t duration_us; /* how long messages have waited without an ack that shows progress or a full queue */
     uint64_t measured_at;
-    uint64_t acked_at; /* when any ack arrived last; 0: never */
+    uint64_t acked_at; /* when the last ack of any kind arrived; 0: never */
     bool is_logged;
 };
 
-/* Messages begin to wait, or the receiver has shown that it gets them. */
+/* Resets the duration: messages were queued in an empty outbox, or the receiver has made progress. */
 void stall_restart(struct stall *stall, uint64_t now);
 
-/* Adds the time since the last call. `skips_pauses`: without the time in which this process did not run. */
+/* Adds the time since the last call. `skips_pauses`: exclude time in which this process did not run. */
 void stall_measure(struct stall *stall, uint64_t now, bool skips_pauses);
 
 /* Returns when stall_measure is due. */

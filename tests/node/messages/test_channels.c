@@ -263,7 +263,7 @@ static void late_segments_of_an_earlier_channel_change_nothing(void **state) {
 }
 
 /* Rules: P34.4 */
-static void a_sender_that_was_set_back_skips_the_epochs_it_has_used(void **state) {
+static void a_restored_sender_skips_the_epochs_it_has_used(void **state) {
     (void)state;
     form(2);
     send_one(1, 100);
@@ -302,7 +302,7 @@ static bool speak_version_0_2(struct network *network, struct datagram *datagram
     unsigned char *payload = datagram->bytes + SELKIE_CLUSTER_PREFIX;
     (void)network;
     if (ledger_is_payload(datagram, PAYLOAD_SEGMENT)) {
-        payload[1] &= (unsigned char)~PART_HAS_EPOCH;
+        payload[1] &= (unsigned char)~SEGMENT_HAS_EPOCH;
     } else if (ledger_is_payload(datagram, PAYLOAD_SEGMENT_ACK) && payload[1] != 0) {
         memset(payload + 2 + 8, 0, 8 + 4);
     }
@@ -455,7 +455,7 @@ static unsigned gap_transmissions;
 /* Segment 2 is lost once. Until it arrives, the receiver has no memory for more than two later ones: it answers them as
  * it answers probes. */
 static bool lose_one_and_discard_later_ones(struct network *network, struct datagram *datagram) {
-    unsigned char *number = datagram->bytes + SELKIE_CLUSTER_PREFIX + PART_HEAD_V4 - 4 - 8;
+    unsigned char *number = datagram->bytes + SELKIE_CLUSTER_PREFIX + SEGMENT_HEADER_V4 - 4 - 8;
     (void)network;
     if (!ledger_is_payload(datagram, PAYLOAD_SEGMENT)) {
         return true;
@@ -465,7 +465,7 @@ static bool lose_one_and_discard_later_ones(struct network *network, struct data
     }
     if (*number > 4 && gap_transmissions < 2) {
         *number = 0;
-        datagram->size = SELKIE_CLUSTER_PREFIX + PART_HEAD_V4;
+        datagram->size = SELKIE_CLUSTER_PREFIX + SEGMENT_HEADER_V4;
     }
     return true;
 }
@@ -540,7 +540,7 @@ int main(void) {
         cmocka_unit_test(a_move_is_complete_although_the_engine_loses_a_timer),
         cmocka_unit_test(a_channel_ends_with_the_identity_of_its_receiver),
         cmocka_unit_test(late_segments_of_an_earlier_channel_change_nothing),
-        cmocka_unit_test(a_sender_that_was_set_back_skips_the_epochs_it_has_used),
+        cmocka_unit_test(a_restored_sender_skips_the_epochs_it_has_used),
         cmocka_unit_test(a_process_with_the_generation_of_its_predecessor_loses_nothing),
         cmocka_unit_test(channels_of_version_0_2_come_in_any_order),
         cmocka_unit_test(a_reset_by_version_0_2_loses_only_what_was_sent),

@@ -20,10 +20,10 @@ enum { MEMBERS_MOST = 20, NUMBERS_MOST = 2000, SIZE_MOST = SELKIE_NODE_MESSAGE_M
 static struct network network;
 static const unsigned char key[SELKIE_KEY_SIZE] = {1, 2, 3};
 
-/* ---- Numbered messages. Each says which one it is, and the rest follows from that ---- */
+/* ---- Numbered messages, whose contents follow from their number ---- */
 
-static unsigned sent[MEMBERS_MOST][MEMBERS_MOST], came[MEMBERS_MOST][MEMBERS_MOST]; /* how many, from there to there */
-static unsigned next[MEMBERS_MOST][MEMBERS_MOST]; /* the lowest number that may come */
+static unsigned sent[MEMBERS_MOST][MEMBERS_MOST], came[MEMBERS_MOST][MEMBERS_MOST]; /* by sender and receiver */
+static unsigned next[MEMBERS_MOST][MEMBERS_MOST]; /* the lowest number that may arrive next */
 static unsigned losses;
 static enum fate { UNKNOWN, CAME, LOST } fates[MEMBERS_MOST][MEMBERS_MOST][NUMBERS_MOST];
 static int last_why;
@@ -102,7 +102,7 @@ static void form(unsigned members, uint64_t seed) {
     network_run(&network, SELKIE_S(2));
 }
 
-/* Each message came, or its sender was told that it is lost. */
+/* Each message arrived, or was reported to its sender as lost. */
 static void check_fates(void) {
     for (unsigned from = 0; from < network.count; from++) {
         for (unsigned to = 0; to < network.count; to++) {
@@ -203,8 +203,8 @@ static void a_short_pause_loses_nothing(void **state) {
     }
 }
 
-/* It returns with the same identity, and its new messages are no old ones. */
-static void a_sender_that_was_held_for_failed_goes_on(void **state) {
+/* The sender returns with the same identity, and its new messages are not mistaken for duplicates. */
+static void a_sender_that_was_considered_failed_continues(void **state) {
     (void)state;
     form(5, 4);
     send_some(0, 1, 50);
@@ -233,7 +233,7 @@ static void messages_to_a_failed_member_are_lost_and_later_ones_arrive(void **st
     assert_int_equal(losses, 50);
     assert_int_equal(last_why, SELKIE_NODE_E_MEMBER_DOWN);
     assert_int_equal(try_send(0, 1, 1), SELKIE_NODE_E_UNKNOWN_MEMBER);
-    network_run(&network, SELKIE_S(15)); /* it has what was on its way when it paused */
+    network_run(&network, SELKIE_S(15)); /* it has the messages that were in flight when it paused */
     send_some(0, 1, 50);
     run_until_handled(SELKIE_S(5));
     assert_in_range(came[0][1], 100, 150);
@@ -256,7 +256,7 @@ static void a_restarted_member_gets_new_messages_only(void **state) {
         network_crash(&network, restarted);
         network_start(&network, restarted, "10.0.0.3");
         network_run(&network, SELKIE_S(5));
-        assert_in_range(came[0][1], before, restarted == 1 ? before : 199); /* what was on its way */
+        assert_in_range(came[0][1], before, restarted == 1 ? before : 199); /* the messages in flight */
         assert_in_range(losses, 190 - (restarted == 1 ? came[0][1] : came[1][0]), 200);
         for (unsigned i = 0; i < 50; i++) {
             send_one(0, 1, i);
@@ -269,9 +269,9 @@ static void a_restarted_member_gets_new_messages_only(void **state) {
     }
 }
 
-/* A machine that is set back to an earlier state repeats numbers, with other messages. */
+/* A machine that is restored to an earlier state reuses segment numbers for other messages. */
 /* Rules: P34.5, P34.6 */
-static void a_channel_that_does_not_follow_begins_anew(void **state) {
+static void a_channel_with_a_wrong_hash_is_reset(void **state) {
     (void)state;
     form(2, 8);
     send_some(0, 1, 10);
@@ -327,7 +327,7 @@ static void the_next_owner_gets_what_a_failed_one_did_not_handle(void **state) {
     network_end(&network);
 }
 
-/* ---- Members that take no messages ---- */
+/* ---- Members that accept no messages ---- */
 
 static bool drop_messages(struct network *on, struct datagram *datagram) {
     (void)on;
@@ -338,7 +338,7 @@ static bool drop_messages(struct network *on, struct datagram *datagram) {
 }
 
 /* Rules: P34.2 */
-static void members_that_take_no_messages_get_none(void **state) {
+static void members_that_accept_no_messages_get_none(void **state) {
     (void)state;
     network_begin(&network, 3, 9);
     network.on_lost = lose;
@@ -356,7 +356,7 @@ static void members_that_take_no_messages_get_none(void **state) {
 }
 
 /* Rules: P34.2 */
-static void a_newcomer_gets_messages_when_its_data_comes(void **state) {
+static void a_new_member_gets_messages_once_its_data_has_arrived(void **state) {
     (void)state;
     form(2, 14);
     network_end(&network);
@@ -367,7 +367,7 @@ static void a_newcomer_gets_messages_when_its_data_comes(void **state) {
     network_start(&network, 0, "");
     network.options.name = "newcomer";
     network_start(&network, 1, "10.0.0.1");
-    for (unsigned i = 0; i < 15; i++) { /* its host is told of a member without a name after some seconds */
+    for (unsigned i = 0; i < 15; i++) { /* after a few seconds its host is notified of a member without a name */
         network_run(&network, SELKIE_S(1));
         send_one(0, 1, 100);
     }
@@ -428,7 +428,7 @@ static void keep(struct member *member, const struct selkie_node_message *messag
 }
 
 /* Rules: P34.12, P34.22 */
-static void a_slow_receiver_holds_its_senders_back(void **state) {
+static void a_slow_receiver_applies_backpressure(void **state) {
     (void)state;
     waiting = 0;
     form(4, 10);
@@ -470,7 +470,7 @@ static void a_slow_receiver_holds_its_senders_back(void **state) {
     network_end(&network);
 }
 
-/* ---- The buffer of a socket ---- */
+/* ---- The socket's receive buffer ---- */
 
 static unsigned for_first;
 
@@ -479,9 +479,9 @@ static bool count_for_first(struct network *on, struct datagram *datagram) {
     return true;
 }
 
-/* Linux keeps 90 parts for a process that waits for the processor. More of them would push out packets of the engine. */
+/* Linux buffers 90 segments for a process that waits for the CPU. More would crowd out the engine's packets. */
 /* Rules: P34.24 */
-static void all_senders_together_leave_room_for_other_packets(void **state) {
+static void senders_share_the_socket_buffer_with_other_packets(void **state) {
     (void)state;
     form(20, 13);
     for (unsigned from = 1; from < 20; from++) {
@@ -505,17 +505,17 @@ int main(void) {
         cmocka_unit_test(messages_of_all_sizes_arrive),
         cmocka_unit_test(messages_arrive_in_order_despite_loss),
         cmocka_unit_test(a_short_pause_loses_nothing),
-        cmocka_unit_test(a_sender_that_was_held_for_failed_goes_on),
+        cmocka_unit_test(a_sender_that_was_considered_failed_continues),
         cmocka_unit_test(messages_to_a_failed_member_are_lost_and_later_ones_arrive),
         cmocka_unit_test(a_restarted_member_gets_new_messages_only),
-        cmocka_unit_test(a_channel_that_does_not_follow_begins_anew),
+        cmocka_unit_test(a_channel_with_a_wrong_hash_is_reset),
         cmocka_unit_test(a_member_can_send_to_itself),
         cmocka_unit_test(the_next_owner_gets_what_a_failed_one_did_not_handle),
-        cmocka_unit_test(members_that_take_no_messages_get_none),
-        cmocka_unit_test(a_newcomer_gets_messages_when_its_data_comes),
+        cmocka_unit_test(members_that_accept_no_messages_get_none),
+        cmocka_unit_test(a_new_member_gets_messages_once_its_data_has_arrived),
         cmocka_unit_test(a_member_that_leaves_confirms_what_it_handled),
-        cmocka_unit_test(a_slow_receiver_holds_its_senders_back),
-        cmocka_unit_test(all_senders_together_leave_room_for_other_packets),
+        cmocka_unit_test(a_slow_receiver_applies_backpressure),
+        cmocka_unit_test(senders_share_the_socket_buffer_with_other_packets),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

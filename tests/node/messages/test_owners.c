@@ -1,4 +1,4 @@
-/* Who is responsible for a key: all members that know the same members find the same owner. */
+/* Owners of keys: members with the same member list compute the same owner. */
 #include "common/network.h"
 
 #include <setjmp.h>
@@ -91,7 +91,7 @@ static void owners_are_among_those_with_a_tag_or_service(void **state) {
 }
 
 /* Rules: P35.5 */
-static void members_that_take_no_messages_come_last(void **state) {
+static void members_that_accept_no_messages_rank_last(void **state) {
     (void)state;
     form(5, 3);
     network_crash(&network, 1);
@@ -102,7 +102,7 @@ static void members_that_take_no_messages_come_last(void **state) {
     network_end(&network);
 }
 
-/* Checks what all members find that run: `expected` as in check_at. */
+/* Checks the result on all running members; `expected` is as in check_at. */
 static void check_job(const char *among, const char *expected, size_t expected_alive) {
     struct selkie_inet owners[SELKIE_NODE_OWNERS_MAX];
     for (unsigned i = 0; i < network.count; i++) {
@@ -185,7 +185,7 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(keys_have_the_owners_of_the_protocol),
         cmocka_unit_test(owners_are_among_those_with_a_tag_or_service),
-        cmocka_unit_test(members_that_take_no_messages_come_last),
+        cmocka_unit_test(members_that_accept_no_messages_rank_last),
         cmocka_unit_test(only_members_that_run_jobs_own_them),
         cmocka_unit_test(a_program_that_returns_owns_no_job_while_its_data_is_missing),
         cmocka_unit_test(a_suspect_member_keeps_its_keys_until_it_fails),

@@ -62,7 +62,7 @@ static void put_on_failure(struct member *member, enum selkie_node_change change
 }
 
 /* Rules: P34.14, P34.17 */
-static void a_message_sent_on_hearing_of_the_failure_comes_last(void **state) {
+static void a_message_sent_in_response_to_the_failure_comes_last(void **state) {
     (void)state;
     form(3, "12");
     ledger.network.on_change = put_on_failure;
@@ -403,7 +403,7 @@ static void the_last_member_is_told_that_nobody_takes_over(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_key_keeps_its_order_when_its_owner_leaves),
-        cmocka_unit_test(a_message_sent_on_hearing_of_the_failure_comes_last),
+        cmocka_unit_test(a_message_sent_in_response_to_the_failure_comes_last),
         cmocka_unit_test(a_key_that_moves_waits_for_its_former_owner),
         cmocka_unit_test(a_key_that_moves_back_does_not_overtake_what_is_held),
         cmocka_unit_test(calls_inside_a_callback_keep_the_order),

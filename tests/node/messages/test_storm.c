@@ -25,10 +25,10 @@ static const unsigned char key[SELKIE_KEY_SIZE] = {1, 2, 3};
 static struct tracked {
     uint32_t from, to;  /* to MEMBERS: the owner of a key */
     uint32_t order;     /* in which they were sent */
-    uint32_t receivers; /* a bit for each process that it came to */
+    uint32_t receivers; /* one bit per process that received it */
     bool has_come, is_lost;
 } messages[MESSAGES];
-static uint32_t orders, latest[MEMBERS][MEMBERS]; /* the last direct message from there to there */
+static uint32_t orders, latest[MEMBERS][MEMBERS]; /* the last direct message, by sender and receiver */
 static unsigned losses, repeats, loss_percent = 5;
 static uint64_t seed = 1;
 
@@ -141,7 +141,7 @@ static void all_messages_arrive_once_and_in_order(void **state) {
     for (uint32_t i = 0; i < MESSAGES; i++) {
         uint32_t from = i * 7 % MEMBERS, to = (from + 1 + i / MEMBERS % (MEMBERS - 1)) % MEMBERS;
         disturb(i);
-        from = from == CRASHES || from == RESTARTS ? 0 : from; /* what a process has not sent ends with it */
+        from = from == CRASHES || from == RESTARTS ? 0 : from; /* unsent messages are lost with their process */
         messages[i] = (struct tracked){.from = from, .to = i % 2 == 1 ? MEMBERS : to == from ? 1 : to};
         while (!send_one(i)) {
             network_run(&network, SELKIE_MS(1));

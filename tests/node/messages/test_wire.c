@@ -23,22 +23,22 @@ static const unsigned char part_sample[] = {41,   2,    10,   0,   0, 1,    0x1f
 
 static const unsigned char report_sample[] = {42, 0,                    /* flags */
                                               9,  8,  7, 6, 5, 4, 3, 2, /* channel */
-                                              5,  0,  0, 0, 0, 0, 0, 0, /* up to */
+                                              5,  0,  0, 0, 0, 0, 0, 0, /* cumulative ack */
                                               4,  3,  2, 1,             /* hash */
                                               2,  0,  0, 0, 0, 0, 0, 0, /* handled */
-                                              0,  2,                    /* room */
-                                              16, 39, 0, 0,             /* delay */
-                                              2,  1};                   /* the parts 7 and 14 came, too */
+                                              0,  2,                    /* receive window */
+                                              16, 39, 0, 0,             /* ack delay */
+                                              2,  1};                   /* selective acks for segments 7 and 14 */
 
 static const unsigned char message_sample[] = {8, 0, 0, 0, 0, 7, 0, 0, 0, 'h', 'i', 0, 't', 'h', 'e', 'r', 'e'};
 
-static void parts_have_their_format(void **state) {
-    const struct part_head head = {
+static void segments_have_their_format(void **state) {
+    const struct segment_header head = {
         .sender = sender, .channel = 0x0203040506070809, .number = 1, .before = 0x11223344, .is_at_start = true};
     unsigned char bytes[64];
     struct selkie_writer writer = {bytes, sizeof bytes, false};
     struct selkie_reader reader = {part_sample, sizeof part_sample, false};
-    struct part_head read;
+    struct segment_header read;
     (void)state;
     wire_put_segment(&writer, &head);
     assert_int_equal(sizeof bytes - writer.left, sizeof part_sample);
@@ -53,21 +53,21 @@ static void parts_have_their_format(void **state) {
     }
 }
 
-static void reports_have_their_format(void **state) {
-    struct part_report report = {
-        .channel = 0x0203040506070809, .up_to = 5, .hash = 0x01020304, .handled = 2, .room = 512, .delay_us = 10000};
+static void acks_have_their_format(void **state) {
+    struct ack ack = {
+        .channel = 0x0203040506070809, .up_to = 5, .hash = 0x01020304, .handled = 2, .window = 512, .delay_us = 10000};
     unsigned char bytes[128];
     struct selkie_writer writer = {bytes, sizeof bytes, false};
     struct selkie_reader reader = {report_sample, sizeof report_sample, false};
-    struct part_report read;
+    struct ack read;
     (void)state;
-    report.others[0] = 2;
-    report.others[1] = 1;
-    wire_put_ack(&writer, &report);
+    ack.sack[0] = 2;
+    ack.sack[1] = 1;
+    wire_put_ack(&writer, &ack);
     assert_int_equal(sizeof bytes - writer.left, sizeof report_sample);
     assert_memory_equal(bytes, report_sample, sizeof report_sample);
     assert_true(wire_get_ack(&reader, &read));
-    assert_memory_equal(&read, &report, sizeof read);
+    assert_memory_equal(&read, &ack, sizeof read);
     assert_true(wire_ack_has(&read, 1) && wire_ack_has(&read, 8) && !wire_ack_has(&read, 0));
     reader = (struct selkie_reader){report_sample, 35, false};
     assert_false(wire_get_ack(&reader, &read));
@@ -90,7 +90,7 @@ static void the_flags_of_version_0_3_have_their_format(void **state) {
     unsigned char bytes[64];
     struct selkie_writer writer = {bytes, sizeof bytes, false};
     (void)state;
-    wire_put_segment(&writer, &(struct part_head){.sender = sender, .has_epoch = true});
+    wire_put_segment(&writer, &(struct segment_header){.sender = sender, .has_epoch = true});
     assert_int_equal(bytes[1], 8);
     assert_int_equal(wire_epoch(0x0203040506070809), 0x02030405);
     assert_true(wire_epoch_is_used(UINT32_MAX, 1) && wire_epoch_is_used(1, 1) && wire_epoch_is_used(1, 1 << 20));
@@ -103,8 +103,8 @@ static void the_flags_of_version_0_3_have_their_format(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(parts_have_their_format),
-        cmocka_unit_test(reports_have_their_format),
+        cmocka_unit_test(segments_have_their_format),
+        cmocka_unit_test(acks_have_their_format),
         cmocka_unit_test(messages_and_hashes_have_their_format),
         cmocka_unit_test(the_flags_of_version_0_3_have_their_format),
     };

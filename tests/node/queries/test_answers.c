@@ -189,7 +189,7 @@ static void many_long_answers_take_bounded_memory(void **state) {
     ask(0, MOST, SELKIE_S(60));
     while (ended == 0) {
         const struct intake *intake = &network.members[0].node->messages.intakes[CHANNEL_ANSWERS];
-        size_t now = intake->bytes + intake->early;
+        size_t now = intake->bytes + intake->buffered_bytes;
         highest = now > highest ? now : highest;
         network_run(&network, 100);
     }
@@ -248,7 +248,7 @@ static void answers_do_not_wait_for_messages(void **state) {
         assert_int_equal(selkie_node_send(network.members[1].node, &network.members[0].address, &message), 0);
     }
     network_run(&network, SELKIE_S(1));
-    assert_true(network.members[0].node->messages.intakes[CHANNEL_MESSAGES].is_short);
+    assert_true(network.members[0].node->messages.intakes[CHANNEL_MESSAGES].is_blocked);
     ask(0, MOST, 0);
     run_until_ended(SELKIE_S(1));
     assert_int_equal(whole, 2);

@@ -282,9 +282,9 @@ static bool compare(struct network *where, struct datagram *datagram) {
         assert_memory_equal(payload, receipt_sample, size);
     } else if (payload[0] == PAYLOAD_SEGMENT) {
         messages_seen++;
-        assert_int_equal(payload[1], PART_AT_START | PART_OF_ANSWERS | PART_HAS_EPOCH);
-        assert_int_equal(size, PART_HEAD_V4 + sizeof message_sample - 1);
-        assert_memory_equal(payload + PART_HEAD_V4, message_sample, sizeof message_sample - 1);
+        assert_int_equal(payload[1], SEGMENT_AT_START | SEGMENT_OF_ANSWERS | SEGMENT_HAS_EPOCH);
+        assert_int_equal(size, SEGMENT_HEADER_V4 + sizeof message_sample - 1);
+        assert_memory_equal(payload + SEGMENT_HEADER_V4, message_sample, sizeof message_sample - 1);
     }
     return true;
 }
