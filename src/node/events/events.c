@@ -6,18 +6,18 @@
 #include "node/core/state.h"
 #include "node/members/tags.h"
 
-#define ORDER_WAIT SELKIE_S(1)             /* so long an event waits for those before it */
-#define PULL_TIME SELKIE_S(3)              /* so long a member pulls after a sign of a missing event */
-#define ABSENCE_MIN SELKIE_S(2)            /* without any call, after which the clock may be behind */
-#define CLOCK_STEP_MAX (UINT64_C(1) << 20) /* the clock goes on by so much at any time, */
-#define CLOCK_LEAP_MAX (UINT64_C(1) << 48) /* and by so much after each pause */
-#define CLOCK_LEAP_PAUSE SELKIE_S(600)
+#define ORDER_WAIT SELKIE_S(1)             /* how long an event waits for missing predecessors */
+#define PULL_TIME SELKIE_S(3)              /* how long to pull after a sign of a missed event */
+#define OWN_PAUSE_MIN SELKIE_S(2)          /* after a pause of this length, the clock may be behind */
+#define CLOCK_STEP_MAX (UINT64_C(1) << 20) /* the clock may advance this far at any time, */
+#define CLOCK_LEAP_MAX (UINT64_C(1) << 48) /* and this far once per CLOCK_LEAP_INTERVAL */
+#define CLOCK_LEAP_INTERVAL SELKIE_S(600)
 
 enum { BACKLOG_COUNT_MAX = 512, BACKLOG_BYTES_MAX = 65536 }; /* what gossip spreads in about a second */
 
-/* ---- Bytes ---- */
+/* ---- Validation ---- */
 
-/* Returns true if this is an event as we know it. */
+/* Returns false for a malformed event or query. Other kinds are not checked. */
 static bool is_valid(const struct event_head *head, uint64_t *lifetime_us) {
     const char *name = (const char *)head->text;
     *lifetime_us = NEVER;
@@ -38,35 +38,36 @@ static bool is_valid(const struct event_head *head, uint64_t *lifetime_us) {
     return true;
 }
 
-static uint64_t end_of(const selkie_node *node, uint64_t lifetime_us) {
+static uint64_t expiry_of(const selkie_node *node, uint64_t lifetime_us) {
     return lifetime_us == NEVER ? NEVER : node->now + lifetime_us;
 }
 
-/* ---- When events are compared with those of other members ---- */
+/* ---- Scheduling repair ---- */
 
-static void compare_soon(selkie_node *node) {
-    node_lower_deadline(node, DEADLINE_COMPARE, node->now + EVENTS_COMPARE_PAUSE);
+static void schedule_repair(selkie_node *node) {
+    node_lower_deadline(node, DEADLINE_COMPARE, node->now + EVENTS_REPAIR_INTERVAL);
 }
 
-static void ask_soon(selkie_node *node) {
-    uint64_t next = node->events.asked_at + EVENTS_ASK_PAUSE;
+static void schedule_ask(selkie_node *node) {
+    uint64_t next = node->events.asked_at + EVENTS_ASK_INTERVAL;
     node_lower_deadline(node, DEADLINE_COMPARE, next > node->now ? next : node->now);
 }
 
 void events_note_missing(selkie_node *node) {
     node->events.pulls_until = node->now + PULL_TIME;
-    node_lower_deadline(node, DEADLINE_COMPARE, node->now + EVENTS_PULL_PAUSE);
+    node_lower_deadline(node, DEADLINE_COMPARE, node->now + EVENTS_PULL_INTERVAL);
 }
 
-/* ---- Hearing ---- */
+/* ---- Receiving ---- */
 
-/* A member that lies could move the clock to its end, after which there are no events. With rare leaps that takes a
- * year. Others follow somebody whose clock is far ahead as fast as it got there. Who just joined has no clock yet. */
-bool events_advance(selkie_node *node, uint64_t clock) {
+/* A malicious member could move the clock to its maximum, after which no event can be sent. With rate-limited leaps
+ * that takes a year. Other members follow a clock that is far ahead as fast as it got there. A node that has just
+ * joined has no clock yet, and accepts any. */
+bool events_advance_clock(selkie_node *node, uint64_t clock) {
     struct events *events = &node->events;
     uint64_t ahead = clock > events->clock ? clock - events->clock : 0;
     if (ahead > CLOCK_STEP_MAX && events->knows_clock) {
-        if (events->leapt_at != 0 && node->now - events->leapt_at < CLOCK_LEAP_PAUSE) {
+        if (events->leapt_at != 0 && node->now - events->leapt_at < CLOCK_LEAP_INTERVAL) {
             return false;
         }
         events->leapt_at = node->now;
@@ -82,13 +83,13 @@ bool events_advance(selkie_node *node, uint64_t clock) {
 enum selkie_verdict events_receive(selkie_node *node, const struct event_head *head, const void *bytes, size_t size) {
     struct events *events = &node->events;
     uint64_t lifetime_us;
-    if (!is_valid(head, &lifetime_us) || !events_advance(node, head->time)) {
+    if (!is_valid(head, &lifetime_us) || !events_advance_clock(node, head->time)) {
         return SELKIE_REFUSED;
     }
     bool is_old = events->knows_clock && head->time <= events->base;
     struct event event = {.time = head->time, .id = head->id, .size = (uint16_t)size, .delivered = is_old};
-    event.heard_at = is_old ? 0 : node->now;
-    event.ends_at = end_of(node, lifetime_us);
+    event.received_at = is_old ? 0 : node->now;
+    event.ends_at = expiry_of(node, lifetime_us);
     enum event_added added = event_log_add(node, &event, bytes);
     if (added == EVENT_NO_MEMORY) {
         problem_report(node, PROBLEM_MEMORY, NULL, "an event has to be received again");
@@ -99,8 +100,8 @@ enum selkie_verdict events_receive(selkie_node *node, const struct event_head *h
     }
     snapshot_change(node, false);
     if (!is_old) {
-        events->heard_at = node->now;
-        compare_soon(node);
+        events->received_at = node->now;
+        schedule_repair(node);
     }
     return SELKIE_NEW;
 }
@@ -111,7 +112,7 @@ static bool is_alone(const selkie_node *node) {
     return selkie_active_count(node->engine) == 0;
 }
 
-/* Returns false if the log cannot take so many more events. A lone member need not keep events for anybody. */
+/* Returns false if the log cannot take `count` more events. A lone member need not retain events for repair. */
 static bool make_log_space(selkie_node *node, uint32_t count, size_t bytes) {
     return event_log_make_space(node, count, bytes, is_alone(node) ? 0 : EVENT_RETENTION);
 }
@@ -124,14 +125,14 @@ static bool is_gossip_congested(const selkie_node *node) {
 
 /* Every call ends in events_next, so no pause goes unnoticed. A false alarm costs the next event one round trip. */
 static void notice_own_pause(selkie_node *node) {
-    if (node->last != NEVER && node->now - node->last >= ABSENCE_MIN) {
+    if (node->last != NEVER && node->now - node->last >= OWN_PAUSE_MIN) {
         node->events.clock_check.is_needed = true;
     }
 }
 
 bool events_is_clock_check_overdue(const selkie_node *node) {
     const struct clock_check *check = &node->events.clock_check;
-    return check->began != 0 && node->now - check->began >= EVENTS_ASK_PAUSE;
+    return check->began != 0 && node->now - check->began >= EVENTS_ASK_INTERVAL;
 }
 
 /* A query does not wait long: its sender learns who missed it, and a node that is cut off must still answer itself. */
@@ -143,7 +144,7 @@ static bool waits_for_clock(const selkie_node *node, const struct event_draft *d
 /* Returns true if an event may be published now. Otherwise starts what it has to wait for. */
 static bool clear_to_publish(selkie_node *node, const struct event_draft *draft) {
     bool is_last_chance = node_is_leaving(node) && !node->leave.delays_farewell;
-    if (events_are_arriving(&node->events) && !is_last_chance) {
+    if (events_await_clock(&node->events) && !is_last_chance) {
         return false;
     }
     if (!make_log_space(node, 1, event_log_footprint(draft->size))) {
@@ -153,7 +154,7 @@ static bool clear_to_publish(selkie_node *node, const struct event_draft *draft)
         return true;
     }
     if (waits_for_clock(node, draft)) {
-        ask_soon(node);
+        schedule_ask(node);
         return false;
     }
     if (is_gossip_congested(node)) {
@@ -163,12 +164,12 @@ static bool clear_to_publish(selkie_node *node, const struct event_draft *draft)
     return event_queue_spend_budget(node, draft->size);
 }
 
-/* Gives an event the next time, and starts to spread it. Returns false if there is no memory. */
+/* Assigns the next Lamport time to an event, and starts gossiping it. Returns false if out of memory. */
 static bool publish(selkie_node *node, const struct event_draft *draft) {
     struct events *events = &node->events;
     unsigned char bytes[EVENT_MAX];
     struct selkie_writer writer = {bytes, sizeof bytes, false};
-    struct event event = {.time = events->clock + 1, .heard_at = node->now, .ends_at = draft->ends_at};
+    struct event event = {.time = events->clock + 1, .received_at = node->now, .ends_at = draft->ends_at};
     event.id = event_head_put(&writer, draft->kind, event.time, node_self(node));
     selkie_put(&writer, draft->text, draft->text_size);
     SELKIE_ASSERT(!writer.failed);
@@ -177,18 +178,18 @@ static bool publish(selkie_node *node, const struct event_draft *draft) {
         return false;
     }
     events->clock++;
-    events->heard_at = node->now;
+    events->received_at = node->now;
     events->published_at = node->now;
     node->stats.events_sent++;
     snapshot_change(node, false);
     if (!is_alone(node)) { /* if the engine refuses the broadcast, repair spreads the event */
         node_check(node, selkie_add_broadcast(node->engine, bytes, event.size, EVENT_PRIORITY));
-        compare_soon(node);
+        schedule_repair(node);
     }
     return true;
 }
 
-/* A query that has ended in the queue is dropped: nobody waits for its answers. */
+/* A query that has timed out in the queue is dropped: nobody is waiting for its answers. */
 static void publish_queued(selkie_node *node) {
     const struct event_draft *draft;
     while ((draft = event_queue_peek(&node->events.queue)) != NULL) {
@@ -213,7 +214,7 @@ bool events_are_in_flight(const selkie_node *node) {
 int events_send(selkie_node *node, enum event_kind kind, const void *text, size_t size, uint64_t lifetime_us) {
     const struct event_queue *queue = &node->events.queue;
     const struct event_draft draft = {.kind = (uint8_t)kind,
-                                      .ends_at = end_of(node, lifetime_us),
+                                      .ends_at = expiry_of(node, lifetime_us),
                                       .text = text,
                                       .text_size = size,
                                       .size = event_head_size(node_self(node)) + size};
@@ -253,39 +254,39 @@ int events_send_plain(selkie_node *node, const char *name, const void *payload, 
     return events_send(node, EVENT_KIND_PLAIN, text, length + 1 + size, NEVER);
 }
 
-/* ---- Arriving ---- */
+/* ---- Joining ---- */
 
 void events_init(selkie_node *node, uint64_t clock, bool replay) {
     struct events *events = &node->events;
-    events->clock = events->base = events->old = events->told_time = clock;
+    events->clock = events->base = events->joined_time = events->delivered_time = clock;
     events->replays = replay;
     events->knows_clock = node->snapshot.count == 0;
 }
 
-void events_arrive(selkie_node *node) {
+void events_start_join(selkie_node *node) {
     if (is_alone(node)) {
         node->events.knows_clock = false;
         node->events.joined_at = node->events.answered_at = node->events.answered_base = 0;
     }
 }
 
-bool events_are_arriving(const struct events *events) {
+bool events_await_clock(const struct events *events) {
     return events->joined_at != 0 && !events->knows_clock;
 }
 
 void events_learn_clock(selkie_node *node, uint64_t base) {
     struct events *events = &node->events;
     events->knows_clock = true;
-    events->old = base > events->old ? base : events->old;
+    events->joined_time = base > events->joined_time ? base : events->joined_time;
     if (!events->replays && base > events->base) {
         events->base = base;
     }
-    if (events->told_time < events->base) {
-        events->told_time = events->base;
+    if (events->delivered_time < events->base) {
+        events->delivered_time = events->base;
     }
     for (uint32_t i = 0; i < events->log.count && events->log.events[i]->time <= events->base; i++) {
         if (!events->log.events[i]->delivered) {
-            events->log.events[i]->heard_at = 0;
+            events->log.events[i]->received_at = 0;
             event_log_mark_delivered(&events->log, events->log.events[i]);
         }
     }
@@ -303,7 +304,7 @@ void events_notify(selkie_node *node, const struct selkie_notification *notifica
             events->absence_us = absence_us;
         }
         events->absence_until = node->now + EVENT_RETENTION;
-        compare_soon(node);
+        schedule_repair(node);
     }
     if (notification->kind == SELKIE_NOTIFY_MEMBER_UP || notification->kind == SELKIE_NOTIFY_RENAME ||
         notification->kind == SELKIE_NOTIFY_MEMBER_REFUTED) {
@@ -313,25 +314,25 @@ void events_notify(selkie_node *node, const struct selkie_notification *notifica
     if (notification->kind == SELKIE_NOTIFY_ACTIVE && !events->knows_clock && events->joined_at == 0) {
         events->joined_at = node->now;
     }
-    if (events_are_arriving(events)) {
-        ask_soon(node);
+    if (events_await_clock(events)) {
+        schedule_ask(node);
     }
 }
 
-/* ---- Telling ---- */
+/* ---- Delivery ---- */
 
 void events_deliver(selkie_node *node, const struct event_head *head) {
     const char *name = (const char *)head->text;
     size_t skipped = strlen(name) + 1;
-    const struct selkie_node_event told = {.struct_size = sizeof told,
-                                           .name = name,
-                                           .payload = name + skipped,
-                                           .payload_size = head->text_size - skipped,
-                                           .sender = head->sender,
-                                           .time = head->time};
+    const struct selkie_node_event delivered = {.struct_size = sizeof delivered,
+                                                .name = name,
+                                                .payload = name + skipped,
+                                                .payload_size = head->text_size - skipped,
+                                                .sender = head->sender,
+                                                .time = head->time};
     node->stats.events_told++;
     if (node->host.event != NULL) {
-        node->host.event(node->host.ctx, &told);
+        node->host.event(node->host.ctx, &delivered);
     }
 }
 
@@ -340,23 +341,23 @@ bool events_next(selkie_node *node, struct event_copy *next) {
     node->deadlines[DEADLINE_ORDER] = NEVER;
     notice_own_pause(node);
     publish_queued(node);
-    if (events_are_arriving(events)) {
+    if (events_await_clock(events)) {
         return false;
     }
     struct event *event = event_log_next_undelivered(&events->log);
     if (event == NULL) {
         return false;
     }
-    bool follows_gap = event->time > events->told_time + 1;
-    if (follows_gap && node->now - event->heard_at < ORDER_WAIT) {
-        node_lower_deadline(node, DEADLINE_ORDER, event->heard_at + ORDER_WAIT);
+    bool follows_gap = event->time > events->delivered_time + 1;
+    if (follows_gap && node->now - event->received_at < ORDER_WAIT) {
+        node_lower_deadline(node, DEADLINE_ORDER, event->received_at + ORDER_WAIT);
         return false;
     }
     if (follows_gap) {
         events_note_missing(node);
     }
-    if (event->time > events->told_time) {
-        events->told_time = event->time;
+    if (event->time > events->delivered_time) {
+        events->delivered_time = event->time;
     }
     event_log_mark_delivered(&events->log, event);
     next->ends_at = event->ends_at;

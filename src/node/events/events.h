@@ -15,13 +15,14 @@
 #include "node/events/log.h"
 #include "node/events/queue.h"
 
-#define EVENTS_COMPARE_PAUSE SELKIE_S(1) /* between two comparisons with other members */
-#define EVENTS_PULL_PAUSE SELKIE_MS(250) /* between two Asks for missing events */
-#define EVENTS_ASK_PAUSE SELKIE_MS(100)  /* between two questions for the clock */
+#define EVENTS_REPAIR_INTERVAL SELKIE_S(1)  /* between two rounds of repair */
+#define EVENTS_PULL_INTERVAL SELKIE_MS(250) /* between two Asks for missing events */
+#define EVENTS_ASK_INTERVAL SELKIE_MS(100)  /* between two Asks for the clock */
 
 enum { EVENT_PRIORITY = 3 }; /* of our own events among the broadcasts */
 
-/* One to tell the host, which may send events meanwhile, so that the log forgets this one. */
+/* A copy of an event for delivery. The host may send events from its callback, which can evict the original from the
+ * log. */
 struct event_copy {
     struct event_head head;
     uint64_t ends_at;
@@ -31,77 +32,78 @@ struct event_copy {
 struct events {
     struct event_log log;
     struct event_queue queue;
-    uint64_t clock;          /* the highest time that we know */
-    uint64_t leapt_at;       /* when it last went far ahead */
-    uint64_t base;           /* events up to this time are old, and not told */
-    uint64_t old;            /* they are older than our membership: the same, or more if we replay events */
-    uint64_t told_time;      /* of the latest one that was told */
-    uint64_t heard_at;       /* when the last one came; 0: none */
+    uint64_t clock;          /* the Lamport clock: the highest time that we know */
+    uint64_t leapt_at;       /* when the clock last jumped by more than CLOCK_STEP_MAX */
+    uint64_t base;           /* events up to this time are not delivered */
+    uint64_t joined_time;    /* events up to this time predate our membership; above `base` only with replay */
+    uint64_t delivered_time; /* the highest time of a delivered event */
+    uint64_t received_at;    /* when the last event arrived; 0: never */
     uint64_t published_at;   /* when we published our latest; 0: never */
-    uint64_t spread_at;      /* when we passed some on */
-    unsigned spreads;        /* how often we will do so */
-    unsigned marker_spreads; /* how often with the latest marker */
-    size_t backlog_bytes;    /* of the events that the engine is spreading; too high rather than too low */
-    uint64_t compared_at;    /* when the last periodic comparison was */
-    uint64_t pulls_until;    /* an event was missing lately: ask other members often, until this time */
+    uint64_t gossiped_at;    /* when the last gossip round ran */
+    unsigned gossip_rounds;  /* remaining gossip rounds */
+    unsigned marker_rounds;  /* remaining gossip rounds for the latest marker */
+    size_t backlog_bytes;    /* of the events in the engine's broadcast queue; may overestimate */
+    uint64_t repaired_at;    /* when the last periodic round of repair ran */
+    uint64_t pulls_until;    /* an event was missed recently: send frequent Asks until this time */
     bool knows_clock;        /* we know the cluster's clock, or are the first member */
-    uint64_t joined_at;      /* when we first knew another member, if we did not know the clock then; 0: not yet */
+    uint64_t joined_at;      /* when we first saw another member, if we did not know the clock then; 0: not yet */
     uint64_t asked_at;       /* when we last asked for the clock */
-    uint64_t answered_at;    /* when another member that does not know the clock first answered; 0: not yet */
+    uint64_t answered_at;    /* when the first member answered that does not know the clock either; 0: not yet */
     uint64_t answered_base;
-    bool replays;           /* the program wants old events, too */
-    uint64_t absence_us;    /* how long members were away that came back lately, */
-    uint64_t absence_until; /* and how long that matters */
+    bool replays;           /* the option replay_events */
+    uint64_t absence_us;    /* how long recently returned members were silent; repair looks back this much further */
+    uint64_t absence_until; /* until this time */
 
     /* A member that came up may bring a clock that is ahead of ours: it may be from another partition or cluster. */
     struct clock_check {
         bool is_needed;            /* before the next event is published */
-        struct selkie_inet member; /* that came up last */
+        struct selkie_inet member; /* the member that came up last */
         uint64_t began;            /* when the first Ask was sent; 0: not yet */
     } clock_check;
 };
 
-/* Begins with the clock of the run before. */
+/* `clock` is the clock of the previous run, from the snapshot. */
 void events_init(selkie_node *node, uint64_t clock, bool replay);
 
-/* Accepts an event. `lifetime_us`: how long it counts; NEVER: always. Errors are those of selkie_node_send_event. */
+/* Accepts an event, which expires after `lifetime_us` unless that is NEVER. The errors are those of
+ * selkie_node_send_event. */
 int events_send(selkie_node *node, enum event_kind kind, const void *text, size_t size, uint64_t lifetime_us);
 
-/* Makes the clock leave 0, with an empty event if necessary. Returns false if there is no memory. */
+/* Advances the clock beyond 0, with an empty event if necessary. Returns false if out of memory. */
 bool events_start_clock(selkie_node *node);
 
 /* See selkie_node_send_event. */
 int events_send_plain(selkie_node *node, const char *name, const void *payload, size_t size);
 
-/* Follows the clock of another member. Returns false if that is too far ahead for now. */
-bool events_advance(selkie_node *node, uint64_t clock);
+/* Advances the clock to that of another member. Returns false if that clock is too far ahead for now. */
+bool events_advance_clock(selkie_node *node, uint64_t clock);
 
-/* An event with this head came, from gossip or from a member that we asked. It is no marker. */
+/* Handles an event from gossip or repair. It must not be a marker. */
 enum selkie_verdict events_receive(selkie_node *node, const struct event_head *head, const void *bytes, size_t size);
 
 /* Returns true if the member that the clock check asked first has had its time to answer. */
 bool events_is_clock_check_overdue(const selkie_node *node);
 
-/* There is a sign that we have missed an event: starts to pull, or goes on. */
+/* We seem to have missed an event: starts or prolongs pulling. */
 void events_note_missing(selkie_node *node);
 
-/* We are about to join a cluster that has a clock already. */
-void events_arrive(selkie_node *node);
+/* We are about to join a cluster, which already has a clock. */
+void events_start_join(selkie_node *node);
 
-/* Returns true while we wait for somebody to tell us the clock. */
-bool events_are_arriving(const struct events *events);
+/* Returns true while we have joined and are waiting for the cluster's clock. */
+bool events_await_clock(const struct events *events);
 
-/* We are in the cluster, and events up to this time are old. */
+/* Completes the join: events up to `base` predate our membership. */
 void events_learn_clock(selkie_node *node, uint64_t base);
 
-/* The engine's notification, before members/history.h follows it. */
+/* Handles a notification of the engine. Call it before members/history.h is updated. */
 void events_notify(selkie_node *node, const struct selkie_notification *notification);
 
-/* Publishes what may leave the send queue, and takes the next event for the host. Returns false if there is none, or it
- * has to wait. */
+/* Publishes the queued events that are ready, and copies the next event for the host to *next. Returns false if there
+ * is none, or it has to wait. */
 bool events_next(selkie_node *node, struct event_copy *next);
 
-/* Tells the host of an event that is no query. */
+/* Delivers an event that is not a query to the host. */
 void events_deliver(selkie_node *node, const struct event_head *head);
 
 /* Returns true while own events are queued or still being gossiped, so that leaving would lose them. */

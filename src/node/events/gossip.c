@@ -5,37 +5,38 @@
 #include "base/panic.h"
 #include "node/core/state.h"
 
-#define SPREAD_PAUSE SELKIE_MS(20)
+#define ROUND_INTERVAL SELKIE_MS(20)
 
-/* Two rounds miss one member in 20,000. That is enough for a marker, and halves what it costs. */
-enum { SPREADS = 3, MARKER_SPREADS = 2 };
+/* Two rounds miss one member in 20,000. That is good enough for a marker, and halves its cost. */
+enum { ROUNDS = 3, MARKER_ROUNDS = 2 };
 
-enum { ROUND_DATAGRAMS_MAX = 24 }; /* 1,200 a second: enough to spread what the event log admits */
+enum { ROUND_DATAGRAMS_MAX = 24 }; /* 1,200 per second: enough to spread what the event log admits */
 
-/* The engine returns the key of a broadcast when it is done with it, and so tells us how much its backlog shrank. */
+/* The key includes the size, because the engine reports only the key when a broadcast leaves its backlog. */
 struct key {
     uint64_t id, size;
 };
 
-static const struct key marker_key = {0}; /* of all markers, so that each replaces the one before */
+static const struct key marker_key = {0}; /* shared by all markers, so that each replaces its predecessor */
 
-/* Passes events on at once, instead of with the packets that the engine sends anyway. After some times those do. */
-static void plan_spread(selkie_node *node, unsigned times) {
-    uint64_t next = node->events.spread_at + SPREAD_PAUSE;
-    node->events.spreads = times;
+/* Schedules gossip rounds in dedicated packets. After these rounds, events are only piggybacked. */
+static void schedule_rounds(selkie_node *node, unsigned rounds) {
+    uint64_t next = node->events.gossiped_at + ROUND_INTERVAL;
+    node->events.gossip_rounds = rounds;
     if (node->deadlines[DEADLINE_SPREAD] == NEVER) {
         node->deadlines[DEADLINE_SPREAD] = next > node->now ? next : node->now;
     }
 }
 
-static enum selkie_verdict hear(selkie_node *node, const struct event_head *head, const void *bytes, size_t size) {
+static enum selkie_verdict receive_broadcast(selkie_node *node, const struct event_head *head, const void *bytes,
+                                             size_t size) {
     if (head->kind == EVENT_KIND_MARKER) {
         return propagation_receive_marker(node, head) ? SELKIE_NEW : SELKIE_KNOWN;
     }
     return events_receive(node, head, bytes, size);
 }
 
-/* Without a sender, it is our own. */
+/* `sender` is NULL for our own broadcasts. */
 static enum selkie_verdict on_broadcast(void *ctx, const void *bytes, size_t size, const void *sender, void *key) {
     selkie_node *node = ctx;
     struct event_head head;
@@ -43,7 +44,7 @@ static enum selkie_verdict on_broadcast(void *ctx, const void *bytes, size_t siz
         return SELKIE_REFUSED;
     }
     bool is_marker = head.kind == EVENT_KIND_MARKER;
-    enum selkie_verdict verdict = sender != NULL ? hear(node, &head, bytes, size) : SELKIE_NEW;
+    enum selkie_verdict verdict = sender != NULL ? receive_broadcast(node, &head, bytes, size) : SELKIE_NEW;
     const struct key event_key = {.id = head.id, .size = size};
     memcpy(key, is_marker ? &marker_key : &event_key, sizeof event_key);
     if (selkie_broadcasts_backlog(node->engine) == 0) { /* events that the engine could not queue were counted, too */
@@ -51,10 +52,10 @@ static enum selkie_verdict on_broadcast(void *ctx, const void *bytes, size_t siz
     }
     if (verdict == SELKIE_NEW) {
         node->events.backlog_bytes += is_marker ? 0 : size;
-        plan_spread(node, SPREADS);
+        schedule_rounds(node, ROUNDS);
     }
     if (verdict == SELKIE_NEW && is_marker) {
-        node->events.marker_spreads = MARKER_SPREADS;
+        node->events.marker_rounds = MARKER_ROUNDS;
     }
     return verdict;
 }
@@ -98,13 +99,13 @@ static bool send_round(selkie_node *node) {
 void event_gossip_run(selkie_node *node) {
     struct events *events = &node->events;
     bool has_sent = send_round(node);
-    if (events->marker_spreads > 0 && --events->marker_spreads == 0) {
+    if (events->marker_rounds > 0 && --events->marker_rounds == 0) {
         node_check(node, selkie_withdraw_broadcast(node->engine, &marker_key));
     }
-    events->spread_at = node->now;
-    if (events->spreads > 1) {
-        plan_spread(node, events->spreads - 1);
+    events->gossiped_at = node->now;
+    if (events->gossip_rounds > 1) {
+        schedule_rounds(node, events->gossip_rounds - 1);
     } else if (has_sent && events->backlog_bytes > node->payload_most) {
-        plan_spread(node, 1);
+        schedule_rounds(node, 1);
     }
 }

@@ -1,4 +1,4 @@
-/* How events travel: as broadcasts of the engine, which a node passes on at once. */
+/* Gossip of events: they travel as broadcasts of the engine, and each node forwards new events immediately. */
 #ifndef SELKIE_NODE_EVENTS_GOSSIP_H
 #define SELKIE_NODE_EVENTS_GOSSIP_H
 
@@ -7,7 +7,7 @@
 /* The engine's handler for broadcasts. */
 const struct selkie_broadcasts *event_gossip_handler(struct selkie_broadcasts *handler, selkie_node *node);
 
-/* The deadline: pass events on. */
+/* Timer: runs one gossip round. */
 void event_gossip_run(selkie_node *node);
 
 #endif

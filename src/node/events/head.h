@@ -1,4 +1,4 @@
-/* What stands before the text of an event. Section 32 of docs/protocol.md has the format. */
+/* The header of an event. Section 32 of docs/protocol.md has the format. */
 #ifndef SELKIE_NODE_EVENTS_HEAD_H
 #define SELKIE_NODE_EVENTS_HEAD_H
 
@@ -7,11 +7,11 @@
 
 enum {
     EVENT_TEXT_MAX = 1024,       /* name and payload together */
-    EVENT_HEAD_MAX = 1 + 8 + 24, /* what stands before the name */
+    EVENT_HEAD_MAX = 1 + 8 + 24, /* bytes before the name */
     EVENT_MAX = EVENT_HEAD_MAX + 1 + EVENT_TEXT_MAX
 };
 
-/* The kind of an event, in its first byte. Kinds that we do not know are passed on, and not told. */
+/* The kind of an event, in its first byte. Unknown kinds are forwarded, but not delivered. */
 enum event_kind {
     EVENT_KIND_PLAIN,
     EVENT_KIND_QUERY,
@@ -23,28 +23,28 @@ struct event_head {
     uint8_t kind;
     uint64_t time, id;
     struct selkie_inet sender;
-    const unsigned char *text; /* the rest: the name, a zero, and what the kind has */
+    const unsigned char *text; /* the body: the name, a zero, and the rest, depending on the kind */
     size_t text_size;
 };
 
-/* Returns the size of a head with this sender. */
+/* Returns the size of a header with this sender. */
 size_t event_head_size(const struct selkie_inet *sender);
 
-/* Writes a head, and returns the id of its event. */
+/* Writes a header, and returns the event's ID. */
 uint64_t event_head_put(struct selkie_writer *writer, enum event_kind kind, uint64_t time,
                         const struct selkie_inet *sender);
 
-/* Reads the head of a whole event. Returns false if it is malformed. */
+/* Parses the header of a complete event. Returns false if it is malformed. */
 bool event_head_read(const void *bytes, size_t size, struct event_head *head);
 
 #define QUERY_LIFETIME_MAX SELKIE_S(3600)
 
-/* What stands between the name and the payload of a query. A list is strings, and ends with an empty one. */
+/* The fields between the name and the payload of a query. A list of strings ends with an empty string. */
 struct query_head {
     uint64_t id;
     uint32_t lifetime_ms;
-    const char *names, *tags; /* lists that select the members */
-    size_t size;              /* with the name */
+    const char *names, *tags; /* lists that select the targets */
+    size_t size;              /* including the name */
 };
 
 /* Reads the text of a query, which begins with a name and a zero. Returns false if it is malformed. */

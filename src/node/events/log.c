@@ -11,7 +11,7 @@ static bool is_before(uint64_t time, uint64_t id, uint64_t other_time, uint64_t 
     return time != other_time ? time < other_time : id < other_id;
 }
 
-/* Where an event is, or belongs. */
+/* Returns the index at which an event is, or would be inserted. */
 static uint32_t index_of(const struct event_log *log, const struct event *event) {
     uint32_t begin = 0, end = log->count;
     while (begin < end) {
@@ -66,7 +66,8 @@ static void evict_first(selkie_node *node) {
 static bool may_evict_first(const selkie_node *node, uint64_t retention_us) {
     const struct event_log *log = &node->events.log;
     const struct event *first = log->count > 0 ? log->events[0] : NULL;
-    return first != NULL && first->delivered && (first->heard_at == 0 || node->now - first->heard_at >= retention_us);
+    return first != NULL && first->delivered &&
+           (first->received_at == 0 || node->now - first->received_at >= retention_us);
 }
 
 static bool fits_capacity(const struct event_log *log, uint32_t count, size_t bytes) {
@@ -107,7 +108,8 @@ static bool reserve_slot(selkie_node *node) {
     return true;
 }
 
-/* Evicts only events that sort before the new one, which would otherwise fall below the watermark. Returns its index. */
+/* Evicts only events that sort before the new one, which would otherwise fall below the watermark. Returns its
+ * index. */
 static uint32_t evict_for(selkie_node *node, const struct event *event) {
     const struct event_log *log = &node->events.log;
     size_t bytes = event_log_footprint(event->size);

@@ -14,13 +14,13 @@
 enum { EVENTS_MAX = 4096, EVENTS_BYTES = 1 << 20 }; /* the capacity, without the reserve */
 
 struct event {
-    uint64_t time;     /* of the Lamport clock */
-    uint64_t id;       /* a hash that no two events share */
-    uint64_t heard_at; /* 0: it is older than this node's membership */
-    uint64_t ends_at;  /* afterwards, nobody needs it any more; NEVER: it stays valid */
-    bool delivered;    /* to the host, or it is not for the host */
+    uint64_t time;        /* of the Lamport clock */
+    uint64_t id;          /* a hash of the header, unique per event */
+    uint64_t received_at; /* 0: it predates this node's membership */
+    uint64_t ends_at;     /* when it expires; NEVER: it does not */
+    bool delivered;       /* to the host, or it is not for the host */
     uint16_t size;
-    unsigned char bytes[]; /* as they are sent, followed by a zero */
+    unsigned char bytes[]; /* in wire format, followed by a zero */
 };
 
 struct event_log {

@@ -7,7 +7,7 @@
 #include "node/core/state.h"
 #include "node/transport/envelope.h"
 
-#define MARKER_LIFETIME SELKIE_S(30) /* gossip is done with a marker long before */
+#define MARKER_LIFETIME SELKIE_S(30) /* much longer than gossip takes */
 
 enum { CONFIRMERS = 5, MARKER_MAX = EVENT_HEAD_MAX + 1 + 2 * DELAYS_MAX };
 
@@ -66,7 +66,7 @@ void selkie_node_get_propagation_(const selkie_node *node, struct selkie_node_pr
     versioned_give(propagation, struct_size, &node->propagation.histogram, sizeof node->propagation.histogram);
 }
 
-/* ---- Who sends ---- */
+/* ---- Choosing the sender ---- */
 
 static uint64_t random_below(const selkie_node *node, uint64_t limit) {
     uint64_t random;
@@ -74,7 +74,8 @@ static uint64_t random_below(const selkie_node *node, uint64_t limit) {
     return random % limit;
 }
 
-/* The sender of the latest marker goes on. The others wait longer, each for its own time, so that one takes over. */
+/* The sender of the latest marker sends the next marker too. Other members wait longer, with jitter, so that only one
+ * of them takes over. */
 static void wait_for_marker(selkie_node *node, unsigned periods) {
     struct propagation *propagation = &node->propagation;
     uint64_t every_us = propagation->every_us;
@@ -97,25 +98,25 @@ void propagation_init(selkie_node *node, uint64_t every_us) {
 
 /* ---- Sending markers ---- */
 
-/* The date takes the place of the generation, because members of earlier versions tell events apart by their heads. */
+/* The wall-clock time replaces the generation. It makes the marker's ID unique, and orders concurrent markers. */
 static void send_marker(selkie_node *node) {
     struct propagation *propagation = &node->propagation;
     unsigned char bytes[MARKER_MAX];
     struct selkie_writer writer = {bytes, sizeof bytes, false};
     struct selkie_inet sender = *node_self(node);
-    uint64_t date = node_date(node, node->now) & CODEC_GENERATION_MAX;
-    selkie_inet_set_generation(&sender, date);
+    uint64_t wall_ms = node_date(node, node->now) & CODEC_GENERATION_MAX;
+    selkie_inet_set_generation(&sender, wall_ms);
     uint64_t id = event_head_put(&writer, EVENT_KIND_MARKER, node->events.clock, &sender);
     put_delays(&writer, &propagation->delays);
     count_delays(node, &propagation->delays);
     propagation->delays.count = 0;
-    propagation->latest = (struct marker){.id = id, .date = date, .seen_at = node->now, .is_ours = true};
+    propagation->latest = (struct marker){.id = id, .wall_ms = wall_ms, .seen_at = node->now, .is_ours = true};
     node_check(node, selkie_add_broadcast(node->engine, bytes, sizeof bytes - writer.left, EVENT_PRIORITY));
 }
 
 void propagation_run(selkie_node *node) {
     bool is_member =
-        selkie_active_count(node->engine) > 0 && !node_is_leaving(node) && !events_are_arriving(&node->events);
+        selkie_active_count(node->engine) > 0 && !node_is_leaving(node) && !events_await_clock(&node->events);
     if (is_member && events_start_clock(node)) { /* a marker has the time of the latest event, and 0 is not valid */
         send_marker(node);
         node_set_deadline(node, DEADLINE_MARKER, node->propagation.every_us);
@@ -134,19 +135,19 @@ void propagation_receive(selkie_node *node, const struct selkie_inet *from, cons
     }
 }
 
-/* ---- Markers of others ---- */
+/* ---- Receiving markers ---- */
 
-/* Of two markers that travel together, all choose the same. Afterwards dates do not count, because clocks can be
- * wrong. */
+/* Of two concurrent markers, all members choose the same. After MARKER_LIFETIME their wall-clock times are ignored,
+ * because clocks can be wrong. */
 static bool is_new(const struct marker *marker, const struct marker *latest) {
     if (latest->seen_at == NEVER || marker->seen_at - latest->seen_at >= MARKER_LIFETIME) {
         return marker->id != latest->id;
     }
-    return marker->date != latest->date ? marker->date > latest->date : marker->id > latest->id;
+    return marker->wall_ms != latest->wall_ms ? marker->wall_ms > latest->wall_ms : marker->id > latest->id;
 }
 
-/* Only to members, so that a marker cannot direct packets elsewhere. */
-static void perhaps_confirm(selkie_node *node, const struct event_head *head) {
+/* Confirmations go only to members, so that a forged marker cannot direct packets elsewhere. */
+static void maybe_confirm(selkie_node *node, const struct event_head *head) {
     unsigned char payload[1 + 8];
     struct selkie_writer writer = {payload, sizeof payload, false};
     struct selkie_member sender = {.struct_size = sizeof sender};
@@ -160,7 +161,8 @@ static void perhaps_confirm(selkie_node *node, const struct event_head *head) {
 }
 
 bool propagation_receive_marker(selkie_node *node, const struct event_head *head) {
-    const struct marker marker = {.id = head->id, .date = selkie_inet_generation(&head->sender), .seen_at = node->now};
+    const struct marker marker = {
+        .id = head->id, .wall_ms = selkie_inet_generation(&head->sender), .seen_at = node->now};
     if (!is_new(&marker, &node->propagation.latest)) {
         return false;
     }
@@ -168,6 +170,6 @@ bool propagation_receive_marker(selkie_node *node, const struct event_head *head
     count_delays(node, &delays);
     node->propagation.latest = marker;
     wait_for_marker(node, 2); /* gossip may miss this member once */
-    perhaps_confirm(node, head);
+    maybe_confirm(node, head);
     return true;
 }

@@ -1,7 +1,7 @@
-/* Measures how long events take: selkie/propagation.h. Section 32 of docs/protocol.md has the rules.
+/* Measures propagation latency: selkie/propagation.h. Section 32 of docs/protocol.md has the rules.
  *
- * A marker travels like an event, but stays out of the log, the Lamport clock and the snapshot. Otherwise a cluster at
- * rest would compare events half of the time, write to its disks each minute, and forget real events for markers. */
+ * A marker is gossiped like an event, but stays out of the log, the Lamport clock and the snapshot. Otherwise an idle
+ * cluster would run repair half of the time, write to its disks every minute, and evict real events for markers. */
 #ifndef SELKIE_NODE_EVENTS_PROPAGATION_H
 #define SELKIE_NODE_EVENTS_PROPAGATION_H
 
@@ -10,7 +10,7 @@
 
 enum { DELAYS_MAX = 16 };
 
-/* Of the members that confirmed one marker. */
+/* The latency samples of one marker, from the members that confirmed it. */
 struct delays {
     uint8_t count;
     uint16_t ms[DELAYS_MAX];
@@ -19,8 +19,8 @@ struct delays {
 struct propagation {
     uint64_t every_us; /* 0: this node sends no markers */
     struct marker {
-        uint64_t id, date; /* the date is that of its sender */
-        uint64_t seen_at;  /* when we sent or got it; NEVER: there was none */
+        uint64_t id, wall_ms; /* wall_ms is the sender's wall-clock time */
+        uint64_t seen_at;     /* when we sent or received it; NEVER: no marker yet */
         bool is_ours;
     } latest;
     struct delays delays; /* of the latest marker, if it is ours */
@@ -29,10 +29,10 @@ struct propagation {
 
 void propagation_init(selkie_node *node, uint64_t every_us);
 
-/* The deadline: send a marker. */
+/* Timer: sends a marker. */
 void propagation_run(selkie_node *node);
 
-/* Gossip brought a marker. Returns true if it is new, and has to be passed on. */
+/* Handles a marker from gossip. Returns true if it is new and must be forwarded. */
 bool propagation_receive_marker(selkie_node *node, const struct event_head *head);
 
 /* Handles a confirmation. */

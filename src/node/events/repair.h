@@ -1,8 +1,8 @@
-/* Repair: how members find the events that gossip did not bring them.
+/* Repair (anti-entropy): members fetch the events that gossip did not bring them.
  *
  *     A                       B
  *     |<-------- Ask ---------|   only if B needs the clock, or has a sign that it missed an event
- *     |-------- Known ------->|   otherwise once a second, while there are young events: a short hash of each
+ *     |-------- Known ------->|   otherwise once a second, while there are recent events: a short hash of each
  *     |<-------- Want --------|   the hashes that B lacks
  *     |------- Events ------->|
  *
@@ -12,7 +12,7 @@
 
 #include "selkie/node.h"
 
-/* The deadline. */
+/* Timer: joining, clock checks, pulls and periodic rounds. */
 void event_repair_run(selkie_node *node);
 
 /* Handlers of payloads: see transport/payloads.h. */

@@ -152,8 +152,8 @@ static void visit(selkie_node *node, uint32_t seed) {
     resolve_start(node, &node->seeds.list[seed]);
 }
 
-/* The first pause begins when the seed has led here, and each one is longer. All members of a large cluster together ask
- * their network once a second at most. */
+/* The first pause begins when the seed has led here, and each one is longer. All members of a large cluster together
+ * ask their network once a second at most. */
 static void visit_when_due(selkie_node *node, uint32_t number) {
     struct seed *seed = &node->seeds.list[number];
     uint64_t for_all_us = seed->is_lan ? selkie_active_count(node->engine) * SELKIE_S(1) : 0;
@@ -374,7 +374,7 @@ int seeds_join(selkie_node *node, const char *given) {
     node->seeds.pause_us = PAUSE_FIRST;
     node->deadlines[DEADLINE_JOIN] = NEVER;
     if (count > 0) {
-        events_arrive(node);
+        events_start_join(node);
     }
     seeds_ask(node);
     return 0;

@@ -187,7 +187,7 @@ static void a_host_clock_that_starts_at_zero_does_not_lift_the_limit(void **stat
     expect_exactly_once(20);
 }
 
-static void spreading_ends_when_the_others_are_gone(void **state) {
+static void gossip_stops_when_the_other_members_are_gone(void **state) {
     (void)state;
     form(2);
     offer_until_busy(0, LARGEST);
@@ -337,7 +337,7 @@ static void let_member_1_join_late(void) {
 }
 
 /* Rules: P32.9 */
-static void a_first_member_that_restarts_without_seeds_is_heard(void **state) {
+static void events_of_a_first_member_that_restarts_without_seeds_arrive(void **state) {
     (void)state;
     prepare(2);
     let_member_1_join_late();
@@ -350,7 +350,7 @@ static void a_first_member_that_restarts_without_seeds_is_heard(void **state) {
 }
 
 /* Rules: P32.9 */
-static void members_of_merged_clusters_hear_each_other(void **state) {
+static void members_of_merged_clusters_exchange_events(void **state) {
     (void)state;
     prepare(4);
     let_member_1_join_late();
@@ -383,7 +383,7 @@ static void a_sender_waits_for_the_clock_however_long_it_takes(void **state) {
 
 /* Member 2 sends as soon as it runs again, before it has read what came meanwhile. */
 /* Rules: P32.9 */
-static void a_sender_that_was_paused_is_heard_by_members_that_joined_meanwhile(void **state) {
+static void events_of_a_paused_sender_reach_members_that_joined_meanwhile(void **state) {
     (void)state;
     prepare(3);
     network_start(&network, 0, "");
@@ -469,7 +469,7 @@ int main(void) {
         cmocka_unit_test(simultaneous_bursts_of_all_members_arrive),
         cmocka_unit_test(the_documented_rates_are_never_refused),
         cmocka_unit_test(a_host_clock_that_starts_at_zero_does_not_lift_the_limit),
-        cmocka_unit_test(spreading_ends_when_the_others_are_gone),
+        cmocka_unit_test(gossip_stops_when_the_other_members_are_gone),
         cmocka_unit_test(events_survive_loss_duplicates_and_failing_allocations),
         cmocka_unit_test(a_member_catches_up_on_a_full_log_after_an_outage),
         cmocka_unit_test(a_joining_sender_refuses_what_it_cannot_send),
@@ -477,10 +477,10 @@ int main(void) {
         cmocka_unit_test(a_sender_that_joins_a_busy_cluster_loses_nothing),
         cmocka_unit_test(a_burst_sent_just_before_leaving_arrives),
         cmocka_unit_test(an_event_sent_just_before_leaving_arrives),
-        cmocka_unit_test(a_first_member_that_restarts_without_seeds_is_heard),
-        cmocka_unit_test(members_of_merged_clusters_hear_each_other),
+        cmocka_unit_test(events_of_a_first_member_that_restarts_without_seeds_arrive),
+        cmocka_unit_test(members_of_merged_clusters_exchange_events),
         cmocka_unit_test(a_sender_waits_for_the_clock_however_long_it_takes),
-        cmocka_unit_test(a_sender_that_was_paused_is_heard_by_members_that_joined_meanwhile),
+        cmocka_unit_test(events_of_a_paused_sender_reach_members_that_joined_meanwhile),
         cmocka_unit_test(a_member_whose_snapshot_is_ahead_of_the_cluster_gets_events),
         cmocka_unit_test(a_joining_member_does_not_take_the_base_of_a_later_one),
     };

@@ -28,7 +28,7 @@ static void form(unsigned count, uint64_t seed) {
     network_run(&network, SELKIE_S(2));
 }
 
-/* ---- Who got what ---- */
+/* ---- Counting deliveries ---- */
 
 static unsigned char *counts; /* how often each member got each event */
 static uint32_t event_count;
@@ -46,7 +46,7 @@ static void count_event(struct member *member, const struct selkie_node_event *e
     late += took_us > SELKIE_S(1) ? 1 : 0;
 }
 
-/* Send events from random members, `rate` a second. How many deliveries there were too few or too many. */
+/* Sends events from random members, `rate` per second. Returns the number of missing and duplicate deliveries. */
 static uint64_t send_many(uint32_t events, unsigned rate, uint64_t *wrong_twice) {
     uint64_t missed = 0;
     event_count = events;
@@ -130,7 +130,7 @@ static void a_new_member_gets_old_events_only_if_it_asks(void **state) {
     assert_int_equal(network.members[3].events, 0);
     assert_int_equal(network.members[4].events, 100);
     run_events(1, 100, 110);
-    network_start(&network, 5, "10.0.0.1,10.0.0.4"); /* the latest events are young */
+    network_start(&network, 5, "10.0.0.1,10.0.0.4"); /* the latest events are recent */
     network_run(&network, SELKIE_S(20));
     assert_int_equal(network.members[2].events, 110);
     assert_int_equal(network.members[3].events, 10);
@@ -139,7 +139,7 @@ static void a_new_member_gets_old_events_only_if_it_asks(void **state) {
     network_end(&network);
 }
 
-/* Most of those whom a new member can ask are as new as itself. */
+/* Most members that a new member can ask are just as new. */
 /* Rules: P32.23 */
 static void many_new_members_get_no_old_events(void **state) {
     (void)state;
@@ -165,7 +165,7 @@ static void many_new_members_get_no_old_events(void **state) {
     }
 }
 
-static void a_lone_member_does_not_tell_the_next_one_of_its_events(void **state) {
+static void events_of_a_lone_member_do_not_reach_a_later_member(void **state) {
     (void)state;
     network_begin(&network, 2, 3);
     network_start(&network, 0, "");
@@ -198,8 +198,8 @@ static void a_restarted_member_gets_what_it_missed_if_it_asks(void **state) {
     network_end(&network);
 }
 
-/* After thousands of events, a clock that begins at zero would make all that it sends look old. */
-static void a_new_member_is_heard_at_once(void **state) {
+/* After thousands of events, a clock that starts at zero would make all events of the new member look old. */
+static void events_of_a_new_member_are_delivered_at_once(void **state) {
     (void)state;
     form(4, 5);
     network_crash(&network, 3);
@@ -224,7 +224,7 @@ static void a_new_member_is_heard_at_once(void **state) {
 }
 
 /* Rules: P32.22 */
-static void both_sides_of_a_partition_hear_each_other_after_it(void **state) {
+static void both_sides_exchange_events_after_a_partition_heals(void **state) {
     (void)state;
     form(10, 6);
     network.partition = 4;
@@ -336,7 +336,7 @@ static void name_and_payload_are_checked(void **state) {
     network_end(&network);
 }
 
-/* ---- Strange packets ---- */
+/* ---- Malformed packets ---- */
 
 static bool damage(struct network *where, struct datagram *datagram) {
     uint8_t kind = datagram->bytes[SELKIE_CLUSTER_PREFIX];
@@ -349,7 +349,7 @@ static bool damage(struct network *where, struct datagram *datagram) {
     return true;
 }
 
-static void damaged_packets_do_no_harm(void **state) {
+static void corrupt_packets_do_no_harm(void **state) {
     (void)state;
     form(5, 11);
     network.on_datagram = damage;
@@ -370,14 +370,14 @@ int main(void) {
         cmocka_unit_test(every_member_gets_each_event_once),
         cmocka_unit_test(a_new_member_gets_old_events_only_if_it_asks),
         cmocka_unit_test(many_new_members_get_no_old_events),
-        cmocka_unit_test(a_lone_member_does_not_tell_the_next_one_of_its_events),
+        cmocka_unit_test(events_of_a_lone_member_do_not_reach_a_later_member),
         cmocka_unit_test(a_restarted_member_gets_what_it_missed_if_it_asks),
-        cmocka_unit_test(a_new_member_is_heard_at_once),
-        cmocka_unit_test(both_sides_of_a_partition_hear_each_other_after_it),
+        cmocka_unit_test(events_of_a_new_member_are_delivered_at_once),
+        cmocka_unit_test(both_sides_exchange_events_after_a_partition_heals),
         cmocka_unit_test(an_event_comes_after_those_that_its_sender_knew),
         cmocka_unit_test(a_flood_is_refused_and_takes_bounded_memory),
         cmocka_unit_test(name_and_payload_are_checked),
-        cmocka_unit_test(damaged_packets_do_no_harm),
+        cmocka_unit_test(corrupt_packets_do_no_harm),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

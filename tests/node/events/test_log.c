@@ -91,7 +91,7 @@ static void give_range(uint64_t first, uint64_t end) {
 /* ---- Formats ---- */
 
 /* Rules: P32.3 */
-static void an_event_of_an_unknown_kind_is_passed_on_but_not_delivered(void **state) {
+static void an_event_of_an_unknown_kind_is_forwarded_but_not_delivered(void **state) {
     (void)state;
     (void)give_text(UNKNOWN_KIND, 1, "10.0.0.2:7946", "\1", 1);
     network_run(&network, SELKIE_S(3));
@@ -264,7 +264,7 @@ static void give_hashes(uint8_t kind, uint64_t salt, uint64_t first_id, uint64_t
 }
 
 /* Rules: P32.2, P32.20 */
-static void known_draws_want_and_want_draws_events(void **state) {
+static void known_elicits_want_and_want_elicits_events(void **state) {
     (void)state;
     static const unsigned char head[] = {0, 1, 0, 0, 0, 0, 0, 0, 0, 10, 0, 0, 2, 0x1f, 0x0a, 0, 0, 0, 0, 0, 0};
     unsigned char hash[8];
@@ -287,7 +287,7 @@ static void known_draws_want_and_want_draws_events(void **state) {
 }
 
 /* Rules: P32.20 */
-static void one_want_draws_a_bounded_answer(void **state) {
+static void the_reply_to_one_want_is_bounded(void **state) {
     (void)state;
     unsigned char want[1 + 8 + 2 * 500] = {PAYLOAD_WANT};
     char text[150] = "e";
@@ -301,7 +301,7 @@ static void one_want_draws_a_bounded_answer(void **state) {
 }
 
 /* Rules: P32.19 */
-static void members_compare_for_30_seconds_and_are_silent_at_rest(void **state) {
+static void repair_runs_for_30_seconds_and_is_silent_when_idle(void **state) {
     (void)state;
     network_run(&network, SELKIE_S(60));
     assert_int_equal(sent[PAYLOAD_KNOWN] + sent[PAYLOAD_ASK], 0);
@@ -312,7 +312,7 @@ static void members_compare_for_30_seconds_and_are_silent_at_rest(void **state) 
 }
 
 /* Rules: P32.19 */
-static void a_comparison_lists_every_young_event(void **state) {
+static void known_lists_every_recent_event(void **state) {
     (void)state;
     give_range(1, 8001);
     network.partition = 1; /* so that nothing is answered */
@@ -337,7 +337,7 @@ static void a_member_pulls_for_a_while_after_a_sign_of_loss(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        WITH_NODE(an_event_of_an_unknown_kind_is_passed_on_but_not_delivered),
+        WITH_NODE(an_event_of_an_unknown_kind_is_forwarded_but_not_delivered),
         WITH_NODE(a_malformed_event_is_ignored),
         WITH_NODE(an_event_waits_for_the_one_before_it),
         WITH_NODE(an_event_that_is_more_than_a_second_late_comes_out_of_order),
@@ -350,10 +350,10 @@ int main(void) {
         WITH_NODE(a_burst_is_paced),
         WITH_NODE(the_budget_of_a_sender_grows_from_its_share),
         WITH_NODE(a_query_that_ends_in_the_send_queue_is_not_published),
-        WITH_NODE(known_draws_want_and_want_draws_events),
-        WITH_NODE(one_want_draws_a_bounded_answer),
-        WITH_NODE(members_compare_for_30_seconds_and_are_silent_at_rest),
-        WITH_NODE(a_comparison_lists_every_young_event),
+        WITH_NODE(known_elicits_want_and_want_elicits_events),
+        WITH_NODE(the_reply_to_one_want_is_bounded),
+        WITH_NODE(repair_runs_for_30_seconds_and_is_silent_when_idle),
+        WITH_NODE(known_lists_every_recent_event),
         WITH_NODE(a_member_pulls_for_a_while_after_a_sign_of_loss),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,4 +1,4 @@
-/* Markers: one member measures how long events take, and all learn the result. */
+/* Markers: one member measures the propagation latency, and all members learn the result. */
 #include "common/network.h"
 
 #include "node/core/codec.h"
@@ -50,7 +50,7 @@ static uint64_t delays_of(unsigned member) {
     return count;
 }
 
-/* How many delays a member learns in so many minutes. */
+/* Returns how many samples a member receives in this many minutes. */
 static uint64_t learned_in(unsigned member, unsigned minutes) {
     uint64_t before = delays_of(member);
     network_run(&network, minutes * MINUTE);
@@ -107,7 +107,7 @@ static void all_members_have_the_same_delays_and_no_program_gets_an_event(void *
 }
 
 /* Rules: P32.36 */
-static void a_delay_is_the_way_there_and_back(void **state) {
+static void a_delay_is_a_round_trip(void **state) {
     (void)state;
     begin(2, 2);
     network.delay_us = SELKIE_MS(60); /* 60 to 120 ms each way */
@@ -131,7 +131,7 @@ static void time_event(struct member *member, const struct selkie_node_event *ev
 }
 
 /* Rules: P32.35 */
-static void a_few_of_many_members_tell_how_long_real_events_take(void **state) {
+static void a_sample_of_members_predicts_the_latency_of_real_events(void **state) {
     (void)state;
     enum { MEMBERS = 60, MINUTES = 15 };
     begin(MEMBERS, 3);
@@ -190,7 +190,7 @@ static void prometheus_gets_a_histogram(void **state) {
     network_end(&network);
 }
 
-/* ---- Who sends ---- */
+/* ---- Choosing the sender ---- */
 
 static void only_nodes_that_are_told_to_measure_send_markers(void **state) {
     (void)state;
@@ -344,7 +344,7 @@ static void events_do_not_wait_for_markers_that_a_member_missed(void **state) {
     network_end(&network);
 }
 
-/* ---- What others can send ---- */
+/* ---- Input from other members ---- */
 
 static void send_payload(unsigned to, const void *payload, size_t size) {
     envelope_send(network.members[(to + 1) % network.count].node, &network.members[to].address, payload, size);
@@ -373,7 +373,7 @@ static void only_confirmations_of_the_latest_marker_count_and_not_too_many(void 
     network_end(&network);
 }
 
-/* Members of earlier versions keep markers among their events. */
+/* A marker is valid only in gossip. */
 /* Rules: P32.39 */
 static void a_marker_that_repair_brings_is_ignored(void **state) {
     (void)state;
@@ -392,10 +392,11 @@ static void a_marker_that_repair_brings_is_ignored(void **state) {
 /* Rules: P32.36 */
 static void a_marker_of_this_version_is_understood(void **state) {
     (void)state;
-    static const unsigned char marker[] = {4,    1,   0, 0,    0,    0,    0, 0, 0,          /* kind and time */
-                                           10,   0,   0, 2,    0x1f, 0x0a, 0, 0, 0, 0, 0, 9, /* sender and date */
-                                           2,    7,   0, 0x2c, 1,                            /* 7 and 300 ms */
-                                           0xff, 0xff};                                      /* of a later version */
+    static const unsigned char marker[] = {4,    1,   0, 0,    0,    0,    0, 0, 0, /* kind and time */
+                                           10,   0,   0, 2,    0x1f, 0x0a, 0, 0, 0,
+                                           0,    0,   9,          /* sender and wall-clock time */
+                                           2,    7,   0, 0x2c, 1, /* 7 and 300 ms */
+                                           0xff, 0xff};           /* of a later version */
     network_begin(&network, 2, 19);
     start_all();
     assert_int_equal(selkie_add_broadcast(network.members[1].node->engine, marker, sizeof marker, 0), 1);
@@ -430,8 +431,8 @@ static void a_forged_marker_reaches_no_stranger_and_does_not_end_the_measuring(v
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(all_members_have_the_same_delays_and_no_program_gets_an_event),
-        cmocka_unit_test(a_delay_is_the_way_there_and_back),
-        cmocka_unit_test(a_few_of_many_members_tell_how_long_real_events_take),
+        cmocka_unit_test(a_delay_is_a_round_trip),
+        cmocka_unit_test(a_sample_of_members_predicts_the_latency_of_real_events),
         cmocka_unit_test(a_member_that_is_paused_shows_as_slow),
         cmocka_unit_test(prometheus_gets_a_histogram),
         cmocka_unit_test(only_nodes_that_are_told_to_measure_send_markers),
