@@ -13,12 +13,12 @@ selkie_node *call_begin(selkie_thread *thread) {
         return NULL;
     }
     turn_take(&thread->turn);
-    uv_update_time(&thread->loop); /* timers count from the last time that the loop knows */
+    uv_update_time(&thread->loop); /* timers count from the loop's cached time */
     return thread->member.node;
 }
 
 int call_end(selkie_thread *thread, int result) {
     turn_give(&thread->turn);
-    (void)uv_async_send(&thread->wake); /* there may be an earlier timer, or news */
+    (void)uv_async_send(&thread->wake); /* the call may have set an earlier timer, or queued notifications */
     return result;
 }

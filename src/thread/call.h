@@ -1,4 +1,4 @@
-/* How a thread of the program gets the node. */
+/* Access to the node from the program's threads. */
 #ifndef SELKIE_THREAD_CALL_H
 #define SELKIE_THREAD_CALL_H
 
@@ -6,13 +6,14 @@
 
 #include "selkie/thread.h"
 
-/* After fork, the child has a copy without the thread, and with locks that nobody gives back. */
+/* Returns false in the child of a fork, which has a copy of the struct, but no thread, and locks that nobody will
+ * release. */
 bool call_is_possible(const selkie_thread *thread);
 
-/* Returns the node, which nobody else uses until `call_end`, or NULL in another process. */
+/* Locks and returns the node, until call_end. Returns NULL in the child of a fork. */
 selkie_node *call_begin(selkie_thread *thread);
 
-/* Returns the result. */
+/* Unlocks the node, wakes its thread, and returns `result`. */
 int call_end(selkie_thread *thread, int result);
 
 #endif

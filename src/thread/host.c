@@ -10,13 +10,13 @@
 #include "thread/inner.h"
 #include "thread/key_store.h"
 
-enum { TEXT_SIZE = 1500 }; /* more than the longest names take */
+enum { TEXT_SIZE = 1500 }; /* enough for the longest names */
 
 static selkie_thread *thread_of(void *ctx) {
     return (selkie_thread *)((selkie_uv *)ctx)->data;
 }
 
-/* Makes an item whose text is as printf writes it. */
+/* Creates a notification with a printf-style text. */
 static struct news_item *describe(enum selkie_news_kind kind, enum selkie_log_level level, size_t more_bytes,
                                   const char *format, ...) {
     char text[TEXT_SIZE];
@@ -52,7 +52,7 @@ static void on_changed(void *ctx, enum selkie_node_change change, const struct s
 
 /* ---- Events and queries ---- */
 
-/* Copies to *room, which moves behind it. */
+/* Copies bytes to *cursor, and advances the cursor. */
 static char *copy_bytes(char **room, const void *bytes, size_t size) {
     char *copy = *room;
     if (size > 0) {
@@ -62,11 +62,11 @@ static char *copy_bytes(char **room, const void *bytes, size_t size) {
     return copy;
 }
 
-/* Name and payload of both are copied in the same way. */
+/* Copies a name and a payload into the notification, and redirects the pointers to the copies. */
 static void copy_content(struct news_item *item, const char **name, const void **payload, size_t size) {
     char *room = item->bytes;
     *name = copy_bytes(&room, *name, strlen(*name) + 1);
-    *payload = copy_bytes(&room, *payload, size); /* and a zero behind it, which is there already */
+    *payload = copy_bytes(&room, *payload, size); /* calloc has supplied the final zero */
 }
 
 static void on_event(void *ctx, const struct selkie_node_event *event) {
@@ -128,8 +128,8 @@ static int shown_size(const char *name) {
     return (int)size;
 }
 
-/* The item lies in the message's scratch space, which the node keeps until the message is confirmed. So it counts in
- * max_incoming_bytes, needs no allocation that could fail, and is never missing. */
+/* The notification lives in the message's scratch space, which the node keeps until the message is confirmed. So it
+ * counts towards max_incoming_bytes, needs no allocation that could fail, and is never dropped. */
 static void on_message(void *ctx, const struct selkie_node_message *message) {
     char sender[SELKIE_INET_TEXT_SIZE];
     struct news_item *item = message->scratch;
@@ -182,9 +182,9 @@ void host_free_item(struct news_item *item) {
     bool is_message = item->news.kind == SELKIE_NEWS_MESSAGE;
     selkie_node *node = thread != NULL ? call_begin(thread) : NULL;
     if (node != NULL && is_message) {
-        selkie_node_confirm(node, item->message.id); /* which frees the item */
+        selkie_node_confirm(node, item->message.id); /* this frees the notification */
     } else if (node != NULL) {
-        (void)selkie_node_answer(node, item->question.query, NULL, 0); /* fails if it was answered */
+        (void)selkie_node_answer(node, item->question.query, NULL, 0); /* fails if it was already answered */
     }
     if (node != NULL) {
         (void)call_end(thread, 0);

@@ -1,4 +1,4 @@
-/* What the node tells its host becomes news. */
+/* The node's callbacks, which turn everything that happens into notifications. */
 #ifndef SELKIE_THREAD_HOST_H
 #define SELKIE_THREAD_HOST_H
 
@@ -6,10 +6,10 @@
 
 struct news_item;
 
-/* The host of a node in a thread; `data` of its handle is the thread. */
+/* The `data` field of the libuv handle must point to the thread. */
 extern const struct selkie_host host_of_thread;
 
-/* Frees an item. A query that the program did not answer has no answer, and a message is handled. */
+/* Frees a notification. An unanswered query is answered with "no answer", and a message is confirmed. */
 void host_free_item(struct news_item *item);
 
 #endif

@@ -1,4 +1,4 @@
-/* What a node in a thread consists of. Each part has a header of its own; this one puts them together. */
+/* The state of a node on a background thread. */
 #ifndef SELKIE_THREAD_INNER_H
 #define SELKIE_THREAD_INNER_H
 
@@ -11,17 +11,17 @@
 #include "thread/turn.h"
 
 struct selkie_thread {
-    pid_t process; /* which has the thread: fork copies only this struct */
+    pid_t process; /* the process that has the thread: fork copies only this struct */
     pthread_t thread;
-    struct turn turn; /* to use the loop, the member and all that has no lock of its own */
+    struct turn turn; /* protects the loop, the member, and everything without a lock of its own */
     uv_loop_t loop;
     uv_async_t wake;
     selkie_uv member;
-    int socket;     /* of the member */
+    int socket;     /* the member's UDP socket */
     char *key_file; /* NULL: none */
     bool has_left;
-    uint64_t leave_us; /* when it has to leave, in the time of the node; UINT64_MAX: not, or it does already */
-    uint64_t stop_us;  /* when it has to end; UINT64_MAX: nobody wants that */
+    uint64_t leave_us; /* deadline for starting to leave, on the node's clock; UINT64_MAX: none, or already leaving */
+    uint64_t stop_us;  /* deadline for stopping; UINT64_MAX: selkie_thread_stop has not been called */
     struct lists lists;
     struct news news;
 };

@@ -11,7 +11,8 @@
 enum { TEXT_MAX = 16384 }; /* much more than 8 keys with comments */
 
 static void wipe(void *memory, size_t size) {
-    volatile unsigned char *bytes = (volatile unsigned char *)memory; /* so that the compiler does not leave it out */
+    volatile unsigned char *bytes =
+        (volatile unsigned char *)memory; /* so that the compiler does not remove the stores */
     while (size-- > 0) {
         bytes[size] = 0;
     }
@@ -21,7 +22,7 @@ void key_store_wipe(struct selkie_keys *keys) {
     wipe(keys, sizeof *keys);
 }
 
-/* Returns the size of the text, or an error of libuv. */
+/* Returns the size of the text, or a libuv error. */
 static ssize_t read_text(const char *path, char text[TEXT_MAX]) {
     int file = open(path, O_RDONLY | O_CLOEXEC);
     if (file < 0) {

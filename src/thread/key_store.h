@@ -1,4 +1,4 @@
-/* The key file of the cluster. */
+/* Reads and updates the key file. */
 #ifndef SELKIE_THREAD_KEY_STORE_H
 #define SELKIE_THREAD_KEY_STORE_H
 
@@ -6,10 +6,10 @@
 
 #include "selkie/key_file.h"
 
-/* Reads the file. Returns false if it cannot, and writes what is wrong, as snprintf does. */
+/* Reads the file. On failure, returns false and writes an error message, truncated to `size` bytes. */
 bool key_store_read(const char *path, struct selkie_keys *keys, char *complaint, size_t size);
 
-/* host.store_keys for this file: returns NULL, or why that is not possible. */
+/* Implements host.store_keys for this file. Returns NULL, or an error message. */
 const char *key_store_change(const char *path, const struct selkie_node_key_change *change);
 
 void key_store_wipe(struct selkie_keys *keys);

@@ -3,22 +3,22 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 
-enum { PAUSE = 9 }; /* times as long as it took to make a list, there is no other: so that takes a tenth of the time */
+enum { PAUSE = 9 }; /* wait this many times as long as a copy took, which limits copying to 10 % of the time */
 
-#define REFRESH_US SELKIE_S(2)      /* for the round-trip times */
+#define REFRESH_US SELKIE_S(2)      /* keeps the RTTs fresh */
 #define NO_MEMORY_US SELKIE_MS(100) /* until the next attempt */
 
 struct list {
-    struct selkie_members members; /* the first field, so that it can be freed */
+    struct selkie_members members; /* must be first: selkie_members_free casts it back */
     atomic_uint owners;
     struct selkie_node_member items[];
 };
 
 static const struct selkie_members nobody = {0, NULL};
 
-/* ---- One list ---- */
+/* ---- One copy ---- */
 
-/* Makes room for all members, and for what they point to. */
+/* Allocates a list with space for all members and their strings. */
 static struct list *allocate(const selkie_node *node) {
     struct selkie_cursor cursor = {0};
     struct selkie_node_member member;
@@ -41,7 +41,7 @@ static const struct selkie_members *make(const selkie_node *node) {
     if (list == NULL) {
         return NULL;
     }
-    char *room = (char *)&list->items[list->members.count]; /* enough for all: the node has not changed */
+    char *room = (char *)&list->items[list->members.count]; /* large enough: the node has not changed */
     for (struct selkie_node_member *item = list->items; selkie_node_next(node, &cursor, &member); item++) {
         room += selkie_node_copy_member(item, &member, room, SIZE_MAX);
     }
@@ -62,7 +62,7 @@ const struct selkie_members *lists_nobody(void) {
     return &nobody;
 }
 
-/* ---- The newest one ---- */
+/* ---- The newest copy ---- */
 
 void lists_open(struct lists *lists) {
     *lists = (struct lists){.is_old = true, .newest = &nobody};

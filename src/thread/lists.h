@@ -1,5 +1,5 @@
-/* The list of members that the program gets. The node makes a new one when something changed. Each list belongs to all
- * who have it, and the last one frees it. */
+/* Immutable, reference-counted copies of the member list. The node's thread makes a new copy after changes, so the
+ * program can read the members without taking the node's lock. */
 #ifndef SELKIE_THREAD_LISTS_H
 #define SELKIE_THREAD_LISTS_H
 
@@ -9,29 +9,29 @@
 #include "selkie/thread.h"
 
 struct lists {
-    bool is_old;      /* something changed since. This and the times belong to whoever has the turn */
-    uint64_t made_us; /* when the newest one was made */
-    uint64_t next_us; /* when there may be another: a large one takes milliseconds */
+    bool is_old;      /* members have changed since the newest copy. The node's lock protects this and the times */
+    uint64_t made_us; /* when the newest copy was made */
+    uint64_t next_us; /* earliest time of the next copy: a large copy takes milliseconds */
 
     pthread_mutex_t lock;
     const struct selkie_members *newest;
 };
 
-/* The first list is empty. */
+/* Starts with an empty list. */
 void lists_open(struct lists *lists);
 void lists_close(struct lists *lists);
 
-/* Something changed. */
+/* Marks the newest copy as stale. */
 void lists_expire(struct lists *lists);
 
-/* Makes a new list if there should be one. Returns for how many microseconds that has to wait; 0: the newest one has all
- * changes. */
+/* Makes a new copy if one is due. Returns 0 if the newest copy has all changes, and otherwise the microseconds until
+ * the next attempt. */
 uint64_t lists_update(struct lists *lists, const selkie_node *node);
 
-/* Returns the newest one, which selkie_members_free takes back. */
+/* Returns a reference to the newest copy, which selkie_members_free releases. */
 const struct selkie_members *lists_take(struct lists *lists);
 
-/* Returns a list without members. */
+/* Returns the empty list. */
 const struct selkie_members *lists_nobody(void);
 
 #endif

@@ -6,7 +6,7 @@
 #include "thread/host.h"
 #include "thread/inner.h"
 
-/* Lets the program see what happened, the list of members first. Returns for how long that has to wait. */
+/* Publishes the member list, and then the notifications. Returns the milliseconds until it must be retried, or -1. */
 static int publish_ms(selkie_thread *thread) {
     uint64_t wait_us = thread->member.node != NULL ? lists_update(&thread->lists, thread->member.node) : 0;
     if (wait_us > 0) {
@@ -25,8 +25,8 @@ static bool has_messages_on_their_way(const selkie_node *node) {
     return stats.messages_sent != stats.messages_handled + stats.messages_lost;
 }
 
-/* Leaves when all messages were handled, or when it has to, and then ends the node. Returns for how long that has to
- * wait. */
+/* Graceful shutdown: leaves when all messages are handled or at leave_us, and then stops the node. Returns the
+ * milliseconds until the next step, or -1. */
 static int close_ms(selkie_thread *thread) {
     selkie_node *node = thread->member.node;
     if (node == NULL || thread->stop_us == UINT64_MAX) {
@@ -36,7 +36,7 @@ static int close_ms(selkie_thread *thread) {
     if (thread->leave_us != UINT64_MAX && (now >= thread->leave_us || !has_messages_on_their_way(node))) {
         thread->leave_us = UINT64_MAX;
         (void)selkie_node_leave(node, now < thread->stop_us ? thread->stop_us - now
-                                                            : 0); /* fails if the program called it before */
+                                                            : 0); /* fails if the program has already called it */
     }
     if (thread->has_left || now >= thread->stop_us) {
         loop_close(thread);
@@ -51,7 +51,7 @@ static int shorter(int a_ms, int b_ms) {
     return a_ms < 0 || (b_ms >= 0 && b_ms < a_ms) ? b_ms : a_ms;
 }
 
-/* libuv would keep the turn while it waits, so we do that for it. */
+/* uv_run would block with the lock held, so we poll the loop's file descriptor ourselves. */
 void *loop_run(void *argument) {
     selkie_thread *thread = (selkie_thread *)argument;
     struct pollfd events = {uv_backend_fd(&thread->loop), POLLIN, 0};

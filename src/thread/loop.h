@@ -1,13 +1,13 @@
-/* The thread of the node. */
+/* The node's thread. */
 #ifndef SELKIE_THREAD_LOOP_H
 #define SELKIE_THREAD_LOOP_H
 
 struct selkie_thread;
 
-/* The function of the thread, which is the argument: runs the loop until all of it is closed. */
+/* The thread's main function; `argument` is the selkie_thread. Runs the loop until all handles are closed. */
 void *loop_run(void *argument);
 
-/* Ends the node, and then the loop. The caller has the turn, or is the only one who knows the thread. */
+/* Stops the node, and then the loop. The caller holds the node's lock, or no other thread knows `thread` yet. */
 void loop_close(struct selkie_thread *thread);
 
 #endif

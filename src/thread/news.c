@@ -8,7 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
-/* ---- Items ---- */
+/* ---- Notifications ---- */
 
 struct news_item *news_item_new(enum selkie_news_kind kind, enum selkie_log_level level, const char *text,
                                 size_t more_bytes) {
@@ -59,7 +59,7 @@ static void free_list(struct news_list *list) {
     }
 }
 
-/* ---- The file that tells when ---- */
+/* ---- The wakeup pipe ---- */
 
 static int open_pipe(int files[2]) {
     if (pipe(files) != 0) {
@@ -86,7 +86,7 @@ static void update_file(struct news *news) {
     }
 }
 
-/* ---- All of them ---- */
+/* ---- The queue ---- */
 
 int news_open(struct news *news) {
     *news = (struct news){.size_max = NEWS_SIZE_MAX};
@@ -130,9 +130,9 @@ static size_t *size_for(struct news *news, const struct news_item *item) {
     return item->news.kind == SELKIE_NEWS_LOST ? &news->lost_size : &news->size;
 }
 
-/* Once some are missing, all others are until the program knows it: so there is one gap, and not many. Only messages and
- * reports of lost messages get past it. The reports come in bursts, as large as a send queue, before the program can read
- * any: so a burst is admitted whole. */
+/* Once some are missing, all others are until the program knows it: so there is one gap, and not many. Only messages
+ * and reports of lost messages get past it. The reports come in bursts, as large as a send queue, before the program
+ * can read any: so a burst is admitted whole. */
 struct news_item *news_publish(struct news *news) {
     struct news_list refused = {NULL, NULL};
     if (news->added.first == NULL && news->failed == 0) {

@@ -1,5 +1,5 @@
-/* The news for the program. The node adds them, in its turn, and the program takes them, in any thread. In between they
- * wait until the list of members is new enough. */
+/* The queue of notifications (struct selkie_news) for the program. The node adds them while its lock is held, and any
+ * thread can take them. They are published only once the member list reflects them. */
 #ifndef SELKIE_THREAD_NEWS_H
 #define SELKIE_THREAD_NEWS_H
 
@@ -8,13 +8,13 @@
 
 #include "selkie/thread.h"
 
-enum { NEWS_SIZE_MAX = 16 << 20 }; /* the header names it */
+enum { NEWS_SIZE_MAX = 16 << 20 }; /* documented in selkie/thread.h */
 
 struct news_item {
-    struct selkie_news news; /* what the program gets: the first field, so that it can be freed */
+    struct selkie_news news; /* must be first: selkie_news_free casts it back */
     struct news_item *next;
-    size_t size;           /* that counts for NEWS_SIZE_MAX. 0: it never goes missing */
-    selkie_thread *thread; /* that hears when the item is freed. NULL: none */
+    size_t size;           /* bytes charged against the queue's limit. 0: it is never dropped */
+    selkie_thread *thread; /* to call when the notification is freed. NULL: none */
     union {
         struct selkie_node_member member;
         struct selkie_node_event event;
@@ -23,8 +23,8 @@ struct news_item {
         struct selkie_node_message message;
         struct selkie_node_leader leader;
     };
-    struct selkie_inet receiver; /* of a message that was lost */
-    char bytes[];                /* what all these point to */
+    struct selkie_inet receiver; /* of a lost message */
+    char bytes[];                /* storage for the strings and payloads */
 };
 
 struct news_list {
@@ -32,38 +32,39 @@ struct news_list {
 };
 
 struct news {
-    struct news_list added; /* belongs to whoever has the turn */
-    uint64_t failed;        /* how many there was no memory for; the same */
+    struct news_list added; /* not published yet; protected by the node's lock */
+    uint64_t failed;        /* failed allocations; protected by the node's lock */
 
-    pthread_mutex_t lock; /* of all that follows */
+    pthread_mutex_t lock; /* protects all following fields */
     struct news_list waiting;
-    size_t size, size_max;     /* of those that wait */
+    size_t size, size_max;     /* bytes in `waiting`, and their limit */
     size_t lost_size;          /* of the reports of lost messages that wait, which have a limit of their own */
-    uint64_t published, taken; /* how many ever */
-    uint64_t missed;           /* how many are missing, and behind which one that is published */
+    uint64_t published, taken; /* running totals */
+    uint64_t missed;           /* the size of the gap, and the value of `published` at which it begins */
     uint64_t missed_behind;
-    int files[2]; /* of a pipe, which holds one byte while there are news */
+    int files[2]; /* a pipe that holds one byte while the queue is not empty */
     bool is_readable;
 };
 
-/* Returns 0 or an errno, and then there is nothing to close. */
+/* Returns 0, or an errno; after an error there is nothing to free. */
 int news_open(struct news *news);
 void news_close(struct news *news);
 
-/* Drops all items. The items of messages belong to the node, so this comes before the node is freed. */
+/* Drops all notifications. Those of messages live in the node's memory, so call this before the node is freed. */
 void news_discard(struct news *news);
 
-/* Makes an item with this text, and room for more bytes. Returns NULL if there is no memory. */
+/* Creates a notification with this text and `more_bytes` of storage. Returns NULL if out of memory. */
 struct news_item *news_item_new(enum selkie_news_kind kind, enum selkie_log_level level, const char *text,
                                 size_t more_bytes);
 
-/* Adds an item, which may be NULL: then one more is missing. */
+/* Adds a notification. NULL counts as a dropped notification. */
 void news_add(struct news *news, struct news_item *item);
 
-/* Lets the program see what was added. Returns those that there was no room for. The caller frees them. */
+/* Makes the added notifications visible to the program. Returns a list of those that did not fit, which the caller
+ * frees. */
 struct news_item *news_publish(struct news *news);
 
-/* Returns the next item, which the caller frees, or NULL. */
+/* Returns the next notification, which the caller frees, or NULL. */
 struct news_item *news_next(struct news *news);
 
 #endif

@@ -1,4 +1,4 @@
-/* The life of a node in a thread. */
+/* Starts and stops a node on a background thread. */
 #include "selkie/thread.h"
 
 #include <signal.h>
@@ -14,7 +14,7 @@
 #include "thread/key_store.h"
 #include "thread/loop.h"
 
-/* Writes why a node cannot start, unless the program does not want to know. Returns false. */
+/* Writes an error message, unless `complaint` is NULL. Returns false. */
 static bool complain(char *complaint, const char *format, ...) {
     va_list arguments;
     va_start(arguments, format);
@@ -27,7 +27,7 @@ static bool complain(char *complaint, const char *format, ...) {
 
 /* ---- The struct ---- */
 
-/* Returns an error of libuv. After success loop_close closes what it opened. */
+/* Returns 0 or a libuv error. After success, loop_close closes the handles. */
 static int open_loop(selkie_thread *thread) {
     int error = uv_loop_init(&thread->loop);
     if (error != 0) {
@@ -47,7 +47,7 @@ static int open_loop(selkie_thread *thread) {
     return error;
 }
 
-/* After the loop is closed. */
+/* The loop must be closed. */
 static void free_thread(selkie_thread *thread) {
     lists_close(&thread->lists);
     news_close(&thread->news);
@@ -156,8 +156,8 @@ static void find_socket(uv_handle_t *handle, void *socket) {
     }
 }
 
-/* Signals are for the threads of the program. Only faults of this thread reach it, so that the program can report
- * them. */
+/* Blocks signals, so that they go to the program's threads. Faults stay unblocked, so that the program's handlers can
+ * report them. */
 static void block_signals(sigset_t *before) {
     static const int faults[] = {SIGSEGV, SIGBUS, SIGFPE, SIGILL};
     sigset_t others;
@@ -188,7 +188,7 @@ selkie_thread *selkie_thread_start(const struct selkie_thread_options *given,
         return NULL;
     }
     sigset_t signals;
-    block_signals(&signals); /* threads get the mask of the one that starts them, also those of libuv */
+    block_signals(&signals); /* new threads inherit the mask, including those of libuv */
     selkie_thread *thread = make_thread(complaint);
     if (thread != NULL && !start(thread, &options, complaint)) {
         loop_close(thread);
@@ -201,7 +201,8 @@ selkie_thread *selkie_thread_start(const struct selkie_thread_options *given,
     return thread;
 }
 
-/* The child of a fork cannot use the loop, and the memory may be in any state. But open files keep the port taken. */
+/* The child of a fork cannot use the loop, and the memory may be in any state. Only the file descriptors are closed,
+ * because they would keep the port in use. */
 static void abandon(const selkie_thread *thread) {
     close(uv_backend_fd(&thread->loop));
     close(thread->socket);

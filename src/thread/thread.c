@@ -1,4 +1,4 @@
-/* What a program can do with a node in a thread, from any thread. */
+/* The calls that a program can make from any thread. */
 #include "selkie/thread.h"
 
 #include "thread/call.h"
@@ -13,7 +13,7 @@ int selkie_thread_call(selkie_thread *thread, int (*function)(selkie_node *node,
         return SELKIE_NODE_E_FORKED;
     }
     int result = function(node, ctx);
-    lists_expire(&thread->lists); /* it may have changed this member */
+    lists_expire(&thread->lists); /* the function may have changed this member */
     return call_end(thread, result);
 }
 
@@ -106,7 +106,7 @@ bool selkie_thread_leader_(selkie_thread *thread, struct selkie_node_leader *lea
     return is_there;
 }
 
-/* ---- News and members ---- */
+/* ---- Notifications and members ---- */
 
 struct selkie_news *selkie_thread_next(selkie_thread *thread) {
     struct news_item *item = call_is_possible(thread) ? news_next(&thread->news) : NULL;

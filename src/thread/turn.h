@@ -1,5 +1,5 @@
-/* Who may use the node and its loop: the thread of the node, or a caller. They take turns in the order in which they
- * asked, so a program that calls all the time does not keep the node from its work. */
+/* A recursive ticket lock, which protects the node and its loop. Threads get it in FIFO order, so a program that calls
+ * all the time cannot starve the node's thread. */
 #ifndef SELKIE_THREAD_TURN_H
 #define SELKIE_THREAD_TURN_H
 
@@ -9,15 +9,15 @@
 struct turn {
     pthread_mutex_t lock;
     pthread_cond_t changed;
-    uint64_t asked, served; /* how many turns were asked for, and are over */
+    uint64_t asked, served; /* tickets issued, and the ticket that may hold the lock */
     pthread_t holder;
-    unsigned depth; /* how often the holder has taken it; 0: nobody has it */
+    unsigned depth; /* recursion depth; 0: unlocked */
 };
 
 void turn_open(struct turn *turn);
 void turn_close(struct turn *turn);
 
-/* A thread that has the turn may take it again. */
+/* The holder may acquire the lock again. */
 void turn_take(struct turn *turn);
 void turn_give(struct turn *turn);
 

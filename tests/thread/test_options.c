@@ -1,4 +1,4 @@
-/* What selkie_thread_start accepts, and what it says about the rest. */
+/* The options of selkie_thread_start, and its error messages. */
 #define _POSIX_C_SOURCE 200809L
 #include "selkie/thread.h"
 

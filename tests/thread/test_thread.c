@@ -51,7 +51,7 @@ static const char *address_of(selkie_thread *thread, char text[SELKIE_INET_TEXT_
     return text;
 }
 
-/* Returns the next news of this kind. The others are freed. */
+/* Returns the next notification of this kind, and frees all before it. */
 static struct selkie_news *await(selkie_thread *thread, enum selkie_news_kind kind) {
     uint64_t begin = selkie_clock_us();
     for (struct pollfd news = {selkie_thread_fd(thread), POLLIN, 0};;) {
@@ -119,7 +119,7 @@ static void members_find_each_other_and_leave(void **state) {
     assert_int_equal(members->list[0].status, SELKIE_MEMBER_ALIVE); /* the list never changes, and outlives the node */
     selkie_members_free(members);
 
-    members = selkie_thread_members(first); /* what the news told is in the list */
+    members = selkie_thread_members(first); /* the list reflects the notification */
     assert_int_equal(members->count, 2);
     assert_int_equal(members->list[1].status, SELKIE_MEMBER_LEFT);
     selkie_members_free(members);
@@ -143,7 +143,7 @@ static void a_tag_that_is_set_reaches_the_others(void **state) {
 
 /* ---- Events and queries ---- */
 
-/* After many others, nodes are busy with those for a while. */
+/* After many earlier events, the nodes are busy for a while. */
 static void send_event(selkie_thread *thread, const char *name) {
     uint64_t begin = selkie_clock_us();
     int error = selkie_thread_send_event(thread, name, "", 0);
@@ -162,14 +162,14 @@ static void events_reach_all(void **state) {
         struct selkie_news *news = await(i == 0 ? pair.first : pair.second, SELKIE_NEWS_EVENT);
         assert_string_equal(news->event->name, "deploy");
         assert_int_equal(news->event->payload_size, 3);
-        assert_memory_equal(news->event->payload, "1\0002", 4); /* with the zero behind it */
+        assert_memory_equal(news->event->payload, "1\0002", 4); /* including the final zero */
         assert_memory_equal(news->text, "event deploy from 127.0.0.1:", 28);
         selkie_news_free(news);
     }
     stop_pair(pair);
 }
 
-/* Both are asked. The second one answers, and the first one frees the question. */
+/* Both nodes are queried. The second answers, and the first only frees the notification. */
 static void queries_are_answered_or_end_soon(void **state) {
     struct pair pair = start_pair();
     struct selkie_node_query query = {.struct_size = sizeof query, .name = "load", .timeout_us = SELKIE_S(3600)};
@@ -211,7 +211,7 @@ static struct selkie_inet inet_of(selkie_thread *thread) {
     return address;
 }
 
-/* A member that has just joined may not have told yet that it takes messages. */
+/* A member that has just joined may not have announced yet that it accepts messages. */
 static void send_to(selkie_thread *from, selkie_thread *to, const struct selkie_node_message *message) {
     struct selkie_inet address = inet_of(to);
     uint64_t begin = selkie_clock_us();
@@ -246,7 +246,7 @@ static void messages_are_handled_when_their_news_are_freed(void **state) {
         assert_int_equal(news->message->number, i);
         assert_int_equal(news->message->is_for_all, i == 3);
         assert_int_equal(news->message->payload_size, 3);
-        assert_memory_equal(news->message->payload, "1\0002", 4); /* with the zero behind it */
+        assert_memory_equal(news->message->payload, "1\0002", 4); /* including the final zero */
         assert_memory_equal(news->text, "message put from 127.0.0.1:", 27);
         assert_true(selkie_thread_call(pair.first, count_handled, NULL) <= (int)i);
         selkie_news_free(news);
@@ -258,7 +258,7 @@ static void messages_are_handled_when_their_news_are_freed(void **state) {
     stop_pair(pair);
 }
 
-/* The second one stops before its program asks for the message. */
+/* The second node stops before its program reads the message. */
 static void messages_that_nobody_handled_come_back(void **state) {
     struct pair pair = start_pair();
     const struct selkie_node_message message = message_with("put", "x");
@@ -283,7 +283,7 @@ static void each_key_belongs_to_one_node(void **state) {
         const struct selkie_node_message message = message_with(key, "");
         uint64_t begin = selkie_clock_us();
         while (selkie_thread_owns(pair.first, key, 1, NULL) == selkie_thread_owns(pair.second, key, 1, NULL)) {
-            assert_true(selkie_clock_us() - begin < DEADLINE); /* until both know that both take messages */
+            assert_true(selkie_clock_us() - begin < DEADLINE); /* until each knows that the other accepts messages */
             poll(NULL, 0, 1);
         }
         selkie_thread *owner = selkie_thread_owns(pair.first, key, 1, NULL) ? pair.first : pair.second;
@@ -299,7 +299,7 @@ static void each_key_belongs_to_one_node(void **state) {
     stop_pair(pair);
 }
 
-/* The one that can lead does, and both hear of it. */
+/* The only voter becomes the leader, and both nodes are notified. */
 static void await_leader(struct pair pair, const selkie_thread *leader) {
     selkie_thread *const threads[] = {pair.first, pair.second};
     for (unsigned i = 0; i < 2; i++) {
@@ -421,7 +421,7 @@ static int count_received(selkie_node *node, void *ctx) {
     return (int)stats.messages_received;
 }
 
-/* Waits until the node has told so many messages. The thread shows them to the program before it gives the turn. */
+/* Waits until the node has delivered this many messages. The thread publishes them before it releases the lock. */
 static void await_received(selkie_thread *thread, int count) {
     uint64_t begin = selkie_clock_us();
     while (selkie_thread_call(thread, count_received, NULL) != count) {
@@ -449,7 +449,7 @@ static void a_burst_of_lost_messages_is_reported_in_full(void **state) {
     selkie_thread_stop(pair.first, ENOUGH);
 }
 
-/* The program of the second node asks for no news until some are missing. */
+/* The program of the second node reads no notifications until some are dropped. */
 static void a_program_that_does_not_ask_stays_a_member(void **state) {
     struct pair pair = start_pair();
     uint64_t missed = 0, events = 0, begin = selkie_clock_us();
@@ -470,7 +470,7 @@ static void a_program_that_does_not_ask_stays_a_member(void **state) {
     }
     const struct selkie_node_message message = message_with("", "never missing");
     send_to(pair.first, pair.second, &message);
-    await_received(pair.second, 1); /* while others are missing */
+    await_received(pair.second, 1); /* while other notifications are dropped */
     struct selkie_news *news = await(pair.second, SELKIE_NEWS_MISSED);
     assert_in_range(news->missed, missed, events);
     assert_non_null(strstr(news->text, " notifications were dropped"));
@@ -480,7 +480,7 @@ static void a_program_that_does_not_ask_stays_a_member(void **state) {
         assert_true(news->kind != SELKIE_NEWS_MEMBER || news->change != SELKIE_NODE_FAILED);
         selkie_news_free(news);
     }
-    send_event(pair.second, "awake"); /* now it gets news again */
+    send_event(pair.second, "awake"); /* now it gets notifications again */
     selkie_news_free(await(pair.second, SELKIE_NEWS_EVENT));
     stop_pair(pair);
 }
@@ -519,7 +519,7 @@ static void a_program_may_leave_before_it_stops(void **state) {
     stop_pair(pair);
 }
 
-/* The first node stands still, so it does not confirm that the second one leaves. */
+/* The first node is blocked, so it does not acknowledge that the second node leaves. */
 static int stop_unheard(selkie_node *node, void *second) {
     (void)node;
     assert_int_equal(selkie_thread_call(second, leave, NULL), 0);
@@ -557,7 +557,7 @@ static void *use_everything(void *ctx) {
     return NULL;
 }
 
-/* The node has its turn, too: it hears of a member that joins and leaves meanwhile. */
+/* The node is not starved: it sees a member join and leave meanwhile. */
 static void all_calls_work_in_many_threads_at_once(void **state) {
     char seed[SELKIE_INET_TEXT_SIZE];
     struct pair pair = start_pair();
