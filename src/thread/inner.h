@@ -6,9 +6,9 @@
 
 #include "selkie/uv.h"
 
-#include "thread/lists.h"
-#include "thread/news.h"
-#include "thread/turn.h"
+#include "thread/lock.h"
+#include "thread/member_cache.h"
+#include "thread/notifications.h"
 
 struct selkie_thread {
     pid_t process; /* the process that has the thread: fork copies only this struct */

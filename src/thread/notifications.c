@@ -1,4 +1,4 @@
-#include "thread/news.h"
+#include "thread/notifications.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,7 +1,7 @@
 /* Immutable, reference-counted copies of the member list. The node's thread makes a new copy after changes, so the
  * program can read the members without taking the node's lock. */
-#ifndef SELKIE_THREAD_LISTS_H
-#define SELKIE_THREAD_LISTS_H
+#ifndef SELKIE_THREAD_MEMBER_CACHE_H
+#define SELKIE_THREAD_MEMBER_CACHE_H
 
 #include <pthread.h>
 #include <stdbool.h>

@@ -1,7 +1,7 @@
 /* The queue of notifications (struct selkie_news) for the program. The node adds them while its lock is held, and any
  * thread can take them. They are published only once the member list reflects them. */
-#ifndef SELKIE_THREAD_NEWS_H
-#define SELKIE_THREAD_NEWS_H
+#ifndef SELKIE_THREAD_NOTIFICATIONS_H
+#define SELKIE_THREAD_NOTIFICATIONS_H
 
 #include <pthread.h>
 #include <stdbool.h>

@@ -1,4 +1,4 @@
-#include "thread/turn.h"
+#include "thread/lock.h"
 
 #include <stdbool.h>
 

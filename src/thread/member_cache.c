@@ -1,4 +1,4 @@
-#include "thread/lists.h"
+#include "thread/member_cache.h"
 
 #include <stdatomic.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 /* A recursive ticket lock, which protects the node and its loop. Threads get it in FIFO order, so a program that calls
  * all the time cannot starve the node's thread. */
-#ifndef SELKIE_THREAD_TURN_H
-#define SELKIE_THREAD_TURN_H
+#ifndef SELKIE_THREAD_LOCK_H
+#define SELKIE_THREAD_LOCK_H
 
 #include <pthread.h>
 #include <stdint.h>
