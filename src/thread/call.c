@@ -12,13 +12,13 @@ selkie_node *call_begin(selkie_thread *thread) {
     if (!call_is_possible(thread)) {
         return NULL;
     }
-    turn_take(&thread->turn);
+    ticket_lock_acquire(&thread->lock);
     uv_update_time(&thread->loop); /* timers count from the loop's cached time */
     return thread->member.node;
 }
 
 int call_end(selkie_thread *thread, int result) {
-    turn_give(&thread->turn);
+    ticket_lock_release(&thread->lock);
     (void)uv_async_send(&thread->wake); /* the call may have set an earlier timer, or queued notifications */
     return result;
 }

@@ -17,14 +17,14 @@ static selkie_thread *thread_of(void *ctx) {
 }
 
 /* Creates a notification with a printf-style text. */
-static struct news_item *describe(enum selkie_news_kind kind, enum selkie_log_level level, size_t more_bytes,
-                                  const char *format, ...) {
+static struct notification *format_notification(enum selkie_news_kind kind, enum selkie_log_level level,
+                                                size_t more_bytes, const char *format, ...) {
     char text[TEXT_SIZE];
     va_list arguments;
     va_start(arguments, format);
     vsnprintf(text, sizeof text, format, arguments);
     va_end(arguments);
-    return news_item_new(kind, level, text, more_bytes);
+    return notification_new(kind, level, text, more_bytes);
 }
 
 /* ---- Members ---- */
@@ -37,57 +37,57 @@ static enum selkie_log_level level_of(enum selkie_node_change change) {
 static void on_changed(void *ctx, enum selkie_node_change change, const struct selkie_node_member *member) {
     selkie_thread *thread = thread_of(ctx);
     char address[SELKIE_INET_TEXT_SIZE];
-    size_t room = selkie_node_copy_member(NULL, member, NULL, 0);
-    struct news_item *item = describe(SELKIE_NEWS_MEMBER, level_of(change), room, "%s%s%s %s", member->name,
-                                      member->name[0] != '\0' ? " at " : "",
-                                      selkie_inet_format(&member->address, address), selkie_node_change_name(change));
+    size_t extra = selkie_node_copy_member(NULL, member, NULL, 0);
+    struct notification *item = format_notification(
+        SELKIE_NEWS_MEMBER, level_of(change), extra, "%s%s%s %s", member->name, member->name[0] != '\0' ? " at " : "",
+        selkie_inet_format(&member->address, address), selkie_node_change_name(change));
     if (item != NULL) {
-        (void)selkie_node_copy_member(&item->member, member, item->bytes, room);
+        (void)selkie_node_copy_member(&item->member, member, item->bytes, extra);
         item->news.change = change;
         item->news.member = &item->member;
     }
-    lists_expire(&thread->lists);
-    news_add(&thread->news, item);
+    member_cache_invalidate(&thread->member_cache);
+    notifications_add(&thread->queue, item);
 }
 
 /* ---- Events and queries ---- */
 
 /* Copies bytes to *cursor, and advances the cursor. */
-static char *copy_bytes(char **room, const void *bytes, size_t size) {
-    char *copy = *room;
+static char *copy_bytes(char **cursor, const void *bytes, size_t size) {
+    char *copy = *cursor;
     if (size > 0) {
         memcpy(copy, bytes, size);
     }
-    *room += size;
+    *cursor += size;
     return copy;
 }
 
 /* Copies a name and a payload into the notification, and redirects the pointers to the copies. */
-static void copy_content(struct news_item *item, const char **name, const void **payload, size_t size) {
-    char *room = item->bytes;
-    *name = copy_bytes(&room, *name, strlen(*name) + 1);
-    *payload = copy_bytes(&room, *payload, size); /* calloc has supplied the final zero */
+static void copy_content(struct notification *item, const char **name, const void **payload, size_t size) {
+    char *cursor = item->bytes;
+    *name = copy_bytes(&cursor, *name, strlen(*name) + 1);
+    *payload = copy_bytes(&cursor, *payload, size); /* calloc has supplied the final zero */
 }
 
 static void on_event(void *ctx, const struct selkie_node_event *event) {
     char sender[SELKIE_INET_TEXT_SIZE];
-    struct news_item *item =
-        describe(SELKIE_NEWS_EVENT, SELKIE_LOG_INFO, strlen(event->name) + 1 + event->payload_size + 1,
-                 "event %s from %s", event->name, selkie_inet_format(&event->sender, sender));
+    struct notification *item =
+        format_notification(SELKIE_NEWS_EVENT, SELKIE_LOG_INFO, strlen(event->name) + 1 + event->payload_size + 1,
+                            "event %s from %s", event->name, selkie_inet_format(&event->sender, sender));
     if (item != NULL) {
         item->event = *event;
         copy_content(item, &item->event.name, &item->event.payload, event->payload_size);
         item->news.event = &item->event;
     }
-    news_add(&thread_of(ctx)->news, item);
+    notifications_add(&thread_of(ctx)->queue, item);
 }
 
 static void on_asked(void *ctx, const struct selkie_node_question *question) {
     selkie_thread *thread = thread_of(ctx);
     char sender[SELKIE_INET_TEXT_SIZE];
-    struct news_item *item =
-        describe(SELKIE_NEWS_QUESTION, SELKIE_LOG_INFO, strlen(question->name) + 1 + question->payload_size + 1,
-                 "query %s from %s", question->name, selkie_inet_format(&question->sender, sender));
+    struct notification *item = format_notification(
+        SELKIE_NEWS_QUESTION, SELKIE_LOG_INFO, strlen(question->name) + 1 + question->payload_size + 1,
+        "query %s from %s", question->name, selkie_inet_format(&question->sender, sender));
     if (item != NULL) {
         item->thread = thread;
         item->question = *question;
@@ -96,23 +96,24 @@ static void on_asked(void *ctx, const struct selkie_node_question *question) {
     } else {
         (void)selkie_node_answer(thread->member.node, question->query, NULL, 0);
     }
-    news_add(&thread->news, item);
+    notifications_add(&thread->queue, item);
 }
 
 static void on_replied(void *ctx, const struct selkie_node_reply *reply) {
     static const char *const texts[] = {"answered", "has no answer to", "did not answer"};
     char member[SELKIE_INET_TEXT_SIZE] = "end of";
     bool is_end = reply->kind >= sizeof texts / sizeof *texts;
-    struct news_item *item = describe(SELKIE_NEWS_REPLY, SELKIE_LOG_INFO, reply->answer_size, "%s%s%s query %" PRIu64,
-                                      is_end ? member : selkie_inet_format(&reply->member, member), is_end ? "" : " ",
-                                      is_end ? "" : texts[reply->kind], reply->query);
+    struct notification *item =
+        format_notification(SELKIE_NEWS_REPLY, SELKIE_LOG_INFO, reply->answer_size, "%s%s%s query %" PRIu64,
+                            is_end ? member : selkie_inet_format(&reply->member, member), is_end ? "" : " ",
+                            is_end ? "" : texts[reply->kind], reply->query);
     if (item != NULL) {
-        char *room = item->bytes;
+        char *cursor = item->bytes;
         item->reply = *reply;
-        item->reply.answer = copy_bytes(&room, reply->answer, reply->answer_size);
+        item->reply.answer = copy_bytes(&cursor, reply->answer, reply->answer_size);
         item->news.reply = &item->reply;
     }
-    news_add(&thread_of(ctx)->news, item);
+    notifications_add(&thread_of(ctx)->queue, item);
 }
 
 /* ---- Messages ---- */
@@ -132,23 +133,23 @@ static int shown_size(const char *name) {
  * counts towards max_incoming_bytes, needs no allocation that could fail, and is never dropped. */
 static void on_message(void *ctx, const struct selkie_node_message *message) {
     char sender[SELKIE_INET_TEXT_SIZE];
-    struct news_item *item = message->scratch;
-    *item = (struct news_item){
+    struct notification *item = message->scratch;
+    *item = (struct notification){
         .news = {.kind = SELKIE_NEWS_MESSAGE, .level = SELKIE_LOG_INFO, .text = item->bytes, .message = &item->message},
         .thread = thread_of(ctx),
         .message = *message};
     item->message.scratch = NULL;
     snprintf(item->bytes, MESSAGE_TEXT_SIZE, "message %.*s from %s", shown_size(message->name), message->name,
              selkie_inet_format(&message->sender, sender));
-    news_add(&item->thread->news, item);
+    notifications_add(&item->thread->queue, item);
 }
 
 static void on_lost(void *ctx, const struct selkie_inet *receiver, int why, const struct selkie_node_message *message) {
     char address[SELKIE_INET_TEXT_SIZE];
-    struct news_item *item =
-        describe(SELKIE_NEWS_LOST, SELKIE_LOG_WARNING, strlen(message->name) + 1 + message->payload_size + 1,
-                 "message %s to %s was lost: %s", message->name, selkie_inet_format(receiver, address),
-                 selkie_node_strerror(why));
+    struct notification *item =
+        format_notification(SELKIE_NEWS_LOST, SELKIE_LOG_WARNING, strlen(message->name) + 1 + message->payload_size + 1,
+                            "message %s to %s was lost: %s", message->name, selkie_inet_format(receiver, address),
+                            selkie_node_strerror(why));
     if (item != NULL) {
         item->message = *message;
         copy_content(item, &item->message.name, &item->message.payload, message->payload_size);
@@ -157,27 +158,27 @@ static void on_lost(void *ctx, const struct selkie_inet *receiver, int why, cons
         item->news.receiver = &item->receiver;
         item->news.error = why;
     }
-    news_add(&thread_of(ctx)->news, item);
+    notifications_add(&thread_of(ctx)->queue, item);
 }
 
 /* ---- The leader ---- */
 
 static void on_leader(void *ctx, const struct selkie_node_leader *leader) {
     char address[SELKIE_INET_TEXT_SIZE];
-    struct news_item *item = leader != NULL
-                                 ? describe(SELKIE_NEWS_LEADER, SELKIE_LOG_INFO, 0, "%s leads, term %" PRIu64,
-                                            selkie_inet_format(&leader->address, address), leader->term)
-                                 : describe(SELKIE_NEWS_LEADER, SELKIE_LOG_INFO, 0, "nobody leads");
+    struct notification *item =
+        leader != NULL ? format_notification(SELKIE_NEWS_LEADER, SELKIE_LOG_INFO, 0, "%s leads, term %" PRIu64,
+                                             selkie_inet_format(&leader->address, address), leader->term)
+                       : format_notification(SELKIE_NEWS_LEADER, SELKIE_LOG_INFO, 0, "nobody leads");
     if (item != NULL && leader != NULL) {
         item->leader = *leader;
         item->news.leader = &item->leader;
     }
-    news_add(&thread_of(ctx)->news, item);
+    notifications_add(&thread_of(ctx)->queue, item);
 }
 
 /* ---- Freeing ---- */
 
-void host_free_item(struct news_item *item) {
+void host_free_notification(struct notification *item) {
     selkie_thread *thread = item->thread;
     bool is_message = item->news.kind == SELKIE_NEWS_MESSAGE;
     selkie_node *node = thread != NULL ? call_begin(thread) : NULL;
@@ -197,7 +198,7 @@ void host_free_item(struct news_item *item) {
 /* ---- Everything else ---- */
 
 static void on_log(void *ctx, enum selkie_log_level level, const char *line) {
-    news_add(&thread_of(ctx)->news, news_item_new(SELKIE_NEWS_LOG, level, line, 0));
+    notifications_add(&thread_of(ctx)->queue, notification_new(SELKIE_NEWS_LOG, level, line, 0));
 }
 
 static void on_left(void *ctx, bool heard) {
@@ -223,5 +224,5 @@ const struct selkie_host host_of_thread = {
     .lost = on_lost,
     .leader = on_leader,
     .confirms_messages = true,
-    .message_scratch_size = sizeof(struct news_item) + MESSAGE_TEXT_SIZE,
+    .message_scratch_size = sizeof(struct notification) + MESSAGE_TEXT_SIZE,
 };

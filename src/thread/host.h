@@ -4,12 +4,12 @@
 
 #include "selkie/node.h"
 
-struct news_item;
+struct notification;
 
 /* The `data` field of the libuv handle must point to the thread. */
 extern const struct selkie_host host_of_thread;
 
 /* Frees a notification. An unanswered query is answered with "no answer", and a message is confirmed. */
-void host_free_item(struct news_item *item);
+void host_free_notification(struct notification *item);
 
 #endif

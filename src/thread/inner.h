@@ -13,7 +13,7 @@
 struct selkie_thread {
     pid_t process; /* the process that has the thread: fork copies only this struct */
     pthread_t thread;
-    struct turn turn; /* protects the loop, the member, and everything without a lock of its own */
+    struct ticket_lock lock; /* protects the loop, the member, and everything without a lock of its own */
     uv_loop_t loop;
     uv_async_t wake;
     selkie_uv member;
@@ -22,8 +22,8 @@ struct selkie_thread {
     bool has_left;
     uint64_t leave_us; /* deadline for starting to leave, on the node's clock; UINT64_MAX: none, or already leaving */
     uint64_t stop_us;  /* deadline for stopping; UINT64_MAX: selkie_thread_stop has not been called */
-    struct lists lists;
-    struct news news;
+    struct member_cache member_cache;
+    struct notification_queue queue;
 };
 
 #endif

@@ -38,24 +38,24 @@ static ssize_t read_text(const char *path, char text[TEXT_MAX]) {
     return count < 0 ? -error : size < TEXT_MAX ? size : UV_EFBIG;
 }
 
-bool key_store_read(const char *path, struct selkie_keys *keys, char *complaint, size_t size) {
+bool key_store_read(const char *path, struct selkie_keys *keys, char *error_text, size_t size) {
     char text[TEXT_MAX];
     ssize_t text_size = read_text(path, text);
     if (text_size < 0) {
-        snprintf(complaint, size, "key_file: %s: %s", path, uv_strerror((int)text_size));
+        snprintf(error_text, size, "key_file: %s: %s", path, uv_strerror((int)text_size));
         return false;
     }
     int error = selkie_keys_read(keys, text, (size_t)text_size);
     wipe(text, sizeof text);
     if (error == SELKIE_NODE_E_TOO_MANY) {
-        snprintf(complaint, size, "key_file: %s:%u: at most %u keys are expected", path, keys->line, SELKIE_KEYS_MAX);
+        snprintf(error_text, size, "key_file: %s:%u: at most %u keys are expected", path, keys->line, SELKIE_KEYS_MAX);
     } else if (error != 0 && keys->line > 0) {
         snprintf(
-            complaint, size,
+            error_text, size,
             "key_file: %s:%u: this is not a key: %u hexadecimal digits are expected, as `selkie keygen` prints them",
             path, keys->line, 2 * SELKIE_KEY_SIZE);
     } else if (error != 0) {
-        snprintf(complaint, size, "key_file: %s: there is no key in it: `selkie keygen` makes one", path);
+        snprintf(error_text, size, "key_file: %s: there is no key in it: `selkie keygen` makes one", path);
     }
     return error == 0;
 }

@@ -7,7 +7,7 @@
 #include "selkie/key_file.h"
 
 /* Reads the file. On failure, returns false and writes an error message, truncated to `size` bytes. */
-bool key_store_read(const char *path, struct selkie_keys *keys, char *complaint, size_t size);
+bool key_store_read(const char *path, struct selkie_keys *keys, char *error_text, size_t size);
 
 /* Implements host.store_keys for this file. Returns NULL, or an error message. */
 const char *key_store_change(const char *path, const struct selkie_node_key_change *change);

@@ -2,38 +2,38 @@
 
 #include <stdbool.h>
 
-void turn_open(struct turn *turn) {
-    *turn = (struct turn){.depth = 0};
-    (void)pthread_mutex_init(&turn->lock, NULL); /* neither fails without attributes */
-    (void)pthread_cond_init(&turn->changed, NULL);
+void ticket_lock_init(struct ticket_lock *lock) {
+    *lock = (struct ticket_lock){.depth = 0};
+    (void)pthread_mutex_init(&lock->mutex, NULL); /* neither fails without attributes */
+    (void)pthread_cond_init(&lock->changed, NULL);
 }
 
-void turn_close(struct turn *turn) {
-    pthread_cond_destroy(&turn->changed);
-    pthread_mutex_destroy(&turn->lock);
+void ticket_lock_free(struct ticket_lock *lock) {
+    pthread_cond_destroy(&lock->changed);
+    pthread_mutex_destroy(&lock->mutex);
 }
 
-void turn_take(struct turn *turn) {
-    pthread_mutex_lock(&turn->lock);
-    bool is_ours = turn->depth > 0 && pthread_equal(turn->holder, pthread_self());
+void ticket_lock_acquire(struct ticket_lock *lock) {
+    pthread_mutex_lock(&lock->mutex);
+    bool is_ours = lock->depth > 0 && pthread_equal(lock->holder, pthread_self());
     if (!is_ours) {
-        uint64_t ours = turn->asked++;
-        while (turn->served != ours) {
-            pthread_cond_wait(&turn->changed, &turn->lock);
+        uint64_t ticket = lock->next_ticket++;
+        while (lock->now_serving != ticket) {
+            pthread_cond_wait(&lock->changed, &lock->mutex);
         }
-        turn->holder = pthread_self();
+        lock->holder = pthread_self();
     }
-    turn->depth++;
-    pthread_mutex_unlock(&turn->lock);
+    lock->depth++;
+    pthread_mutex_unlock(&lock->mutex);
 }
 
-void turn_give(struct turn *turn) {
-    pthread_mutex_lock(&turn->lock);
-    if (--turn->depth == 0) {
-        turn->served++;
-        if (turn->served != turn->asked) {
-            pthread_cond_broadcast(&turn->changed);
+void ticket_lock_release(struct ticket_lock *lock) {
+    pthread_mutex_lock(&lock->mutex);
+    if (--lock->depth == 0) {
+        lock->now_serving++;
+        if (lock->now_serving != lock->next_ticket) {
+            pthread_cond_broadcast(&lock->changed);
         }
     }
-    pthread_mutex_unlock(&turn->lock);
+    pthread_mutex_unlock(&lock->mutex);
 }

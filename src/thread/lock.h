@@ -6,19 +6,19 @@
 #include <pthread.h>
 #include <stdint.h>
 
-struct turn {
-    pthread_mutex_t lock;
+struct ticket_lock {
+    pthread_mutex_t mutex;
     pthread_cond_t changed;
-    uint64_t asked, served; /* tickets issued, and the ticket that may hold the lock */
+    uint64_t next_ticket, now_serving; /* tickets issued, and the ticket that may hold the lock */
     pthread_t holder;
     unsigned depth; /* recursion depth; 0: unlocked */
 };
 
-void turn_open(struct turn *turn);
-void turn_close(struct turn *turn);
+void ticket_lock_init(struct ticket_lock *lock);
+void ticket_lock_free(struct ticket_lock *lock);
 
 /* The holder may acquire the lock again. */
-void turn_take(struct turn *turn);
-void turn_give(struct turn *turn);
+void ticket_lock_acquire(struct ticket_lock *lock);
+void ticket_lock_release(struct ticket_lock *lock);
 
 #endif

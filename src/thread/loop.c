@@ -7,19 +7,20 @@
 #include "thread/inner.h"
 
 /* Publishes the member list, and then the notifications. Returns the milliseconds until it must be retried, or -1. */
-static int publish_ms(selkie_thread *thread) {
-    uint64_t wait_us = thread->member.node != NULL ? lists_update(&thread->lists, thread->member.node) : 0;
+static int publish(selkie_thread *thread) {
+    uint64_t wait_us =
+        thread->member.node != NULL ? member_cache_update(&thread->member_cache, thread->member.node) : 0;
     if (wait_us > 0) {
         return (int)((wait_us + 999) / 1000);
     }
-    for (struct news_item *refused = news_publish(&thread->news), *next; refused != NULL; refused = next) {
-        next = refused->next;
-        host_free_item(refused);
+    for (struct notification *dropped = notifications_publish(&thread->queue), *next; dropped != NULL; dropped = next) {
+        next = dropped->next;
+        host_free_notification(dropped);
     }
     return -1;
 }
 
-static bool has_messages_on_their_way(const selkie_node *node) {
+static bool has_messages_in_flight(const selkie_node *node) {
     struct selkie_node_stats stats = {.struct_size = sizeof stats};
     selkie_node_get_stats(node, &stats);
     return stats.messages_sent != stats.messages_handled + stats.messages_lost;
@@ -27,13 +28,13 @@ static bool has_messages_on_their_way(const selkie_node *node) {
 
 /* Graceful shutdown: leaves when all messages are handled or at leave_us, and then stops the node. Returns the
  * milliseconds until the next step, or -1. */
-static int close_ms(selkie_thread *thread) {
+static int continue_shutdown(selkie_thread *thread) {
     selkie_node *node = thread->member.node;
     if (node == NULL || thread->stop_us == UINT64_MAX) {
         return -1;
     }
     uint64_t now = selkie_node_now(node);
-    if (thread->leave_us != UINT64_MAX && (now >= thread->leave_us || !has_messages_on_their_way(node))) {
+    if (thread->leave_us != UINT64_MAX && (now >= thread->leave_us || !has_messages_in_flight(node))) {
         thread->leave_us = UINT64_MAX;
         (void)selkie_node_leave(node, now < thread->stop_us ? thread->stop_us - now
                                                             : 0); /* fails if the program has already called it */
@@ -47,7 +48,7 @@ static int close_ms(selkie_thread *thread) {
     return wait_ms < INT_MAX ? (int)wait_ms : INT_MAX;
 }
 
-static int shorter(int a_ms, int b_ms) {
+static int min_timeout(int a_ms, int b_ms) {
     return a_ms < 0 || (b_ms >= 0 && b_ms < a_ms) ? b_ms : a_ms;
 }
 
@@ -56,11 +57,11 @@ void *loop_run(void *argument) {
     selkie_thread *thread = (selkie_thread *)argument;
     struct pollfd events = {uv_backend_fd(&thread->loop), POLLIN, 0};
     for (bool is_running = true; is_running;) {
-        turn_take(&thread->turn);
+        ticket_lock_acquire(&thread->lock);
         is_running = uv_run(&thread->loop, UV_RUN_NOWAIT) != 0;
-        int wait_ms = shorter(publish_ms(thread), close_ms(thread));
-        wait_ms = shorter(uv_backend_timeout(&thread->loop), wait_ms);
-        turn_give(&thread->turn);
+        int wait_ms = min_timeout(publish(thread), continue_shutdown(thread));
+        wait_ms = min_timeout(uv_backend_timeout(&thread->loop), wait_ms);
+        ticket_lock_release(&thread->lock);
         if (is_running) {
             (void)poll(&events, 1, wait_ms);
         }
@@ -71,7 +72,7 @@ void *loop_run(void *argument) {
 void loop_close(selkie_thread *thread) {
     if (!uv_is_closing((uv_handle_t *)&thread->wake)) {
         uv_close((uv_handle_t *)&thread->wake, NULL);
-        news_discard(&thread->news);
+        notifications_discard(&thread->queue);
         selkie_uv_close(&thread->member, NULL);
     }
 }

@@ -8,8 +8,8 @@
 
 #include "selkie/thread.h"
 
-struct lists {
-    bool is_old;      /* members have changed since the newest copy. The node's lock protects this and the times */
+struct member_cache {
+    bool is_stale;    /* members have changed since the newest copy. The node's lock protects this and the times */
     uint64_t made_us; /* when the newest copy was made */
     uint64_t next_us; /* earliest time of the next copy: a large copy takes milliseconds */
 
@@ -18,20 +18,20 @@ struct lists {
 };
 
 /* Starts with an empty list. */
-void lists_open(struct lists *lists);
-void lists_close(struct lists *lists);
+void member_cache_init(struct member_cache *cache);
+void member_cache_free(struct member_cache *cache);
 
 /* Marks the newest copy as stale. */
-void lists_expire(struct lists *lists);
+void member_cache_invalidate(struct member_cache *cache);
 
 /* Makes a new copy if one is due. Returns 0 if the newest copy has all changes, and otherwise the microseconds until
  * the next attempt. */
-uint64_t lists_update(struct lists *lists, const selkie_node *node);
+uint64_t member_cache_update(struct member_cache *cache, const selkie_node *node);
 
 /* Returns a reference to the newest copy, which selkie_members_free releases. */
-const struct selkie_members *lists_take(struct lists *lists);
+const struct selkie_members *member_cache_get(struct member_cache *cache);
 
 /* Returns the empty list. */
-const struct selkie_members *lists_nobody(void);
+const struct selkie_members *member_cache_empty_list(void);
 
 #endif

@@ -10,10 +10,10 @@
 
 /* ---- Notifications ---- */
 
-struct news_item *news_item_new(enum selkie_news_kind kind, enum selkie_log_level level, const char *text,
-                                size_t more_bytes) {
-    size_t text_size = strlen(text) + 1, size = sizeof(struct news_item) + text_size + more_bytes;
-    struct news_item *item = calloc(1, size);
+struct notification *notification_new(enum selkie_news_kind kind, enum selkie_log_level level, const char *text,
+                                      size_t more_bytes) {
+    size_t text_size = strlen(text) + 1, size = sizeof(struct notification) + text_size + more_bytes;
+    struct notification *item = calloc(1, size);
     if (item == NULL) {
         return NULL;
     }
@@ -24,11 +24,11 @@ struct news_item *news_item_new(enum selkie_news_kind kind, enum selkie_log_leve
     return item;
 }
 
-static struct news_item *describe_missed(uint64_t count) {
+static struct notification *describe_missed(uint64_t count) {
     char text[100];
     snprintf(text, sizeof text, "%" PRIu64 " notifications were dropped, because the program did not read them in time",
              count);
-    struct news_item *item = news_item_new(SELKIE_NEWS_MISSED, SELKIE_LOG_WARNING, text, 0);
+    struct notification *item = notification_new(SELKIE_NEWS_MISSED, SELKIE_LOG_WARNING, text, 0);
     if (item != NULL) {
         item->news.missed = count;
     }
@@ -37,22 +37,22 @@ static struct news_item *describe_missed(uint64_t count) {
 
 /* ---- Lists ---- */
 
-static void append(struct news_list *list, struct news_item *item) {
+static void append(struct notification_list *list, struct notification *item) {
     item->next = NULL;
     *(list->first != NULL ? &list->last->next : &list->first) = item;
     list->last = item;
 }
 
-static struct news_item *remove_first(struct news_list *list) {
-    struct news_item *item = list->first;
+static struct notification *remove_first(struct notification_list *list) {
+    struct notification *item = list->first;
     if (item != NULL) {
         list->first = item->next;
     }
     return item;
 }
 
-static void free_list(struct news_list *list) {
-    for (struct news_item *item; (item = remove_first(list)) != NULL;) {
+static void free_list(struct notification_list *list) {
+    for (struct notification *item; (item = remove_first(list)) != NULL;) {
         if (item->news.kind != SELKIE_NEWS_MESSAGE) {
             free(item);
         }
@@ -61,15 +61,15 @@ static void free_list(struct news_list *list) {
 
 /* ---- The wakeup pipe ---- */
 
-static int open_pipe(int files[2]) {
-    if (pipe(files) != 0) {
+static int open_pipe(int fds[2]) {
+    if (pipe(fds) != 0) {
         return errno;
     }
     for (unsigned i = 0; i < 2; i++) {
-        if (fcntl(files[i], F_SETFL, O_NONBLOCK) != 0 || fcntl(files[i], F_SETFD, FD_CLOEXEC) != 0) {
+        if (fcntl(fds[i], F_SETFL, O_NONBLOCK) != 0 || fcntl(fds[i], F_SETFD, FD_CLOEXEC) != 0) {
             int error = errno;
-            close(files[0]);
-            close(files[1]);
+            close(fds[0]);
+            close(fds[1]);
             return error;
         }
     }
@@ -77,100 +77,100 @@ static int open_pipe(int files[2]) {
 }
 
 /* The pipe holds at most one byte, so neither call fails. */
-static void update_file(struct news *news) {
-    bool has_news = news->waiting.first != NULL || news->missed > 0;
+static void update_pipe(struct notification_queue *queue) {
+    bool has_items = queue->waiting.first != NULL || queue->missed > 0;
     char byte = 0;
-    if (has_news != news->is_readable) {
-        ssize_t count = has_news ? write(news->files[1], &byte, 1) : read(news->files[0], &byte, 1);
-        news->is_readable = count == 1 ? has_news : news->is_readable;
+    if (has_items != queue->is_readable) {
+        ssize_t count = has_items ? write(queue->fds[1], &byte, 1) : read(queue->fds[0], &byte, 1);
+        queue->is_readable = count == 1 ? has_items : queue->is_readable;
     }
 }
 
 /* ---- The queue ---- */
 
-int news_open(struct news *news) {
-    *news = (struct news){.size_max = NEWS_SIZE_MAX};
-    int error = open_pipe(news->files);
+int notifications_init(struct notification_queue *queue) {
+    *queue = (struct notification_queue){.size_max = QUEUE_BYTES_MAX};
+    int error = open_pipe(queue->fds);
     if (error == 0) {
-        (void)pthread_mutex_init(&news->lock, NULL); /* does not fail without attributes */
+        (void)pthread_mutex_init(&queue->lock, NULL); /* does not fail without attributes */
     }
     return error;
 }
 
-void news_discard(struct news *news) {
-    free_list(&news->added);
-    pthread_mutex_lock(&news->lock);
-    free_list(&news->waiting);
-    pthread_mutex_unlock(&news->lock);
+void notifications_discard(struct notification_queue *queue) {
+    free_list(&queue->added);
+    pthread_mutex_lock(&queue->lock);
+    free_list(&queue->waiting);
+    pthread_mutex_unlock(&queue->lock);
 }
 
-void news_close(struct news *news) {
-    news_discard(news);
-    close(news->files[0]);
-    close(news->files[1]);
-    pthread_mutex_destroy(&news->lock);
+void notifications_free(struct notification_queue *queue) {
+    notifications_discard(queue);
+    close(queue->fds[0]);
+    close(queue->fds[1]);
+    pthread_mutex_destroy(&queue->lock);
 }
 
-void news_add(struct news *news, struct news_item *item) {
+void notifications_add(struct notification_queue *queue, struct notification *item) {
     if (item == NULL) {
-        news->failed++;
+        queue->failed++;
     } else {
-        append(&news->added, item);
+        append(&queue->added, item);
     }
 }
 
-static void miss(struct news *news, uint64_t count) {
-    if (news->missed == 0) {
-        news->missed_behind = news->published;
+static void count_dropped(struct notification_queue *queue, uint64_t count) {
+    if (queue->missed == 0) {
+        queue->gap_at = queue->published;
     }
-    news->missed += count;
+    queue->missed += count;
 }
 
-static size_t *size_for(struct news *news, const struct news_item *item) {
-    return item->news.kind == SELKIE_NEWS_LOST ? &news->lost_size : &news->size;
+static size_t *size_for(struct notification_queue *queue, const struct notification *item) {
+    return item->news.kind == SELKIE_NEWS_LOST ? &queue->lost_size : &queue->size;
 }
 
-/* Once some are missing, all others are until the program knows it: so there is one gap, and not many. Only messages
- * and reports of lost messages get past it. The reports come in bursts, as large as a send queue, before the program
- * can read any: so a burst is admitted whole. */
-struct news_item *news_publish(struct news *news) {
-    struct news_list refused = {NULL, NULL};
-    if (news->added.first == NULL && news->failed == 0) {
+/* After one notification is dropped, all are dropped until the program has been told, so there is a single gap. Only
+ * messages and reports of lost messages still get through. The reports come in bursts, as large as a send queue, before
+ * the program can read any, so a burst is admitted whole. */
+struct notification *notifications_publish(struct notification_queue *queue) {
+    struct notification_list dropped = {NULL, NULL};
+    if (queue->added.first == NULL && queue->failed == 0) {
         return NULL;
     }
-    pthread_mutex_lock(&news->lock);
-    bool admits_lost = news->lost_size < news->size_max;
-    for (struct news_item *item; (item = remove_first(&news->added)) != NULL;) {
-        bool has_room = item->news.kind == SELKIE_NEWS_LOST
-                            ? admits_lost
-                            : news->missed == 0 && item->size <= news->size_max - news->size;
-        if (has_room || item->size == 0) {
-            *size_for(news, item) += item->size;
-            news->published++;
-            append(&news->waiting, item);
+    pthread_mutex_lock(&queue->lock);
+    bool admits_lost = queue->lost_size < queue->size_max;
+    for (struct notification *item; (item = remove_first(&queue->added)) != NULL;) {
+        bool fits = item->news.kind == SELKIE_NEWS_LOST
+                        ? admits_lost
+                        : queue->missed == 0 && item->size <= queue->size_max - queue->size;
+        if (fits || item->size == 0) {
+            *size_for(queue, item) += item->size;
+            queue->published++;
+            append(&queue->waiting, item);
         } else {
-            miss(news, 1);
-            append(&refused, item);
+            count_dropped(queue, 1);
+            append(&dropped, item);
         }
     }
-    miss(news, news->failed);
-    news->failed = 0;
-    update_file(news);
-    pthread_mutex_unlock(&news->lock);
-    return refused.first;
+    count_dropped(queue, queue->failed);
+    queue->failed = 0;
+    update_pipe(queue);
+    pthread_mutex_unlock(&queue->lock);
+    return dropped.first;
 }
 
-struct news_item *news_next(struct news *news) {
-    pthread_mutex_lock(&news->lock);
-    struct news_item *item = NULL;
-    if (news->missed > 0 && news->taken == news->missed_behind) {
-        item = describe_missed(news->missed);
-        news->missed = item != NULL ? 0 : news->missed;
-    } else if ((item = remove_first(&news->waiting)) != NULL) {
-        *size_for(news, item) -= item->size;
-        news->taken++;
+struct notification *notifications_next(struct notification_queue *queue) {
+    pthread_mutex_lock(&queue->lock);
+    struct notification *item = NULL;
+    if (queue->missed > 0 && queue->taken == queue->gap_at) {
+        item = describe_missed(queue->missed);
+        queue->missed = item != NULL ? 0 : queue->missed;
+    } else if ((item = remove_first(&queue->waiting)) != NULL) {
+        *size_for(queue, item) -= item->size;
+        queue->taken++;
     }
-    update_file(news);
-    pthread_mutex_unlock(&news->lock);
+    update_pipe(queue);
+    pthread_mutex_unlock(&queue->lock);
     return item;
 }

@@ -8,11 +8,11 @@
 
 #include "selkie/thread.h"
 
-enum { NEWS_SIZE_MAX = 16 << 20 }; /* documented in selkie/thread.h */
+enum { QUEUE_BYTES_MAX = 16 << 20 }; /* documented in selkie/thread.h */
 
-struct news_item {
+struct notification {
     struct selkie_news news; /* must be first: selkie_news_free casts it back */
-    struct news_item *next;
+    struct notification *next;
     size_t size;           /* bytes charged against the queue's limit. 0: it is never dropped */
     selkie_thread *thread; /* to call when the notification is freed. NULL: none */
     union {
@@ -27,44 +27,44 @@ struct news_item {
     char bytes[];                /* storage for the strings and payloads */
 };
 
-struct news_list {
-    struct news_item *first, *last;
+struct notification_list {
+    struct notification *first, *last;
 };
 
-struct news {
-    struct news_list added; /* not published yet; protected by the node's lock */
-    uint64_t failed;        /* failed allocations; protected by the node's lock */
+struct notification_queue {
+    struct notification_list added; /* not published yet; protected by the node's lock */
+    uint64_t failed;                /* failed allocations; protected by the node's lock */
 
     pthread_mutex_t lock; /* protects all following fields */
-    struct news_list waiting;
+    struct notification_list waiting;
     size_t size, size_max;     /* bytes in `waiting`, and their limit */
     size_t lost_size;          /* of the reports of lost messages that wait, which have a limit of their own */
     uint64_t published, taken; /* running totals */
     uint64_t missed;           /* the size of the gap, and the value of `published` at which it begins */
-    uint64_t missed_behind;
-    int files[2]; /* a pipe that holds one byte while the queue is not empty */
+    uint64_t gap_at;
+    int fds[2]; /* a pipe that holds one byte while the queue is not empty */
     bool is_readable;
 };
 
 /* Returns 0, or an errno; after an error there is nothing to free. */
-int news_open(struct news *news);
-void news_close(struct news *news);
+int notifications_init(struct notification_queue *queue);
+void notifications_free(struct notification_queue *queue);
 
 /* Drops all notifications. Those of messages live in the node's memory, so call this before the node is freed. */
-void news_discard(struct news *news);
+void notifications_discard(struct notification_queue *queue);
 
 /* Creates a notification with this text and `more_bytes` of storage. Returns NULL if out of memory. */
-struct news_item *news_item_new(enum selkie_news_kind kind, enum selkie_log_level level, const char *text,
-                                size_t more_bytes);
+struct notification *notification_new(enum selkie_news_kind kind, enum selkie_log_level level, const char *text,
+                                      size_t more_bytes);
 
 /* Adds a notification. NULL counts as a dropped notification. */
-void news_add(struct news *news, struct news_item *item);
+void notifications_add(struct notification_queue *queue, struct notification *item);
 
 /* Makes the added notifications visible to the program. Returns a list of those that did not fit, which the caller
  * frees. */
-struct news_item *news_publish(struct news *news);
+struct notification *notifications_publish(struct notification_queue *queue);
 
 /* Returns the next notification, which the caller frees, or NULL. */
-struct news_item *news_next(struct news *news);
+struct notification *notifications_next(struct notification_queue *queue);
 
 #endif

@@ -15,7 +15,7 @@
 #include "thread/loop.h"
 
 /* Writes an error message, unless `complaint` is NULL. Returns false. */
-static bool complain(char *complaint, const char *format, ...) {
+static bool fail_with(char *complaint, const char *format, ...) {
     va_list arguments;
     va_start(arguments, format);
     if (complaint != NULL) {
@@ -49,29 +49,29 @@ static int open_loop(selkie_thread *thread) {
 
 /* The loop must be closed. */
 static void free_thread(selkie_thread *thread) {
-    lists_close(&thread->lists);
-    news_close(&thread->news);
-    turn_close(&thread->turn);
+    member_cache_free(&thread->member_cache);
+    notifications_free(&thread->queue);
+    ticket_lock_free(&thread->lock);
     free(thread->key_file);
     free(thread);
 }
 
 static selkie_thread *make_thread(char *complaint) {
     selkie_thread *thread = (selkie_thread *)calloc(1, sizeof *thread);
-    int error = thread != NULL ? -news_open(&thread->news) : UV_ENOMEM;
+    int error = thread != NULL ? -notifications_init(&thread->queue) : UV_ENOMEM;
     if (error != 0) {
         free(thread);
-        complain(complaint, "%s", uv_strerror(error));
+        fail_with(complaint, "%s", uv_strerror(error));
         return NULL;
     }
     thread->process = getpid();
     thread->stop_us = UINT64_MAX;
-    turn_open(&thread->turn);
-    lists_open(&thread->lists);
+    ticket_lock_init(&thread->lock);
+    member_cache_init(&thread->member_cache);
     error = open_loop(thread);
     if (error != 0) {
         free_thread(thread);
-        complain(complaint, "%s", uv_strerror(error));
+        fail_with(complaint, "%s", uv_strerror(error));
         return NULL;
     }
     return thread;
@@ -86,22 +86,22 @@ static bool read_keys(selkie_thread *thread, const char *path, struct selkie_nod
         return true;
     }
     if (node->key_count > 0) {
-        return complain(complaint, "key_file: `node` has keys, too: give one of them");
+        return fail_with(complaint, "key_file: `node` has keys, too: give one of them");
     }
     if (!key_store_read(path, keys, text, sizeof text)) {
-        return complain(complaint, "%s", text);
+        return fail_with(complaint, "%s", text);
     }
     node->keys = keys->bytes;
     node->key_count = keys->count;
     thread->key_file = strdup(path);
-    return thread->key_file != NULL || complain(complaint, "%s", uv_strerror(UV_ENOMEM));
+    return thread->key_file != NULL || fail_with(complaint, "%s", uv_strerror(UV_ENOMEM));
 }
 
 static bool start_member(selkie_thread *thread, const struct selkie_thread_options *options, char *complaint) {
     struct selkie_keys keys = {.count = 0};
     struct selkie_node_options node = {.struct_size = sizeof node};
     if (options->node != NULL && !versioned_take(&node, sizeof node, options->node, VERSIONED_ANY)) {
-        return complain(complaint, "node: struct_size is not set, or a field that this version does not know is set");
+        return fail_with(complaint, "node: struct_size is not set, or a field that this version does not know is set");
     }
     node.host = &host_of_thread;
     node.name = options->name != NULL ? options->name : node.name;
@@ -113,7 +113,7 @@ static bool start_member(selkie_thread *thread, const struct selkie_thread_optio
                                    .wait_for_address = true};
     bool is_started = read_keys(thread, options->key_file, &node, &keys, complaint);
     if (is_started && selkie_uv_start(&thread->member, &uv) != 0) {
-        is_started = complain(complaint, "%s", selkie_uv_complaint(&thread->member));
+        is_started = fail_with(complaint, "%s", selkie_uv_complaint(&thread->member));
     }
     key_store_wipe(&keys);
     return is_started;
@@ -135,9 +135,9 @@ static bool set_tags(selkie_node *node, const char *tags, char *complaint) {
     for (const char *tag = tags; tag != NULL && *tag != '\0'; tag += strlen(tag) + 1) {
         int error = set_tag(node, tag);
         if (error != 0) {
-            return complain(complaint, "tags: \"%s\": %s", tag,
-                            error == SELKIE_NODE_E_INVALID ? "expected key=value, in UTF-8 without control characters"
-                                                           : selkie_node_strerror(error));
+            return fail_with(complaint, "tags: \"%s\": %s", tag,
+                             error == SELKIE_NODE_E_INVALID ? "expected key=value, in UTF-8 without control characters"
+                                                            : selkie_node_strerror(error));
         }
     }
     return true;
@@ -145,7 +145,7 @@ static bool set_tags(selkie_node *node, const char *tags, char *complaint) {
 
 static bool join(selkie_node *node, const char *seeds, char *complaint) {
     int error = selkie_node_join(node, seeds);
-    return error == 0 || complain(complaint, "seeds: \"%s\": %s", seeds, selkie_node_strerror(error));
+    return error == 0 || fail_with(complaint, "seeds: \"%s\": %s", seeds, selkie_node_strerror(error));
 }
 
 /* ---- The thread ---- */
@@ -175,16 +175,16 @@ static bool start(selkie_thread *thread, const struct selkie_thread_options *opt
     }
     thread->socket = -1;
     uv_walk(&thread->loop, find_socket, &thread->socket);
-    (void)lists_update(&thread->lists, thread->member.node);
+    (void)member_cache_update(&thread->member_cache, thread->member.node);
     int error = pthread_create(&thread->thread, NULL, loop_run, thread);
-    return error == 0 || complain(complaint, "cannot start a thread: %s", uv_strerror(-error));
+    return error == 0 || fail_with(complaint, "cannot start a thread: %s", uv_strerror(-error));
 }
 
 selkie_thread *selkie_thread_start(const struct selkie_thread_options *given,
                                    char complaint[SELKIE_THREAD_COMPLAINT_SIZE]) {
     struct selkie_thread_options options;
     if (!versioned_take(&options, sizeof options, given, VERSIONED_ANY)) {
-        complain(complaint, "options: struct_size is not set, or a field that this version does not know is set");
+        fail_with(complaint, "options: struct_size is not set, or a field that this version does not know is set");
         return NULL;
     }
     sigset_t signals;
@@ -203,11 +203,11 @@ selkie_thread *selkie_thread_start(const struct selkie_thread_options *given,
 
 /* The child of a fork cannot use the loop, and the memory may be in any state. Only the file descriptors are closed,
  * because they would keep the port in use. */
-static void abandon(const selkie_thread *thread) {
+static void close_in_child(const selkie_thread *thread) {
     close(uv_backend_fd(&thread->loop));
     close(thread->socket);
-    close(thread->news.files[0]);
-    close(thread->news.files[1]);
+    close(thread->queue.fds[0]);
+    close(thread->queue.fds[1]);
 }
 
 void selkie_thread_stop(selkie_thread *thread, uint64_t timeout_us) {
@@ -215,16 +215,16 @@ void selkie_thread_stop(selkie_thread *thread, uint64_t timeout_us) {
         return;
     }
     if (thread->process != getpid()) {
-        abandon(thread);
+        close_in_child(thread);
         return;
     }
-    turn_take(&thread->turn);
+    ticket_lock_acquire(&thread->lock);
     uv_update_time(&thread->loop);
     uint64_t now = selkie_node_now(thread->member.node);
     thread->stop_us = timeout_us < UINT64_MAX - 1 - now ? now + timeout_us : UINT64_MAX - 1;
     thread->leave_us = now + (thread->stop_us - now) / 2;
     (void)uv_async_send(&thread->wake); /* before the thread can close it */
-    turn_give(&thread->turn);
+    ticket_lock_release(&thread->lock);
     (void)pthread_join(thread->thread, NULL);
     (void)uv_loop_close(&thread->loop);
     free_thread(thread);

@@ -13,7 +13,7 @@ int selkie_thread_call(selkie_thread *thread, int (*function)(selkie_node *node,
         return SELKIE_NODE_E_FORKED;
     }
     int result = function(node, ctx);
-    lists_expire(&thread->lists); /* the function may have changed this member */
+    member_cache_invalidate(&thread->member_cache); /* the function may have changed this member */
     return call_end(thread, result);
 }
 
@@ -22,7 +22,7 @@ int selkie_thread_set_tag(selkie_thread *thread, const char *key, const char *va
     if (node == NULL) {
         return SELKIE_NODE_E_FORKED;
     }
-    lists_expire(&thread->lists);
+    member_cache_invalidate(&thread->member_cache);
     return call_end(thread, selkie_node_set_tag(node, key, value));
 }
 
@@ -67,7 +67,7 @@ size_t selkie_thread_owners(selkie_thread *thread, const void *key, size_t key_s
         return 0;
     }
     size_t count = selkie_node_owners(node, key, key_size, among, owners, most);
-    turn_give(&thread->turn);
+    ticket_lock_release(&thread->lock);
     return count;
 }
 
@@ -80,7 +80,7 @@ bool selkie_thread_owns(selkie_thread *thread, const void *key, size_t key_size,
     }
     bool is_ours = selkie_node_owners(node, key, key_size, among, &owner, 1) == 1 &&
                    selkie_node_find(node, &owner, &member) && member.is_self;
-    turn_give(&thread->turn);
+    ticket_lock_release(&thread->lock);
     return is_ours;
 }
 
@@ -102,27 +102,27 @@ bool selkie_thread_leader_(selkie_thread *thread, struct selkie_node_leader *lea
         return false;
     }
     bool is_there = selkie_node_leader_(node, leader, struct_size);
-    turn_give(&thread->turn);
+    ticket_lock_release(&thread->lock);
     return is_there;
 }
 
 /* ---- Notifications and members ---- */
 
 struct selkie_news *selkie_thread_next(selkie_thread *thread) {
-    struct news_item *item = call_is_possible(thread) ? news_next(&thread->news) : NULL;
+    struct notification *item = call_is_possible(thread) ? notifications_next(&thread->queue) : NULL;
     return item != NULL ? &item->news : NULL;
 }
 
 void selkie_news_free(struct selkie_news *news) {
     if (news != NULL) {
-        host_free_item((struct news_item *)news);
+        host_free_notification((struct notification *)news);
     }
 }
 
 int selkie_thread_fd(const selkie_thread *thread) {
-    return call_is_possible(thread) ? thread->news.files[0] : -1;
+    return call_is_possible(thread) ? thread->queue.fds[0] : -1;
 }
 
 const struct selkie_members *selkie_thread_members(selkie_thread *thread) {
-    return call_is_possible(thread) ? lists_take(&thread->lists) : lists_nobody();
+    return call_is_possible(thread) ? member_cache_get(&thread->member_cache) : member_cache_empty_list();
 }

@@ -43,7 +43,7 @@ static void assert_complains(const struct selkie_thread_options *options, const 
     assert_null(selkie_thread_start(options, NULL));
 }
 
-static void complaints_name_the_option(void **state) {
+static void errors_name_the_option(void **state) {
     struct selkie_node_options node = {.struct_size = sizeof node, .failed_after_us = 1};
     struct selkie_thread_options options = good();
     (void)state;
@@ -68,7 +68,7 @@ static void complaints_name_the_option(void **state) {
     assert_complains(&options, "options: struct_size is not set, or a field that this version does not know is set");
 }
 
-static void complaints_about_key_files_name_the_line(void **state) {
+static void errors_in_key_files_name_the_line(void **state) {
     unsigned char key[SELKIE_KEY_SIZE] = {1};
     struct selkie_node_options node = {.struct_size = sizeof node, .keys = key, .key_count = 1};
     struct selkie_thread_options options = good();
@@ -137,8 +137,8 @@ static int remove_folder(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(complaints_name_the_option),
-        cmocka_unit_test(complaints_about_key_files_name_the_line),
+        cmocka_unit_test(errors_name_the_option),
+        cmocka_unit_test(errors_in_key_files_name_the_line),
         cmocka_unit_test(nodes_with_the_same_key_file_meet),
         cmocka_unit_test(nothing_is_required),
     };

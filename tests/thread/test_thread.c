@@ -230,7 +230,7 @@ static int count_handled(selkie_node *node, void *ctx) {
     return (int)stats.messages_handled;
 }
 
-static void messages_are_handled_when_their_news_are_freed(void **state) {
+static void freeing_a_notification_confirms_its_message(void **state) {
     struct pair pair = start_pair();
     struct selkie_node_message message = message_with("put", "1\0002");
     uint64_t begin = selkie_clock_us();
@@ -259,7 +259,7 @@ static void messages_are_handled_when_their_news_are_freed(void **state) {
 }
 
 /* The second node stops before its program reads the message. */
-static void messages_that_nobody_handled_come_back(void **state) {
+static void unhandled_messages_are_reported_as_lost(void **state) {
     struct pair pair = start_pair();
     const struct selkie_node_message message = message_with("put", "x");
     struct selkie_inet second = inet_of(pair.second);
@@ -313,7 +313,7 @@ static void await_leader(struct pair pair, const selkie_thread *leader) {
     }
 }
 
-static void both_hear_who_leads(void **state) {
+static void both_nodes_learn_the_leader(void **state) {
     struct pair pair = start_pair();
     struct selkie_node_leader leader;
     (void)state;
@@ -380,7 +380,7 @@ static void a_node_that_stops_hands_its_own_messages_over(void **state) {
     selkie_thread_stop(pair.second, ENOUGH);
 }
 
-static void the_news_of_messages_count_in_the_limit(void **state) {
+static void notifications_of_messages_count_towards_the_limit(void **state) {
     const struct selkie_node_options node = {.struct_size = sizeof node, .max_incoming_bytes = 1 << 20};
     struct selkie_thread_options options = options_with(NULL);
     const struct selkie_node_message message = message_with("", "");
@@ -392,7 +392,7 @@ static void the_news_of_messages_count_in_the_limit(void **state) {
     while (selkie_thread_send(thread, &self, &message) == 0) {
         count++;
     }
-    assert_in_range(count, 1000, node.max_incoming_bytes / sizeof(struct news_item));
+    assert_in_range(count, 1000, node.max_incoming_bytes / sizeof(struct notification));
     selkie_thread_stop(thread, ENOUGH);
 }
 
@@ -439,9 +439,9 @@ static void a_burst_of_lost_messages_is_reported_in_full(void **state) {
     for (unsigned i = 0; i < COUNT; i++) {
         send_to(pair.first, pair.second, &message);
     }
-    pthread_mutex_lock(&pair.first->news.lock);
-    pair.first->news.size_max = 20000; /* less than the reports take */
-    pthread_mutex_unlock(&pair.first->news.lock);
+    pthread_mutex_lock(&pair.first->queue.lock);
+    pair.first->queue.size_max = 20000; /* less than the reports take */
+    pthread_mutex_unlock(&pair.first->queue.lock);
     selkie_thread_stop(pair.second, ENOUGH);
     for (unsigned i = 0; i < COUNT; i++) {
         selkie_news_free(await(pair.first, SELKIE_NEWS_LOST));
@@ -450,23 +450,23 @@ static void a_burst_of_lost_messages_is_reported_in_full(void **state) {
 }
 
 /* The program of the second node reads no notifications until some are dropped. */
-static void a_program_that_does_not_ask_stays_a_member(void **state) {
+static void a_program_that_reads_no_notifications_stays_a_member(void **state) {
     struct pair pair = start_pair();
     uint64_t missed = 0, events = 0, begin = selkie_clock_us();
     (void)state;
-    pthread_mutex_lock(&pair.second->news.lock);
-    pair.second->news.size_max = 20000; /* for a quick test */
-    pthread_mutex_unlock(&pair.second->news.lock);
+    pthread_mutex_lock(&pair.second->queue.lock);
+    pair.second->queue.size_max = 20000; /* for a quick test */
+    pthread_mutex_unlock(&pair.second->queue.lock);
     while (missed == 0) {
         int error = selkie_thread_send_event(pair.first, "tick", "", 0);
         assert_true(error == 0 || error == SELKIE_NODE_E_BUSY);
         events += error == 0;
         assert_true(selkie_clock_us() - begin < DEADLINE);
         poll(NULL, 0, 1);
-        pthread_mutex_lock(&pair.second->news.lock);
-        missed = pair.second->news.missed;
-        assert_true(pair.second->news.size <= 20000);
-        pthread_mutex_unlock(&pair.second->news.lock);
+        pthread_mutex_lock(&pair.second->queue.lock);
+        missed = pair.second->queue.missed;
+        assert_true(pair.second->queue.size <= 20000);
+        pthread_mutex_unlock(&pair.second->queue.lock);
     }
     const struct selkie_node_message message = message_with("", "never missing");
     send_to(pair.first, pair.second, &message);
@@ -666,16 +666,16 @@ int main(void) {
         cmocka_unit_test(a_tag_that_is_set_reaches_the_others),
         cmocka_unit_test(events_reach_all),
         cmocka_unit_test(queries_are_answered_or_end_soon),
-        cmocka_unit_test(messages_are_handled_when_their_news_are_freed),
-        cmocka_unit_test(messages_that_nobody_handled_come_back),
+        cmocka_unit_test(freeing_a_notification_confirms_its_message),
+        cmocka_unit_test(unhandled_messages_are_reported_as_lost),
         cmocka_unit_test(each_key_belongs_to_one_node),
-        cmocka_unit_test(both_hear_who_leads),
+        cmocka_unit_test(both_nodes_learn_the_leader),
         cmocka_unit_test(a_node_stops_after_its_messages_arrived),
         cmocka_unit_test(a_node_that_stops_hands_its_own_messages_over),
-        cmocka_unit_test(the_news_of_messages_count_in_the_limit),
+        cmocka_unit_test(notifications_of_messages_count_towards_the_limit),
         cmocka_unit_test(the_text_of_a_message_cuts_a_long_name_between_characters),
         cmocka_unit_test(a_burst_of_lost_messages_is_reported_in_full),
-        cmocka_unit_test(a_program_that_does_not_ask_stays_a_member),
+        cmocka_unit_test(a_program_that_reads_no_notifications_stays_a_member),
         cmocka_unit_test(calls_return_what_the_function_returns),
         cmocka_unit_test(a_program_may_leave_before_it_stops),
         cmocka_unit_test(stopping_takes_no_longer_than_allowed),
