@@ -1,7 +1,7 @@
 /* Congestion control and RTT estimation for one channel: the parts of RFC 9002 (QUIC's NewReno) that a cluster needs.
  *
  * The congestion window counts segments. It doubles per RTT in slow start, then grows by one segment per RTT, and is
- * halved on loss. outbox.c detects losses, retransmits and paces. inbox.c does the flow control. */
+ * halved on loss. outbox.c detects losses and retransmits, pacer.c paces, and inbox.c does the flow control. */
 #ifndef SELKIE_NODE_MESSAGES_CONGESTION_H
 #define SELKIE_NODE_MESSAGES_CONGESTION_H
 

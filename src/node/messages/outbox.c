@@ -2,11 +2,9 @@
 
 #include "base/panic.h"
 #include "node/core/state.h"
+#include "node/messages/pacer.h"
 #include "node/transport/envelope.h"
 
-/* Pacing: all outboxes together send at most PACING_BURST segments per interval. Otherwise messages would fill the
- * buffers of the kernel and the network, which the engine's probes need too. */
-#define PACING_US SELKIE_MS(1)
 #define IDLE_US SELKIE_S(60)   /* an idle channel is closed after this time */
 #define LEFT_US SELKIE_MS(100) /* wait for the last acks of a member that left */
 #define RENAME_US SELKIE_S(10) /* how long the update that a member has restarted may take */
@@ -15,7 +13,7 @@
  * spurious retransmission costs less than a late one. */
 #define ANSWER_INITIAL_RTT SELKIE_MS(50)
 
-enum { PACING_BURST = 64, CAPACITY_FIRST = 16 };
+enum { CAPACITY_FIRST = 16 };
 
 enum segment_state { SEGMENT_IN_FLIGHT, SEGMENT_LOST, SEGMENT_ACKED };
 
@@ -228,24 +226,6 @@ void outbox_free_all(selkie_node *node) {
 }
 
 /* ---- Sending segments ---- */
-
-static bool pacer_allows(selkie_node *node) {
-    struct messages *messages = &node->messages;
-    if (node->now - messages->burst_began >= PACING_US) {
-        messages->burst_began = node->now;
-        messages->burst_left = PACING_BURST;
-    }
-    if (messages->burst_left == 0) {
-        node_lower_deadline(node, DEADLINE_MESSAGES, messages->burst_began + PACING_US);
-    }
-    return messages->burst_left > 0;
-}
-
-static bool pacer_consume(selkie_node *node) {
-    bool is_allowed = pacer_allows(node);
-    node->messages.burst_left -= is_allowed;
-    return is_allowed;
-}
 
 /* Copies the channel's bytes from this position until the writer is full, and advances the position. */
 static void copy_stream(struct selkie_writer *writer, struct delivery **delivery, uint32_t *from) {
