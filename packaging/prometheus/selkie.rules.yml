@@ -93,7 +93,7 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: 'the quorum of {{ $value }} agents is not a majority, so a network partition can cause two leaders'
+          summary: '{{ $value }} voters have a quorum that is not a majority, so a network partition can cause split brain'
           description: >-
             Set `quorum` to more than half of `selkie_leader_voters` on all agents with `lead`. If a failed voter is gone for
             good, run `selkie force-leave` for it.
