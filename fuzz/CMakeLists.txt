@@ -163,5 +163,6 @@ endforeach()
 
 if(SELKIE_BUILD_TESTS AND SELKIE_CHECK_TREE AND EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/coverage)
     selkie_register(fuzz/parsers ${CMAKE_CURRENT_SOURCE_DIR}/parsers.py)
+    selkie_register(fuzz/seeds ${CMAKE_CURRENT_SOURCE_DIR}/seeds.py --check)
     selkie_register(fuzz/coverage ${CMAKE_CURRENT_SOURCE_DIR}/coverage ${CMAKE_CURRENT_BINARY_DIR}/coverage)
 endif()

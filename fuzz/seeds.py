@@ -1,5 +1,8 @@
-"""Writes the seed corpora: small inputs that mean something, each named after it. Run from anywhere: python3
-fuzz/seeds.py
+#!/usr/bin/env python3
+"""Writes the seed corpora: small inputs that mean something, each named after it.
+
+    fuzz/seeds.py            write them
+    fuzz/seeds.py --check    fail if a corpus lacks a seed, or has an outdated one
 
 Inputs that a fuzzer found stay in the corpora beside them, under names of libFuzzer's (fuzz/grow)."""
 
@@ -9,10 +12,13 @@ import hashlib
 import pathlib
 import re
 import struct
+import sys
 from collections.abc import Iterator, Sequence
 from typing import Any
 
-import agent_seeds
+sys.dont_write_bytecode = True  # keeps the source tree clean
+
+import agent_seeds  # noqa: E402
 
 Seeds = Iterator[tuple[str, bytes]]  # names, and what is in the files
 Update = tuple[int, int, int]  # who, incarnation, bits
@@ -837,7 +843,7 @@ def seed_sources() -> Seeds:
         yield f"address-{number}", address.encode()
 
 
-def main() -> None:
+def all_seeds() -> Iterator[tuple[pathlib.Path, bytes]]:
     for corpus, seeds in (
         ("packed", packed),
         ("serde", serde),
@@ -855,11 +861,21 @@ def main() -> None:
         ("seed_sources", seed_sources),
         *agent_seeds.CORPORA,
     ):
-        folder = FUZZ / "corpus" / corpus
-        folder.mkdir(parents=True, exist_ok=True)
         for name, data in seeds():
-            (folder / name).write_bytes(data)
+            yield FUZZ / "corpus" / corpus / name, data
+
+
+def main() -> int | str:
+    if sys.argv[1:] not in ([], ["--check"]):
+        return "usage: fuzz/seeds.py [--check]"
+    stale = {path: data for path, data in dict(all_seeds()).items() if not path.exists() or path.read_bytes() != data}
+    if stale and sys.argv[1:]:
+        return "".join(f"{path} is missing or outdated\n" for path in stale) + "Run fuzz/seeds.py."
+    for path, data in stale.items():
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_bytes(data)
+    return 0
 
 
 if __name__ == "__main__":
-    main()
+    sys.exit(main())

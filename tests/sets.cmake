@@ -43,7 +43,8 @@ selkie_test_set(test 900 asan/agent/test_troubles asan/faults/test_allocation as
     asan/node_swarm/first_seeds)
 selkie_test_set(check 600 asan/.*)
 selkie_test_set(manual 300
-    "release/(agent|base|cli|cluster|codec|engine|examples|faults|fuzz|lab|node|parts|sim.*|thread|upgrade|uv)/.*")
+    "release/(agent|base|cli|cluster|codec|engine|examples|faults|lab|node|parts|sim.*|thread|upgrade|uv)/.*"
+    release/fuzz/replay_.*)
 
 # The tests that only this build has, and the randomised tests, which get further here.
 selkie_test_set(test 900 release/.*)
