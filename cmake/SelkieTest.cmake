@@ -64,8 +64,12 @@ function(selkie_register name)
         add_dependencies(set_${set} ${ARGV1})
     endif()
     add_test(NAME ${name} COMMAND ${ARGN} WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+    set(fake_stacks 1)
+    if(name MATCHES "(^|/)(cluster|faults|model|sim|swarm)/") # they make these long simulations take half as long again
+        set(fake_stacks 0)
+    endif()
     set(environment
-        "ASAN_OPTIONS=detect_leaks=1:detect_stack_use_after_return=1:strict_string_checks=1"
+        "ASAN_OPTIONS=detect_leaks=1:detect_stack_use_after_return=${fake_stacks}:strict_string_checks=1"
         "UBSAN_OPTIONS=print_stacktrace=1"
         "SELKIE_SOURCE_DIR=${PROJECT_SOURCE_DIR}"
         "SELKIE_BUILD_DIR=${PROJECT_BINARY_DIR}"

@@ -21,18 +21,20 @@ selkie_test_set(containers 1800 "release/(discovery|systemd)/.*")
 selkie_test_set(upgrades 1800 release/upgrade/with_.*)
 selkie_test_set(packages 3600 "release/(packages|static)/.*")
 selkie_test_set(test 600 release/install/make)
-selkie_test_set(install 1800 release/install/.*)
+selkie_test_set(install 1800 release/install/.* release/shape/amalgamation)
 selkie_test_set(fuzz 1800 release/fuzz/coverage clang/fuzz/smoke_.*)
-selkie_test_set(swarm 1800 release/.*swarm/more_seeds)
-selkie_test_set(large 1800
-    release/convergence/large_.* release/examples/test_simulated_cache release/leader_model/slow_.* release/bench/.*)
-selkie_test_set(manual 1800 .*/examples/test_simulated_cache)
+selkie_test_set(swarm 1800 release/.*swarm/more_seeds release/model/.*)
+set(large cluster/test_scale examples/test_simulated_cache)
+list(JOIN large "|" large)
+selkie_test_set(large 1800 "release/(${large}|leader_model/slow_.*|bench/.*)"
+    "release/convergence/large_(burst|restart)")
+selkie_test_set(manual 7200 ".*/(${large}|convergence/large_.*)") # too slow in other builds, or in any
 
 # ---- make check and make test ----
 
 # A test runs in one build: with sanitizers, which find most, or optimised if it computes for long.
 set(optimised
-    cluster/test_codecs cluster/test_scale cluster/test_waiting convergence/.*
+    cluster/test_codecs cluster/test_waiting convergence/.*
     examples/test_guide examples/test_poll40 examples/test_simulator examples/test_tuning examples/test_udp_agent
     lab/pages lab/test_help lab/test_program node/.*test_event_delivery node/.*test_owner_changes sim_node/test_nodes)
 foreach(test IN LISTS optimised)

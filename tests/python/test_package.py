@@ -54,6 +54,7 @@ def setUpModule():
     copy_tree(folder.name)
     run(builder, "-m", "venv", "--system-site-packages", f"{folder.name}/venv")
     python = f"{folder.name}/venv/bin/python3"
+    os.environ["CFLAGS"] = "-O0 -g0"  # optimising the whole library would take most of this test's time
     run(python, "-m", "pip", "install", "--no-index", "--no-build-isolation", f"{folder.name}/python")
     cache = f"{folder.name}/cache.py"
     with open(os.path.join(SOURCE, "python", "README.md")) as page, open(cache, "w") as file:
