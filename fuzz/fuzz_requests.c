@@ -107,7 +107,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size) {
         next = end - next >= 4 ? next : end;
         if (*at == ANSWER) {
             free(answer);
-            served.answer = answer = strndup(at + 1, (size_t)(next - at) - 1);
+            answer = calloc((size_t)(next - at), 1); /* not strndup: the sanitizer wants its input terminated */
+            if (answer != NULL) {
+                memcpy(answer, at + 1, (size_t)(next - at) - 1);
+            }
+            served.answer = answer;
         } else if (*at == STOP) {
             agent_leave(&served.agent);
         } else if (*at == PAYLOAD) {
