@@ -64,7 +64,7 @@ PARTLY = {
     "src/node/queries/builtin/key_change.c": "prepare_install prepare_use prepare_remove key_change_apply",
     "src/node/keys/dates.c": "",
     "src/node/keys/keys.c": "",
-    "src/node/join/lan.c": "is_for_others",
+    "src/node/join/lan.c": "should_ignore",
     "src/node/messages/inbox.c": "begin_message finish_message",
     "src/node/messages/outbox.c": "",
     "src/node/transport/notice.c": "",

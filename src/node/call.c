@@ -9,12 +9,12 @@
 selkie_node *call_begin(selkie_node *node) {
     if (node->depth++ == 0) {
         node->now = node->host.now(node->host.ctx);
-        deadlines_notice_pause(node);
+        deadlines_detect_pause(node);
     }
     return node;
 }
 
-static bool tell_event(selkie_node *node) {
+static bool deliver_event(selkie_node *node) {
     struct event_copy event;
     if (!events_next(node, &event)) {
         return false;
@@ -27,20 +27,21 @@ static bool tell_event(selkie_node *node) {
     return true;
 }
 
-/* Returns false if there is nothing to tell the host. */
-static bool tell_next(selkie_node *node) {
+/* Delivers one queued item. Returns false if there is none. */
+static bool deliver_next(selkie_node *node) {
     messages_reroute(node);
-    return snapshot_deliver(node) || leader_deliver(node) || changes_deliver(node) || tell_event(node) ||
+    return snapshot_deliver(node) || leader_deliver(node) || changes_deliver(node) || deliver_event(node) ||
            queries_deliver(node) || messages_deliver(node) || leave_deliver(node);
 }
 
 int call_end(selkie_node *node, int result) {
     if (node->depth == 1) {
-        while (!node->freed && tell_next(node)) {
+        while (!node->freed && deliver_next(node)) {
         }
         uint64_t due = node->freed ? NEVER : deadlines_next(node);
-        bool is_set = due == node->woken_at && due > node->now; /* otherwise the host's timer may have rung already */
-        if (!node->freed && !is_set && node->host.wake_at != NULL) {
+        bool is_armed =
+            due == node->woken_at && due > node->now; /* otherwise the host's timer may have fired already */
+        if (!node->freed && !is_armed && node->host.wake_at != NULL) {
             node->host.wake_at(node->host.ctx, due);
         }
         node->woken_at = due;
@@ -52,8 +53,8 @@ int call_end(selkie_node *node, int result) {
     return result;
 }
 
-/* For a host that freed its node in a callback: it is not called any more while that call returns. */
-static int drop(void *ctx, const struct selkie_inet *to, const void *bytes, size_t size) {
+/* Replaces host.send if the host frees its node in a callback: it must not be called again while that call unwinds. */
+static int discard_datagram(void *ctx, const struct selkie_inet *to, const void *bytes, size_t size) {
     (void)ctx, (void)to, (void)bytes, (void)size;
     return 0;
 }
@@ -63,7 +64,7 @@ void selkie_node_free(selkie_node *node) {
         return;
     }
     node->freed = true;
-    node->host = (struct selkie_host){.send = drop};
+    node->host = (struct selkie_host){.send = discard_datagram};
     if (node->depth == 0) {
         node_destroy(node);
     }

@@ -1,4 +1,4 @@
-/* Creates nodes, and frees them. */
+/* Creates and destroys nodes. */
 #include "node/create.h"
 
 #include <inttypes.h>
@@ -37,10 +37,11 @@ void node_destroy(selkie_node *node) {
     allocator.resize(allocator.ctx, node, sizeof *node, 0);
 }
 
-/* ---- Creating one ---- */
+/* ---- Creating ---- */
 
-/* Our identity, with a higher generation than in the run before. Generations are milliseconds of the clock. */
-static struct selkie_inet identity_of(selkie_node *node, const struct options *options) {
+/* Returns our identity, with a higher generation than in the previous run. A generation is the wall-clock time of the
+ * start, in milliseconds. */
+static struct selkie_inet choose_identity(selkie_node *node, const struct options *options) {
     struct selkie_inet identity = options->given.address;
     uint64_t now = selkie_inet_generation(&identity), before = selkie_inet_generation(&node->snapshot.self);
     if (now <= before && before < CODEC_GENERATION_MAX) {
@@ -55,8 +56,8 @@ static struct selkie_inet identity_of(selkie_node *node, const struct options *o
     return identity;
 }
 
-static int make_engine(selkie_node *node, const struct options *options) {
-    struct selkie_inet identity = identity_of(node, options);
+static int create_engine(selkie_node *node, const struct options *options) {
+    struct selkie_inet identity = choose_identity(node, options);
     struct selkie_codec codec;
     struct selkie_broadcasts broadcasts;
     const struct selkie_runtime runtime = runtime_of(node);
@@ -75,13 +76,13 @@ static int make_engine(selkie_node *node, const struct options *options) {
     return selkie_new_with(&node->engine, &node->allocator, &engine);
 }
 
-/* Memory that the node needs from the start. */
-static int make_parts(selkie_node *node, const struct options *options) {
+/* Initialises the modules that allocate memory from the start. */
+static int init_modules(selkie_node *node, const struct options *options) {
     const struct selkie_node_options *given = &options->given;
-    bool made = keys_init(node, given->cluster) && snapshot_read(node, given->snapshot, given->snapshot_size) &&
-                selkie_schedule_new(&node->timers, &node->allocator, 0) == 0 && make_engine(node, options) == 0;
+    bool created = keys_init(node, given->cluster) && snapshot_read(node, given->snapshot, given->snapshot_size) &&
+                   selkie_schedule_new(&node->timers, &node->allocator, 0) == 0 && create_engine(node, options) == 0;
     events_init(node, node->snapshot.clock, given->replay_events);
-    int error = made ? tags_init(node, given->name, given->runs_jobs) : SELKIE_NODE_E_NO_MEMORY;
+    int error = created ? tags_init(node, given->name, given->runs_jobs) : SELKIE_NODE_E_NO_MEMORY;
     if (error == 0) {
         error = services_init(node);
     }
@@ -91,7 +92,7 @@ static int make_parts(selkie_node *node, const struct options *options) {
     return error;
 }
 
-static int make(selkie_node **made, const struct options *options) {
+static int create_node(selkie_node **created, const struct options *options) {
     selkie_node *node = options->allocator.resize(options->allocator.ctx, NULL, 0, sizeof *node);
     if (node == NULL) {
         return SELKIE_NODE_E_NO_MEMORY;
@@ -113,7 +114,7 @@ static int make(selkie_node **made, const struct options *options) {
     handshake_init(node);
     sent_new_session(node, 0);
     node_random(node, &node->ping_secret, sizeof node->ping_secret);
-    int error = make_parts(node, options);
+    int error = init_modules(node, options);
     if (error != 0) {
         node_destroy(node);
         return error;
@@ -125,16 +126,16 @@ static int make(selkie_node **made, const struct options *options) {
     propagation_init(node, options->given.propagation_every_us);
     snapshot_init(node);
     absent_init(node);
-    *made = node;
+    *created = node;
     return 0;
 }
 
 int selkie_node_new(selkie_node **node, const struct selkie_node_options *given) {
     struct options options;
-    const char *complaint;
-    int error = options_read(&options, given, &complaint);
+    const char *message;
+    int error = options_read(&options, given, &message);
     if (error == 0 && sodium_init() < 0) {
         error = SELKIE_NODE_E_NO_ENTROPY;
     }
-    return error == 0 ? make(node, &options) : error;
+    return error == 0 ? create_node(node, &options) : error;
 }

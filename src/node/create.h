@@ -1,4 +1,4 @@
-/* The end of a node: its beginning is selkie_node_new. */
+/* Destroys a node. selkie_node_free calls this once no call of the node is on the stack. */
 #ifndef SELKIE_NODE_CREATE_H
 #define SELKIE_NODE_CREATE_H
 

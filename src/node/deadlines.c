@@ -12,7 +12,7 @@
 #include "node/leader/voters.h"
 #include "node/messages/messages.h"
 
-#define PAUSE_MIN SELKIE_MS(200) /* shorter ones harm nobody */
+#define PAUSE_MIN SELKIE_MS(200) /* shorter pauses are harmless */
 
 uint64_t deadlines_next(const selkie_node *node) {
     uint64_t due = selkie_schedule_next_due(node->timers);
@@ -31,7 +31,7 @@ int selkie_node_wait_ms(const selkie_node *node) {
     return wait_ms < INT_MAX ? (int)wait_ms : INT_MAX;
 }
 
-void deadlines_notice_pause(selkie_node *node) {
+void deadlines_detect_pause(selkie_node *node) {
     uint64_t due = deadlines_next(node), since = due > node->last ? due : node->last;
     if (node->last != NEVER && since != NEVER && node->now > since && node->now - since >= PAUSE_MIN) {
         char length[40];
@@ -49,7 +49,7 @@ static void wake_only(selkie_node *node) {
     (void)node;
 }
 
-static void revive(selkie_node *node) {
+static void restart_engine_timers(selkie_node *node) {
     node_check(node, selkie_restart_timers(node->engine));
 }
 
@@ -59,21 +59,21 @@ static void revive(selkie_node *node) {
 static deadline_handler *handler_of(enum deadline deadline) {
     switch (deadline) {
     case DEADLINE_JOIN:
-        return seeds_ask;
+        return seeds_run;
     case DEADLINE_LEAVE:
         return leave_repeat;
     case DEADLINE_LEFT:
         return leave_give_up;
-    case DEADLINE_ANNOUNCE:
-        return changes_announce;
+    case DEADLINE_CHANGES:
+        return changes_run;
     case DEADLINE_ABSENT:
-        return absent_list;
+        return absent_run;
     case DEADLINE_NAME:
         return changes_check_name;
     case DEADLINE_FORGET:
         return duplicate_names_forget;
-    case DEADLINE_REVIVE:
-        return revive;
+    case DEADLINE_ENGINE_TIMERS:
+        return restart_engine_timers;
     case DEADLINE_SPREAD:
         return event_gossip_run;
     case DEADLINE_COMPARE:

@@ -4,13 +4,13 @@
 
 #include "selkie/node.h"
 
-/* Returns when the next one is due, or NEVER. */
+/* Returns when the next timer is due, or NEVER. */
 uint64_t deadlines_next(const selkie_node *node);
 
-/* Tells the engine if nobody called the node although one was due: this process did not run. */
-void deadlines_notice_pause(selkie_node *node);
+/* If a timer is long overdue, this process was paused: notifies the engine and the leader election. */
+void deadlines_detect_pause(selkie_node *node);
 
-/* Does the work of all that are due. */
+/* Runs all timers that are due. A deadline is cleared before its handler is called. */
 void deadlines_run(selkie_node *node);
 
 #endif

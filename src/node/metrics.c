@@ -1,4 +1,4 @@
-/* Counters for programs, and as text for Prometheus. */
+/* Counters, as a struct and in the text format of Prometheus. */
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -11,24 +11,24 @@ void selkie_node_get_stats_(const selkie_node *node, struct selkie_node_stats *s
     versioned_give(stats, struct_size, &node->stats, sizeof node->stats);
 }
 
-/* ---- Text: as much as fits, and how much it would have been ---- */
+/* ---- Output like snprintf: truncated to the buffer, but with the full size counted ---- */
 
 struct text {
     char *bytes;
-    size_t room;
+    size_t capacity;
     size_t size;
 };
 
 __attribute__((format(printf, 2, 3))) static void print(struct text *text, const char *format, ...) {
-    size_t used = text->size < text->room ? text->size : text->room;
+    size_t used = text->size < text->capacity ? text->size : text->capacity;
     va_list arguments;
     va_start(arguments, format);
-    int size = vsnprintf(text->room > used ? text->bytes + used : NULL, text->room - used, format, arguments);
+    int size = vsnprintf(text->capacity > used ? text->bytes + used : NULL, text->capacity - used, format, arguments);
     va_end(arguments);
     text->size += size > 0 ? (size_t)size : 0;
 }
 
-static void print_head(struct text *text, const char *name, const char *suffix, const char *help, const char *type) {
+static void print_header(struct text *text, const char *name, const char *suffix, const char *help, const char *type) {
     print(text, "# HELP selkie_%s%s %s\n# TYPE selkie_%s%s %s\n", name, suffix, help, name, suffix, type);
 }
 
@@ -53,7 +53,7 @@ static const struct counter engine_counters[] = {
 #undef SELKIE_X
 };
 
-/* What does not only grow. */
+/* Values that are not cumulative. */
 static bool is_gauge(const char *name) {
     static const char *const gauges[] = {"awareness", "keys_unlocked",        "snapshots_damaged",      "clock_behind",
                                          "failures",  "updates_backlog_most", "broadcasts_backlog_most"};
@@ -65,8 +65,9 @@ static bool is_gauge(const char *name) {
     return false;
 }
 
-/* Prometheus refuses a text in which a name appears twice. Where both have a counter, they count the same. */
-static bool has_counter_of_node(const char *name) {
+/* Prometheus rejects duplicate names. Where the node and the engine have a counter with the same name, both count the
+ * same thing. */
+static bool is_node_counter(const char *name) {
     for (size_t i = 0; i < sizeof node_counters / sizeof *node_counters; i++) {
         if (strcmp(node_counters[i].name, name) == 0) {
             return true;
@@ -75,7 +76,7 @@ static bool has_counter_of_node(const char *name) {
     return false;
 }
 
-/* promtool refuses names with abbreviated units, and takes any "us" for microseconds. */
+/* promtool rejects names with abbreviated units, and reads any "us" as microseconds. */
 static const char *metric_name(const char *counter) {
     if (strcmp(counter, "packets_not_for_us") == 0) {
         return "packets_for_others";
@@ -85,7 +86,7 @@ static const char *metric_name(const char *counter) {
 
 static void print_counter(struct text *text, const struct counter *counter, uint64_t value) {
     const char *name = metric_name(counter->name), *suffix = is_gauge(counter->name) ? "" : "_total";
-    print_head(text, name, suffix, counter->help, is_gauge(counter->name) ? "gauge" : "counter");
+    print_header(text, name, suffix, counter->help, is_gauge(counter->name) ? "gauge" : "counter");
     if (strstr(name, "_seconds") != NULL) {
         print_seconds(text, name, suffix, value);
     } else {
@@ -97,7 +98,7 @@ static void print_counters(struct text *text, const struct counter *counters, si
     for (size_t i = 0; i < count; i++) {
         uint64_t value;
         memcpy(&value, (const char *)stats + counters[i].offset, sizeof value);
-        if (counters == node_counters || !has_counter_of_node(counters[i].name)) {
+        if (counters == node_counters || !is_node_counter(counters[i].name)) {
             print_counter(text, &counters[i], value);
         }
     }
@@ -110,34 +111,34 @@ static void print_members(struct text *text, const selkie_node *node) {
     while (selkie_node_next(node, &cursor, &member)) {
         counts[member.status]++;
     }
-    print_head(text, "members", "", "known members, including this one", "gauge");
+    print_header(text, "members", "", "known members, including this one", "gauge");
     for (unsigned status = 0; status <= SELKIE_MEMBER_FAILED; status++) {
         print(text, "selkie_members{status=\"%s\"} %" PRIu32 "\n",
               selkie_member_status_name((enum selkie_member_status)status), counts[status]);
     }
 }
 
-/* Services of members that are in the cluster. */
+/* Counts the services of active members. */
 static void print_services(struct text *text, const selkie_node *node) {
     uint32_t counts[SELKIE_SERVICE_DRAINING + 1] = {0};
     struct selkie_cursor cursor = {0};
     struct selkie_node_member member;
     while (selkie_node_next(node, &cursor, &member)) {
-        struct selkie_cursor place = {0};
+        struct selkie_cursor service_cursor = {0};
         struct selkie_node_service service;
-        while (member.status <= SELKIE_MEMBER_SUSPECT && selkie_node_next_service(&member, &place, &service)) {
+        while (member.status <= SELKIE_MEMBER_SUSPECT && selkie_node_next_service(&member, &service_cursor, &service)) {
             counts[service.state]++;
         }
     }
-    print_head(text, "services", "", "services of the members that are alive or suspect", "gauge");
+    print_header(text, "services", "", "services of the members that are alive or suspect", "gauge");
     for (unsigned state = 0; state <= SELKIE_SERVICE_DRAINING; state++) {
         print(text, "selkie_services{state=\"%s\"} %" PRIu32 "\n",
               selkie_service_state_name((enum selkie_service_state)state), counts[state]);
     }
 }
 
-/* Labels have no zeros at their end, as those of other programs. printf would take the point from the locale. */
-static void print_limit(struct text *text, uint64_t us) {
+/* Omits trailing zeros, as other exporters do. Avoids %f, whose decimal point depends on the locale. */
+static void print_bucket_bound(struct text *text, uint64_t us) {
     uint64_t fraction = us % 1000000;
     int digits = 6;
     if (us == UINT64_MAX) {
@@ -152,13 +153,13 @@ static void print_limit(struct text *text, uint64_t us) {
 
 static void print_propagation(struct text *text, const struct selkie_node_propagation *histogram) {
     uint64_t count = 0;
-    print_head(text, "propagation_seconds", "",
-               "propagation latency: the time for an event to reach a member, and for its confirmation to return",
-               "histogram");
+    print_header(text, "propagation_seconds", "",
+                 "propagation latency: the time for an event to reach a member, and for its confirmation to return",
+                 "histogram");
     for (unsigned i = 0; i < SELKIE_PROPAGATION_BUCKETS; i++) {
         count += histogram->counts[i];
         print(text, "selkie_propagation_seconds_bucket{le=\"");
-        print_limit(text, histogram->up_to_us[i]);
+        print_bucket_bound(text, histogram->up_to_us[i]);
         print(text, "\"} %" PRIu64 "\n", count);
     }
     print_seconds(text, "propagation_seconds", "_sum", histogram->sum_us);
@@ -166,7 +167,7 @@ static void print_propagation(struct text *text, const struct selkie_node_propag
 }
 
 size_t selkie_node_metrics(const selkie_node *node, char *bytes, size_t size) {
-    struct text text = {.bytes = bytes, .room = size};
+    struct text text = {.bytes = bytes, .capacity = size};
     struct selkie_stats engine;
     selkie_get_stats(node->engine, &engine);
     print_members(&text, node);

@@ -1,4 +1,4 @@
-/* The program's calls that change a node. Each enters the node, lets one part do the work, and leaves the node. */
+/* The public calls that change a node. Each runs one module between call_begin and call_end. */
 #include "selkie/node.h"
 
 #include "node/call.h"
@@ -32,7 +32,7 @@ static int change_address(selkie_node *node, const struct selkie_inet *address) 
     if (error == 0 && is_new) {
         messages_moved(node);
         leader_moved(node);
-        seeds_hurry(node);
+        seeds_reset_backoff(node);
     }
     return error;
 }
@@ -131,7 +131,7 @@ int selkie_node_remove_key(selkie_node *node, const unsigned char *key) {
     return call_end(node, keys_remove(call_begin(node), key));
 }
 
-/* ---- What the host learns ---- */
+/* ---- Input from the host ---- */
 
 void selkie_node_receive(selkie_node *node, const struct selkie_inet *from, const void *bytes, size_t size) {
     receive_datagram(call_begin(node), from, bytes, size);

@@ -12,10 +12,10 @@
 
 enum { DATAGRAM_DEFAULT = 1232, DATAGRAM_MIN = 500, MEMBERS_DEFAULT = 16384 };
 
-/* Copies the program's structs. Returns what is wrong with one of them, or NULL. */
-static const char *take_structs(struct options *options, const struct selkie_node_options *from) {
+/* Copies the program's versioned structs. Returns an error message, or NULL. */
+static const char *copy_structs(struct options *options, const struct selkie_node_options *from) {
     struct selkie_node_options *given = &options->given;
-    selkie_config_lan(&options->config, 1); /* the node's expectations follow the number of members */
+    selkie_config_lan(&options->config, 1); /* the engine scales it with the member count */
     options->allocator = allocator_or_default(NULL);
     if (!versioned_take(given, sizeof *given, from, VERSIONED_ANY)) {
         return NOT_UNDERSTOOD("options");
@@ -44,7 +44,7 @@ static void complete_config(struct options *options) {
     config->observe |= SELKIE_OBSERVE_MEMBER_SUSPECT | SELKIE_OBSERVE_MEMBER_REFUTED | SELKIE_OBSERVE_MEMBER_REMOVED;
 }
 
-static void fill_in(struct options *options) {
+static void apply_defaults(struct options *options) {
     struct selkie_node_options *given = &options->given;
     if (given->cluster == NULL || given->cluster[0] == '\0') {
         given->cluster = "selkie";
@@ -63,7 +63,7 @@ static void fill_in(struct options *options) {
     }
 }
 
-static const char *complain_about_keys(const struct selkie_node_options *given) {
+static const char *validate_keys(const struct selkie_node_options *given) {
     if (given->key_count > SELKIE_KEYS_MAX || (given->key_count > 0 && given->keys == NULL)) {
         return "keys: expected up to 8";
     }
@@ -75,7 +75,7 @@ static const char *complain_about_keys(const struct selkie_node_options *given) 
     return NULL;
 }
 
-static const char *complain_about_messages(const struct options *options) {
+static const char *validate_messages(const struct options *options) {
     uint64_t timeout_us = options->given.message_timeout_us;
     if (timeout_us != 0 && timeout_us < SELKIE_NODE_MESSAGE_TIMEOUT_MIN) {
         return "message_timeout_us: expected at least 5 s, or 0";
@@ -89,7 +89,7 @@ static const char *complain_about_messages(const struct options *options) {
     return NULL;
 }
 
-static const char *complain(struct options *options) {
+static const char *validate(struct options *options) {
     const struct selkie_inet *address = &options->given.address;
     if (options->host.now == NULL || options->host.send == NULL) {
         return "host: now and send are required";
@@ -115,11 +115,11 @@ static const char *complain(struct options *options) {
     if (!tags_is_name(options->given.name)) {
         return "name: expected up to 255 bytes of UTF-8 without control characters";
     }
-    if (complain_about_keys(&options->given) != NULL) {
-        return complain_about_keys(&options->given);
+    if (validate_keys(&options->given) != NULL) {
+        return validate_keys(&options->given);
     }
-    if (complain_about_messages(options) != NULL) {
-        return complain_about_messages(options);
+    if (validate_messages(options) != NULL) {
+        return validate_messages(options);
     }
     uint64_t every_us = options->given.propagation_every_us;
     if (every_us != 0 && (every_us < SELKIE_PROPAGATION_EVERY_MIN || every_us > SELKIE_PROPAGATION_EVERY_MAX)) {
@@ -134,25 +134,25 @@ static const char *complain(struct options *options) {
     return selkie_config_complaint(&options->config);
 }
 
-int options_read(struct options *options, const struct selkie_node_options *given, const char **complaint) {
+int options_read(struct options *options, const struct selkie_node_options *given, const char **message) {
     memset(options, 0, sizeof *options);
-    *complaint = take_structs(options, given);
-    if (*complaint != NULL) {
+    *message = copy_structs(options, given);
+    if (*message != NULL) {
         return SELKIE_NODE_E_INVALID;
     }
-    fill_in(options);
-    *complaint = complain(options);
-    if (*complaint != NULL) {
+    apply_defaults(options);
+    *message = validate(options);
+    if (*message != NULL) {
         return SELKIE_NODE_E_INVALID;
     }
     bool encrypted = options->given.key_count > 0 && options->given.clear == SELKIE_CLEAR_REFUSE;
-    bool may_be_clear = keys_allow_plaintext(options->given.trusted_network, &options->given.address);
-    return encrypted || may_be_clear ? 0 : SELKIE_NODE_E_INSECURE;
+    bool allows_plaintext = keys_allow_plaintext(options->given.trusted_network, &options->given.address);
+    return encrypted || allows_plaintext ? 0 : SELKIE_NODE_E_INSECURE;
 }
 
 const char *selkie_node_options_complaint(const struct selkie_node_options *given) {
     struct options options;
-    const char *complaint;
-    (void)options_read(&options, given, &complaint);
-    return complaint;
+    const char *message;
+    (void)options_read(&options, given, &message);
+    return message;
 }

@@ -1,4 +1,4 @@
-/* What a node is made from: checked, and with the defaults filled in. */
+/* The options of a new node: validated, and with defaults applied. */
 #ifndef SELKIE_NODE_OPTIONS_H
 #define SELKIE_NODE_OPTIONS_H
 
@@ -11,7 +11,7 @@ struct options {
     struct selkie_allocator allocator;
 };
 
-/* Returns 0, INVALID or INSECURE. *complaint: static text that says why it is INVALID. */
-int options_read(struct options *options, const struct selkie_node_options *given, const char **complaint);
+/* Returns 0, INVALID or INSECURE. With INVALID, *message is a static text that gives the reason. */
+int options_read(struct options *options, const struct selkie_node_options *given, const char **message);
 
 #endif

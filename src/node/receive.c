@@ -13,10 +13,10 @@
 #include "node/transport/notice.h"
 #include "node/transport/who.h"
 
-#define SESSION_MIN SELKIE_S(10) /* so long a session lasts at least */
+#define SESSION_AGE_MIN SELKIE_S(10) /* before a Down notice replaces the session */
 
-/* Who is held for down although it lives may be a machine that was set back to an earlier state: it repeats counters,
- * and all its packets are taken for replays. Another session helps. */
+/* If others consider us down although we run, this machine may have been restored from a VM snapshot. It then repeats
+ * counters, so all its datagrams look like replays. A new session ends that. */
 static void receive_for_engine(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,
                                size_t size) {
     struct notice notice;
@@ -24,7 +24,7 @@ static void receive_for_engine(selkie_node *node, const struct selkie_inet *from
         if (node_is_leaving(node)) {
             leave_receive(node, &notice);
         } else if (memcmp(&notice.about, node_self(node), sizeof notice.about) == 0) {
-            sent_new_session(node, SESSION_MIN);
+            sent_new_session(node, SESSION_AGE_MIN);
         }
     }
     rtt_note_received(node, payload, size);
@@ -35,7 +35,7 @@ static void receive_for_engine(selkie_node *node, const struct selkie_inet *from
     node_check(node, error);
 }
 
-/* The token tells which question it answers. */
+/* The token shows which module sent the Who. */
 static void receive_me(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload, size_t size) {
     struct who_answer answer;
     (void)from;
@@ -59,14 +59,14 @@ static payload_handler *handler_of(uint8_t kind) {
     }
 }
 
-/* Returns true if the datagram is new. */
+/* Returns true if the datagram passes replay protection, and has a payload to handle. */
 static bool admit(selkie_node *node, const struct selkie_inet *from, struct opened *opened) {
     lan_note_answer(node, opened);
-    bool is_new = handshake_admit(node, from, opened);
-    if (lan_has_met(node, from, opened)) {
-        seeds_meet(node, from);
+    bool is_admitted = handshake_admit(node, from, opened);
+    if (lan_is_verified(node, from, opened)) {
+        seeds_add_lan_member(node, from);
     }
-    return is_new;
+    return is_admitted;
 }
 
 void receive_datagram(selkie_node *node, const struct selkie_inet *from, const void *bytes, size_t size) {

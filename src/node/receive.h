@@ -1,4 +1,5 @@
-/* What comes from the network: each payload goes to the part that it is for. */
+/* Input from the network: decrypts a datagram, rejects replays, and dispatches the payload by the table in
+ * transport/payloads.h. */
 #ifndef SELKIE_NODE_RECEIVE_H
 #define SELKIE_NODE_RECEIVE_H
 
@@ -6,7 +7,7 @@
 
 void receive_datagram(selkie_node *node, const struct selkie_inet *from, const void *bytes, size_t size);
 
-/* The machine at this address refused a packet. */
+/* Handles an ICMP error: the machine at this address has refused a datagram. */
 void receive_refusal(selkie_node *node, const struct selkie_inet *address);
 
 #endif

@@ -1,4 +1,4 @@
-/* What the engine calls: the functions that notify the node, send packets and set timers. */
+/* The engine's callbacks: notifications, which fan out to the modules, sending, and timers. */
 #ifndef SELKIE_NODE_RUNTIME_H
 #define SELKIE_NODE_RUNTIME_H
 

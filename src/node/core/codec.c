@@ -1,15 +1,15 @@
-/* How headers and members of selkie_inet identities are written. Numbers are little-endian, but ports and generations
- * stay big-endian, as they are in memory.
+/* The wire format of the engine's headers and members, for selkie_inet identities. Numbers are little-endian, but ports
+ * and generations stay big-endian, as they are in memory.
  *
- * Headers and members may have an extension: bytes with a length before them, which this version reads past. So later
- * versions can say more and stay in one cluster with this one. */
+ * Headers and members may have a length-prefixed extension, which this version skips. So later versions can add fields
+ * and still share a cluster with this one. */
 #include "node/core/codec.h"
 
 #include <string.h>
 
 enum {
-    V4_PREFIX = 12,     /* bytes before an IPv4 address in memory */
-    GENERATION_CUT = 2, /* upper bytes of a generation, which are 0 and not sent */
+    V4_PREFIX = 12,         /* bytes before an IPv4 address in memory */
+    GENERATION_OMITTED = 2, /* upper bytes of a generation, which are 0 and not sent */
     V4_SIZE = 12,
     V6_SIZE = 24,
     MARK_V6 = 0x01,
@@ -65,21 +65,21 @@ static bool is_v6(const void *identity) {
 
 bool codec_put_identity(struct selkie_writer *writer, const void *identity) {
     const struct selkie_inet *inet = identity;
-    size_t cut = is_v6(inet) ? 0 : V4_PREFIX;
+    size_t omitted = is_v6(inet) ? 0 : V4_PREFIX;
     return inet->generation[0] == 0 && inet->generation[1] == 0 &&
-           selkie_put(writer, inet->ip + cut, sizeof inet->ip - cut) && selkie_put(writer, inet->port, 2) &&
-           selkie_put(writer, inet->generation + GENERATION_CUT, sizeof inet->generation - GENERATION_CUT);
+           selkie_put(writer, inet->ip + omitted, sizeof inet->ip - omitted) && selkie_put(writer, inet->port, 2) &&
+           selkie_put(writer, inet->generation + GENERATION_OMITTED, sizeof inet->generation - GENERATION_OMITTED);
 }
 
-/* An IPv4 address in the place of an IPv6 one is refused: an identity has one form. */
+/* Rejects an IPv4 address in the IPv6 encoding, so that each identity has exactly one encoding. */
 bool codec_get_identity(struct selkie_reader *reader, void *identity, bool v6) {
     static const uint8_t v4_prefix[V4_PREFIX] = {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff};
     struct selkie_inet *inet = identity;
-    size_t cut = v6 ? 0 : V4_PREFIX;
+    size_t omitted = v6 ? 0 : V4_PREFIX;
     memset(inet, 0, sizeof *inet);
-    memcpy(inet->ip, v4_prefix, cut);
-    return selkie_get(reader, inet->ip + cut, sizeof inet->ip - cut) && selkie_get(reader, inet->port, 2) &&
-           selkie_get(reader, inet->generation + GENERATION_CUT, sizeof inet->generation - GENERATION_CUT) &&
+    memcpy(inet->ip, v4_prefix, omitted);
+    return selkie_get(reader, inet->ip + omitted, sizeof inet->ip - omitted) && selkie_get(reader, inet->port, 2) &&
+           selkie_get(reader, inet->generation + GENERATION_OMITTED, sizeof inet->generation - GENERATION_OMITTED) &&
            is_v6(inet) == v6;
 }
 
@@ -93,7 +93,7 @@ bool codec_get_marked_identity(struct selkie_reader *reader, struct selkie_inet 
            selkie_inet_member_complaint(identity) == NULL;
 }
 
-static bool skip(struct selkie_reader *reader, size_t size) {
+static bool skip_bytes(struct selkie_reader *reader, size_t size) {
     if (reader->failed || size > reader->left) {
         reader->failed = true;
         return false;
@@ -105,7 +105,7 @@ static bool skip(struct selkie_reader *reader, size_t size) {
 
 static bool skip_extension(struct selkie_reader *reader) {
     uint16_t size;
-    return selkie_get_u16(reader, &size) && skip(reader, size);
+    return selkie_get_u16(reader, &size) && skip_bytes(reader, size);
 }
 
 /* ---- Headers ---- */
@@ -133,9 +133,9 @@ static int decode_start(struct selkie_reader *reader, struct selkie_header *head
         return SELKIE_E_VERSION;
     }
     header->flags = *bits & HEADER_NACK_WANTED ? SELKIE_NACK_WANTED : 0;
-    bool sane = (selkie_message_has_peer(header->message) || (*bits & HEADER_PEER_V6) == 0) &&
-                (header->flags == 0 || header->message == SELKIE_PING_REQ);
-    return sane ? 0 : SELKIE_E_DECODE;
+    bool is_consistent = (selkie_message_has_peer(header->message) || (*bits & HEADER_PEER_V6) == 0) &&
+                         (header->flags == 0 || header->message == SELKIE_PING_REQ);
+    return is_consistent ? 0 : SELKIE_E_DECODE;
 }
 
 static int decode_header(const struct selkie_codec *codec, struct selkie_reader *reader, struct selkie_header *header,
@@ -158,8 +158,8 @@ static int decode_header(const struct selkie_codec *codec, struct selkie_reader 
 
 /* ---- Members ---- */
 
-/* Only a Down member says that it left, only a Suspect one names an accuser. */
-static bool member_is_sane(unsigned state, bool left, bool accused) {
+/* Only a Down member can have left, and only a Suspect member has an accuser. */
+static bool is_valid_member(unsigned state, bool left, bool accused) {
     return state <= SELKIE_DOWN && (!left || state == SELKIE_DOWN) && (!accused || state == SELKIE_SUSPECT);
 }
 
@@ -167,7 +167,7 @@ static bool encode_member(const struct selkie_codec *codec, struct selkie_writer
                           const struct selkie_member *member) {
     (void)codec;
     bool left = (member->flags & SELKIE_LEFT) != 0, accused = member->accuser != NULL;
-    if (!member_is_sane(member->state, left, accused)) {
+    if (!is_valid_member(member->state, left, accused)) {
         return false;
     }
     unsigned bits = member->state | (left ? MEMBER_LEFT : 0u) | (accused ? MEMBER_ACCUSED : 0u) |
@@ -190,7 +190,7 @@ static int decode_member(const struct selkie_codec *codec, struct selkie_reader 
     bool accused = (bits & MEMBER_ACCUSED) != 0;
     member->state = bits & MEMBER_STATE;
     member->flags = bits & MEMBER_LEFT ? SELKIE_LEFT : 0;
-    if (!member_is_sane(member->state, member->flags != 0, accused) || (!accused && (bits & MEMBER_ACCUSER_V6) != 0)) {
+    if (!is_valid_member(member->state, member->flags != 0, accused) || (!accused && (bits & MEMBER_ACCUSER_V6) != 0)) {
         return SELKIE_E_DECODE;
     }
     bool decoded = codec_get_identity(reader, identity, (bits & MEMBER_V6) != 0) &&

@@ -1,4 +1,4 @@
-/* The names and texts of all that has a number. */
+/* Names and descriptions of the public enums. */
 #include "selkie/node.h"
 
 struct named {

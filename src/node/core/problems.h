@@ -1,11 +1,11 @@
-/* What can go wrong while a node runs: each kind is counted, and logged at most once a second. The same line
- * is repeated after 1 s, 2 s, 4 s and so on, up to five minutes. */
+/* Runtime problems, with rate-limited logging. Every occurrence is counted, and each kind is logged at most once a
+ * second. An identical line is repeated after 1 s, 2 s, 4 s and so on, up to five minutes. */
 #ifndef SELKIE_NODE_CORE_PROBLEMS_H
 #define SELKIE_NODE_CORE_PROBLEMS_H
 
 #include "selkie/node.h"
 
-/* Name, counter, level, and how the line begins: an address may follow, and then a colon and details. */
+/* Name, counter, log level, and the start of the line. An address may follow, and then a colon and details. */
 #define PROBLEMS(X)                                                                                                    \
     X(OTHER_CLUSTER, ignored_other_cluster, INFO, "ignored a packet of another cluster, from")                         \
     X(BAD_PACKET, ignored_invalid, WARNING, "ignored a packet that is not valid, from")                                \
@@ -42,15 +42,15 @@ enum { PROBLEM_REASONS = 16 };
 struct problems {
     struct {
         uint64_t quiet_until;
-        uint64_t counted; /* how many there had been at the last line */
-        struct repeated {
+        uint64_t counted; /* the counter when the last line was logged */
+        struct backoff {
             uint64_t quiet_until;
-            uint64_t pause_us;       /* 0: there was no line */
-        } repeated[PROBLEM_REASONS]; /* by the hash of the reason */
+            uint64_t interval_us;   /* 0: not logged yet */
+        } backoff[PROBLEM_REASONS]; /* by the hash of the reason */
     } lines[PROBLEM_COUNT];
 };
 
-/* Counts a problem, and logs it if it is time. The address and the details may be NULL. */
+/* Counts a problem, and logs it unless it is rate-limited. The address and the details may be NULL. */
 void problem_report(selkie_node *node, enum problem problem, const struct selkie_inet *address, const char *details);
 
 #endif

@@ -2,15 +2,15 @@
 
 #include <sodium.h>
 
-#define REVIVE_AFTER SELKIE_S(1)
+#define RESTART_TIMERS_AFTER SELKIE_S(1)
 #define STORE_DELAY SELKIE_S(1) /* after a change, since more may follow */
 
 void node_check(selkie_node *node, int engine_error) {
     if (engine_error == SELKIE_E_TIMER_LOST || engine_error == SELKIE_E_NO_MEMORY) {
         problem_report(node, PROBLEM_MEMORY, NULL, selkie_strerror(engine_error));
     }
-    if (engine_error == SELKIE_E_TIMER_LOST && node->deadlines[DEADLINE_REVIVE] == NEVER) {
-        node_set_deadline(node, DEADLINE_REVIVE, REVIVE_AFTER);
+    if (engine_error == SELKIE_E_TIMER_LOST && node->deadlines[DEADLINE_ENGINE_TIMERS] == NEVER) {
+        node_set_deadline(node, DEADLINE_ENGINE_TIMERS, RESTART_TIMERS_AFTER);
     }
 }
 

@@ -1,4 +1,5 @@
-/* What a node consists of. Each part has a header of its own; this one puts them together. */
+/* The struct of a node, and the helpers that all modules use: memory, time and deadlines. Each module declares its own
+ * state in its header. */
 #ifndef SELKIE_NODE_CORE_STATE_H
 #define SELKIE_NODE_CORE_STATE_H
 
@@ -29,27 +30,27 @@
 
 #define NEVER UINT64_MAX
 
-/* The node's own timers, of which there is one each. Those of the engine are in the schedule. */
+/* The node's one-shot timers; deadlines.c has their handlers. The engine's timers are in node->timers. */
 enum deadline {
-    DEADLINE_JOIN,     /* ask the seeds again */
-    DEADLINE_LEAVE,    /* tell others again that we leave */
-    DEADLINE_LEFT,     /* stop waiting for them to know */
-    DEADLINE_ANNOUNCE, /* tell the host of members whose data did not come */
-    DEADLINE_ABSENT,   /* list members of the run before that did not come back */
-    DEADLINE_NAME,     /* look whether others still have the name of this node */
-    DEADLINE_FORGET,   /* forget members that were replaced */
-    DEADLINE_REVIVE,   /* the engine lost a timer */
-    DEADLINE_SPREAD,   /* pass events on */
-    DEADLINE_COMPARE,  /* compare events with another member, or ask one for events or the clock */
-    DEADLINE_MARKER,   /* measure how long events take */
-    DEADLINE_QUERY,    /* answer again, or end a query */
-    DEADLINE_REACH,    /* ask more members whether they answer */
-    DEADLINE_ORDER,    /* publish queued events, or stop waiting for a missing one */
-    DEADLINE_LEADER,   /* stand for election, or renew the lease */
-    DEADLINE_STALE,    /* tell a stale leader that there is a higher term */
-    DEADLINE_QUORUM,   /* check that the quorum is a majority */
-    DEADLINE_MESSAGES, /* send messages, again if necessary, and tell what came */
-    DEADLINE_STORE,    /* store the snapshot, when the call ends */
+    DEADLINE_JOIN,          /* retry the seeds */
+    DEADLINE_LEAVE,         /* retransmit the leave announcement */
+    DEADLINE_LEFT,          /* give up waiting for its confirmations */
+    DEADLINE_CHANGES,       /* report members whose data has not arrived, and dropped changes */
+    DEADLINE_ABSENT,        /* mark members of the previous run as failed if they are not back */
+    DEADLINE_NAME,          /* check whether another member still has our name */
+    DEADLINE_FORGET,        /* forget members that were replaced */
+    DEADLINE_ENGINE_TIMERS, /* restart the engine's timers after it has lost one */
+    DEADLINE_SPREAD,        /* gossip events */
+    DEADLINE_COMPARE,       /* repair events: compare, or ask a member for events or the clock */
+    DEADLINE_MARKER,        /* measure propagation latency */
+    DEADLINE_QUERY,         /* retransmit an answer, or end a query */
+    DEADLINE_REACH,         /* probe more members for selkie:reach */
+    DEADLINE_ORDER,         /* publish queued events, or stop waiting for a missing one */
+    DEADLINE_LEADER,        /* stand for election, or renew the lease */
+    DEADLINE_STALE,         /* tell a stale leader that there is a higher term */
+    DEADLINE_QUORUM,        /* check that the quorum is a majority */
+    DEADLINE_MESSAGES,      /* send, retransmit and acknowledge segments */
+    DEADLINE_STORE,         /* store the snapshot, when the call ends */
     DEADLINE_COUNT
 };
 
@@ -68,20 +69,20 @@ struct selkie_node {
     selkie *engine;
     struct selkie_schedule *timers; /* of the engine */
     uint64_t deadlines[DEADLINE_COUNT];
-    uint64_t woken_at;                            /* what host.wake_at was told last */
+    uint64_t woken_at;                            /* the latest argument of host.wake_at */
     uint64_t now;                                 /* when the outermost call began */
-    uint64_t began;                               /* when the node was made */
-    uint64_t epoch_ms;                            /* the date when the host's clock was 0 */
-    uint64_t since_us;                            /* when it got its present status */
-    uint64_t last;                                /* when the one before it ended; NEVER: there was none */
-    unsigned depth;                               /* of calls: more than one where the host calls from a callback */
+    uint64_t began;                               /* when the node was created */
+    uint64_t epoch_ms;                            /* wall-clock time when the host's clock was 0 */
+    uint64_t since_us;                            /* when this node got its current status */
+    uint64_t last;                                /* `now` of the previous call; NEVER: there was none */
+    unsigned depth;                               /* of nested calls: above 1 if a callback calls the node */
     bool freed;                                   /* selkie_node_free was called inside a callback */
-    unsigned char cluster[SELKIE_CLUSTER_PREFIX]; /* with which clear packets begin */
+    unsigned char cluster[SELKIE_CLUSTER_PREFIX]; /* the prefix of plaintext datagrams */
     enum selkie_clear clear;
     bool trusted_network;
-    size_t payload_most; /* bytes of a payload that we send, so that max_datagram_size is kept */
+    size_t payload_most; /* maximum size of a payload that we send, from max_datagram_size */
     struct keys keys;
-    struct sessions sessions; /* of others */
+    struct sessions sessions; /* of other nodes */
     struct sent sent;
     unsigned char handshake_secret[16]; /* see transport/handshake.h */
     struct selkie_node_stats stats;
@@ -89,7 +90,7 @@ struct selkie_node {
     struct slots slots;
     struct name_index name_index;
     struct rtt_probe rtt_probe;
-    struct tags tags; /* ours */
+    struct tags tags; /* our member data */
     struct changes changes;
     struct events events;
     struct propagation propagation;
@@ -100,9 +101,9 @@ struct selkie_node {
     struct move move;
     struct leave leave;
     struct leader leader;
-    struct snapshot snapshot; /* of the run before */
-    size_t absent_place;      /* so far its members have been looked at: join/absent.h */
-    bool absent_asked;        /* for all that are absent */
+    struct snapshot snapshot; /* of the previous run */
+    size_t absent_offset;     /* offset of its next member to check: join/absent.h */
+    bool absent_asked;        /* Who has been sent for all absent members */
 };
 
 /* Returns true from selkie_node_leave on, also after the node has left. */
@@ -112,10 +113,10 @@ static inline bool node_is_leaving(const selkie_node *node) {
 
 void node_random(const selkie_node *node, void *bytes, size_t size);
 
-/* Takes note of what a call to the engine returned. */
+/* Handles the result of a call to the engine: logs a lack of memory, and recovers from lost timers. */
 void node_check(selkie_node *node, int engine_error);
 
-/* Memory of a known size. `memory` may be NULL. */
+/* The allocator needs the size of a block to free it. `memory` may be NULL. */
 static inline void *node_allocate(const selkie_node *node, size_t size) {
     return node->allocator.resize(node->allocator.ctx, NULL, 0, size);
 }
@@ -140,8 +141,8 @@ static inline struct selkie_inet node_identity_of(const struct selkie_member *me
     return identity;
 }
 
-/* Returns the date of a time of the host's clock: milliseconds since 1970, if the generation that this node started
- * with was that. The node has no other wall clock. */
+/* Converts a time of the host's clock to wall-clock time, in milliseconds since 1970. That assumes that the node's
+ * initial generation was the wall-clock time: it has no other source. */
 static inline uint64_t node_date(const selkie_node *node, uint64_t time_us) {
     return node->epoch_ms + time_us / 1000;
 }
@@ -151,12 +152,12 @@ static inline const struct selkie_inet *node_self(const selkie_node *node) {
     return (const struct selkie_inet *)selkie_identity(node->engine);
 }
 
-/* A delay that is too long for the clock has no end: the deadline is NEVER. */
+/* A delay that would overflow the clock means NEVER. */
 static inline void node_set_deadline(selkie_node *node, enum deadline deadline, uint64_t delay_us) {
     node->deadlines[deadline] = delay_us < NEVER - node->now ? node->now + delay_us : NEVER;
 }
 
-/* Sets a deadline to this time, unless it is earlier already. */
+/* Moves a deadline forward to this time, unless it is already earlier. */
 static inline void node_lower_deadline(selkie_node *node, enum deadline deadline, uint64_t time) {
     if (time < node->deadlines[deadline]) {
         node->deadlines[deadline] = time;

@@ -5,13 +5,13 @@
 #include "node/core/state.h"
 #include "node/snapshot/remembered.h"
 
-#define CONNECTED_US SELKIE_S(30) /* how long members have time to come after the first one */
-#define ALONE_US SELKIE_S(120)    /* and if none comes */
-#define ANSWERS_US SELKIE_S(2)    /* how long answers can take */
-#define PAUSE_US SELKIE_MS(10)    /* between two calls that ask for some, or list them */
-#define RETRY_US SELKIE_S(1)      /* when there is memory again */
+#define CONNECTED_US SELKIE_S(30)       /* grace period after the first member is found */
+#define ALONE_US SELKIE_S(120)          /* grace period if none is found */
+#define ANSWERS_US SELKIE_S(2)          /* how long to wait for replies */
+#define BATCH_INTERVAL_US SELKIE_MS(10) /* between two batches */
+#define RETRY_US SELKIE_S(1)            /* after a lack of memory */
 
-enum { TOGETHER = 8, ASKED = 3 };
+enum { BATCH_SIZE = 8, MEMBERS_ASKED = 3 };
 
 void absent_init(selkie_node *node) {
     if (node->snapshot.remembered != NULL) {
@@ -26,7 +26,7 @@ void absent_notify(selkie_node *node, const struct selkie_notification *notifica
     }
 }
 
-/* It may be known as down already, by the answer to our question. */
+/* The engine may already have the member as down, from a reply to our Who. */
 static bool is_absent(const selkie_node *node, const struct remembered *member) {
     struct selkie_member found;
     if (member->status == SELKIE_MEMBER_LEFT || selkie_inet_same_address(&member->identity, node_self(node))) {
@@ -41,13 +41,13 @@ static bool is_absent(const selkie_node *node, const struct remembered *member) 
 
 /* ---- Asking ---- */
 
-/* The token of these questions. A ping has it only after some hundred thousand years: transport/who.c. */
-static uint64_t token_of(const selkie_node *node) {
+/* The token of these requests. A ping would have it only after some hundred thousand years: see transport/who.c. */
+static uint64_t request_token(const selkie_node *node) {
     return node->ping_secret ^ UINT64_C(1) << 63;
 }
 
 bool absent_receive(selkie_node *node, const struct who_answer *answer) {
-    if (answer->token != token_of(node)) {
+    if (answer->token != request_token(node)) {
         return false;
     }
     if (answer->has_left) {
@@ -56,70 +56,72 @@ bool absent_receive(selkie_node *node, const struct who_answer *answer) {
     return true;
 }
 
-/* Asks some members, beginning with a random one. */
-static void ask(selkie_node *node, const struct remembered *absent) {
+/* Asks a few consecutive members, starting at a random one. */
+static void ask_whether_left(selkie_node *node, const struct remembered *absent) {
     struct selkie_cursor cursor;
     struct selkie_member member;
     node_random(node, &cursor, sizeof cursor);
     cursor.next_slot %= selkie_member_count(node->engine) + 1;
-    for (unsigned asked = 0, rounds = 0; asked < ASKED && rounds < 2;) {
+    for (unsigned asked = 0, rounds = 0; asked < MEMBERS_ASKED && rounds < 2;) {
         if (!selkie_next(node->engine, &cursor, &member)) {
             cursor.next_slot = 0;
             rounds++;
         } else if (member.state != SELKIE_DOWN) {
             const struct selkie_inet to = node_identity_of(&member);
-            who_ask(node, &to, token_of(node), &absent->identity);
+            who_ask(node, &to, request_token(node), &absent->identity);
             asked++;
         }
     }
 }
 
-/* ---- Listing ---- */
+/* ---- Marking as failed ---- */
 
-/* Returns a date as time of the host's clock, which may have begun later. A clock that was set back has later dates. */
-static uint64_t time_of(const selkie_node *node, uint64_t date_ms) {
+/* Converts wall-clock time to the host's clock. The result is clamped: that clock may have started later, and the wall
+ * clock may have been set back. */
+static uint64_t to_host_time(const selkie_node *node, uint64_t wall_clock_ms) {
     uint64_t epoch_ms = node_date(node, 0), now_ms = node_date(node, node->now);
-    return date_ms >= now_ms ? node->now : date_ms > epoch_ms ? (date_ms - epoch_ms) * 1000 : 1;
+    return wall_clock_ms >= now_ms ? node->now : wall_clock_ms > epoch_ms ? (wall_clock_ms - epoch_ms) * 1000 : 1;
 }
 
-/* Returns false if there is no memory. Then nothing happened. */
-static bool list(selkie_node *node, const struct remembered *absent) {
+/* Returns false, and changes nothing, if there is no memory. */
+static bool mark_failed(selkie_node *node, const struct remembered *absent) {
     const struct selkie_member down = {
         .struct_size = sizeof down, .identity = &absent->identity, .state = SELKIE_DOWN, .slot = SELKIE_NO_SLOT};
     struct selkie_member member;
-    bool has_room = slots_reserve(node, selkie_member_count(node->engine)) != NULL;
-    if (!has_room || selkie_apply_many(node->engine, &down, 1, false) == SELKIE_E_NO_MEMORY) {
+    bool has_slot = slots_reserve(node, selkie_member_count(node->engine)) != NULL;
+    if (!has_slot || selkie_apply_many(node->engine, &down, 1, false) == SELKIE_E_NO_MEMORY) {
         return false;
     }
     if (!selkie_find(node->engine, &absent->identity, &member)) {
-        return true; /* there are max_members */
+        return true; /* max_members is reached */
     }
     if (slots_reserve(node, member.slot) == NULL) {
         return true;
     }
-    bool is_news = absent->status == SELKIE_MEMBER_ALIVE;
-    history_restore(node, &member, is_news ? node->now : time_of(node, absent->since_ms), absent->data,
+    bool is_unreported = absent->status == SELKIE_MEMBER_ALIVE;
+    history_restore(node, &member, is_unreported ? node->now : to_host_time(node, absent->since_ms), absent->data,
                     absent->data_size);
     name_index_update(node, &member);
-    changes_add_absent(node, &member, is_news);
+    changes_add_absent(node, &member, is_unreported);
     return true;
 }
 
-/* First all are asked for, and some seconds later those of which nothing was heard are listed. */
-void absent_list(selkie_node *node) {
+/* Makes two passes, in batches. The first asks about each absent member, and the second marks those as failed that are
+ * still unaccounted for. */
+void absent_run(selkie_node *node) {
     struct remembered member;
-    size_t place = node->absent_place;
-    for (unsigned count = 0; remembered_next_former(node, &place, &member); node->absent_place = place) {
+    size_t offset = node->absent_offset;
+    for (unsigned count = 0; remembered_next_former(node, &offset, &member); node->absent_offset = offset) {
         if (!is_absent(node, &member)) {
             continue;
         }
-        if (count++ == TOGETHER) {
-            node_set_deadline(node, DEADLINE_ABSENT, PAUSE_US);
+        if (count++ == BATCH_SIZE) {
+            node_set_deadline(node, DEADLINE_ABSENT, BATCH_INTERVAL_US);
             return;
         }
         if (!node->absent_asked) {
-            ask(node, &member);
-        } else if (!list(node, &member)) {
+            ask_whether_left(node, &member);
+        } else if (!mark_failed(node, &member)) {
             node_set_deadline(node, DEADLINE_ABSENT, RETRY_US);
             return;
         }
@@ -129,6 +131,6 @@ void absent_list(selkie_node *node) {
         return;
     }
     node->absent_asked = true;
-    node->absent_place = 0;
+    node->absent_offset = 0;
     node_set_deadline(node, DEADLINE_ABSENT, ANSWERS_US);
 }

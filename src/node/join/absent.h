@@ -1,23 +1,23 @@
-/* Members of the run before that do not come back. After a restart of all agents nobody knows them, so nobody would
- * notice that they are missing. A node lists them as failed, with the names and tags of its snapshot.
+/* Members of the previous run that do not come back. After a restart of the whole cluster nobody knows them, so nobody
+ * would notice that they are missing. The node lists them as failed, with the names and tags from its snapshot.
  *
- * If only this node restarted, they may have left meanwhile. So it first asks some members
+ * If only this node has restarted, they may have left in the meantime. So it first asks a few members
  * (transport/who.h). */
 #ifndef SELKIE_NODE_JOIN_ABSENT_H
 #define SELKIE_NODE_JOIN_ABSENT_H
 
 #include "node/transport/who.h"
 
-/* The node has read its snapshot: give the members time to come. */
+/* Starts the grace period. Call it after the snapshot has been read. */
 void absent_init(selkie_node *node);
 
-/* Follows the engine: once it knows others, they know who is there. */
+/* Follows the engine: the grace period is shorter once the cluster is found, because its members know who is alive. */
 void absent_notify(selkie_node *node, const struct selkie_notification *notification);
 
-/* An answer of transport/who.h came. Returns false if it is none to a question whether a member left. */
+/* Handles Me. Returns false if its token is not that of this module. */
 bool absent_receive(selkie_node *node, const struct who_answer *answer);
 
-/* The deadline: ask for those that did not come, and then list them. */
-void absent_list(selkie_node *node);
+/* Handles DEADLINE_ABSENT. */
+void absent_run(selkie_node *node);
 
 #endif

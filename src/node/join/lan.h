@@ -1,37 +1,37 @@
-/* Members on the same network, for the seed `lan`.
+/* LAN discovery, for the seed `lan`.
  *
- * The node sends a question to all machines there. It names nobody, so few of the members that hear it answer. They send
- * a challenge (transport/handshake.h), because the question may be a recorded one. A member that then shows that it lives is asked like
- * any seed. The question has more bytes than all answers together. */
+ * The node broadcasts a request to its networks, and only a few of the members that receive it reply. The reply is a
+ * challenge (transport/handshake.h), because the request may be a replay. A member that completes the handshake is then
+ * used like any seed. The request is larger than all replies together, so it cannot amplify traffic. */
 #ifndef SELKIE_NODE_JOIN_LAN_H
 #define SELKIE_NODE_JOIN_LAN_H
 
 #include "node/transport/envelope.h"
 
-enum { LAN_QUESTIONS = 4, LAN_ANSWERS = 16 };
+enum { LAN_REQUESTS = 4, LAN_ANSWERS = 16 };
 
 struct lan {
-    bool is_on;                        /* there is such a seed */
-    uint64_t questions[LAN_QUESTIONS]; /* the counters of the last ones */
-    uint64_t session;                  /* in which they were sent */
-    uint32_t asked;                    /* how many there were */
-    uint64_t answered[LAN_ANSWERS];    /* the sessions of those that answered the last one; 0: nobody */
+    bool is_on;                      /* `lan` is among the seeds */
+    uint64_t requests[LAN_REQUESTS]; /* the counters of the latest requests */
+    uint64_t session;                /* in which they were sent */
+    uint32_t asked;                  /* requests sent */
+    uint64_t answered[LAN_ANSWERS];  /* sessions that replied to the latest request; 0: none */
     uint32_t answers;
-    uint32_t heard; /* questions of others since then */
-    uint64_t heard_since;
+    uint32_t received; /* requests of other nodes since received_since */
+    uint64_t received_since;
 };
 
-/* Asks all machines on the network. Returns why that is not possible now, a static text, or NULL. */
+/* Broadcasts a request. Returns NULL, or a static error message. */
 const char *lan_ask(selkie_node *node);
 
-/* Answers the question of another node, or leaves that to others. */
-void lan_receive(selkie_node *node, const struct selkie_inet *from, const struct opened *question);
+/* Handles the request of another node: replies, or leaves that to other members. */
+void lan_receive(selkie_node *node, const struct selkie_inet *from, const struct opened *request);
 
-/* Looks whether a datagram answers a question of ours. Call it before handshake_admit. */
+/* Records a datagram that replies to one of our requests. Call it before handshake_admit. */
 void lan_note_answer(selkie_node *node, const struct opened *opened);
 
-/* Returns true once for each member that answered, when it has shown that it lives, at this address. Call it after
- * handshake_admit. */
-bool lan_has_met(selkie_node *node, const struct selkie_inet *from, const struct opened *opened);
+/* Returns true once for each member that has replied, when it has completed the handshake at this address. Call it
+ * after handshake_admit. */
+bool lan_is_verified(selkie_node *node, const struct selkie_inet *from, const struct opened *opened);
 
 #endif

@@ -11,34 +11,35 @@
 #define SILENCE_US SELKIE_S(1)
 #define HANDOVER_MAX SELKIE_S(60)
 
-enum { PATIENT_REPEATS = 5 };
+enum { FULL_WITNESS_REPEATS = 5 };
 
-/* So many members have to show that they know: first several, then one, for the others may have left as well. */
+/* Returns how many members must confirm the leave: several at first, and later one, because the others may have left
+ * too. */
 static uint32_t witnesses_wanted(const selkie_node *node) {
     uint32_t others = selkie_active_count(node->engine),
-             most = node->leave.repeats <= PATIENT_REPEATS ? (uint32_t)LEAVE_WITNESSES : 1;
-    return others < most ? others : most;
+             maximum = node->leave.repeats <= FULL_WITNESS_REPEATS ? (uint32_t)LEAVE_WITNESSES : 1;
+    return others < maximum ? others : maximum;
 }
 
-/* Everybody who is there answers our gossip. Where others left, too, and nobody answers any more, all are gone. */
+/* Every running member replies to our gossip. If others were leaving too and the replies have stopped, all are gone. */
 static bool is_last(const selkie_node *node) {
     return node->leave.others_leave && node->now - node->leave.answered_at >= SILENCE_US;
 }
 
-static bool is_heard(const selkie_node *node) {
+static bool is_confirmed(const selkie_node *node) {
     return node->leave.witness_count >= witnesses_wanted(node) || is_last(node);
 }
 
-static void finish(selkie_node *node, bool heard) {
+static void finish_leaving(selkie_node *node, bool confirmed) {
     SELKIE_ASSERT(node_is_leaving(node));
     node->life_cycle = NODE_LEFT;
-    node->leave.heard = heard;
+    node->leave.confirmed = confirmed;
     node->deadlines[DEADLINE_LEAVE] = node->deadlines[DEADLINE_LEFT] = NEVER;
 }
 
 static void repeat_farewell(selkie_node *node) {
-    if (is_heard(node)) {
-        finish(node, true);
+    if (is_confirmed(node)) {
+        finish_leaving(node, true);
     } else {
         node->leave.repeats++;
         node_check(node, selkie_gossip(node->engine));
@@ -46,7 +47,7 @@ static void repeat_farewell(selkie_node *node) {
     }
 }
 
-/* Returns false if there is no memory: then it is tried again. */
+/* Returns false if there is no memory, and retries later. */
 static bool say_farewell(selkie_node *node) {
     int error = selkie_leave(node->engine);
     node_check(node, error);
@@ -68,7 +69,7 @@ void leave_repeat(selkie_node *node) {
 }
 
 void leave_give_up(selkie_node *node) {
-    finish(node, !node->leave.delays_farewell && is_heard(node));
+    finish_leaving(node, !node->leave.delays_farewell && is_confirmed(node));
 }
 
 static void add_witness(selkie_node *node, const struct selkie_inet *witness) {
@@ -82,8 +83,8 @@ static void add_witness(selkie_node *node, const struct selkie_inet *witness) {
         }
     }
     leave->witnesses[leave->witness_count++] = *witness;
-    if (is_heard(node)) {
-        finish(node, true);
+    if (is_confirmed(node)) {
+        finish_leaving(node, true);
     }
 }
 
@@ -97,7 +98,7 @@ void leave_receive(selkie_node *node, const struct notice *notice) {
     } else if (memcmp(&notice->about, &notice->source, sizeof notice->about) == 0) {
         node->leave.others_leave = true;
     } else {
-        notice_farewell(node, &notice->source, node_self(node));
+        notice_send_left(node, &notice->source, node_self(node));
     }
 }
 
@@ -108,14 +109,14 @@ static bool has_work_in_flight(const selkie_node *node) {
 bool leave_deliver(selkie_node *node) {
     if (node->leave.delays_farewell && node->life_cycle == NODE_LEAVING && !has_work_in_flight(node) &&
         say_farewell(node)) {
-        return true; /* the host may have to be told of what follows from it */
+        return true; /* that may have queued more for the host */
     }
-    if (node->life_cycle != NODE_LEFT || node->leave.told) {
+    if (node->life_cycle != NODE_LEFT || node->leave.is_delivered) {
         return false;
     }
-    node->leave.told = true;
+    node->leave.is_delivered = true;
     if (node->host.left != NULL) {
-        node->host.left(node->host.ctx, node->leave.heard);
+        node->host.left(node->host.ctx, node->leave.confirmed);
     }
     return true;
 }
@@ -142,18 +143,18 @@ int leave_start(selkie_node *node, uint64_t timeout_us) {
 /* ---- Declaring that another member left ---- */
 
 int leave_declare(selkie_node *node, const struct selkie_inet *identity, bool spread) {
-    const struct selkie_member farewell = notice_farewell_of(identity);
+    const struct selkie_member farewell = notice_left_update(identity);
     return selkie_apply_many(node->engine, &farewell, 1, spread);
 }
 
-/* Gossip misses a member now and then, and members compare only those that are active. */
-static void tell_all(selkie_node *node, const struct selkie_inet *who) {
+/* Gossip occasionally misses a member, and anti-entropy covers only active members. */
+static void notify_all(selkie_node *node, const struct selkie_inet *who) {
     struct selkie_cursor cursor = {0};
     struct selkie_member member;
     while (selkie_next(node->engine, &cursor, &member)) {
         struct selkie_inet to = node_identity_of(&member);
         if (member.state != SELKIE_DOWN) {
-            notice_farewell(node, &to, who);
+            notice_send_left(node, &to, who);
         }
     }
 }
@@ -172,6 +173,6 @@ int leave_force(selkie_node *node, const struct selkie_inet *address) {
     if (error == SELKIE_E_NO_MEMORY) {
         return SELKIE_NODE_E_NO_MEMORY;
     }
-    tell_all(node, &identity);
+    notify_all(node, &identity);
     return 0;
 }

@@ -1,5 +1,6 @@
-/* Leaving: the node hands the messages for its own keys over to their next owners. Then it repeats the engine's farewell
- * until others show that they know of it. */
+/* Graceful leave. The node first finishes its events, and hands the messages for its own keys over to their next
+ * owners. Then it repeats the engine's leave announcement, the *farewell*, until other members, the *witnesses*,
+ * confirm it. */
 #ifndef SELKIE_NODE_JOIN_LEAVE_H
 #define SELKIE_NODE_JOIN_LEAVE_H
 
@@ -8,31 +9,31 @@
 enum { LEAVE_WITNESSES = 3 };
 
 struct leave {
-    bool delays_farewell; /* for want of memory, or for the handover: only a member learns when a next owner fails */
-    bool told;            /* host.left has been called */
-    bool heard;
-    bool others_leave;    /* some of them told us so */
-    uint64_t answered_at; /* when gossip came last */
+    bool delays_farewell; /* for lack of memory, or to finish work that only a member can do */
+    bool is_delivered;    /* host.left has been called */
+    bool confirmed;
+    bool others_leave;    /* other members have announced their own leave */
+    uint64_t answered_at; /* when gossip last arrived */
     uint32_t repeats;
     uint32_t witness_count;
-    struct selkie_inet witnesses[LEAVE_WITNESSES]; /* members that know */
+    struct selkie_inet witnesses[LEAVE_WITNESSES]; /* members that have confirmed */
 };
 
 /* See selkie_node_leave. */
 int leave_start(selkie_node *node, uint64_t timeout_us);
 
-/* The deadlines. */
+/* Handle DEADLINE_LEAVE and DEADLINE_LEFT. */
 void leave_repeat(selkie_node *node);
 void leave_give_up(selkie_node *node);
 
-/* Gossip came while we leave. */
+/* Handles gossip that arrives while we leave. */
 void leave_receive(selkie_node *node, const struct notice *notice);
 
-/* Calls host.left if it is time. Returns false if it is not. */
+/* Announces a delayed leave, or calls host.left. Returns false if neither is due. */
 bool leave_deliver(selkie_node *node);
 
-/* Declares that the member with this identity left, which nobody can refute. `spread`: also tell others. Returns an
- * error of the engine. */
+/* Irrefutably marks the member with this identity as left. `spread`: also gossip that. Returns an error of the
+ * engine. */
 int leave_declare(selkie_node *node, const struct selkie_inet *identity, bool spread);
 
 /* See selkie_node_force_leave: an operator knows that the machine of this member is gone for good. */

@@ -9,10 +9,10 @@
 
 #define NOTIFY_SUSPECTS_FOR SELKIE_S(30) /* a switch can take that long until it forwards packets */
 
-enum { UPDATES = 4 }; /* more than it takes to move */
+enum { UPDATES = 4 }; /* more than a move needs */
 
-/* A member that was at an address before us is there no longer. Otherwise we would send it packets, which reach us. */
-static int replace(selkie_node *node, const struct selkie_inet *address) {
+/* Marks a member that previously had our new address as left. Otherwise our packets for it would reach ourselves. */
+static int evict_previous_member(selkie_node *node, const struct selkie_inet *address) {
     struct selkie_member member;
     struct selkie_inet identity;
     if (!selkie_find(node->engine, address, &member)) {
@@ -22,9 +22,9 @@ static int replace(selkie_node *node, const struct selkie_inet *address) {
     return leave_declare(node, &identity, false);
 }
 
-/* Makes sure that there is memory for the updates of all steps, so that the node does not leave without going on. That
- * it is alive is no news to itself. */
-static int reserve(selkie_node *node) {
+/* Reserves memory for the updates of all steps, so that the node cannot leave and then fail to rejoin. Updates that say
+ * that we are alive have no other effect. */
+static int reserve_updates(selkie_node *node) {
     struct selkie_member updates[UPDATES];
     for (unsigned i = 0; i < UPDATES; i++) {
         updates[i] =
@@ -33,17 +33,18 @@ static int reserve(selkie_node *node) {
     return selkie_apply_many(node->engine, updates, UPDATES, true);
 }
 
-/* A call that lost a timer has done its work all the same, and the timers are restarted later. */
+/* A call that has lost a timer still took effect, and the timers are restarted later. */
 static bool took_effect(selkie_node *node, int engine_error) {
     node_check(node, engine_error);
     return engine_error == 0 || engine_error == SELKIE_E_TIMER_LOST;
 }
 
-/* Without the farewell, others would report that the old identity failed. */
-static int take(selkie_node *node, const struct selkie_inet *identity) {
+/* The old identity leaves first; otherwise other members would report it as failed. */
+static int switch_identity(selkie_node *node, const struct selkie_inet *identity) {
     inbox_ack_all(node, true);
     node->life_cycle = NODE_MOVING;
-    bool has_moved = took_effect(node, reserve(node)) && took_effect(node, replace(node, identity)) &&
+    bool has_moved = took_effect(node, reserve_updates(node)) &&
+                     took_effect(node, evict_previous_member(node, identity)) &&
                      took_effect(node, selkie_leave(node->engine)) &&
                      took_effect(node, selkie_change_identity(node->engine, identity));
     if (node->life_cycle == NODE_MOVING) { /* unless a callback has started to leave */
@@ -63,7 +64,7 @@ static int take(selkie_node *node, const struct selkie_inet *identity) {
 /* The generation rises even if the clock was set back, since the node may have been at the new address before. */
 int move_to(selkie_node *node, struct selkie_inet identity) {
     struct selkie_inet former = *node_self(node);
-    uint64_t least = selkie_inet_generation(&former) + 1;
+    uint64_t minimum = selkie_inet_generation(&former) + 1;
     bool is_encrypted = node->keys.count > 0 && node->clear == SELKIE_CLEAR_REFUSE;
     if (node_is_leaving(node)) {
         return SELKIE_NODE_E_LEAVING;
@@ -77,10 +78,10 @@ int move_to(selkie_node *node, struct selkie_inet identity) {
     if (!is_encrypted && !keys_allow_plaintext(node->trusted_network, &identity)) {
         return SELKIE_NODE_E_INSECURE;
     }
-    if (selkie_inet_generation(&identity) < least) {
-        selkie_inet_set_generation(&identity, least);
+    if (selkie_inet_generation(&identity) < minimum) {
+        selkie_inet_set_generation(&identity, minimum);
     }
-    return take(node, &identity);
+    return switch_identity(node, &identity);
 }
 
 bool move_notify_suspects(selkie_node *node) {

@@ -14,7 +14,7 @@ void resolve_start(selkie_node *node, struct seed *seed) {
     }
 }
 
-/* An address of a seed that was looked up. Names of hosts stand for no port. */
+/* Completes a resolved address with the seed's port, unless the source has provided one. */
 static struct selkie_inet with_port(const struct seed *seed, const struct selkie_inet *found) {
     struct selkie_inet address = *found;
     if (!seed->is_source || selkie_inet_port(found) == 0) {
@@ -56,17 +56,17 @@ static void add_targets(selkie_node *node, uint32_t seed, const struct selkie_in
     }
 }
 
-/* A name may vanish with the member that left. */
-static void report_lookup(selkie_node *node, uint32_t number, const char *why) {
+/* A name may disappear together with a member that has left, which is not logged. */
+static void report_failure(selkie_node *node, uint32_t number, const char *why) {
     struct seed *seed = &node->seeds.list[number];
     struct target_summary summary = targets_summarize(node, number);
-    char details[SEED_HOST_SIZE + SEED_COMPLAINT_SIZE];
-    bool is_new = strncmp(seed->complaint, why, sizeof seed->complaint - 1) != 0;
-    snprintf(seed->complaint, sizeof seed->complaint, "%s", why);
+    char details[SEED_HOST_SIZE + SEED_ERROR_SIZE];
+    bool is_new = strncmp(seed->last_error, why, sizeof seed->last_error - 1) != 0;
+    snprintf(seed->last_error, sizeof seed->last_error, "%s", why);
     if (summary.all > 0 && summary.expected == 0) {
         return;
     }
-    seed->was_told = false;
+    seed->is_logged = false;
     if (seed->silent_at == 0) {
         seed->silent_at = node->now;
     }
@@ -78,7 +78,7 @@ static void report_lookup(selkie_node *node, uint32_t number, const char *why) {
     }
 }
 
-/* Returns the number of the seed for which this was asked, or that of none. */
+/* Returns the index of the seed that this lookup is for, or seeds->count. */
 static uint32_t finish_lookup(struct seeds *seeds, uint32_t lookup) {
     uint32_t number = 0;
     while (number < seeds->count && (lookup == 0 || seeds->list[number].lookup != lookup)) {
@@ -93,7 +93,7 @@ static uint32_t finish_lookup(struct seeds *seeds, uint32_t lookup) {
 void resolve_failed(selkie_node *node, uint32_t lookup, const char *why) {
     uint32_t number = finish_lookup(&node->seeds, lookup);
     if (number < node->seeds.count) {
-        report_lookup(node, number, why != NULL ? why : "");
+        report_failure(node, number, why != NULL ? why : "");
     }
 }
 
@@ -106,7 +106,7 @@ void resolve_succeeded(selkie_node *node, uint32_t lookup, const struct selkie_i
     uint32_t number = finish_lookup(seeds, lookup);
     if (number < seeds->count && !node_is_leaving(node)) {
         seeds->list[number].not_found = 0;
-        seeds->list[number].complaint[0] = '\0';
+        seeds->list[number].last_error[0] = '\0';
         remove_stale_targets(seeds, number, addresses, count);
         add_targets(node, number, addresses, count);
         targets_log_found(node, number);

@@ -7,7 +7,7 @@
 #define DIGITS "0123456789"
 #define LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
 
-/* Reads a port that is all of `text`. */
+/* Parses a port, which must be the whole text. */
 static bool read_port(const char *text, uint16_t *port) {
     unsigned long value = 0;
     size_t digits = strspn(text, DIGITS);
@@ -26,8 +26,8 @@ static bool is_bare_v6(const char *text) {
     return text[0] != '[' && strchr(text, ':') != strrchr(text, ':');
 }
 
-/* Cuts the port off, if there is one. */
-static bool cut_port(char *text, uint16_t *port) {
+/* Splits off the port, if there is one. */
+static bool split_port(char *text, uint16_t *port) {
     char *bracket = strrchr(text, ']'), *colon = strrchr(bracket != NULL ? bracket : text, ':');
     if (colon == NULL) {
         return true;
@@ -39,7 +39,7 @@ static bool cut_port(char *text, uint16_t *port) {
 static bool is_name(const char *host) {
     size_t size = strlen(host);
     return size > 0 && strspn(host, LETTERS DIGITS "-._") == size &&
-           strspn(host, DIGITS ".") != size; /* that would be an address with a mistake */
+           strspn(host, DIGITS ".") != size; /* that is a mistyped IPv4 address */
 }
 
 /* `srv:_selkie._udp.example.com`. But srv:7946 is a host with a port. */
@@ -54,7 +54,7 @@ static bool is_source(const char *text) {
     return false;
 }
 
-static bool parse(char *text, uint16_t default_port, struct seed_text *seed) {
+static bool parse_seed(char *text, uint16_t default_port, struct seed_text *seed) {
     char address[SEED_HOST_SIZE + sizeof "[]:65535"];
     bool is_bare = is_bare_v6(text);
     *seed = (struct seed_text){.port = default_port};
@@ -65,7 +65,7 @@ static bool parse(char *text, uint16_t default_port, struct seed_text *seed) {
         memcpy(seed->host, text, strlen(text) + 1);
         return true;
     }
-    if (!is_bare && !cut_port(text, &seed->port)) {
+    if (!is_bare && !split_port(text, &seed->port)) {
         return false;
     }
     snprintf(address, sizeof address, is_bare ? "[%s]:%u" : "%s:%u", text, (unsigned)seed->port);
@@ -90,5 +90,5 @@ int seed_text_next(const char **text, uint16_t default_port, struct seed_text *s
     }
     memcpy(copy, begin, size);
     copy[size] = '\0';
-    return parse(copy, default_port, seed) ? 1 : -1;
+    return parse_seed(copy, default_port, seed) ? 1 : -1;
 }

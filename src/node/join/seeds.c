@@ -11,30 +11,30 @@
 #include "node/join/targets.h"
 #include "node/transport/who.h"
 
-/* The pause grows by an eighth each time. Nodes with keys exchange several packets before they know each other, so on a
- * network that loses many it takes several attempts. */
-#define PAUSE_FIRST SELKIE_MS(200)
-#define PAUSE_MAX SELKIE_S(7) /* with a quarter of it at random: a seed that starts late is asked within 9 s */
+/* The retry interval grows by only an eighth each time. The handshake takes several datagrams, so a lossy network needs
+ * many attempts. */
+#define RETRY_INITIAL SELKIE_MS(200)
+#define RETRY_MAX SELKIE_S(7) /* plus up to 25% jitter: a seed that starts late is asked within 9 s */
 
-/* A seed that leads to this node is asked again after 3, 12, 48 and 192 s, and then every 5 minutes. Routers forget the
- * way of packets after 30 to 180 s without any. */
-#define VISIT_FIRST SELKIE_S(3)
-#define VISIT_MAX SELKIE_S(300)
-enum { VISIT_GROWTH = 4 };
+/* A seed that leads to this node is rechecked after 3, 12, 48 and 192 s, and then every 5 minutes. Connection tracking
+ * in routers forgets a flow after 30 to 180 s without packets. */
+#define RECHECK_INITIAL SELKIE_S(3)
+#define RECHECK_MAX SELKIE_S(300)
+enum { RECHECK_GROWTH = 4 };
 
-static void wait_for_next(selkie_node *node) {
+static void schedule_retry(selkie_node *node) {
     struct seeds *seeds = &node->seeds;
     uint64_t jitter;
     node_random(node, &jitter, sizeof jitter);
-    node_set_deadline(node, DEADLINE_JOIN, seeds->pause_us + jitter % (seeds->pause_us / 4));
-    seeds->pause_us += seeds->pause_us / 8;
-    if (seeds->pause_us > PAUSE_MAX) {
-        seeds->pause_us = PAUSE_MAX;
+    node_set_deadline(node, DEADLINE_JOIN, seeds->retry_us + jitter % (seeds->retry_us / 4));
+    seeds->retry_us += seeds->retry_us / 8;
+    if (seeds->retry_us > RETRY_MAX) {
+        seeds->retry_us = RETRY_MAX;
     }
 }
 
-/* Asks some members of the snapshot, others each time. Returns false if there are none. */
-static bool ask_known(selkie_node *node) {
+/* Asks a random few of the snapshot's members. Returns false if none of them is missing. */
+static bool ask_snapshot_members(selkie_node *node) {
     const struct snapshot *snapshot = &node->snapshot;
     uint32_t random;
     for (uint32_t i = node->seeds.target_count; i-- > 0;) {
@@ -49,10 +49,10 @@ static bool ask_known(selkie_node *node) {
     return targets_ask_missing(node, SEED_SNAPSHOT).missing > 0;
 }
 
-/* ---- Members on the same network ---- */
+/* ---- LAN discovery ---- */
 
-/* Forgets those that do not answer, because others will. */
-static void drop_silent(selkie_node *node, uint32_t seed) {
+/* Removes targets that do not reply; discovery will find others. */
+static void remove_silent_targets(selkie_node *node, uint32_t seed) {
     struct seeds *seeds = &node->seeds;
     for (uint32_t i = seeds->target_count; i-- > 0;) {
         const struct target *target = &seeds->targets[i];
@@ -63,37 +63,37 @@ static void drop_silent(selkie_node *node, uint32_t seed) {
 }
 
 static void ask_lan(selkie_node *node, struct seed *seed) {
-    char details[SEED_COMPLAINT_SIZE + 10];
-    const char *complaint = lan_ask(node);
-    snprintf(seed->complaint, sizeof seed->complaint, "%s", complaint != NULL ? complaint : "");
-    if (complaint != NULL) {
-        snprintf(details, sizeof details, "lan: %s", complaint);
+    char details[SEED_ERROR_SIZE + 10];
+    const char *error = lan_ask(node);
+    snprintf(seed->last_error, sizeof seed->last_error, "%s", error != NULL ? error : "");
+    if (error != NULL) {
+        snprintf(details, sizeof details, "lan: %s", error);
         problem_report(node, PROBLEM_SILENT_SEED, NULL, details);
     }
 }
 
-/* Returns true while this node is alone, or somebody has answered and not joined. */
+/* Returns true while this node is alone, or a member that has replied is not active yet. */
 static bool search_lan(selkie_node *node, uint32_t number) {
     struct seed *seed = &node->seeds.list[number];
-    drop_silent(node, number);
+    remove_silent_targets(node, number);
     bool is_any_missing = targets_ask_missing(node, number).missing > 0;
     if (selkie_active_count(node->engine) > 0) {
         seed->silent_at = seed->not_found = 0;
-        seed->complaint[0] = '\0';
+        seed->last_error[0] = '\0';
         return is_any_missing;
     }
     seed->silent_at = seed->silent_at != 0 ? seed->silent_at : node->now;
     ask_lan(node, seed);
-    if (seed->complaint[0] == '\0' && seed->not_found++ % ASKED_UNTIL_REMINDER == ASKED_UNTIL_REPORT) {
-        seed->was_told = false;
+    if (seed->last_error[0] == '\0' && seed->not_found++ % ASKED_UNTIL_REMINDER == ASKED_UNTIL_REPORT) {
+        seed->is_logged = false;
         problem_report(node, PROBLEM_SILENT_SEED, NULL,
                        "lan: does another member run on this network, with this seed, the same key and cluster name?");
     }
     return true;
 }
 
-/* Replaces the oldest one if there are many. */
-void seeds_meet(selkie_node *node, const struct selkie_inet *address) {
+/* Replaces the oldest target if there are SEED_LAN_MAX. */
+void seeds_add_lan_member(selkie_node *node, const struct selkie_inet *address) {
     struct seeds *seeds = &node->seeds;
     uint32_t number = 0, count = 0, oldest = 0;
     while (number < seeds->count && !seeds->list[number].is_lan) {
@@ -105,7 +105,7 @@ void seeds_meet(selkie_node *node, const struct selkie_inet *address) {
     for (uint32_t i = seeds->target_count; i-- > 0;) {
         if (seeds->targets[i].seed == number) {
             if (selkie_inet_same_address(&seeds->targets[i].address, address)) {
-                return; /* it is asked with the others */
+                return; /* it is retried with the other targets */
             }
             count++;
             oldest = i;
@@ -124,8 +124,9 @@ void seeds_meet(selkie_node *node, const struct selkie_inet *address) {
 
 /* ---- Seeds that lead to this node, or to a part of the cluster ---- */
 
-/* Only this node can ever answer at its own address. On the same network there may be others that joined each other. */
-static bool is_worth_a_visit(const selkie_node *node, uint32_t seed) {
+/* Our own address needs no recheck, because only this node can reply there. A LAN does: it may have a separate
+ * cluster. */
+static bool needs_recheck(const selkie_node *node, uint32_t seed) {
     struct target_summary summary = targets_summarize(node, seed);
     if (node->seeds.list[seed].is_lan) {
         return selkie_active_count(node->engine) > 0;
@@ -138,7 +139,7 @@ static bool is_worth_a_visit(const selkie_node *node, uint32_t seed) {
     return summary.all > 0 && summary.own == summary.all && is_elsewhere;
 }
 
-static void visit(selkie_node *node, uint32_t seed) {
+static void recheck(selkie_node *node, uint32_t seed) {
     if (node->seeds.list[seed].is_lan) {
         ask_lan(node, &node->seeds.list[seed]);
         return;
@@ -152,24 +153,24 @@ static void visit(selkie_node *node, uint32_t seed) {
     resolve_start(node, &node->seeds.list[seed]);
 }
 
-/* The first pause begins when the seed has led here, and each one is longer. All members of a large cluster together
- * ask their network once a second at most. */
-static void visit_when_due(selkie_node *node, uint32_t number) {
+/* The backoff starts when the seed first leads to this node. For `lan`, its maximum grows with the cluster, so that all
+ * members together broadcast at most once a second. */
+static void recheck_when_due(selkie_node *node, uint32_t number) {
     struct seed *seed = &node->seeds.list[number];
     uint64_t for_all_us = seed->is_lan ? selkie_active_count(node->engine) * SELKIE_S(1) : 0;
-    uint64_t most_us = for_all_us > VISIT_MAX ? for_all_us : VISIT_MAX;
-    if (seed->visit_at <= node->now) {
-        bool is_first = seed->visit_pause_us == 0;
-        seed->visit_pause_us = is_first ? VISIT_FIRST : VISIT_GROWTH * seed->visit_pause_us;
-        if (seed->visit_pause_us > most_us) {
-            seed->visit_pause_us = most_us;
+    uint64_t maximum_us = for_all_us > RECHECK_MAX ? for_all_us : RECHECK_MAX;
+    if (seed->recheck_at <= node->now) {
+        bool is_first = seed->recheck_interval_us == 0;
+        seed->recheck_interval_us = is_first ? RECHECK_INITIAL : RECHECK_GROWTH * seed->recheck_interval_us;
+        if (seed->recheck_interval_us > maximum_us) {
+            seed->recheck_interval_us = maximum_us;
         }
-        seed->visit_at = node->now + seed->visit_pause_us;
+        seed->recheck_at = node->now + seed->recheck_interval_us;
         if (!is_first) {
-            visit(node, number);
+            recheck(node, number);
         }
     }
-    node_lower_deadline(node, DEADLINE_JOIN, seed->visit_at);
+    node_lower_deadline(node, DEADLINE_JOIN, seed->recheck_at);
 }
 
 /* ---- All seeds ---- */
@@ -193,27 +194,27 @@ static bool ask_if_missing(selkie_node *node, uint32_t number) {
     return true;
 }
 
-void seeds_ask(selkie_node *node) {
+void seeds_run(selkie_node *node) {
     struct seeds *seeds = &node->seeds;
     if (selkie_inet_is_placeholder(node_self(node))) {
         return;
     }
-    bool missing = selkie_active_count(node->engine) == 0 && ask_known(node);
+    bool missing = selkie_active_count(node->engine) == 0 && ask_snapshot_members(node);
     missing = move_notify_suspects(node) || missing;
     for (uint32_t i = 0; i < seeds->count; i++) {
         missing = ask_if_missing(node, i) || missing;
     }
     if (missing) {
-        wait_for_next(node);
+        schedule_retry(node);
     }
     for (uint32_t i = 0; i < seeds->count; i++) {
-        if (is_worth_a_visit(node, i)) {
-            visit_when_due(node, i);
+        if (needs_recheck(node, i)) {
+            recheck_when_due(node, i);
         }
     }
 }
 
-/* ---- Beginning anew ---- */
+/* ---- Resetting the backoff ---- */
 
 static bool is_seed(const struct seeds *seeds, const struct selkie_inet *member) {
     for (uint32_t i = 0; i < seeds->target_count; i++) {
@@ -224,17 +225,17 @@ static bool is_seed(const struct seeds *seeds, const struct selkie_inet *member)
     return false;
 }
 
-void seeds_hurry(selkie_node *node) {
+void seeds_reset_backoff(selkie_node *node) {
     struct seeds *seeds = &node->seeds;
-    if (seeds->text == NULL) { /* it did not join yet */
+    if (seeds->text == NULL) { /* selkie_node_join has not been called */
         return;
     }
-    seeds->pause_us = PAUSE_FIRST;
+    seeds->retry_us = RETRY_INITIAL;
     for (uint32_t i = 0; i < seeds->count; i++) {
-        seeds->list[i].visit_at = seeds->list[i].visit_pause_us = 0;
+        seeds->list[i].recheck_at = seeds->list[i].recheck_interval_us = 0;
     }
-    if (!node_is_leaving(node) && node->deadlines[DEADLINE_JOIN] > node->now + PAUSE_FIRST) {
-        wait_for_next(node);
+    if (!node_is_leaving(node) && node->deadlines[DEADLINE_JOIN] > node->now + RETRY_INITIAL) {
+        schedule_retry(node);
     }
 }
 
@@ -242,7 +243,7 @@ void seeds_notify(selkie_node *node, const struct selkie_notification *notificat
     bool lost_seed =
         notification->kind == SELKIE_NOTIFY_MEMBER_DOWN && is_seed(&node->seeds, notification->member.identity);
     if (lost_seed || notification->kind == SELKIE_NOTIFY_IDLE || notification->kind == SELKIE_NOTIFY_REJOIN) {
-        seeds_hurry(node);
+        seeds_reset_backoff(node);
     }
 }
 
@@ -257,8 +258,8 @@ static struct target *find_target(struct seeds *seeds, uint64_t token) {
     return NULL;
 }
 
-/* What a seed sends to the address that we advertise may get lost, for example behind NAT. */
-static void report_unreached(selkie_node *node, struct target *target) {
+/* A seed may be unable to reach the address that we advertise, for example behind NAT. */
+static void report_unreachable(selkie_node *node, struct target *target) {
     char details[60 + SELKIE_INET_TEXT_SIZE], address[SELKIE_INET_TEXT_SIZE];
     if (target->asked == 0 || target->unjoined_answers++ % ASKED_UNTIL_REMINDER != ASKED_UNTIL_REPORT) {
         return;
@@ -268,8 +269,8 @@ static void report_unreached(selkie_node *node, struct target *target) {
     problem_report(node, PROBLEM_UNREACHED, &target->address, details);
 }
 
-/* Lets the engine announce us to all who answered, until we are in the cluster. */
-static void announce(selkie_node *node) {
+/* Has the engine send Announce to all members that have replied, until we are in the cluster. */
+static void announce_to_seeds(selkie_node *node) {
     struct selkie_inet members[SEED_TARGETS_MAX + SEED_KNOWN_MAX];
     size_t count = 0;
     for (uint32_t i = 0; i < node->seeds.target_count; i++) {
@@ -292,8 +293,8 @@ bool seeds_receive(selkie_node *node, uint64_t token, const struct selkie_inet *
     target->left = false;
     target->member = *member;
     if (!targets_is_active_member(node, member)) {
-        report_unreached(node, target);
-        announce(node);
+        report_unreachable(node, target);
+        announce_to_seeds(node);
     }
     target->asked = 0;
     return true;
@@ -301,8 +302,8 @@ bool seeds_receive(selkie_node *node, uint64_t token, const struct selkie_inet *
 
 /* ---- The list ---- */
 
-/* Counts the seeds and the bytes of their texts. */
-static int measure(const selkie_node *node, const char *text, uint32_t *count, size_t *size) {
+/* Validates the list, and counts the seeds and the bytes of their texts. */
+static int measure_seeds(const selkie_node *node, const char *text, uint32_t *count, size_t *size) {
     struct seed_text seed;
     int found;
     *count = 0;
@@ -328,31 +329,31 @@ void seeds_free(selkie_node *node) {
     node_release(node, seeds->text, seeds->text_size);
 }
 
-/* Copies a text to *place, and moves that behind it. */
-static const char *keep_text(char **place, const char *text) {
+/* Copies a string to *buffer, and advances it. */
+static const char *copy_text(char **buffer, const char *text) {
     size_t size = strlen(text) + 1;
-    char *kept = memcpy(*place, text, size);
-    *place += size;
+    char *kept = memcpy(*buffer, text, size);
+    *buffer += size;
     return kept;
 }
 
-static void set_seeds(selkie_node *node, const char *text, char *place, size_t size) {
+static void set_seeds(selkie_node *node, const char *text, char *buffer, size_t size) {
     struct seeds *seeds = &node->seeds;
     struct seed_text seed;
     seeds_free(node);
-    seeds->text = place;
+    seeds->text = buffer;
     seeds->text_size = size;
     seeds->count = seeds->target_count = 0;
     seeds->lan.is_on = false;
     while (seed_text_next(&text, node->seeds.default_port, &seed) > 0) {
         uint32_t number = seeds->count++;
-        seeds->list[number] = (struct seed){.text = keep_text(&place, seed.text), .port = seed.port};
+        seeds->list[number] = (struct seed){.text = copy_text(&buffer, seed.text), .port = seed.port};
         if (seed.is_address) {
             targets_add(node, number, &seed.address);
         } else if (seed.is_lan && node->host.search != NULL) {
             seeds->list[number].is_lan = seeds->lan.is_on = true;
         } else {
-            seeds->list[number].name = keep_text(&place, seed.host);
+            seeds->list[number].name = copy_text(&buffer, seed.host);
             seeds->list[number].is_source = seed.is_source;
         }
     }
@@ -362,25 +363,25 @@ int seeds_join(selkie_node *node, const char *given) {
     const char *text = given != NULL ? given : "";
     uint32_t count;
     size_t size;
-    int error = node_is_leaving(node) ? SELKIE_NODE_E_LEAVING : measure(node, text, &count, &size);
+    int error = node_is_leaving(node) ? SELKIE_NODE_E_LEAVING : measure_seeds(node, text, &count, &size);
     if (error != 0) {
         return error;
     }
-    char *place = node_allocate(node, size);
-    if (place == NULL) {
+    char *buffer = node_allocate(node, size);
+    if (buffer == NULL) {
         return SELKIE_NODE_E_NO_MEMORY;
     }
-    set_seeds(node, text, place, size);
-    node->seeds.pause_us = PAUSE_FIRST;
+    set_seeds(node, text, buffer, size);
+    node->seeds.retry_us = RETRY_INITIAL;
     node->deadlines[DEADLINE_JOIN] = NEVER;
     if (count > 0) {
         events_start_join(node);
     }
-    seeds_ask(node);
+    seeds_run(node);
     return 0;
 }
 
-/* ---- Looking at seeds ---- */
+/* ---- Public calls ---- */
 
 bool selkie_node_next_seed_(const selkie_node *node, struct selkie_cursor *cursor, struct selkie_node_seed *given,
                             size_t struct_size) {
@@ -396,7 +397,7 @@ bool selkie_node_next_seed_(const selkie_node *node, struct selkie_cursor *curso
                                                                : summary.others > 0 && summary.lost == 0,
                                      .is_self = summary.all > 0 && summary.own == summary.all,
                                      .address = targets_preferred_address(&node->seeds, number),
-                                     .complaint = seed->complaint[0] != '\0' ? seed->complaint : NULL,
+                                     .complaint = seed->last_error[0] != '\0' ? seed->last_error : NULL,
                                      .address_count = summary.all};
     if (!found.is_member && !found.is_self && seed->silent_at != 0) {
         found.silent_for_us = node->host.now(node->host.ctx) - seed->silent_at;

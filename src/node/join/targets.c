@@ -46,7 +46,7 @@ bool targets_is_active_member(const selkie_node *node, const struct selkie_inet 
            (selkie_find(node->engine, address, &member) && member.state != SELKIE_DOWN);
 }
 
-/* Who is there, as far as we know. */
+/* Returns the member at the target, as far as we know. */
 static const struct selkie_inet *member_at(const struct target *target) {
     return target->answered ? &target->member : &target->address;
 }
@@ -55,7 +55,7 @@ bool target_is_missing(const selkie_node *node, const struct target *target) {
     return !targets_is_active_member(node, member_at(target));
 }
 
-/* Members that left are forgotten after a while, so the target remembers it. */
+/* The engine eventually forgets members that have left, so the target has to remember that. */
 static void note_whether_left(const selkie_node *node, struct target *target) {
     struct selkie_member member;
     if (selkie_find(node->engine, member_at(target), &member)) {
@@ -94,10 +94,10 @@ void targets_log_found(selkie_node *node, uint32_t seed) {
     struct seed *entry = &node->seeds.list[seed];
     uint64_t count = targets_summarize(node, seed).all;
     char line[SEED_HOST_SIZE + 80], text[SELKIE_INET_TEXT_SIZE], more[30] = "";
-    if (entry->was_told || count == 0 || node->host.log == NULL) {
+    if (entry->is_logged || count == 0 || node->host.log == NULL) {
         return;
     }
-    entry->was_told = true;
+    entry->is_logged = true;
     struct selkie_inet address = targets_preferred_address(&node->seeds, seed);
     if (count > 1) {
         snprintf(more, sizeof more, " and %" PRIu64 " more", count - 1);

@@ -4,17 +4,17 @@
 
 #include "node/core/state.h"
 
-static uint64_t date_of_now(const selkie_node *node) {
+static uint64_t wall_clock_ms(const selkie_node *node) {
     return node_date(node, node->now);
 }
 
 void key_dates_add(selkie_node *node, struct key_dates *dates) {
-    dates->added_ms = date_of_now(node);
+    dates->added_ms = wall_clock_ms(node);
     dates->used_until_ms = 0;
 }
 
 void key_dates_stop_use(selkie_node *node, struct key_dates *dates) {
-    dates->used_until_ms = date_of_now(node);
+    dates->used_until_ms = wall_clock_ms(node);
 }
 
 void key_dates_init(selkie_node *node) {
@@ -42,12 +42,12 @@ void key_dates_read(selkie_node *node, struct selkie_reader reader) {
     }
 }
 
-/* The first one is in use now. */
+/* The primary key is still in use. */
 void key_dates_put(const selkie_node *node, struct selkie_writer *writer) {
     for (uint32_t i = 0; i < node->keys.count; i++) {
         const struct key_dates *dates = &node->keys.dates[i];
         selkie_put(writer, dates->hash, KEY_HASH_SIZE);
         selkie_put_u64(writer, dates->added_ms);
-        selkie_put_u64(writer, i == 0 ? date_of_now(node) : dates->used_until_ms);
+        selkie_put_u64(writer, i == 0 ? wall_clock_ms(node) : dates->used_until_ms);
     }
 }

@@ -1,7 +1,7 @@
-/* Since when the node has each of its keys, and until when it encrypted with it.
+/* Wall-clock times for key rotation: when each key was added, and until when the node encrypted with it.
  *
- * A member that left before a key was added does not have it, and comes back encrypting with the one that was used when
- * it left. The snapshot keeps these dates by fingerprint. */
+ * A member that left before a key was added lacks that key, and returns encrypting with the key that was primary when
+ * it left. The snapshot stores these times by fingerprint. */
 #ifndef SELKIE_NODE_KEYS_DATES_H
 #define SELKIE_NODE_KEYS_DATES_H
 
@@ -11,15 +11,15 @@
 enum { KEY_HASH_SIZE = 8, KEY_DATES_SIZE_MAX = SELKIE_KEYS_MAX * (KEY_HASH_SIZE + 8 + 8) };
 
 struct key_dates {
-    unsigned char hash[KEY_HASH_SIZE]; /* what its fingerprint shows */
-    uint64_t added_ms;                 /* dates: see node_date */
+    unsigned char hash[KEY_HASH_SIZE]; /* the key's fingerprint */
+    uint64_t added_ms;                 /* wall-clock times: see node_date */
     uint64_t used_until_ms;            /* 0: never */
 };
 
-/* Date the keys with which the node starts: from the snapshot, or from now on if they are new. */
+/* Sets the times of the initial keys: from the snapshot, or to now for new keys. */
 void key_dates_init(selkie_node *node);
 
-/* A key is new, or the node stops encrypting with it. */
+/* Record that a key has been added, or is no longer the primary key. */
 void key_dates_add(selkie_node *node, struct key_dates *dates);
 void key_dates_stop_use(selkie_node *node, struct key_dates *dates);
 

@@ -1,4 +1,4 @@
-/* Reads and changes the text of key files. */
+/* Parses and rewrites the text of key files. */
 #include "selkie/key_file.h"
 
 #include <sodium.h>
@@ -8,12 +8,12 @@ enum { DIGITS = 2 * SELKIE_KEY_SIZE };
 
 /* ---- Lines ---- */
 
-enum line_kind { LINE_EMPTY, LINE_COMMENT, LINE_KEY, LINE_WRONG };
+enum line_kind { LINE_EMPTY, LINE_COMMENT, LINE_KEY, LINE_INVALID };
 
 struct line {
-    const char *begin, *end; /* with its line end, if it has one */
+    const char *begin, *end; /* including the newline, if there is one */
     enum line_kind kind;
-    unsigned char key[SELKIE_KEY_SIZE]; /* KEY */
+    unsigned char key[SELKIE_KEY_SIZE]; /* with LINE_KEY */
 };
 
 static bool is_blank(char c) {
@@ -23,9 +23,9 @@ static bool is_blank(char c) {
 static enum line_kind read_key(struct line *line, const char *from, const char *to) {
     size_t size;
     if (to - from != DIGITS || sodium_hex2bin(line->key, sizeof line->key, from, DIGITS, NULL, &size, NULL) != 0) {
-        return LINE_WRONG;
+        return LINE_INVALID;
     }
-    return size == SELKIE_KEY_SIZE ? LINE_KEY : LINE_WRONG;
+    return size == SELKIE_KEY_SIZE ? LINE_KEY : LINE_INVALID;
 }
 
 /* Returns false at the end. */
@@ -47,7 +47,7 @@ static bool next_line(struct line *line, const char *at, const char *end) {
 }
 
 /* Editors may put a byte-order mark before the text. */
-static void skip_mark(const char **text, size_t *size) {
+static void skip_bom(const char **text, size_t *size) {
     if (*size >= 3 && memcmp(*text, "\xef\xbb\xbf", 3) == 0) {
         *text += 3;
         *size -= 3;
@@ -66,7 +66,7 @@ static bool has_key(const struct selkie_keys *keys, const unsigned char *key) {
 }
 
 static int read_line(struct selkie_keys *keys, const struct line *line) {
-    if (line->kind == LINE_WRONG) {
+    if (line->kind == LINE_INVALID) {
         return SELKIE_NODE_E_INVALID;
     }
     if (line->kind != LINE_KEY || has_key(keys, line->key)) {
@@ -83,7 +83,7 @@ int selkie_keys_read(struct selkie_keys *keys, const char *text, size_t size) {
     struct selkie_keys found = {.count = 0};
     struct line line;
     int error = 0;
-    skip_mark(&text, &size);
+    skip_bom(&text, &size);
     for (const char *at = text; error == 0 && next_line(&line, at, text + size); at = line.end) {
         found.line++;
         error = read_line(&found, &line);
@@ -106,11 +106,11 @@ int selkie_keys_read(struct selkie_keys *keys, const char *text, size_t size) {
 
 struct out {
     char *text;
-    size_t room, size;
+    size_t capacity, size;
 };
 
 static void put(struct out *out, const char *text, size_t size) {
-    size_t left = out->size < out->room ? out->room - out->size : 0;
+    size_t left = out->size < out->capacity ? out->capacity - out->size : 0;
     if (left > 0) {
         memcpy(out->text + out->size, text, size < left ? size : left);
     }
@@ -147,8 +147,8 @@ static struct block find_block(const char *text, const char *end, const unsigned
     return (struct block){end, end};
 }
 
-/* Copies lines, without those of a removed key. */
-static void copy(struct out *out, const char *at, const char *end, const unsigned char *removed) {
+/* Copies lines, except those with the removed key. */
+static void copy_lines(struct out *out, const char *at, const char *end, const unsigned char *removed) {
     struct line line;
     for (; next_line(&line, at, end); at = line.end) {
         if (line.kind == LINE_KEY && removed != NULL && memcmp(line.key, removed, SELKIE_KEY_SIZE) == 0) {
@@ -161,26 +161,26 @@ static void copy(struct out *out, const char *at, const char *end, const unsigne
     }
 }
 
-/* Copies the text with the key that encrypts before all others. */
-static void copy_in_order(struct out *out, const char *text, const char *end, const unsigned char *used,
-                          const unsigned char *removed) {
-    struct block first = find_block(text, end, NULL), moved = find_block(text, end, used);
-    bool is_there = moved.begin != end;
-    copy(out, text, first.begin, removed);
-    if (is_there) {
-        copy(out, moved.begin, moved.end, removed);
+/* Copies the text, and moves the primary key before all other keys. */
+static void copy_primary_first(struct out *out, const char *text, const char *end, const unsigned char *primary,
+                               const unsigned char *removed) {
+    struct block first = find_block(text, end, NULL), moved = find_block(text, end, primary);
+    bool is_present = moved.begin != end;
+    copy_lines(out, text, first.begin, removed);
+    if (is_present) {
+        copy_lines(out, moved.begin, moved.end, removed);
     } else {
-        put_key(out, used);
+        put_key(out, primary);
     }
-    copy(out, first.begin, moved.begin, removed);
-    copy(out, moved.end, end, removed);
+    copy_lines(out, first.begin, moved.begin, removed);
+    copy_lines(out, moved.end, end, removed);
 }
 
 size_t selkie_keys_write(char *out_text, size_t out_size, const char *text, size_t size,
                          const struct selkie_node_key_change *change) {
     struct out out = {out_text, out_size > 0 ? out_size - 1 : 0, 0};
-    skip_mark(&text, &size);
-    copy_in_order(&out, text, text + size, change->keys, change->removed);
+    skip_bom(&text, &size);
+    copy_primary_first(&out, text, text + size, change->keys, change->removed);
     for (size_t i = 1; i < change->key_count; i++) {
         const unsigned char *key = change->keys + i * SELKIE_KEY_SIZE;
         if (find_block(text, text + size, key).begin == text + size) {
@@ -188,7 +188,7 @@ size_t selkie_keys_write(char *out_text, size_t out_size, const char *text, size
         }
     }
     if (out_size > 0) {
-        out_text[out.size < out.room ? out.size : out.room] = '\0';
+        out_text[out.size < out.capacity ? out.size : out.capacity] = '\0';
     }
     return out.size;
 }

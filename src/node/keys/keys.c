@@ -20,7 +20,7 @@ static bool is_hexadecimal(unsigned char c) {
     return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f') || (c >= 'A' && c <= 'F');
 }
 
-/* 32 random bytes all look like that once in 10^13 times. */
+/* The chance that 32 random bytes look like that is 1 in 10^13. */
 bool keys_is_file_text(const unsigned char *key) {
     bool is_comment = key[0] == '#', is_text = true;
     for (size_t i = 0; i < SELKIE_KEY_SIZE; i++) {
@@ -34,15 +34,15 @@ bool keys_allow_plaintext(bool trusted_network, const struct selkie_inet *addres
     return trusted_network || selkie_inet_is_loopback(address);
 }
 
-/* ---- The ring of keys ---- */
+/* ---- The keyring ---- */
 
-/* What such a hash tells about the key is of no use to others. */
+/* A keyed BLAKE2b hash, which reveals nothing useful about the key. */
 static void hash_key(unsigned char hash[crypto_generichash_BYTES_MIN], const void *key, const char *purpose) {
     crypto_generichash(hash, crypto_generichash_BYTES_MIN, (const unsigned char *)purpose, strlen(purpose), key,
                        SELKIE_KEY_SIZE);
 }
 
-/* So that most keys that do not fit need not be tried. */
+/* The hint in a datagram saves trying most of the wrong keys. */
 static unsigned char hint_of(const void *key) {
     unsigned char hash[crypto_generichash_BYTES_MIN];
     hash_key(hash, key, "selkie key hint 1");
@@ -55,7 +55,7 @@ const char *selkie_key_fingerprint(const unsigned char *key, char text[SELKIE_FI
     return sodium_bin2hex(text, SELKIE_FINGERPRINT_SIZE, hash, (SELKIE_FINGERPRINT_SIZE - 1) / 2);
 }
 
-static uint32_t find(const struct keys *keys, const void *key) {
+static uint32_t find_key(const struct keys *keys, const void *key) {
     uint32_t found = 0;
     while (found < keys->count && sodium_memcmp(keys->secret[found], key, SELKIE_KEY_SIZE) != 0) {
         found++;
@@ -63,12 +63,12 @@ static uint32_t find(const struct keys *keys, const void *key) {
     return found;
 }
 
-static bool make_secret(struct keys *keys) {
+static bool allocate_secrets(struct keys *keys) {
     size_t size = (size_t)SELKIE_KEYS_MAX * SELKIE_KEY_SIZE;
     if (keys->secret == NULL) {
         keys->secret = sodium_malloc(size);
         keys->locked =
-            keys->secret != NULL && sodium_mlock(keys->secret, size) == 0; /* tried before, without a result */
+            keys->secret != NULL && sodium_mlock(keys->secret, size) == 0; /* sodium_malloc does not report this */
     }
     return keys->secret != NULL;
 }
@@ -78,10 +78,10 @@ int keys_add(struct keys *keys, const void *key) {
     if (keys_is_file_text((const unsigned char *)key)) {
         return SELKIE_NODE_E_INVALID;
     }
-    if (!make_secret(keys)) {
+    if (!allocate_secrets(keys)) {
         return SELKIE_NODE_E_NO_MEMORY;
     }
-    if (find(keys, key) < keys->count) {
+    if (find_key(keys, key) < keys->count) {
         return 0;
     }
     if (keys->count == SELKIE_KEYS_MAX) {
@@ -94,7 +94,7 @@ int keys_add(struct keys *keys, const void *key) {
     return 0;
 }
 
-static void swap(struct keys *keys, uint32_t a, uint32_t b) {
+static void swap_keys(struct keys *keys, uint32_t a, uint32_t b) {
     SELKIE_ASSERT(a < keys->count && b < keys->count);
     unsigned char secret[SELKIE_KEY_SIZE], hint = keys->hints[a];
     struct key_dates dates = keys->dates[a];
@@ -121,14 +121,14 @@ int keys_install(selkie_node *node, const void *key) {
 
 int keys_use(selkie_node *node, const void *key) {
     struct keys *keys = &node->keys;
-    uint32_t found = find(keys, key);
+    uint32_t found = find_key(keys, key);
     if (found == keys->count) {
         return SELKIE_NODE_E_UNKNOWN_KEY;
     }
     if (found > 0) {
         key_dates_stop_use(node, &keys->dates[0]);
         for (; found > 0; found--) {
-            swap(keys, found, found - 1);
+            swap_keys(keys, found, found - 1);
         }
         snapshot_change(node, true);
     }
@@ -137,7 +137,7 @@ int keys_use(selkie_node *node, const void *key) {
 
 int keys_remove(selkie_node *node, const void *key) {
     struct keys *keys = &node->keys;
-    uint32_t found = find(keys, key);
+    uint32_t found = find_key(keys, key);
     if (found == keys->count) {
         return SELKIE_NODE_E_UNKNOWN_KEY;
     }
@@ -145,7 +145,7 @@ int keys_remove(selkie_node *node, const void *key) {
         return SELKIE_NODE_E_KEY_IN_USE;
     }
     for (; found + 1 < keys->count; found++) {
-        swap(keys, found, found + 1);
+        swap_keys(keys, found, found + 1);
     }
     sodium_memzero(keys->secret[--keys->count], SELKIE_KEY_SIZE);
     snapshot_change(node, true);
@@ -154,33 +154,34 @@ int keys_remove(selkie_node *node, const void *key) {
 
 bool keys_init(selkie_node *node, const char *cluster) {
     struct keys *keys = &node->keys;
-    keys->with_size = NONCE_AT + strlen(cluster) + SELKIE_INET_ADDR_SIZE;
-    keys->with = node_allocate(node, keys->with_size);
-    if (keys->with == NULL) {
+    keys->associated_size = NONCE_AT + strlen(cluster) + SELKIE_INET_ADDR_SIZE;
+    keys->associated = node_allocate(node, keys->associated_size);
+    if (keys->associated == NULL) {
         return false;
     }
-    memcpy(keys->with + NONCE_AT, cluster, strlen(cluster));
+    memcpy(keys->associated + NONCE_AT, cluster, strlen(cluster));
     return true;
 }
 
 void keys_free(selkie_node *node) {
     struct keys *keys = &node->keys;
-    node_release(node, keys->with, keys->with_size);
+    node_release(node, keys->associated, keys->associated_size);
     sodium_free(keys->secret);
 }
 
 /* ---- Packets ---- */
 
-/* Writes what is authenticated beside the payload: the datagram's first two bytes, the cluster's name, and perhaps the
+/* Writes the associated data: the datagram's first two bytes, the cluster's name, and for a bound datagram the
  * receiver's address. Returns its size. */
-static size_t authenticate(struct keys *keys, const unsigned char *datagram, const struct selkie_inet *receiver) {
-    size_t size = keys->with_size - SELKIE_INET_ADDR_SIZE;
-    memcpy(keys->with, datagram, NONCE_AT);
+static size_t write_associated_data(struct keys *keys, const unsigned char *datagram,
+                                    const struct selkie_inet *receiver) {
+    size_t size = keys->associated_size - SELKIE_INET_ADDR_SIZE;
+    memcpy(keys->associated, datagram, NONCE_AT);
     if (datagram[0] != SEALED_FOR_ONE || receiver == NULL) {
         return size;
     }
-    memcpy(keys->with + size, receiver, SELKIE_INET_ADDR_SIZE);
-    return keys->with_size;
+    memcpy(keys->associated + size, receiver, SELKIE_INET_ADDR_SIZE);
+    return keys->associated_size;
 }
 
 static void seal(struct keys *keys, uint8_t form, unsigned char *datagram, const struct nonce *nonce,
@@ -192,9 +193,9 @@ static void seal(struct keys *keys, uint8_t form, unsigned char *datagram, const
     selkie_put_u64(&writer, nonce->session);
     selkie_put_u64(&writer, nonce->counter);
     selkie_put_u64(&writer, nonce->random);
-    size_t with_size = authenticate(keys, datagram, receiver);
-    crypto_aead_xchacha20poly1305_ietf_encrypt(datagram + SEALED_HEAD, NULL, payload, size, keys->with, with_size, NULL,
-                                               datagram + NONCE_AT, keys->secret[0]);
+    size_t associated_size = write_associated_data(keys, datagram, receiver);
+    crypto_aead_xchacha20poly1305_ietf_encrypt(datagram + SEALED_HEAD, NULL, payload, size, keys->associated,
+                                               associated_size, NULL, datagram + NONCE_AT, keys->secret[0]);
 }
 
 void keys_seal(struct keys *keys, unsigned char *datagram, const struct nonce *nonce,
@@ -216,18 +217,19 @@ bool keys_open(struct keys *keys, const unsigned char *datagram, size_t size, co
     selkie_get_u64(&reader, &nonce->session);
     selkie_get_u64(&reader, &nonce->counter);
     selkie_get_u64(&reader, &nonce->random);
-    size_t with_size = authenticate(keys, datagram, receiver);
+    size_t associated_size = write_associated_data(keys, datagram, receiver);
     for (uint32_t i = 0; i < keys->count; i++) {
-        if (keys->hints[i] == datagram[1] && crypto_aead_xchacha20poly1305_ietf_decrypt(
-                                                 payload, NULL, NULL, datagram + SEALED_HEAD, size - SEALED_HEAD,
-                                                 keys->with, with_size, datagram + NONCE_AT, keys->secret[i]) == 0) {
+        if (keys->hints[i] == datagram[1] &&
+            crypto_aead_xchacha20poly1305_ietf_decrypt(payload, NULL, NULL, datagram + SEALED_HEAD, size - SEALED_HEAD,
+                                                       keys->associated, associated_size, datagram + NONCE_AT,
+                                                       keys->secret[i]) == 0) {
             return true;
         }
     }
     return false;
 }
 
-/* ---- The program's calls ---- */
+/* ---- Public calls ---- */
 
 int selkie_node_set_clear(selkie_node *node, enum selkie_clear clear) {
     if (clear != SELKIE_CLEAR_REFUSE && !keys_allow_plaintext(node->trusted_network, node_self(node))) {

@@ -1,19 +1,20 @@
-/* Encryption of payloads: XChaCha20-Poly1305 under one of up to eight keys that all members share. */
+/* The keyring, and encryption of payloads: XChaCha20-Poly1305 with up to eight keys that all members share. The first
+ * key is the primary key, which encrypts; all keys decrypt. */
 #ifndef SELKIE_NODE_KEYS_KEYS_H
 #define SELKIE_NODE_KEYS_KEYS_H
 
 #include "node/keys/dates.h"
 
-/* A sealed datagram: format 1, hint of the key 1, nonce 24, ciphertext, tag 16. */
+/* An encrypted ("sealed") datagram: form 1, key hint 1, nonce 24, ciphertext, tag 16. */
 enum {
     SEALED_FORMAT = 1,
-    SEALED_FOR_ONE = 2, /* the same, and the receiver's address is authenticated */
-    SEALED_FOR_ALL = 3, /* the same as 1, but a question to all machines on a network: see join/lan.h */
+    SEALED_FOR_ONE = 2, /* the same, bound to the receiver's address */
+    SEALED_FOR_ALL = 3, /* like 1, for LAN discovery: see join/lan.h */
     SEALED_HEAD = 26,
     SEALED_OVERHEAD = 42
 };
 
-/* The nonce's fields. The random bytes keep the nonces of copied machines apart. */
+/* The fields of the nonce. The random bytes keep nonces unique if a virtual machine is cloned. */
 struct nonce {
     uint64_t session; /* drawn when a node starts */
     uint64_t counter; /* of the packets in the session, from 1 */
@@ -24,13 +25,12 @@ struct keys {
     unsigned char (*secret)[SELKIE_KEY_SIZE]; /* in locked memory; NULL: there never was a key */
     unsigned char hints[SELKIE_KEYS_MAX];
     struct key_dates dates[SELKIE_KEYS_MAX];
-    uint32_t count;                           /* the first one encrypts */
-    struct key_dates former[SELKIE_KEYS_MAX]; /* of the run before */
+    uint32_t count;                           /* of keys */
+    struct key_dates former[SELKIE_KEYS_MAX]; /* of the previous run */
     uint32_t former_count;
     bool locked;
-    unsigned char *with; /* what is authenticated with each packet: room for two bytes, the cluster's name, and room for
-                          * an address */
-    size_t with_size;
+    unsigned char *associated; /* buffer for associated data: two bytes, the cluster's name, an address */
+    size_t associated_size;
 };
 
 /* Returns true if this "key" is really the beginning of a key file's text, which is a common mistake. */
@@ -39,28 +39,28 @@ bool keys_is_file_text(const unsigned char *key);
 /* Returns true if a node at this address may accept plaintext. */
 bool keys_allow_plaintext(bool trusted_network, const struct selkie_inet *address);
 
-/* Takes the name of the cluster. Returns false if there is no memory. */
+/* Stores the name of the cluster. Returns false if there is no memory. */
 bool keys_init(selkie_node *node, const char *cluster);
 void keys_free(selkie_node *node);
 
-/* Adds a key, which has no date yet. Returns 0, NO_MEMORY or TOO_MANY. */
+/* Adds a key without setting its times. Returns 0, INVALID, NO_MEMORY or TOO_MANY. */
 int keys_add(struct keys *keys, const void *key);
 
-/* What selkie_node_add_key, selkie_node_use_key and selkie_node_remove_key do. */
+/* See selkie_node_add_key, selkie_node_use_key and selkie_node_remove_key. */
 int keys_install(selkie_node *node, const void *key);
 int keys_use(selkie_node *node, const void *key);
 int keys_remove(selkie_node *node, const void *key);
 
-/* Writes a datagram of size + SEALED_OVERHEAD bytes. Only the receiver can open it; NULL: everybody can. */
+/* Writes a datagram of size + SEALED_OVERHEAD bytes, which only `receiver` can decrypt; with NULL, any member can. */
 void keys_seal(struct keys *keys, unsigned char *datagram, const struct nonce *nonce,
                const struct selkie_inet *receiver, const void *payload, size_t size);
 
-/* The same, for a question to all machines on a network. */
+/* The same for a LAN discovery request. */
 void keys_seal_for_all(struct keys *keys, unsigned char *datagram, const struct nonce *nonce, const void *payload,
                        size_t size);
 
-/* Decrypts a datagram into `payload`, which has room for size - SEALED_OVERHEAD bytes. Returns false if no key fits, or
- * it is not for this receiver. */
+/* Decrypts a datagram into `payload`, which must hold size - SEALED_OVERHEAD bytes. Returns false if no key decrypts
+ * it, or it is bound to another receiver. */
 bool keys_open(struct keys *keys, const unsigned char *datagram, size_t size, const struct selkie_inet *receiver,
                struct nonce *nonce, void *payload);
 

@@ -7,12 +7,12 @@
 #include "node/core/state.h"
 #include "node/members/service_list.h"
 
-/* How long the announcement of a member waits for its data. After a join the data of many members arrives one after the
- * other, so the second begins again with each. */
+/* How long the report of a new member waits for its data. After a join the data of many members trickles in, so each
+ * arrival restarts the wait, up to the maximum. */
 #define AWAIT_US SELKIE_S(1)
 #define AWAIT_MAX_US SELKIE_S(10)
 
-enum { ROOM_FIRST = 16 };
+enum { INITIAL_CAPACITY = 16 };
 
 static struct reported_member *find_reported(const selkie_node *node, uint32_t slot) {
     struct member_slot *state = slots_find(node, slot);
@@ -23,16 +23,16 @@ static struct reported_member *reserve_reported(selkie_node *node, uint32_t slot
     return slots_reserve(node, slot) != NULL ? find_reported(node, slot) : NULL;
 }
 
-/* ---- Keeping ---- */
+/* ---- The queue ---- */
 
-static bool make_room(selkie_node *node) {
+static bool reserve_change(selkie_node *node) {
     struct changes *changes = &node->changes;
-    if (changes->end < changes->room) {
+    if (changes->end < changes->capacity) {
         return true;
     }
-    if (changes->first < changes->room / 2 || changes->room == 0) { /* otherwise compacting frees enough */
-        struct change *items =
-            node_grow_array(node, changes->items, &changes->room, sizeof *items, changes->room, ROOM_FIRST);
+    if (changes->first < changes->capacity / 2 || changes->capacity == 0) { /* otherwise compacting frees enough */
+        struct change *items = node_grow_array(node, changes->items, &changes->capacity, sizeof *items,
+                                               changes->capacity, INITIAL_CAPACITY);
         if (items == NULL) {
             return false;
         }
@@ -45,11 +45,11 @@ static bool make_room(selkie_node *node) {
     return true;
 }
 
-static void free_copy(selkie_node *node, const struct copied *copy) {
+static void free_copy(selkie_node *node, const struct data_copy *copy) {
     node_release(node, copy->bytes, copy->size);
 }
 
-static bool copy_data(selkie_node *node, const struct selkie_member *member, struct copied *copy) {
+static bool copy_data(selkie_node *node, const struct selkie_member *member, struct data_copy *copy) {
     const void *data = history_data(node, member, &copy->size);
     if (copy->size == 0) {
         return true;
@@ -64,16 +64,16 @@ static bool copy_data(selkie_node *node, const struct selkie_member *member, str
 static void note_gap(selkie_node *node) {
     problem_report(node, PROBLEM_MEMORY, NULL, "membership notifications are delayed");
     node->changes.has_gaps = true;
-    if (node->deadlines[DEADLINE_ANNOUNCE] == NEVER) {
-        node_set_deadline(node, DEADLINE_ANNOUNCE, AWAIT_US);
+    if (node->deadlines[DEADLINE_CHANGES] == NEVER) {
+        node_set_deadline(node, DEADLINE_CHANGES, AWAIT_US);
     }
 }
 
 /* `former`: the failed member that this one replaces, or NULL. */
-static bool append(selkie_node *node, enum selkie_node_change change, const struct selkie_member *member,
-                   const struct selkie_member *former) {
+static bool append_change(selkie_node *node, enum selkie_node_change change, const struct selkie_member *member,
+                          const struct selkie_member *former) {
     struct change item = {.change = change, .member = member_describe(node, member)};
-    if (!make_room(node) || !copy_data(node, member, &item.data)) {
+    if (!reserve_change(node) || !copy_data(node, member, &item.data)) {
         return false;
     }
     if (former != NULL && !copy_data(node, former, &item.former_data)) {
@@ -88,7 +88,7 @@ static bool append(selkie_node *node, enum selkie_node_change change, const stru
         memcpy(&item.member.former, former->identity, sizeof item.member.former);
         item.member.former_tags = tags_read(item.former_data.bytes, item.former_data.size).tags;
     }
-    SELKIE_ASSERT(node->changes.first <= node->changes.end && node->changes.end < node->changes.room);
+    SELKIE_ASSERT(node->changes.first <= node->changes.end && node->changes.end < node->changes.capacity);
     node->changes.items[node->changes.end++] = item;
     return true;
 }
@@ -107,7 +107,8 @@ static uint32_t hash_services(const selkie_node *node, const struct selkie_membe
     return fnv_add(FNV_INIT, services, service_list_size(services));
 }
 
-/* A host follows the status by the kinds of changes, so an update must not hide a suspicion that is still unreported. */
+/* A host tracks the status from the kinds of changes, so an update must not hide a suspicion that is still
+ * unreported. */
 static void note_reported(const selkie_node *node, struct reported_member *reported, enum selkie_node_change change,
                           const struct selkie_member *member) {
     struct selkie_node_member described = member_describe(node, member);
@@ -127,14 +128,14 @@ static bool is_active_for_host(const struct reported_member *reported) {
     return reported->status == 1 + SELKIE_MEMBER_ALIVE || reported->status == 1 + SELKIE_MEMBER_SUSPECT;
 }
 
-/* Once a change was not kept, those after it wait as well, so that the host is told all in order. */
-static void keep(selkie_node *node, enum selkie_node_change change, const struct selkie_member *member) {
+/* Once a change has been dropped, later changes are held back too, so that the host sees them in order. */
+static void queue_change(selkie_node *node, enum selkie_node_change change, const struct selkie_member *member) {
     if (node->host.changed == NULL) {
         return;
     }
     struct reported_member *reported = reserve_reported(node, member->slot);
     bool waits = node->changes.has_gaps && change != SELKIE_NODE_FORGOTTEN;
-    if (reported != NULL && !waits && append(node, change, member, NULL)) {
+    if (reported != NULL && !waits && append_change(node, change, member, NULL)) {
         note_reported(node, reported, change, member);
     } else if (!waits) {
         note_gap(node);
@@ -143,96 +144,96 @@ static void keep(selkie_node *node, enum selkie_node_change change, const struct
 
 /* ---- Members that are replaced ---- */
 
-static void keep_moved(selkie_node *node, const struct selkie_member *live, const struct selkie_member *failed) {
+static void queue_moved(selkie_node *node, const struct selkie_member *live, const struct selkie_member *failed) {
     if (node->changes.has_gaps) {
         return;
     }
-    if (append(node, SELKIE_NODE_MOVED, live, failed)) {
+    if (append_change(node, SELKIE_NODE_MOVED, live, failed)) {
         find_reported(node, failed->slot)->status = 0;
     } else {
         note_gap(node);
     }
 }
 
-static void keep_failed(selkie_node *node, const struct selkie_member *member) {
+static void queue_failed(selkie_node *node, const struct selkie_member *member) {
     struct selkie_member live;
     if (!duplicate_names_find_live(node, member, &live)) {
-        keep(node, SELKIE_NODE_FAILED, member);
+        queue_change(node, SELKIE_NODE_FAILED, member);
         return;
     }
     duplicate_names_replace(node, member);
     if (node->host.changed != NULL && node->host.wants_moves) {
-        keep_moved(node, &live, member);
+        queue_moved(node, &live, member);
         return;
     }
-    keep(node, SELKIE_NODE_FAILED, member);
-    keep(node, SELKIE_NODE_FORGOTTEN, member);
+    queue_change(node, SELKIE_NODE_FAILED, member);
+    queue_change(node, SELKIE_NODE_FORGOTTEN, member);
     const struct reported_member *reported = live.slot != SELKIE_NO_SLOT ? find_reported(node, live.slot) : NULL;
     if (reported != NULL && reported->status != 0) { /* otherwise JOINED is still to come */
-        keep(node, SELKIE_NODE_UPDATED, &live);
+        queue_change(node, SELKIE_NODE_UPDATED, &live);
     }
 }
 
-static void forget(selkie_node *node, const struct selkie_member *member) {
+static void queue_forgotten(selkie_node *node, const struct selkie_member *member) {
     const struct reported_member *reported = find_reported(node, member->slot);
     if (reported != NULL && reported->status != 0) {
-        keep(node, SELKIE_NODE_FORGOTTEN, member);
+        queue_change(node, SELKIE_NODE_FORGOTTEN, member);
     }
 }
 
-static void forget_replaced(selkie_node *node, const struct selkie_member *live) {
+static void forget_replaced_members(selkie_node *node, const struct selkie_member *live) {
     struct selkie_member failed;
     for (uint32_t place = 0; duplicate_names_next_failed(node, live, &place, &failed);) {
         duplicate_names_replace(node, &failed);
-        forget(node, &failed);
+        queue_forgotten(node, &failed);
     }
 }
 
-static void keep_name_taken(selkie_node *node, const struct selkie_member *member) {
+static void queue_name_taken(selkie_node *node, const struct selkie_member *member) {
     struct selkie_node_member described = member_describe(node, member);
     problem_report(node, PROBLEM_NAME, &described.address, described.name);
-    keep(node, SELKIE_NODE_NAME_TAKEN, member);
+    queue_change(node, SELKIE_NODE_NAME_TAKEN, member);
 }
 
-/* The member is there with its name and tags. */
-static void keep_labelled(selkie_node *node, enum selkie_node_change change, const struct selkie_member *member) {
+/* Queues a change that carries the member's name and tags, and checks for duplicate names. */
+static void queue_with_labels(selkie_node *node, enum selkie_node_change change, const struct selkie_member *member) {
     struct selkie_node_member described = member_describe(node, member);
     const char *own = tags_read(node->tags.data, node->tags.size).name;
-    forget_replaced(node, member);
-    keep(node, change, member);
+    forget_replaced_members(node, member);
+    queue_change(node, change, member);
     if (own[0] == '\0' || strcmp(described.name, own) != 0) {
         return;
     }
     if (duplicate_names_may_be_former(node, member)) {
         node->deadlines[DEADLINE_NAME] = node->began + DUPLICATE_NAMES_OVERLAP_US;
     } else {
-        keep_name_taken(node, member);
+        queue_name_taken(node, member);
     }
 }
 
 void changes_check_name(selkie_node *node) {
     struct selkie_member member;
     for (uint32_t place = 0; duplicate_names_next_of_ours(node, &place, &member);) {
-        keep_name_taken(node, &member);
+        queue_name_taken(node, &member);
     }
 }
 
-/* The status is the same as before. If there is no memory, the host does without. */
-static void keep_accused(selkie_node *node, const struct selkie_member *member) {
+/* The status does not change, so the report is dropped if there is no memory. */
+static void queue_accused(selkie_node *node, const struct selkie_member *member) {
     if (node->host.changed != NULL && !node->changes.has_gaps) {
-        (void)append(node, SELKIE_NODE_ACCUSED, member, NULL);
+        (void)append_change(node, SELKIE_NODE_ACCUSED, member, NULL);
     }
 }
 
 /* ---- Active members ---- */
 
-/* Data often comes again, for example after a partition. */
-static void update(selkie_node *node, const struct selkie_member *member) {
+/* Unchanged data often arrives again, for example after a partition, and is not reported. */
+static void report_data(selkie_node *node, const struct selkie_member *member) {
     const struct reported_member *reported = find_reported(node, member->slot);
     if (reported == NULL || reported->labels_hash != hash_labels(node, member)) {
-        keep_labelled(node, SELKIE_NODE_UPDATED, member);
+        queue_with_labels(node, SELKIE_NODE_UPDATED, member);
     } else if (reported->services_hash != hash_services(node, member)) {
-        keep(node, SELKIE_NODE_SERVICES, member);
+        queue_change(node, SELKIE_NODE_SERVICES, member);
     }
 }
 
@@ -245,23 +246,23 @@ static void report_active(selkie_node *node, const struct reported_member *repor
     alive.state = SELKIE_ALIVE;
     alive.accuser = NULL;
     if (!is_active_for_host(reported)) {
-        keep_labelled(node, SELKIE_NODE_JOINED, &alive);
+        queue_with_labels(node, SELKIE_NODE_JOINED, &alive);
     } else if (reported->generation != selkie_inet_generation(&identity)) {
-        keep_labelled(node, SELKIE_NODE_RESTARTED, &alive);
+        queue_with_labels(node, SELKIE_NODE_RESTARTED, &alive);
     } else {
-        update(node, member->state == SELKIE_DOWN ? &alive : member);
+        report_data(node, member->state == SELKIE_DOWN ? &alive : member);
     }
     bool is_suspect_for_host = reported->status == 1 + SELKIE_MEMBER_SUSPECT;
     if (member->state == SELKIE_SUSPECT && !is_suspect_for_host) {
-        keep(node, SELKIE_NODE_SUSPECTED, member);
+        queue_change(node, SELKIE_NODE_SUSPECTED, member);
     } else if (member->state == SELKIE_ALIVE && is_suspect_for_host) {
-        keep(node, SELKIE_NODE_RECOVERED, member);
+        queue_change(node, SELKIE_NODE_RECOVERED, member);
     }
 }
 
 /* ---- Waiting for data ---- */
 
-static void await(selkie_node *node, const struct selkie_member *member) {
+static void await_data(selkie_node *node, const struct selkie_member *member) {
     struct reported_member *reported = reserve_reported(node, member->slot);
     if (reported == NULL) {
         note_gap(node);
@@ -271,13 +272,13 @@ static void await(selkie_node *node, const struct selkie_member *member) {
         reported->waits_for_data = true;
         reported->waits_since = node->now;
     }
-    if (node->deadlines[DEADLINE_ANNOUNCE] == NEVER) {
-        node_set_deadline(node, DEADLINE_ANNOUNCE, AWAIT_US);
+    if (node->deadlines[DEADLINE_CHANGES] == NEVER) {
+        node_set_deadline(node, DEADLINE_CHANGES, AWAIT_US);
     }
 }
 
-/* Announce a member if that is still to be done. */
-static bool announce(selkie_node *node, const struct selkie_member *member) {
+/* Reports a member that is waiting for its data. Returns false if it is not waiting. */
+static bool stop_waiting(selkie_node *node, const struct selkie_member *member) {
     struct reported_member *reported = find_reported(node, member->slot);
     if (reported == NULL || !reported->waits_for_data) {
         return false;
@@ -292,35 +293,35 @@ static bool waits_for_data(const selkie_node *node, const struct selkie_member *
     return reported != NULL && reported->waits_for_data;
 }
 
-/* Returns when this member is announced without its data. */
-static uint64_t patience_ends(const selkie_node *node, const struct reported_member *reported) {
-    uint64_t first = reported->waits_since, progress = node->changes.data_came_at;
+/* Returns when the member is reported without its data. */
+static uint64_t wait_ends_at(const selkie_node *node, const struct reported_member *reported) {
+    uint64_t first = reported->waits_since, progress = node->changes.data_arrived_at;
     uint64_t last = first > progress ? first : progress;
     return last - first < AWAIT_MAX_US - AWAIT_US ? last + AWAIT_US : first + AWAIT_MAX_US;
 }
 
-static void keep_down(selkie_node *node, const struct selkie_member *member) {
+static void queue_down(selkie_node *node, const struct selkie_member *member) {
     if (member->flags & SELKIE_LEFT) {
-        keep(node, SELKIE_NODE_LEFT, member);
+        queue_change(node, SELKIE_NODE_LEFT, member);
     } else {
-        keep_failed(node, member);
+        queue_failed(node, member);
     }
 }
 
-/* The handlers of the host may still count on the member. */
-void changes_add_absent(selkie_node *node, const struct selkie_member *member, bool is_news) {
+/* The host's handlers may still rely on the member, so its failure has to be reported once. */
+void changes_add_absent(selkie_node *node, const struct selkie_member *member, bool is_unreported) {
     struct reported_member *reported = find_reported(node, member->slot);
     struct selkie_member live;
-    reported->status = 1 + (unsigned)(is_news ? SELKIE_MEMBER_ALIVE : SELKIE_MEMBER_FAILED);
-    if (is_news) {
-        keep_down(node, member);
+    reported->status = 1 + (unsigned)(is_unreported ? SELKIE_MEMBER_ALIVE : SELKIE_MEMBER_FAILED);
+    if (is_unreported) {
+        queue_down(node, member);
     } else if (duplicate_names_find_live(node, member, &live)) {
         duplicate_names_replace(node, member);
     }
 }
 
-/* Tells the host how a member differs from what it was told. */
-static void catch_up(selkie_node *node, const struct selkie_member *member) {
+/* Queues the difference between a member and what the host knows about it. */
+static void reconcile(selkie_node *node, const struct selkie_member *member) {
     struct reported_member *reported = reserve_reported(node, member->slot);
     if (reported == NULL) {
         note_gap(node);
@@ -332,17 +333,17 @@ static void catch_up(selkie_node *node, const struct selkie_member *member) {
     if (member->state != SELKIE_DOWN) {
         report_active(node, reported, member);
     } else if (is_active_for_host(reported)) {
-        keep_down(node, member);
+        queue_down(node, member);
     }
 }
 
-void changes_announce(selkie_node *node) {
+void changes_run(selkie_node *node) {
     struct selkie_member member;
     struct selkie_cursor cursor = {0};
     bool had_gaps = node->changes.has_gaps;
     node->changes.has_gaps = false;
     while (had_gaps && selkie_next(node->engine, &cursor, &member)) {
-        catch_up(node, &member);
+        reconcile(node, &member);
     }
     cursor = (struct selkie_cursor){0};
     while (selkie_next(node->engine, &cursor, &member)) {
@@ -350,11 +351,11 @@ void changes_announce(selkie_node *node) {
         if (reported == NULL || !reported->waits_for_data) {
             continue;
         }
-        uint64_t end = patience_ends(node, reported);
+        uint64_t end = wait_ends_at(node, reported);
         if (end <= node->now) {
-            (void)announce(node, &member);
+            (void)stop_waiting(node, &member);
         } else {
-            node_lower_deadline(node, DEADLINE_ANNOUNCE, end);
+            node_lower_deadline(node, DEADLINE_CHANGES, end);
         }
     }
 }
@@ -363,46 +364,46 @@ void changes_notify(selkie_node *node, const struct selkie_notification *notific
     const struct selkie_member *member = &notification->member;
     switch (notification->kind) {
     case SELKIE_NOTIFY_MEMBER_UP:
-        await(node, member);
+        await_data(node, member);
         break;
     case SELKIE_NOTIFY_RENAME:
         if (member->state != SELKIE_DOWN) {
-            await(node, member);
+            await_data(node, member);
         }
         break;
     case SELKIE_NOTIFY_MEMBER_DATA:
-        if (announce(node, member)) {
-            node->changes.data_came_at = node->now;
+        if (stop_waiting(node, member)) {
+            node->changes.data_arrived_at = node->now;
         } else {
-            update(node, member);
+            report_data(node, member);
         }
         break;
     case SELKIE_NOTIFY_MEMBER_DOWN:
-        (void)announce(node, member);
-        keep_down(node, member);
+        (void)stop_waiting(node, member);
+        queue_down(node, member);
         break;
     case SELKIE_NOTIFY_MEMBER_SUSPECT:
         if (!waits_for_data(node, member)) {
-            keep(node, SELKIE_NODE_SUSPECTED, member);
+            queue_change(node, SELKIE_NODE_SUSPECTED, member);
         }
         break;
     case SELKIE_NOTIFY_MEMBER_REFUTED:
         if (!waits_for_data(node, member)) {
-            keep(node, SELKIE_NODE_RECOVERED, member);
+            queue_change(node, SELKIE_NODE_RECOVERED, member);
         }
         break;
     case SELKIE_NOTIFY_MEMBER_ACCUSED:
-        keep_accused(node, member);
+        queue_accused(node, member);
         break;
     case SELKIE_NOTIFY_MEMBER_REMOVED:
-        forget(node, member);
+        queue_forgotten(node, member);
         break;
     default:
         break;
     }
 }
 
-/* ---- Telling ---- */
+/* ---- Delivery ---- */
 
 static void free_item(selkie_node *node, const struct change *item) {
     free_copy(node, &item->data);
@@ -428,5 +429,5 @@ void changes_free(selkie_node *node) {
     for (; changes->first < changes->end; changes->first++) {
         free_item(node, &changes->items[changes->first]);
     }
-    node_release(node, changes->items, changes->room * sizeof *changes->items);
+    node_release(node, changes->items, changes->capacity * sizeof *changes->items);
 }

@@ -1,16 +1,17 @@
-/* What the host is to be told of members. It is kept until the engine has returned, so that the host may make calls
- * from its callback.
+/* The queue of membership changes for the host. They are delivered after the engine has returned, so that the host may
+ * call the node from its callback.
  *
- * A member that joins or restarts is announced when its name and tags are here, which takes a moment longer.
+ * A member that joins or restarts is reported once its name and tags have arrived, which takes a moment longer.
  *
- * If there is no memory to keep a change, the host is told later how members differ from what it knows. */
+ * If there is no memory to queue a change, the node later reconciles: it reports how each member differs from what the
+ * host knows. */
 #ifndef SELKIE_NODE_MEMBERS_CHANGES_H
 #define SELKIE_NODE_MEMBERS_CHANGES_H
 
 #include "selkie/node.h"
 
 /* A copy of a member's data. */
-struct copied {
+struct data_copy {
     void *bytes; /* NULL: it has none */
     size_t size;
 };
@@ -18,7 +19,7 @@ struct copied {
 struct change {
     enum selkie_node_change change;
     struct selkie_node_member member; /* it points to the copies */
-    struct copied data, former_data;
+    struct data_copy data, former_data;
 };
 
 /* What the host knows about a member. */
@@ -33,25 +34,25 @@ struct reported_member {
 
 struct changes {
     struct change *items;
-    size_t first, end; /* of those that wait */
-    uint32_t room;
-    bool has_gaps;         /* some were not kept */
-    uint64_t data_came_at; /* the last data that a member waited for */
+    size_t first, end; /* of the queued items */
+    uint32_t capacity;
+    bool has_gaps;            /* changes were dropped for lack of memory */
+    uint64_t data_arrived_at; /* when awaited data last arrived */
 };
 
-/* The engine's notification. */
+/* Follows the engine. */
 void changes_notify(selkie_node *node, const struct selkie_notification *notification);
 
-/* A member of the run before did not come back. `is_news`: the host was not told of that in that run. */
-void changes_add_absent(selkie_node *node, const struct selkie_member *member, bool is_news);
+/* Adds a member of the previous run that has not come back. `is_unreported`: the host still knew it as alive. */
+void changes_add_absent(selkie_node *node, const struct selkie_member *member, bool is_unreported);
 
-/* The deadline: announce those whose data did not come, and what was not kept. */
-void changes_announce(selkie_node *node);
+/* Handles DEADLINE_CHANGES: reports members whose data has not arrived, and reconciles after dropped changes. */
+void changes_run(selkie_node *node);
 
-/* The deadline: members with the name of this node that are still there are no former process of it. */
+/* Handles DEADLINE_NAME: a member with our name that is still alive by now cannot be our own previous process. */
 void changes_check_name(selkie_node *node);
 
-/* Tells the host the first that waits. Returns false if there is none. */
+/* Delivers the next change. Returns false if there is none. */
 bool changes_deliver(selkie_node *node);
 
 void changes_free(selkie_node *node);

@@ -8,27 +8,27 @@
 
 /* ---- The rule ---- */
 
-/* Generations are the time of the start. */
-static uint64_t start_of(const struct selkie_member *member) {
+/* A generation is the wall-clock time of the start. */
+static uint64_t start_time_of(const struct selkie_member *member) {
     struct selkie_inet identity = node_identity_of(member);
     return selkie_inet_generation(&identity);
 }
 
-/* Returns true if a live member, which is known for so long, lived beside the failed one. */
-static bool were_together(const struct member_history *failed, uint64_t known_since) {
+/* Returns true if a member that has been known since this time ran alongside the failed member. */
+static bool have_overlapped(const struct member_history *failed, uint64_t known_since) {
     return failed->silent_since > known_since && failed->silent_since - known_since > DUPLICATE_NAMES_OVERLAP_US;
 }
 
-static bool get_namesake(const selkie_node *node, uint32_t slot, const char *name, struct selkie_member *member) {
+static bool get_member_named(const selkie_node *node, uint32_t slot, const char *name, struct selkie_member *member) {
     struct selkie_cursor cursor = {slot};
     return selkie_next(node->engine, &cursor, member) && member->slot == slot &&
            strcmp(history_name(node, member), name) == 0;
 }
 
-static bool next_live(const selkie_node *node, const char *name, uint32_t *place, struct selkie_member *member) {
+static bool next_live(const selkie_node *node, const char *name, uint32_t *link, struct selkie_member *member) {
     uint32_t hash = name_index_hash(name);
-    while (name[0] != '\0' && (*place = name_index_next(node, hash, *place)) != 0) {
-        if (get_namesake(node, *place - 1, name, member) && member->state != SELKIE_DOWN) {
+    while (name[0] != '\0' && (*link = name_index_next(node, hash, *link)) != 0) {
+        if (get_member_named(node, *link - 1, name, member) && member->state != SELKIE_DOWN) {
             return true;
         }
     }
@@ -39,18 +39,18 @@ static const char *own_name(const selkie_node *node) {
     return tags_read(node->tags.data, node->tags.size).name;
 }
 
-bool duplicate_names_next_of_ours(const selkie_node *node, uint32_t *place, struct selkie_member *member) {
-    return next_live(node, own_name(node), place, member);
+bool duplicate_names_next_of_ours(const selkie_node *node, uint32_t *link, struct selkie_member *member) {
+    return next_live(node, own_name(node), link, member);
 }
 
 bool duplicate_names_may_be_former(const selkie_node *node, const struct selkie_member *member) {
-    return start_of(member) < selkie_inet_generation(node_self(node)) &&
+    return start_time_of(member) < selkie_inet_generation(node_self(node)) &&
            node->now - node->began < DUPLICATE_NAMES_OVERLAP_US;
 }
 
 static bool is_replaced_by_us(const selkie_node *node, const struct selkie_member *failed,
                               const struct member_history *history, const char *name) {
-    return selkie_inet_generation(node_self(node)) > start_of(failed) && !were_together(history, node->began) &&
+    return selkie_inet_generation(node_self(node)) > start_time_of(failed) && !have_overlapped(history, node->began) &&
            !node_is_leaving(node) && strcmp(own_name(node), name) == 0;
 }
 
@@ -59,7 +59,7 @@ bool duplicate_names_find_live(const selkie_node *node, const struct selkie_memb
     const struct member_history *history = history_find(node, failed->slot);
     uint32_t hash = name_index_hash_of(node, failed->slot);
     const char *name = history_name(node, failed);
-    uint64_t latest = start_of(failed);
+    uint64_t latest = start_time_of(failed);
     struct selkie_member member;
     bool found = false;
     if (hash == 0 || name[0] == '\0') {
@@ -72,9 +72,10 @@ bool duplicate_names_find_live(const selkie_node *node, const struct selkie_memb
     }
     for (uint32_t link = 0; (link = name_index_next(node, hash, link)) != 0;) {
         const struct member_history *other = history_find(node, link - 1);
-        if (!slots_find(node, link - 1)->reported.waits_for_data && !were_together(history, other->known_since) &&
-            get_namesake(node, link - 1, name, &member) && member.state != SELKIE_DOWN && start_of(&member) > latest) {
-            latest = start_of(&member);
+        if (!slots_find(node, link - 1)->reported.waits_for_data && !have_overlapped(history, other->known_since) &&
+            get_member_named(node, link - 1, name, &member) && member.state != SELKIE_DOWN &&
+            start_time_of(&member) > latest) {
+            latest = start_time_of(&member);
             *live = member;
             found = true;
         }
@@ -82,19 +83,19 @@ bool duplicate_names_find_live(const selkie_node *node, const struct selkie_memb
     return found;
 }
 
-bool duplicate_names_next_failed(const selkie_node *node, const struct selkie_member *live, uint32_t *place,
+bool duplicate_names_next_failed(const selkie_node *node, const struct selkie_member *live, uint32_t *link,
                                  struct selkie_member *failed) {
     const struct member_history *history = history_find(node, live->slot);
     uint32_t hash = name_index_hash_of(node, live->slot);
     if (hash == 0) {
         return false;
     }
-    while ((*place = name_index_next(node, hash, *place)) != 0) {
-        const struct member_history *other = history_find(node, *place - 1);
-        if (other->silent_since != 0 && !duplicate_names_is_replaced(node, *place - 1) &&
-            !were_together(other, history->known_since) &&
-            get_namesake(node, *place - 1, history_name(node, live), failed) && failed->state == SELKIE_DOWN &&
-            !(failed->flags & SELKIE_LEFT) && start_of(failed) < start_of(live)) {
+    while ((*link = name_index_next(node, hash, *link)) != 0) {
+        const struct member_history *other = history_find(node, *link - 1);
+        if (other->silent_since != 0 && !duplicate_names_is_replaced(node, *link - 1) &&
+            !have_overlapped(other, history->known_since) &&
+            get_member_named(node, *link - 1, history_name(node, live), failed) && failed->state == SELKIE_DOWN &&
+            !(failed->flags & SELKIE_LEFT) && start_time_of(failed) < start_time_of(live)) {
             return true;
         }
     }

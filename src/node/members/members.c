@@ -13,7 +13,7 @@ static enum selkie_member_status status_of(const struct selkie_member *member) {
     return member->state == SELKIE_SUSPECT ? SELKIE_MEMBER_SUSPECT : SELKIE_MEMBER_ALIVE;
 }
 
-static void label(struct selkie_node_member *member, const void *data, size_t size) {
+static void set_labels(struct selkie_node_member *member, const void *data, size_t size) {
     struct labels labels = tags_read(data, size);
     member->name = labels.name;
     member->tags = labels.tags;
@@ -29,7 +29,7 @@ static struct selkie_node_member describe_self(const selkie_node *node) {
                                                                       : SELKIE_MEMBER_ALIVE,
                                       .is_self = true,
                                       .since_us = node->since_us};
-    label(&self, node->tags.data, node->tags.size);
+    set_labels(&self, node->tags.data, node->tags.size);
     return self;
 }
 
@@ -48,47 +48,47 @@ struct selkie_node_member member_describe(const selkie_node *node, const struct 
     described.since_us = history != NULL ? history->since_us : 0;
     size_t size;
     const void *data = history_data(node, member, &size);
-    label(&described, data, size);
+    set_labels(&described, data, size);
     return described;
 }
 
-/* A node that started without an address says farewell to the placeholder when it gets one, but never was there. */
+/* A node that started without an address announces the leave of its placeholder address, where no member ever was. */
 static bool is_hidden(const selkie_node *node, const struct selkie_member *member) {
     return duplicate_names_is_replaced(node, member->slot) || selkie_inet_is_placeholder(member->identity);
 }
 
-/* As much as the program's version of the struct has. */
-static bool give(struct selkie_node_member *to, size_t struct_size, struct selkie_node_member member) {
+/* Copies as many fields as the program's version of the struct has. */
+static bool copy_out(struct selkie_node_member *to, size_t struct_size, struct selkie_node_member member) {
     versioned_give(to, struct_size, &member, sizeof member);
     return true;
 }
 
-/* The cursor is 0 before ourselves, and then one more than the engine's. */
+/* The cursor is 0 for this node, which comes first, and then the engine's cursor plus 1. */
 bool selkie_node_next_(const selkie_node *node, struct selkie_cursor *cursor, struct selkie_node_member *member,
                        size_t struct_size) {
     struct selkie_member found;
     if (cursor->next_slot == 0) {
         cursor->next_slot = 1;
-        return give(member, struct_size, describe_self(node));
+        return copy_out(member, struct_size, describe_self(node));
     }
     struct selkie_cursor inner = {cursor->next_slot - 1};
-    do { /* the engine may hold our former self, as a member that is down */
+    do { /* the engine may list our previous identity as down */
         if (!selkie_next(node->engine, &inner, &found)) {
             return false;
         }
     } while (selkie_inet_same_address(found.identity, node_self(node)) || is_hidden(node, &found));
     cursor->next_slot = inner.next_slot + 1;
-    return give(member, struct_size, member_describe(node, &found));
+    return copy_out(member, struct_size, member_describe(node, &found));
 }
 
 bool selkie_node_find_(const selkie_node *node, const struct selkie_inet *address, struct selkie_node_member *member,
                        size_t struct_size) {
     struct selkie_member found;
     if (selkie_inet_same_address(address, node_self(node))) {
-        return give(member, struct_size, describe_self(node));
+        return copy_out(member, struct_size, describe_self(node));
     }
     return selkie_find(node->engine, address, &found) && !is_hidden(node, &found) &&
-           give(member, struct_size, member_describe(node, &found));
+           copy_out(member, struct_size, member_describe(node, &found));
 }
 
 uint64_t selkie_node_now(const selkie_node *node) {
@@ -101,37 +101,37 @@ const selkie *selkie_node_engine(const selkie_node *node) {
 
 /* ---- Copies, for programs that keep members ---- */
 
-/* Returns the size of texts that each end with a zero, with the empty one behind them. */
-static size_t texts_size(const char *texts) {
-    const char *end = texts;
+/* Returns the size of a list of strings, including the empty string that ends it. */
+static size_t string_list_size(const char *strings) {
+    const char *end = strings;
     while (*end != '\0') {
         end += strlen(end) + 1;
     }
-    return (size_t)(end - texts) + 1;
+    return (size_t)(end - strings) + 1;
 }
 
-/* Copies to *room, which moves behind it. */
-static const char *put(char **room, const char *bytes, size_t size) {
-    const char *copy = (const char *)memcpy(*room, bytes, size);
-    *room += size;
+/* Copies to *buffer, and advances it. */
+static const char *append_bytes(char **buffer, const char *bytes, size_t size) {
+    const char *copy = (const char *)memcpy(*buffer, bytes, size);
+    *buffer += size;
     return copy;
 }
 
-size_t selkie_node_copy_member(struct selkie_node_member *copy, const struct selkie_node_member *member, void *room,
+size_t selkie_node_copy_member(struct selkie_node_member *copy, const struct selkie_node_member *member, void *buffer,
                                size_t size) {
-    size_t name = strlen(member->name) + 1, tags = texts_size(member->tags);
-    size_t former_tags = member->former_tags != NULL ? texts_size(member->former_tags) : 0;
+    size_t name = strlen(member->name) + 1, tags = string_list_size(member->tags);
+    size_t former_tags = member->former_tags != NULL ? string_list_size(member->former_tags) : 0;
     size_t services = member->services != NULL ? service_list_size(member->services) : 0;
     size_t needed = name + tags + former_tags + services;
-    char *at = (char *)room;
+    char *at = (char *)buffer;
     if (needed > size) {
         return needed;
     }
     *copy = *member;
-    copy->name = put(&at, member->name, name);
-    copy->tags = put(&at, member->tags, tags);
-    copy->former_tags = member->former_tags != NULL ? put(&at, member->former_tags, former_tags) : NULL;
-    copy->services = member->services != NULL ? put(&at, member->services, services) : NULL;
+    copy->name = append_bytes(&at, member->name, name);
+    copy->tags = append_bytes(&at, member->tags, tags);
+    copy->former_tags = member->former_tags != NULL ? append_bytes(&at, member->former_tags, former_tags) : NULL;
+    copy->services = member->services != NULL ? append_bytes(&at, member->services, services) : NULL;
     return needed;
 }
 

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-/* ---- Names: labels of DNS ---- */
+/* ---- Names, which are DNS labels ---- */
 
 static char lower(char letter) {
     return letter >= 'A' && letter <= 'Z' ? (char)(letter - 'A' + 'a') : letter;

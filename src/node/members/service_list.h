@@ -1,7 +1,7 @@
-/* Services as they stand in the data of a member. Each is a name, a zero, a byte of flags and a port; an empty name is
- * the last. They are sorted by name, without case, so no name comes twice.
+/* The list of services in member data. Each entry is a name, a zero, a byte of flags and a port; an empty name ends the
+ * list. Entries are sorted by name, ignoring case, and names are unique.
  *
- * A service with port 0 only has the flags of the service that the tags `service` and `port` describe. */
+ * An entry with port 0 only holds the flags of the service that the tags `service` and `port` describe. */
 #ifndef SELKIE_NODE_MEMBERS_SERVICE_LIST_H
 #define SELKIE_NODE_MEMBERS_SERVICE_LIST_H
 
@@ -11,7 +11,7 @@
 enum {
     SERVICE_FAILING = 1,
     SERVICE_DRAINING = 2,
-    SERVICE_NAME_MAX = 63, /* of a label in DNS */
+    SERVICE_NAME_MAX = 63, /* of a DNS label */
     SERVICE_REST = 4       /* the zero, the flags and the port */
 };
 
@@ -21,28 +21,29 @@ struct service {
     uint16_t port;
 };
 
-/* Returns the list with which these bytes begin, or an empty one if they are none. More may follow it. */
+/* Validates the list at the start of these bytes, which may go on after it. Returns it, or an empty list if it is
+ * invalid. */
 const char *service_list_check(const void *bytes, size_t size);
 
-/* Reads the service at *at, and moves on to the next one. Returns false at the end. */
+/* Reads the service at *at, and advances *at. Returns false at the end. */
 bool service_list_next(const char **at, struct service *service);
 
 /* Returns false if there is none with this name. */
 bool service_list_find(const char *list, const char *name, struct service *service);
 
-/* Returns the size of a list with its end. */
+/* Returns the size of a list, including its terminator. */
 size_t service_list_size(const char *list);
 
-/* Writes a service of a list, which ends with a zero. */
+/* Writes one entry. The caller ends the list with a zero. */
 void service_list_put(struct selkie_writer *writer, const struct service *service);
 
-/* Writes the whole list with this service in the place of the one with its name, or without it if `keeps` is false. */
+/* Copies a list, and inserts or replaces the service `changed`. If `keeps` is false, removes that service instead. */
 void service_list_change(const char *list, const struct service *changed, bool keeps, struct selkie_writer *writer);
 
-/* Returns true if this can be the name of a service. */
+/* Returns true if this is a valid service name. */
 bool service_is_name(const char *name);
 
-/* Returns less than 0, 0 or more than 0, like strcmp, but without regard to case. */
+/* Compares like strcmp, but ignores case. */
 int service_compare(const char *one, const char *other);
 
 #endif

@@ -14,7 +14,7 @@ static uint16_t read_port(const char *text) {
     return text != NULL && *text == '\0' && port <= UINT16_MAX ? (uint16_t)port : 0;
 }
 
-/* The service that the tags `service` and `port` describe, unless the list has one with its name. */
+/* Reads the service that the tags `service` and `port` describe, unless the list has a full entry with that name. */
 static bool read_tags(const struct selkie_node_member *member, const char *list, struct service *service) {
     const char *name = selkie_node_tag(member, "service");
     struct service listed = {"", 0, 0};
@@ -25,7 +25,7 @@ static bool read_tags(const struct selkie_node_member *member, const char *list,
     return true;
 }
 
-static bool give(struct selkie_node_service *to, size_t struct_size, const struct service *service) {
+static bool copy_out(struct selkie_node_service *to, size_t struct_size, const struct service *service) {
     struct selkie_node_service given = {.struct_size = sizeof given, .name = service->name, .port = service->port};
     given.is_passing = (service->flags & SERVICE_FAILING) == 0;
     given.state = (service->flags & SERVICE_DRAINING) != 0 ? SELKIE_SERVICE_DRAINING
@@ -35,22 +35,22 @@ static bool give(struct selkie_node_service *to, size_t struct_size, const struc
     return true;
 }
 
-/* The cursor is 0 before the service in the tags, and then one more than the place in the list. */
+/* The cursor is 0 for the service in the tags, and then the offset in the list plus 1. */
 bool selkie_node_next_service_(const struct selkie_node_member *member, struct selkie_cursor *cursor,
                                struct selkie_node_service *service, size_t struct_size) {
-    const char *list = member->services != NULL ? member->services : ""; /* the program may have made this member */
+    const char *list = member->services != NULL ? member->services : ""; /* the program may have built the struct */
     struct service found;
     if (cursor->next_slot == 0) {
         cursor->next_slot = 1;
         if (read_tags(member, list, &found)) {
-            return give(service, struct_size, &found);
+            return copy_out(service, struct_size, &found);
         }
     }
     const char *at = list + cursor->next_slot - 1;
     while (service_list_next(&at, &found)) {
         cursor->next_slot = (uint32_t)(at - list) + 1;
         if (found.port != 0) {
-            return give(service, struct_size, &found);
+            return copy_out(service, struct_size, &found);
         }
     }
     return false;
@@ -69,8 +69,8 @@ static struct selkie_node_member self_of(const selkie_node *node) {
     return self;
 }
 
-/* Changes the service with this name, or removes it. */
-static int change(selkie_node *node, const struct service *service, bool keeps) {
+/* Sets the service with this name, or removes it if `keeps` is false. */
+static int update_service(selkie_node *node, const struct service *service, bool keeps) {
     unsigned char list[SELKIE_DATA_MAX];
     struct selkie_writer writer = {list, sizeof list, false};
     if (node_is_leaving(node)) {
@@ -102,7 +102,7 @@ int services_set(selkie_node *node, const char *name, uint16_t port, bool is_pas
     (void)service_list_find(self_of(node).services, name, &before);
     struct service service = {name, before.flags & SERVICE_DRAINING, port};
     service.flags |= is_passing ? 0 : SERVICE_FAILING;
-    return change(node, &service, port != 0 || service.flags != 0);
+    return update_service(node, &service, port != 0 || service.flags != 0);
 }
 
 int services_remove(selkie_node *node, const char *name) {
@@ -111,7 +111,7 @@ int services_remove(selkie_node *node, const char *name) {
         return SELKIE_NODE_E_UNKNOWN_SERVICE;
     }
     bool was_draining = (service.flags & SERVICE_DRAINING) != 0;
-    int error = change(node, &service, false);
+    int error = update_service(node, &service, false);
     if (error == 0 && was_draining) {
         snapshot_change(node, true);
     }
@@ -129,7 +129,7 @@ int services_drain(selkie_node *node, const char *name, bool is_draining) {
     }
     unsigned health = service.flags & ~(unsigned)SERVICE_DRAINING;
     service.flags = health | (is_draining ? SERVICE_DRAINING : 0);
-    int error = change(node, &service, service.port != 0 || service.flags != 0);
+    int error = update_service(node, &service, service.port != 0 || service.flags != 0);
     if (error == 0) {
         snapshot_change(node, true);
     }

@@ -12,13 +12,13 @@ enum {
     KNOWS_EVENTS = 1, /* always set, and never read */
     KNOWS_RECEIVERS = 2,
     KNOWS_MESSAGES = 4, /* its program takes them */
-    KNOWS_ANSWERS = 8,  /* that come like messages */
+    KNOWS_ANSWERS = 8,  /* over a message channel */
     CAN_LEAD = 16,
     CASTS_VOTES = 32, /* only with CAN_LEAD */
     RUNS_NO_JOBS = 64 /* negative, because agents of version 0.2 have no flag that says that they do */
 };
 
-/* ---- Text: UTF-8 without control characters, so that it can be logged and shown as it is ---- */
+/* ---- Text: UTF-8 without control characters, so that it is safe to log and display ---- */
 
 bool tags_is_text(const char *text) {
     const unsigned char *at = (const unsigned char *)text, *end = at + strlen(text);
@@ -43,7 +43,7 @@ static bool is_tag(const char *tag) {
 
 /* ---- Reading ---- */
 
-static const char *after(const char *text) {
+static const char *next_string(const char *text) {
     return text + strlen(text) + 1;
 }
 
@@ -56,9 +56,9 @@ struct labels tags_read(const void *data, size_t size) {
     if (*(const char *)data != VERSION || memchr(name, '\0', size - 1) == NULL || !tags_is_name(name)) {
         return none;
     }
-    const char *tags = after(name), *tag = tags;
+    const char *tags = next_string(name), *tag = tags;
     while (tag < end && *tag != '\0' && memchr(tag, '\0', (size_t)(end - tag)) != NULL && is_tag(tag)) {
-        tag = after(tag);
+        tag = next_string(tag);
     }
     if (tag == end || *tag != '\0') {
         return none;
@@ -80,7 +80,7 @@ struct candidacy tags_read_candidacy(const void *data, size_t size) {
     found.is_legacy = (labels.flags & CASTS_VOTES) == 0;
     const char *list = labels.tags;
     while (*list != '\0') {
-        list = after(list);
+        list = next_string(list);
     }
     list += 2;                     /* the end of the tags, and the flags */
     if (labels.services != list) { /* the list is missing or not valid, so its end is not known */
@@ -113,7 +113,7 @@ bool tags_run_jobs(const void *data, size_t size) {
 
 bool tags_match(const struct selkie_node_member *member, const char *wanted) {
     size_t size = strlen(wanted);
-    for (const char *tag = member->tags; *tag != '\0'; tag = after(tag)) {
+    for (const char *tag = member->tags; *tag != '\0'; tag = next_string(tag)) {
         if (strcmp(tag, wanted) == 0 ||
             (strchr(wanted, '=') == NULL && strncmp(tag, wanted, size) == 0 && tag[size] == '=')) {
             return true;
@@ -124,7 +124,7 @@ bool tags_match(const struct selkie_node_member *member, const char *wanted) {
 
 const char *selkie_node_tag(const struct selkie_node_member *member, const char *key) {
     size_t size = strlen(key);
-    for (const char *tag = member->tags; *tag != '\0'; tag = after(tag)) {
+    for (const char *tag = member->tags; *tag != '\0'; tag = next_string(tag)) {
         if (strncmp(tag, key, size) == 0 && tag[size] == '=') {
             return tag + size + 1;
         }
@@ -144,8 +144,8 @@ static bool append(struct tags *tags, const char *bytes, size_t size) {
     return true;
 }
 
-/* Appends what follows name and tags. Each part is left out if nothing needs it, so that name and tags can take all bytes,
- * as in version 0.1. */
+/* Appends the flags, the services and the term. Unneeded parts are omitted, so that the name and tags alone can fill
+ * all bytes, as programs written for version 0.1 expect. */
 static bool append_rest(struct tags *tags, const char *services) {
     bool can_lead = tags->candidacy.can_lead, has_list = can_lead || *services != '\0';
     struct selkie_writer writer = {(unsigned char *)tags->data + tags->size, sizeof tags->data - tags->size, false};
@@ -163,7 +163,7 @@ static bool append_rest(struct tags *tags, const char *services) {
     return !writer.failed;
 }
 
-/* Completes the data, and gives it to the engine. */
+/* Completes the data, and passes it to the engine. */
 static int publish(selkie_node *node, struct tags *tags, const char *services) {
     if (!append_rest(tags, services)) {
         return SELKIE_NODE_E_TOO_LARGE;
@@ -184,15 +184,15 @@ int tags_init(selkie_node *node, const char *name, bool runs_jobs) {
     return publish(node, &tags, "");
 }
 
-/* The same name and tags with another value for this key; NULL: without it. */
-static bool change(const struct tags *before, struct tags *tags, const char *key, const char *value) {
+/* Copies the name and tags, and sets one tag. A NULL value removes it. */
+static bool copy_with_tag(const struct tags *before, struct tags *tags, const char *key, const char *value) {
     const char *first = tags_read(before->data, before->size).tags;
     size_t size = strlen(key);
     tags->size = 0;
     tags->flags = before->flags;
     tags->candidacy = before->candidacy;
     bool fits = append(tags, before->data, (size_t)(first - before->data));
-    for (const char *tag = first; *tag != '\0'; tag = after(tag)) {
+    for (const char *tag = first; *tag != '\0'; tag = next_string(tag)) {
         if (strncmp(tag, key, size) != 0 || tag[size] != '=') {
             fits = fits && append(tags, tag, strlen(tag) + 1);
         }
@@ -212,7 +212,8 @@ int tags_set(selkie_node *node, const char *key, const char *value) {
         return SELKIE_NODE_E_LEAVING;
     }
     const char *services = tags_read(node->tags.data, node->tags.size).services;
-    int error = change(&node->tags, &tags, key, value) ? publish(node, &tags, services) : SELKIE_NODE_E_TOO_LARGE;
+    int error =
+        copy_with_tag(&node->tags, &tags, key, value) ? publish(node, &tags, services) : SELKIE_NODE_E_TOO_LARGE;
     if (error == 0) {
         node_check(node, selkie_gossip(node->engine));
     }
@@ -221,12 +222,12 @@ int tags_set(selkie_node *node, const char *key, const char *value) {
 
 int tags_set_services(selkie_node *node, const char *list) {
     struct tags tags;
-    return change(&node->tags, &tags, "", NULL) ? publish(node, &tags, list) : SELKIE_NODE_E_TOO_LARGE;
+    return copy_with_tag(&node->tags, &tags, "", NULL) ? publish(node, &tags, list) : SELKIE_NODE_E_TOO_LARGE;
 }
 
 int tags_set_candidacy(selkie_node *node, bool can_lead, uint64_t term) {
     struct tags tags;
-    if (!change(&node->tags, &tags, "", NULL)) {
+    if (!copy_with_tag(&node->tags, &tags, "", NULL)) {
         return SELKIE_NODE_E_TOO_LARGE;
     }
     tags.candidacy = (struct candidacy){.can_lead = can_lead, .term = term};

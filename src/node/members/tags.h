@@ -1,6 +1,6 @@
-/* The name and the tags of a member, as they stand in its data: a version byte, the name, each tag as `key=value`,
- * and an empty text, all ended by a zero. A byte of flags follows, which says what the member can do, and then its
- * services (service_list.h), and the term of a member that can lead. What later versions put behind that is ignored.
+/* Member data. It holds a version byte, the name, each tag as `key=value`, and an empty string, all zero-terminated.
+ * Then come a byte of capability flags, the services (service_list.h), and the term of a member that can lead. Anything
+ * that later versions append is ignored.
  *
  * Only this file writes the data of this node, so that other members never see a part of it missing. */
 #ifndef SELKIE_NODE_MEMBERS_TAGS_H
@@ -22,7 +22,7 @@ struct tags {
     struct candidacy candidacy;
 };
 
-/* What data says: never NULL. They point into the data, or to an empty text if that is no name and tags. */
+/* Parsed member data. The pointers are never NULL: they point into the data, or to an empty string if it is invalid. */
 struct labels {
     const char *name;
     const char *tags;
@@ -33,13 +33,15 @@ struct labels {
 struct labels tags_read(const void *data, size_t size);
 struct candidacy tags_read_candidacy(const void *data, size_t size);
 
-/* Returns true if the member with this data understands datagrams that are authenticated with its address. */
+/* Returns true if the member with this data understands datagrams that are bound to its address. Returns false if there
+ * is no data, or it has no flags. */
 bool tags_know_receivers(const void *data, size_t size);
 
-/* Returns true if the program of the member with this data takes messages. */
+/* Returns true if the program of the member with this data accepts messages. */
 bool tags_take_messages(const void *data, size_t size);
 
-/* Returns true if the member with this data takes answers like messages, whether its program takes any or not. */
+/* Returns true if the member with this data accepts answers over a message channel, even if its program accepts no
+ * messages. */
 bool tags_take_answers(const void *data, size_t size);
 
 /* Returns true if the member with this data can own jobs. */
@@ -51,10 +53,10 @@ bool tags_match(const struct selkie_node_member *member, const char *wanted);
 /* Returns true if this is UTF-8 without control characters. */
 bool tags_is_text(const char *text);
 
-/* Returns true if this can be a name. */
+/* Returns true if this is a valid name. */
 bool tags_is_name(const char *name);
 
-/* Begins with a name, and without tags. Returns 0 or NO_MEMORY. */
+/* Publishes the initial data: the name, and no tags. Returns 0 or NO_MEMORY. */
 int tags_init(selkie_node *node, const char *name, bool runs_jobs);
 
 /* See selkie_node_set_tag. */

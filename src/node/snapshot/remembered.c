@@ -9,12 +9,12 @@
 
 enum {
     ENTRY_MAX = 1 + 24 + 1 + 8 + 2, /* and the data */
-    SECTION_MAX = 256 << 10         /* members beyond that are not kept */
+    SECTION_MAX = 256 << 10         /* further members are not stored */
 };
 
 /* ---- An entry: flags of the identity 1, identity, status 1, time 8, size 2, data ---- */
 
-static void put(struct selkie_writer *writer, const struct remembered *member) {
+static void put_entry(struct selkie_writer *writer, const struct remembered *member) {
     codec_put_marked_identity(writer, &member->identity);
     selkie_put_u8(writer, (uint8_t)member->status);
     selkie_put_u64(writer, member->since_ms);
@@ -22,7 +22,7 @@ static void put(struct selkie_writer *writer, const struct remembered *member) {
     selkie_put(writer, member->data, member->data_size);
 }
 
-static bool get(struct selkie_reader *reader, struct remembered *member) {
+static bool get_entry(struct selkie_reader *reader, struct remembered *member) {
     uint8_t status;
     uint16_t size;
     if (!codec_get_marked_identity(reader, &member->identity) || !selkie_get_u8(reader, &status) ||
@@ -37,7 +37,7 @@ static bool get(struct selkie_reader *reader, struct remembered *member) {
     return status <= SELKIE_MEMBER_FAILED && status != SELKIE_MEMBER_SUSPECT && size <= SELKIE_DATA_MAX;
 }
 
-/* ---- The run before ---- */
+/* ---- The previous run ---- */
 
 bool remembered_read(selkie_node *node, struct selkie_reader reader) {
     struct snapshot *snapshot = &node->snapshot;
@@ -63,15 +63,15 @@ static bool is_recent(const selkie_node *node, uint64_t since_ms) {
     return since_ms > now_ms || now_ms - since_ms < REMEMBERED_FOR_MS;
 }
 
-bool remembered_next_former(const selkie_node *node, size_t *place, struct remembered *member) {
+bool remembered_next_former(const selkie_node *node, size_t *offset, struct remembered *member) {
     const struct snapshot *snapshot = &node->snapshot;
     if (snapshot->remembered == NULL) {
         return false;
     }
-    struct selkie_reader reader = {snapshot->remembered + *place, snapshot->remembered_size - *place, false};
-    while (reader.left > 0 && get(&reader, member)) {
+    struct selkie_reader reader = {snapshot->remembered + *offset, snapshot->remembered_size - *offset, false};
+    while (reader.left > 0 && get_entry(&reader, member)) {
         if (member->status == SELKIE_MEMBER_ALIVE || is_recent(node, member->since_ms)) {
-            *place = snapshot->remembered_size - reader.left;
+            *offset = snapshot->remembered_size - reader.left;
             return true;
         }
     }
@@ -80,9 +80,9 @@ bool remembered_next_former(const selkie_node *node, size_t *place, struct remem
 
 /* ---- The next run ---- */
 
-/* Describes a member of the engine. Returns false if it is gone for good: it was replaced, or was forced to leave after
- * it had failed. */
-static bool describe(const selkie_node *node, const struct selkie_member *member, struct remembered *described) {
+/* Describes a member of the engine. Returns false if it is not worth storing: it was replaced, was forced to leave
+ * after it had failed, or left long ago. */
+static bool describe_member(const selkie_node *node, const struct selkie_member *member, struct remembered *described) {
     const struct member_history *history = history_find(node, member->slot);
     bool is_down = member->state == SELKIE_DOWN, has_left = is_down && (member->flags & SELKIE_LEFT) != 0;
     uint64_t since = is_down && history != NULL && history->since_us != 0 ? history->since_us : node->now;
@@ -109,7 +109,7 @@ static bool is_self(const selkie_node *node, const struct remembered *member) {
 bool remembered_next(const selkie_node *node, struct remembered_cursor *cursor, struct remembered *member) {
     struct selkie_member present;
     while (!cursor->present_done && selkie_next(node->engine, &cursor->present, &present)) {
-        if (describe(node, &present, member) && !is_self(node, member)) {
+        if (describe_member(node, &present, member) && !is_self(node, member)) {
             return true;
         }
     }
@@ -133,23 +133,23 @@ size_t remembered_size(const selkie_node *node) {
     return size < SECTION_MAX ? size : SECTION_MAX;
 }
 
-/* Writes those that left, or the others, as far as there is room. */
-static void put_members(const selkie_node *node, struct selkie_writer *writer, bool left, size_t *room) {
+/* Writes either the members that have left or all others, as far as they fit. */
+static void put_members(const selkie_node *node, struct selkie_writer *writer, bool left, size_t *space) {
     struct remembered_cursor cursor = {.former = 0};
     struct remembered member;
-    while (*room >= ENTRY_MAX && remembered_next(node, &cursor, &member)) {
+    while (*space >= ENTRY_MAX && remembered_next(node, &cursor, &member)) {
         size_t size = ENTRY_MAX + member.data_size;
-        if ((member.status == SELKIE_MEMBER_LEFT) != left || size > *room) {
+        if ((member.status == SELKIE_MEMBER_LEFT) != left || size > *space) {
             continue;
         }
-        put(writer, &member);
-        *room -= size;
+        put_entry(writer, &member);
+        *space -= size;
     }
 }
 
-/* Those that left come first, because a change of the keys depends on them. */
+/* Members that have left come first, because key rotation depends on them. */
 void remembered_put(const selkie_node *node, struct selkie_writer *writer) {
-    size_t room = remembered_size(node);
-    put_members(node, writer, true, &room);
-    put_members(node, writer, false, &room);
+    size_t space = remembered_size(node);
+    put_members(node, writer, true, &space);
+    put_members(node, writer, false, &space);
 }

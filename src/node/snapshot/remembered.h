@@ -1,8 +1,8 @@
-/* The members that a node remembers from one run to the next, with status, time, name and tags: a section of the
- * snapshot, whose format section 33 of docs/protocol.md has.
+/* The snapshot's section with the status, time, name and tags of members. Section 33 of docs/protocol.md has the
+ * format.
  *
- * Active ones are kept, and those that failed or left in the last day. A member that was forced to leave is gone for
- * good, and not kept. */
+ * It keeps active members, and those that failed or left in the last 24 hours. A member that was forced to leave is
+ * gone for good, and is not kept. */
 #ifndef SELKIE_NODE_SNAPSHOT_REMEMBERED_H
 #define SELKIE_NODE_SNAPSHOT_REMEMBERED_H
 
@@ -17,13 +17,13 @@ struct remembered {
     size_t data_size;
 };
 
-/* Iterates over the members of the run before. Start with *place 0. What *member points to is valid as long as the
+/* Iterates over the members of the previous run. Start with *offset 0. The pointers in *member are valid as long as the
  * node. Returns false at the end. */
-bool remembered_next_former(const selkie_node *node, size_t *place, struct remembered *member);
+bool remembered_next_former(const selkie_node *node, size_t *offset, struct remembered *member);
 
-/* Iterates over all members that the next run should know: those of the engine, and then those of the run before of
- * which nothing was heard since. Start with a cursor of zeros. What *member points to is valid until the engine is
- * called. */
+/* Iterates over the members to store for the next run: those of the engine, and then those of the previous run that
+ * have not been heard of since. Start with a zeroed cursor. The pointers in *member are valid until the next call to
+ * the engine. */
 struct remembered_cursor {
     struct selkie_cursor present;
     bool present_done;
@@ -34,7 +34,7 @@ bool remembered_next(const selkie_node *node, struct remembered_cursor *cursor, 
 /* Reads the section. Returns false if there is no memory. */
 bool remembered_read(selkie_node *node, struct selkie_reader reader);
 
-/* Writes the section for the next run, which takes up to this size. */
+/* Write the section for the next run. remembered_size is an upper bound of its size. */
 size_t remembered_size(const selkie_node *node);
 void remembered_put(const selkie_node *node, struct selkie_writer *writer);
 

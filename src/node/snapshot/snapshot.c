@@ -8,12 +8,12 @@
 #include "node/members/service_list.h"
 #include "node/snapshot/remembered.h"
 
-#define STORE_PAUSE SELKIE_S(10) /* between two lists of members */
+#define STORE_INTERVAL SELKIE_S(10) /* minimum between two member lists */
 
-/* The file is a head, sections and a checksum. Each section has a kind and a size, so that what is new can be skipped.
- */
+/* A snapshot is a magic number, sections and a checksum. Each section has a kind and a size, so that unknown ones can
+ * be skipped. */
 enum {
-    HEAD = 8,
+    MAGIC_SIZE = 8,
     CHECKSUM = crypto_generichash_BYTES_MIN,
     SECTION_SELF = 1,    /* an identity */
     SECTION_MEMBERS = 2, /* identities */
@@ -26,41 +26,41 @@ enum {
     SECTION_HEAD = 5,
     IDENTITY_MIN = 13,
     IDENTITY_MAX = 25,
-    TOTAL_MAX = HEAD + 7 * SECTION_HEAD + 8 + TERMS_SIZE + (SNAPSHOT_MEMBERS_MAX + 1) * IDENTITY_MAX +
-                KEY_DATES_SIZE_MAX + SELKIE_DATA_MAX + CHECKSUM /* without those that are remembered */
+    TOTAL_MAX = MAGIC_SIZE + 7 * SECTION_HEAD + 8 + TERMS_SIZE + (SNAPSHOT_MEMBERS_MAX + 1) * IDENTITY_MAX +
+                KEY_DATES_SIZE_MAX + SELKIE_DATA_MAX + CHECKSUM /* without SECTION_REMEMBERED */
 };
 
-static const unsigned char head[HEAD] = {'s', 'e', 'l', 'k', 'i', 'e', 0, 1};
+static const unsigned char magic[MAGIC_SIZE] = {'s', 'e', 'l', 'k', 'i', 'e', 0, 1};
 
-static void sum(const unsigned char *bytes, size_t size, unsigned char checksum[CHECKSUM]) {
+static void compute_checksum(const unsigned char *bytes, size_t size, unsigned char checksum[CHECKSUM]) {
     crypto_generichash(checksum, CHECKSUM, bytes, size, NULL, 0);
 }
 
 /* ---- Writing ---- */
 
-/* Begins a section; the returned place is for its size. */
+/* Begins a section. Returns a writer for its size field. */
 static struct selkie_writer begin_section(struct selkie_writer *writer, uint8_t kind) {
     selkie_put_u8(writer, kind);
-    struct selkie_writer place = *writer;
+    struct selkie_writer size_field = *writer;
     selkie_put_u32(writer, 0);
-    return place;
+    return size_field;
 }
 
-static void end_section(const struct selkie_writer *writer, struct selkie_writer place) {
-    selkie_put_u32(&place, (uint32_t)(writer->next - place.next - 4));
+static void end_section(const struct selkie_writer *writer, struct selkie_writer size_field) {
+    selkie_put_u32(&size_field, (uint32_t)(writer->next - size_field.next - 4));
 }
 
-static bool is_worth_asking(const struct selkie_member *member, bool failed) {
+static bool is_usable_as_seed(const struct selkie_member *member, bool failed) {
     return failed ? member->state == SELKIE_DOWN && (member->flags & SELKIE_LEFT) == 0 : member->state != SELKIE_DOWN;
 }
 
-/* Writes the active members, or those that failed. Returns how many of SNAPSHOT_MEMBERS_MAX there are then. */
+/* Writes either the active or the failed members, up to a total of SNAPSHOT_MEMBERS_MAX. Returns the new total. */
 static uint32_t put_members(const selkie_node *node, struct selkie_writer *writer, bool failed, uint32_t count) {
     struct selkie_cursor cursor = {0};
     struct selkie_member member;
     while (count < SNAPSHOT_MEMBERS_MAX && selkie_next(node->engine, &cursor, &member)) {
         struct selkie_inet identity = node_identity_of(&member);
-        if (is_worth_asking(&member, failed)) {
+        if (is_usable_as_seed(&member, failed)) {
             codec_put_marked_identity(writer, &identity);
             count++;
         }
@@ -68,12 +68,12 @@ static uint32_t put_members(const selkie_node *node, struct selkie_writer *write
     return count;
 }
 
-/* Failed members may be on the other side of a partition. A node that just started knows only those of its former run.
- */
+/* Failed members are included, because they may be on the other side of a partition. A node that knows no members yet
+ * keeps those of its previous run. */
 static void put_all_members(selkie_node *node, struct selkie_writer *writer) {
     uint32_t count = put_members(node, writer, true, put_members(node, writer, false, 0));
     if (count > 0) {
-        node->snapshot.pause_until = node->now + STORE_PAUSE;
+        node->snapshot.pause_until = node->now + STORE_INTERVAL;
         return;
     }
     for (uint32_t i = 0; i < node->snapshot.count; i++) {
@@ -81,10 +81,10 @@ static void put_all_members(selkie_node *node, struct selkie_writer *writer) {
     }
 }
 
-/* The services of this node that are draining, if there are any. Their ports do not matter. */
+/* Writes the draining services of this node, if there are any. Their ports do not matter. */
 static void put_draining(const selkie_node *node, struct selkie_writer *writer) {
     const char *at = tags_read(node->tags.data, node->tags.size).services;
-    struct selkie_writer place;
+    struct selkie_writer size_field;
     struct service service;
     bool has_begun = false;
     while (service_list_next(&at, &service)) {
@@ -92,7 +92,7 @@ static void put_draining(const selkie_node *node, struct selkie_writer *writer) 
             continue;
         }
         if (!has_begun) {
-            place = begin_section(writer, SECTION_DRAINING);
+            size_field = begin_section(writer, SECTION_DRAINING);
             has_begun = true;
         }
         const struct service draining = {service.name, SERVICE_DRAINING, 0};
@@ -100,41 +100,41 @@ static void put_draining(const selkie_node *node, struct selkie_writer *writer) 
     }
     if (has_begun) {
         selkie_put_u8(writer, 0);
-        end_section(writer, place);
+        end_section(writer, size_field);
     }
 }
 
 static void put_terms(const selkie_node *node, struct selkie_writer *writer) {
     const struct terms *terms = &node->leader.terms;
     if (terms->floor != 0) {
-        struct selkie_writer place = begin_section(writer, SECTION_TERMS);
+        struct selkie_writer size_field = begin_section(writer, SECTION_TERMS);
         selkie_put_u32(writer, UNNAMED_ELECTION);
         selkie_put_u64(writer, terms->floor);
         selkie_put_u64(writer, terms->highest);
-        end_section(writer, place);
+        end_section(writer, size_field);
     }
 }
 
 static void put_sections(selkie_node *node, struct selkie_writer *writer) {
-    struct selkie_writer place = begin_section(writer, SECTION_SELF);
+    struct selkie_writer size_field = begin_section(writer, SECTION_SELF);
     codec_put_marked_identity(writer, node_self(node));
-    end_section(writer, place);
-    place = begin_section(writer, SECTION_MEMBERS);
+    end_section(writer, size_field);
+    size_field = begin_section(writer, SECTION_MEMBERS);
     put_all_members(node, writer);
-    end_section(writer, place);
+    end_section(writer, size_field);
     if (node->events.clock > 0) {
-        place = begin_section(writer, SECTION_CLOCK);
+        size_field = begin_section(writer, SECTION_CLOCK);
         selkie_put_u64(writer, node->events.clock);
-        end_section(writer, place);
+        end_section(writer, size_field);
     }
     if (node->keys.count > 0) {
-        place = begin_section(writer, SECTION_KEYS);
+        size_field = begin_section(writer, SECTION_KEYS);
         key_dates_put(node, writer);
-        end_section(writer, place);
+        end_section(writer, size_field);
     }
-    place = begin_section(writer, SECTION_REMEMBERED);
+    size_field = begin_section(writer, SECTION_REMEMBERED);
     remembered_put(node, writer);
-    end_section(writer, place);
+    end_section(writer, size_field);
     put_draining(node, writer);
     put_terms(node, writer);
 }
@@ -144,13 +144,13 @@ static void store(selkie_node *node) {
     unsigned char *bytes = node_allocate(node, size), checksum[CHECKSUM];
     if (bytes == NULL) {
         problem_report(node, PROBLEM_MEMORY, NULL, "the snapshot is not stored");
-        node_set_deadline(node, DEADLINE_STORE, STORE_PAUSE);
+        node_set_deadline(node, DEADLINE_STORE, STORE_INTERVAL);
         return;
     }
     struct selkie_writer writer = {bytes, size, false};
-    selkie_put(&writer, head, sizeof head);
+    selkie_put(&writer, magic, sizeof magic);
     put_sections(node, &writer);
-    sum(bytes, size - writer.left, checksum);
+    compute_checksum(bytes, size - writer.left, checksum);
     selkie_put(&writer, checksum, sizeof checksum);
     node->snapshot.term_given = node->leader.terms.floor;
     node->host.store(node->host.ctx, bytes, size - writer.left);
@@ -215,13 +215,13 @@ static void read_terms(selkie_node *node, struct selkie_reader reader) {
 
 static bool read_members(selkie_node *node, struct selkie_reader reader) {
     struct snapshot *snapshot = &node->snapshot;
-    size_t most = reader.left / IDENTITY_MIN;
-    snapshot->room = most < SNAPSHOT_MEMBERS_MAX ? (uint32_t)most : (uint32_t)SNAPSHOT_MEMBERS_MAX;
-    if (snapshot->room == 0) {
+    size_t maximum = reader.left / IDENTITY_MIN;
+    snapshot->capacity = maximum < SNAPSHOT_MEMBERS_MAX ? (uint32_t)maximum : (uint32_t)SNAPSHOT_MEMBERS_MAX;
+    if (snapshot->capacity == 0) {
         return true;
     }
-    snapshot->members = node_allocate(node, snapshot->room * sizeof *snapshot->members);
-    while (snapshot->members != NULL && snapshot->count < snapshot->room && reader.left > 0 &&
+    snapshot->members = node_allocate(node, snapshot->capacity * sizeof *snapshot->members);
+    while (snapshot->members != NULL && snapshot->count < snapshot->capacity && reader.left > 0 &&
            codec_get_marked_identity(&reader, &snapshot->members[snapshot->count])) {
         snapshot->count++;
     }
@@ -251,12 +251,12 @@ static bool read_section(selkie_node *node, uint8_t kind, struct selkie_reader r
     return kind != SECTION_MEMBERS || node->snapshot.members != NULL || read_members(node, reader);
 }
 
-static bool is_whole(const unsigned char *bytes, size_t size) {
+static bool is_intact(const unsigned char *bytes, size_t size) {
     unsigned char checksum[CHECKSUM];
-    if (size < HEAD + CHECKSUM || memcmp(bytes, head, HEAD) != 0) {
+    if (size < MAGIC_SIZE + CHECKSUM || memcmp(bytes, magic, MAGIC_SIZE) != 0) {
         return false;
     }
-    sum(bytes, size - CHECKSUM, checksum);
+    compute_checksum(bytes, size - CHECKSUM, checksum);
     return memcmp(checksum, bytes + size - CHECKSUM, CHECKSUM) == 0;
 }
 
@@ -264,11 +264,11 @@ bool snapshot_read(selkie_node *node, const void *bytes, size_t size) {
     if (size == 0) {
         return true;
     }
-    if (!is_whole(bytes, size)) {
+    if (!is_intact(bytes, size)) {
         problem_report(node, PROBLEM_SNAPSHOT, NULL, NULL);
         return true;
     }
-    struct selkie_reader reader = {(const unsigned char *)bytes + HEAD, size - HEAD - CHECKSUM, false};
+    struct selkie_reader reader = {(const unsigned char *)bytes + MAGIC_SIZE, size - MAGIC_SIZE - CHECKSUM, false};
     uint8_t kind;
     uint32_t length;
     while (reader.left > 0 && selkie_get_u8(&reader, &kind) && selkie_get_u32(&reader, &length) &&
@@ -285,6 +285,6 @@ bool snapshot_read(selkie_node *node, const void *bytes, size_t size) {
 
 void snapshot_free(selkie_node *node) {
     struct snapshot *snapshot = &node->snapshot;
-    node_release(node, snapshot->members, snapshot->room * sizeof *snapshot->members);
+    node_release(node, snapshot->members, snapshot->capacity * sizeof *snapshot->members);
     remembered_free(node);
 }

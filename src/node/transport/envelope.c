@@ -16,23 +16,24 @@ static bool binds_receiver(const selkie_node *node, const struct selkie_inet *to
     return payload_is_bound(payload) && tags_know_receivers(data, size);
 }
 
-/* Short payloads are filled up, so that a challenge is no larger than what it is sent for. */
+/* Pads short payloads, so that the challenge that they may draw is no larger (no amplification). */
 static size_t seal(selkie_node *node, unsigned char *datagram, const struct selkie_inet *to,
                    const unsigned char *payload, size_t size) {
     struct nonce nonce = sent_next_nonce(node);
-    unsigned char filled[HANDSHAKE_SIZE] = {0};
+    unsigned char padded[HANDSHAKE_SIZE] = {0};
     if (payload_is_kept(payload)) {
         sent_keep(&node->sent, nonce.counter, to, payload, size);
     }
-    if (size < sizeof filled && payload_is_padded(payload)) {
-        payload = memcpy(filled, payload, size);
-        size = sizeof filled;
+    if (size < sizeof padded && payload_is_padded(payload)) {
+        payload = memcpy(padded, payload, size);
+        size = sizeof padded;
     }
     keys_seal(&node->keys, datagram, &nonce, binds_receiver(node, to, payload) ? to : NULL, payload, size);
     return size + SEALED_OVERHEAD;
 }
 
-static size_t wrap(const selkie_node *node, unsigned char *datagram, const unsigned char *payload, size_t size) {
+static size_t wrap_plaintext(const selkie_node *node, unsigned char *datagram, const unsigned char *payload,
+                             size_t size) {
     memcpy(datagram, node->cluster, sizeof node->cluster);
     memcpy(datagram + sizeof node->cluster, payload, size);
     return size + sizeof node->cluster;
@@ -43,7 +44,7 @@ void envelope_send(selkie_node *node, const struct selkie_inet *to, const void *
     const unsigned char *bytes = payload;
     SELKIE_ASSERT(size > 0 && size <= PAYLOAD_MAX);
     bool sealed = node->keys.count > 0 && (node->clear != SELKIE_CLEAR_SEND || bytes[0] == PAYLOAD_HANDSHAKE);
-    size_t total = sealed ? seal(node, datagram, to, bytes, size) : wrap(node, datagram, bytes, size);
+    size_t total = sealed ? seal(node, datagram, to, bytes, size) : wrap_plaintext(node, datagram, bytes, size);
     node->stats.datagrams_sent++;
     node->stats.bytes_sent += total;
     int error = node->host.send(node->host.ctx, to, datagram, total);
@@ -59,11 +60,11 @@ void envelope_send(selkie_node *node, const struct selkie_inet *to, const void *
 
 static bool open_sealed(selkie_node *node, const struct selkie_inet *from, const unsigned char *datagram, size_t size,
                         struct opened *opened) {
-    bool fits = size > SEALED_OVERHEAD && size <= sizeof opened->room + SEALED_OVERHEAD;
+    bool fits = size > SEALED_OVERHEAD && size <= sizeof opened->buffer + SEALED_OVERHEAD;
     opened->names_receiver = datagram[0] == SEALED_FOR_ONE;
     opened->is_for_all = datagram[0] == SEALED_FOR_ALL;
-    if (!fits || !keys_open(&node->keys, datagram, size, node_self(node), &opened->nonce, opened->room)) {
-        if (opened->is_for_all) { /* another cluster on this network looks for its own members */
+    if (!fits || !keys_open(&node->keys, datagram, size, node_self(node), &opened->nonce, opened->buffer)) {
+        if (opened->is_for_all) { /* LAN discovery of another cluster: no reason to log */
             return false;
         }
         problem_report(node, PROBLEM_NO_KEY, from,
@@ -71,14 +72,14 @@ static bool open_sealed(selkie_node *node, const struct selkie_inet *from, const
                                               : "does it have another key or cluster name?");
         return false;
     }
-    opened->payload = opened->room;
+    opened->payload = opened->buffer;
     opened->size = size - SEALED_OVERHEAD;
     opened->is_sealed = true;
     return true;
 }
 
-static bool open_clear(selkie_node *node, const struct selkie_inet *from, const unsigned char *datagram, size_t size,
-                       struct opened *opened) {
+static bool open_plaintext(selkie_node *node, const struct selkie_inet *from, const unsigned char *datagram,
+                           size_t size, struct opened *opened) {
     if (node->keys.count > 0 && node->clear == SELKIE_CLEAR_REFUSE) {
         problem_report(node, PROBLEM_CLEAR, from, NULL);
         return false;
@@ -99,7 +100,7 @@ bool envelope_open(selkie_node *node, const struct selkie_inet *from, const void
     node->stats.datagrams_received++;
     node->stats.bytes_received += size;
     if (size > sizeof node->cluster && bytes[0] == SELKIE_CLUSTER_MARK) {
-        return open_clear(node, from, bytes, size, opened);
+        return open_plaintext(node, from, bytes, size, opened);
     }
     if (size > 0 && bytes[0] >= SEALED_FORMAT && bytes[0] <= SEALED_FOR_ALL) {
         return open_sealed(node, from, bytes, size, opened);

@@ -1,4 +1,5 @@
-/* Datagrams: what stands around a payload. Section 31 of docs/protocol.md draws them. */
+/* The envelope around a payload: encryption, or the plaintext prefix of the cluster. Section 31 of docs/protocol.md has
+ * the format. */
 #ifndef SELKIE_NODE_TRANSPORT_ENVELOPE_H
 #define SELKIE_NODE_TRANSPORT_ENVELOPE_H
 
@@ -9,23 +10,23 @@ enum {
     DATAGRAM_MAX = 1400,
     PAYLOAD_MAX = DATAGRAM_MAX - SEALED_OVERHEAD,
     HANDSHAKE_SIZE = 26,                            /* without a payload */
-    ENVELOPE_MAX = SEALED_OVERHEAD + HANDSHAKE_SIZE /* what has to be free for a payload of the engine */
+    ENVELOPE_MAX = SEALED_OVERHEAD + HANDSHAKE_SIZE /* overhead, if a payload is resent in a handshake */
 };
 
 /* Sends a payload of 1 to PAYLOAD_MAX bytes. */
 void envelope_send(selkie_node *node, const struct selkie_inet *to, const void *payload, size_t size);
 
 struct opened {
-    const unsigned char *payload; /* in the datagram or in `room` */
+    const unsigned char *payload; /* points into the datagram or into `buffer` */
     size_t size;                  /* at least 1 */
-    bool is_sealed;               /* and so it has the next three: see handshake.h */
-    bool names_receiver;          /* the datagram was for us only */
-    bool is_for_all;              /* it is a question to all machines on a network: see join/lan.h */
+    bool is_sealed;               /* encrypted; only then `names_receiver` and `nonce` are set */
+    bool names_receiver;          /* it is bound to our address */
+    bool is_for_all;              /* it is a LAN discovery request: see join/lan.h */
     struct nonce nonce;
-    unsigned char room[DATAGRAM_MAX];
+    unsigned char buffer[DATAGRAM_MAX];
 };
 
-/* Takes the payload out of a datagram. Returns false if it is not for us, which is counted. */
+/* Extracts the payload of a datagram. Returns false, and counts the reason, if it is not for us. */
 bool envelope_open(selkie_node *node, const struct selkie_inet *from, const void *datagram, size_t size,
                    struct opened *opened);
 

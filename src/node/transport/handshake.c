@@ -8,15 +8,15 @@
 #include "node/core/state.h"
 #include "node/transport/envelope.h"
 
-/* How many more sessions are remembered than members: nodes that restarted have several. */
+/* Sessions that are kept beyond two per member. A node that has restarted has several. */
 #define SESSIONS_SPARE 64u
 #define FAR_BEHIND 16u /* packets */
 
 enum {
-    GREET_CHALLENGE = 1, /* return this, with the payload that was missed */
-    GREET_ANSWER = 2,    /* what you asked for */
-    GREET_NAMES = 4,     /* in every answer: version 0.2 insists on bound payloads only after it */
-    GREET_USED = 8       /* counters up to `missed` are used in the session that stands in the place of the challenge */
+    FLAG_CHALLENGE = 1, /* return `challenge`, and resend the payload `missed` */
+    FLAG_ANSWER = 2,    /* `answer` is your challenge */
+    FLAG_BINDS = 4,     /* in every answer: version 0.2 insists on bound payloads only after it */
+    FLAG_USED = 8       /* counters up to `missed` of your session `challenge` are used */
 };
 
 _Static_assert(crypto_shorthash_KEYBYTES == sizeof((selkie_node *)0)->handshake_secret, "a key of SipHash");
@@ -26,98 +26,100 @@ void handshake_init(selkie_node *node) {
 }
 
 static uint64_t challenge_for(const selkie_node *node, uint64_t session, const struct selkie_inet *address) {
-    unsigned char asked[sizeof session + SELKIE_INET_ADDR_SIZE];
+    unsigned char input[sizeof session + SELKIE_INET_ADDR_SIZE];
     uint64_t challenge;
-    memcpy(asked, &session, sizeof session);
-    memcpy(asked + sizeof session, address, SELKIE_INET_ADDR_SIZE);
-    crypto_shorthash((unsigned char *)&challenge, asked, sizeof asked, node->handshake_secret);
+    memcpy(input, &session, sizeof session);
+    memcpy(input + sizeof session, address, SELKIE_INET_ADDR_SIZE);
+    crypto_shorthash((unsigned char *)&challenge, input, sizeof input, node->handshake_secret);
     return challenge;
 }
 
-/* A greeting, with which a payload may come that was dropped before. */
-struct greeting {
+/* A handshake payload. A payload that was dropped earlier may follow it. */
+struct handshake {
     uint8_t flags;
     uint64_t challenge;
     uint64_t answer;
     uint64_t missed; /* the counter of the packet that was dropped; 0: none */
 };
 
-static void put_greeting(struct selkie_writer *writer, const struct greeting *greeting) {
+static void put_handshake(struct selkie_writer *writer, const struct handshake *handshake) {
     selkie_put_u8(writer, PAYLOAD_HANDSHAKE);
-    selkie_put_u8(writer, greeting->flags);
-    selkie_put_u64(writer, greeting->challenge);
-    selkie_put_u64(writer, greeting->answer);
-    selkie_put_u64(writer, greeting->missed);
+    selkie_put_u8(writer, handshake->flags);
+    selkie_put_u64(writer, handshake->challenge);
+    selkie_put_u64(writer, handshake->answer);
+    selkie_put_u64(writer, handshake->missed);
 }
 
-static void send_greeting(selkie_node *node, const struct selkie_inet *to, const struct greeting *greeting,
-                          const void *payload, size_t size) {
+static void send_handshake(selkie_node *node, const struct selkie_inet *to, const struct handshake *handshake,
+                           const void *payload, size_t size) {
     unsigned char bytes[PAYLOAD_MAX];
     struct selkie_writer writer = {bytes, sizeof bytes, false};
-    put_greeting(&writer, greeting);
+    put_handshake(&writer, handshake);
     selkie_put(&writer, payload, size);
     node->stats.greetings_sent++;
     envelope_send(node, to, bytes, sizeof bytes - writer.left);
 }
 
-/* The end may be cut off: see challenge. */
-static bool read_greeting(struct greeting *greeting, struct selkie_reader *reader) {
+/* `missed` may be cut off: see handshake_challenge. */
+static bool read_handshake(struct handshake *handshake, struct selkie_reader *reader) {
     uint8_t kind;
-    bool good = selkie_get_u8(reader, &kind) && selkie_get_u8(reader, &greeting->flags) &&
-                selkie_get_u64(reader, &greeting->challenge) && selkie_get_u64(reader, &greeting->answer);
-    if (good && !selkie_get_u64(reader, &greeting->missed)) {
-        greeting->missed = 0;
+    bool is_valid = selkie_get_u8(reader, &kind) && selkie_get_u8(reader, &handshake->flags) &&
+                    selkie_get_u64(reader, &handshake->challenge) && selkie_get_u64(reader, &handshake->answer);
+    if (is_valid && !selkie_get_u64(reader, &handshake->missed)) {
+        handshake->missed = 0;
         reader->left = 0;
     }
-    return good;
+    return is_valid;
 }
 
-/* The place of the answer, which this is not, has the session of the packet. No challenge is larger than the packet.
- * Only one for a bound datagram is truncated: other payloads may count only inside the answer, and so need `missed`. */
+/* The field `answer` carries the session of the dropped datagram. The challenge to a bound datagram is truncated to
+ * that datagram's size, to prevent amplification. Other challenges are complete, because the dropped payload may be
+ * acceptable only inside the answer, which needs `missed`. */
 void handshake_challenge(selkie_node *node, const struct selkie_inet *to, const struct opened *opened) {
     const struct nonce *nonce = &opened->nonce;
-    const struct greeting greeting = {.flags = GREET_CHALLENGE,
-                                      .challenge = challenge_for(node, nonce->session, to),
-                                      .answer = nonce->session,
-                                      .missed = nonce->counter};
+    const struct handshake handshake = {.flags = FLAG_CHALLENGE,
+                                        .challenge = challenge_for(node, nonce->session, to),
+                                        .answer = nonce->session,
+                                        .missed = nonce->counter};
     unsigned char bytes[HANDSHAKE_SIZE];
     struct selkie_writer writer = {bytes, sizeof bytes, false};
-    put_greeting(&writer, &greeting);
+    put_handshake(&writer, &handshake);
     node->stats.greetings_sent++;
     envelope_send(node, to, bytes, opened->names_receiver && opened->size < sizeof bytes ? opened->size : sizeof bytes);
 }
 
 uint64_t handshake_missed(const selkie_node *node, const struct opened *opened) {
     struct selkie_reader reader = {opened->payload, opened->size, false};
-    struct greeting greeting;
-    bool is_challenge = opened->payload[0] == PAYLOAD_HANDSHAKE && read_greeting(&greeting, &reader) &&
-                        (greeting.flags & (GREET_CHALLENGE | GREET_ANSWER)) == GREET_CHALLENGE;
-    return is_challenge && greeting.answer == node->sent.session ? greeting.missed : 0;
+    struct handshake handshake;
+    bool is_challenge = opened->payload[0] == PAYLOAD_HANDSHAKE && read_handshake(&handshake, &reader) &&
+                        (handshake.flags & (FLAG_CHALLENGE | FLAG_ANSWER)) == FLAG_CHALLENGE;
+    return is_challenge && handshake.answer == node->sent.session ? handshake.missed : 0;
 }
 
-static bool misses_packet(const selkie_node *node, const struct greeting *greeting) {
-    return (greeting->flags & GREET_ANSWER) == 0 && greeting->answer == node->sent.session;
+static bool requests_resend(const selkie_node *node, const struct handshake *handshake) {
+    return (handshake->flags & FLAG_ANSWER) == 0 && handshake->answer == node->sent.session;
 }
 
-static void answer(selkie_node *node, const struct selkie_inet *to, const struct greeting *theirs, uint64_t session,
-                   bool known) {
-    struct greeting greeting = {.flags = GREET_ANSWER | GREET_NAMES, .answer = theirs->challenge};
+static void answer(selkie_node *node, const struct selkie_inet *to, const struct handshake *theirs, uint64_t session,
+                   bool is_known) {
+    struct handshake handshake = {.flags = FLAG_ANSWER | FLAG_BINDS, .answer = theirs->challenge};
     size_t size = 0;
-    const void *payload = misses_packet(node, theirs) ? sent_take(&node->sent, theirs->missed, to, &size) : NULL;
+    const void *payload = requests_resend(node, theirs) ? sent_take(&node->sent, theirs->missed, to, &size) : NULL;
     if (payload != NULL) {
-        greeting.missed = theirs->missed;
+        handshake.missed = theirs->missed;
     }
-    if (!known) {
-        greeting.flags |= GREET_CHALLENGE;
-        greeting.challenge = challenge_for(node, session, to);
+    if (!is_known) {
+        handshake.flags |= FLAG_CHALLENGE;
+        handshake.challenge = challenge_for(node, session, to);
     }
-    send_greeting(node, to, &greeting, payload, size);
+    send_handshake(node, to, &handshake, payload, size);
 }
 
-/* Returns the session of one that gave the right answer, or NULL if there is no memory. */
-static struct session *remember(selkie_node *node, const struct nonce *nonce) {
-    uint32_t most = SESSIONS_SPARE + 2 * selkie_member_count(node->engine);
-    while (sessions_trim(node, most)) {
+/* Adds the session of a sender that has answered correctly. Returns NULL if there is no memory. Evicting a session
+ * changes the secret, so that a recorded answer cannot bring it back with an empty window. */
+static struct session *add_session(selkie_node *node, const struct nonce *nonce) {
+    uint32_t maximum = SESSIONS_SPARE + 2 * selkie_member_count(node->engine);
+    while (sessions_evict(node, maximum)) {
         node_random(node, node->handshake_secret, sizeof node->handshake_secret);
     }
     struct session *session = sessions_add(node, nonce->session, nonce->counter);
@@ -127,117 +129,119 @@ static struct session *remember(selkie_node *node, const struct nonce *nonce) {
     return session;
 }
 
-static void take(const selkie_node *node, struct session *session, uint64_t counter) {
-    bool is_new = session_take(session, counter);
+static void accept_counter(const selkie_node *node, struct session *session, uint64_t counter) {
+    bool is_new = session_accept(session, counter);
     SELKIE_ASSERT(is_new); /* handshake_admit has refused replays */
     session->used_at = node->now;
 }
 
-/* Somebody saw higher counters of our session than we know of: this machine was set back to an earlier state. All its
- * packets would be taken for replays. */
-static void hear_used(selkie_node *node, const struct greeting *greeting) {
-    if (greeting->challenge == node->sent.session && greeting->missed > node->sent.counter) {
+/* If a peer has seen higher counters of our session than we have sent, this machine was restored from a VM snapshot,
+ * and all its datagrams would look like replays. */
+static void receive_used_counters(selkie_node *node, const struct handshake *handshake) {
+    if (handshake->challenge == node->sent.session && handshake->missed > node->sent.counter) {
         sent_new_session(node, 0);
     }
 }
 
-static bool is_at(const struct session *session, const struct selkie_inet *address) {
+static bool is_bound_to(const struct session *session, const struct selkie_inet *address) {
     return session != NULL && selkie_inet_same_address(&session->address, address);
 }
 
-/* A greeting is looked at whether or not we know its sender, and after three of them both know each other. The right
- * answer shows that it was written since we last forgot a session, so it counts for once even if it is late. */
-static bool hear_greeting(selkie_node *node, const struct selkie_inet *from, const struct nonce *nonce,
-                          struct session *session, struct opened *opened) {
+/* A handshake is processed whether or not its sender is known, and after three of them both sides know each other. A
+ * correct answer was written after our last eviction of a session, so it is accepted once even if it is late. */
+static bool receive_handshake(selkie_node *node, const struct selkie_inet *from, const struct nonce *nonce,
+                              struct session *session, struct opened *opened) {
     struct selkie_reader reader = {opened->payload, opened->size, false};
-    struct greeting greeting;
-    if (!read_greeting(&greeting, &reader)) {
+    struct handshake handshake;
+    if (!read_handshake(&handshake, &reader)) {
         return false;
     }
-    bool right = (greeting.flags & GREET_ANSWER) != 0 && greeting.answer == challenge_for(node, nonce->session, from);
-    if (right) {
-        session = session != NULL ? session : remember(node, nonce);
+    bool valid = (handshake.flags & FLAG_ANSWER) != 0 && handshake.answer == challenge_for(node, nonce->session, from);
+    if (valid) {
+        session = session != NULL ? session : add_session(node, nonce);
         if (session == NULL) {
             return false;
         }
-        sessions_place(&node->sessions, session, from);
+        sessions_bind(&node->sessions, session, from);
     }
-    bool known = is_at(session, from);
-    if (known) {
-        take(node, session, nonce->counter);
+    bool is_known = is_bound_to(session, from);
+    if (is_known) {
+        accept_counter(node, session, nonce->counter);
     }
-    if ((greeting.flags & GREET_USED) != 0) {
-        hear_used(node, &greeting);
+    if ((handshake.flags & FLAG_USED) != 0) {
+        receive_used_counters(node, &handshake);
     }
-    if ((greeting.flags & GREET_CHALLENGE) != 0) {
-        answer(node, from, &greeting, nonce->session, known);
+    if ((handshake.flags & FLAG_CHALLENGE) != 0) {
+        answer(node, from, &handshake, nonce->session, is_known);
     }
     opened->payload = reader.next;
     opened->size = reader.left;
-    return right && reader.left > 0 && *reader.next != PAYLOAD_HANDSHAKE && session_take(session, greeting.missed);
+    return valid && reader.left > 0 && *reader.next != PAYLOAD_HANDSHAKE && session_accept(session, handshake.missed);
 }
 
 /* ---- All packets ---- */
 
-static bool is_of_engine(const struct opened *opened) {
+static bool is_engine_packet(const struct opened *opened) {
     return opened->payload[0] < SELKIE_MESSAGES_MAX;
 }
 
 /* Packets of the engine name their receiver. */
-static bool is_for_another(const selkie_node *node, const struct opened *opened) {
+static bool is_for_other_member(const selkie_node *node, const struct opened *opened) {
     struct selkie_reader reader = {opened->payload, opened->size, false};
     struct selkie_header header = {.struct_size = sizeof header};
     struct selkie_inet source, destination, peer;
     struct selkie_codec codec;
     codec_fill(&codec);
-    return is_of_engine(opened) && codec.decode_header(&codec, &reader, &header, &source, &destination, &peer) == 0 &&
+    return is_engine_packet(opened) &&
+           codec.decode_header(&codec, &reader, &header, &source, &destination, &peer) == 0 &&
            !selkie_inet_same_address(&destination, node_self(node));
 }
 
-/* Answers to packets of the engine go to members, wherever these packets came from. Other answers go back there. */
-static bool may_count(const struct session *session, const struct selkie_inet *from, const struct nonce *nonce,
-                      const struct opened *opened) {
+/* The engine replies to the member in the header, so its packets may come from any address. Replies to other payloads
+ * go to the source address, which therefore must be that of the session. */
+static bool is_acceptable(const struct session *session, const struct selkie_inet *from, const struct nonce *nonce,
+                          const struct opened *opened) {
     if (session == NULL || nonce->counter <= session->base) {
         return false;
     }
-    if (is_of_engine(opened)) {
+    if (is_engine_packet(opened)) {
         return selkie_inet_port(&session->address) != 0;
     }
-    bool is_named = opened->names_receiver || !payload_is_bound(opened->payload);
-    return is_named && is_at(session, from);
+    bool is_bound_if_required = opened->names_receiver || !payload_is_bound(opened->payload);
+    return is_bound_if_required && is_bound_to(session, from);
 }
 
-/* If the counter is far behind, the sender may be a machine that was set back. Networks that double packets do so at
- * once, and cost nothing. A greeting gets no answer, or two such machines would never end. Nor does a payload
- * that is smaller than the answer. */
-static void refuse_repeated(selkie_node *node, const struct selkie_inet *from, const struct session *session,
-                            const struct nonce *nonce, const struct opened *opened) {
-    const struct greeting greeting = {.flags = GREET_USED, .challenge = session->id, .missed = session->highest};
+/* If the counter is far behind, the sender may have been restored from a VM snapshot, so tell it the highest counter.
+ * Duplicates made by the network arrive at once, and draw no reply. Nor does a handshake, or two restored machines
+ * would reply to each other forever. Nor does a payload that is smaller than the reply. */
+static void reject_replay(selkie_node *node, const struct selkie_inet *from, const struct session *session,
+                          const struct nonce *nonce, const struct opened *opened) {
+    const struct handshake handshake = {.flags = FLAG_USED, .challenge = session->id, .missed = session->highest};
     problem_report(node, PROBLEM_REPLAY, from, NULL);
-    if (opened->payload[0] != PAYLOAD_HANDSHAKE && opened->size >= HANDSHAKE_SIZE && is_at(session, from) &&
+    if (opened->payload[0] != PAYLOAD_HANDSHAKE && opened->size >= HANDSHAKE_SIZE && is_bound_to(session, from) &&
         session->highest - nonce->counter >= FAR_BEHIND) {
-        send_greeting(node, from, &greeting, NULL, 0);
+        send_handshake(node, from, &handshake, NULL, 0);
     }
 }
 
 bool handshake_admit(selkie_node *node, const struct selkie_inet *from, struct opened *opened) {
     const struct nonce *nonce = &opened->nonce;
     struct session *session = sessions_find(&node->sessions, nonce->session);
-    if (is_for_another(node, opened)) {
+    if (is_for_other_member(node, opened)) {
         node_check(node, selkie_handle_data(node->engine, opened->payload, opened->size)); /* which counts it */
         return false;
     }
-    if (session != NULL && session_has(session, nonce->counter)) {
-        refuse_repeated(node, from, session, nonce, opened);
+    if (session != NULL && session_is_replay(session, nonce->counter)) {
+        reject_replay(node, from, session, nonce, opened);
         return false;
     }
     if (opened->payload[0] == PAYLOAD_HANDSHAKE) {
-        return hear_greeting(node, from, nonce, session, opened);
+        return receive_handshake(node, from, nonce, session, opened);
     }
-    if (!may_count(session, from, nonce, opened)) {
+    if (!is_acceptable(session, from, nonce, opened)) {
         handshake_challenge(node, from, opened);
         return false;
     }
-    take(node, session, nonce->counter);
+    accept_counter(node, session, nonce->counter);
     return true;
 }

@@ -4,7 +4,7 @@
 #include "node/core/state.h"
 #include "node/transport/envelope.h"
 
-enum { ROOM = 128 }; /* for a header and a member */
+enum { NOTICE_SIZE_MAX = 128 }; /* for a header and a member */
 
 bool notice_read(struct notice *notice, const void *payload, size_t size) {
     struct selkie_reader reader = {payload, size, false};
@@ -29,7 +29,7 @@ bool notice_read(struct notice *notice, const void *payload, size_t size) {
 }
 
 void notice_send(selkie_node *node, const struct selkie_inet *to, const struct selkie_member *member) {
-    unsigned char payload[ROOM];
+    unsigned char payload[NOTICE_SIZE_MAX];
     struct selkie_writer writer = {payload, sizeof payload, false};
     struct selkie_codec codec;
     const struct selkie_header header = {.struct_size = sizeof header,
@@ -44,7 +44,7 @@ void notice_send(selkie_node *node, const struct selkie_inet *to, const struct s
     }
 }
 
-struct selkie_member notice_farewell_of(const struct selkie_inet *who) {
+struct selkie_member notice_left_update(const struct selkie_inet *who) {
     return (struct selkie_member){.struct_size = sizeof(struct selkie_member),
                                   .identity = who,
                                   .incarnation = UINT16_MAX,
@@ -52,7 +52,7 @@ struct selkie_member notice_farewell_of(const struct selkie_inet *who) {
                                   .flags = SELKIE_LEFT};
 }
 
-void notice_farewell(selkie_node *node, const struct selkie_inet *to, const struct selkie_inet *who) {
-    const struct selkie_member member = notice_farewell_of(who);
+void notice_send_left(selkie_node *node, const struct selkie_inet *to, const struct selkie_inet *who) {
+    const struct selkie_member member = notice_left_update(who);
     notice_send(node, to, &member);
 }

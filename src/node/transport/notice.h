@@ -1,7 +1,8 @@
-/* Gossip that says one thing: usually that a member is Down. TurnUndead says so about its receiver.
+/* Notices: gossip packets of the engine with a single update, usually that a member is Down. TurnUndead says that about
+ * its receiver.
  *
- * A member that holds us for Down answers our packets so. Members that leave tell each other so that they leave:
- * otherwise each would wait for the others to know. */
+ * A member that considers us Down replies to our packets with a notice. Members that leave at the same time send each
+ * other notices of their own leave; otherwise each would wait for the other's confirmation. */
 #ifndef SELKIE_NODE_TRANSPORT_NOTICE_H
 #define SELKIE_NODE_TRANSPORT_NOTICE_H
 
@@ -9,19 +10,19 @@
 
 struct notice {
     struct selkie_inet source;
-    struct selkie_inet about; /* who is Down; zero: it is other gossip */
+    struct selkie_inet about; /* the member that is Down; zero: it is other gossip */
 };
 
 /* Reads a payload of the engine. Returns false if it is neither Gossip nor TurnUndead. */
 bool notice_read(struct notice *notice, const void *payload, size_t size);
 
-/* Tells a member what this node believes about one, perhaps about itself. */
+/* Sends one update to a member. The update may be about the receiver. */
 void notice_send(selkie_node *node, const struct selkie_inet *to, const struct selkie_member *member);
 
-/* Returns an update that says that a member left, which nobody can refute. */
-struct selkie_member notice_farewell_of(const struct selkie_inet *who);
+/* Returns an irrefutable update that says that a member has left. */
+struct selkie_member notice_left_update(const struct selkie_inet *who);
 
-/* Tells a member that another one left, or that we did. */
-void notice_farewell(selkie_node *node, const struct selkie_inet *to, const struct selkie_inet *who);
+/* Sends that update. `who` may be this node. */
+void notice_send_left(selkie_node *node, const struct selkie_inet *to, const struct selkie_inet *who);
 
 #endif

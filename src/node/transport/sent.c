@@ -27,11 +27,11 @@ struct nonce sent_next_nonce(selkie_node *node) {
 void sent_keep(struct sent *sent, uint64_t counter, const struct selkie_inet *to, const void *payload, size_t size) {
     SELKIE_ASSERT(counter != 0 && size <= SENT_BYTES);
     size_t at = sent->written % SENT_BYTES;
-    if (size > SENT_BYTES - at) { /* it has to lie in one piece */
+    if (size > SENT_BYTES - at) { /* a payload must be contiguous */
         sent->written += SENT_BYTES - at;
         at = 0;
     }
-    memmove(sent->bytes + at, payload, size); /* it may be one that is sent again */
+    memmove(sent->bytes + at, payload, size); /* a resent payload is already in the ring */
     sent->packets[counter % SENT_PACKETS] =
         (struct sent_packet){.counter = counter, .begin = sent->written, .to = *to, .size = (uint16_t)size};
     sent->written += size;

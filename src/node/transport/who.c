@@ -9,7 +9,7 @@
 enum { ME_V6 = 1, TOKEN_AT = 2, ME_MAX = TOKEN_AT + 8 + 24, PACKET_MAX = ME_MAX + 1 + 24 };
 
 void who_ask(selkie_node *node, const struct selkie_inet *to, uint64_t token, const struct selkie_inet *absent) {
-    unsigned char who[PACKET_MAX] = {0}; /* as large as the answer can be, so that nobody can multiply bytes */
+    unsigned char who[PACKET_MAX] = {0}; /* as large as any reply: no amplification */
     struct selkie_writer writer = {who, sizeof who, false};
     selkie_put_u8(&writer, PAYLOAD_WHO);
     selkie_put_u8(&writer, 0);
@@ -20,11 +20,11 @@ void who_ask(selkie_node *node, const struct selkie_inet *to, uint64_t token, co
     envelope_send(node, to, who, absent != NULL ? PACKET_MAX : ME_MAX);
 }
 
-/* Writes the identity of the member that the question names, if it left. It may have restarted before that. */
-static void put_left(const selkie_node *node, struct selkie_writer *writer, struct selkie_reader *question) {
+/* If the member that the request names has left, writes its identity, which is newer if it restarted before leaving. */
+static void put_left(const selkie_node *node, struct selkie_writer *writer, struct selkie_reader *request) {
     struct selkie_inet absent;
     struct selkie_member member;
-    if (!codec_get_marked_identity(question, &absent) || !selkie_find(node->engine, &absent, &member) ||
+    if (!codec_get_marked_identity(request, &absent) || !selkie_find(node->engine, &absent, &member) ||
         member.state != SELKIE_DOWN || !(member.flags & SELKIE_LEFT)) {
         return;
     }
@@ -62,9 +62,9 @@ bool who_read(struct who_answer *answer, const void *payload, size_t size) {
 
 /* ---- selkie_node_ping ---- */
 
-#define LONGEST SELKIE_S(60) /* an answer that takes longer is none */
+#define PING_TIMEOUT SELKIE_S(60) /* later replies are ignored */
 
-/* The token is the time of the question, made unpredictable. So nothing has to be kept for each ping. */
+/* The token is the send time, masked with a secret, so a ping needs no state. */
 int who_ping(selkie_node *node, const struct selkie_inet *address) {
     if (node_is_leaving(node)) {
         return SELKIE_NODE_E_LEAVING;
@@ -77,8 +77,8 @@ int who_ping(selkie_node *node, const struct selkie_inet *address) {
 }
 
 void who_receive_ping_reply(selkie_node *node, uint64_t token, const struct selkie_inet *member) {
-    uint64_t took_us = node->now - (token ^ node->ping_secret);
-    if (took_us <= LONGEST && node->host.answered != NULL) {
-        node->host.answered(node->host.ctx, member, took_us);
+    uint64_t rtt_us = node->now - (token ^ node->ping_secret);
+    if (rtt_us <= PING_TIMEOUT && node->host.answered != NULL) {
+        node->host.answered(node->host.ctx, member, rtt_us);
     }
 }

@@ -1,16 +1,16 @@
-/* The question who is at an address, and its answer: Who and Me in section 31 of docs/protocol.md.
+/* Who asks for the identity of the member at an address, and Me is the reply: section 31 of docs/protocol.md.
  *
- * It finds seeds (join/seeds.h), measures round-trip times (ping.h), and asks whether an absent member left (join/absent.h). The
- * answer repeats a token, which tells them apart. */
+ * They are used to contact seeds (join/seeds.h), to ask whether an absent member has left (join/absent.h), and for
+ * pings. Me echoes a token, which tells these uses apart. */
 #ifndef SELKIE_NODE_TRANSPORT_WHO_H
 #define SELKIE_NODE_TRANSPORT_WHO_H
 
 #include "selkie/node.h"
 
-/* Asks who is at an address. `absent`: also ask whether this member left; or NULL. */
+/* Sends Who. `absent`: also ask whether this member has left; may be NULL. */
 void who_ask(selkie_node *node, const struct selkie_inet *to, uint64_t token, const struct selkie_inet *absent);
 
-/* Answers a question. */
+/* Handles Who. */
 void who_receive_request(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload, size_t size);
 
 struct who_answer {
@@ -20,7 +20,7 @@ struct who_answer {
     bool has_left;
 };
 
-/* Returns false if the answer is malformed. */
+/* Parses Me. Returns false if it is malformed. */
 bool who_read(struct who_answer *answer, const void *payload, size_t size);
 
 /* See selkie_node_ping. */

@@ -23,21 +23,21 @@ static selkie_node *begin(void) {
 static void each_counter_is_taken_once(void **state) {
     (void)state;
     struct session *session = sessions_add(begin(), 1, 100);
-    assert_true(session_take(session, 102));
-    assert_true(session_take(session, 101));
-    assert_false(session_take(session, 101));
-    assert_false(session_take(session, 102));
-    assert_true(session_take(session, 102 + SESSION_WINDOW));
-    assert_false(session_take(session, 102));
-    assert_true(session_take(session, 103));
-    assert_false(session_take(session, 103));
-    assert_true(session_take(session, 10 * SESSION_WINDOW));
-    assert_true(session_take(session, 9 * SESSION_WINDOW + 1));
-    assert_false(session_take(session, 9 * SESSION_WINDOW));
-    assert_true(session_take(session, UINT64_MAX - 5)); /* the window then slides to the very end */
-    assert_true(session_take(session, UINT64_MAX));
-    assert_false(session_take(session, UINT64_MAX));
-    assert_true(session_take(session, UINT64_MAX - 1));
+    assert_true(session_accept(session, 102));
+    assert_true(session_accept(session, 101));
+    assert_false(session_accept(session, 101));
+    assert_false(session_accept(session, 102));
+    assert_true(session_accept(session, 102 + SESSION_WINDOW));
+    assert_false(session_accept(session, 102));
+    assert_true(session_accept(session, 103));
+    assert_false(session_accept(session, 103));
+    assert_true(session_accept(session, 10 * SESSION_WINDOW));
+    assert_true(session_accept(session, 9 * SESSION_WINDOW + 1));
+    assert_false(session_accept(session, 9 * SESSION_WINDOW));
+    assert_true(session_accept(session, UINT64_MAX - 5)); /* the window then slides to the very end */
+    assert_true(session_accept(session, UINT64_MAX));
+    assert_false(session_accept(session, UINT64_MAX));
+    assert_true(session_accept(session, UINT64_MAX - 1));
     network_end(&network);
 }
 
@@ -60,7 +60,7 @@ static void the_window_forgets_nothing(void **state) {
             continue;
         }
         bool is_new = !came[counter] && counter + SESSION_WINDOW > highest;
-        if (session_take(session, counter) != is_new) {
+        if (session_accept(session, counter) != is_new) {
             fail_msg("counter %u after %u: expected %d", (unsigned)counter, (unsigned)highest, is_new);
         }
         came[counter] = true;
@@ -85,8 +85,8 @@ static void sessions_are_found_until_they_are_trimmed(void **state) {
         assert_int_equal(sessions_find(&node->sessions, id(i))->id, id(i));
     }
     for (unsigned most = 500; most-- > 100;) {
-        assert_true(sessions_trim(node, most));
-        assert_false(sessions_trim(node, most));
+        assert_true(sessions_evict(node, most));
+        assert_false(sessions_evict(node, most));
         unsigned found = 0;
         for (unsigned i = 0; i < 500; i++) {
             found += sessions_find(&node->sessions, id(i)) != NULL ? 1 : 0;
@@ -112,19 +112,19 @@ static void an_address_has_one_session(void **state) {
     for (unsigned i = 0; i < SESSIONS; i++) {
         placed[i] = sessions_add(network.members[0].node, id(i), 1);
         selkie_inet_set_port(&address, (uint16_t)(1 + i % (SESSIONS / 2)));
-        sessions_place(sessions, placed[i], &address);
+        sessions_bind(sessions, placed[i], &address);
     }
     for (unsigned i = 0; i < SESSIONS; i++) {
         assert_int_equal(selkie_inet_port(&placed[i]->address), i < SESSIONS / 2 ? 0 : 1 + i % (SESSIONS / 2));
     }
     for (unsigned i = 1; i <= 2; i++) { /* it comes back, and moves */
         address = placed[SESSIONS - i]->address;
-        sessions_place(sessions, placed[0], &address);
+        sessions_bind(sessions, placed[0], &address);
     }
     assert_int_equal(selkie_inet_port(&placed[0]->address), SESSIONS / 2 - 1);
     assert_int_equal(selkie_inet_port(&placed[SESSIONS - 1]->address), 0);
     assert_int_equal(selkie_inet_port(&placed[SESSIONS - 2]->address), 0);
-    while (sessions_trim(network.members[0].node, 0)) {
+    while (sessions_evict(network.members[0].node, 0)) {
     }
     network_end(&network);
 }
