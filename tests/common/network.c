@@ -31,7 +31,7 @@ struct selkie_inet network_address(const char *text) {
     return address;
 }
 
-/* ---- Datagrams on their way: a heap by time ---- */
+/* ---- Datagrams in flight: a heap by arrival time ---- */
 
 static bool is_before(const struct datagram *a, const struct datagram *b) {
     return a->at != b->at ? a->at < b->at : a->number < b->number;
@@ -44,9 +44,9 @@ static void swap(struct datagram **a, struct datagram **b) {
 }
 
 static void push(struct network *network, const struct datagram *datagram) {
-    if (network->queued == network->room) {
-        network->room = network->room == 0 ? 64 : 2 * network->room;
-        network->queue = realloc(network->queue, network->room * sizeof *network->queue);
+    if (network->queued == network->capacity) {
+        network->capacity = network->capacity == 0 ? 64 : 2 * network->capacity;
+        network->queue = realloc(network->queue, network->capacity * sizeof *network->queue);
         demand(network->queue != NULL, "no memory");
     }
     struct datagram *copy = malloc(sizeof *copy);
@@ -258,7 +258,7 @@ static void random_bytes(void *ctx, void *bytes, size_t size) {
     }
 }
 
-/* ---- Timers that are refused: the linker puts this in the place of selkie_schedule_push ---- */
+/* ---- Failing timers: the linker substitutes this for selkie_schedule_push ---- */
 
 bool network_refuses_timers;
 
@@ -393,7 +393,7 @@ static void deliver(struct network *network) {
     free(datagram);
 }
 
-/* Waiting datagrams go before timers that are due at the same time. False: nothing happens before `end`. */
+/* Datagrams come before timers that are due at the same time. Returns false if nothing happens before `end`. */
 static bool step(struct network *network, uint64_t end) {
     uint64_t delivered = network->queued > 0 ? network->queue[0]->at : UINT64_MAX;
     if (delivered <= network->asleep_until && delivered <= end) {

@@ -1,11 +1,10 @@
-/* Nodes that others hold for those of an earlier version. */
+/* Makes a node advertise the capability flags of an earlier version. */
 #ifndef EARLIER_H
 #define EARLIER_H
 
 #include "selkie/node.h"
 
-/* Lets the data of a node say that it knows answers only as datagrams, until its tags change. Other members know it within
- * a second. */
+/* The node accepts answers only as datagrams, until its tags change. Other members learn that within a second. */
 void earlier_takes_no_long_answers(selkie_node *node);
 
 /* A member of version 0.2 that can lead. Holds until its data changes. */

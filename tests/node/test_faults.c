@@ -1,4 +1,4 @@
-/* Memory that runs out, and hosts that call from inside their callbacks. */
+/* Failed allocations, and hosts that call the node from its callbacks. */
 #include "common/network.h"
 
 #include <setjmp.h>
@@ -35,8 +35,8 @@ static void *resize(void *ctx, void *old, size_t old_size, size_t new_size) {
     return malloc(new_size);
 }
 
-/* Four members with a key find each other and lose one, while these allocations fail; then there is memory again. How
- * many allocations there were. */
+/* Four members with a key join and lose one member while these allocations fail; afterwards allocations succeed.
+ * Returns the number of allocations. */
 static unsigned survive(unsigned fail_from, unsigned fail_to) {
     static const struct selkie_allocator allocator = {.struct_size = sizeof allocator, .resize = resize};
     memset(&memory, 0, sizeof memory);
@@ -80,7 +80,7 @@ static void several_allocations_may_fail(void **state) {
     }
 }
 
-static void a_node_that_lost_its_timers_goes_on(void **state) {
+static void a_node_recovers_from_lost_timers(void **state) {
     (void)state;
     network_begin(&network, 2, 6);
     network_start_all(&network, "10.0.0.1");
@@ -126,7 +126,7 @@ static void a_node_can_be_freed_in_a_callback(void **state) {
     network.on_change = free_node;
     network_run(&network, SELKIE_S(10));
     assert_null(network.members[0].node);
-    assert_int_equal(network.members[0].changes[SELKIE_NODE_JOINED], 1); /* and nothing was told after that */
+    assert_int_equal(network.members[0].changes[SELKIE_NODE_JOINED], 1); /* and no callback came after that */
     network_end(&network);
 }
 
@@ -140,7 +140,7 @@ static void a_lone_node_can_be_freed_when_it_left(void **state) {
     network_end(&network);
 }
 
-static void a_node_can_be_freed_while_it_looks_up_names(void **state) {
+static void a_node_can_be_freed_while_it_resolves_names(void **state) {
     (void)state;
     network_begin(&network, 1, 5);
     network_start(&network, 0, "a,b,10.0.0.2,c");
@@ -152,7 +152,7 @@ static void a_node_can_be_freed_while_it_looks_up_names(void **state) {
     network_end(&network);
 }
 
-/* All that there is, whenever something changes. */
+/* Makes every possible call on each change. */
 static void call(struct member *member, enum selkie_node_change change) {
     selkie_node *node = member->node;
     struct selkie_node_member other;
@@ -188,11 +188,11 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_allocation_may_fail),
         cmocka_unit_test(several_allocations_may_fail),
-        cmocka_unit_test(a_node_that_lost_its_timers_goes_on),
+        cmocka_unit_test(a_node_recovers_from_lost_timers),
         cmocka_unit_test(a_failed_member_is_remembered_for_as_long_as_configured),
         cmocka_unit_test(a_node_can_be_freed_in_a_callback),
         cmocka_unit_test(a_lone_node_can_be_freed_when_it_left),
-        cmocka_unit_test(a_node_can_be_freed_while_it_looks_up_names),
+        cmocka_unit_test(a_node_can_be_freed_while_it_resolves_names),
         cmocka_unit_test(everything_can_be_called_in_a_callback),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,5 +1,5 @@
-/* What a member can do that has the key and lies: docs/security.md describes it. Encryption makes no difference to it,
- * so these clusters have no key. */
+/* What a malicious member with the key can do, as docs/security.md describes it. Encryption makes no difference to such
+ * a member, so these clusters have no key. */
 #include "common/memory.h"
 #include "common/network.h"
 
@@ -38,7 +38,7 @@ static void tell(const struct lie *lie, unsigned to) {
     network_send(&network, &from, &network.members[to].address, lie->bytes, sizeof lie->bytes - lie->writer.left);
 }
 
-/* A packet that begins as if a member had sent it. */
+/* Starts a packet with a forged sender. */
 static void begin_packet(struct lie *lie, enum selkie_message message, unsigned from, unsigned to, uint16_t updates) {
     struct selkie_codec codec;
     const struct selkie_header header = {.struct_size = sizeof header,
@@ -96,7 +96,7 @@ static void a_member_that_is_declared_left_returns(void **state) {
     network_end(&network);
 }
 
-/* Others hold it for restarted, until it goes on under a higher generation. */
+/* Other members consider it restarted, until it takes a higher generation. */
 static void a_member_takes_its_address_back(void **state) {
     (void)state;
     struct lie lie;
@@ -137,7 +137,7 @@ static void the_highest_generation_keeps_a_member_out(void **state) {
     network_end(&network);
 }
 
-/* Tell a member the data of another one. */
+/* Sends a member forged data of another member. */
 static void tell_data(unsigned to, const struct selkie_inet *about, uint32_t version, const void *data, size_t size) {
     struct lie lie;
     enum { CHANGE = 3 };
@@ -169,7 +169,7 @@ static void a_member_takes_its_tags_back(void **state) {
     network_end(&network);
 }
 
-/* All that a member can make another one remember: members with data, and events. */
+/* Everything that one member can make another store: members with data, and events. */
 static void lies_do_not_fill_the_memory(void **state) {
     (void)state;
     enum { INVENTED = 20000, AT_ONCE = 50 };
@@ -250,7 +250,7 @@ static void expect_lie(struct member *member, const struct selkie_node_reply *re
     }
 }
 
-/* The first answer in a member's name counts, and the liar is there before the member. */
+/* The first answer in a member's name counts, and the forged one arrives first. */
 static void an_answer_can_name_another_member(void **state) {
     (void)state;
     const struct selkie_node_query query = {.struct_size = sizeof query, .name = "who"};
@@ -324,7 +324,7 @@ static bool count_drawn(struct network *all, struct datagram *datagram) {
     return true;
 }
 
-/* Members answer again and again until the asker has it, but not to somebody who is no member. */
+/* Members retransmit an answer until it is acknowledged, but not to a non-member. */
 /* Rules: P32.32 */
 static void a_query_draws_one_answer_from_each_member_to_a_stranger(void **state) {
     (void)state;

@@ -1,5 +1,5 @@
-/* Allocations of a node fail, each one in turn, while its program does all that it can do. A call works or says that
- * there is no memory, and works when it is repeated. Nothing is lost for good. */
+/* Each allocation of a node fails in turn, while its program uses the whole API. A call either succeeds or returns
+ * NO_MEMORY, and then succeeds when it is retried. Nothing is lost for good. */
 #include "common/memory.h"
 #include "common/network.h"
 
@@ -19,7 +19,7 @@ static struct network network;
 static struct memory memory;
 static const unsigned char keys[2][SELKIE_KEY_SIZE] = {{1}, {2}};
 
-/* What members were told of events, by the first letter of their names, and of the query. */
+/* The events that members have received, by the first letter of their names, and the query. */
 static unsigned heard[MEMBERS]['z' + 1], answers, silent, ends;
 static unsigned messages[MEMBERS]; /* that came */
 
@@ -122,14 +122,14 @@ static int move(void) {
     return error;
 }
 
-/* There is memory again, if there was none. */
+/* Lets allocations succeed again. */
 static void end_shortage(void) {
     if (memory.denied > 0) {
         memory.fail_at = 0;
     }
 }
 
-/* Each is done once, and repeated as long as there is no memory. Time passes after it. */
+/* Each step is retried while it returns NO_MEMORY. Time passes after it. */
 static int (*const steps[])(void) = {
     set_role,         set_zone,        add_key,    use_key,    remove_role,   send_event, hear_event,
     send_own_message, receive_message, send_query, remove_key, take_for_left, move,       join_another};
@@ -227,7 +227,7 @@ static void must_leave(void) {
     assert_int_equal(network_status(&network, 0, TESTED), SELKIE_MEMBER_LEFT);
 }
 
-/* `denied`: the number of the request for memory that is denied; 0: none is. Returns how many there were. */
+/* `denied`: the number of the allocation that fails; 0: none. Returns the number of allocations. */
 static uint32_t live(uint32_t denied, bool from_there) {
     memset(heard, 0, sizeof heard);
     answers = silent = ends = 0;
@@ -267,7 +267,7 @@ static void a_node_recovers_when_there_is_memory_again(void **state) {
 
 /* ---- Moving ---- */
 
-/* Let a node hear of so many others that a table is full at one of these counts. */
+/* Adds so many members that a table has to grow at one of these counts. */
 static void hear_of(unsigned count) {
     static struct selkie_inet identities[400];
     static struct selkie_member members[400];
@@ -280,7 +280,7 @@ static void hear_of(unsigned count) {
     assert_int_equal(selkie_apply_many(tested()->engine, members, count, true), 0);
 }
 
-static void a_node_without_memory_stays_where_it_is(void **state) {
+static void a_move_without_memory_keeps_the_old_address(void **state) {
     (void)state;
     unsigned denied = 0;
     for (unsigned count = 1; count < 300; count++) {
@@ -309,7 +309,7 @@ static void a_node_without_memory_stays_where_it_is(void **state) {
 }
 
 /* Programs do not look at the result of selkie_node_leave: they wait for host.left. */
-static void a_node_without_memory_says_farewell_when_there_is_some_again(void **state) {
+static void a_leave_without_memory_is_announced_later(void **state) {
     struct selkie_allocator allocator = memory_allocator(&memory);
     (void)state;
     memory = (struct memory){0};
@@ -331,8 +331,8 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_allocation_may_fail_in_the_life_of_a_node),
         cmocka_unit_test(a_node_recovers_when_there_is_memory_again),
-        cmocka_unit_test(a_node_without_memory_stays_where_it_is),
-        cmocka_unit_test(a_node_without_memory_says_farewell_when_there_is_some_again),
+        cmocka_unit_test(a_move_without_memory_keeps_the_old_address),
+        cmocka_unit_test(a_leave_without_memory_is_announced_later),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -18,7 +18,7 @@ static void form(unsigned count, uint64_t seed) {
     assert_true(network_until_agreed(&network, SELKIE_S(5)) <= SELKIE_S(5));
 }
 
-/* The value in the line that begins with this name. */
+/* Returns the value of the metric with this name. */
 static long value_of(const char *text, const char *name) {
     long value = -1;
     char line[100];

@@ -34,7 +34,7 @@ static void round_trips_are_timed(void **state) {
     network_end(&network);
 }
 
-/* How long a member has the status that it has. */
+/* Returns how long a member has had its current status. */
 static uint64_t age_of(unsigned other, enum selkie_member_status status) {
     struct selkie_node_member member;
     assert_true(selkie_node_find(network.members[0].node, &network.members[other].address, &member));
@@ -71,7 +71,7 @@ static void send_junk(unsigned from, unsigned count, uint64_t pause_us) {
     }
 }
 
-static void a_bad_datagram_is_counted_and_logged_after_growing_pauses(void **state) {
+static void a_bad_datagram_is_counted_and_logged_with_backoff(void **state) {
     (void)state;
     struct selkie_node_stats stats;
     form(2, 2);
@@ -89,12 +89,12 @@ static void a_bad_datagram_is_counted_and_logged_after_growing_pauses(void **sta
     assert_int_equal(member->log_count, 6);
     assert_non_null(strstr(member->log[5], "from 10.0.0.2:7946"));
 
-    send_junk(0, 3600, SELKIE_S(1)); /* the longest pause is 5 minutes */
+    send_junk(0, 3600, SELKIE_S(1)); /* the maximum backoff is 5 minutes */
     assert_in_range(member->log_count, 6 + 3600 / 300, 6 + 3600 / 300 + 5);
 
     network_run(&network, SELKIE_S(601));
     member->log_count = 0;
-    send_junk(0, 2, SELKIE_S(1)); /* and the first one is short again */
+    send_junk(0, 2, SELKIE_S(1)); /* and the backoff has been reset */
     assert_int_equal(member->log_count, 2);
     network_end(&network);
 }
@@ -146,7 +146,7 @@ static void a_node_on_loopback_says_why_it_does_not_reach_others(void **state) {
     assert_string_equal(
         log, "cannot send to 10.0.0.1:7946: this node has a loopback address, which other machines cannot reach");
 
-    /* One reason is repeated after growing pauses, however many members it concerns. */
+    /* One reason is logged with backoff, however many members it concerns. */
     lines_logged = 0;
     assert_int_equal(selkie_node_join(node, "10.0.0.1,10.0.0.2,10.0.0.3,10.0.0.4,10.0.0.5"), 0);
     for (unsigned seconds = 0; seconds < 60; seconds++) {
@@ -161,7 +161,7 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(round_trips_are_timed),
         cmocka_unit_test(members_have_their_status_since_a_known_time),
-        cmocka_unit_test(a_bad_datagram_is_counted_and_logged_after_growing_pauses),
+        cmocka_unit_test(a_bad_datagram_is_counted_and_logged_with_backoff),
         cmocka_unit_test(a_pause_is_not_blamed_on_others),
         cmocka_unit_test(a_node_on_loopback_says_why_it_does_not_reach_others),
     };

@@ -1,4 +1,4 @@
-/* What a node can be made from, also by programs that know fewer or more fields. */
+/* The options of a node, also from programs that were built with older or newer headers. */
 #include "selkie/node.h"
 
 #include <setjmp.h>
@@ -48,7 +48,7 @@ static void expect(int error, const char *complaint) {
     (void)set_up(NULL);
 }
 
-static void the_complaint_names_the_option_that_is_missing_or_wrong(void **state) {
+static void the_error_names_the_missing_or_invalid_option(void **state) {
     (void)state;
     unsigned char key[SELKIE_KEY_SIZE] = {1};
     struct selkie_config config;
@@ -92,7 +92,7 @@ static void the_complaint_names_the_option_that_is_missing_or_wrong(void **state
     expect(SELKIE_NODE_E_INVALID, "probe_period");
 }
 
-static void the_time_until_others_fail_has_limits(void **state) {
+static void failed_after_has_limits(void **state) {
     (void)state;
     static const char complaint[] = "failed_after_us: expected probe_period_us (1 s by default) to an hour";
     options.failed_after_us = SELKIE_S(1);
@@ -105,7 +105,7 @@ static void the_time_until_others_fail_has_limits(void **state) {
     expect(SELKIE_NODE_E_INVALID, complaint);
 }
 
-static void the_time_until_others_fail_is_a_setting_of_the_engine(void **state) {
+static void failed_after_configures_the_engine(void **state) {
     (void)state;
     static struct selkie_config config;
     selkie_node *node;
@@ -238,7 +238,7 @@ static void an_older_program_gets_only_what_it_knows(void **state) {
     selkie_node_free(node);
 }
 
-static void names_are_there_for_all_numbers(void **state) {
+static void every_enum_value_has_a_name(void **state) {
     (void)state;
     assert_string_equal(selkie_node_error_name(SELKIE_NODE_E_BAD_SEED), "BAD_SEED");
     assert_string_equal(selkie_node_error_name(0), "OK");
@@ -260,14 +260,14 @@ static void the_recommended_clock_comes_with_the_header(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(the_complaint_names_the_option_that_is_missing_or_wrong, set_up),
-        cmocka_unit_test_setup(the_time_until_others_fail_has_limits, set_up),
-        cmocka_unit_test_setup(the_time_until_others_fail_is_a_setting_of_the_engine, set_up),
+        cmocka_unit_test_setup(the_error_names_the_missing_or_invalid_option, set_up),
+        cmocka_unit_test_setup(failed_after_has_limits, set_up),
+        cmocka_unit_test_setup(failed_after_configures_the_engine, set_up),
         cmocka_unit_test_setup(only_safe_options_let_others_reach_the_node, set_up),
         cmocka_unit_test_setup(a_newer_program_can_only_set_what_the_library_knows, set_up),
         cmocka_unit_test_setup(an_older_program_leaves_out_what_it_does_not_know, set_up),
         cmocka_unit_test_setup(an_older_program_gets_only_what_it_knows, set_up),
-        cmocka_unit_test(names_are_there_for_all_numbers),
+        cmocka_unit_test(every_enum_value_has_a_name),
         cmocka_unit_test(the_recommended_clock_comes_with_the_header),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,4 +1,4 @@
-/* The codec of the node: it keeps the promises of a codec, and its bytes stay as they are. */
+/* The node's codec: it meets the contract of a codec, and its wire format is stable. */
 #include "node/core/codec.h"
 #include "selkie/inet.h"
 #include "selkie/sim.h"
@@ -18,10 +18,10 @@ static struct selkie_inet identity(const char *text, uint64_t generation) {
     return inet;
 }
 
-/* ---- Recorded samples: a later version has to read and write just these ---- */
+/* ---- Golden samples, which later versions must read and write exactly ---- */
 
 /* Rules: P31.34 */
-static void headers_stay_as_they_are(void **state) {
+static void the_header_format_is_stable(void **state) {
     (void)state;
     static const unsigned char ping_req[] = {
         2, 0x0c, 10,   0,    0, 1, 0x1f, 0x0a, 0x01, 0x8b, 0xcf, 0xe5, 0x68, 0x00, 0x34, 0x12, 10, 0,
@@ -58,7 +58,7 @@ static void headers_stay_as_they_are(void **state) {
 }
 
 /* Rules: P31.34 */
-static void members_stay_as_they_are(void **state) {
+static void the_member_format_is_stable(void **state) {
     (void)state;
     static const unsigned char suspect[] = {0x09, 10, 0, 0, 1, 0x1f, 0x0a, 0x01, 0x8b, 0xcf, 0xe5, 0x68, 0x00, 0x34,
                                             0x12, 10, 0, 0, 2, 0x1f, 0x0a, 0,    0,    0,    0,    0,    7};
@@ -86,7 +86,7 @@ static void members_stay_as_they_are(void **state) {
     assert_int_equal(decoded.state, SELKIE_SUSPECT);
 }
 
-/* What a later version adds does not stop this one from reading the rest. */
+/* Extensions of a later version do not keep this version from parsing the rest. */
 /* Rules: P31.35 */
 static void extensions_are_skipped(void **state) {
     (void)state;
@@ -110,7 +110,7 @@ static void extensions_are_skipped(void **state) {
     }
 }
 
-static void an_identity_has_one_form(void **state) {
+static void an_identity_has_one_encoding(void **state) {
     (void)state;
     unsigned char mapped[24] = {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff, 10, 0, 0, 1, 0x1f, 0x0a};
     struct selkie_inet read, late = identity("10.0.0.1:7946", CODEC_GENERATION_MAX + 1);
@@ -142,8 +142,8 @@ static void the_codec_conforms(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(headers_stay_as_they_are), cmocka_unit_test(members_stay_as_they_are),
-        cmocka_unit_test(extensions_are_skipped),   cmocka_unit_test(an_identity_has_one_form),
+        cmocka_unit_test(the_header_format_is_stable), cmocka_unit_test(the_member_format_is_stable),
+        cmocka_unit_test(extensions_are_skipped),      cmocka_unit_test(an_identity_has_one_encoding),
         cmocka_unit_test(the_codec_conforms),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

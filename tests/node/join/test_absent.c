@@ -1,4 +1,4 @@
-/* Members that do not come back after a restart of all. */
+/* Members that do not come back after a restart of the whole cluster. */
 #include "common/memory.h"
 #include "common/network.h"
 
@@ -70,7 +70,7 @@ static void a_member_that_does_not_come_back_has_failed(void **state) {
         start(i, i, "");
     }
     network_run(&network, SELKIE_S(60));
-    expect_failed(0); /* that is known since the run before */
+    expect_failed(0); /* already reported in the previous run */
     start(ABSENT, ABSENT, "10.0.0.1");
     network_run(&network, SELKIE_S(10));
     for (unsigned i = 0; i < ABSENT; i++) {
@@ -79,7 +79,7 @@ static void a_member_that_does_not_come_back_has_failed(void **state) {
     network_end(&network);
 }
 
-static void one_that_left_is_not_listed(void **state) {
+static void a_member_that_left_is_not_listed(void **state) {
     (void)state;
     network_begin(&network, MEMBERS, 2);
     for (unsigned i = 0; i <= ABSENT; i++) {
@@ -99,7 +99,7 @@ static void one_that_left_is_not_listed(void **state) {
 }
 
 /* Rules: P31.8, P33.9 */
-static void one_that_left_while_the_node_was_off_has_not_failed(void **state) {
+static void a_member_that_left_while_the_node_was_down_is_not_marked_failed(void **state) {
     (void)state;
     struct selkie_node_member member;
     network_begin(&network, MEMBERS, 2);
@@ -138,7 +138,7 @@ static void a_node_that_stays_alone_lists_all_others(void **state) {
     network_end(&network);
 }
 
-static void one_that_came_back_at_another_address_is_replaced(void **state) {
+static void a_member_that_returns_at_another_address_is_replaced(void **state) {
     (void)state;
     form_and_restart(4);
     start(SPARE, ABSENT, "10.0.0.1");
@@ -154,7 +154,7 @@ static void one_that_came_back_at_another_address_is_replaced(void **state) {
 }
 
 /* Each allocation of one of the nodes fails in turn. */
-static void it_is_listed_without_memory_for_a_while(void **state) {
+static void an_absent_member_is_listed_despite_a_failed_allocation(void **state) {
     (void)state;
     uint32_t asked = 1;
     for (uint32_t denied = 0; denied <= asked; denied++) {
@@ -180,11 +180,11 @@ static void it_is_listed_without_memory_for_a_while(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_member_that_does_not_come_back_has_failed),
-        cmocka_unit_test(one_that_left_is_not_listed),
-        cmocka_unit_test(one_that_left_while_the_node_was_off_has_not_failed),
+        cmocka_unit_test(a_member_that_left_is_not_listed),
+        cmocka_unit_test(a_member_that_left_while_the_node_was_down_is_not_marked_failed),
         cmocka_unit_test(a_node_that_stays_alone_lists_all_others),
-        cmocka_unit_test(one_that_came_back_at_another_address_is_replaced),
-        cmocka_unit_test(it_is_listed_without_memory_for_a_while),
+        cmocka_unit_test(a_member_that_returns_at_another_address_is_replaced),
+        cmocka_unit_test(an_absent_member_is_listed_despite_a_failed_allocation),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,4 +1,4 @@
-/* How nodes find each other on the same network, through the seed `lan`. */
+/* LAN discovery, with the seed `lan`. */
 #include "common/network.h"
 
 #include <setjmp.h>
@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-enum { QUESTION = 3 }; /* the first byte of a datagram to all machines */
+enum { QUESTION = 3 }; /* the first byte of a discovery request */
 
 static const unsigned char keys[2][SELKIE_KEY_SIZE] = {{1, 2, 3}, {4, 5, 6}};
 static struct network network;
@@ -44,7 +44,7 @@ static void a_newcomer_finds_the_cluster(void **state) {
     network_end(&network);
 }
 
-/* None knows another one. They must not end as several clusters. */
+/* No node knows another. They must not form several clusters. */
 static void start_at_once(unsigned count, uint64_t seed, unsigned loss_percent) {
     begin(count, seed);
     network.loss_percent = loss_percent;
@@ -61,7 +61,7 @@ static void start_at_once(unsigned count, uint64_t seed, unsigned loss_percent) 
     network_end(&network);
 }
 
-static void a_whole_cluster_that_starts_at_once_is_one(void **state) {
+static void nodes_that_start_at_once_form_one_cluster(void **state) {
     (void)state;
     for (uint64_t seed = 1; seed <= 5; seed++) {
         start_at_once(2, seed, 0);
@@ -72,7 +72,7 @@ static void a_whole_cluster_that_starts_at_once_is_one(void **state) {
 }
 
 /* Each half knows others, and no seed names the other half. */
-static void clusters_on_networks_that_become_one_join(void **state) {
+static void clusters_merge_when_their_networks_are_connected(void **state) {
     (void)state;
     begin(10, 1);
     network.partition = 5;
@@ -85,7 +85,7 @@ static void clusters_on_networks_that_become_one_join(void **state) {
     network_end(&network);
 }
 
-/* The last members have addresses 10.0.1.x, and only they hear the questions there. */
+/* The last members have addresses 10.0.1.x, and only they receive the requests on that network. */
 enum { NEIGHBOURS = 120, NEWCOMER = 122 };
 
 static bool is_heard(struct network *with, struct datagram *datagram) {
@@ -230,9 +230,9 @@ static struct selkie_inet victim(unsigned number) {
     return address;
 }
 
-/* Somebody sends it again, in the name of others. */
+/* The request is replayed with spoofed source addresses. */
 /* Rules: P31.31 */
-static void a_recorded_question_draws_fewer_bytes_than_it_has(void **state) {
+static void a_replayed_request_is_not_amplified(void **state) {
     (void)state;
     begin(100, 1);
     network.on_datagram = record;
@@ -257,9 +257,9 @@ static void a_recorded_question_draws_fewer_bytes_than_it_has(void **state) {
     network_end(&network);
 }
 
-/* The only answer of member 1 is recorded on its way, and comes from others at once. */
+/* The only reply of member 1 is captured, and replayed at once from other addresses. */
 /* Rules: P31.30 */
-static void a_recorded_answer_draws_no_more_bytes_than_it_has(void **state) {
+static void a_replayed_reply_is_not_amplified(void **state) {
     (void)state;
     begin(2, 1);
     start(0, 1, "lan");
@@ -284,14 +284,14 @@ static void a_recorded_answer_draws_no_more_bytes_than_it_has(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_newcomer_finds_the_cluster),
-        cmocka_unit_test(a_whole_cluster_that_starts_at_once_is_one),
-        cmocka_unit_test(clusters_on_networks_that_become_one_join),
+        cmocka_unit_test(nodes_that_start_at_once_form_one_cluster),
+        cmocka_unit_test(clusters_merge_when_their_networks_are_connected),
         cmocka_unit_test(a_newcomer_finds_the_few_members_on_its_network),
         cmocka_unit_test(clusters_with_other_keys_ignore_each_other),
         cmocka_unit_test(without_a_key_lan_is_refused),
         cmocka_unit_test(nodes_without_this_seed_neither_ask_nor_answer),
-        cmocka_unit_test(a_recorded_question_draws_fewer_bytes_than_it_has),
-        cmocka_unit_test(a_recorded_answer_draws_no_more_bytes_than_it_has),
+        cmocka_unit_test(a_replayed_request_is_not_amplified),
+        cmocka_unit_test(a_replayed_reply_is_not_amplified),
         cmocka_unit_test(a_node_asks_often_while_alone_and_rarely_afterwards),
         cmocka_unit_test(members_do_not_answer_each_other),
     };

@@ -1,4 +1,4 @@
-/* Leaving: the others know it, and report that the member left. */
+/* Graceful leave: other members confirm it, and report the member as left. */
 #include "common/network.h"
 
 #include "node/core/codec.h"
@@ -52,8 +52,8 @@ static bool is_not_for_member_1(struct network *net, struct datagram *datagram) 
     return !selkie_inet_same_address(&datagram->to, &net->members[1].address);
 }
 
-/* While nothing reaches the node, its engine sends the farewell as often as it does at all. */
-static void a_node_learns_who_knows_also_after_its_last_farewell(void **state) {
+/* While nothing reaches the node, its engine uses up all transmissions of the farewell. */
+static void a_leave_is_confirmed_even_after_the_last_farewell(void **state) {
     (void)state;
     form(3, 7);
     network.on_datagram = is_not_for_member_1;
@@ -78,7 +78,7 @@ static void end_when_it_left(struct member *member, enum selkie_node_change chan
     }
 }
 
-/* The first `leaving` members leave at once, and each ends as soon as it may. How long that took. */
+/* The first `leaving` members leave at once, and each stops as soon as it may. Returns how long that took. */
 static uint64_t leave_together(unsigned count, unsigned leaving, uint64_t seed) {
     form(count, seed);
     network_run(&network, SELKIE_S(2));
@@ -114,7 +114,7 @@ static void a_whole_cluster_leaves_at_once(void **state) {
     }
 }
 
-static void a_node_that_no_other_hears_leaves_in_time(void **state) {
+static void an_unconfirmed_leave_times_out(void **state) {
     (void)state;
     form(3, 3);
     network.loss_percent = 100;
@@ -127,7 +127,7 @@ static void a_node_that_no_other_hears_leaves_in_time(void **state) {
     network_end(&network);
 }
 
-static void a_node_without_a_time_limit_goes_on_until_it_is_heard(void **state) {
+static void a_leave_without_a_timeout_waits_for_confirmation(void **state) {
     (void)state;
     for (unsigned below = 0; below < 2; below++) {
         form(3, 3);
@@ -142,7 +142,7 @@ static void a_node_without_a_time_limit_goes_on_until_it_is_heard(void **state) 
     }
 }
 
-/* Without a higher generation it cannot come back, so it says so. */
+/* Without a higher generation the node cannot rejoin, and logs that. */
 static void a_node_that_was_evicted_reports_it(void **state) {
     (void)state;
     network_begin(&network, 2, 6);
@@ -227,11 +227,11 @@ static void only_other_members_can_be_declared_left(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(others_know_when_leaving_is_done),
-        cmocka_unit_test(a_node_learns_who_knows_also_after_its_last_farewell),
+        cmocka_unit_test(a_leave_is_confirmed_even_after_the_last_farewell),
         cmocka_unit_test(most_of_a_cluster_leaves_at_once),
         cmocka_unit_test(a_whole_cluster_leaves_at_once),
-        cmocka_unit_test(a_node_that_no_other_hears_leaves_in_time),
-        cmocka_unit_test(a_node_without_a_time_limit_goes_on_until_it_is_heard),
+        cmocka_unit_test(an_unconfirmed_leave_times_out),
+        cmocka_unit_test(a_leave_without_a_timeout_waits_for_confirmation),
         cmocka_unit_test(a_node_that_was_evicted_reports_it),
         cmocka_unit_test(a_lone_node_leaves_at_once),
         cmocka_unit_test(a_failed_member_can_be_declared_left),

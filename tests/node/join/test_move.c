@@ -12,7 +12,7 @@ enum { MEMBERS = 10, MOVED = 4 };
 
 static struct network network;
 
-/* Let the member go on at an address, where the network finds it then. Returns what the node returned. */
+/* Moves the member to an address, in the node and in the network. Returns the node's result. */
 static int move(const char *text, uint64_t generation) {
     struct member *member = &network.members[MOVED];
     struct selkie_inet address = network_address(text);
@@ -31,7 +31,7 @@ static enum selkie_member_status status_of(const char *text) {
     return found.status;
 }
 
-static void all_follow_and_none_reports_a_failure(void **state) {
+static void all_members_follow_a_move_without_reporting_a_failure(void **state) {
     (void)state;
     for (uint64_t seed = 0; seed < 50; seed++) {
         network_begin(&network, MEMBERS, seed);
@@ -98,7 +98,7 @@ static void two_nodes_swap_their_addresses(void **state) {
     }
 }
 
-static void addresses_that_none_can_use_are_refused(void **state) {
+static void unusable_addresses_are_refused(void **state) {
     (void)state;
     network_begin(&network, MEMBERS, 1);
     network_start_all(&network, "10.0.0.1");
@@ -122,7 +122,7 @@ static void a_node_without_a_key_stays_on_its_machine(void **state) {
     network_end(&network);
 }
 
-static void a_node_that_left_its_machine_sends_no_clear_packets(void **state) {
+static void a_node_that_moved_off_loopback_sends_no_plaintext(void **state) {
     (void)state;
     static const unsigned char key[SELKIE_KEY_SIZE] = {1};
     network_begin(&network, MEMBERS, 1);
@@ -181,12 +181,12 @@ static void a_node_without_an_address_waits_for_one(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(all_follow_and_none_reports_a_failure),
+        cmocka_unit_test(all_members_follow_a_move_without_reporting_a_failure),
         cmocka_unit_test(a_member_whose_move_is_lost_in_the_network_reconnects),
         cmocka_unit_test(two_nodes_swap_their_addresses),
-        cmocka_unit_test(addresses_that_none_can_use_are_refused),
+        cmocka_unit_test(unusable_addresses_are_refused),
         cmocka_unit_test(a_node_without_a_key_stays_on_its_machine),
-        cmocka_unit_test(a_node_that_left_its_machine_sends_no_clear_packets),
+        cmocka_unit_test(a_node_that_moved_off_loopback_sends_no_plaintext),
         cmocka_unit_test(a_node_on_a_trusted_network_moves_without_a_key),
         cmocka_unit_test(a_node_without_an_address_waits_for_one),
     };

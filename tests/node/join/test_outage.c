@@ -1,4 +1,4 @@
-/* A host without a network for a while: it comes back, perhaps at another address, and soon sees all others alive. */
+/* A network outage of one host: it returns, perhaps at another address, and soon sees all other members alive. */
 #include "common/network.h"
 
 #include <setjmp.h>
@@ -28,8 +28,7 @@ static void move_to(unsigned number, const char *text) {
     member->address = address;
 }
 
-/* A member is cut off, and perhaps has another address when it returns. `mute_us`: how long the switch takes then until
- * it passes packets on. */
+/* Cuts a member off. It may return at another address. `mute_us`: how long the switch then takes to forward packets. */
 static void expect_recovery(uint64_t outage_us, bool moves, uint64_t mute_us, uint64_t seed) {
     network_begin(&network, MEMBERS, seed);
     network_start_all(&network, "10.0.0.1,10.0.0.2,10.0.0.3");

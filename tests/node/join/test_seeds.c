@@ -1,4 +1,4 @@
-/* How nodes find each other: through seeds that are late, known under other names and addresses, or the node itself. */
+/* Joining through seeds that start late, have other names and addresses, or are the node itself. */
 #include "common/network.h"
 
 #include <setjmp.h>
@@ -36,7 +36,7 @@ static void a_seed_that_starts_late_is_found(void **state) {
     network_end(&network);
 }
 
-static void a_node_tells_which_seeds_are_silent(void **state) {
+static void a_node_reports_which_seeds_are_silent(void **state) {
     (void)state;
     struct selkie_cursor cursor = {0};
     struct selkie_node_seed seed;
@@ -56,7 +56,7 @@ static void a_node_tells_which_seeds_are_silent(void **state) {
     network_end(&network);
 }
 
-/* As with a name that has an address of IPv6, too, which leads nowhere. */
+/* Like a name that also has an unreachable IPv6 address. */
 static void a_seed_is_a_member_if_one_of_its_addresses_leads_to_one(void **state) {
     (void)state;
     struct selkie_cursor cursor = {0};
@@ -76,7 +76,7 @@ static void a_seed_is_a_member_if_one_of_its_addresses_leads_to_one(void **state
     network_end(&network);
 }
 
-static void a_seed_is_asked_at_another_address_than_it_tells(void **state) {
+static void a_seed_may_advertise_another_address(void **state) {
     (void)state;
     network_begin(&network, 2, 3);
     network.alias = network_address("192.0.2.1:9000");
@@ -87,7 +87,7 @@ static void a_seed_is_asked_at_another_address_than_it_tells(void **state) {
     network_end(&network);
 }
 
-static void a_name_stands_for_all_its_addresses(void **state) {
+static void all_addresses_of_a_name_are_seeds(void **state) {
     (void)state;
     network_begin(&network, 4, 4);
     network.names[0] = (struct name){.name = "seeds.example", .count = 3};
@@ -98,11 +98,11 @@ static void a_name_stands_for_all_its_addresses(void **state) {
     assert_true(network_until_agreed(&network, SELKIE_S(2)) <= SELKIE_S(2));
     unsigned lookups = network.lookups;
     network_run(&network, SELKIE_S(60));
-    assert_int_equal(network.lookups, lookups); /* all are members: there is nothing to look for */
+    assert_int_equal(network.lookups, lookups); /* all are members: nothing to resolve */
     network_end(&network);
 }
 
-static void a_name_is_looked_up_again_until_it_has_an_address(void **state) {
+static void a_name_is_resolved_again_until_it_has_an_address(void **state) {
     (void)state;
     network_begin(&network, 2, 5);
     network_start(&network, 0, "");
@@ -123,7 +123,7 @@ static struct selkie_node_seed first_seed(unsigned member) {
     return seed;
 }
 
-static void a_node_tells_what_was_found_of_a_seed(void **state) {
+static void a_node_reports_what_a_seed_resolved_to(void **state) {
     (void)state;
     network_begin(&network, 3, 5);
     network.names[0] = (struct name){.name = "srv:_a.example", .complaint = "no name server answers"};
@@ -149,8 +149,8 @@ static void a_node_tells_what_was_found_of_a_seed(void **state) {
     network_end(&network);
 }
 
-/* As srv:_selkie._udp.example.com does. Two of them are at one address. */
-static void what_a_seed_of_records_stands_for_has_ports(void **state) {
+/* Like srv:_selkie._udp.example.com. Two records share an IP address. */
+static void an_srv_seed_resolves_to_addresses_with_ports(void **state) {
     (void)state;
     network_begin(&network, 4, 6);
     network.members[1].address = network_address("10.0.0.1:7001");
@@ -170,7 +170,7 @@ static void what_a_seed_of_records_stands_for_has_ports(void **state) {
     network_end(&network);
 }
 
-static void seeds_without_a_port_have_that_of_the_options(void **state) {
+static void seeds_without_a_port_use_the_default_port(void **state) {
     (void)state;
     network_begin(&network, 2, 9);
     network_start(&network, 0, "");
@@ -198,7 +198,7 @@ static void a_silent_seed_is_reported_soon_and_then_rarely(void **state) {
     network_end(&network);
 }
 
-static void nodes_with_keys_join_soon_though_packets_get_lost(void **state) {
+static void nodes_with_keys_join_quickly_despite_packet_loss(void **state) {
     static const unsigned char keys[SELKIE_KEY_SIZE] = {1, 2, 3};
     (void)state;
     for (uint64_t seed = 0; seed < 50; seed++) {
@@ -212,7 +212,7 @@ static void nodes_with_keys_join_soon_though_packets_get_lost(void **state) {
     }
 }
 
-/* The second member is behind a router, which passes only answers on to it. */
+/* The second member is behind NAT, which forwards only replies to it. */
 static bool translate(struct network *where, struct datagram *datagram) {
     const struct selkie_inet inside = where->members[1].address, outside = network_address("192.0.2.1:40000");
     if (selkie_inet_same_address(&datagram->to, &inside)) {
@@ -241,7 +241,7 @@ static void a_node_that_others_cannot_reach_learns_why_it_is_alone(void **state)
     network.on_datagram = NULL;
     assert_true(network_until_agreed(&network, SELKIE_S(10)) <= SELKIE_S(10));
     unsigned before = network_logged(&network, 1, complaint);
-    for (unsigned i = 0; i < 10; i++) { /* a seed that only restarts is no reason to complain */
+    for (unsigned i = 0; i < 10; i++) { /* a seed that merely restarts causes no warning */
         network_crash(&network, 0);
         network_run(&network, SELKIE_S(20));
         network_start(&network, 0, "");
@@ -252,7 +252,7 @@ static void a_node_that_others_cannot_reach_learns_why_it_is_alone(void **state)
     network_end(&network);
 }
 
-/* Until the network heals, packets get lost. The last ones to the seed wait, as they do in routers and kernels. */
+/* Packets are lost until the network heals. The last ones to the seed are queued, as in routers and kernels. */
 static uint64_t healed_at;
 
 static bool hold(struct network *where, struct datagram *datagram) {
@@ -264,7 +264,7 @@ static bool hold(struct network *where, struct datagram *datagram) {
     return is_to_seed && where->now + SELKIE_S(18) > healed_at;
 }
 
-static void a_seed_that_answers_many_requests_at_once_is_no_reason_to_complain(void **state) {
+static void a_burst_of_replies_from_a_seed_causes_no_warning(void **state) {
     (void)state;
     network_begin(&network, 2, 21);
     network_start_all(&network, "10.0.0.1");
@@ -293,7 +293,7 @@ static void clusters_with_other_names_stay_apart(void **state) {
     network_end(&network);
 }
 
-static void a_cluster_in_two_parts_heals(void **state) {
+static void a_partitioned_cluster_heals(void **state) {
     (void)state;
     network_begin(&network, 6, 7);
     network_start_all(&network, "10.0.0.1,10.0.0.2");
@@ -321,12 +321,12 @@ static void a_node_that_lost_all_others_finds_them_again(void **state) {
 
 /* ---- Seeds that lead to the node itself ---- */
 
-#define FLOW_US SELKIE_S(120) /* how long a router remembers where packets of a flow went */
+#define FLOW_US SELKIE_S(120) /* timeout of the router's connection tracking */
 
 static struct selkie_inet service;
 
-/* Pass packets for the service on to one of two members: first to their sender, and to the other one when the router
- * has forgotten that. */
+/* A load balancer for two members: forwards a flow to its own sender first, and to the other member once the flow has
+ * expired. */
 static bool balance(struct network *where, struct datagram *datagram) {
     static struct flow {
         uint64_t used_at;
@@ -347,7 +347,7 @@ static bool balance(struct network *where, struct datagram *datagram) {
     return true;
 }
 
-static void a_service_that_leads_to_its_sender_at_first_joins_its_members(void **state) {
+static void nodes_join_through_a_balancer_that_first_picks_the_sender(void **state) {
     (void)state;
     struct selkie_cursor cursor = {0};
     struct selkie_node_seed seed;
@@ -382,8 +382,8 @@ static void a_node_that_is_its_own_seed_asks_rarely(void **state) {
     }
 }
 
-/* As with a headless service: the name server knows each member only when it is ready. */
-static void a_name_that_stands_for_the_node_alone_is_looked_up_again(void **state) {
+/* Like a headless service: DNS lists a member only once it is ready. */
+static void a_name_that_resolves_only_to_the_node_is_resolved_again(void **state) {
     (void)state;
     network_begin(&network, 2, 15);
     network.names[0] = (struct name){.name = "members.example", .count = 1};
@@ -399,7 +399,7 @@ static void a_name_that_stands_for_the_node_alone_is_looked_up_again(void **stat
 
 /* ---- Seeds that left ---- */
 
-static void a_seed_that_left_on_purpose_is_no_problem(void **state) {
+static void a_seed_that_left_causes_no_warning(void **state) {
     (void)state;
     struct selkie_cursor cursor = {0};
     struct selkie_node_seed seed;
@@ -440,7 +440,7 @@ static bool keep_answer(struct network *where, struct datagram *datagram) {
 }
 
 /* Rules: P31.7 */
-static void a_request_for_the_identity_is_answered_in_the_stored_format(void **state) {
+static void the_format_of_who_and_me_is_stable(void **state) {
     (void)state;
     static const unsigned char who[] = {0xff, 0x55, 0x3e, 0x81, 0x6d, 32,  0,   1,   2,  3,
                                         4,    5,    6,    7,    8,    'm', 'o', 'r', 'e'};
@@ -461,7 +461,7 @@ static int join(const char *seeds) {
     return selkie_node_join(network.members[0].node, seeds);
 }
 
-static void seeds_that_are_none_are_refused(void **state) {
+static void invalid_seeds_are_refused(void **state) {
     (void)state;
     static const char *const bad[] = {"1.2.3",  "1.2.3.4:0",   "1.2.3.4:65536", "1.2.3.4:x",  "[::1",
                                       "::1:x",  "host name:x", "ho/st",         "0.0.0.0",    "[::]:1",
@@ -493,27 +493,27 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(nodes_join_a_seed),
         cmocka_unit_test(a_seed_that_starts_late_is_found),
-        cmocka_unit_test(a_node_tells_which_seeds_are_silent),
+        cmocka_unit_test(a_node_reports_which_seeds_are_silent),
         cmocka_unit_test(a_seed_is_a_member_if_one_of_its_addresses_leads_to_one),
-        cmocka_unit_test(a_seed_is_asked_at_another_address_than_it_tells),
-        cmocka_unit_test(a_name_stands_for_all_its_addresses),
-        cmocka_unit_test(a_name_is_looked_up_again_until_it_has_an_address),
-        cmocka_unit_test(a_node_tells_what_was_found_of_a_seed),
-        cmocka_unit_test(what_a_seed_of_records_stands_for_has_ports),
-        cmocka_unit_test(seeds_without_a_port_have_that_of_the_options),
+        cmocka_unit_test(a_seed_may_advertise_another_address),
+        cmocka_unit_test(all_addresses_of_a_name_are_seeds),
+        cmocka_unit_test(a_name_is_resolved_again_until_it_has_an_address),
+        cmocka_unit_test(a_node_reports_what_a_seed_resolved_to),
+        cmocka_unit_test(an_srv_seed_resolves_to_addresses_with_ports),
+        cmocka_unit_test(seeds_without_a_port_use_the_default_port),
         cmocka_unit_test(a_silent_seed_is_reported_soon_and_then_rarely),
-        cmocka_unit_test(nodes_with_keys_join_soon_though_packets_get_lost),
+        cmocka_unit_test(nodes_with_keys_join_quickly_despite_packet_loss),
         cmocka_unit_test(a_node_that_others_cannot_reach_learns_why_it_is_alone),
-        cmocka_unit_test(a_seed_that_answers_many_requests_at_once_is_no_reason_to_complain),
+        cmocka_unit_test(a_burst_of_replies_from_a_seed_causes_no_warning),
         cmocka_unit_test(clusters_with_other_names_stay_apart),
-        cmocka_unit_test(a_cluster_in_two_parts_heals),
+        cmocka_unit_test(a_partitioned_cluster_heals),
         cmocka_unit_test(a_node_that_lost_all_others_finds_them_again),
-        cmocka_unit_test(a_service_that_leads_to_its_sender_at_first_joins_its_members),
+        cmocka_unit_test(nodes_join_through_a_balancer_that_first_picks_the_sender),
         cmocka_unit_test(a_node_that_is_its_own_seed_asks_rarely),
-        cmocka_unit_test(a_name_that_stands_for_the_node_alone_is_looked_up_again),
-        cmocka_unit_test(a_seed_that_left_on_purpose_is_no_problem),
-        cmocka_unit_test(a_request_for_the_identity_is_answered_in_the_stored_format),
-        cmocka_unit_test(seeds_that_are_none_are_refused),
+        cmocka_unit_test(a_name_that_resolves_only_to_the_node_is_resolved_again),
+        cmocka_unit_test(a_seed_that_left_causes_no_warning),
+        cmocka_unit_test(the_format_of_who_and_me_is_stable),
+        cmocka_unit_test(invalid_seeds_are_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

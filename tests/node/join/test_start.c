@@ -1,4 +1,4 @@
-/* Many nodes that start together: how soon all know all, with names and tags, and what that costs. */
+/* Many nodes start together: the time and traffic until all know every member with its name and tags. */
 #include "common/network.h"
 
 #include <setjmp.h>
@@ -78,7 +78,7 @@ static struct start start_all(unsigned members, unsigned loss_percent, uint64_t 
     return start;
 }
 
-/* Of five starts, the mean counts. */
+/* Checks the mean of five starts. */
 static void check_start(unsigned members, unsigned loss_percent, uint64_t most_us, uint64_t most_bytes) {
     enum { STARTS = 5 };
     struct start sum = {0, 0};
@@ -93,7 +93,7 @@ static void check_start(unsigned members, unsigned loss_percent, uint64_t most_u
     assert_in_range(sum.bytes / STARTS, 1, most_bytes);
 }
 
-static void a_hundred_nodes_know_each_others_tags_soon(void **state) {
+static void a_hundred_nodes_learn_all_tags_quickly(void **state) {
     (void)state;
     check_start(100, 0, SELKIE_MS(2400), 7500000);
 }
@@ -105,7 +105,7 @@ static void lost_packets_delay_tags_little(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_hundred_nodes_know_each_others_tags_soon),
+        cmocka_unit_test(a_hundred_nodes_learn_all_tags_quickly),
         cmocka_unit_test(lost_packets_delay_tags_little),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,4 +1,4 @@
-/* The host tells of datagrams that a machine refused. */
+/* The host reports ICMP errors for datagrams. */
 #include "common/network.h"
 
 #include <setjmp.h>
@@ -26,7 +26,7 @@ static void a_member_whose_machine_refuses_packets_is_suspect(void **state) {
     network_end(&network);
 }
 
-/* Also if there is no other member that could speak for it. */
+/* Even if there is no third member to probe it indirectly. */
 static void a_live_member_refutes_forged_refusals(void **state) {
     (void)state;
     for (unsigned members = 2; members <= 8; members += 3) {

@@ -1,4 +1,4 @@
-/* The text of key files: what is read, and what it becomes after a change. */
+/* Parsing and rewriting key files. */
 #include "selkie/key_file.h"
 
 #include <setjmp.h>
@@ -36,7 +36,7 @@ static void keys_are_read_as_editors_save_them(void **state) {
     assert_int_equal(keys.bytes[SELKIE_KEY_SIZE], 0xbb);
 }
 
-static void texts_that_are_no_keys_are_refused_with_their_line(void **state) {
+static void invalid_lines_are_refused_with_their_number(void **state) {
     (void)state;
     char many[9 * 65 + 1] = "";
     must_refuse("", SELKIE_NODE_E_INVALID, 0);
@@ -74,14 +74,14 @@ static void a_change_keeps_comments_and_order(void **state) {
     must_become(A "\n\n# end", NULL, A, A "\n\n# end\n");
 }
 
-static void a_removed_key_is_gone_however_often_it_stood_there(void **state) {
+static void every_copy_of_a_removed_key_is_deleted(void **state) {
     (void)state;
     must_become(B "\n" A "\n# twice\n" A "\n  " A "  \r\n", A, B, B "\n# twice\n");
     must_become(A "\n" B "\n" A "\n", A, B, B "\n");
 }
 
 /* Someone edited it meanwhile. */
-static void a_file_that_differs_from_the_node_gets_what_the_node_has(void **state) {
+static void a_file_that_differs_from_the_keyring_gets_its_keys(void **state) {
     (void)state;
     must_become("# empty\n", NULL, A "\n" B, "# empty\n" A "\n" B "\n");
     must_become(C "\n", NULL, B "\n" A, B "\n" C "\n" A "\n");
@@ -90,10 +90,10 @@ static void a_file_that_differs_from_the_node_gets_what_the_node_has(void **stat
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(keys_are_read_as_editors_save_them),
-        cmocka_unit_test(texts_that_are_no_keys_are_refused_with_their_line),
+        cmocka_unit_test(invalid_lines_are_refused_with_their_number),
         cmocka_unit_test(a_change_keeps_comments_and_order),
-        cmocka_unit_test(a_removed_key_is_gone_however_often_it_stood_there),
-        cmocka_unit_test(a_file_that_differs_from_the_node_gets_what_the_node_has),
+        cmocka_unit_test(every_copy_of_a_removed_key_is_deleted),
+        cmocka_unit_test(a_file_that_differs_from_the_keyring_gets_its_keys),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,4 @@
-/* Encryption: packets from members without the key are ignored, keys change while a cluster runs, and a repeated packet
- * is ignored. */
+/* Encryption: datagrams without the key, key rotation in a running cluster, and replays. */
 #include "common/network.h"
 
 #include "node/core/state.h"
@@ -108,7 +107,7 @@ static void for_all(int (*change)(selkie_node *node, const unsigned char *key), 
 }
 
 /* Rules: P31.13 */
-static void the_key_changes_while_a_cluster_runs(void **state) {
+static void a_running_cluster_rotates_its_key(void **state) {
     (void)state;
     begin(6, 4);
     network_start_all(&network, "10.0.0.1");
@@ -122,8 +121,8 @@ static void the_key_changes_while_a_cluster_runs(void **state) {
     network_end(&network);
 }
 
-/* Somebody else has the old one, so no member accepts it any longer than it must: docs/security.md. */
-static void a_stolen_key_is_replaced_at_one_member_after_the_other(void **state) {
+/* The old key is compromised, so no member accepts it longer than it must: docs/security.md. */
+static void a_stolen_key_is_replaced_member_by_member(void **state) {
     (void)state;
     uint64_t longest_us = 0;
     for (uint64_t seed = 0; seed < 4; seed++) {
@@ -158,9 +157,9 @@ static void nodes_start_with_several_keys(void **state) {
     network_end(&network);
 }
 
-/* The first half gets as far as it can without the others; what is left is done when they are back. */
+/* The first half rotates as far as it can alone, and finishes after the partition heals. */
 /* Rules: P31.13 */
-static void the_key_changes_during_a_partition(void **state) {
+static void a_key_is_rotated_during_a_partition(void **state) {
     (void)state;
     begin(6, 5);
     network_start_all(&network, "10.0.0.1");
@@ -193,7 +192,7 @@ static void keys_are_checked(void **state) {
     }
     assert_int_equal(selkie_node_add_key(node(0), more), SELKIE_NODE_E_TOO_MANY);
     more[0]--;
-    assert_int_equal(selkie_node_use_key(node(0), more), 0); /* the last takes the place of the one that is removed */
+    assert_int_equal(selkie_node_use_key(node(0), more), 0); /* the last key moves into the gap */
     assert_int_equal(selkie_node_remove_key(node(0), keys[0]), 0);
     assert_int_equal(selkie_node_remove_key(node(0), more), SELKIE_NODE_E_KEY_IN_USE);
     assert_int_equal(selkie_node_set_clear(node(0), SELKIE_CLEAR_SEND), SELKIE_NODE_E_INSECURE);
@@ -201,7 +200,7 @@ static void keys_are_checked(void **state) {
 }
 
 /* Rules: P31.6 */
-static void a_clear_cluster_becomes_encrypted(void **state) {
+static void a_plaintext_cluster_turns_encryption_on(void **state) {
     (void)state;
     begin(5, 7);
     use_keys(0, 0);
@@ -247,7 +246,7 @@ static uint64_t packets_taken(unsigned member) {
     return sum;
 }
 
-/* Pass all that was recorded to everybody, and let no time pass in which they would talk. */
+/* Replays every captured datagram to every member, without advancing the clock. */
 static void replay(void) {
     network.on_datagram = NULL;
     for (unsigned i = 0; i < recorded; i++) {
@@ -260,7 +259,7 @@ static void replay(void) {
 }
 
 /* Rules: P31.19, P31.28 */
-static void packets_count_once(void **state) {
+static void replayed_packets_are_ignored(void **state) {
     (void)state;
     record = calloc(RECORDED, sizeof *record);
     recorded = 0;
@@ -278,7 +277,7 @@ static void packets_count_once(void **state) {
     }
     assert_int_not_equal(network_logged(&network, 0, "ignored a replayed or duplicated packet"), 0);
 
-    /* One that restarted has forgotten what it received, and still takes nothing old. */
+    /* A restarted member has lost its replay windows, and still accepts nothing old. */
     network_crash(&network, 1);
     network_crash(&network, 2);
     network_run(&network, SELKIE_S(60));
@@ -300,7 +299,7 @@ static bool double_each(struct network *where, struct datagram *datagram) {
 }
 
 /* Rules: P31.26 */
-static void a_network_that_doubles_packets_draws_no_others(void **state) {
+static void duplicated_packets_draw_no_replies(void **state) {
     (void)state;
     uint64_t greetings[2] = {0, 0};
     begin(5, 14);
@@ -323,9 +322,9 @@ static uint64_t last_use(unsigned member, uint64_t session) {
     return found->used_at;
 }
 
-/* Sessions that were not used for long are the first that a node forgets. */
+/* The least recently used sessions are evicted first. */
 /* Rules: P31.19 */
-static void a_repeated_packet_does_not_keep_its_session(void **state) {
+static void a_replay_does_not_keep_its_session_alive(void **state) {
     (void)state;
     record = calloc(RECORDED, sizeof *record);
     recorded = 0;
@@ -343,10 +342,9 @@ static void a_repeated_packet_does_not_keep_its_session(void **state) {
     free(record);
 }
 
-/* As after the snapshot of a virtual machine was restored: its packets look like old ones. The first member that sees one
- * says so. */
+/* Like a restored virtual machine, whose datagrams look like replays. The first member that receives one tells it. */
 /* Rules: P31.26, P31.27 */
-static void a_node_whose_session_counter_was_set_back_does_not_fail(void **state) {
+static void a_node_whose_counter_was_rolled_back_does_not_fail(void **state) {
     (void)state;
     begin(5, 9);
     network_start_all(&network, "10.0.0.1");
@@ -367,7 +365,7 @@ static void a_node_whose_session_counter_was_set_back_does_not_fail(void **state
 static const char payload[] = "a payload";
 enum { SEALED_SIZE = sizeof payload + SEALED_OVERHEAD };
 
-/* For the receiver, or for everybody. */
+/* Bound to the receiver, and unbound. */
 static void must_be_sealed_as(const unsigned char sample[SEALED_SIZE], const struct selkie_inet *receiver) {
     const struct nonce nonce = {0x0102030405060708, 0x1112131415161718, 0x2122232425262728};
     unsigned char datagram[SEALED_SIZE], opened[sizeof payload];
@@ -387,7 +385,7 @@ static void must_be_sealed_as(const unsigned char sample[SEALED_SIZE], const str
 }
 
 /* Rules: P31.2, P31.3 */
-static void sealed_datagrams_stay_as_they_are(void **state) {
+static void the_format_of_encrypted_datagrams_is_stable(void **state) {
     (void)state;
     static const unsigned char for_all[SEALED_SIZE] = {
         0x01, 0xc2, 0x08, 0x07, 0x06, 0x05, 0x04, 0x03, 0x02, 0x01, 0x18, 0x17, 0x16, 0x15, 0x14, 0x13, 0x12, 0x11,
@@ -415,7 +413,7 @@ static bool keep_answer(struct network *where, struct datagram *datagram) {
 
 /* A challenge that names a packet gets an answer with the payload of that packet, once. */
 /* Rules: P31.17 */
-static void a_challenge_is_answered_in_the_stored_format(void **state) {
+static void the_format_of_the_handshake_is_stable(void **state) {
     (void)state;
     unsigned char challenge[26] = {34, 1, 1, 2, 3, 4, 5, 6, 7, 8, 0, 0, 0, 0, 0, 0, 0, 0, 1};
     unsigned char datagram[sizeof challenge + SEALED_OVERHEAD], answer[100];
@@ -443,18 +441,18 @@ int main(void) {
         cmocka_unit_test(nodes_with_a_key_join_a_seed),
         cmocka_unit_test(a_bad_network_makes_no_member_fail),
         cmocka_unit_test(packets_without_the_key_are_ignored),
-        cmocka_unit_test(the_key_changes_while_a_cluster_runs),
-        cmocka_unit_test(a_stolen_key_is_replaced_at_one_member_after_the_other),
+        cmocka_unit_test(a_running_cluster_rotates_its_key),
+        cmocka_unit_test(a_stolen_key_is_replaced_member_by_member),
         cmocka_unit_test(nodes_start_with_several_keys),
-        cmocka_unit_test(the_key_changes_during_a_partition),
+        cmocka_unit_test(a_key_is_rotated_during_a_partition),
         cmocka_unit_test(keys_are_checked),
-        cmocka_unit_test(a_clear_cluster_becomes_encrypted),
-        cmocka_unit_test(packets_count_once),
-        cmocka_unit_test(a_network_that_doubles_packets_draws_no_others),
-        cmocka_unit_test(a_repeated_packet_does_not_keep_its_session),
-        cmocka_unit_test(a_node_whose_session_counter_was_set_back_does_not_fail),
-        cmocka_unit_test(sealed_datagrams_stay_as_they_are),
-        cmocka_unit_test(a_challenge_is_answered_in_the_stored_format),
+        cmocka_unit_test(a_plaintext_cluster_turns_encryption_on),
+        cmocka_unit_test(replayed_packets_are_ignored),
+        cmocka_unit_test(duplicated_packets_draw_no_replies),
+        cmocka_unit_test(a_replay_does_not_keep_its_session_alive),
+        cmocka_unit_test(a_node_whose_counter_was_rolled_back_does_not_fail),
+        cmocka_unit_test(the_format_of_encrypted_datagrams_is_stable),
+        cmocka_unit_test(the_format_of_the_handshake_is_stable),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,4 +1,4 @@
-/* What a host is told of members: each thing once, and with name and tags. */
+/* Membership changes: each is reported once, with the member's name and tags. */
 #include "common/network.h"
 
 #include "node/core/state.h"
@@ -43,7 +43,7 @@ static void set_round(const char *value) {
 }
 
 /* Rules: P31.43 */
-static void each_change_of_tags_is_told_once(void **state) {
+static void each_change_of_tags_is_reported_once(void **state) {
     (void)state;
     form(12, 1, 1);
     expect_updates(0);
@@ -83,7 +83,7 @@ static void count_names(struct member *member, enum selkie_node_change change) {
     }
 }
 
-/* It takes seconds until all data is here: much data, and a slow network that loses packets. */
+/* The data takes seconds to arrive: it is large, and the network is slow and lossy. */
 /* Rules: P31.42 */
 static void all_members_join_with_their_names(void **state) {
     (void)state;
@@ -109,7 +109,7 @@ static bool drop_data(struct network *on, struct datagram *datagram) {
     return datagram->bytes[SELKIE_CLUSTER_PREFIX] != SELKIE_MEMBER_DATA;
 }
 
-/* Let the first node hear that the second one is suspect, or alive again. */
+/* Injects gossip into the first node that the second one is suspect, or alive again. */
 static void hear(enum selkie_state said, uint16_t incarnation) {
     const struct selkie_member member = {.struct_size = sizeof member,
                                          .identity = &network.members[1].address,
@@ -222,7 +222,7 @@ static void the_changes_add_up_to_the_list_even_after_a_lack_of_memory(void **st
     network_end(&network);
 }
 
-/* ---- Single changes that found no memory ---- */
+/* ---- Single changes that are dropped for lack of memory ---- */
 
 static void start_ledger(void) {
     static const struct selkie_allocator allocator = {.struct_size = sizeof allocator, .resize = resize};
@@ -309,7 +309,7 @@ static void a_suspect_that_restarts_and_is_suspected_again_is_reported_as_suspec
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_change_of_tags_is_told_once),
+        cmocka_unit_test(each_change_of_tags_is_reported_once),
         cmocka_unit_test(a_partition_or_a_pause_changes_no_tags),
         cmocka_unit_test(all_members_join_with_their_names),
         cmocka_unit_test(a_suspicion_waits_for_the_name_too),

@@ -1,4 +1,4 @@
-/* A program that starts again at another address is the same member, and not one more that failed. */
+/* A program that restarts at another address replaces its old entry, instead of leaving a failed member behind. */
 #include "common/network.h"
 
 #include "node/core/state.h"
@@ -17,11 +17,11 @@ enum { MEMBERS = 12, OTHERS = 5, LAST = MEMBERS - 1 };
 
 static struct network network;
 
-/* ---- What a host ends with if it only follows changes ---- */
+/* ---- The view of a host that only follows changes ---- */
 
-/* By address: the status that each member was told of last; -1: none. */
+/* By address: the status that was last reported to each member; -1: none. */
 static int by_address[OTHERS][MEMBERS];
-/* By name, as a handler adds "web" to a balancer and removes it. */
+/* By name, like a handler that adds "web" to a load balancer and removes it. */
 static bool has_web[OTHERS];
 
 static unsigned failures, moves; /* of webs */
@@ -76,7 +76,7 @@ static void form(uint64_t seed, bool wants_moves) {
     network_run(&network, SELKIE_S(5));
 }
 
-/* Generations are the time of the start, also between machines. */
+/* Generations are wall-clock start times, so they are comparable between machines. */
 static void start_web(unsigned member) {
     network_date(&network, member);
     network_start(&network, member, "");
@@ -94,7 +94,7 @@ static unsigned count(unsigned observer, enum selkie_member_status status) {
     return found;
 }
 
-/* The list, and what a host knows that only follows changes, both by address and by name. */
+/* Checks the member list, and the view of a host that only follows changes, by address and by name. */
 static void expect_webs(unsigned alive, unsigned failed) {
     for (unsigned i = 0; i < OTHERS; i++) {
         assert_int_equal(count(i, SELKIE_MEMBER_ALIVE), alive + OTHERS - 1);
@@ -178,7 +178,7 @@ static void of_two_live_members_with_one_name_either_can_fail(void **state) {
     }
 }
 
-static void one_that_was_only_cut_off_is_a_member_again(void **state) {
+static void a_member_that_was_only_partitioned_returns(void **state) {
     (void)state;
     form(1, true);
     start_web(11);
@@ -195,7 +195,7 @@ static void one_that_was_only_cut_off_is_a_member_again(void **state) {
     network_end(&network);
 }
 
-static void a_node_hears_that_it_replaced_its_former_self(void **state) {
+static void a_node_reports_that_it_replaced_its_previous_identity(void **state) {
     (void)state;
     for (int wants_moves = 0; wants_moves < 2; wants_moves++) {
         form(1, wants_moves == 1);
@@ -213,7 +213,7 @@ static void a_node_hears_that_it_replaced_its_former_self(void **state) {
     }
 }
 
-static void a_node_hears_after_a_while_that_its_name_was_taken_before(void **state) {
+static void an_older_member_with_the_same_name_is_reported_after_a_while(void **state) {
     (void)state;
     form(1, false);
     start_web(5);
@@ -234,9 +234,9 @@ int main(void) {
         cmocka_unit_test(replaced_members_are_forgotten_after_some_minutes),
         cmocka_unit_test(a_member_that_is_back_after_it_failed_joins),
         cmocka_unit_test(of_two_live_members_with_one_name_either_can_fail),
-        cmocka_unit_test(one_that_was_only_cut_off_is_a_member_again),
-        cmocka_unit_test(a_node_hears_that_it_replaced_its_former_self),
-        cmocka_unit_test(a_node_hears_after_a_while_that_its_name_was_taken_before),
+        cmocka_unit_test(a_member_that_was_only_partitioned_returns),
+        cmocka_unit_test(a_node_reports_that_it_replaced_its_previous_identity),
+        cmocka_unit_test(an_older_member_with_the_same_name_is_reported_after_a_while),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,4 +1,4 @@
-/* Copies of members stay as they are when the member changes. */
+/* A copy of a member is unaffected by later changes of the member. */
 #include "common/network.h"
 
 #include <setjmp.h>
@@ -11,7 +11,7 @@
 
 static struct network network;
 
-static void a_copy_keeps_all_that_the_member_had(void **state) {
+static void a_copy_keeps_all_fields_of_the_member(void **state) {
     struct selkie_node_member member, copy = {0};
     struct selkie_cursor cursor = {0};
     struct selkie_node_service service;
@@ -45,7 +45,7 @@ static void a_copy_keeps_all_that_the_member_had(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_copy_keeps_all_that_the_member_had),
+        cmocka_unit_test(a_copy_keeps_all_fields_of_the_member),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,4 +1,4 @@
-/* Services: all members know them and their states, and those of members that only have tags for them. */
+/* Services and their states reach all members, including services that only tags describe. */
 #include "common/network.h"
 
 #include "node/members/service_list.h"
@@ -99,7 +99,7 @@ static void all_members_know_a_change_within_a_second(void **state) {
 }
 
 /* Rules: P31.44 */
-static void the_host_is_told_when_only_services_change(void **state) {
+static void a_change_of_services_alone_is_reported(void **state) {
     (void)state;
     form(2, 2);
     const unsigned *changes = network.members[0].changes;
@@ -192,7 +192,7 @@ static void a_service_still_drains_after_a_restart(void **state) {
 }
 
 /* Rules: P31.39 */
-static void names_are_labels_of_dns(void **state) {
+static void service_names_are_dns_labels(void **state) {
     (void)state;
     static const char *const bad[] = {
         "",         "-a",   "a-",
@@ -234,7 +234,7 @@ static void a_change_that_does_not_fit_changes_nothing(void **state) {
 }
 
 /* Rules: P31.38 */
-static void data_with_services_stays_as_it_is(void **state) {
+static void the_format_of_services_is_stable(void **state) {
     (void)state;
     static const char sample[] = "\1name\0a=b\0\0\x0b"
                                  "db\0\2\x15\x38web\0\1\x1f\x90";
@@ -252,7 +252,7 @@ static void data_with_services_stays_as_it_is(void **state) {
     const void *data = selkie_member_data(engine, selkie_identity(engine), &size);
     assert_int_equal(size, sizeof sample);
     assert_memory_equal(data, sample, size);
-    for (size_t cut = 13; cut < size; cut++) { /* what is cut off has no services */
+    for (size_t cut = 13; cut < size; cut++) { /* truncated data has no services */
         assert_string_equal(tags_read(sample, cut).services, "");
         assert_string_equal(tags_read(sample, cut).tags, "a=b");
     }
@@ -260,7 +260,7 @@ static void data_with_services_stays_as_it_is(void **state) {
 }
 
 /* Rules: P31.40 */
-static void a_list_that_is_wrong_is_empty(void **state) {
+static void an_invalid_list_reads_as_empty(void **state) {
     (void)state;
 #define CHECK_LIST(bytes) service_list_check(bytes, sizeof(bytes))
     assert_string_equal(CHECK_LIST("a\0\0\0\1b\0\xff\0\1\0what a later version adds"), "a");
@@ -277,14 +277,14 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(all_members_know_a_service_and_its_state),
         cmocka_unit_test(all_members_know_a_change_within_a_second),
-        cmocka_unit_test(the_host_is_told_when_only_services_change),
+        cmocka_unit_test(a_change_of_services_alone_is_reported),
         cmocka_unit_test(a_service_shows_its_health_when_draining_ends),
         cmocka_unit_test(tags_describe_a_service),
         cmocka_unit_test(a_service_still_drains_after_a_restart),
-        cmocka_unit_test(names_are_labels_of_dns),
+        cmocka_unit_test(service_names_are_dns_labels),
         cmocka_unit_test(a_change_that_does_not_fit_changes_nothing),
-        cmocka_unit_test(data_with_services_stays_as_it_is),
-        cmocka_unit_test(a_list_that_is_wrong_is_empty),
+        cmocka_unit_test(the_format_of_services_is_stable),
+        cmocka_unit_test(an_invalid_list_reads_as_empty),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

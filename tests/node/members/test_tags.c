@@ -1,4 +1,4 @@
-/* Names and tags: all members know them, and what is no text is refused. */
+/* Names and tags: they reach all members, and invalid text is refused. */
 #include "common/network.h"
 
 #include "node/core/state.h"
@@ -59,7 +59,7 @@ static void a_member_joins_with_its_name_and_tags(void **state) {
     network_end(&network);
 }
 
-/* Do all know that this member's tag `round` has that value? */
+/* Returns true if all members see this value of the member's tag `round`. */
 static bool all_know(unsigned member, const char *value) {
     for (unsigned i = 0; i < network.count; i++) {
         struct selkie_node_member found = find(i, member);
@@ -71,7 +71,7 @@ static bool all_know(unsigned member, const char *value) {
     return true;
 }
 
-/* Gossip is a matter of chance: one of some hundred changes takes longer. */
+/* Gossip is probabilistic: one in a few hundred changes takes longer. */
 static void changes_reach_all_within_a_second(void **state) {
     (void)state;
     unsigned late = 0;
@@ -111,7 +111,7 @@ static void a_member_that_failed_keeps_its_name(void **state) {
     network_end(&network);
 }
 
-static void both_nodes_are_told_that_they_have_the_same_name(void **state) {
+static void both_nodes_report_a_duplicate_name(void **state) {
     (void)state;
     network_begin(&network, 3, 4);
     start(0, "same", "a");
@@ -201,7 +201,7 @@ static void name_and_tags_take_up_to_1000_bytes(void **state) {
 }
 
 /* Rules: P31.36 */
-static void data_stays_as_it_is(void **state) {
+static void the_format_of_member_data_is_stable(void **state) {
     (void)state;
     static const char sample[] = "\1name\0key=value\0other=\0\0\x0b";
     network_begin(&network, 1, 8);
@@ -219,7 +219,7 @@ static void data_stays_as_it_is(void **state) {
     assert_false(tags_know_receivers("\1name\0\0\1", 8)); /* flag 1 only */
     assert_true(tags_take_answers(sample, size));
     assert_false(tags_take_answers("\1name\0\0\7", 8));
-    for (size_t cut = 0; cut < size - 1; cut++) { /* what is cut off has no name and no tags */
+    for (size_t cut = 0; cut < size - 1; cut++) { /* truncated data has no name and no tags */
         assert_string_equal(tags_read(sample, cut).name, "");
     }
     static const char later[] = "\1name\0key=value\0\0what a later version adds";
@@ -235,11 +235,11 @@ int main(void) {
         cmocka_unit_test(a_member_joins_with_its_name_and_tags),
         cmocka_unit_test(changes_reach_all_within_a_second),
         cmocka_unit_test(a_member_that_failed_keeps_its_name),
-        cmocka_unit_test(both_nodes_are_told_that_they_have_the_same_name),
+        cmocka_unit_test(both_nodes_report_a_duplicate_name),
         cmocka_unit_test(a_member_without_data_joins_after_a_second),
         cmocka_unit_test(names_and_tags_that_are_not_text_are_refused),
         cmocka_unit_test(name_and_tags_take_up_to_1000_bytes),
-        cmocka_unit_test(data_stays_as_it_is),
+        cmocka_unit_test(the_format_of_member_data_is_stable),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

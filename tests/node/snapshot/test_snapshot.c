@@ -1,4 +1,4 @@
-/* What a node remembers from one run to the next. */
+/* The snapshot: the state that survives a restart. */
 #include "common/network.h"
 
 #include "node/core/state.h"
@@ -68,7 +68,7 @@ static void a_crash_soon_after_joining_does_not_lose_the_cluster(void **state) {
     network_end(&network);
 }
 
-/* It was cut off until it held all others for failed, and then it restarts. */
+/* The node is partitioned until it considers all others failed, and then restarts. */
 /* Rules: P33.5 */
 static void a_partition_does_not_lose_the_cluster(void **state) {
     (void)state;
@@ -141,7 +141,7 @@ static void the_generation_is_stored_before_it_is_used_again(void **state) {
     network_end(&network);
 }
 
-/* Others tell it that its former self is down, and the engine keeps that. */
+/* Other members gossip that its previous identity is down, and the engine keeps that entry. */
 static void a_restarted_node_lists_itself_once(void **state) {
     (void)state;
     form(2, 11);
@@ -161,7 +161,7 @@ static void a_restarted_node_lists_itself_once(void **state) {
     network_end(&network);
 }
 
-/* ---- Members of the run before ---- */
+/* ---- Members of the previous run ---- */
 
 enum { HOUR_MS = 3600 * 1000 };
 
@@ -270,7 +270,7 @@ static void a_member_that_was_forced_to_leave_is_not_remembered(void **state) {
 }
 
 /* Rules: P33.6 */
-static void storing_is_not_done_all_the_time(void **state) {
+static void storing_is_rate_limited(void **state) {
     (void)state;
     form(10, 4);
     unsigned stored = network.members[0].stored;
@@ -295,7 +295,7 @@ static void a_damaged_snapshot_is_ignored(void **state) {
     size_t size = member->snapshot_size;
     memcpy(whole, member->snapshot, size);
     network.options.trusted_network = true;
-    for (size_t i = 0; i < 2 * size; i++) { /* each byte is wrong once, and each end missing once */
+    for (size_t i = 0; i < 2 * size; i++) { /* corrupt each byte, and truncate at each length */
         network_crash(&network, 0);
         memcpy(member->snapshot, whole, size);
         member->snapshot_size = i < size ? size : i - size;
@@ -329,7 +329,7 @@ static void a_section_of_an_unknown_kind_is_skipped(void **state) {
     network_end(&network);
 }
 
-/* Without dates and names. Versions since then also read it. */
+/* Version 0.1 stored no times and no names. */
 static const unsigned char first_version[] = {
     0x73, 0x65, 0x6c, 0x6b, 0x69, 0x65, 0x00, 0x01, 0x01, 0x0d, 0x00, 0x00, 0x00, 0x00, 0x0a, 0x00, 0x00, 0x01,
     0x1f, 0x0a, 0x01, 0x8b, 0xcf, 0xe5, 0x6b, 0xe8, 0x02, 0x19, 0x00, 0x00, 0x00, 0x01, 0x20, 0x01, 0x0d, 0xb8,
@@ -337,7 +337,7 @@ static const unsigned char first_version[] = {
     0x03, 0xe8, 0x00, 0x21, 0xb2, 0xd5, 0xaf, 0x5a, 0xaa, 0x35, 0xfe, 0x84, 0x13, 0x27, 0x2d, 0x17, 0x6c, 0x3c};
 
 /* Rules: P33.1 */
-static void snapshots_of_the_first_version_count(void **state) {
+static void snapshots_of_version_0_1_are_read(void **state) {
     (void)state;
     network_begin(&network, 2, 6);
     struct member *member = &network.members[0];
@@ -352,7 +352,7 @@ static void snapshots_of_the_first_version_count(void **state) {
 }
 
 /* Rules: P33.1 */
-static void snapshots_stay_as_they_are(void **state) {
+static void the_snapshot_format_is_stable(void **state) {
     (void)state;
     static const unsigned char sample[] = {
         0x73, 0x65, 0x6c, 0x6b, 0x69, 0x65, 0x00, 0x01, 0x01, 0x0d, 0x00, 0x00, 0x00, 0x00, 0x0a, 0x00, 0x00,
@@ -383,13 +383,13 @@ int main(void) {
         cmocka_unit_test(a_restart_long_after_all_others_changed_address_makes_no_member_fail),
         cmocka_unit_test(the_generation_is_stored_before_it_is_used_again),
         cmocka_unit_test(a_restarted_node_lists_itself_once),
-        cmocka_unit_test(storing_is_not_done_all_the_time),
+        cmocka_unit_test(storing_is_rate_limited),
         cmocka_unit_test(a_damaged_snapshot_is_ignored),
         cmocka_unit_test(a_restarted_node_remembers_members_with_name_and_status),
         cmocka_unit_test(tags_that_changed_later_are_remembered),
         cmocka_unit_test(a_member_that_was_forced_to_leave_is_not_remembered),
-        cmocka_unit_test(snapshots_of_the_first_version_count),
-        cmocka_unit_test(snapshots_stay_as_they_are),
+        cmocka_unit_test(snapshots_of_version_0_1_are_read),
+        cmocka_unit_test(the_snapshot_format_is_stable),
         cmocka_unit_test(a_section_of_an_unknown_kind_is_skipped),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,4 +1,4 @@
-/* Nodes with different limits in one cluster. The network checks the size of all that they send. */
+/* Nodes with different values of max_datagram_size in one cluster. The network checks the size of every datagram. */
 #include "common/network.h"
 
 #include "node/earlier.h"

@@ -26,7 +26,7 @@ struct remote {
     uint64_t session, counter;
 };
 
-struct greeting {
+struct handshake {
     uint8_t flags;
     uint64_t challenge, answer, missed;
 };
@@ -35,7 +35,7 @@ struct greeting {
 static struct response {
     int kind;
     struct nonce nonce;
-    struct greeting greeting;
+    struct handshake handshake;
     unsigned char payload[DATAGRAM_MAX];
     size_t size;
 } response;
@@ -47,10 +47,10 @@ static bool read_response(struct network *where, struct datagram *datagram) {
     response.kind = response.payload[0];
     response.size = datagram->size - SEALED_OVERHEAD;
     struct selkie_reader reader = {response.payload + 1, response.size - 1, false};
-    selkie_get_u8(&reader, &response.greeting.flags);
-    selkie_get_u64(&reader, &response.greeting.challenge);
-    selkie_get_u64(&reader, &response.greeting.answer);
-    selkie_get_u64(&reader, &response.greeting.missed);
+    selkie_get_u8(&reader, &response.handshake.flags);
+    selkie_get_u64(&reader, &response.handshake.challenge);
+    selkie_get_u64(&reader, &response.handshake.answer);
+    selkie_get_u64(&reader, &response.handshake.missed);
     return false;
 }
 
@@ -96,29 +96,29 @@ static int send_who_with_counter(struct remote peer, uint64_t counter) {
     return send_who(&peer);
 }
 
-/* A Who follows a greeting that is an answer and names a missed packet. */
-static int send_greeting(struct remote *peer, struct greeting greeting) {
+/* If the handshake is an answer and names a missed datagram, a Who follows it. */
+static int send_handshake(struct remote *peer, struct handshake handshake) {
     unsigned char payload[HANDSHAKE_SIZE + sizeof who];
     struct selkie_writer writer = {payload, sizeof payload, false};
     selkie_put_u8(&writer, PAYLOAD_HANDSHAKE);
-    selkie_put_u8(&writer, greeting.flags);
-    selkie_put_u64(&writer, greeting.challenge);
-    selkie_put_u64(&writer, greeting.answer);
-    selkie_put_u64(&writer, greeting.missed);
-    selkie_put(&writer, who, (greeting.flags & ANSWER) != 0 && greeting.missed != 0 ? sizeof who : 0);
+    selkie_put_u8(&writer, handshake.flags);
+    selkie_put_u64(&writer, handshake.challenge);
+    selkie_put_u64(&writer, handshake.answer);
+    selkie_put_u64(&writer, handshake.missed);
+    selkie_put(&writer, who, (handshake.flags & ANSWER) != 0 && handshake.missed != 0 ? sizeof who : 0);
     return send_for(NULL, peer, payload, sizeof payload - writer.left);
 }
 
 /* Draws a challenge, and returns the right answer to it. */
-static struct greeting draw_challenge(struct remote *peer) {
+static struct handshake draw_challenge(struct remote *peer) {
     assert_int_equal(send_who(peer), PAYLOAD_HANDSHAKE);
-    assert_int_equal(response.greeting.flags, CHALLENGE);
-    return (struct greeting){ANSWER | USES_FORM_02, 0, response.greeting.challenge, response.greeting.missed};
+    assert_int_equal(response.handshake.flags, CHALLENGE);
+    return (struct handshake){ANSWER | USES_FORM_02, 0, response.handshake.challenge, response.handshake.missed};
 }
 
 static struct remote known_peer(uint64_t session, uint16_t port) {
     struct remote peer = new_peer(session, port);
-    assert_int_equal(send_greeting(&peer, draw_challenge(&peer)), PAYLOAD_ME);
+    assert_int_equal(send_handshake(&peer, draw_challenge(&peer)), PAYLOAD_ME);
     return peer;
 }
 
@@ -153,10 +153,10 @@ static void an_unknown_session_counts_only_after_the_handshake(void **state) {
     (void)state;
     struct remote peer = new_peer(7, 1);
     assert_false(send_gossip_to_node(&peer));
-    struct greeting answer = draw_challenge(&peer);
-    assert_int_equal(response.greeting.answer, 7);
-    assert_int_equal(response.greeting.missed, FIRST_COUNTER + 1);
-    assert_int_equal(send_greeting(&peer, answer), PAYLOAD_ME);
+    struct handshake answer = draw_challenge(&peer);
+    assert_int_equal(response.handshake.answer, 7);
+    assert_int_equal(response.handshake.missed, FIRST_COUNTER + 1);
+    assert_int_equal(send_handshake(&peer, answer), PAYLOAD_ME);
     assert_int_equal(send_who(&peer), PAYLOAD_ME);
     assert_true(send_gossip_to_node(&peer));
 }
@@ -175,16 +175,16 @@ static void a_challenge_is_no_larger_than_its_cause(void **state) {
 static void an_answer_is_valid_only_for_its_session_and_address(void **state) {
     (void)state;
     struct remote peer = new_peer(7, 1);
-    struct greeting answer = draw_challenge(&peer), wrong = answer;
+    struct handshake answer = draw_challenge(&peer), wrong = answer;
     struct remote other_session = peer, other_address = peer;
     other_session.session = 8;
     selkie_inet_set_port(&other_address.address, 2);
     wrong.answer ^= 1;
-    assert_int_equal(send_greeting(&other_session, answer), NOTHING);
-    assert_int_equal(send_greeting(&other_address, answer), NOTHING);
-    assert_int_equal(send_greeting(&peer, wrong), NOTHING);
+    assert_int_equal(send_handshake(&other_session, answer), NOTHING);
+    assert_int_equal(send_handshake(&other_address, answer), NOTHING);
+    assert_int_equal(send_handshake(&peer, wrong), NOTHING);
     assert_int_equal(node->sessions.count, 0);
-    assert_int_equal(send_greeting(&peer, answer), PAYLOAD_ME);
+    assert_int_equal(send_handshake(&peer, answer), PAYLOAD_ME);
 }
 
 /* Rules: P31.17 */
@@ -192,19 +192,19 @@ static void a_missed_payload_goes_only_to_its_destination_and_only_once(void **s
     (void)state;
     struct remote destination = new_peer(7, 1), other = new_peer(8, 2);
     envelope_send(node, &destination.address, who, sizeof who);
-    struct greeting challenge = {CHALLENGE, 5, response.nonce.session, response.nonce.counter}, stale = challenge;
+    struct handshake challenge = {CHALLENGE, 5, response.nonce.session, response.nonce.counter}, stale = challenge;
     stale.answer++; /* of another session */
-    assert_int_equal(send_greeting(&other, challenge), PAYLOAD_HANDSHAKE);
+    assert_int_equal(send_handshake(&other, challenge), PAYLOAD_HANDSHAKE);
     assert_int_equal(response.size, HANDSHAKE_SIZE);
-    assert_int_equal(send_greeting(&destination, stale), PAYLOAD_HANDSHAKE);
+    assert_int_equal(send_handshake(&destination, stale), PAYLOAD_HANDSHAKE);
     assert_int_equal(response.size, HANDSHAKE_SIZE);
     stale.answer = 0; /* of no session */
-    assert_int_equal(send_greeting(&destination, stale), PAYLOAD_HANDSHAKE);
+    assert_int_equal(send_handshake(&destination, stale), PAYLOAD_HANDSHAKE);
     assert_int_equal(response.size, HANDSHAKE_SIZE);
-    assert_int_equal(send_greeting(&destination, challenge), PAYLOAD_HANDSHAKE);
+    assert_int_equal(send_handshake(&destination, challenge), PAYLOAD_HANDSHAKE);
     assert_int_equal(response.size, HANDSHAKE_SIZE + sizeof who);
-    assert_int_equal(response.greeting.answer, 5);
-    assert_int_equal(send_greeting(&destination, challenge), PAYLOAD_HANDSHAKE);
+    assert_int_equal(response.handshake.answer, 5);
+    assert_int_equal(send_handshake(&destination, challenge), PAYLOAD_HANDSHAKE);
     assert_int_equal(response.size, HANDSHAKE_SIZE);
 }
 
@@ -227,9 +227,9 @@ static void a_counter_counts_once(void **state) {
 static void datagrams_from_before_the_handshake_do_not_count(void **state) {
     (void)state;
     struct remote peer = new_peer(7, 1);
-    struct greeting answer = draw_challenge(&peer);
-    assert_int_equal(send_greeting(&peer, answer), PAYLOAD_ME);
-    assert_int_equal(send_greeting(&peer, answer), NOTHING); /* the same missed payload in a new greeting */
+    struct handshake answer = draw_challenge(&peer);
+    assert_int_equal(send_handshake(&peer, answer), PAYLOAD_ME);
+    assert_int_equal(send_handshake(&peer, answer), NOTHING); /* the same missed payload in a new handshake */
     assert_int_equal(send_who_with_counter(peer, FIRST_COUNTER), NOTHING);
     assert_int_equal(send_who_with_counter(peer, FIRST_COUNTER - 1), PAYLOAD_HANDSHAKE);
 }
@@ -270,19 +270,19 @@ static void a_packet_for_another_member_draws_no_challenge(void **state) {
 }
 
 /* Rules: P31.25 */
-static void an_answer_is_worthless_once_a_session_is_forgotten(void **state) {
+static void evicting_a_session_invalidates_recorded_answers(void **state) {
     (void)state;
     struct remote peer = new_peer(7, 1);
-    struct greeting answer = draw_challenge(&peer);
+    struct handshake answer = draw_challenge(&peer);
     struct remote recorded = peer;
-    assert_int_equal(send_greeting(&peer, answer), PAYLOAD_ME);
+    assert_int_equal(send_handshake(&peer, answer), PAYLOAD_ME);
     for (uint16_t port = 2; sessions_find(&node->sessions, 7) != NULL; port++) {
         assert_true(port < 2000);
         network_run(&network, SELKIE_MS(1));
         (void)known_peer(port * UINT64_C(2654435761), port);
         assert_true(node->sessions.count <= 65);
     }
-    assert_int_equal(send_greeting(&recorded, answer), NOTHING);
+    assert_int_equal(send_handshake(&recorded, answer), NOTHING);
 }
 
 /* ---- A machine that was rolled back ---- */
@@ -296,9 +296,9 @@ static void a_duplicate_far_behind_is_told_the_highest_counter(void **state) {
     assert_int_equal(send_who_with_counter(peer, 200), NOTHING);
     assert_int_equal(send_who_with_counter(peer, 216), PAYLOAD_ME);
     assert_int_equal(send_who_with_counter(peer, 200), PAYLOAD_HANDSHAKE);
-    assert_int_equal(response.greeting.flags, COUNTERS_SEEN);
-    assert_int_equal(response.greeting.challenge, 7);
-    assert_int_equal(response.greeting.missed, 216);
+    assert_int_equal(response.handshake.flags, COUNTERS_SEEN);
+    assert_int_equal(response.handshake.challenge, 7);
+    assert_int_equal(response.handshake.missed, 216);
     peer.counter = 200;
     assert_int_equal(send_for(NULL, &peer, who, HANDSHAKE_SIZE - 1), NOTHING); /* the greeting would be larger */
     selkie_inet_set_port(&peer.address, 2);
@@ -310,10 +310,10 @@ static void a_node_draws_a_new_session_only_if_its_counters_were_used(void **sta
     (void)state;
     struct remote peer = known_peer(7, 1);
     uint64_t session = node->sent.session, counter = node->sent.counter;
-    (void)send_greeting(&peer, (struct greeting){COUNTERS_SEEN, session, 0, counter});
-    (void)send_greeting(&peer, (struct greeting){COUNTERS_SEEN, session + 1, 0, counter + 1});
+    (void)send_handshake(&peer, (struct handshake){COUNTERS_SEEN, session, 0, counter});
+    (void)send_handshake(&peer, (struct handshake){COUNTERS_SEEN, session + 1, 0, counter + 1});
     assert_int_equal(node->sent.session, session);
-    (void)send_greeting(&peer, (struct greeting){COUNTERS_SEEN, session, 0, counter + 1});
+    (void)send_handshake(&peer, (struct handshake){COUNTERS_SEEN, session, 0, counter + 1});
     assert_int_not_equal(node->sent.session, session);
 }
 
@@ -390,7 +390,7 @@ int main(void) {
         WITH_NODE(only_packets_of_the_engine_count_from_another_address),
         WITH_NODE(a_bound_payload_counts_only_in_form_02),
         WITH_NODE(a_packet_for_another_member_draws_no_challenge),
-        WITH_NODE(an_answer_is_worthless_once_a_session_is_forgotten),
+        WITH_NODE(evicting_a_session_invalidates_recorded_answers),
         WITH_NODE(a_duplicate_far_behind_is_told_the_highest_counter),
         WITH_NODE(a_node_draws_a_new_session_only_if_its_counters_were_used),
         WITH_NODE(a_node_that_is_told_it_is_down_draws_a_new_session),

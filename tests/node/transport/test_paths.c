@@ -1,5 +1,5 @@
-/* Packets that come from another address than the one that their sender names: behind NAT, and on machines with several
- * addresses. Greetings prove the address, so all that members send each other has to arrive in spite of them. */
+/* Datagrams whose source address is not the sender's advertised one: behind NAT, and on multihomed machines. The
+ * handshake verifies source addresses, and all traffic must still arrive. */
 #include "common/network.h"
 
 #include "node/core/state.h"
@@ -84,7 +84,7 @@ static void must_answer_all(unsigned asker) {
     assert_int_equal(answers, MEMBERS);
 }
 
-/* Events that nobody passes on to a member are found when it compares its own with those of others. */
+/* Repair finds the events that gossip did not bring to a member. */
 static void must_compare_events(void) {
     for (unsigned from = 0; from <= ELSEWHERE; from += ELSEWHERE) {
         const struct member *receiver = &network.members[ELSEWHERE - from];
@@ -94,7 +94,7 @@ static void must_compare_events(void) {
         assert_int_equal(selkie_node_send_event(network.members[from].node, "deploy", "", 0), 0);
         network_run(&network, SELKIE_S(2));
         network.partition = 0;
-        network_run(&network, SELKIE_S(15)); /* each second, each member compares with one that it draws */
+        network_run(&network, SELKIE_S(15)); /* each member compares with a random one every second */
         assert_int_equal(receiver->events, before + 1);
         assert_int_equal(receiver->node->stats.events_repaired, repaired + 1);
     }

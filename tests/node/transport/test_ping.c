@@ -1,4 +1,4 @@
-/* Asking one member for an answer. */
+/* selkie_node_ping. */
 #include "common/network.h"
 
 #include <setjmp.h>
@@ -14,7 +14,7 @@ static int ping(unsigned member, unsigned other) {
     return selkie_node_ping(network.members[member].node, &network.members[other].address);
 }
 
-static void a_member_answers_in_the_time_that_packets_take(void **state) {
+static void a_ping_measures_the_round_trip_time(void **state) {
     static const unsigned char keys[SELKIE_KEY_SIZE] = {1, 2, 3};
     (void)state;
     for (unsigned encrypted = 0; encrypted < 2; encrypted++) {
@@ -51,7 +51,7 @@ static void a_member_that_does_not_run_does_not_answer(void **state) {
 
 static bool make_token_up(struct network *where, struct datagram *datagram) {
     (void)where;
-    enum { KIND = 5, TOKEN = 7, ME = 33 }; /* behind the hash of the cluster */
+    enum { KIND = 5, TOKEN = 7, ME = 33 }; /* after the cluster's prefix */
     if (datagram->size > TOKEN + 8 && datagram->bytes[KIND] == ME) {
         datagram->bytes[TOKEN + 7] ^= 1;
     }
@@ -72,7 +72,7 @@ static void an_answer_without_a_request_is_ignored(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_member_answers_in_the_time_that_packets_take),
+        cmocka_unit_test(a_ping_measures_the_round_trip_time),
         cmocka_unit_test(a_member_that_does_not_run_does_not_answer),
         cmocka_unit_test(an_answer_without_a_request_is_ignored),
     };

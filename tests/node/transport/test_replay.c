@@ -1,5 +1,5 @@
-/* Somebody copies every datagram of a cluster, and sends the copies to all members, before and after the original arrives.
- * The cluster does what it does without them. */
+/* Replays: every datagram of a cluster is copied to all members, before and after the original arrives. The cluster
+ * must behave as it does without the copies. */
 #include "common/network.h"
 
 #include "node/core/state.h"
@@ -25,7 +25,7 @@ static unsigned copied;
 static uint64_t begun_at;
 static uint32_t in[COPIES_MOST], out[COPIES_MOST]; /* bytes of each copy, and of what was sent to its address */
 
-/* Each copy has an address of its own, so that it is plain what it draws. */
+/* Each copy has its own source address, so that replies can be attributed to it. */
 static struct selkie_inet foreign_address(unsigned copy) {
     struct selkie_inet address = network_address("11.0.0.0:1000");
     address.ip[13] = (uint8_t)(copy >> 16);
@@ -55,8 +55,8 @@ static void copy_to(const struct datagram *datagram, unsigned member, uint64_t d
     network.delay_us = usual_us;
 }
 
-/* Members answer copies in the name of others, and these answers are copied, too. So that this ends, there are at most
- * some in each millisecond. */
+/* Members reply to copies with spoofed addresses, and the replies are copied too. A limit per millisecond ends that
+ * loop. */
 static bool is_chosen(void) {
     return source != ANOTHER || copied < (network.now - begun_at) / 250;
 }
@@ -139,7 +139,7 @@ static void form(void) {
     network_run(&network, SELKIE_S(3));
 }
 
-/* Returns how many each of the first members has to hear of. */
+/* Returns how many each of the first members must receive. */
 static unsigned send_events(void) {
     static const unsigned char payload[800];
     enum { EVENTS = 20 };
@@ -208,7 +208,7 @@ static void live(void) {
 
 /* ---- What must hold ---- */
 
-/* Members took no packet of their engines twice. */
+/* No engine has received a packet twice. */
 static void must_have_counted_once(void) {
     for (unsigned i = 0; i < MEMBERS; i++) {
         add_stats(i);
@@ -229,7 +229,7 @@ static void run(void) {
 }
 
 /* Rules: P31.28 */
-static void copies_from_elsewhere_draw_no_more_bytes_than_they_have(void **state) {
+static void replays_from_other_addresses_are_not_amplified(void **state) {
     (void)state;
     source = FOREIGN;
     run();
@@ -246,7 +246,7 @@ static void copies_from_elsewhere_draw_no_more_bytes_than_they_have(void **state
 }
 
 /* Rules: P31.23, P31.28 */
-static void copies_in_the_name_of_members_change_nothing(void **state) {
+static void replays_with_the_addresses_of_members_change_nothing(void **state) {
     (void)state;
     for (source = SENDER; source <= ANOTHER; source++) {
         run();
@@ -256,8 +256,8 @@ static void copies_in_the_name_of_members_change_nothing(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(copies_from_elsewhere_draw_no_more_bytes_than_they_have),
-        cmocka_unit_test(copies_in_the_name_of_members_change_nothing),
+        cmocka_unit_test(replays_from_other_addresses_are_not_amplified),
+        cmocka_unit_test(replays_with_the_addresses_of_members_change_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,4 +1,4 @@
-/* Which packets were received: the window of a session, and the table of sessions. */
+/* The replay window of a session, and the table of sessions. */
 #include "common/network.h"
 
 #include "node/core/state.h"
@@ -20,7 +20,7 @@ static selkie_node *begin(void) {
 }
 
 /* Rules: P31.19 */
-static void each_counter_is_taken_once(void **state) {
+static void each_counter_is_accepted_once(void **state) {
     (void)state;
     struct session *session = sessions_add(begin(), 1, 100);
     assert_true(session_accept(session, 102));
@@ -41,7 +41,7 @@ static void each_counter_is_taken_once(void **state) {
     network_end(&network);
 }
 
-/* The same as remembering all counters that ever came. */
+/* Compares with a model that remembers every counter. */
 /* Rules: P31.19 */
 static void the_window_forgets_nothing(void **state) {
     (void)state;
@@ -69,12 +69,12 @@ static void the_window_forgets_nothing(void **state) {
     network_end(&network);
 }
 
-/* Ids that want the same place, so that they stand in each other's way. */
+/* Ids that collide in the table. */
 static uint64_t id(unsigned number) {
     return number % 7 + (uint64_t)(number + 1) * 65536;
 }
 
-static void sessions_are_found_until_they_are_trimmed(void **state) {
+static void sessions_are_found_until_they_are_evicted(void **state) {
     (void)state;
     selkie_node *node = begin();
     for (unsigned i = 0; i < 500; i++) {
@@ -98,7 +98,7 @@ static void sessions_are_found_until_they_are_trimmed(void **state) {
         old += sessions_find(&node->sessions, id(i)) != NULL ? 1 : 0;
         new += sessions_find(&node->sessions, id(i + 250)) != NULL ? 1 : 0;
     }
-    assert_true(old < new / 4); /* those that were used longest ago went first, more or less */
+    assert_true(old < new / 4); /* eviction is approximately LRU */
     network_end(&network);
 }
 
@@ -131,9 +131,9 @@ static void an_address_has_one_session(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_counter_is_taken_once),
+        cmocka_unit_test(each_counter_is_accepted_once),
         cmocka_unit_test(the_window_forgets_nothing),
-        cmocka_unit_test(sessions_are_found_until_they_are_trimmed),
+        cmocka_unit_test(sessions_are_found_until_they_are_evicted),
         cmocka_unit_test(an_address_has_one_session),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
