@@ -226,13 +226,13 @@ class FirstKey(unittest.TestCase):
             all_agents.append(agents.start(*flags, join=all_agents[0] if all_agents else None))
         until(lambda: all(list(agent.members().values()) == 3 * ["alive"] for agent in all_agents), *all_agents)
 
-        def change(agent, settings):
-            count = agent.text().count("reloaded the settings")
+        def change(agent, settings, outcome="reloaded the settings"):
+            count = agent.text().count(outcome)
             (agents.folder / agent.json("info")["name"]).write_text(settings)
             agent.signal(signal.SIGHUP)
-            until(lambda: agent.text().count("reloaded the settings") > count, agent)
+            until(lambda: agent.text().count(outcome) > count, agent)
 
-        change(all_agents[0], f"key {key}\n")
+        change(all_agents[0], f"key {key}\n", "reload failed")
         self.assertIn("the other members have no key: add --unencrypted send", all_agents[0].text())
         for mode in ("unencrypted send", "unencrypted accept", ""):
             for agent in all_agents:
@@ -242,7 +242,7 @@ class FirstKey(unittest.TestCase):
         for agent in all_agents:
             self.assertTrue(agent.json("info")["encrypted"])
             until(lambda agent=agent: list(agent.members().values()) == 3 * ["alive"], agent)
-            self.assertNotRegex(agent.text(), " failed")
+            self.assertNotRegex(agent.text(), r":\d+ failed")
         self.assertEqual(all_agents[0].run("keys")[0], 0)
 
 
