@@ -1,4 +1,4 @@
-/* The life of an agent, and its signals. */
+/* The life cycle of the agent, and its signals. */
 #include "agent/agent_state.h"
 #include "agent/banner.h"
 #include "agent/base/systemd.h"
@@ -17,7 +17,7 @@
 
 /* ---- Signals ---- */
 
-/* The second one ends the agent at once: the others will notice a failure. */
+/* A second signal stops the agent immediately, and the other members will see a failure. */
 static void on_end(uv_signal_t *handle, int number) {
     struct agent *agent = handle->data;
     if (agent->is_leaving) {

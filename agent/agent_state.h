@@ -1,4 +1,4 @@
-/* What a running agent consists of. */
+/* The state of a running agent. */
 #ifndef SELKIE_AGENT_AGENT_STATE_H
 #define SELKIE_AGENT_AGENT_STATE_H
 
@@ -27,42 +27,42 @@ struct service_reason;
 struct watchdog;
 
 struct agent {
-    int argc; /* of the command line, which is read again to reload it */
+    int argc; /* the command line, which a reload parses again */
     char **argv;
     struct agent_options options;
-    struct cluster_keys keys; /* those of the node */
-    char seeds[SEEDS_SIZE];   /* those of the options, and what was added since */
-    uint64_t start_ms;        /* in the time of the loop */
-    uint64_t started_at;      /* in seconds since 1970 */
+    struct cluster_keys keys; /* the keys that the node has */
+    char seeds[SEEDS_SIZE];   /* the configured seeds, and those added at run time */
+    uint64_t start_ms;        /* in loop time */
+    uint64_t started_at;      /* in seconds since the Unix epoch */
     uv_loop_t loop;
     selkie_uv member;
-    const struct selkie_host *host;   /* of the node; agent_host, except in tests */
-    struct http_server server;        /* of the control socket */
-    struct http_server visitors;      /* of --http */
-    struct selkie_inet visitors_at;   /* where that listens */
-    char http_token[HTTP_TOKEN_SIZE]; /* that these have to know to use the API; "": there is none */
+    const struct selkie_host *host;   /* the node's callbacks; agent_host, except in tests */
+    struct http_server server;        /* serves the control socket */
+    struct http_server visitors;      /* serves --http */
+    struct selkie_inet visitors_at;   /* the address that --http listens on */
+    char http_token[HTTP_TOKEN_SIZE]; /* required for the API over TCP; "": none */
     struct dns *dns;                  /* NULL: off */
-    struct seed_search *searches;     /* for hosts to join */
+    struct seed_search *searches;     /* the programs that list hosts to join */
     struct service_reason *service_reasons;
     struct watchdog *watchdog; /* NULL: systemd does not watch the agent */
     uv_signal_t signals[SIGNAL_COUNT];
     bool is_leaving;
     struct http_request *leave_requests[LEAVE_REQUESTS_MOST]; /* answered when the agent has left */
     size_t leave_request_count;
-    struct reachability *reachability;               /* the check that runs; NULL: none */
-    struct query_request *queries;                   /* those that run */
-    struct reachability_of_all *reachability_of_all; /* NULL: nobody waits for it */
-    struct views *views;                             /* what members know; NULL: nobody asked lately */
+    struct reachability *reachability;               /* the test in progress; NULL: none */
+    struct query_request *queries;                   /* queries in progress */
+    struct reachability_of_all *reachability_of_all; /* NULL: none in progress */
+    struct views *views; /* cached views of the members; NULL: none was requested recently */
     struct accused_list accused;
     struct handlers handlers;
     struct lead lead;
     struct checks checks;
-    struct monitor *monitors; /* clients that listen */
-    uv_timer_t *heartbeat;    /* for those that get server-sent events; NULL: there are none */
-    struct history history;   /* for those that come later */
+    struct monitor *monitors; /* clients that stream events */
+    uv_timer_t *heartbeat;    /* for server-sent event streams; NULL: there are none */
+    struct history history;   /* recent events and log lines */
 };
 
-/* What the agent does when the node tells it something. Its context is the agent's `member`. */
+/* The callbacks through which the node notifies the agent. Their context is the agent's `member`. */
 extern const struct selkie_host agent_host;
 
 #endif

@@ -21,7 +21,7 @@ static void print_flag(const char *name, const char *value) {
     free(text);
 }
 
-/* The port can be left out if it is the usual one. */
+/* The default port can be omitted. */
 static void shorten(char *address) {
     char usual[10], *colon = strrchr(address, ':');
     snprintf(usual, sizeof usual, ":%u", SELKIE_UV_PORT);

@@ -1,10 +1,10 @@
-/* Says where the agent runs, and with which command another one joins it. */
+/* The startup banner: the address of the agent, and the command with which another agent joins it. */
 #ifndef SELKIE_AGENT_BANNER_H
 #define SELKIE_AGENT_BANNER_H
 
 #include "agent/agent_state.h"
 
-/* Write it to the log, and for people to standard output. */
+/* Logs the address and, if the log format is text, prints the banner to standard output. */
 void invite_others(const struct agent *agent);
 
 #endif

@@ -1,4 +1,5 @@
-/* The commands of `selkie` that need an agent's libraries. Each is declared in the file of its name; main.c lists them. */
+/* The commands of `selkie` that need the agent's libraries. Each is defined in the file of its name; main.c lists
+ * them. */
 #ifndef SELKIE_AGENT_COMMANDS_H
 #define SELKIE_AGENT_COMMANDS_H
 

@@ -7,7 +7,7 @@
 #define LEAVE_TIMEOUT SELKIE_S(5)
 
 static void leave(struct agent *agent) {
-    if (selkie_node_leave(agent->member.node, LEAVE_TIMEOUT) != 0) { /* there is no memory for a farewell */
+    if (selkie_node_leave(agent->member.node, LEAVE_TIMEOUT) != 0) { /* out of memory for the leave message */
         agent->host->left(&agent->member, false);
     }
 }

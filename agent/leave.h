@@ -1,10 +1,10 @@
-/* Leaving the cluster. */
+/* Graceful leave. */
 #ifndef SELKIE_AGENT_LEAVE_H
 #define SELKIE_AGENT_LEAVE_H
 
 struct agent;
 
-/* Leave the cluster, and then end. */
+/* Leaves the cluster, and then stops the agent. */
 void agent_leave(struct agent *agent);
 
 #endif

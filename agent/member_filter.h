@@ -1,4 +1,4 @@
-/* Chooses members by status, tags and name: for `selkie members` and the query of /v1/members. */
+/* Filters members by status, tags and name, for `selkie members` and /v1/members. */
 #ifndef SELKIE_AGENT_MEMBER_FILTER_H
 #define SELKIE_AGENT_MEMBER_FILTER_H
 
@@ -10,9 +10,9 @@
 enum { FILTER_STATUS_COUNT = 4, FILTER_TAGS_MOST = 64 };
 
 struct member_filter {
-    const char *name; /* can have * and ?; NULL: any */
+    const char *name; /* can contain * and ?; NULL: any */
     bool has_status[FILTER_STATUS_COUNT], has_any_status;
-    const char *tags[FILTER_TAGS_MOST]; /* "role=web", or "role" for any value, which can have * and ? */
+    const char *tags[FILTER_TAGS_MOST]; /* "role=web", or "role" for any value; values can contain * and ? */
     size_t tag_count;
 };
 
@@ -20,7 +20,7 @@ struct member_filter {
 bool member_filter_add_status(struct member_filter *filter, const char *status, struct error *error);
 bool member_filter_add_tag(struct member_filter *filter, const char *tag, struct error *error);
 
-/* The member is described as docs/api.md has it. */
+/* `member` is in the JSON format of docs/api.md. */
 bool member_filter_matches(const struct member_filter *filter, const json_t *member);
 
 #endif

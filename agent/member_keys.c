@@ -36,7 +36,7 @@ static bool has_key(const struct cluster_keys *keys, const unsigned char *key) {
     return false;
 }
 
-/* The node always has a key that encrypts. So the first of the old ones is removed when the first new one is there. */
+/* The node must always have a primary key, so the old primary key is removed only after the new one is installed. */
 static int change_first_key(selkie_node *node, const struct cluster_keys *before, const struct cluster_keys *after) {
     bool is_over = before->count > 0 && !has_key(after, before->bytes);
     int failed = selkie_node_add_key(node, after->bytes);
@@ -44,7 +44,8 @@ static int change_first_key(selkie_node *node, const struct cluster_keys *before
     return failed == 0 && is_over ? selkie_node_remove_key(node, before->bytes) : failed;
 }
 
-/* Old keys make room for new ones, because the node has a limit. To add one that is there changes nothing. */
+/* Old keys are removed before new keys are added, because the node has a limit. Adding an installed key changes
+ * nothing. */
 static int change_keys(selkie_node *node, const struct cluster_keys *before, const struct cluster_keys *after) {
     int failed = 0;
     for (size_t i = 1; i < before->count && failed == 0; i++) {

@@ -1,4 +1,4 @@
-/* The agent as the host of its node: what it does when something happens in the cluster. */
+/* The node's callbacks: how the agent reacts to what happens in the cluster. */
 #include "agent/agent_state.h"
 #include "agent/api/api.h"
 #include "agent/base/watchdog.h"

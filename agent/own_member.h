@@ -4,7 +4,7 @@
 
 #include "selkie/node.h"
 
-/* Its texts are valid until the node changes. */
+/* Its strings are valid until the node changes. */
 struct selkie_node_member own_member(const selkie_node *node);
 
 #endif

@@ -47,7 +47,7 @@ static bool set_seeds(struct agent *agent, const char *seeds, struct error *erro
     return false;
 }
 
-/* What the node used before, so that it can go back to that and to the options of the agent. */
+/* The node's previous state, for a rollback together with the agent's options. */
 struct former {
     struct tag_list tags;
     char seeds[SEEDS_SIZE];
@@ -64,7 +64,7 @@ static void go_back(struct agent *agent, const struct agent_options *options, co
     (void)lead_use_settings(agent, &agent->options, &ignored);
 }
 
-/* All changes are made, or none. What others see at once comes last. */
+/* Applies all changes or none. Changes that other members see at once come last. */
 static bool change_node(struct agent *agent, const struct agent_options *options, const struct cluster_keys *keys,
                         struct error *error) {
     struct former former;
@@ -91,9 +91,9 @@ static void set_http_token(struct agent *agent, const char *token) {
     }
 }
 
-/* ---- All ---- */
+/* ---- Reloading ---- */
 
-/* The names of settings that the agent cannot change while it runs. */
+/* Lists the changed settings that need a restart. */
 static json_t *list_waiting(const struct agent *agent, const struct agent_options *options) {
     json_t *names = json_array();
     for (const char *name = NULL; (name = agent_options_difference(&agent->options, options, name)) != NULL;) {
@@ -117,7 +117,7 @@ static json_t *use(struct agent *agent, struct agent_options *options, struct er
         handlers_use_settings(agent);
     }
     dns_close_others(agent);
-    checks_use_settings(agent); /* also after an error, because the node may have got its services anew */
+    checks_use_settings(agent); /* also after an error, because the rollback may have registered the services again */
     cluster_keys_wipe(&keys);
     return waiting;
 }

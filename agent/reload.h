@@ -1,16 +1,16 @@
-/* Reading the settings again while the agent runs. */
+/* Reloads the settings while the agent runs. */
 #ifndef SELKIE_AGENT_RELOAD_H
 #define SELKIE_AGENT_RELOAD_H
 
 #include "agent/agent_state.h"
 #include "cli/json.h"
 
-/* Read all settings again, and use those that can change: keys, tags, seeds, handlers and the log. Returns the names of
- * the others that changed, which take effect when the agent starts again; the caller frees the list. If one setting is
- * not valid, all stay as they were: returns NULL. The log has the same. */
+/* Reads all settings again, and applies those marked ON_RELOAD (settings/options.c). Returns a list of the other
+ * settings that changed and need a restart; the caller frees it. If any setting is invalid, nothing changes and it
+ * returns NULL. The outcome is also logged. */
 json_t *reload_settings(struct agent *agent, struct error *error);
 
-/* The same, when nobody waits for the result. */
+/* The same for a caller that does not need the result. */
 void reload_all(struct agent *agent);
 
 #endif

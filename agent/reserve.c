@@ -10,7 +10,7 @@ enum {
     FOR_AGENT = 512 << 10,
     FOR_MEMBER = 8 << 10,   /* its description, with tags, as an object and as text */
     FOR_SERVICE_BYTE = 256, /* the same for its services, of which each takes at least five bytes */
-    FOR_HISTORY_BYTE = 12   /* `\\xff`, in a text that grows twofold */
+    FOR_HISTORY_BYTE = 12   /* `\\xff`, in a buffer that doubles as it grows */
 };
 
 void reserve_begin(void) {

@@ -1,5 +1,5 @@
-/* Memory that the agent keeps for when the system has none left, so that it can go on, and answer requests. The system
- * only counts it: nothing is written there. */
+/* An emergency memory reserve, so that the agent keeps running and answering requests when allocations fail. The pages
+ * are never written, so they are only accounted for. */
 #ifndef SELKIE_AGENT_RESERVE_H
 #define SELKIE_AGENT_RESERVE_H
 
@@ -7,13 +7,13 @@
 
 struct agent;
 
-/* What a response describes. */
+/* How much memory a response needs, by what it lists. */
 enum reserve_need { NEEDS_LITTLE, NEEDS_MEMBERS, NEEDS_HISTORY };
 
-/* Before anything else: libuv and jansson use it, too. */
+/* Call this first: libuv and jansson use the reserve, too. */
 void reserve_begin(void);
 
-/* Is there enough for a request? */
+/* Returns true if there is enough memory for a request. */
 bool reserve_is_enough(const struct agent *agent, enum reserve_need need);
 
 #endif

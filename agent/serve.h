@@ -1,4 +1,4 @@
-/* The sockets at which the agent takes requests: the control socket, and those of --http and --dns. */
+/* The sockets that the agent listens on: the control socket, --http and --dns. */
 #ifndef SELKIE_AGENT_SERVE_H
 #define SELKIE_AGENT_SERVE_H
 
@@ -6,7 +6,7 @@
 
 bool serve(struct agent *agent, struct error *error);
 
-/* Take no more requests. Those that came get their responses. */
+/* Stops accepting requests. Requests already received still get their responses. */
 void serve_stop(struct agent *agent);
 
 #endif

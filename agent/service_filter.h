@@ -1,4 +1,4 @@
-/* Chooses services by name, state and member: for `selkie services` and the query of /v1/services. */
+/* Filters services by name, state and member, for `selkie services` and /v1/services. */
 #ifndef SELKIE_AGENT_SERVICE_FILTER_H
 #define SELKIE_AGENT_SERVICE_FILTER_H
 
@@ -8,7 +8,7 @@
 
 enum { FILTER_STATE_COUNT = 3 };
 
-/* Names can have * and ?. NULL: any. */
+/* Names can contain * and ?. NULL: any. */
 struct service_filter {
     const char *name, *member;
     bool has_state[FILTER_STATE_COUNT], has_any_state;
@@ -16,7 +16,7 @@ struct service_filter {
 
 bool service_filter_add_state(struct service_filter *filter, const char *state, struct error *error);
 
-/* The service is described as docs/api.md has it. */
+/* `service` is in the JSON format of docs/api.md. */
 bool service_filter_matches(const struct service_filter *filter, const json_t *service);
 
 #endif

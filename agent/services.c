@@ -11,7 +11,7 @@
 #include <string.h>
 #include <strings.h>
 
-/* ---- Why they fail ---- */
+/* ---- Failure reasons ---- */
 
 struct service_reason {
     struct service_reason *next;
@@ -51,7 +51,7 @@ const char *services_reason(const struct agent *agent, const char *name) {
 
 /* ---- In the node ---- */
 
-/* A port of 0 stands for that of the tags. */
+/* A port of 0 means the port in the tags. */
 static bool set(struct agent *agent, const struct agent_options *options, const char *name, bool is_passing,
                 struct error *error) {
     const struct service_setting *setting = service_settings_find(&options->services, name);

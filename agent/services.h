@@ -1,5 +1,5 @@
-/* The services of this member: those of --service, and the one that its tags describe. The node has their states; here
- * is why one fails. */
+/* The services of this member: those of --service, and the service that its tags describe. The node keeps their states;
+ * this module keeps the reasons for failures. */
 #ifndef SELKIE_AGENT_SERVICES_H
 #define SELKIE_AGENT_SERVICES_H
 
@@ -7,15 +7,16 @@
 
 struct agent;
 
-/* Make the node offer the services of `after` instead of `before`. Set its tags afterwards: that also tells handlers of
- * the services. After an error some may have changed: call it again, the other way round. */
+/* Makes the node offer the services of `after` instead of `before`. Set the tags afterwards, which also notifies
+ * handlers of the services. An error can leave a partial change: undo it by calling again with the arguments
+ * swapped. */
 bool services_change(struct agent *agent, const struct agent_options *before, const struct agent_options *after,
                      struct error *error);
 
-/* Tell all members what a check found. `reason`: why the service fails, for people; NULL if it passes. */
+/* Publishes the result of a health check to all members. `reason` explains a failure; NULL means passing. */
 void services_report(struct agent *agent, const char *name, bool is_passing, const char *reason);
 
-/* Take a service of this member out of use, or put it back. All members hear of it, and it stays so after a restart. */
+/* Drains or undrains a service of this member. The state is gossiped to all members, and survives a restart. */
 bool services_drain(struct agent *agent, const char *name, bool is_draining, struct error *error);
 
 /* Returns why a service of this member fails, or NULL if it passes. */

@@ -65,7 +65,7 @@ static bool start_node(struct agent *agent, struct error *error) {
     return failed == 0 || explain(agent, failed, error);
 }
 
-/* ---- The rest ---- */
+/* ---- Startup ---- */
 
 static bool start_joining(struct agent *agent, struct error *error) {
     bool good = member_set_seeds(agent, agent->options.seeds, error);

@@ -1,7 +1,7 @@
-/* Any web page can send requests to all addresses that the browser reaches. It cannot read the responses, because they
- * have no CORS fields. But if the name of its host leads to this machine, the browser takes the agent for that host.
- * Then the field Host has that name. With a token all names are fine: a browser sends it only to the host for which
- * somebody typed it. */
+/* Protection against DNS rebinding. Any web page can send requests to every address that the browser reaches. It cannot
+ * read the responses, because they have no CORS headers. But if the page's host name resolves to this machine, the
+ * browser treats the agent as the same origin, and the Host header then has that name. With a token, any name is safe:
+ * a browser sends the token only to the host for which somebody typed it. */
 #include "agent/api/access.h"
 
 #include "agent/api/respond.h"

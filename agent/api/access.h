@@ -1,10 +1,10 @@
-/* Who may read the API through --http. */
+/* Access control for the API on --http. */
 #ifndef SELKIE_AGENT_API_ACCESS_H
 #define SELKIE_AGENT_API_ACCESS_H
 
 #include "agent/agent_state.h"
 
-/* Returns false after it answered that this client may not. */
+/* Returns true if the client is authorized. Otherwise it sends an error response, and returns false. */
 bool visitor_may_read(const struct agent *agent, struct http_request *request);
 
 #endif

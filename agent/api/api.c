@@ -1,4 +1,4 @@
-/* Finds the handler of a request. */
+/* Routes each request to its handler. */
 #include "agent/api/api.h"
 
 #include "agent/api/access.h"
@@ -12,7 +12,7 @@ struct route {
     void (*handle)(struct agent *agent, struct http_request *request);
     enum reserve_need need;
     enum { TAKES_NOTHING, TAKES_QUERY, TAKES_BODY } takes;
-    /* Readers also come through --http. Nothing that they can do changes the cluster or reveals a key. */
+    /* Readers may also use --http. None of their routes changes the cluster or reveals a key. */
     enum { FOR_OWNER, FOR_READERS, FOR_ALL } who;
 };
 
@@ -42,7 +42,7 @@ static const struct route routes[] = {
     {NULL, NULL, NULL, NEEDS_LITTLE, TAKES_NOTHING, FOR_OWNER},
 };
 
-/* Only the address of --http has these. */
+/* These routes exist only on --http. */
 static const struct route http_routes[] = {
     {"GET", "/", get_page, NEEDS_LITTLE, TAKES_QUERY, FOR_READERS},
     {"GET", "/metrics", get_metrics, NEEDS_MEMBERS, TAKES_NOTHING, FOR_ALL},
@@ -54,7 +54,7 @@ static bool is_possible(const struct route *route, const char *method) {
     return strcmp(route->method, method) == 0 || (strcmp(route->method, "GET") == 0 && strcmp(method, "HEAD") == 0);
 }
 
-/* Whoever sends more to `leave` than it takes may mean another member than this one. */
+/* Unexpected input is an error: a client that sends parameters to `leave` may mean another member. */
 static bool has_what_it_takes(const struct route *route, const struct http_request *request, struct error *error) {
     if (*request->query != '\0' && route->takes != TAKES_QUERY) {
         return error_set(error, "%s takes no parameters, such as \"%s\"", request->path, request->query);

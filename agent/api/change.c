@@ -1,4 +1,4 @@
-/* Requests that change something: joining, leaving, and tags. */
+/* Routes that change state: join, leave, tags and reload. */
 #include "agent/api/api.h"
 #include "agent/api/requests.h"
 #include "agent/events/describe.h"
@@ -15,7 +15,7 @@
 
 /* ---- Joining ---- */
 
-/* Read the seeds as a text with commas. */
+/* Reads the seeds into a comma-separated string. */
 static bool read_seeds(char text[SEEDS_SIZE], const json_t *seeds, struct error *error) {
     size_t i, length = 0;
     const json_t *seed;
@@ -86,9 +86,9 @@ void api_tell_left(struct agent *agent, bool heard) {
     reachability_of_all_stop(agent);
 }
 
-/* ---- Taking another member for left ---- */
+/* ---- Force-leave ---- */
 
-/* One that is alive would come back at once. */
+/* A live member is refused, because it would rejoin at once. */
 static bool force_leave(struct agent *agent, const json_t *address, struct error *error) {
     const char *text = json_string_value(address);
     struct selkie_inet wanted;
@@ -146,7 +146,7 @@ static bool change_tag(struct tag_list *list, const char *key, const json_t *val
     return good;
 }
 
-/* All changes are made, or none. */
+/* Applies all changes or none. */
 static bool change_tags(struct agent *agent, json_t *changes, struct error *error) {
     struct tag_list before, after;
     const char *key;

@@ -38,7 +38,7 @@ uint64_t history_add_line(struct history *history, const char *time, enum selkie
     return number;
 }
 
-/* ---- Looking back ---- */
+/* ---- Iteration ---- */
 
 struct history_position history_end(const struct history *history) {
     return (struct history_position){history->events.count, history->lines.count};

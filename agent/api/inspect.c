@@ -1,4 +1,4 @@
-/* Requests that change nothing: what the agent knows of itself and the cluster. */
+/* Read-only routes about the agent itself and its counters. */
 #include "agent/api/requests.h"
 #include "agent/dns/dns.h"
 #include "agent/events/describe.h"
@@ -12,7 +12,7 @@
 
 /* ---- The agent ---- */
 
-/* How many members there are of each status. */
+/* Counts the members by status. */
 static json_t *count_members(const selkie_node *node) {
     uint64_t counts[SELKIE_MEMBER_FAILED + 1] = {0};
     struct selkie_cursor cursor = {0};
@@ -27,7 +27,7 @@ static json_t *count_members(const selkie_node *node) {
     return object;
 }
 
-/* As they were given. */
+/* Lists the handlers as configured. */
 static json_t *list_handlers(const struct agent *agent) {
     json_t *list = json_array();
     for (const char *text = agent->options.handlers.texts; *text != '\0'; text += strlen(text) + 1) {

@@ -1,4 +1,4 @@
-/* Requests about members: who is there, and what happened to one. */
+/* Routes about members: the member list, and the history of one member. */
 #include "agent/api/requests.h"
 #include "agent/events/describe.h"
 #include "agent/http/target.h"
@@ -81,7 +81,7 @@ void get_members(struct agent *agent, struct http_request *request) {
 
 /* ---- GET /v1/why ---- */
 
-/* Is this its name or address? The address can lack its port. */
+/* Returns true if this is the member's name or address. The port may be omitted. */
 static bool is_called(const struct selkie_node_member *member, const char *text) {
     char address[SELKIE_INET_TEXT_SIZE];
     size_t length = strlen(text);
@@ -123,7 +123,7 @@ static bool is_about(const struct past *past, const char *called) {
            strcmp(past->occurrence.kind, "member-update") != 0 && is_called(&past->occurrence.member, called);
 }
 
-/* The latest ones, the oldest first. */
+/* Lists the latest events, oldest first. */
 static json_t *list_events(const struct agent *agent, const char *called, json_t *names) {
     struct history_position position = history_end(&agent->history);
     const struct past *past;

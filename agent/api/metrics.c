@@ -1,4 +1,4 @@
-/* What Prometheus and load balancers ask: metrics as text, and whether the agent is healthy. */
+/* Routes for Prometheus and load balancers: metrics, and the health of the agent. */
 #include "agent/api/requests.h"
 #include "agent/dns/dns.h"
 #include "agent/own_member.h"
@@ -21,7 +21,7 @@ static void print_number(FILE *out, const char *name, const char *type, uint64_t
     fprintf(out, "selkie_%s %" PRIu64 "\n", name, value);
 }
 
-/* `before` and the text between quotes. What is no text for a terminal is escaped. */
+/* Prints `before`, and then the text in quotes, with unprintable characters escaped. */
 static void print_label(FILE *out, const char *before, const char *text) {
     char *shown = printable_copy(text);
     fprintf(out, "%s=\"", before);
@@ -59,7 +59,7 @@ static void print_seeds(FILE *out, const struct agent *agent) {
     }
 }
 
-/* Only our own: each agent tells of its services. */
+/* Each agent reports only its own services. */
 static void print_services(FILE *out, const selkie_node *node) {
     struct selkie_node_member self = own_member(node);
     struct selkie_cursor cursor = {0};
@@ -83,7 +83,7 @@ static void print_dns(FILE *out, const struct dns *dns) {
                  "DNS clients over TCP that were disconnected at the connection limit");
 }
 
-/* Only an agent that leads counts itself, so that the sum tells how many leaders there are. */
+/* Only the leader reports 1, so that the sum over all agents is the number of leaders. */
 static void print_leader(FILE *out, const struct agent *agent) {
     const selkie_node *node = agent->member.node;
     struct selkie_node_leader leader = {.term = 0};
@@ -146,7 +146,7 @@ void get_metrics(struct agent *agent, struct http_request *request) {
 
 /* ---- Health ---- */
 
-/* An agent that knows no other member is healthy: otherwise the first one of a cluster would never be. */
+/* An agent that knows no other member is healthy: otherwise the first agent of a cluster never would be. */
 void get_health(struct agent *agent, struct http_request *request) {
     struct selkie_node_member self = own_member(agent->member.node);
     const char *text = agent->is_leaving || self.status == SELKIE_MEMBER_LEFT ? "the agent is leaving the cluster\n"

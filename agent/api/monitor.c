@@ -1,4 +1,4 @@
-/* Tells clients what happens, and what the log says: as soon as that is known, and what happened before. */
+/* Streams events and log lines to clients, live and from the history. */
 #include "agent/api/api.h"
 #include "agent/api/requests.h"
 #include "agent/http/target.h"
@@ -10,21 +10,21 @@
 #include <string.h>
 
 enum {
-    MONITORS_MOST = 64, /* of each kind: pages in browsers must not keep `selkie monitor` out */
+    MONITORS_MOST = 64, /* per kind, so that web UIs cannot lock out `selkie monitor` */
     HEARTBEAT_MS = 10000
 };
 
 #define NO_NUMBER UINT64_MAX
 
-/* A client that listens. */
+/* A streaming client. */
 struct monitor {
     struct monitor *next;
     struct agent *agent;
     struct http_request *request;
-    struct handler_list events; /* that it wants: `event:deploy=-` */
-    int log_level;              /* of the lines that it wants; -1: none */
-    bool is_stream;             /* it gets server-sent events; otherwise a JSON object a line */
-    bool is_over;               /* it gets no more, but has not read all yet */
+    struct handler_list events; /* its event filter: `event:deploy=-` */
+    int log_level;              /* the log level that it wants; -1: no log lines */
+    bool is_stream;             /* server-sent events; otherwise one JSON object per line */
+    bool is_over;               /* the stream has ended, but the client has not read all of it yet */
 };
 
 static unsigned count_monitors(const struct agent *agent, bool are_streams) {
@@ -35,7 +35,7 @@ static unsigned count_monitors(const struct agent *agent, bool are_streams) {
     return count;
 }
 
-/* ---- The end ---- */
+/* ---- Closing ---- */
 
 static void free_timer(uv_handle_t *timer) {
     free(timer);
@@ -55,7 +55,7 @@ static void on_client_left(void *context) {
     }
 }
 
-/* ---- Telling ---- */
+/* ---- Publishing ---- */
 
 static bool wants_event(const struct monitor *monitor, const struct occurrence *occurrence) {
     const char *text = monitor->events.texts;
@@ -78,7 +78,8 @@ static json_t *describe_line(const char *time, const char *level, const char *me
     return object;
 }
 
-/* The JSON as this client gets it, without the last line end. `number`: of the history. The caller frees the text. */
+/* Frames the JSON for this client, without the final newline. `number` is its number in the history. The caller frees
+ * the text. */
 static char *frame(const struct monitor *monitor, uint64_t number, bool is_past, const char *json) {
     size_t size = strlen(json) + 100;
     char *text = memory_resize(NULL, size, 1), id[50] = "";
@@ -92,7 +93,7 @@ static char *frame(const struct monitor *monitor, uint64_t number, bool is_past,
     return text;
 }
 
-/* A client that does not read gets a last line in place of all that it misses. */
+/* A client that falls behind gets one final line instead of everything that it misses. */
 static void send_text(struct monitor *monitor, const char *text) {
     char time[LOG_TIME_SIZE];
     if (monitor->is_over || http_send_line(monitor->request, text)) {
@@ -141,7 +142,7 @@ void api_tell_line(void *context, enum selkie_log_level level, const char *time,
     free(line);
 }
 
-/* So that clients notice when the connection is dead, and the agent, too. */
+/* Heartbeats let both the client and the agent detect a dead connection. */
 static void on_heartbeat(uv_timer_t *timer) {
     struct agent *agent = timer->data;
     for (struct monitor *monitor = agent->monitors, *next; monitor != NULL; monitor = next) {
@@ -162,13 +163,13 @@ static void start_heartbeat(struct agent *agent) {
     }
 }
 
-/* ---- What happened before ---- */
+/* ---- History ---- */
 
-/* How much of it a client wants. */
+/* How much of the history a client wants. */
 struct extent {
     size_t last;
-    uint64_t from; /* nothing with a lower number */
-    bool follows;  /* it also wants what happens from now on */
+    uint64_t from; /* the lowest sequence number */
+    bool follows;  /* it also wants live events */
 };
 
 static bool wants(const struct monitor *monitor, const struct past *past) {
@@ -213,7 +214,7 @@ static char *describe_history(const struct monitor *monitor, const struct extent
     return text;
 }
 
-/* ---- Which events a client wants ---- */
+/* ---- Event filters ---- */
 
 /* "log" or "log:warning". Returns false if it is something else. */
 static bool read_log_level(struct monitor *monitor, const char *text) {
@@ -259,7 +260,7 @@ static struct monitor *new_monitor(struct agent *agent, struct http_request *req
     return monitor;
 }
 
-/* The client may go at any time, and then the monitor is freed. */
+/* The client may disconnect at any time, which frees the monitor. */
 static void begin(struct monitor *monitor, const struct extent *extent) {
     struct agent *agent = monitor->agent;
     struct http_request *request = monitor->request;
@@ -364,7 +365,7 @@ static bool read_query(struct monitor *monitor, char *query, struct extent *exte
     return good && (is_choice || want_all(monitor, error));
 }
 
-/* A client that was here before gets what it missed. After a restart of the agent its number means nothing. */
+/* A client that reconnects gets what it missed. Its event ID is meaningless after a restart of the agent. */
 static void go_on_after(const struct agent *agent, const char *last_id, struct extent *extent) {
     const char *dash = strchr(last_id, '-');
     uint64_t began_at, number;

@@ -1,4 +1,4 @@
-/* Who is responsible for a key. */
+/* The route that finds the owners of a key. */
 #include "agent/api/requests.h"
 #include "agent/events/describe.h"
 #include "agent/http/target.h"
@@ -12,7 +12,7 @@
 struct asked {
     const char *key, *among; /* in the query */
     uint64_t count;
-    bool is_job; /* only agents can own it */
+    bool is_job; /* only agents are eligible */
 };
 
 static bool read_job(struct asked *asked, const char *value, struct error *error) {

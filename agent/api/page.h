@@ -1,4 +1,4 @@
-/* The page that shows the cluster, page.html. The build makes an array of it. */
+/* The web UI. The build embeds page.html as an array. */
 #ifndef SELKIE_AGENT_API_PAGE_H
 #define SELKIE_AGENT_API_PAGE_H
 

@@ -1,4 +1,4 @@
-/* Queries: the response has a line for each member that was asked, as soon as that is known. */
+/* Queries: the response streams one line for each queried member, as its result arrives. */
 #include "agent/api/api.h"
 #include "agent/api/requests.h"
 #include "agent/events/describe.h"
@@ -9,11 +9,11 @@
 
 enum { TEXTS_SIZE = 1024 }; /* more than an event can have */
 
-/* A query that runs. */
+/* A query in progress. */
 struct query_request {
     struct query_request *next;
     struct agent *agent;
-    uint64_t number;              /* of the node */
+    uint64_t number;              /* assigned by the node */
     struct http_request *request; /* NULL: nobody waits for the answers any more */
     bool has_lines;
     bool is_over;
@@ -42,7 +42,7 @@ static void begin_lines(struct query_request *query) {
     }
 }
 
-/* It reads too slowly, and sees that the last line is missing. */
+/* The client reads too slowly. It can tell by the missing final line. */
 static void drop_client(struct query_request *query) {
     struct http_request *request = query->request;
     query->request = NULL;
@@ -98,7 +98,7 @@ void api_replied(struct agent *agent, const struct selkie_node_reply *reply) {
 
 /* ---- The request ---- */
 
-/* Copy texts, each with a zero behind it, and then an empty one. */
+/* Copies the strings as a text list (base/text_list.h). */
 static bool read_texts(char to[TEXTS_SIZE], const json_t *body, const char *field, struct error *error) {
     const json_t *texts = json_object_get(body, field), *text;
     size_t i, size = 0;
@@ -120,7 +120,7 @@ static bool read_texts(char to[TEXTS_SIZE], const json_t *body, const char *fiel
     return true;
 }
 
-/* `*status`: that of the response, after an error. */
+/* On error, *status is the HTTP status. */
 static bool send_query(struct query_request *request, const json_t *body, unsigned *status, struct error *error) {
     char names[TEXTS_SIZE], tags[TEXTS_SIZE];
     const json_t *name = json_object_get(body, "name"), *payload = json_object_get(body, "payload"),

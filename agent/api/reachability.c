@@ -1,4 +1,4 @@
-/* Which members answer this one. The agent asks all that are alive, and again those that did not answer. */
+/* Tests which members this agent reaches. It pings all live members, and retries those that did not answer. */
 #include "agent/api/requests.h"
 #include "agent/events/describe.h"
 #include "agent/http/target.h"
@@ -11,8 +11,8 @@
 enum {
     TICK_MS = 50,
     ROUND_TICKS = 6,      /* how long a member has to answer */
-    ROUNDS = 5,           /* how often it is asked */
-    PINGS_PER_TICK = 200, /* so that the packets do not fill the buffer of the socket */
+    ROUNDS = 5,           /* how often a member is pinged */
+    PINGS_PER_TICK = 200, /* so that the packets do not overflow the socket buffer */
     REQUESTS_MOST = 16
 };
 
@@ -22,18 +22,18 @@ struct target {
     bool answered;
 };
 
-/* One check, and the requests that wait for it. */
+/* One test, and the requests that wait for it. */
 struct reachability {
     uv_timer_t timer;
     struct target *targets;
     size_t count, answered;
-    size_t next; /* the one to ask next in this round */
+    size_t next; /* the next member to ping in this round */
     unsigned round, ticks;
     struct http_request *requests[REQUESTS_MOST];
     size_t request_count;
 };
 
-/* ---- The end ---- */
+/* ---- Finishing ---- */
 
 static void free_check(uv_handle_t *timer) {
     free(timer->data);
@@ -75,7 +75,7 @@ void reachability_answered(struct agent *agent, const struct selkie_inet *addres
     }
 }
 
-/* ---- Asking ---- */
+/* ---- Pinging ---- */
 
 static void ask_some(struct agent *agent) {
     struct reachability *check = agent->reachability;
@@ -131,7 +131,7 @@ static struct reachability *begin(struct agent *agent) {
     return check;
 }
 
-/* `?from=all`: not only this member is asked whom it reaches. */
+/* `?from=all` runs the test from every member. */
 static bool read_from(char *query, bool *from_all, struct error *error) {
     static const char *const names[] = {"from", NULL};
     const char *name, *value;

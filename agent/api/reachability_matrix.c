@@ -1,4 +1,5 @@
-/* Who reaches whom. Members find out when they get the query `selkie:reach`: src/node/queries/builtin/reach_query.h says how. */
+/* The reachability matrix: which member reaches which. Each member runs a test when it receives the query
+ * `selkie:reach`; see src/node/queries/builtin/reach_query.h. */
 #include "agent/api/api.h"
 #include "agent/api/requests.h"
 #include "agent/events/describe.h"
@@ -17,10 +18,10 @@ struct reachability_of_all {
     size_t request_count;
 };
 
-/* ---- The end ---- */
+/* ---- Finishing ---- */
 
-/* Returns a list of the members that this one does not reach. A path that is broken in one direction only is missed by
- * both ends, but one of them gets packets of the other. */
+/* Returns the members that this member does not reach. If a path is broken in one direction, pings fail at both ends,
+ * but one end still receives the other's packets. */
 static json_t *list_misses(const json_t *members, const json_t *member) {
     const char *self = json_string_value(json_object_get(member, "address")), *address;
     json_t *misses = json_array(), *is_heard;
@@ -77,14 +78,14 @@ void reachability_of_all_stop(struct agent *agent) {
 
 /* ---- Answers of members ---- */
 
-/* Members that failed or left are no news: all miss them. */
+/* Members that failed or left are not reported: nobody reaches them. */
 static bool is_active(const struct agent *agent, const struct selkie_inet *address) {
     struct selkie_node_member member;
     return selkie_node_find(agent->member.node, address, &member) &&
            (member.status == SELKIE_MEMBER_ALIVE || member.status == SELKIE_MEMBER_SUSPECT);
 }
 
-/* Returns null for another answer: a member whose version is not known yet may give its handlers the question. */
+/* Returns null for any other answer: a member whose version is not known yet may pass the query to its handlers. */
 static json_t *read_misses(const struct agent *agent, const struct selkie_node_reply *reply) {
     struct selkie_inet address;
     char *text = memory_zeroed(1, reply->answer_size + 1), *rest;
@@ -130,8 +131,8 @@ bool reachability_of_all_replied(struct agent *agent, const struct selkie_node_r
 
 /* ---- The request ---- */
 
-/* Members that are asked need longer in a large cluster, so that their packets do not come all at once. The query ends
- * sooner if all answer. */
+/* In a large cluster, members spread their pings over a longer time to avoid bursts. The query ends early if all
+ * members answer. */
 static uint64_t choose_timeout(const struct agent *agent) {
     uint64_t others = selkie_active_count(selkie_node_engine(agent->member.node));
     return SELKIE_S(5) + SELKIE_MS(10) * (others < 1000 ? others : 1000);

@@ -1,11 +1,11 @@
-/* The requests of the API. Each function answers its request once, now or later. */
+/* The route handlers of the API. Each function responds to its request exactly once, now or later. */
 #ifndef SELKIE_AGENT_API_REQUESTS_H
 #define SELKIE_AGENT_API_REQUESTS_H
 
 #include "agent/agent_state.h"
 #include "agent/api/respond.h"
 
-/* What the agent knows. */
+/* Routes that only read. */
 void get_agent(struct agent *agent, struct http_request *request);
 void get_members(struct agent *agent, struct http_request *request);
 void get_why(struct agent *agent, struct http_request *request);
@@ -21,14 +21,14 @@ void get_events(struct agent *agent, struct http_request *request);
 void get_reachability(struct agent *agent, struct http_request *request);
 void get_reachability_of_all(struct agent *agent, struct http_request *request);
 
-/* A member answered the question of get_views, or the other one. False: it was another question. */
+/* Handle a reply to the query of get_views or get_reachability_matrix. They return false for any other query. */
 bool views_replied(struct agent *agent, const struct selkie_node_reply *reply);
 bool reachability_of_all_replied(struct agent *agent, const struct selkie_node_reply *reply);
 
-/* The agent ends: answer those who wait. */
+/* The agent is stopping: responds to the pending requests. */
 void reachability_of_all_stop(struct agent *agent);
 
-/* What it does. */
+/* Routes that change state or send something. */
 void post_join(struct agent *agent, struct http_request *request);
 void post_leave(struct agent *agent, struct http_request *request);
 void post_force_leave(struct agent *agent, struct http_request *request);

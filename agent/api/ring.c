@@ -16,8 +16,8 @@ static bool overlaps(const struct ring_record *record, size_t offset, size_t siz
     return record->offset < offset + size && offset < record->offset + record->size;
 }
 
-/* Records lie one behind the other. One that does not fit at the end goes to the beginning, so the ones in the way are
- * the oldest. */
+/* Records are contiguous. A record that does not fit at the end wraps to the start, so the records that it overwrites
+ * are the oldest. */
 void *ring_add(struct ring *ring, size_t size) {
     size = (size + alignof(max_align_t) - 1) / alignof(max_align_t) * alignof(max_align_t);
     if (size > ring->size) {

@@ -1,4 +1,4 @@
-/* The latest records of any size, in memory that does not grow. */
+/* A ring buffer of variable-size records in a fixed amount of memory. */
 #ifndef SELKIE_AGENT_API_RING_H
 #define SELKIE_AGENT_API_RING_H
 
@@ -7,23 +7,23 @@
 enum { RING_RECORDS = 1000 };
 
 struct ring {
-    unsigned char *memory; /* `size` bytes, aligned for every type. The caller sets these two; the rest begins as 0 */
+    unsigned char *memory; /* `size` bytes, aligned for every type. The caller sets these two, and zeroes the rest */
     size_t size;
     size_t end; /* of the latest record */
     struct ring_record {
         size_t offset, size;
     } records[RING_RECORDS];
-    size_t first, count; /* the oldest one, and how many there are */
+    size_t first, count; /* the index of the oldest record, and the number of records */
 };
 
-/* Returns the place of a new record, aligned for every type. It stays there until RING_RECORDS more came, or the memory
- * is full. NULL: it is larger than the memory. */
+/* Allocates a record, aligned for every type. It is overwritten after RING_RECORDS more records, or when the memory is
+ * full. Returns NULL if the record is larger than the memory. */
 void *ring_add(struct ring *ring, size_t size);
 
-/* The record with this number: 0 is the oldest, count - 1 the latest. */
+/* Returns the record at this index: 0 is the oldest, count - 1 the latest. */
 const void *ring_get(const struct ring *ring, size_t number);
 
-/* How many bytes the records take. */
+/* Returns the number of bytes that the records use. */
 size_t ring_used(const struct ring *ring);
 
 #endif

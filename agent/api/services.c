@@ -1,4 +1,4 @@
-/* Requests about services: which there are, and which are taken out of use. */
+/* Routes about services: listing and draining. */
 #include "agent/api/requests.h"
 #include "agent/events/describe.h"
 #include "agent/http/target.h"

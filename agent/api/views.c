@@ -1,5 +1,5 @@
-/* Whether all members know the same ones. The agent asks them, and keeps their answers for some seconds, so that many
- * clients cause no more packets than one. */
+/* Checks whether all members have the same view of the membership. Their answers are cached for a few seconds, so that
+ * many clients cause no more traffic than one. */
 #include "agent/api/api.h"
 #include "agent/api/requests.h"
 #include "agent/events/describe.h"
@@ -11,7 +11,7 @@
 enum {
     TICK_MS = 100,
     ANSWER_MS = 3000,  /* how long members can answer */
-    ANSWER_TICKS = 40, /* after these, clients wait no longer for the end of the query */
+    ANSWER_TICKS = 40, /* after these ticks, respond without waiting for the end of the query */
     KEPT_TICKS = 50,
     REQUESTS_MOST = 64,
     VIEW_LENGTH = 16
@@ -21,7 +21,7 @@ struct views {
     uv_timer_t timer;
     uint64_t query;
     json_t *members;
-    struct http_request *requests[REQUESTS_MOST]; /* that wait */
+    struct http_request *requests[REQUESTS_MOST]; /* pending */
     size_t request_count;
     unsigned ticks;
     bool is_complete;
@@ -67,7 +67,7 @@ static void on_tick(uv_timer_t *timer) {
     }
 }
 
-/* A member whose version is not known yet may give its handlers the question, and they may answer anything. */
+/* A member whose version is not known yet may pass the query to its handlers, which may answer anything. */
 static bool is_view(const struct selkie_node_reply *reply) {
     return reply->kind == SELKIE_REPLY_ANSWER && reply->answer_size == VIEW_LENGTH &&
            strspn(reply->answer, "0123456789abcdef") == VIEW_LENGTH;

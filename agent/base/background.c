@@ -1,4 +1,5 @@
-/* The result comes through a pipe. So nothing is shared with the thread, and a process that ends need not wait for it. */
+/* The result comes back through a pipe. Nothing is shared with the thread, so an exiting process need not wait for
+ * it. */
 #include "agent/base/background.h"
 
 #include "cli/memory.h"
@@ -9,7 +10,7 @@
 #include <string.h>
 #include <unistd.h>
 
-/* What the thread has for itself. */
+/* Owned by the thread. */
 struct job {
     background_work *work;
     uv_file pipe;
@@ -17,7 +18,7 @@ struct job {
     char text[];
 };
 
-/* What the loop has. */
+/* Owned by the loop. */
 struct background {
     uv_pipe_t pipe;
     void (*done)(void *context, const void *result, size_t size);
@@ -73,7 +74,7 @@ static void provide_buffer(uv_handle_t *handle, size_t size, uv_buf_t *buffer) {
         uv_buf_init(background->result + background->size, (unsigned)(sizeof background->result - background->size));
 }
 
-/* With a full buffer libuv reports UV_ENOBUFS, which is the end, too. */
+/* With a full buffer libuv reports UV_ENOBUFS, which also ends the result. */
 static void on_result(uv_stream_t *pipe, ssize_t size, const uv_buf_t *buffer) {
     struct background *background = pipe->data;
     (void)buffer; /* background->result */

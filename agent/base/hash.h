@@ -1,4 +1,4 @@
-/* FNV-1a: hashes for tables and short names. Whoever chooses the bytes can find others with the same hash. */
+/* FNV-1a, for hash tables and short names. It is not collision-resistant against chosen input. */
 #ifndef SELKIE_AGENT_BASE_HASH_H
 #define SELKIE_AGENT_BASE_HASH_H
 
@@ -7,7 +7,7 @@
 
 #define HASH_BEGIN UINT64_C(0xcbf29ce484222325)
 
-/* Returns the hash of what `hash` stands for and these bytes. */
+/* Continues `hash` with these bytes. */
 uint64_t hash_add(uint64_t hash, const void *bytes, size_t size);
 
 #endif

@@ -7,7 +7,7 @@
 enum log_format { LOG_TEXT, LOG_JSON };
 
 struct log {
-    enum selkie_log_level level; /* less important lines are left out */
+    enum selkie_log_level level; /* less important lines are omitted */
     enum log_format format;
 };
 
@@ -20,13 +20,13 @@ extern const char *const log_format_names[]; /* in the order of enum log_format;
 #define LOG_PRINTF
 #endif
 
-/* Write a line. Control characters in it are escaped. */
+/* Writes a line, with control characters escaped. */
 void log_write(const struct log *log, enum selkie_log_level level, const char *format, ...) LOG_PRINTF;
 
-/* The same for an event of the cluster. Listeners get it in another way. */
+/* The same for a cluster event. The listener is not called, since monitors receive the event itself. */
 void log_write_event(const struct log *log, enum selkie_log_level level, const char *format, ...) LOG_PRINTF;
 
-/* What a line on standard error begins with, so that systemd's journal knows how important it is. "" elsewhere. */
+/* Returns the prefix that gives a line its priority in the systemd journal, or "" if the journal is not reading. */
 const char *log_priority(enum selkie_log_level level);
 
 enum { LOG_TIME_SIZE = 40 };
@@ -35,7 +35,7 @@ enum { LOG_TIME_SIZE = 40 };
 const char *log_time(char text[LOG_TIME_SIZE]);
 const char *log_time_ago(char text[LOG_TIME_SIZE], uint64_t ago_us);
 
-/* From now on, call this function for each line, also for those that are left out. */
+/* Sets a function that is called for each line, including the lines below the log level. */
 typedef void log_listener(void *context, enum selkie_log_level level, const char *time, const char *message);
 void log_listen(log_listener *listener, void *context);
 

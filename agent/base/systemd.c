@@ -11,7 +11,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-/* The variable has several folders if the unit does. */
+/* The variable lists several directories if the unit does. */
 bool systemd_path(char *path, size_t size, const char *folder_variable, const char *file) {
     const char *folders = getenv(folder_variable);
     int length = folders != NULL ? (int)strcspn(folders, ":") : 0;
@@ -22,7 +22,7 @@ bool systemd_path(char *path, size_t size, const char *folder_variable, const ch
     return true;
 }
 
-/* An agent that a handler starts has the same folder: the link stays that of the service. */
+/* An agent that a handler starts inherits the directory: the link must keep pointing to the service's agent. */
 void systemd_link_socket(const char *path) {
     char usual[PATH_MAX];
     if (path[0] == '/' && systemd_path(usual, sizeof usual, "RUNTIME_DIRECTORY", "agent.sock") &&

@@ -1,11 +1,11 @@
-/* Tags as the node has them: `key=value` texts, each ended by a zero, and then an empty one. */
+/* Tags in the node's format: NUL-terminated `key=value` strings, followed by an empty string. */
 #ifndef SELKIE_AGENT_BASE_TAG_TEXT_H
 #define SELKIE_AGENT_BASE_TAG_TEXT_H
 
 #include <stdbool.h>
 #include <stddef.h>
 
-/* Returns the number of bytes, with the empty text at the end. */
+/* Returns the size in bytes, including the final empty string. */
 size_t tag_text_size(const char *tags);
 
 char *tag_text_copy(const char *tags);

@@ -10,7 +10,7 @@ struct watchdog;
 /* Returns NULL if systemd does not watch this process. */
 struct watchdog *watchdog_start(uv_loop_t *loop);
 
-/* Stop and free it. NULL is allowed. */
+/* Stops and frees the watchdog. NULL is allowed. */
 void watchdog_stop(struct watchdog *watchdog);
 
 #endif

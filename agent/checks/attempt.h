@@ -1,4 +1,4 @@
-/* One run of a check, of any kind. */
+/* One run of a health check, of any kind. */
 #ifndef SELKIE_AGENT_CHECKS_ATTEMPT_H
 #define SELKIE_AGENT_CHECKS_ATTEMPT_H
 
@@ -7,14 +7,14 @@
 
 struct attempt;
 
-/* Connect to a target that stays until `ended` is called: once, later. */
+/* Starts a TCP or HTTP check. `ended` is called once, later; the target must stay valid until then. */
 struct attempt *attempt_connect(uv_loop_t *loop, const struct target *target, check_ended *ended, void *context);
 
-/* The same for a program. Takes its environment over. */
+/* The same for a program. Takes ownership of the environment. */
 struct attempt *attempt_run(uv_loop_t *loop, const char *program, struct environment environment, check_ended *ended,
                             void *context);
 
-/* Its time is over: end it, with all programs that it started. `ended` is still called, when that is done. */
+/* Aborts an attempt that timed out, with all processes that it started. `ended` is still called afterwards. */
 void attempt_stop(struct attempt *attempt);
 
 #endif

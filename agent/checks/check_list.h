@@ -1,4 +1,4 @@
-/* The checks of the settings: `web=curl -fsS localhost:8080/health`. */
+/* The configured health checks: `web=curl -fsS localhost:8080/health`. */
 #ifndef SELKIE_AGENT_CHECKS_CHECK_LIST_H
 #define SELKIE_AGENT_CHECKS_CHECK_LIST_H
 
@@ -6,21 +6,21 @@
 
 enum { CHECKS_SIZE = 32768 };
 
-/* Texts as --check has them, each ended by a zero, and then an empty one. */
+/* The values of --check, as a text list (base/text_list.h). */
 struct check_list {
     char texts[CHECKS_SIZE];
 };
 
-/* Append a check, if it makes sense. A service can have several. */
+/* Validates and appends a check. A service can have several checks. */
 bool check_list_add(struct check_list *list, const char *text, struct error *error);
 
-/* Returns what a check looks at: the text behind its service. */
+/* Returns the target of a check: the text after `SERVICE=`. */
 const char *check_target(const char *text);
 
-/* Is the check for this service? Names are compared without case. */
+/* Returns true if the check is for this service. Names are case-insensitive. */
 bool check_is_for(const char *text, const char *service);
 
-/* Has this service a check? */
+/* Returns true if this service has a check. */
 bool check_list_has(const struct check_list *list, const char *service);
 
 #endif

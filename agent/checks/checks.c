@@ -10,22 +10,22 @@
 #include <string.h>
 
 enum {
-    LATE_MS = 500,          /* so much later than its end a result says nothing about the service */
-    FIRST_WITHIN_MS = 1000, /* all new checks have begun by then */
+    LATE_MS = 500,          /* a result this long after the timeout says nothing about the service */
+    FIRST_WITHIN_MS = 1000, /* all new checks have started within this time */
     REASON_SIZE = 400
 };
 
 struct check {
     struct check *next;
-    struct checks *checks; /* NULL: it was removed, and ends */
-    char *text;            /* as --check has it */
+    struct checks *checks; /* NULL: the check was removed, and is closing */
+    char *text;            /* the value of --check */
     char *service;
     struct target target; /* points into the text */
     struct health health;
-    uv_timer_t timer;        /* until the next run begins, or the current one has taken too long */
+    uv_timer_t timer;        /* until the next run starts, or the current run times out */
     struct attempt *attempt; /* the current run; NULL: there is none */
-    uint64_t began_ms;       /* when the last run did; 0: there was none */
-    bool is_decided;         /* the result of the current run is known, although it did not end yet */
+    uint64_t began_ms;       /* when the last run started; 0: never */
+    bool is_decided;         /* the result of the current run is known, although it has not exited yet */
     bool is_closed;          /* the timer */
     char reason[REASON_SIZE];
 };
@@ -41,7 +41,7 @@ static const struct check *find(const struct checks *checks, const char *service
     return check;
 }
 
-/* A service of which some checks pass, while others did not run yet, stays what it was. */
+/* A service keeps its state while some of its checks pass and the others have not run yet. */
 static void report(const struct checks *checks, const char *service) {
     const struct check *failing = find(checks, service, HEALTH_FAILING);
     if (failing != NULL) {
@@ -62,7 +62,7 @@ static void log_change(const struct check *check) {
     }
 }
 
-/* Returns what the check looks at, without the arguments of a program or the query of a URL. The caller frees it. */
+/* Returns the target of the check, without the arguments of a program or the query of a URL. The caller frees it. */
 static char *public_name(const struct check *check) {
     const char *text = check_target(check->text);
     if (check->target.kind != TARGET_PROGRAM) {
@@ -150,7 +150,7 @@ static void begin(struct check *check) {
     }
 }
 
-/* A run that cannot be ended counts as another failure each time that the next one should begin. */
+/* A run that cannot be stopped counts as another failure each time that the next run is due. */
 static void on_time(uv_timer_t *timer) {
     struct check *check = timer->data;
     const struct checks *checks = check->checks;
@@ -222,7 +222,7 @@ static void complain_of_missing(const struct check *check) {
     invocation_free(&invocation);
 }
 
-/* Returns the pause between the beginnings of new checks, so that they do not all begin in the same moment. */
+/* Returns the delay between the starts of new checks, so that they do not all start at once. */
 static uint64_t pause_between_new_ms(const struct checks *checks) {
     uint64_t count = 0, within_ms = checks->every_ms < FIRST_WITHIN_MS ? checks->every_ms : FIRST_WITHIN_MS;
     for (const struct check *check = checks->first; check != NULL; check = check->next) {
@@ -231,7 +231,7 @@ static uint64_t pause_between_new_ms(const struct checks *checks) {
     return count > 0 ? within_ms / count : 0;
 }
 
-/* Begin those that are new, and ask the others at the new pace. */
+/* Starts the new checks, and reschedules the others with the new interval. */
 static void start_all(struct checks *checks) {
     uint64_t pause_ms = pause_between_new_ms(checks), next_ms = 0;
     for (struct check *check = checks->first; check != NULL; check = check->next) {

@@ -1,4 +1,4 @@
-/* Runs the checks of services, and reports what they found (--check). A service passes if all its checks do. */
+/* Runs the health checks of services (--check), and reports the results. A service passes if all of its checks pass. */
 #ifndef SELKIE_AGENT_CHECKS_CHECKS_H
 #define SELKIE_AGENT_CHECKS_CHECKS_H
 
@@ -13,22 +13,22 @@ struct check;
 struct checks {
     uv_loop_t *loop;
     const struct log *log;
-    /* Called when a service begins to pass or to fail, when it fails for another reason, and for all in checks_use.
-     * `reason` may have text from programs and services; NULL: it passes. */
+    /* Called when a service starts passing or failing, when the reason for its failure changes, and for every service
+     * in checks_use. `reason` may contain output of programs and services; NULL means passing. */
     void (*report)(void *context, const char *service, bool is_passing, const char *reason);
-    struct environment (*environment)(void *context, const char *service); /* of a program that checks it */
+    struct environment (*environment)(void *context, const char *service); /* for a program that checks the service */
     void *context;
-    /* The rest is their own. */
+    /* The remaining fields are private. */
     struct check *first; /* in the order of the settings */
     uint64_t every_ms;
-    uint64_t failed; /* how many runs failed, for metrics */
+    uint64_t failed; /* failed runs, for metrics */
 };
 
-/* Use these checks from now on. Those that were there before go on as they are. A service whose last check is gone
+/* Replaces the set of checks. Checks that already existed keep their state. A service whose last check is removed
  * passes. */
 void checks_use(struct checks *checks, const struct check_list *list, uint64_t every_ms);
 
-/* Start no more, and end those that run. */
+/* Stops scheduling checks, and aborts those that are running. */
 void checks_stop(struct checks *checks);
 
 #endif

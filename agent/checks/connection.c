@@ -14,7 +14,7 @@
 
 enum { ADDRESSES_MOST = 8, BODY_MOST = 1 << 20, COMPLAINT_SIZE = 300, LINE_MOST = 100 };
 
-/* The addresses of a host, as they come from the background. */
+/* The addresses of a host, as the resolver thread returns them. */
 struct found {
     int failed; /* an error of getaddrinfo */
     unsigned count;
@@ -39,7 +39,7 @@ struct connection {
     char bytes[4096];
 };
 
-/* ---- The end ---- */
+/* ---- Closing ---- */
 
 static void try_next(struct connection *connection);
 
@@ -63,7 +63,7 @@ static void finish(struct connection *connection) {
     }
 }
 
-/* Of several addresses the first one counts: a machine may have no IPv6 at all. */
+/* With several addresses, the first error is reported: a machine may have no IPv6 at all. */
 static void fail(struct connection *connection, const char *complaint) {
     if (connection->complaint[0] == '\0') {
         snprintf(connection->complaint, sizeof connection->complaint, "%s", complaint);
@@ -96,7 +96,7 @@ static void judge(struct connection *connection) {
     finish(connection);
 }
 
-/* The whole response is read, because some servers complain of clients that leave early. */
+/* The whole response is read, because some servers log errors about clients that disconnect early. */
 static void on_response(uv_stream_t *stream, ssize_t size, const uv_buf_t *buffer) {
     struct connection *connection = stream->data;
     enum http_progress progress = HTTP_INCOMPLETE;
@@ -121,7 +121,7 @@ static void provide_buffer(uv_handle_t *handle, size_t size, uv_buf_t *buffer) {
     *buffer = uv_buf_init(connection->bytes, sizeof connection->bytes);
 }
 
-/* What went wrong is seen when the answer is read. */
+/* A write error shows up when the response is read. */
 static void on_written(uv_write_t *write, int status) {
     (void)write;
     (void)status;
@@ -151,7 +151,7 @@ static void ask(struct connection *connection) {
 
 /* ---- Connecting ---- */
 
-/* If nobody listens at a port that the system also gives to clients, it can connect a client to itself. */
+/* A TCP self-connect: if nothing listens on a port in the ephemeral range, a client can get connected to itself. */
 static bool is_own_end(const uv_tcp_t *tcp) {
     struct sockaddr_storage ours, theirs;
     int our_size = sizeof ours, their_size = sizeof theirs;
@@ -188,7 +188,7 @@ static void try_next(struct connection *connection) {
 
 /* ---- Addresses ---- */
 
-/* In the background. `text`: "host port". */
+/* Runs in the background thread. `text` is "host port". */
 static size_t look_up(const char *text, void *result) {
     static const struct addrinfo hints = {.ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM};
     struct found found = {.count = 0};
@@ -223,7 +223,7 @@ static void on_found(void *context, const void *result, size_t size) {
     }
 }
 
-/* Only names of other machines need a question to a server. */
+/* Only the names of other machines need the resolver. */
 static bool is_known(struct found *found, const struct target *target) {
     struct sockaddr_storage *addresses = found->addresses;
     if (strcasecmp(target->host, "localhost") == 0) {

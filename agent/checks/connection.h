@@ -1,4 +1,4 @@
-/* Connects to a service, and asks it with HTTP if the check says so. */
+/* TCP and HTTP health checks: connects to a service and, for HTTP, sends a request. */
 #ifndef SELKIE_AGENT_CHECKS_CONNECTION_H
 #define SELKIE_AGENT_CHECKS_CONNECTION_H
 
@@ -6,15 +6,16 @@
 
 #include <uv.h>
 
-/* Called once, later. `complaint`: why the service does not pass, which may have text from it; NULL: it does. */
+/* Called once, later. `failure` is NULL if the service passes. Otherwise it is the reason, and may quote the
+ * service. */
 typedef void check_ended(void *context, const char *complaint);
 
 struct connection;
 
-/* Start with a target that stays until `ended` is called. */
+/* Starts a check. The target must stay valid until `ended` is called. */
 struct connection *connection_start(uv_loop_t *loop, const struct target *target, check_ended *ended, void *context);
 
-/* End it soon. Only a name that is being looked up takes its time. */
+/* Aborts the check. Only a name resolution in progress delays `ended`. */
 void connection_stop(struct connection *connection);
 
 #endif

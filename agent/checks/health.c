@@ -2,7 +2,8 @@
 
 enum { FAILURES = 2, PAUSE_AFTER_FAILURE_MS = 2000, TIMEOUT_LEAST_MS = 1000, TIMEOUT_MOST_MS = 5000 };
 
-/* After a pause the first result says nothing. If they are all late, the machine is too slow to wait for a better one. */
+/* The first result after a pause is ignored. If all results are late, the machine is too slow to wait for a better
+ * one. */
 static bool counts_as_failure(struct health *health, enum health_result result) {
     bool is_excused = result == RESULT_LATE && !health->was_late;
     health->was_late = is_excused;

@@ -22,7 +22,7 @@ static uint16_t port_of(const struct selkie_node_member *member, const char *nam
     return 0;
 }
 
-/* The variables that handlers of services get, too. */
+/* The same variables that service handlers get. */
 static struct environment make_environment(void *context, const char *service) {
     const struct agent *agent = context;
     struct environment environment = environment_make(agent->options.socket);

@@ -1,10 +1,10 @@
-/* The checks of a running agent. */
+/* Connects the health checks to the agent's settings and services. */
 #ifndef SELKIE_AGENT_CHECKS_SETTINGS_H
 #define SELKIE_AGENT_CHECKS_SETTINGS_H
 
 struct agent;
 
-/* Use the checks of the settings: when the agent starts, and after each change. Its services come first. */
+/* Applies the configured checks, at startup and after each reload. The services must be registered first. */
 void checks_use_settings(struct agent *agent);
 
 #endif

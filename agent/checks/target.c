@@ -36,7 +36,7 @@ static bool read_host(const char *text, char host[TARGET_HOST_SIZE], struct erro
     return true;
 }
 
-/* `localhost:8080`. `default_port`: if there is none; 0: one is expected. */
+/* Parses `localhost:8080`. A `default_port` of 0 means that the port is required. */
 static bool read_place(struct target *target, const char *text, size_t length, uint16_t default_port,
                        struct error *error) {
     if (strcspn(text, " \t?#=") < length) { /* not quoted, because the rest may be a secret */
@@ -102,7 +102,7 @@ static bool read_program(struct target *target, const char *text, struct error *
            error_set(error, "the program has %zu arguments, and the limit is %d", count, ARGUMENTS_MOST);
 }
 
-/* Returns what follows the beginning, or NULL if the text does not have it. */
+/* Returns what follows the prefix, or NULL if the text does not start with it. */
 static const char *behind(const char *text, const char *beginning) {
     size_t length = strlen(beginning);
     return strncasecmp(text, beginning, length) == 0 ? text + length : NULL;

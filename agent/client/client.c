@@ -24,7 +24,7 @@ static const struct setting common_settings[] = {
     {"help", NULL, "print this help", FIELD(help, SETTING_SWITCH)},
     SETTING_END};
 
-/* What a program prints is no JSON. A command that asks no agent has only --help. */
+/* A command that runs a program has no --json. A command that needs no agent has only --help. */
 static const struct setting *settings_of(const struct command *command) {
     return &common_settings[command->options == NULL ? 2 : command->runs_program ? 1 : 0];
 }
@@ -61,7 +61,7 @@ int client_main(const struct command *command, int argc, char **argv) {
     struct error error = {""};
     int code = EXIT_USAGE;
     if (command->options != NULL) {
-        signal(SIGPIPE, SIG_DFL); /* `selkie members | head -1` ends without a word, as other tools do */
+        signal(SIGPIPE, SIG_DFL); /* `selkie members | head -1` exits silently, as other tools do */
     }
     if (parse(command, &settings, argc, argv, &arguments, &error) && use_environment(options, &error) &&
         arguments_read_flags(&arguments, options, &error)) {
@@ -81,7 +81,7 @@ int client_main(const struct command *command, int argc, char **argv) {
 
 /* ---- The connection ---- */
 
-/* An agent that ends must not end the command by a signal. */
+/* An agent that exits must not kill the command with SIGPIPE. */
 static bool send_fully(int file, const char *bytes, size_t size) {
     while (size > 0) {
         ssize_t sent = send(file, bytes, size, MSG_NOSIGNAL);
@@ -106,7 +106,7 @@ static bool send_request(int file, const char *method, const char *target, const
     return good;
 }
 
-/* `why`: an errno; 0: the connection ended. */
+/* `why` is an errno, or 0 if the connection was closed. */
 static bool complain_of_silence(int why, struct error *error) {
     return error_set(error, "the agent does not respond: %s",
                      why == 0                              ? "it has exited"
@@ -130,7 +130,7 @@ static bool read_response(int file, struct http_message *message, struct error *
     return progress == HTTP_COMPLETE || error_set(error, "the response is not valid: is this the socket of an agent?");
 }
 
-/* Wait so long for each answer; 0: without a limit. */
+/* Sets the timeout for each response; 0: none. */
 static void limit_wait(int file, unsigned seconds) {
     struct timeval wait = {.tv_sec = seconds};
     (void)setsockopt(file, SOL_SOCKET, SO_RCVTIMEO, &wait, sizeof wait);
@@ -170,7 +170,7 @@ static struct http_message *exchange(const struct client_options *options, const
     return message;
 }
 
-/* Ask for something that it answers at once, so that nobody waits a minute for an agent that is stopped. */
+/* Sends a quick request first, so that nobody waits a minute for an agent that is stopped. */
 static bool is_awake(const struct client_options *options, int *code, struct error *error) {
     struct client_options quick = *options;
     quick.takes_long = false;
@@ -207,7 +207,7 @@ json_t *client_request(const struct client_options *options, const char *method,
     return object;
 }
 
-/* ---- Responses of lines ---- */
+/* ---- Streaming responses ---- */
 
 /* The agent refused: the body has the reason. */
 static bool read_refusal(FILE *response, struct error *error) {

@@ -1,4 +1,4 @@
-/* What the commands that ask an agent have in common: flags, the request, help and errors. */
+/* Shared code of the client commands: flags, requests to the agent, help and errors. */
 #ifndef SELKIE_AGENT_CLIENT_CLIENT_H
 #define SELKIE_AGENT_CLIENT_CLIENT_H
 
@@ -8,28 +8,28 @@
 
 /* The first member of the options of each command. */
 struct client_options {
-    char socket[SOCKET_PATH_SIZE]; /* "": find the agent of this machine */
+    char socket[SOCKET_PATH_SIZE]; /* "": find the local agent */
     bool json;
     bool help;
-    bool takes_long; /* the answer comes up to a minute later */
+    bool takes_long; /* the response may take up to a minute */
 };
 
-/* The `main` of commands that are no agent. Reads the command line into the command's options, and calls its `run`. That
- * returns the exit code. If it sets an error, that is printed. */
+/* The `main` of all client commands. Parses the command line into the command's options, and calls its `run`, which
+ * returns the exit status. If `run` sets an error, it is printed. */
 int client_main(const struct command *command, int argc, char **argv);
 
-/* Send a request to the agent. `body` may be NULL, and is freed. Returns the response, which the caller frees, or
- * NULL after an error, for which *code becomes the exit code. */
+/* Sends a request to the agent. `body` may be NULL, and is freed. Returns the response, which the caller frees. On
+ * error, it returns NULL and sets *code to the exit status. */
 json_t *client_request(const struct client_options *options, const char *method, const char *target, json_t *body,
                        int *code, struct error *error);
 
-/* Send a request whose response consists of JSON lines. Each is given to `on_line` as soon as it comes, and then
- * freed; false ends the command. Returns whether all went well; otherwise *code becomes the exit code. */
+/* Sends a request whose response consists of JSON lines. Each line is passed to `on_line` as it arrives, and then
+ * freed; returning false stops reading. On error, it returns false and sets *code to the exit status. */
 typedef bool client_on_line(void *context, const json_t *line);
 bool client_request_lines(const struct client_options *options, const char *method, const char *target, json_t *body,
                           client_on_line *on_line, void *context, int *code, struct error *error);
 
-/* GET something that is not JSON. The caller frees the text. */
+/* GETs a response that is not JSON. The caller frees the text. */
 char *client_get_text(const struct client_options *options, const char *target, int *code, struct error *error);
 
 #endif

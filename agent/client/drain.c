@@ -1,4 +1,4 @@
-/* `selkie drain` and `selkie undrain`: take services of this machine out of use, and back. */
+/* `selkie drain` and `selkie undrain`: take services of this machine out of rotation, and put them back. */
 #include "agent/client/member_list.h"
 #include "agent/client/member_query.h"
 #include "agent/commands.h"
@@ -22,10 +22,9 @@ static const struct setting drain_settings[] = {
      SETTING_FIELD(struct drain_options, timeout_us, SETTING_DURATION, 0, DURATION_MAX_US)},
     SETTING_END};
 
-/* ---- Who knows it ---- */
+/* ---- Waiting for propagation ---- */
 
-/* Members that know the latest data of this one give the same answer as its own agent. Those of earlier versions give
- * none: they do not use services. */
+/* Members that have the latest data of this member give the same answer as its own agent. */
 static bool all_know(json_t *answers, const char *own_address, struct error *error) {
     const char *own = member_text(answers, own_address), *address;
     json_t *answer;
@@ -50,7 +49,7 @@ static int wait_until_known(const struct drain_options *options, const char *add
         bool is_known = all_know(answers, address, error);
         json_decref(answers);
         if (is_known) {
-            error->text[0] = '\0'; /* of an earlier look */
+            error->text[0] = '\0'; /* from an earlier poll */
             return EXIT_SUCCESS;
         }
         if (selkie_clock_us() - begin >= options->timeout_us) {

@@ -1,4 +1,4 @@
-/* `selkie event`: tell something to all members. */
+/* `selkie event`: sends a custom event to all members. */
 #include "agent/client/client.h"
 #include "agent/commands.h"
 

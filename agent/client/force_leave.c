@@ -1,4 +1,4 @@
-/* `selkie force-leave`: members that failed count as members that left. */
+/* `selkie force-leave`: marks failed members as left. */
 #include "agent/client/member_list.h"
 #include "agent/commands.h"
 

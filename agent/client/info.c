@@ -62,7 +62,7 @@ static const char *describe_found(const json_t *seed, char text[100]) {
     return text;
 }
 
-/* The title stands before the first of several rows. */
+/* The title is printed in the first of several rows. */
 static void add_lists(struct table *table, const json_t *agent) {
     size_t i;
     const json_t *address, *handler, *seed;

@@ -22,13 +22,13 @@ static const struct setting join_settings[] = {
      SETTING_FIELD(struct join_options, wait_us, SETTING_DURATION, 0, DURATION_MAX_US)},
     SETTING_END};
 
-/* ---- What the agent says about the hosts ---- */
+/* ---- The agent's status of the hosts ---- */
 
 struct progress {
     bool is_joined;        /* one of them is a member */
     bool is_awaited;       /* one of them may still answer */
-    const char *not_found; /* one without an address; NULL: there is none */
-    const char *self;      /* one that leads to this agent; NULL: there is none */
+    const char *not_found; /* a host that did not resolve; NULL: none */
+    const char *self;      /* a host that is this agent; NULL: none */
 };
 
 /* A word of the command line can have several hosts. */
@@ -61,7 +61,7 @@ static struct progress read_progress(const json_t *agent, const struct arguments
     struct progress progress = {.is_joined = false};
     const json_t *seeds = json_object_get(agent, "seeds"), *seed;
     size_t i;
-    if (seeds == NULL) { /* the agent started before selkie was updated, and does not tell them */
+    if (seeds == NULL) { /* the agent is older than this command, and does not report seeds */
         return (struct progress){.is_joined = count_alive(agent) > 1, .is_awaited = true};
     }
     json_array_foreach(seeds, i, seed) {
@@ -116,7 +116,7 @@ static bool knows_names(const struct join_options *options) {
     return knows;
 }
 
-/* Names and tags come a moment after their members. Scripts that go on with `selkie query --tag` need them. */
+/* Names and tags arrive shortly after their members. Scripts that continue with `selkie query --tag` need them. */
 static void wait_for_names(const struct join_options *options) {
     for (uint64_t waited_us = 0; waited_us < NAMES_US && !knows_names(options); waited_us += POLL_US) {
         (void)nanosleep(&poll_pause, NULL);

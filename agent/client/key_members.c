@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define KEY_QUERY "selkie:keys" /* src/node/queries/builtin/key_query.h describes question and answer */
+#define KEY_QUERY "selkie:keys" /* src/node/queries/builtin/key_query.h describes the query and its answer */
 
 const char *key_member_name(const json_t *member) {
     const char *name = member_text(member, "name");
@@ -66,7 +66,7 @@ static json_t *find(const json_t *members, const char *address) {
     return NULL;
 }
 
-/* The keys of a member that is away, which its witness gives as numbers of its own ones. */
+/* The keys of an absent member, which its witness reports as indexes into its own keys. */
 static json_t *keys_of(const json_t *away, const json_t *witness) {
     size_t i;
     const json_t *number;
@@ -80,7 +80,8 @@ static json_t *keys_of(const json_t *away, const json_t *witness) {
     return keys;
 }
 
-/* Witnesses can differ, for example if one got a key before the others. Only what all say is sure. */
+/* Witnesses can disagree, for example if one got a key before the others. Only the keys that all of them report are
+ * certain. */
 static void keep_common(json_t *known, json_t *keys) {
     json_t *all = json_object_get(known, "keys");
     for (size_t i = json_array_size(all); i-- > 0;) {

@@ -8,7 +8,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* `selkie keygen >cluster.key` makes a file that others could read. One that had contents before stays as it is. */
+/* `selkie keygen >cluster.key` creates a file that others could read. A file that already had contents keeps its
+ * mode. */
 static void hide_from_others(int file) {
     struct stat about;
     if (fstat(file, &about) == 0 && S_ISREG(about.st_mode) && about.st_size == 0) {

@@ -234,7 +234,7 @@ static const char *find_key(const json_t *members, const char *digits, char fing
     return count == 1 ? fingerprint : NULL;
 }
 
-/* What to do about a member that would be locked out when it comes back. */
+/* Explains what to do about a member that would be locked out when it rejoins. */
 static bool refuse_for_away(const json_t *member, const char *reason, struct error *error) {
     char text[HUMAN_TEXT_SIZE];
     return error_set(error,
@@ -243,7 +243,7 @@ static bool refuse_for_away(const json_t *member, const char *reason, struct err
                      key_member_name(member), absence(member, text), reason);
 }
 
-/* All have to decrypt what some encrypt with it. */
+/* Every member must have a key before any member encrypts with it. */
 static bool may_use(const json_t *members, const char *key, struct error *error) {
     size_t i;
     const json_t *member;
@@ -259,7 +259,7 @@ static bool may_use(const json_t *members, const char *key, struct error *error)
     return true;
 }
 
-/* Returns a member that encrypts with a key that this one does not have, or NULL. */
+/* Returns a member that encrypts with a key that this member does not have, or NULL. */
 static const json_t *find_unheard(const json_t *members, const json_t *member) {
     size_t i;
     const json_t *other;
@@ -272,7 +272,7 @@ static const json_t *find_unheard(const json_t *members, const json_t *member) {
     return NULL;
 }
 
-/* No member may encrypt with it any more, and all have to decrypt what the others encrypt. */
+/* No member may still encrypt with the key, and every member must still be able to decrypt all others. */
 static bool may_remove(const json_t *members, const char *key, struct error *error) {
     size_t i;
     const json_t *member;

@@ -1,4 +1,4 @@
-/* `selkie leave`: the agent leaves the cluster, and ends. */
+/* `selkie leave`: the agent leaves the cluster, and exits. */
 #include "agent/client/client.h"
 #include "agent/commands.h"
 

@@ -161,7 +161,7 @@ static void print_table(const json_t *members) {
     free(sorted);
 }
 
-/* Takes the list over. */
+/* Takes ownership of the list. */
 static void print_members(const struct members_options *options, json_t *members) {
     if (options->common.json) {
         json_t *object = json_object();
@@ -175,7 +175,7 @@ static void print_members(const struct members_options *options, json_t *members
 
 /* ---- Watching ---- */
 
-/* What a change is: round-trip times always do, and times of day are rounded. */
+/* Defines what counts as a change: RTTs change constantly, and times of day are rounded. */
 static char *describe(const json_t *members) {
     size_t i;
     json_t *member, *copy = json_deep_copy(members);

@@ -1,4 +1,4 @@
-/* `selkie monitor`: print what happens, and what happened before. */
+/* `selkie monitor`: prints live and past events. */
 #include "agent/client/client.h"
 #include "agent/client/member_list.h"
 #include "agent/commands.h"
@@ -11,7 +11,7 @@ enum { EVENTS_MOST = 64, LAST_MOST = 2000 /* events and lines of the log */ };
 
 struct monitor_options {
     struct client_options common;
-    uint64_t last; /* NOT_GIVEN: only what happens from now on */
+    uint64_t last; /* NOT_GIVEN: only live events */
     bool follow;
     bool has_lost; /* the agent said that this command read too slowly */
 };
@@ -25,7 +25,7 @@ static const struct setting monitor_settings[] = {
      SETTING_FIELD(struct monitor_options, follow, SETTING_SWITCH, 0, 1)},
     SETTING_END};
 
-/* Print a space and a text of others, fit for a terminal. Nothing if it is empty. */
+/* Prints a space and an untrusted text, escaped for a terminal. Prints nothing if the text is empty. */
 static void print_text(const char *before, const char *text) {
     char *shown = printable_copy(text);
     printf("%s%s", *shown != '\0' ? before : "", shown);

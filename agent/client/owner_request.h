@@ -7,12 +7,13 @@
 enum { AMONG_SIZE = 1024 };
 
 struct owner_question {
-    char service[AMONG_SIZE], tag[AMONG_SIZE]; /* of those that can own it; "": any */
-    uint32_t count;                            /* of members to name */
-    bool is_job;                               /* only agents can own it */
+    char service[AMONG_SIZE], tag[AMONG_SIZE]; /* restrict the eligible members; "": any */
+    uint32_t count;                            /* how many members to return */
+    bool is_job;                               /* only agents are eligible */
 };
 
-/* Returns the answer of /v1/owners, which the caller frees. NULL after an error: *code becomes the exit code. */
+/* Returns the response of /v1/owners, which the caller frees. On error, it returns NULL and sets *code to the exit
+ * status. */
 json_t *owner_question_ask(const struct owner_question *question, const char *key, const struct client_options *options,
                            int *code, struct error *error);
 

@@ -1,4 +1,4 @@
-/* `selkie query`: ask members, and print their answers. */
+/* `selkie query`: sends a query to members, and prints their answers. */
 #include "agent/client/client.h"
 #include "agent/client/member_list.h"
 #include "agent/commands.h"
@@ -45,7 +45,7 @@ struct output {
     json_t *missing; /* members that gave no answer */
 };
 
-/* An answer of one line stands behind the name, longer ones below it. What is no text for a terminal is escaped. */
+/* A one-line answer follows the name; a longer answer goes below it. Unprintable characters are escaped. */
 static void print_answer(const char *name, const char *answer) {
     size_t length = strcspn(answer, "\n");
     bool is_long = answer[length] != '\0' && answer[length + 1] != '\0';

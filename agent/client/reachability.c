@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { NAMES_MOST = 3 }; /* of missed members in a line */
+enum { NAMES_MOST = 3 }; /* unreachable members named per line */
 
 struct reachability_options {
     struct client_options common;
@@ -76,7 +76,7 @@ static void print_misses(const json_t *members, const json_t *misses) {
     }
 }
 
-/* Prints a line for each member that does not reach all, or of which that is not known. */
+/* Prints a line for each member that does not reach all others, or did not report. */
 static void print_paths(const json_t *members) {
     size_t i, reaching = 0;
     const json_t *member;

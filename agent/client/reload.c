@@ -1,4 +1,4 @@
-/* `selkie reload`: the agent reads its settings again, and the command says whether it can use them. */
+/* `selkie reload`: reloads the agent's settings, and reports the result. */
 #include "agent/client/client.h"
 #include "agent/commands.h"
 

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { MEMBERS_ASKED = 15, PAYLOAD_SIZE = 1000 }; /* a query takes so many addresses of IPv6 */
+enum { MEMBERS_ASKED = 15, PAYLOAD_SIZE = 1000 }; /* this many IPv6 addresses fit into a query */
 
 struct answer {
     const json_t *origin;
@@ -40,7 +40,7 @@ static json_t *describe_query(const json_t *origin, json_t **members, size_t cou
     return body;
 }
 
-/* Read a word of the answer for each member. False: it is the answer of another program. */
+/* Parses one word of the answer for each member. Returns false if the answer has another format. */
 static bool take_times(const char *text, json_t **members, size_t count) {
     for (size_t i = 0; i < count; i++) {
         char *end;

@@ -4,8 +4,8 @@
 
 #include "agent/client/client.h"
 
-/* Ask `origin` for its times to some members, and put them in place of their "rtt_s". Returns false after an error, for
- * which *code becomes the exit code. */
+/* Queries `origin` for its RTT to each of `members`, and replaces their "rtt_s". On error, it returns false and sets
+ * *code to the exit status. */
 bool rtt_ask(const struct client_options *options, const json_t *origin, json_t **members, size_t count, int *code,
              struct error *error);
 

@@ -1,4 +1,4 @@
-/* `selkie rtt`: how long packets take to members and back. */
+/* `selkie rtt`: the round-trip times to members. */
 #include "agent/client/member_list.h"
 #include "agent/client/remote_rtt.h"
 #include "agent/commands.h"

@@ -34,7 +34,7 @@ static const struct setting run_settings[] = {
      SETTING_FIELD(struct run_options, verbose, SETTING_SWITCH, 0, 1)},
     SETTING_END};
 
-/* ---- Where it runs ---- */
+/* ---- Placement ---- */
 
 static bool check_quorum(const struct run_options *options, const json_t *answer, struct error *error) {
     uint64_t alive = (uint64_t)json_integer_value(json_object_get(answer, "alive"));

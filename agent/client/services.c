@@ -32,7 +32,7 @@ static const struct setting filters[] = {
      SETTING_FIELD(struct services_options, member, SETTING_TEXT, 0, 0)},
     SETTING_END};
 
-/* ---- Why they fail: their members know ---- */
+/* ---- Failure reasons, which only the service's member knows ---- */
 
 static bool lacks_reason(const json_t *service) {
     return json_is_false(json_object_get(service, "passing")) && json_is_null(json_object_get(service, "reason")) &&
@@ -53,7 +53,8 @@ static json_t *find_reason(const char *answer, const char *name) {
     return NULL;
 }
 
-/* The names of the members to ask. An empty list stands for all: some have no name, or there are too many for a query. */
+/* Returns the names of the members to query. An empty list means all, for when some have no name or the names do not
+ * fit into a query. */
 static json_t *choose_members(const json_t *services) {
     size_t i, size = 0;
     const json_t *service;

@@ -1,4 +1,4 @@
-/* `selkie stats`: what the agent counts. */
+/* `selkie stats`: the counters of the agent. */
 #include "selkie/stats.h"
 #include "agent/client/client.h"
 #include "agent/commands.h"

@@ -10,7 +10,7 @@
 
 enum { TAGS_MOST = 64 };
 
-/* The words behind the action. */
+/* The arguments after the action. */
 struct words {
     const struct argument_word *items;
     size_t count;
@@ -117,7 +117,7 @@ static int set_tags(const struct client_options *options, struct words words, st
     return change_tags(options, changes, error);
 }
 
-/* The agent would not mind if a tag is not there, but that is mostly a misspelt one. */
+/* The agent accepts deleting a missing tag, but that is usually a typo. */
 static int check_tags(const struct client_options *options, struct words words, struct error *error) {
     int code;
     json_t *answer = client_request(options, "GET", "/v1/agent", NULL, &code, error);

@@ -14,7 +14,7 @@
 
 #define PAUSE_US 200000
 
-enum { ASKED_MOST = 16 /* members that tell what they know */, PATTERN_SIZE = 256 };
+enum { ASKED_MOST = 16 /* members that are queried for their view */, PATTERN_SIZE = 256 };
 
 struct wait_options {
     struct client_options common;
@@ -92,8 +92,8 @@ static bool check_count(const struct wait_options *options, size_t count, struct
 
 /* ---- Whether they agree ---- */
 
-/* The names of those to ask; none stands for all. Of many members some are asked, others each time. This one, which is
- * the first, always is. */
+/* Returns the names of the members to query; an empty list means all. In a large cluster this is a different sample
+ * each time, which always includes the local member, the first in the list. */
 static json_t *choose_names(const json_t *alive) {
     json_t *names = json_array();
     size_t count = json_array_size(alive), size = 0, begin = (size_t)selkie_clock_us();
@@ -119,7 +119,7 @@ static const char *name_of(const json_t *alive, const char *address) {
     return address;
 }
 
-/* So many of those that were asked have to know the same members as this one. */
+/* The required number of the queried members must have the same view as the local member. */
 static bool check_views(const struct wait_options *options, const json_t *alive, json_t *views, struct error *error) {
     const char *own = member_text(views, member_text(json_array_get(alive, 0), "address")), *address, *other = NULL;
     size_t agreed = 0, asked = json_object_size(views), needed = asked < options->members ? asked : options->members;
@@ -159,7 +159,7 @@ static void print_count(const struct wait_options *options, size_t count) {
     }
 }
 
-/* Returns false with what is missing. */
+/* Polls once. Returns false, and says what is missing, if the condition does not hold yet. */
 static bool look(const struct wait_options *options, struct error *error) {
     json_t *alive = list_alive(options, error);
     if (alive == NULL) {
@@ -186,7 +186,7 @@ static int wait_for_members(void *values, const struct arguments *arguments, str
         }
         (void)nanosleep(&pause, NULL);
     }
-    error->text[0] = '\0'; /* of an earlier look */
+    error->text[0] = '\0'; /* from an earlier poll */
     return EXIT_SUCCESS;
 }
 

@@ -1,4 +1,4 @@
-/* `selkie why`: what happened to a member, and who said so. */
+/* `selkie why`: the recent events of a member, and its accusers. */
 #include "agent/client/member_list.h"
 #include "agent/commands.h"
 #include "agent/http/target.h"

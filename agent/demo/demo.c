@@ -37,7 +37,7 @@ static void wait_a_moment(void) {
     (void)nanosleep(&pause, NULL);
 }
 
-/* Do all agents that can see know this agent with this status? */
+/* Returns true if all agents that can observe this agent see it with this status. */
 static bool all_see(const struct demo_agents *cluster, size_t member, const char *status) {
     for (size_t i = 0; i < DEMO_AGENT_COUNT; i++) {
         const struct demo_agent *agent = &cluster->agents[i];

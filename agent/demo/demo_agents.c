@@ -26,7 +26,7 @@ extern char **environ;
 
 /* ---- Processes ---- */
 
-/* A file in the folder. */
+/* The path of a file in the demo's directory. */
 static void path_of(const struct demo_agents *demo, char *path, size_t size, const char *name, const char *suffix) {
     snprintf(path, size, "%s/%s%s", demo->folder, name, suffix);
 }
@@ -62,7 +62,7 @@ static _Noreturn void execute(const struct demo_agents *demo, const struct demo_
     _exit(1);
 }
 
-/* Those that run, to join them. */
+/* Lists the running agents as seeds. */
 static void format_seeds(const struct demo_agents *demo, char *seeds, size_t size) {
     snprintf(seeds, size, "%s", "");
     for (size_t i = 0; i < DEMO_AGENT_COUNT; i++) {
@@ -151,7 +151,7 @@ void demo_agents_look(struct demo_agents *demo) {
     }
 }
 
-/* ---- The folder ---- */
+/* ---- The directory ---- */
 
 static bool make_key(const struct demo_agents *demo, struct error *error) {
     char path[128];

@@ -1,4 +1,4 @@
-/* What the demo shows: a line for each step, and on terminals a live table below them. */
+/* The output of the demo: a line for each step and, on a terminal, a live table below. */
 #ifndef SELKIE_AGENT_DEMO_DEMO_SCREEN_H
 #define SELKIE_AGENT_DEMO_DEMO_SCREEN_H
 
@@ -12,10 +12,10 @@ struct demo_screen {
 
 void demo_screen_begin(struct demo_screen *screen);
 
-/* Show the table, and below it what the demo waits for. */
+/* Draws the table, and below it what the demo is waiting for. */
 void demo_screen_draw(struct demo_screen *screen, const struct demo_agents *demo, const char *step);
 
-/* Print a line that stays. */
+/* Prints a permanent line. */
 void demo_screen_print(struct demo_screen *screen, const char *line);
 
 #endif

@@ -7,29 +7,29 @@
 #include <string.h>
 
 enum {
-    UDP_LOCAL_MOST = 8192, /* some clients, such as haproxy, do not ask again over TCP */
-    UDP_MOST = 1232,       /* every network carries it in one piece */
-    UDP_TIMES = 4,         /* who forges an address gains no more than this */
-    IPV4_AT = 12,          /* in an IPv6 address that stands for it */
+    UDP_LOCAL_MOST = 8192, /* some clients, such as haproxy, do not retry over TCP */
+    UDP_MOST = 1232,       /* avoids IP fragmentation on any network */
+    UDP_TIMES = 4,         /* the highest amplification factor for a spoofed source address */
+    IPV4_AT = 12,          /* the offset in an IPv4-mapped IPv6 address */
     SRV_SIZE = 6,          /* without the target */
     STRING_MOST = 255,
     TXT_ROOM = 2 * SELKIE_DATA_MAX,
     SEEN = 4096, /* a power of two, above the number of records that are compared */
-    /* Types of questions for a whole zone. */
+    /* Query types for zone transfers. */
     TRANSFERS = 251,
     TRANSFERS_END = 254
 };
 
 const char *const dns_result_names[] = {"answered", "empty", "no-such-name", "refused", "invalid"};
 
-/* What it takes to answer. */
+/* The state of building one response. */
 struct task {
     struct dns_responder *responder;
     const struct dns_client *client;
     const struct dns_question *question;
     struct dns_answer answer;
-    uint8_t *bytes;      /* of the answer */
-    bool is_partial;     /* there is no room for all members */
+    uint8_t *bytes;      /* of the response */
+    bool is_partial;     /* not all members fit */
     uint64_t seen[SEEN]; /* hashes of records, because several members may share an address */
 };
 
@@ -37,7 +37,7 @@ static bool asks_for(const struct task *task, enum dns_type type) {
     return task->question->type == type || task->question->type == DNS_ANY;
 }
 
-/* Returns false if there was the same data of this type. */
+/* Returns false if a record of this type with the same data was already added. */
 static bool is_new(struct task *task, enum dns_type type, const void *data, size_t size) {
     uint64_t hash = hash_add(hash_add(HASH_BEGIN, &type, sizeof type), data, size);
     size_t at = (size_t)(hash >> 32) % SEEN;
@@ -51,7 +51,7 @@ static bool is_new(struct task *task, enum dns_type type, const void *data, size
 
 /* ---- Addresses ---- */
 
-/* Where this client reaches a member. Loopback addresses mean another machine elsewhere. */
+/* Finds the address at which this client reaches a member. A loopback address is useless to a remote client. */
 static struct selkie_inet reach(const struct task *task, const struct host *host) {
     const struct dns_client *client = task->client;
     bool is_unreachable = selkie_inet_is_loopback(&host->address) || selkie_inet_is_placeholder(&host->address);
@@ -93,7 +93,8 @@ static void answer_name(struct task *task, const struct host *host) {
 
 /* ---- Services ---- */
 
-/* The priority lets clients prefer near members. Returns where the name of the member is; 0: there is no record. */
+/* The priority makes clients prefer nearby members. Returns the offset of the member's name, or 0 if no record was
+ * added. */
 static size_t answer_service(struct task *task, const struct host *host) {
     uint8_t data[SRV_SIZE + DNS_NAME_SIZE] = {0, (uint8_t)(1 + host->distance), 0,
                                               1, (uint8_t)(host->port >> 8),    (uint8_t)host->port};
@@ -105,7 +106,7 @@ static size_t answer_service(struct task *task, const struct host *host) {
     return at != 0 ? at + SRV_SIZE : 0;
 }
 
-/* With the addresses, clients need not ask again for each member. Returns how many members had room. */
+/* Additional address records save clients a query for each member. Returns how many members fit. */
 static size_t answer_services(struct task *task) {
     const struct host_list *list = &task->responder->hosts;
     size_t names[HOSTS_MOST];
@@ -151,7 +152,7 @@ static size_t domain_at(const struct task *task) {
     return task->question->end - 4 - sizeof "." DNS_DOMAIN;
 }
 
-/* With this, resolvers know for how long there is nothing: 0 seconds. */
+/* The SOA record gives resolvers the negative caching TTL: 0 seconds. */
 static void add_authority(struct task *task, enum dns_section section, size_t owner) {
     static const uint8_t times[] = {0, 0, 0, 1, 0, 0, 14, 16, 0, 0, 2, 88, 0, 1, 81, 128, 0, 0, 0, 0};
     uint8_t data[2 * DNS_NAME_SIZE];
@@ -173,7 +174,7 @@ static void answer_domain(struct task *task) {
     }
 }
 
-/* ---- Questions ---- */
+/* ---- Queries ---- */
 
 static void answer_host(struct task *task, enum name_kind kind, const struct host *host) {
     struct selkie_inet address = reach(task, host);
@@ -198,7 +199,7 @@ static size_t room_for(const struct dns_client *client, const struct dns_questio
     return question->udp_size < most ? question->udp_size : most;
 }
 
-/* Returns how many members had room. */
+/* Returns how many members fit. */
 static size_t answer_hosts(struct task *task, enum name_kind kind) {
     const struct host_list *list = &task->responder->hosts;
     for (size_t i = 0; i < list->count; i++) {
@@ -215,8 +216,8 @@ static void begin(struct task *task) {
     memset(task->seen, 0, sizeof task->seen);
 }
 
-/* There is no room for all. Some programs, such as haproxy, do not ask again over TCP, and would replace their servers
- * each time if the answers had others. On other machines that is in vain: see UDP_TIMES. */
+/* Not all members fit, so pick a stable subset. Some programs, such as haproxy, do not retry over TCP, and would
+ * replace their servers whenever the subset changed. This does not help remote clients: see UDP_TIMES. */
 static void answer_some(struct task *task, enum name_kind kind) {
     struct host_list *list = &task->responder->hosts;
     hosts_order(list);
@@ -243,7 +244,7 @@ static bool answer_members(struct task *task, enum name_kind kind, const char *k
     return list->count > 0;
 }
 
-/* Returns what became of it, while no record says that the name exists. */
+/* Returns the result that applies if no record shows that the name exists. */
 static enum dns_result answer_question(struct task *task, struct dns_reply *reply) {
     char key[DNS_NAME_SIZE];
     enum name_kind kind = names_read(task->question->name, key);

@@ -1,4 +1,4 @@
-/* The answer to a question: a function of the question, the members and the client. */
+/* Builds the response to a DNS query, as a function of the query, the members and the client. */
 #ifndef SELKIE_AGENT_DNS_ANSWER_H
 #define SELKIE_AGENT_DNS_ANSWER_H
 
@@ -6,21 +6,21 @@
 #include "agent/dns/hosts.h"
 #include "agent/dns/message.h"
 
-/* Who asks, and how. */
+/* The client of a query, and its transport. */
 struct dns_client {
-    bool is_local; /* it runs on this machine, so nobody forged its address */
+    bool is_local; /* it runs on this machine, so its address is not spoofed */
     bool uses_tcp;
-    struct selkie_inet at; /* the address of this machine that it asked */
+    struct selkie_inet at; /* the local address that the query was sent to */
 };
 
 extern const char *const dns_result_names[]; /* in the order of enum dns_result */
 
-/* What became of a question. */
+/* The result of a query, for metrics. */
 enum dns_result {
     DNS_WAS_ANSWERED,
     DNS_WAS_EMPTY,   /* the name has no records of this type */
     DNS_WAS_MISSING, /* there is no such name */
-    DNS_WAS_REFUSED, /* names and classes that are not ours */
+    DNS_WAS_REFUSED, /* we are not authoritative for the name or class */
     DNS_WAS_INVALID,
     DNS_RESULTS
 };
@@ -33,19 +33,19 @@ struct dns_responder {
 
 struct dns_reply {
     uint8_t bytes[DNS_ANSWER_MOST];
-    size_t size; /* 0: the message deserves no answer */
+    size_t size; /* 0: send no response */
     enum dns_result result;
-    struct directory_entry *failing; /* a service of which no member passes its checks; NULL: none */
+    struct directory_entry *failing; /* a service whose instances are all failing; NULL: none */
 };
 
-/* What the servers call for each message. The reply is valid until the next call. */
+/* The callback of the UDP and TCP servers for each message. The reply is valid until the next call. */
 typedef const struct dns_reply *dns_asked(void *context, const struct dns_client *client, const void *bytes,
                                           size_t size);
 
-/* Returns true for a client of this machine, which uses a loopback address or the one that it asked. */
+/* Returns true for a client on this machine: its address is loopback, or the address that it queried. */
 bool dns_is_local(const struct selkie_inet *from, const struct selkie_inet *at);
 
-/* Answer a message. */
+/* Builds the response to a message. */
 void dns_answer(struct dns_responder *responder, const struct dns_client *client, const void *bytes, size_t size,
                 struct dns_reply *reply);
 

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Enough for any member: its data has room for 200 services at most, with a letter each. */
+/* Enough for any member: its data holds at most 200 services, with one-letter names. */
 enum { LABELS_SIZE = 4096, STATE_SIZE = 3 };
 
 /* ---- Trees ---- */
@@ -78,7 +78,7 @@ static void remove_member(struct directory *directory, const char *name, const s
 
 /* ---- Labels ---- */
 
-/* A list of names. Each is followed by a zero, the state and the port, and the last one by an empty name. */
+/* A list of names. Each is followed by a NUL, the state and the port. An empty name ends the list. */
 struct labels {
     char text[LABELS_SIZE];
     size_t size; /* without the empty name */
@@ -95,7 +95,7 @@ static void put(struct labels *labels, const char *name, enum selkie_service_sta
     }
 }
 
-/* Returns what is behind the first label, of which *member gets the state and the port. */
+/* Reads the state and port of the first label into *member, and returns the next label. */
 static const char *read_label(const char *label, struct directory_member *member) {
     const char *state = label + strlen(label) + 1;
     member->state = (uint8_t)state[0];

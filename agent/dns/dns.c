@@ -12,15 +12,15 @@
 #include <string.h>
 
 enum {
-    COMPLAINT_MS = 60000,    /* how often the log has that a service fails everywhere */
-    LOCAL_ADDRESS_MS = 10000 /* how long our own address is taken for known */
+    COMPLAINT_MS = 60000,    /* the interval between warnings that a service is failing everywhere */
+    LOCAL_ADDRESS_MS = 10000 /* how long the local address is cached */
 };
 
 struct dns {
     struct agent *agent;
     struct dns_responder responder;
     struct dns_reply reply;
-    struct selkie_inet self; /* the address of this member, when it was last looked at */
+    struct selkie_inet self; /* the address of this member when the cache was filled */
     uint64_t found_local_at_ms;
     struct dns_listener *listeners;
     struct dns_tcp tcp;
@@ -33,7 +33,7 @@ static bool find_member(const void *node, const struct selkie_inet *address, str
     return selkie_node_find((const selkie_node *)node, address, member);
 }
 
-/* The node does not tell what changes at this member itself. */
+/* The node does not report changes of the local member. */
 static void follow_self(struct dns *dns) {
     struct dns_responder *responder = &dns->responder;
     struct selkie_node_member self = own_member(dns->agent->member.node);
@@ -57,7 +57,7 @@ void dns_follow(struct dns *dns, const struct selkie_node_member *member) {
     }
 }
 
-/* ---- Questions ---- */
+/* ---- Queries ---- */
 
 static void complain_of_service(struct dns *dns, struct directory_entry *service) {
     uint64_t now = uv_now(&dns->agent->loop) + COMPLAINT_MS; /* so that it is never 0 */
@@ -109,7 +109,7 @@ const struct selkie_inet *dns_next_address(const struct dns *dns, const struct s
     return listener != NULL ? &listener->bound : NULL;
 }
 
-/* Read the next one of a list that the settings have checked. */
+/* Parses the next address of a list that was validated with the settings. */
 static bool next_wanted(const char **rest, char text[ADDRESS_SIZE], struct selkie_inet *wanted) {
     struct error ignored;
     size_t length;
@@ -136,7 +136,7 @@ static bool is_open(const struct dns *dns, const struct selkie_inet *wanted) {
     return listener != NULL;
 }
 
-/* All addresses and one of them cannot both have a port. Returns the listener that is in the way, or NULL. */
+/* The wildcard address and a specific address cannot share a port. Returns the conflicting listener, or NULL. */
 static const struct dns_listener *find_overlap(const struct dns *dns, const struct selkie_inet *wanted) {
     const struct dns_listener *listener = dns->listeners;
     while (listener != NULL &&
@@ -147,7 +147,7 @@ static const struct dns_listener *find_overlap(const struct dns *dns, const stru
     return listener;
 }
 
-/* Append it, so that they have the order of the settings. */
+/* Appends the listener, to keep the order of the settings. */
 static bool open_one(struct dns *dns, const char *address, const struct selkie_inet *wanted, struct error *error) {
     char text[SELKIE_INET_TEXT_SIZE];
     struct dns_listener **end = &dns->listeners, *listener = dns_listener_open(&dns->tcp, address, error);
@@ -169,7 +169,7 @@ static bool open_one(struct dns *dns, const char *address, const struct selkie_i
     return true;
 }
 
-/* ---- Life ---- */
+/* ---- Life cycle ---- */
 
 static void begin(struct agent *agent) {
     struct selkie_cursor cursor = {0};
@@ -216,7 +216,7 @@ void dns_close_others(struct agent *agent) {
     }
 }
 
-/* What is left ends with the process: clients are still being disconnected. */
+/* The rest is released when the process exits, because clients are still being disconnected. */
 void dns_stop(struct agent *agent) {
     if (agent->dns != NULL) {
         close_all_but(agent->dns, "");

@@ -1,4 +1,4 @@
-/* `selkie agent --dns`: other programs find members and services through DNS (docs/discovery.md). */
+/* The DNS interface (--dns), through which other programs find members and services (docs/discovery.md). */
 #ifndef SELKIE_AGENT_DNS_DNS_H
 #define SELKIE_AGENT_DNS_DNS_H
 
@@ -8,26 +8,25 @@
 struct agent;
 struct dns;
 
-/* Also take questions at these addresses, which have commas between them, unless the agent does already. */
+/* Starts listening on each address of this comma-separated list, unless the agent already does. */
 bool dns_open(struct agent *agent, const char *addresses, struct error *error);
 
-/* Take no more questions at addresses that the settings of the agent do not name. */
+/* Stops listening on addresses that are not in the agent's settings. */
 void dns_close_others(struct agent *agent);
 
 void dns_stop(struct agent *agent);
 
-/* Something changed at a member. */
+/* Updates the records of a member that changed. */
 void dns_follow(struct dns *dns, const struct selkie_node_member *member);
 
-/* NULL counts as a server that was never asked. */
+/* A NULL server has all counts 0. */
 struct dns_counts {
     uint64_t questions[DNS_RESULTS];
-    uint64_t dropped_clients; /* of TCP */
+    uint64_t dropped_clients; /* TCP only */
 };
 struct dns_counts dns_counts(const struct dns *dns);
 
-/* Returns an address where questions are taken: the one behind `last`, or the first one if that is NULL. NULL: there is
- * no other. */
+/* Iterates over the addresses that the server listens on. Pass NULL as `last` to start. Returns NULL at the end. */
 const struct selkie_inet *dns_next_address(const struct dns *dns, const struct selkie_inet *last);
 
 #endif

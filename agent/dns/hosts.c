@@ -6,8 +6,8 @@ enum {
     NEAR_US = 2000, /* members with a shorter round-trip time share the load, also if one machine is busy */
     NEXT_TIMES = 4, /* and so do those between 2 and 8 ms, 8 and 32 ms, and so on */
     DISTANCES = 8,
-    DISTANCE_MS = 10000,     /* how long a distance is taken for known */
-    FIRST_DISTANCE_MS = 1000 /* how long a member is taken for not measured */
+    DISTANCE_MS = 10000,     /* how long a distance is cached */
+    FIRST_DISTANCE_MS = 1000 /* how long "not measured yet" is cached */
 };
 
 /* xorshift64*: it only spreads load. */
@@ -20,7 +20,7 @@ static size_t random_below(struct host_list *list, size_t limit) {
     return (size_t)((x * UINT64_C(0x2545F4914F6CDD1D) >> 32) * limit >> 32);
 }
 
-/* A member that was not measured yet counts as near. Otherwise the few that were would get all load. */
+/* A member that has not been measured yet counts as near. Otherwise the few measured members would get all the load. */
 static uint8_t distance_of(uint64_t round_trip_us) {
     uint8_t distance = 0;
     for (uint64_t us = NEAR_US; round_trip_us >= us && distance < DISTANCES - 1; us *= NEXT_TIMES) {
@@ -29,8 +29,8 @@ static uint8_t distance_of(uint64_t round_trip_us) {
     return distance;
 }
 
-/* Looking at a member takes longer than all the rest, so this does not happen for each question. A distance stays if the
- * time is close to it, or members near a limit would come and go in answers without room for all. */
+/* Looking up a member is the most expensive step, so distances are cached. They also have hysteresis: otherwise members
+ * near a threshold would flap in and out of truncated responses. */
 static void update_distance(const struct host_list *list, const struct directory *directory,
                             struct registration *registration) {
     struct selkie_node_member member;
@@ -54,7 +54,7 @@ static void begin(struct host_list *list, bool all_fail) {
     list->all_fail = all_fail;
 }
 
-/* Half of them go, always the same ones. */
+/* Drops half of the members, always the same half. */
 static void make_room(struct host_list *list) {
     size_t kept = 0;
     list->highest /= 2;
@@ -66,7 +66,7 @@ static void make_room(struct host_list *list) {
     list->count = kept;
 }
 
-/* Those that pass replace those that fail. */
+/* Passing instances replace failing ones. */
 static void take(struct host_list *list, const struct directory_member *member) {
     bool passes = member->state == SELKIE_SERVICE_PASSING;
     if (passes && list->all_fail) {

@@ -1,10 +1,10 @@
-/* The members that an answer names: which ones, and in which order. */
+/* Selects and orders the members of a DNS response. */
 #ifndef SELKIE_AGENT_DNS_HOSTS_H
 #define SELKIE_AGENT_DNS_HOSTS_H
 
 #include "agent/dns/directory.h"
 
-enum { HOSTS_MOST = 1000 /* of a larger service, each agent names others */ };
+enum { HOSTS_MOST = 1000 /* for a larger service, each agent returns a different subset */ };
 
 struct host {
     struct selkie_inet address;
@@ -13,26 +13,26 @@ struct host {
     struct registration *registration;
     uint32_t rank;    /* see struct directory_member */
     uint16_t port;    /* of the service */
-    uint8_t distance; /* 0: as near as can be; equal for members that share the load */
+    uint8_t distance; /* 0 is nearest; members at the same distance share the load */
 };
 
 struct host_list {
     struct host hosts[HOSTS_MOST];
     size_t count;
-    uint32_t highest; /* rank; members with a higher one have no room */
-    bool all_fail;    /* no member passes the checks of the service, so these are all that fail */
-    uint64_t random;  /* state of the generator; any number to begin with */
+    uint32_t highest; /* members with a higher rank do not fit */
+    bool all_fail;    /* no instance of the service is passing, so these are the failing instances */
+    uint64_t random;  /* state of the random generator; any initial value works */
     uint64_t now_ms;  /* set it before each call */
 };
 
-/* List the members with this name, nearest first, and equally near ones in random order. If it is that of a service, only
- * members where it passes its checks, or all that fail if there is none. */
+/* Lists the members with this name, nearest first, and in random order at the same distance. For a service, it lists
+ * the passing instances, or the failing instances if none is passing. */
 void hosts_list(struct host_list *list, const struct directory *directory, const struct directory_entry *entry);
 
-/* Put them into an order that is the same each time, while members and distances are. */
+/* Sorts the list into an order that is stable while members and distances do not change. */
 void hosts_order(struct host_list *list);
 
-/* Keep only the first ones, and put equally near ones in random order again. */
+/* Truncates the list, and shuffles members at the same distance again. */
 void hosts_keep(struct host_list *list, size_t count);
 
 #endif

@@ -11,13 +11,13 @@
 
 enum { TRIES = 20 /* to find a port that is free for UDP and TCP */ };
 
-/* ---- The end ---- */
+/* ---- Closing ---- */
 
 static void on_freeable(uv_handle_t *end) {
     free(end->data);
 }
 
-/* The other handles close in the same round of the loop, before or after this one. So the next round frees them. */
+/* The other handles close in the same loop iteration, before or after this one, so the next iteration frees them. */
 static void on_closed(uv_handle_t *end) {
     (void)uv_timer_init(end->loop, (uv_timer_t *)end);
     uv_close(end, on_freeable);
@@ -36,7 +36,7 @@ void dns_listener_close(struct dns_listener *listener) {
     free_later(listener, loop);
 }
 
-/* ---- The beginning ---- */
+/* ---- Opening ---- */
 
 static void on_client(void *context, int socket) {
     dns_tcp_serve(context, socket);
@@ -47,7 +47,7 @@ static void on_client_waits(void *context, int error) {
     tcp->complain(tcp->context, error);
 }
 
-/* Returns 0 or an error of libuv. Takes over the socket. */
+/* Takes ownership of the socket. Returns 0 or a libuv error. */
 static int start(struct dns_listener *listener, uv_loop_t *loop, int tcp_socket) {
     int failed = dns_udp_start(&listener->udp, loop, &listener->bound);
     if (failed != 0) {

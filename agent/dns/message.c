@@ -28,7 +28,7 @@ static void put_u16(uint8_t *at, size_t number) {
     at[1] = (uint8_t)number;
 }
 
-/* ---- Questions ---- */
+/* ---- Queries ---- */
 
 static char read_letter(uint8_t byte) {
     if (byte == '.' || byte == '\0') {
@@ -37,7 +37,7 @@ static char read_letter(uint8_t byte) {
     return (char)(byte >= 'A' && byte <= 'Z' ? byte - 'A' + 'a' : byte);
 }
 
-/* Returns where the name ends, or 0. Names of questions have no pointers. */
+/* Returns where the name ends, or 0. The name in a question has no compression pointers. */
 static size_t read_name(struct dns_question *question, size_t at) {
     size_t length = 0;
     while (at < question->size && question->bytes[at] != 0) {
@@ -77,7 +77,7 @@ static enum dns_code read_edns(struct dns_question *question, const uint8_t *rec
     return version == 0 ? DNS_NO_ERROR : DNS_BAD_VERSION;
 }
 
-/* Of the records behind the question, only that of EDNS matters. */
+/* Of the records after the question, only the EDNS record matters. */
 static enum dns_code read_records(struct dns_question *question) {
     const uint8_t *bytes = question->bytes;
     unsigned count = get_u16(bytes + 6) + get_u16(bytes + 8) + get_u16(bytes + 10);
@@ -113,9 +113,10 @@ enum dns_code dns_read(struct dns_question *question, const uint8_t *bytes, size
     return read_records(question);
 }
 
-/* ---- Answers ---- */
+/* ---- Responses ---- */
 
-/* The question comes back letter by letter: some resolvers vary the case, and count only answers that do the same. */
+/* The question is echoed byte for byte: some resolvers randomize its case (DNS 0x20), and reject responses that
+ * differ. */
 void dns_begin(struct dns_answer *answer, const struct dns_question *question, uint8_t *bytes, size_t room) {
     *answer = (struct dns_answer){.question = question, .bytes = bytes, .size = question->end};
     answer->room = room - (question->has_edns ? OPT_SIZE : 0);

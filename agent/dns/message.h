@@ -1,4 +1,4 @@
-/* The format of DNS messages: reads questions, and writes answers (RFC 1035, 6891). It knows nothing of members. */
+/* The DNS wire format: parses queries and writes responses (RFC 1035, 6891). It knows nothing about members. */
 #ifndef SELKIE_AGENT_DNS_MESSAGE_H
 #define SELKIE_AGENT_DNS_MESSAGE_H
 
@@ -7,8 +7,8 @@
 #include <stdint.h>
 
 enum {
-    DNS_NAME_SIZE = 256,      /* of a name as text, with its zero, and as bytes */
-    DNS_QUESTION_MOST = 1232, /* bytes of a question that are read */
+    DNS_NAME_SIZE = 256,      /* of a name, both as a NUL-terminated string and in wire format */
+    DNS_QUESTION_MOST = 1232, /* the largest query that is read */
     DNS_ANSWER_MOST = 65535
 };
 
@@ -33,32 +33,32 @@ enum dns_code {
     DNS_NOT_IMPLEMENTED = 4,
     DNS_REFUSED = 5,
     DNS_BAD_VERSION = 16, /* of EDNS */
-    DNS_SILENCE = -1      /* the message is no question, and gets no answer */
+    DNS_SILENCE = -1      /* the message is not a query, and gets no response */
 };
 
 struct dns_question {
     const uint8_t *bytes;
     size_t size; /* of the whole message */
-    size_t end;  /* where the question ends; it begins at DNS_QUESTION_AT */
+    size_t end;  /* where the question section ends; it starts at DNS_QUESTION_AT */
     uint16_t type, class;
     uint16_t udp_size; /* what the client can receive over UDP */
     bool has_edns, wants_dnssec;
 
-    /* In lower case, with a dot between two labels. Names of members contain no control characters, so these stand for
-     * what would be ambiguous: \1 for a dot in a label, and \2 for a zero. */
+    /* In lower case, with dots between labels. Member names contain no control characters, so these escape what would
+     * be ambiguous: \1 for a dot within a label, and \2 for a NUL. */
     char name[DNS_NAME_SIZE];
 };
 
-/* Read a message. `bytes` have to stay until the answer is written. */
+/* Parses a message. `bytes` must stay valid until the response is written. */
 enum dns_code dns_read(struct dns_question *question, const uint8_t *bytes, size_t size);
 
-/* ---- Answers ---- */
+/* ---- Responses ---- */
 
 enum dns_section { DNS_ANSWER, DNS_AUTHORITY, DNS_ADDITIONAL };
 
 enum {
-    DNS_QUESTION_AT = 12,     /* where the name of the question is */
-    DNS_POINTER_MOST = 0x3fff /* names further behind cannot be referred to */
+    DNS_QUESTION_AT = 12,     /* the offset of the question's name */
+    DNS_POINTER_MOST = 0x3fff /* the highest offset that a compression pointer can hold */
 };
 
 struct dns_answer {
@@ -69,19 +69,19 @@ struct dns_answer {
     bool is_cut;
 };
 
-/* Begin an answer of at most `room` bytes, which are enough for the question and DNS_QUESTION_AT more. */
+/* Starts a response of at most `capacity` bytes, which must hold the question and DNS_QUESTION_AT more. */
 void dns_begin(struct dns_answer *answer, const struct dns_question *question, uint8_t *bytes, size_t room);
 
-/* Add a record. `owner`: where its name is in the answer. All live for 0 seconds: members come and go. Returns where
- * the data is in the answer, or 0 if the record does not fit. Then the client learns that it is cut, unless the record
- * is only additional. */
+/* Adds a record. `owner` is the offset of its name in the response. The TTL is always 0, because members come and go.
+ * Returns the offset of the data, or 0 if the record does not fit. In that case the response is marked as truncated,
+ * unless the record belongs to the additional section. */
 size_t dns_add(struct dns_answer *answer, enum dns_section section, size_t owner, enum dns_type type, const void *data,
                size_t size);
 
-/* Returns the size of the answer. */
+/* Finishes the response, and returns its size. */
 size_t dns_end(struct dns_answer *answer, enum dns_code code);
 
-/* Write a name as bytes for the data of a record. Returns their number, or 0 if it is too long or has an empty label. */
+/* Encodes a name for the data of a record. Returns its size, or 0 if it is too long or has an empty label. */
 size_t dns_write_name(uint8_t bytes[DNS_NAME_SIZE], const char *name);
 
 #endif

@@ -5,13 +5,13 @@
 
 #define LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
 
-enum { LABEL_MOST = 63, IPV4_AT = 12 /* in an IPv6 address that stands for it */ };
+enum { LABEL_MOST = 63, IPV4_AT = 12 /* the offset in an IPv4-mapped IPv6 address */ };
 
 /* ---- Writing ---- */
 
-/* Returns false, and writes an empty text, if no question can be that long. */
+/* Returns false, and writes an empty string, if the name is too long for a query. */
 static bool write_key(char key[DNS_NAME_SIZE], const char *name, const char *folder) {
-    static const size_t room = DNS_NAME_SIZE - sizeof "." DNS_DOMAIN - 1; /* as bytes, a name takes one more */
+    static const size_t room = DNS_NAME_SIZE - sizeof "." DNS_DOMAIN - 1; /* the wire format takes one more byte */
     size_t length = strlen(name), folder_size = strlen(folder) + 1;
     key[0] = '\0';
     if (length + folder_size > room) {
@@ -68,7 +68,7 @@ bool names_is_host(const char *name) {
 
 /* ---- Reading ---- */
 
-/* Returns true if the name ends with this, and cuts it off. */
+/* Removes the suffix and returns true, if the name ends with it. */
 static bool cut_end(char *name, const char *end) {
     size_t length = strlen(name), end_length = strlen(end);
     if (length < end_length || strcmp(name + length - end_length, end) != 0) {
@@ -89,7 +89,7 @@ static bool read_service(char *name, char key[DNS_NAME_SIZE]) {
     return true;
 }
 
-/* A dot that is part of a label belongs to the name of a member as well as one between two. */
+/* In a member name, a dot within a label is equivalent to a dot between labels. */
 static bool read_member(char *name, char key[DNS_NAME_SIZE]) {
     for (char *dot = name; (dot = strchr(dot, '\1')) != NULL;) {
         *dot = '.';

@@ -14,33 +14,33 @@
 #define DNS_DOMAIN "selkie"
 
 enum name_kind {
-    NAME_FOREIGN, /* not ours */
+    NAME_FOREIGN, /* outside our zone */
     NAME_DOMAIN,  /* `selkie` itself */
     NAME_SERVER,  /* ns.selkie, which stands for this agent */
-    NAME_FOLDER,  /* node.selkie and its like: they exist, but have no records */
+    NAME_FOLDER,  /* node.selkie and the like: they exist, but have no records */
     NAME_MEMBER,  /* by name or address */
     NAME_SERVICE, /* members with a service */
-    NAME_ADDRESS, /* 5.0.0.10.in-addr.arpa: asks for the name of an address. Only those of members are ours */
+    NAME_ADDRESS, /* 5.0.0.10.in-addr.arpa: a reverse lookup. We are authoritative only for members' addresses */
     NAME_MISSING  /* another name below `selkie` */
 };
 
-/* What the name of a question means. For the kinds MEMBER, SERVICE and ADDRESS, `key` becomes the name under which the
- * members are to be found. */
+/* Classifies the name of a query. For the kinds MEMBER, SERVICE and ADDRESS, it sets `key` to the name under which the
+ * directory lists the members. */
 enum name_kind names_read(const char *name, char key[DNS_NAME_SIZE]);
 
-/* Write 0a000005.addr. */
+/* Writes 0a000005.addr. */
 void names_by_address(const struct selkie_inet *address, char key[DNS_NAME_SIZE]);
 
-/* Write 5.0.0.10.in-addr.arpa, the question for the name that belongs to this address. */
+/* Writes 5.0.0.10.in-addr.arpa, the name for a reverse lookup of this address. */
 void names_reversed(const struct selkie_inet *address, char key[DNS_NAME_SIZE]);
 
-/* Write db-1.node. Returns false if no question can have this name. */
+/* Writes db-1.node. Returns false if the name cannot appear in a query. */
 bool names_by_name(const char *name, char key[DNS_NAME_SIZE]);
 
-/* Write web.service. */
+/* Writes web.service. */
 void names_by_service(const char *service, char key[DNS_NAME_SIZE]);
 
-/* Returns true if resolvers and programs accept this name of a member as that of a host: letters, digits, hyphens and
+/* Returns true if resolvers and programs accept this member name as a host name: letters, digits, hyphens and
  * underscores, with single dots between them. */
 bool names_is_host(const char *name);
 

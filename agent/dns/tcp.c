@@ -4,13 +4,13 @@
 #include <string.h>
 #include <unistd.h>
 
-/* When there are too many connections, the one that has been silent for longest makes room. So nobody can keep others
- * out by holding connections open. */
+/* At the connection limit, the longest-idle connection is evicted, so nobody can lock others out by holding connections
+ * open. */
 enum {
     CONNECTIONS_MOST = 100,
     OF_CLIENT_MOST = 20, /* unless it is on this machine */
-    PREFIX_SIZE = 2,     /* the size of a message, before it */
-    SILENCE_MS = 10000   /* a client is disconnected if it sends no question, or reads no answer, for so long */
+    PREFIX_SIZE = 2,     /* the length prefix of a message */
+    SILENCE_MS = 10000   /* a client is disconnected if it sends no query, or reads no response, for this long */
 };
 
 struct dns_connection {
@@ -19,10 +19,10 @@ struct dns_connection {
     uv_tcp_t stream;
     uv_timer_t silence;
     uv_write_t write;
-    uint8_t *answer; /* that is being written; NULL: none */
+    uint8_t *answer; /* the response being written; NULL: none */
     struct dns_client client;
     struct selkie_inet from;
-    size_t size; /* of the bytes that came */
+    size_t size; /* of the buffered input */
     uint8_t bytes[PREFIX_SIZE + DNS_QUESTION_MOST];
 };
 
@@ -48,7 +48,7 @@ static void put_first(struct dns_connection *connection) {
     connection->tcp->connections = connection;
 }
 
-/* ---- The end of a connection ---- */
+/* ---- Closing ---- */
 
 static void on_timer_closed(uv_handle_t *timer) {
     struct dns_connection *connection = timer->data;
@@ -72,7 +72,7 @@ static void on_silence(uv_timer_t *timer) {
     disconnect(timer->data);
 }
 
-/* Disconnect whoever has been silent for longest, if this client or all together have too many connections. */
+/* Evicts the longest-idle connection if this client, or the server as a whole, has too many. */
 static void make_room(struct dns_tcp *tcp, const struct dns_connection *newcomer) {
     struct dns_connection *last = NULL, *last_of_client = NULL;
     unsigned count = 0, count_of_client = 0;
@@ -93,7 +93,7 @@ static void make_room(struct dns_tcp *tcp, const struct dns_connection *newcomer
     }
 }
 
-/* ---- Questions ---- */
+/* ---- Queries ---- */
 
 static void on_bytes(uv_stream_t *stream, ssize_t size, const uv_buf_t *buffer);
 
@@ -128,14 +128,14 @@ static bool write_answer(struct dns_connection *connection, const struct dns_rep
     return uv_write(&connection->write, (uv_stream_t *)&connection->stream, &part, 1, on_written) == 0;
 }
 
-/* Returns false if no question is that long, or the system refuses. */
+/* Returns false if the message is too long for a query, or on a system error. */
 static bool read_on(struct dns_connection *connection) {
     int failed = uv_read_start((uv_stream_t *)&connection->stream, provide_buffer, on_bytes);
     return connection->size < sizeof connection->bytes && (failed == 0 || failed == UV_EALREADY);
 }
 
-/* Answer the first question that is there, and read no more until the client has the answer. So a client that asks
- * without end costs no more memory than others, and they have their turn. */
+/* Answers the first buffered query, and stops reading until the response is written. This backpressure bounds the
+ * memory of a client that pipelines without end, and gives other clients their turn. */
 static void proceed(struct dns_connection *connection) {
     const struct dns_tcp *tcp = connection->tcp;
     size_t size = first_message(connection);
@@ -185,7 +185,7 @@ static void on_bytes(uv_stream_t *stream, ssize_t size, const uv_buf_t *buffer) 
     }
 }
 
-/* ---- The beginning ---- */
+/* ---- Opening ---- */
 
 static bool read_addresses(struct dns_connection *connection) {
     struct sockaddr_storage from, at;

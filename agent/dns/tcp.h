@@ -1,4 +1,4 @@
-/* Questions and answers over TCP, each behind its size. A client can send several questions without waiting. */
+/* DNS over TCP: each message has a length prefix. A client can pipeline its queries. */
 #ifndef SELKIE_AGENT_DNS_TCP_H
 #define SELKIE_AGENT_DNS_TCP_H
 
@@ -10,17 +10,17 @@ struct dns_connection;
 
 struct dns_tcp {
     dns_asked *asked;
-    void (*complain)(void *context, int error); /* a client has to wait: see http/acceptor.h */
+    void (*complain)(void *context, int error); /* a connection cannot be accepted: see http/acceptor.h */
     void *context;
     uv_loop_t *loop;
-    uint64_t dropped;                   /* clients that were disconnected because there were too many */
-    struct dns_connection *connections; /* its own; the one that asked last comes first */
+    uint64_t dropped;                   /* clients that were disconnected at the connection limit */
+    struct dns_connection *connections; /* private; the most recently active comes first */
 };
 
-/* Answer the questions of a client, whose socket this takes over. */
+/* Serves the queries of a client, and takes ownership of its socket. */
 void dns_tcp_serve(struct dns_tcp *tcp, int socket);
 
-/* Disconnect all clients. */
+/* Disconnects all clients. */
 void dns_tcp_stop(struct dns_tcp *tcp);
 
 #endif

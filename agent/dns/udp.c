@@ -6,8 +6,8 @@
 #include <string.h>
 #include <unistd.h>
 
-/* A datagram with its addresses. An answer has to come from the address that was asked, which the system does not know
- * if the socket receives at all of them. */
+/* A datagram with its addresses. The response must come from the address that the query was sent to, which the system
+ * does not know if the socket is bound to the wildcard address. */
 struct datagram {
     uint8_t bytes[DNS_QUESTION_MOST];
     struct sockaddr_storage from;
@@ -16,7 +16,7 @@ struct datagram {
     struct msghdr message;
 };
 
-/* ---- The address that was asked ---- */
+/* ---- The destination address of a query ---- */
 
 /* For IPv4, systems have one of two options. */
 #ifdef IP_PKTINFO
@@ -32,7 +32,7 @@ static struct in_addr read_asked_v4(unsigned char *data) {
     return info.ipi_addr;
 }
 
-#else /* FreeBSD: the same bytes choose where an answer comes from */
+#else /* FreeBSD: the same bytes set the source address of a response */
 
 enum { TELL_ADDRESS = IP_RECVDSTADDR };
 
@@ -53,7 +53,8 @@ static void tell_addresses(int socket, const struct selkie_inet *at) {
     }
 }
 
-/* Read it, and let the answer come from there, through whatever interface leads to the client. */
+/* Reads the destination address, and makes it the source of the response, on whichever interface routes to the
+ * client. */
 static void read_asked(struct msghdr *message, struct selkie_inet *asked) {
     struct cmsghdr *control = CMSG_FIRSTHDR(message);
     if (control == NULL) {
@@ -87,7 +88,7 @@ static bool receive(int socket, struct datagram *datagram) {
     return size > 0;
 }
 
-/* One at a time, so that other work of the loop never waits for long. A lost answer is asked for again. */
+/* One datagram at a time, so that the loop is never blocked for long. Clients retry if a response is lost. */
 static void on_readable(uv_poll_t *poll, int status, int events) {
     struct dns_udp *udp = poll->data;
     struct datagram datagram;

@@ -1,4 +1,4 @@
-/* Questions and answers over UDP. */
+/* DNS over UDP. */
 #ifndef SELKIE_AGENT_DNS_UDP_H
 #define SELKIE_AGENT_DNS_UDP_H
 
@@ -9,12 +9,12 @@
 struct dns_udp {
     dns_asked *asked;
     void *context;
-    uv_poll_t poll; /* its own, like the rest */
+    uv_poll_t poll; /* private, like the following fields */
     int socket;
     struct selkie_inet at;
 };
 
-/* Answer what comes to this address. *at: its port is not 0. Returns 0 or an error of libuv. */
+/* Serves queries on this address, whose port must not be 0. Returns 0 or a libuv error. */
 int dns_udp_start(struct dns_udp *udp, uv_loop_t *loop, const struct selkie_inet *at);
 
 void dns_udp_stop(struct dns_udp *udp);

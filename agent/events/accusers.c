@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { ACCUSED_MOST = 1000 }; /* when more fail at a time, the first ones are forgotten */
+enum { ACCUSED_MOST = 1000 }; /* if more members fail at once, the oldest entries are dropped */
 
 static struct accused_member *find(const struct accused_list *list, const struct selkie_inet *address) {
     for (size_t i = list->count; i > 0; i--) { /* the latest are asked for most often */

@@ -1,4 +1,4 @@
-/* Who got no answer from members that are suspect or failed. */
+/* Tracks the accusers of suspect and failed members: the members whose probes went unanswered. */
 #ifndef SELKIE_AGENT_EVENTS_ACCUSERS_H
 #define SELKIE_AGENT_EVENTS_ACCUSERS_H
 
@@ -7,7 +7,7 @@
 
 enum { ACCUSERS_MOST = 4 };
 
-/* The first one suspected the member, and the others confirmed that. */
+/* The first accuser raised the suspicion, and the others confirmed it. */
 struct accusers {
     struct selkie_inet members[ACCUSERS_MOST];
     uint8_t count;
@@ -18,20 +18,20 @@ struct accused_member {
     struct accusers accusers;
 };
 
-/* It begins with all bytes 0. */
+/* Starts zero-initialized. */
 struct accused_list {
     struct accused_member *members;
     size_t count, room;
 };
 
-/* Follow a change that the host of the node is told. Call this after all who want to know the accusers were told. */
+/* Tracks a membership change. Call this after the change has been delivered to everyone who needs the accusers. */
 void accusers_follow(struct accused_list *list, enum selkie_node_change change,
                      const struct selkie_node_member *member);
 
 /* Returns NULL if nobody accused the member. Valid until the next change. */
 const struct accusers *accusers_of(const struct accused_list *list, const struct selkie_inet *address);
 
-/* Set `suspected_by` and `confirmed_by` of a member. NULL: nobody accused it. */
+/* Sets `suspected_by` and `confirmed_by` of a member. `accusers` is NULL if nobody accused it. */
 void accusers_describe(const struct accusers *accusers, json_t *member);
 
 void accusers_clear(struct accused_list *list);

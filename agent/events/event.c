@@ -46,7 +46,7 @@ bool occurrence_same_service(const struct occurrence *one, const struct occurren
     return name == NULL || other_name == NULL ? name == other_name : strcasecmp(name, other_name) == 0;
 }
 
-/* It may be unknown still, or again. */
+/* The member may not be known yet, or may have been forgotten. */
 static struct selkie_node_member find_member(const selkie_node *node, const struct selkie_inet *address) {
     struct selkie_node_member member = {.struct_size = sizeof member, .name = "", .tags = "", .address = *address};
     (void)selkie_node_find(node, address, &member);
@@ -123,13 +123,13 @@ struct occurrence occurrence_copy(const struct occurrence *occurrence, char *roo
         copy.payload = put(&room, copy.payload_size > 0 ? occurrence->payload : "", copy.payload_size);
         *room++ = '\0';
     }
-    if (occurrence->accusers != NULL) { /* they can be anywhere: all fields are bytes */
+    if (occurrence->accusers != NULL) { /* no alignment is needed: all fields are bytes */
         copy.accusers = put(&room, occurrence->accusers, sizeof *occurrence->accusers);
     }
     return copy;
 }
 
-/* ---- For people ---- */
+/* ---- JSON ---- */
 
 json_t *occurrence_describe(const struct occurrence *occurrence) {
     char time[LOG_TIME_SIZE];

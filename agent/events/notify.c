@@ -36,7 +36,7 @@ static void log_and_tell(void *context, enum selkie_node_change change, const st
         (void)tell_occurrence(agent, &occurrence);
         return;
     }
-    if (change != SELKIE_NODE_MOVED) { /* the log has said that it joined */
+    if (change != SELKIE_NODE_MOVED) { /* the join has already been logged */
         log_change(agent, change, member);
     }
     if (occurrence_from_change(&occurrence, change, member)) {

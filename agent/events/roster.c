@@ -7,7 +7,7 @@
 #include <string.h>
 #include <strings.h>
 
-/* A roster, and who is told. */
+/* A roster, and the callback for its changes. */
 struct change_context {
     struct roster *roster;
     roster_teller *tell;
@@ -37,7 +37,7 @@ static char *copy_services(const struct selkie_node_member *member) {
     return size > 0 ? memcpy(memory_resize(NULL, size, 1), member->services, size) : NULL;
 }
 
-/* Remember what is told of a member. Returns what was known before: the caller frees its texts. */
+/* Records a member as delivered. Returns the previous record, whose strings the caller frees. */
 static struct known_member remember(struct roster *roster, const struct selkie_node_member *member, bool has_joined) {
     struct known_member *known = find(roster, &member->address, member->is_self);
     if (known == NULL) {
@@ -54,7 +54,7 @@ static struct known_member remember(struct roster *roster, const struct selkie_n
     return before;
 }
 
-/* Remove it. The caller frees its texts. */
+/* Removes the record. The caller frees its strings. */
 static struct known_member take(struct roster *roster, struct known_member *known) {
     const struct known_member taken = *known;
     memmove(known, known + 1, (size_t)(roster->members + --roster->count - known) * sizeof *known);
@@ -79,7 +79,7 @@ struct selkie_node_member roster_describe(const struct known_member *known) {
                                        .is_self = known->is_self};
 }
 
-/* ---- What is told ---- */
+/* ---- Delivery ---- */
 
 static void tell(const struct change_context *to, enum selkie_node_change change,
                  const struct selkie_node_member *member) {
@@ -99,7 +99,7 @@ static bool find_service(const struct selkie_node_member *member, const char *na
 
 static const struct selkie_node_member no_services = {.tags = ""};
 
-/* Tell how the services differ. They belong to `member`. */
+/* Delivers the differences between two service lists of `member`. */
 static void compare_services(const struct change_context *to, const struct selkie_node_member *before,
                              const struct selkie_node_member *after, const struct selkie_node_member *member) {
     struct service_news news = {.is_gone = false};
@@ -125,14 +125,15 @@ void roster_tell_services(const struct selkie_node_member *member, roster_teller
     compare_services(&to, &no_services, member, member);
 }
 
-/* `known`: what was known of the member before. `is_gone`: the member is, and its services with it. */
+/* `known` is the previous record of the member. `is_gone`: the member is gone, and so are its services. */
 static void tell_services(const struct change_context *to, const struct known_member *known,
                           const struct selkie_node_member *member, bool is_gone) {
     const struct selkie_node_member before = known->name != NULL ? roster_describe(known) : no_services;
     compare_services(to, &before, is_gone ? &no_services : member, member);
 }
 
-/* Whoever goes by names took it for gone just now. Of several members with this name, the latest is told. */
+/* Consumers that key by name have just removed this name. If other members have it, deliver the latest of them
+ * again. */
 static void tell_of_namesake(const struct change_context *to, const char *name) {
     const struct known_member *latest = NULL, *end = to->roster->members + to->roster->count;
     for (const struct known_member *known = to->roster->members; known != end; known++) {
@@ -148,7 +149,7 @@ static void tell_of_namesake(const struct change_context *to, const char *name) 
     }
 }
 
-/* It is gone from its address, though the node does not say so. `change`: FAILED or LEFT. */
+/* The member is gone from its address, although the node does not report that. `change` is FAILED or LEFT. */
 static void tell_gone(const struct change_context *to, enum selkie_node_change change, struct known_member *known) {
     const struct known_member gone = take(to->roster, known);
     struct selkie_node_member member = roster_describe(&gone);
@@ -205,7 +206,7 @@ static void end(const struct change_context *to, enum selkie_node_change change,
     free_texts(&gone);
 }
 
-/* Nothing is told if both changes were told before. This member can replace its own former self. */
+/* Nothing is delivered if both changes already were. The member can replace its own previous record. */
 static void move(const struct change_context *to, const struct selkie_node_member *member) {
     const struct known_member *live = find(to->roster, &member->address, false);
     if (!member->is_self && live == NULL) {
@@ -217,7 +218,7 @@ static void move(const struct change_context *to, const struct selkie_node_membe
     }
 }
 
-/* A name that did not arrive is most likely that of the one before at this address. */
+/* If the name has not arrived, it is most likely the name of the previous member at this address. */
 static struct selkie_node_member with_name(const struct roster *roster, const struct selkie_node_member *member) {
     const struct known_member *before = find(roster, &member->address, member->is_self);
     struct selkie_node_member named = *member;

@@ -42,13 +42,13 @@ static bool is_of_services(const struct item *item) {
     return strncmp(item->kind, "service", strlen("service")) == 0;
 }
 
-/* Is it about events, queries or services? Then the filter is a name. */
+/* Returns true for custom events, queries and services, whose filter is a name. */
 static bool has_name(const struct item *item) {
     return is_text(item->kind, item->kind_length, "event") || is_text(item->kind, item->kind_length, "user") ||
            is_text(item->kind, item->kind_length, "query") || is_of_services(item);
 }
 
-/* Read an item, and return what is behind it: a comma or an = if the text is valid. */
+/* Parses an item, and returns what follows it: a comma or an = if the text is valid. */
 static const char *read_item(const char *text, struct item *item) {
     *item = (struct item){.kind = text, .kind_length = strcspn(text, ",:=")};
     text += item->kind_length;
@@ -73,7 +73,7 @@ const char *handler_program(const char *text) {
 
 /* ---- Reading ---- */
 
-/* Copy the text without spaces and quotes beside the signs of its events. */
+/* Copies the text without the spaces and quotes around the separators of its events. */
 static char *copy_tidy(const char *text) {
     static const char signs[] = ",:=", soft[] = " \t\"'";
     char *copy = memory_copy(text);
@@ -167,7 +167,8 @@ bool handler_list_check(const struct handler_list *list, bool for_serf, struct e
 
 /* ---- Matching ---- */
 
-/* `*` is not for services and leaders: handlers and monitors of 86b5a87 do not know their kinds. */
+/* `*` excludes service and leader events, so that handlers and monitors written for version 0.1 get no unknown
+ * types. */
 static bool has_kind(const struct item *item, const struct occurrence *occurrence) {
     const char *all = occurrence->service.name != NULL ? "service" : occurrence->is_about_leader ? "leader" : "*";
     return is_text(item->kind, item->kind_length, occurrence->kind) ||
@@ -189,7 +190,8 @@ static bool has_tag(const struct selkie_node_member *member, const struct item *
     return *tag != '\0';
 }
 
-/* A tag is the last filter, and holds for all members but the leader: its handlers have to hear when another one leads. */
+/* A tag is the last filter. It does not apply to leader events, because those handlers must see every change of
+ * leader. */
 const char *handler_match(const char *text, const struct occurrence *occurrence) {
     struct item item;
     bool matches = false;

@@ -12,13 +12,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define TIMEOUT_MS 60000 /* of a program, unless the settings have another one. Serf has none */
+#define TIMEOUT_MS 60000 /* the default timeout of a program; Serf handlers have none */
 
 enum { COMPLAINT_PAUSE_MS = 1000 };
 
 static void on_time_to_start(uv_timer_t *timer);
 
-/* Wait until all is known that happens at this moment. */
+/* Waits until all simultaneous events are queued. */
 static void start_soon(struct agent *agent) {
     (void)uv_timer_start(&agent->handlers.starter, on_time_to_start, 0, 0);
 }
@@ -33,7 +33,7 @@ static bool is_in_queue(const struct queue *queue, uint64_t query) {
     return waiting != NULL;
 }
 
-/* Do other programs still work on it, or will they? */
+/* Returns true if another program is handling the query, or will handle it. */
 static bool is_open(const struct handlers *handlers, uint64_t query) {
     for (const struct run *run = handlers->runs; run != NULL; run = run->next) {
         if (run->told->occurrence.query == query) {
@@ -48,8 +48,8 @@ static bool is_open(const struct handlers *handlers, uint64_t query) {
     return false;
 }
 
-/* The first program that prints something answers. If none does, the last one decides. Its run is not in the list any
- * more. */
+/* The first program with output answers the query. If none has output, the last one decides. Its run is no longer in
+ * the list. */
 static void answer(const struct run *run, const struct program_end *end, bool is_good) {
     const struct agent *agent = run->agent;
     const struct output *output = end->output;
@@ -65,7 +65,7 @@ static void answer(const struct run *run, const struct program_end *end, bool is
     (void)selkie_node_answer_cut(agent->member.node, query, has_answer ? output->first : NULL, (size_t)output->size);
 }
 
-/* ---- What is not told ---- */
+/* ---- Warnings ---- */
 
 static void complain(struct agent *agent, struct handler *handler) {
     if (handler->dropped > 0) {
@@ -86,7 +86,7 @@ static void drop(struct agent *agent, struct handler *handler) {
     }
 }
 
-/* Without a limit of time, a program that hangs keeps all others waiting. */
+/* Without a timeout, a program that hangs blocks all others. */
 static void complain_of_slow(const struct agent *agent) {
     for (struct run *run = agent->handlers.runs; run != NULL; run = run->next) {
         if (!run->is_known_as_slow && uv_now(&agent->loop) - run->began_ms > TIMEOUT_MS) {
@@ -153,12 +153,12 @@ static void on_ended(struct run *run, const struct program_end *end) {
     free_unused(handlers);
 }
 
-/* Returns true if nobody waits for the answer any more. Serf's handlers hear of such queries, too. */
+/* Returns true if the query has timed out. Serf handlers receive such queries, too. */
 static bool is_late(const struct agent *agent, const struct waiting *told) {
     return told->occurrence.query != 0 && !agent->options.serf_handlers && told->ends_ms <= uv_now(&agent->loop);
 }
 
-/* How long a program may take; 0: as long as it likes. */
+/* Returns the timeout of a program; 0: none. */
 static uint64_t timeout_ms(const struct agent *agent, const struct waiting *told) {
     uint64_t chosen_ms = agent->options.handler_timeout_us / 1000;
     if (agent->options.serf_handlers) {
@@ -200,7 +200,7 @@ static void on_time_to_start(uv_timer_t *timer) {
     }
 }
 
-/* ---- What happened ---- */
+/* ---- Events ---- */
 
 static bool add(struct agent *agent, struct handler *handler, const struct occurrence *occurrence) {
     bool is_at_once = occurrence->query != 0 && !agent->options.serf_handlers;
@@ -244,7 +244,7 @@ bool handlers_hear_of_leader(const struct handlers *handlers) {
 
 /* ---- Settings ---- */
 
-/* Remove the handler with this text from a list, or make one. */
+/* Removes the handler with this text from a list, or creates it. */
 static struct handler *claim(struct handler **list, const char *text) {
     while (*list != NULL && strcmp((*list)->text, text) != 0) {
         list = &(*list)->next;
@@ -267,7 +267,7 @@ static void tell_nobody(void *context, enum selkie_node_change change, const str
     (void)news;
 }
 
-/* Serf's handlers hear of all members, also of their own. */
+/* Serf handlers receive the join of every member, including their own. */
 static void know_self(struct agent *agent) {
     if (agent->options.serf_handlers) {
         struct selkie_node_member self = own_member(agent->member.node);
@@ -275,7 +275,7 @@ static void know_self(struct agent *agent) {
     }
 }
 
-/* A handler that is told of something that happened before. */
+/* A new handler that is receiving the current state. */
 struct newcomer {
     struct agent *agent;
     struct handler *handler;
@@ -300,8 +300,8 @@ static void tell_of_leader(struct agent *agent, struct handler *handler, const s
     }
 }
 
-/* A new handler hears of the members that are there, of all services, and which member leads, or that none does: what the
- * leader runs may still run since the agent crashed. */
+/* A new handler receives the present members, all services, and the leader or its absence: what a leader handler
+ * started may have survived a crash of the agent. */
 static void welcome(struct agent *agent, struct handler *handler) {
     struct newcomer newcomer = {agent, handler};
     const struct roster *roster = &agent->handlers.roster;
@@ -318,7 +318,7 @@ static void welcome(struct agent *agent, struct handler *handler) {
     tell_of_leader(agent, handler, &agent->lead.told);
 }
 
-/* It is not in the settings any more. What it started as the leader must not go on. */
+/* The handler was removed from the settings. What it started as the leader must stop. */
 static void retire(struct agent *agent, struct handler *handler) {
     static const struct selkie_node_leader none = {.struct_size = sizeof none};
     handler->is_active = false;

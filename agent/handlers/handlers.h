@@ -1,7 +1,7 @@
-/* Handlers: programs that the agent runs when something happens (--on).
+/* Event handlers: programs that the agent runs on events (--on).
  *
- * Each handler has a queue of its own, and is told one occurrence after the other. Queries do not wait for that. With
- * --serf-handlers one program runs at a time, in the order of what happened, as in Serf. */
+ * Each handler has its own queue, and receives one event at a time. Queries bypass that queue. With --serf-handlers,
+ * only one program runs at a time, in event order, as in Serf. */
 #ifndef SELKIE_AGENT_HANDLERS_HANDLERS_H
 #define SELKIE_AGENT_HANDLERS_HANDLERS_H
 
@@ -16,33 +16,33 @@ struct run;
 
 /* For metrics. */
 struct handler_counts {
-    uint64_t failed;  /* runs: programs that failed, took too long or could not start */
-    uint64_t dropped; /* events and queries that a handler was not told, because too much waited */
+    uint64_t failed;  /* runs that failed, timed out or could not start */
+    uint64_t dropped; /* events and queries that were dropped because a queue was full */
 };
 
 struct handlers {
     struct handler_counts counts;
-    struct roster roster;  /* the members as they were told */
+    struct roster roster;  /* the membership as delivered */
     struct handler *first; /* in the order of the settings */
     struct run *runs;
     unsigned running;
-    uint64_t occurrences; /* how many there were */
-    uv_timer_t starter;   /* starts programs when all that happens at this moment is known */
+    uint64_t occurrences; /* the number of events so far */
+    uv_timer_t starter;   /* defers starting programs until simultaneous events are queued */
     uv_timer_t reaper;
     bool has_begun, has_stopped;
 };
 
-/* Use the handlers of the settings: when the agent starts, and after each change. New ones are told of the members that
- * are there. The log names programs that are missing. */
+/* Applies the configured handlers, at startup and after each reload. New handlers receive the present members. Missing
+ * programs are logged. */
 void handlers_use_settings(struct agent *agent);
 
-/* Run the handlers for this. Returns how many there are. */
+/* Queues the event for the matching handlers. Returns their number. */
 unsigned handlers_run(struct agent *agent, const struct occurrence *occurrence);
 
-/* Returns true while a handler is being told which member leads, or waits for that. */
+/* Returns true while a leader event is queued or running for any handler. */
 bool handlers_hear_of_leader(const struct handlers *handlers);
 
-/* The agent ends: start no more, and end those that run. */
+/* The agent is stopping: starts no more programs, and stops those that are running. */
 void handlers_stop(struct agent *agent);
 
 #endif

@@ -59,7 +59,7 @@ static void put_service(struct details *details, const struct occurrence *occurr
     put(details, "SELKIE_SERVICE_ADDRESS", occurrence->service.port != 0 ? selkie_inet_format(&address, text) : "");
 }
 
-/* The term is 0 if nobody leads. */
+/* The term is 0 if there is no leader. */
 static void put_leader(struct details *details, const struct occurrence *occurrence) {
     put(details, "SELKIE_IS_LEADER", occurrence->member.is_self ? "yes" : "no");
     put_number(details, "SELKIE_LEADER_TERM", occurrence->term);
@@ -95,7 +95,7 @@ static void append(struct details *details, const void *bytes, size_t size) {
     details->input_size += size;
 }
 
-/* Tabs and line ends separate the fields and the members. */
+/* Tabs separate the fields, and newlines separate the members. */
 static void append_field(struct details *details, const char *text, char end) {
     for (; *text != '\0'; text++) {
         if (*text == '\t' || *text == '\n') {

@@ -1,4 +1,4 @@
-/* What a handler is told: variables of its environment, and text on its standard input. */
+/* The input of a handler: its environment variables and its standard input. */
 #ifndef SELKIE_AGENT_HANDLERS_INPUT_H
 #define SELKIE_AGENT_HANDLERS_INPUT_H
 
@@ -15,10 +15,10 @@ struct details {
     size_t input_size;
 };
 
-/* `for_serf`: as Serf tells it. */
+/* `for_serf` selects Serf's format. */
 struct details details_make(const struct agent *agent, const struct occurrence *occurrence, bool for_serf);
 
-/* For Serf: the same happened to another member. */
+/* For Serf: adds another member with the same event type. */
 void details_add_member(struct details *details, const struct selkie_node_member *member);
 
 void details_free(struct details *details);

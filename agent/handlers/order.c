@@ -4,11 +4,11 @@
 
 #include <string.h>
 
-enum { RUNNING_MOST = 16 }; /* programs, before queries wait */
+enum { RUNNING_MOST = 16 }; /* running programs, above which queries wait */
 
-/* ---- Turns ---- */
+/* ---- Ordering ---- */
 
-/* 1: it says that the member is there, or that its service can be used. -1: the contrary. */
+/* Returns 1 if the event says that the member is present or its service is usable, and -1 for the opposite. */
 static int presence(const struct occurrence *occurrence) {
     static const char *const ends[] = {"member-left", "member-failed", "member-forgotten"};
     if (occurrence->service.name != NULL) {
@@ -30,7 +30,7 @@ static bool must_follow(const struct handler *handler, const struct waiting *wai
            handler_match(handler->text, &other->occurrence) == NULL;
 }
 
-/* What a handler that is not in the settings any more started as the leader has to stop before another one starts it. */
+/* What a removed handler started as the leader has to stop before another handler starts it. */
 static bool waits_for_former(const struct handlers *handlers, const struct handler *handler) {
     for (const struct handler *other = handlers->first; other != NULL && handler->is_active; other = other->next) {
         if (!other->is_active && order_hears_of_leader(other)) {
@@ -48,8 +48,8 @@ bool order_hears_of_leader(const struct handler *handler) {
     return waiting != NULL || (handler->run != NULL && handler->run->told->occurrence.is_about_leader);
 }
 
-/* If one handler adds members somewhere, and another one removes them, they have to take turns: of a member that came and
- * went, the second one must not hear first. A handler that hears of both needs no other. */
+/* If one handler adds members somewhere and another removes them, they have to run in event order: for a member that
+ * joined and left, the removal must not run first. A handler that receives both types waits for no other. */
 static bool waits_for_others(const struct handlers *handlers, const struct handler *handler,
                              const struct waiting *waiting) {
     const char *name = waiting->occurrence.member.name;
@@ -75,9 +75,9 @@ static bool waits_for_others(const struct handlers *handlers, const struct handl
     return false;
 }
 
-/* ---- What is next ---- */
+/* ---- Selection ---- */
 
-/* Queries can take long, and there can be many. They must not keep events waiting. */
+/* Queries can be slow and numerous. They must not delay events. */
 static bool may_start(const struct agent *agent, const struct handler *handler, const struct queue *queue) {
     const struct handlers *handlers = &agent->handlers;
     if (queue->first == NULL) {
@@ -107,7 +107,7 @@ struct queue *order_next(struct agent *agent, struct handler **its_handler) {
     return next;
 }
 
-/* Returns the number of the first occurrence of another kind that waits for any handler. */
+/* Returns the number of the first event of another type that is queued for any handler. */
 static uint64_t next_of_other_kind(const struct handlers *handlers, const char *kind) {
     uint64_t next = UINT64_MAX;
     for (const struct handler *handler = handlers->first; handler != NULL; handler = handler->next) {

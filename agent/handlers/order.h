@@ -1,7 +1,7 @@
-/* Which handler is told what next.
+/* Scheduling: which handler receives which event next.
  *
- * Each handler is told one occurrence after the other, and several queries at once: these wait while 16 programs run. With
- * --serf-handlers, one program runs at a time, and all are told in the order of what happened. */
+ * Each handler receives one event at a time, but several queries at once; queries wait while 16 programs are running.
+ * With --serf-handlers, only one program runs at a time, and all handlers receive events in their global order. */
 #ifndef SELKIE_AGENT_HANDLERS_ORDER_H
 #define SELKIE_AGENT_HANDLERS_ORDER_H
 
@@ -11,25 +11,25 @@ struct agent;
 
 struct handler {
     struct handler *next;
-    char *text;             /* as --on has it */
-    struct queue queue;     /* told one after the other */
-    struct queue queries;   /* several at once */
-    const struct run *run;  /* that is told the first ones of `queue` */
-    unsigned runs;          /* with those for queries */
-    bool is_active;         /* false: it is not in the settings any more, or not yet told of the members */
-    bool leads;             /* the last that it heard may be that this member leads */
-    uint64_t dropped;       /* since the log last said so */
-    uint64_t complained_ms; /* when that was */
+    char *text;             /* the value of --on */
+    struct queue queue;     /* delivered one at a time */
+    struct queue queries;   /* delivered concurrently */
+    const struct run *run;  /* the run that is handling the head of `queue` */
+    unsigned runs;          /* including the runs for queries */
+    bool is_active;         /* false: removed from the settings, or not yet given the members */
+    bool leads;             /* its last leader event may have said that this member leads */
+    uint64_t dropped;       /* since the last warning */
+    uint64_t complained_ms; /* the time of that warning */
 };
 
-/* Returns true if it is being told which member leads, or will be. */
+/* Returns true if a leader event is running or queued for this handler. */
 bool order_hears_of_leader(const struct handler *handler);
 
-/* Returns the queue whose first occurrence is the oldest one that can be told now, and its handler. NULL: there is none. */
+/* Returns the queue with the oldest event that can be delivered now, and its handler. Returns NULL if there is none. */
 struct queue *order_next(struct agent *agent, struct handler **its_handler);
 
-/* Remove what the next run is told from a queue that order_next returned. For Serf these are all members to which the same
- * happened, until something else did. */
+/* Removes the events for the next run from a queue that order_next returned. For Serf, these are all member events of
+ * the same type, up to the next event of another type. */
 struct waiting *order_take(const struct agent *agent, struct queue *queue);
 
 #endif

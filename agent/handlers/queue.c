@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* In one piece of memory with all that it points to. */
+/* Copies the event and all that it points to into one allocation. */
 static struct waiting *copy(const struct occurrence *occurrence, uint64_t number) {
     size_t size = sizeof(struct waiting) + occurrence_room(occurrence);
     struct waiting *waiting = memory_zeroed(1, size);
@@ -16,7 +16,7 @@ static struct waiting *copy(const struct occurrence *occurrence, uint64_t number
     return waiting;
 }
 
-/* ---- By names ---- */
+/* ---- Index by name ---- */
 
 static struct waiting **bucket_of(const struct queue *queue, const char *name) {
     return &queue->buckets[hash_add(HASH_BEGIN, name, strlen(name)) % QUEUE_BUCKETS];
@@ -62,8 +62,8 @@ static void remove_from(struct queue *queue, const struct waiting *waiting) {
     }
 }
 
-/* Find the one of the same kind, about the member with this name at the same address, or the same service of it. Another
- * name there is another member: whoever knows it has to hear of its end. */
+/* Finds the entry of the same type for the member with this name and address, or for the same service of that member.
+ * Another name at that address is another member, whose departure must still be delivered. */
 static struct waiting *find_same(const struct queue *queue, const struct occurrence *occurrence) {
     struct waiting *old = NULL;
     while ((old = queue_next_of(queue, occurrence->member.name, old)) != NULL &&

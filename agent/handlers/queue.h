@@ -1,5 +1,5 @@
-/* What waits for one handler, in order. Of each member or service and kind the latest occurrence waits, so it is bounded
- * by their number. Events and queries take up to QUEUE_MOST bytes. */
+/* The queue of one handler. For each member or service and event type, only the latest event is kept, so their number
+ * is bounded. Custom events and queries take up to QUEUE_MAX bytes. */
 #ifndef SELKIE_AGENT_HANDLERS_QUEUE_H
 #define SELKIE_AGENT_HANDLERS_QUEUE_H
 
@@ -7,29 +7,29 @@
 
 enum { QUEUE_MOST = 1 << 20, QUEUE_BUCKETS = 1024 };
 
-/* An occurrence with all that it points to. */
+/* A queued event, with copies of all that it points to. */
 struct waiting {
     struct waiting *next, *previous;
     struct waiting *next_in_bucket;
-    uint64_t number;  /* of the occurrence: later ones have larger numbers */
-    uint64_t ends_ms; /* of a query: when its time is over */
+    uint64_t number;  /* the sequence number of the event */
+    uint64_t ends_ms; /* the deadline of a query */
     struct occurrence occurrence;
     size_t size;
 };
 
 struct queue {
     struct waiting *first, *last;
-    struct waiting **buckets; /* those about members, by their names */
+    struct waiting **buckets; /* member events, hashed by member name */
     size_t event_bytes;
 };
 
-/* Add an occurrence. Returns NULL if there is no room for an event. */
+/* Adds an event. Returns NULL if the queue is full. */
 struct waiting *queue_add(struct queue *queue, const struct occurrence *occurrence, uint64_t number);
 
-/* Remove the first one. The caller frees it. */
+/* Removes the first entry. The caller frees it. */
 struct waiting *queue_take(struct queue *queue);
 
-/* Returns the first one about members with this name, or the next one after `last`, in any order. NULL: none. */
+/* Iterates over the entries for members with this name, in any order. Pass NULL as `last` to start. */
 struct waiting *queue_next_of(const struct queue *queue, const char *name, const struct waiting *last);
 
 #endif

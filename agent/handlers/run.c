@@ -51,8 +51,8 @@ void run_log_failure(const struct run *run, const struct program_end *end) {
 
 /* ---- The run ---- */
 
-/* The tags and services of a live member may have changed, unless that makes it one that the handler is not for. Another
- * start at the same address is another member. */
+/* Uses the latest tags and services of a live member, unless the handler would no longer match it. A restart at the
+ * same address is another member. */
 static struct occurrence with_latest_data(const struct run *run, const char *text, const struct waiting *waiting) {
     struct occurrence latest = waiting->occurrence;
     struct selkie_node_member now = {.struct_size = sizeof now, .name = ""};

@@ -7,7 +7,7 @@
 
 enum { PAUSE_MS = 1000 /* after a client could not be accepted */ };
 
-/* Without free descriptors, one client at a time gets the reserved one. */
+/* Without free descriptors, one client at a time gets the spare one. */
 static int accept_one(struct acceptor *acceptor) {
     int client = accept(acceptor->socket, NULL, NULL);
     if (client < 0 && (errno == EMFILE || errno == ENFILE) && acceptor->reserve >= 0) {
@@ -38,7 +38,7 @@ static void on_client(uv_poll_t *clients, int status, int events) {
     watch(acceptor);
 }
 
-/* Wait for clients, or not if there are enough or it is not possible now. */
+/* Polls for clients, unless the limit is reached or the acceptor is backing off. */
 static void watch(struct acceptor *acceptor) {
     if (uv_is_closing((uv_handle_t *)&acceptor->clients)) {
         return;

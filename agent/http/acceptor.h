@@ -1,4 +1,4 @@
-/* Accepts the clients of a socket, one at a time, also when the process has no free descriptors.
+/* Accepts connections one at a time, even when the process has run out of file descriptors.
  *
  * uv_listen is not used: without free descriptors, libuv 1.44 may try to accept a client forever. */
 #ifndef SELKIE_AGENT_HTTP_ACCEPTOR_H
@@ -8,24 +8,24 @@
 #include <uv.h>
 
 struct acceptor {
-    void (*accepted)(void *context, int client); /* takes over the socket of a client */
+    void (*accepted)(void *context, int client); /* takes ownership of the client's socket */
 
-    /* Called if a client has to wait because of an error of libuv, such as UV_EMFILE: at most once a second. */
+    /* Called at most once per second if a connection cannot be accepted, with a libuv error such as UV_EMFILE. */
     void (*complain)(void *context, int error);
     void *context;
-    /* The rest is its own. */
+    /* The remaining fields are private. */
     int socket;
-    int reserve; /* a descriptor for when there is no other; -1: none */
+    int reserve; /* a spare descriptor for when the process has run out; -1: none */
     bool is_closed_for_now;
     uv_poll_t clients;
-    uv_timer_t pause; /* after an error */
+    uv_timer_t pause; /* the backoff after an error */
 };
 
-/* Accept the clients of a socket that listens. The acceptor takes it over, and stays in place until the loop ends.
- * Returns 0 or an error of libuv. */
+/* Starts accepting on a listening socket, and takes ownership of it. The acceptor must not move until the loop ends.
+ * Returns 0 or a libuv error. */
 int acceptor_start(struct acceptor *acceptor, uv_loop_t *loop, int socket);
 
-/* Let further clients wait, or accept them again. */
+/* Pauses or resumes accepting. */
 void acceptor_open(struct acceptor *acceptor, bool is_open);
 
 void acceptor_stop(struct acceptor *acceptor);

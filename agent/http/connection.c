@@ -12,24 +12,24 @@
 
 enum {
     BODY_MOST = 65536,
-    UNREAD_MOST = 1 << 20, /* bytes of lines that wait for a client */
+    UNREAD_MOST = 1 << 20, /* bytes of a stream that may be queued for a client */
     READ_SIZE = 16384,
-    REQUEST_MS = 4000,   /* a request has to be complete by then. Commands that wait for a place wait longer */
-    RESPONSE_MS = 10000, /* and then the client has read the response */
-    LINGER_MS = 1000,    /* until it closes the connection, too */
-    LOOK_MS = 500        /* between two looks whether a client is still there that sends no more */
+    REQUEST_MS = 4000,   /* the timeout for a complete request. Clients that are queued for a slot wait longer */
+    RESPONSE_MS = 10000, /* the timeout for reading the response */
+    LINGER_MS = 1000,    /* how long to wait for the client to close its end */
+    LOOK_MS = 500        /* the interval for checking that a half-closed client is still there */
 };
 
 /* What a connection waits for. */
 enum phase {
     PHASE_REQUEST,
-    PHASE_HANDLER, /* it has the request, or sends lines */
-    PHASE_WRITTEN, /* all of the response is under way */
-    PHASE_OVER     /* the client has it, and should close the connection */
+    PHASE_HANDLER, /* the handler has the request, or is streaming */
+    PHASE_WRITTEN, /* the whole response is queued */
+    PHASE_OVER     /* the response is sent, and the client should close the connection */
 };
 
 struct http_connection {
-    struct http_request request; /* the first member: a request stands for its connection */
+    struct http_request request; /* must be first: a request pointer is cast to its connection */
     struct http_server *server;
     struct http_connection *next;
     struct http_message *message;
@@ -48,16 +48,16 @@ struct http_connection {
     unsigned open_handles;
     bool is_closing;
     bool is_half_closed;          /* the client sends no more, and may still read */
-    bool takes_place;             /* of the server's count */
-    void (*ended)(void *context); /* the response consists of lines; NULL: it does not, or they are over */
+    bool takes_place;             /* counts towards the server's limit */
+    void (*ended)(void *context); /* set while the response is a stream; otherwise NULL */
     void *ended_context;
     size_t unread_most;
-    unsigned lines; /* that are being written */
+    unsigned lines; /* writes in progress */
     bool has_last_line;
     char bytes[READ_SIZE];
 };
 
-/* ---- The end of a connection ---- */
+/* ---- Closing ---- */
 
 static void give_place_back(struct http_connection *connection) {
     if (connection->takes_place) {
@@ -118,7 +118,7 @@ static void on_shut_down(uv_shutdown_t *shutdown, int status) {
     (void)shutdown, (void)status;
 }
 
-/* The client has the response. To close the connection while it still sends would take the response away from it. */
+/* The response is sent. Closing while the client still sends would reset the connection and discard the response. */
 static void finish(struct http_connection *connection, int status) {
     bool is_over = status != 0 || connection->is_half_closed || connection->server->has_stopped;
     connection->phase = PHASE_OVER;
@@ -167,7 +167,7 @@ void http_refuse(struct http_request *request, unsigned status, const char *reas
     http_respond(request, status, "application/json", copy, copy != NULL ? strlen(copy) : 0);
 }
 
-/* ---- Responses with lines ---- */
+/* ---- Streaming responses ---- */
 
 struct line {
     uv_write_t write;
@@ -318,7 +318,7 @@ static void on_look(uv_timer_t *timer) {
     }
 }
 
-/* A client that sends no more may still wait for the response. */
+/* A half-closed client may still wait for the response. */
 static void on_end_of_requests(struct http_connection *connection, ssize_t why) {
     bool is_due = connection->phase == PHASE_HANDLER || connection->phase == PHASE_WRITTEN;
     if (why != UV_EOF || !is_due || is_gone(connection)) {
@@ -346,7 +346,7 @@ static void provide_buffer(uv_handle_t *handle, size_t size, uv_buf_t *buffer) {
     *buffer = uv_buf_init(connection->bytes, sizeof connection->bytes);
 }
 
-/* ---- The beginning ---- */
+/* ---- Opening ---- */
 
 static struct http_connection *new_connection(struct http_server *server) {
     struct http_connection *connection = calloc(1, sizeof *connection);

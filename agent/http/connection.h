@@ -1,13 +1,13 @@
-/* A client of the HTTP server: its request, and the response. For http/server.c. */
+/* A connection of the HTTP server, with its request and response. Internal to http/server.c. */
 #ifndef SELKIE_AGENT_HTTP_CONNECTION_H
 #define SELKIE_AGENT_HTTP_CONNECTION_H
 
 #include "agent/http/server.h"
 
-/* Serve a client that was accepted. It is closed when its request is done, or if there is no memory. */
+/* Serves an accepted client. The connection is closed when its request is done, or if memory runs out. */
 void http_connection_open(struct http_server *server, int client);
 
-/* The server stops: close the connection, unless a response is due. */
+/* The server is stopping: closes the connection, unless a response is due. */
 void http_connection_stop(struct http_connection *connection);
 
 /* Close the connection if its response is a stream, or has not begun. */
@@ -15,7 +15,7 @@ void http_connection_abort_pending(struct http_connection *connection);
 
 struct http_connection *http_connection_next(const struct http_connection *connection);
 
-/* Accept further clients if there are places. */
+/* Resumes accepting if the server is below its connection limit. */
 void http_server_accept(struct http_server *server);
 
 #endif

@@ -17,7 +17,7 @@ enum { CLIENTS_WAITING = 64, CONNECT_SECONDS = 5 };
 
 /* ---- Paths ---- */
 
-/* A folder that only this user can write to. */
+/* A directory that only this user can write to. */
 static const char *own_folder(char folder[SOCKET_PATH_SIZE]) {
     const char *runtime = getenv("XDG_RUNTIME_DIR");
     if (runtime != NULL && runtime[0] == '/' && strlen(runtime) < SOCKET_PATH_SIZE) {
@@ -40,15 +40,15 @@ void control_socket_default(char path[SOCKET_PATH_SIZE]) {
     }
 }
 
-/* Make the folder of the default path if it is missing. In /tmp it may belong to somebody else, who could take the
- * place of the agent. */
+/* Creates the directory of the default path if it is missing. In /tmp it may belong to another user, who could
+ * impersonate the agent. */
 static bool make_default_folder(const char *path, struct error *error) {
     char folder[SOCKET_PATH_SIZE];
     struct stat about;
     snprintf(folder, sizeof folder, "%s", path);
     *strrchr(folder, '/') = '\0';
     bool is_root = geteuid() == 0;
-    (void)mkdir(folder, is_root ? 0755 : 0700); /* to open the socket fails if this does */
+    (void)mkdir(folder, is_root ? 0755 : 0700); /* if this fails, so does opening the socket */
     if (!is_root && lstat(folder, &about) == 0 && (!S_ISDIR(about.st_mode) || about.st_uid != geteuid())) {
         return error_set(error, "the directory %s belongs to another user: choose another path with --socket", folder);
     }
@@ -61,14 +61,14 @@ static bool make_address(const char *path, struct sockaddr_un *address, struct e
     return length < (int)sizeof address->sun_path || error_set(error, "the path of the socket is too long: %s", path);
 }
 
-/* ---- The agent's end ---- */
+/* ---- Listening ---- */
 
 static bool is_socket(const char *path) {
     struct stat about;
     return lstat(path, &about) == 0 && S_ISSOCK(about.st_mode);
 }
 
-/* Returns -1 and sets errno: to EAGAIN if an agent is there and too many clients wait for it already. */
+/* On error, returns -1 and sets errno. EAGAIN means that an agent is there, but its backlog is full. */
 static int connect_to(const struct sockaddr_un *address) {
     static const struct timeval wait = {.tv_sec = CONNECT_SECONDS};
     int file = socket(AF_UNIX, SOCK_STREAM, 0);
@@ -136,7 +136,7 @@ int control_socket_open(const char *path, struct error *error) {
     return -1;
 }
 
-/* ---- The end of the commands ---- */
+/* ---- Connecting ---- */
 
 static bool is_nobody_there(int error) {
     return error == ENOENT || error == ECONNREFUSED;

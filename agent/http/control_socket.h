@@ -11,14 +11,14 @@
 #define SOCKET_GROUP "selkie"
 #define SOCKET_OF_SYSTEM "/run/selkie/agent.sock"
 
-/* The default path of the socket for the agent of this user. Root has that of the system. */
+/* The default socket path for the agent of this user. Root uses the system's path. */
 void control_socket_default(char path[SOCKET_PATH_SIZE]);
 
-/* Open the socket of an agent, in place of one that a dead agent left. Returns -1 after an error. */
+/* Opens the agent's socket, replacing a stale socket of a dead agent. Returns -1 on error. */
 int control_socket_open(const char *path, struct error *error);
 
-/* Connect to an agent. An empty path stands for the agent of this user, or else that of the system. Returns -1 after an
- * error; *no_agent says whether the reason is that none runs. */
+/* Connects to an agent. An empty path means the agent of this user, or else the system's agent. Returns -1 on error,
+ * and sets *no_agent if the reason is that no agent is running. */
 int control_socket_connect(const char *path, bool *no_agent, struct error *error);
 
 #endif

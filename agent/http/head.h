@@ -1,4 +1,4 @@
-/* The head of an HTTP response. */
+/* The status line and headers of an HTTP response. */
 #ifndef SELKIE_AGENT_HTTP_HEAD_H
 #define SELKIE_AGENT_HTTP_HEAD_H
 
@@ -6,8 +6,8 @@
 
 enum { HTTP_HEAD_SIZE = 800 };
 
-/* Write the first line and the fields that all responses have. Returns the length. The caller appends its own fields and
- * an empty line. */
+/* Writes the status line and the headers that all responses have, and returns the length. The caller appends its own
+ * headers and an empty line. */
 size_t http_head_begin(char head[HTTP_HEAD_SIZE], unsigned status);
 
 #endif

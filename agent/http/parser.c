@@ -19,7 +19,7 @@ typedef http_parser_settings parser_settings;
 enum {
     TARGET_MOST = 8192,
     HEAD_MOST = 65536,
-    NAME_SIZE = 16,  /* for the names of fields that matter here */
+    NAME_SIZE = 16,  /* for the header names that are kept */
     VALUE_SIZE = 512 /* for their values */
 };
 
@@ -28,7 +28,7 @@ struct text {
     size_t size;
 };
 
-/* The beginning of a field of the head: both parts may come in pieces. */
+/* The start of a header. Both name and value may arrive in pieces. */
 struct field {
     char name[NAME_SIZE], value[VALUE_SIZE];
     bool has_value;
@@ -41,7 +41,7 @@ struct http_message {
     unsigned status;
     struct text target, body;
     size_t body_most;
-    size_t head_size; /* of the parts that had no whole head */
+    size_t head_size; /* bytes received while the headers were incomplete */
     struct field field;
     char values[HTTP_FIELD_COUNT][VALUE_SIZE];
     unsigned hosts;
@@ -49,14 +49,14 @@ struct http_message {
     unsigned refusal; /* a status; 0: none */
 };
 
-/* ---- Callbacks of the parser: they return 0 to go on ---- */
+/* ---- Parser callbacks: they return 0 to continue ---- */
 
 static int refuse(struct http_message *message, unsigned status) {
     message->refusal = status;
     return -1;
 }
 
-/* `too_long`: the status if there is more than `most`. */
+/* `too_long` is the status for exceeding `max`. */
 static int append(struct http_message *message, struct text *text, size_t most, unsigned too_long, const char *bytes,
                   size_t size) {
     if (message->is_complete) {
@@ -86,7 +86,7 @@ static int on_body(http_library_parser *parser, const char *bytes, size_t size) 
     return append(message, &message->body, message->body_most, 413, bytes, size);
 }
 
-/* What does not fit is cut off: it is none of the words that matter. */
+/* What does not fit is truncated: it cannot be one of the values that matter. */
 static void extend(char *text, size_t text_size, const char *bytes, size_t size) {
     size_t length = strlen(text), room = text_size - 1 - length;
     memcpy(text + length, bytes, size < room ? size : room);
@@ -177,7 +177,7 @@ static bool is_interim(unsigned status) {
     return status / 100 == 1;
 }
 
-/* Another message may follow, which the parser also reads. Behind an interim response it is the one that matters. */
+/* Another message may follow, which the parser also reads. After an interim response, that is the one that matters. */
 static int on_complete(http_library_parser *parser) {
     struct http_message *message = parser->data;
     if (is_interim(message->status)) {
@@ -215,7 +215,8 @@ void http_message_free(struct http_message *message) {
     }
 }
 
-/* "EAT /v1/members": all else that begins with an unknown word is no request. */
+/* Recognizes an unknown method, as in "EAT /v1/members". Anything else that starts with an unknown word is not a
+ * request. */
 static bool begins_with_method(const char *bytes, size_t size) {
     size_t length = 0;
     while (length < size && bytes[length] >= 'A' && bytes[length] <= 'Z') {

@@ -7,7 +7,7 @@
 
 enum http_kind { HTTP_IS_REQUEST, HTTP_IS_RESPONSE };
 
-/* Fields of the head whose values matter. */
+/* The headers whose values are kept. */
 enum http_field { HTTP_HOST, HTTP_AUTHORIZATION, HTTP_LAST_EVENT_ID, HTTP_FIELD_COUNT };
 
 enum http_progress {
@@ -18,27 +18,27 @@ enum http_progress {
 
 struct http_message;
 
-/* NULL: out of memory. `body_most`: the largest body in bytes. */
+/* Returns NULL if out of memory. `body_max` is the largest body in bytes. */
 struct http_message *http_message_new(enum http_kind kind, size_t body_most);
 void http_message_free(struct http_message *message); /* NULL is fine */
 
-/* Continue with the next bytes. */
+/* Parses the next bytes. */
 enum http_progress http_message_read(struct http_message *message, const char *bytes, size_t size);
 
-/* The status that answers a request which is refused, and the reason: static. */
+/* Returns the HTTP status for a refused request, and the reason as a static string. */
 unsigned http_message_refusal(const struct http_message *message, const char **reason);
 
 /* The client waits for "100 Continue" before it sends the body. True at most once. */
 bool http_message_wants_continue(struct http_message *message);
 
-/* How many Host fields it has. */
+/* Returns the number of Host headers. */
 unsigned http_message_hosts(const struct http_message *message);
 
 /* Parts of a complete message, valid until it is freed. Texts are never NULL. */
 const char *http_message_method(const struct http_message *message); /* "GET" */
 const char *http_message_target(const struct http_message *message); /* "/v1/members?status=alive" */
-unsigned http_message_status(const struct http_message *message);    /* as soon as the head is there; before: 0 */
+unsigned http_message_status(const struct http_message *message);    /* 0 until the headers are complete */
 const char *http_message_field(const struct http_message *message, enum http_field field); /* the first 511 bytes */
-const char *http_message_body(const struct http_message *message, size_t *size); /* a zero follows the last byte */
+const char *http_message_body(const struct http_message *message, size_t *size);           /* followed by a NUL */
 
 #endif

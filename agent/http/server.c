@@ -2,7 +2,7 @@
 
 #include "agent/http/connection.h"
 
-enum { CONNECTIONS_MOST = 64 /* further ones wait until one of these ends */ };
+enum { CONNECTIONS_MOST = 64 /* further clients wait for a free slot */ };
 
 static void on_client(void *context, int client) {
     struct http_server *server = context;

@@ -4,14 +4,14 @@
 
 #include <stdbool.h>
 
-/* Split the target in place. The path is decoded, the query is not; "": there is none. The host of a target such as
- * "http://agent/v1/members" does not matter. */
+/* Splits the target in place. The path is decoded; the query is not, and is "" if there is none. The host in a target
+ * such as "http://agent/v1/members" is ignored. */
 void http_target_split(char *target, const char **path, const char **query);
 
-/* Take the next parameter from a query, and decode it in place. Returns false if there are no more. */
+/* Takes the next parameter from a query, and decodes it in place. Returns false at the end. */
 bool http_target_next(char **query, const char **name, const char **value);
 
-/* Append a parameter to a target, which is in allocated memory and may move: "/v1/owners?key=user%3A42". */
+/* Appends a parameter to an allocated target, which may be reallocated: "/v1/owners?key=user%3A42". */
 char *http_target_add(char *target, const char *name, const char *value);
 
 #endif

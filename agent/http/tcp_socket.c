@@ -12,7 +12,7 @@
 
 enum { TEXT_SIZE = 100, CLIENTS_WAITING = 1024 };
 
-/* Returns -1 and sets errno. An IPv6 socket for all addresses takes IPv4, too. */
+/* On error, returns -1 and sets errno. An IPv6 socket on the wildcard address also accepts IPv4. */
 static int listen_at(const struct selkie_inet *address) {
     static const int no = 0, yes = 1;
     struct sockaddr_storage at;
@@ -35,7 +35,7 @@ static int listen_at(const struct selkie_inet *address) {
     return -1;
 }
 
-/* Port 0 became another one. */
+/* Reads the port that the system chose for port 0. */
 static bool read_bound(int file, struct selkie_inet *bound) {
     struct sockaddr_storage at;
     socklen_t size = sizeof at;

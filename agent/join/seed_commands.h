@@ -1,5 +1,5 @@
-/* Programs that print hosts to join: `--join 'exec:./list-hosts --region eu'`. The node knows such a seed by a name of one
- * word, find:exec-1a2b3c4d, which follows from the text of the command. */
+/* Programs that print hosts to join: `--join 'exec:./list-hosts --region eu'`. The node knows such a seed by a one-word
+ * name, such as find:exec-1a2b3c4d, which is derived from the command. */
 #ifndef SELKIE_AGENT_JOIN_SEED_COMMANDS_H
 #define SELKIE_AGENT_JOIN_SEED_COMMANDS_H
 
@@ -14,15 +14,15 @@ struct seed_commands {
 /* Returns the command of `exec:COMMAND`, or NULL for other seeds. */
 const char *seed_command_of(const char *text);
 
-/* Add a command, and write the name for the node. */
+/* Adds a command, and writes its name for the node. */
 bool seed_commands_add(struct seed_commands *commands, const char *command, char name[SEED_COMMAND_NAME_SIZE],
                        struct error *error);
 
 /* Returns the command with this name, or NULL. */
 const char *seed_commands_find(const struct seed_commands *commands, const char *name);
 
-/* Refuse hosts that would run a command. Only the agent's own settings may do that: otherwise everybody who may use its
- * socket could run programs as the user of the agent. */
+/* Rejects seeds that would run a command. Only the agent's own settings may do that: otherwise anyone with access to
+ * its socket could run programs as the agent's user. */
 bool seed_commands_refuse(const char *hosts, struct error *error);
 
 /* The following return a copy, which the caller frees. `seed` is the text that the node has for a seed of any kind. */

@@ -13,25 +13,25 @@
 
 enum { TIMEOUT_MS = 30000, HOSTS_MOST = 65536 /* bytes */, COMPLAINT_SIZE = 300 };
 
-/* Cloud providers limit how often they are asked. */
+/* Cloud providers rate-limit their APIs. */
 enum { PAUSE_FIRST_MS = 1000, PAUSE_MOST_MS = 60000 };
 
-/* One for each command. It stays until the agent ends, to know when it ran last. */
+/* One per command. It lives until the agent stops, to remember when the command last ran. */
 struct seed_search {
     struct agent *agent;
     struct seed_search *next;
     char name[SEED_COMMAND_NAME_SIZE];
-    uint32_t lookup;  /* what the node waits for */
+    uint32_t lookup;  /* the lookup that the node waits for */
     uint64_t next_ms; /* when it may run again */
     uint64_t pause_ms;
     uv_timer_t timer;
     struct program_run *run; /* NULL: it does not run */
     struct invocation invocation;
     struct environment environment;
-    bool is_stopped, is_closed; /* the agent ends; the timer is closed */
+    bool is_stopped, is_closed; /* the agent is stopping; the timer is closed */
 };
 
-/* ---- The end of a program ---- */
+/* ---- Results ---- */
 
 /* Returns false if it printed no hosts, and says why. */
 static bool check(char complaint[COMPLAINT_SIZE], const struct invocation *invocation, const struct program_end *end) {
@@ -80,7 +80,7 @@ static void on_ended(void *context, const struct program_end *end) {
     }
 }
 
-/* ---- The beginning ---- */
+/* ---- Starting ---- */
 
 /* The settings may have changed since the node asked. */
 static void on_due(uv_timer_t *timer) {
@@ -137,7 +137,7 @@ void seed_search_start(struct agent *agent, uint32_t lookup, const char *name) {
     (void)uv_timer_start(&search->timer, on_due, search->next_ms > now_ms ? search->next_ms - now_ms : 0, 0);
 }
 
-/* ---- The end of the agent ---- */
+/* ---- Stopping ---- */
 
 static void on_closed(uv_handle_t *timer) {
     struct seed_search *search = timer->data;

@@ -1,4 +1,4 @@
-/* Runs the programs of `--join exec:...` when the node looks for their hosts: again after growing pauses. */
+/* Runs the programs of `--join exec:...` when the node resolves their seeds, with exponential backoff. */
 #ifndef SELKIE_AGENT_JOIN_SEED_SEARCH_H
 #define SELKIE_AGENT_JOIN_SEED_SEARCH_H
 
@@ -6,10 +6,10 @@
 
 struct agent;
 
-/* What host.look_up of the node does: find the hosts of a command with this name, and tell the node. */
+/* Implements host.look_up: runs the command with this name, and passes its hosts to the node. */
 void seed_search_start(struct agent *agent, uint32_t lookup, const char *name);
 
-/* End all programs that still run. */
+/* Stops all programs that are still running. */
 void seed_search_stop(struct agent *agent);
 
 #endif

@@ -9,11 +9,11 @@ struct environment {
     size_t count, room;
 };
 
-/* Returns the agent's environment, without its settings and its link to systemd. `socket`: the agent's, so that
- * `selkie members` asks this agent. */
+/* Returns the agent's environment, without its settings and systemd's variables. `socket` is the agent's socket, so
+ * that `selkie members` in the program reaches this agent. */
 struct environment environment_make(const char *socket);
 
-/* Whatever the value has, the program gets it as it is. */
+/* The value is passed verbatim. */
 void environment_put(struct environment *environment, const char *name, const char *value);
 
 void environment_free(struct environment *environment);

@@ -13,7 +13,7 @@
 
 /* ---- Words ---- */
 
-/* Quotes around a word hold it together. */
+/* Quotes keep a word together. */
 static char *next_word(char **rest) {
     char *word = *rest + strspn(*rest, " "), *end = word + strcspn(word, " ");
     if (*word == '"' || *word == '\'') {
@@ -87,7 +87,7 @@ static int check_file(const char *path) {
     return access(path, X_OK) == 0 ? 0 : errno;
 }
 
-/* As execvp does it. */
+/* Searches PATH as execvp does. */
 static int search(const char *name) {
     const char *folder = getenv("PATH");
     int why = ENOENT;
@@ -102,7 +102,7 @@ static int search(const char *name) {
     return why;
 }
 
-/* The path at the beginning of a shell's command, if that is plain. */
+/* Checks the path at the start of a shell command, if it has no shell syntax. */
 static int check_command(const char *command) {
     char *word = memory_copy_part(command, strcspn(command, " ;&|\n"));
     bool is_path = strchr(word, '/') != NULL && strpbrk(word, "=$`'\"\\*?[](){}<>~#") == NULL;

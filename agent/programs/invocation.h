@@ -1,4 +1,4 @@
-/* How a program is started, from what the operator wrote: `./update-proxy --fast`. */
+/* Turns a command line that the operator wrote, such as `./update-proxy --fast`, into the arguments of a program. */
 #ifndef SELKIE_AGENT_PROGRAMS_INVOCATION_H
 #define SELKIE_AGENT_PROGRAMS_INVOCATION_H
 
@@ -10,11 +10,12 @@ enum { ARGUMENTS_MOST = 63 };
 struct invocation {
     char *name;                      /* for the log and other members: the program, without any secret */
     char *words[ARGUMENTS_MOST + 2]; /* the program and its arguments; end with NULL */
-    char *text;                      /* that has the words */
+    char *text;                      /* the storage of `words` */
     bool uses_shell;
 };
 
-/* Programs written for Serf get a shell, as Serf gives it. It sees only what the operator wrote, not what others sent. */
+/* Programs written for Serf run in a shell, as in Serf. The shell only parses what the operator wrote, never data from
+ * other members. */
 struct invocation invocation_make(const char *program, bool for_serf);
 void invocation_free(struct invocation *invocation);
 
@@ -24,10 +25,11 @@ char *invocation_redact(const struct invocation *invocation, const char *output)
 /* Returns the number of arguments of a program. */
 size_t invocation_argument_count(const char *program);
 
-/* Returns why the program cannot run, a static text, or NULL. Of what a shell runs, only a path is checked. */
+/* Returns why the program cannot run, as a static string, or NULL. For a shell command, only a leading path is
+ * checked. */
 const char *invocation_complaint(const struct invocation *invocation);
 
-/* Returns why it did not start, a static text. `error`: what libuv said. */
+/* Returns why the program did not start, as a static string. `error` is the libuv error. */
 const char *invocation_error(const struct invocation *invocation, int error);
 
 #endif

@@ -8,7 +8,7 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
-#define PATIENCE_MS 2000 /* between the request to end, and the end */
+#define PATIENCE_MS 2000 /* the grace period before the program is killed */
 
 enum { INPUT, OUTPUT, ERRORS, PIPES };
 
@@ -63,7 +63,8 @@ static void keep(struct program_run *run, const uv_pipe_t *pipe, size_t size) {
     keep_last(output, run->bytes, size);
 }
 
-/* The program ended: what it printed is in the pipe. Others may go on to print, so this has a limit. */
+/* The program has exited, and its output is in the pipe. Its children may keep writing, so the amount read is
+ * limited. */
 static void read_rest(struct program_run *run, const uv_pipe_t *pipe) {
     uv_os_fd_t file;
     int waiting = 0;
@@ -81,7 +82,7 @@ static void read_rest(struct program_run *run, const uv_pipe_t *pipe) {
     }
 }
 
-/* ---- The end ---- */
+/* ---- Exit ---- */
 
 static void tell_end(struct program_run *run) {
     run->end.output = &run->output;
@@ -104,14 +105,14 @@ static void close_handle(uv_handle_t *handle) {
     }
 }
 
-/* Those that it left running keep their output. The agent does not wait for them when it ends. */
+/* Children that outlive the program keep their output pipes. The agent does not wait for them when it stops. */
 static void let_children_go_on(struct program_run *run) {
     for (unsigned i = OUTPUT; i <= ERRORS; i++) {
         uv_unref((uv_handle_t *)&run->pipes[i]);
     }
 }
 
-/* They are in its group, unless they made one of their own. Those can print no more. */
+/* Children are in the program's process group, unless they created their own. Those lose their output pipes. */
 static void end_children(struct program_run *run) {
     (void)kill(-run->process.pid, SIGKILL);
     for (unsigned i = OUTPUT; i <= ERRORS; i++) {
@@ -138,7 +139,7 @@ static void on_exit(uv_process_t *process, int64_t exit_code, int signal) {
     tell_end(run);
 }
 
-/* It leads a group of its own, so its children end with it. */
+/* The program leads its own process group, so its children are killed with it. */
 static void on_patience_for_end_over(uv_timer_t *timer) {
     struct program_run *run = timer->data;
     (void)kill(-run->process.pid, SIGKILL);
@@ -175,7 +176,7 @@ static void on_output(uv_stream_t *pipe, ssize_t size, const uv_buf_t *buffer) {
     }
 }
 
-/* ---- The beginning ---- */
+/* ---- Starting ---- */
 
 /* With UV_CREATE_PIPE, libuv makes sockets, and then a script cannot open /dev/stdin or /dev/stderr. Writes the
  * program's end of each pipe to `ends`. */

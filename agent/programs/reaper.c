@@ -18,7 +18,7 @@ static void compare(uv_handle_t *handle, void *context) {
                                             uv_process_get_pid((uv_process_t *)handle) == search->pid);
 }
 
-/* libuv asks for the exit codes of its own children, and has to get them. */
+/* libuv reaps its own children, and must get their exit statuses. */
 static bool is_of_libuv(uv_loop_t *loop, pid_t pid) {
     struct search search = {.pid = pid};
     uv_walk(loop, compare, &search);

@@ -66,7 +66,7 @@ static bool check_host(const char *seed, struct error *error) {
            error_set(error, "\"%s\" is too long: a host name has at most %d bytes", seed, HOST_MOST);
 }
 
-/* A host that is an address: can a member have it? */
+/* Checks that a host given as an address is valid for a member. */
 static bool check_member(const char *seed, struct error *error) {
     struct selkie_inet address;
     struct error ignored;

@@ -1,4 +1,4 @@
-/* Files with keys of a cluster: see selkie/key_file.h. */
+/* Key files: see selkie/key_file.h. */
 #ifndef SELKIE_AGENT_SETTINGS_KEY_FILE_H
 #define SELKIE_AGENT_SETTINGS_KEY_FILE_H
 
@@ -15,7 +15,7 @@ struct cluster_keys {
 /* Write a key as 64 hexadecimal digits. */
 void key_format(char text[2 * SELKIE_KEY_SIZE + 1], const unsigned char *key);
 
-/* Returns true if this may be a key in the place of a file, as Serf takes it. Such a text must not get into a log. */
+/* Returns true if this may be a literal key, as Serf takes it, instead of a path. Such a text must never be logged. */
 bool key_file_may_be_key(const char *path);
 
 bool key_file_read(const char *path, struct cluster_keys *keys, struct error *error);
@@ -23,7 +23,7 @@ bool key_file_read(const char *path, struct cluster_keys *keys, struct error *er
 /* The same for the text of a file; `path` is only for errors. */
 bool key_file_parse(const char *text, const char *path, struct cluster_keys *keys, struct error *error);
 
-/* Make a change in the file. Its comments stay. *is_in_place: see selkie/file.h. */
+/* Applies a change to the file, and keeps its comments. *is_in_place: see selkie/file.h. */
 bool key_file_change(const char *path, const struct selkie_node_key_change *change, bool *is_in_place,
                      struct error *error);
 

@@ -19,7 +19,7 @@ void member_get_tags(const struct agent *agent, struct tag_list *tags) {
     struct error ignored;
     *tags = (struct tag_list){""};
     for (const char *tag = self.tags; *tag != '\0'; tag += strlen(tag) + 1) {
-        (void)tag_list_set(tags, tag, &ignored); /* there is room for all tags of a member */
+        (void)tag_list_set(tags, tag, &ignored); /* the list holds all tags that a member can have */
     }
 }
 
@@ -34,7 +34,7 @@ static bool set_tag(struct agent *agent, const char *tag, const char *value, str
     return failed == 0;
 }
 
-/* Does the list lack this tag, or have another value for it? */
+/* Returns true if the list lacks this tag, or has another value for it. */
 static bool is_new(const char *tag, const struct tag_list *list) {
     size_t key_length = strcspn(tag, "=");
     const char *old = tag_list_find(list, tag, key_length);
@@ -54,7 +54,7 @@ static bool change_tags(struct agent *agent, const struct tag_list *before, cons
     return good;
 }
 
-/* Make the changes between `before` and `after` in another list. */
+/* Applies the differences between `before` and `after` to another list. */
 static bool merge(struct tag_list *tags, const struct tag_list *before, const struct tag_list *after,
                   struct error *error) {
     bool good = true;
@@ -86,7 +86,7 @@ bool member_check_size(const struct agent *agent, const struct tag_list *tags, s
            error_set(error, "the name, tags and services of this member have %zu bytes: the limit is 1,000", size);
 }
 
-/* To go back, there has to be memory even if that was what went wrong. */
+/* The rollback needs memory, even if running out of it was the error. */
 bool member_set_tags(struct agent *agent, const struct tag_list *before, const struct tag_list *after,
                      struct error *error) {
     struct tag_list old, new, reached;

@@ -41,7 +41,7 @@ static bool read_hosts(struct agent_options *options, const char *text, struct e
     return good;
 }
 
-/* Add seeds to those of the same source, and forget those of others. */
+/* Seeds from the same source accumulate, and replace those from other sources. */
 static bool read_seeds(void *values, const struct setting *setting, const char *text, struct error *error) {
     struct agent_options *options = values;
     const char *command = seed_command_of(text);
@@ -80,7 +80,7 @@ static bool check_dns(const char *list, struct error *error) {
     return good;
 }
 
-/* Add addresses to those of the same source, and forget those of others. */
+/* Addresses from the same source accumulate, and replace those from other sources. */
 static bool read_dns(void *values, const struct setting *setting, const char *text, struct error *error) {
     struct agent_options *options = values;
     (void)setting;
@@ -102,8 +102,8 @@ static bool set_tag(struct agent_options *options, const char *text, struct erro
     return good;
 }
 
-/* A variable of the environment can have several, with commas between them. In a file, quotes can protect spaces, and
- * others are gone already. */
+/* An environment variable can hold several tags, separated by commas. In a file, quotes can protect spaces, and other
+ * spaces have already been trimmed. */
 static bool read_tag(void *values, const struct setting *setting, const char *text, struct error *error) {
     struct agent_options *options = values;
     (void)setting;
@@ -124,7 +124,7 @@ static bool read_tag(void *values, const struct setting *setting, const char *te
     return good;
 }
 
-/* Several can have commas between them. */
+/* The value can list several services, separated by commas. */
 static bool read_services(void *values, const struct setting *setting, const char *text, struct error *error) {
     struct agent_options *options = values;
     bool good = true;
@@ -151,7 +151,7 @@ static void unquote_program(char *text, const char *program) {
     }
 }
 
-/* Add a handler to those of the same source, and forget those of others. */
+/* Handlers from the same source accumulate, and replace those from other sources. */
 static bool read_handler(void *values, const struct setting *setting, const char *text, struct error *error) {
     struct agent_options *options = values;
     (void)setting;
@@ -357,14 +357,14 @@ static bool read_flags(struct agent_options *options, const struct arguments *ar
     return true;
 }
 
-/* An empty SELKIE_KEY is a mistake in most cases, and the packets of this member could be read by all. */
+/* An empty SELKIE_KEY is usually a mistake, and would leave this member's packets in plaintext. */
 static bool check_key(const struct agent_options *options, struct error *error) {
     const char *key = getenv("SELKIE_KEY");
     return options->help || options->key[0] != '\0' || key == NULL || !is_blank(key) ||
            error_set(error, "SELKIE_KEY is empty: a file with a key is expected. Unset it to run without a key");
 }
 
-/* A name with a typing error would leave the service without a check. */
+/* A typo in the name would leave the service without a health check. */
 static bool check_checks(const struct agent_options *options, struct error *error) {
     for (const char *text = options->checks.texts; *text != '\0' && !options->help; text += strlen(text) + 1) {
         int length = (int)strcspn(text, "=");

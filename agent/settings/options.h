@@ -13,13 +13,13 @@
 
 enum { PATH_SIZE = 1024, ADDRESS_SIZE = 80, DNS_SIZE = 1024, SEEDS_SIZE = 8192, NAME_SIZE = 256 };
 
-/* The ports of addresses that are given without one. */
+/* Default ports. */
 #define HTTP_PORT 9746u
 #define DNS_PORT 8600u
 
 enum agent_profile { PROFILE_LAN, PROFILE_WAN, PROFILE_LOCAL };
 
-/* Texts that are empty were not given. */
+/* An empty string means that the setting was not given. */
 struct agent_options {
     char name[NAME_SIZE];
     struct tag_list tags;
@@ -33,12 +33,12 @@ struct agent_options {
     char http[ADDRESS_SIZE], http_token[PATH_SIZE];
     char dns[DNS_SIZE]; /* addresses, separated by commas */
     enum agent_profile profile;
-    uint64_t failed_after_us;      /* 0: that of the profile */
+    uint64_t failed_after_us;      /* 0: the profile's default */
     uint64_t propagation_every_us; /* 0: never */
     enum selkie_clear clear;
     bool replay;
     bool lead;
-    uint32_t quorum; /* of members that can lead; 0: none */
+    uint32_t quorum; /* votes that a leader needs; 0: none */
     struct handler_list handlers;
     bool serf_handlers;
     uint64_t handler_timeout_us;
@@ -47,13 +47,13 @@ struct agent_options {
     bool trusted_network;
     struct log log;
     bool help;
-    unsigned source; /* the file, the environment or the flags: which one is read */
-    unsigned seeds_source, handlers_source, checks_source, dns_source; /* where these are from */
+    unsigned source; /* the source being read: the file, the environment or the flags */
+    unsigned seeds_source, handlers_source, checks_source, dns_source; /* the source of each list */
 };
 
 extern const struct setting_groups agent_settings;
 
-/* Flags win over the environment, and that wins over the file. */
+/* Flags override the environment, which overrides the file. */
 bool agent_options_read(struct agent_options *options, int argc, char **argv, struct error *error);
 
 /* Returns the name of the next setting that differs and needs a restart, or NULL. `after`: the previous result, or NULL

@@ -2,7 +2,7 @@
 
 void profile_fill(enum agent_profile profile, struct selkie_config *config) {
     if (profile == PROFILE_WAN) {
-        selkie_config_wan(config, 1); /* what depends on the number of members follows it */
+        selkie_config_wan(config, 1); /* the size-dependent values adapt at run time */
         return;
     }
     selkie_config_lan(config, 1);
@@ -12,7 +12,7 @@ void profile_fill(enum agent_profile profile, struct selkie_config *config) {
     }
 }
 
-/* A member that is well can be silent for a probe period. */
+/* A healthy member can be silent for a probe period. */
 bool profile_check(const struct agent_options *options, struct error *error) {
     char least[VALUE_TEXT_SIZE], given[VALUE_TEXT_SIZE];
     struct selkie_config config;

@@ -1,4 +1,4 @@
-/* What a profile of the agent sets. */
+/* The timing profiles of the agent. */
 #ifndef SELKIE_AGENT_SETTINGS_PROFILE_H
 #define SELKIE_AGENT_SETTINGS_PROFILE_H
 

@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-/* Remove a seed, and what separates it from the next one or, if it is the last, from the one before. */
+/* Removes a seed with the separator after it or, for the last seed, before it. */
 static void drop(char *list, size_t at, size_t length) {
     const char *rest = list + at + length;
     size_t next_length;

@@ -4,9 +4,8 @@
 
 #include "agent/agent_state.h"
 
-/* Add seeds, with commas or spaces between them, to a copy of agent->seeds. Those that are there stay once. If there is no
- * room, one that became a member goes: first of those that were added while the agent runs, then of those of its
- * settings. */
+/* Adds seeds, separated by commas or spaces, to a copy of agent->seeds, without duplicates. If the list is full, a seed
+ * that has become a member is evicted: first among those added at run time, then among the configured ones. */
 bool seed_list_add(const struct agent *agent, char list[SEEDS_SIZE], const char *seeds, struct error *error);
 
 #endif

@@ -57,7 +57,7 @@ bool service_settings_add(struct service_settings *settings, const char *text, u
     return true;
 }
 
-/* One of --service with the same name wins. */
+/* A --service with the same name takes precedence. */
 static const char *name_in_tags(const struct agent_options *options) {
     const char *name = tag_list_find(&options->tags, "service", strlen("service"));
     bool is_new = name != NULL && service_settings_find(&options->services, name) == NULL;

@@ -1,4 +1,4 @@
-/* The services of this member, as --service gives them: `web:8080`. Their names are compared without case. */
+/* The services of this member, as --service gives them: `web:8080`. Names are case-insensitive. */
 #ifndef SELKIE_AGENT_SETTINGS_SERVICES_H
 #define SELKIE_AGENT_SETTINGS_SERVICES_H
 
@@ -7,14 +7,14 @@
 #include <stddef.h>
 #include <stdint.h>
 
-enum { SERVICE_NAME_SIZE = 64, SERVICES_MOST = 100 /* no member has room for more */ };
+enum { SERVICE_NAME_SIZE = 64, SERVICES_MOST = 100 /* the member data cannot hold more */ };
 
 struct agent_options;
 
 struct service_setting {
     char name[SERVICE_NAME_SIZE];
     uint16_t port;
-    unsigned source; /* which of flags, variables and file has it */
+    unsigned source; /* where it was set: flags, environment or file */
 };
 
 struct service_settings {
@@ -28,11 +28,11 @@ bool service_settings_add(struct service_settings *settings, const char *text, u
 /* Returns NULL if there is none with this name. */
 const struct service_setting *service_settings_find(const struct service_settings *settings, const char *name);
 
-/* Returns the next name of a service of this member: those of --service, and then the one that its tags describe. `last`:
- * NULL, or the one before. */
+/* Iterates over the service names of this member: those of --service, and then the one that its tags describe. Pass
+ * NULL as `last` to start. */
 const char *service_settings_next(const struct agent_options *options, const char *last);
 
-/* Returns true if members accept this as the name of a service. */
+/* Returns true if this is a valid service name. */
 bool service_name_is_valid(const char *name);
 
 #endif

@@ -35,7 +35,7 @@ static void drop(struct tag_list *list, const char *key, size_t key_length) {
     }
 }
 
-/* The node refuses these texts without their names. */
+/* The node would reject these tags, too, but without naming them. */
 static bool check(const char *tag, struct error *error) {
     const char *equals = strchr(tag, '=');
     if (equals == NULL || equals == tag) {

@@ -11,7 +11,7 @@ enum { TAG_LIST_SIZE = 2048 }; /* more than a member can have */
 #define TAG_LIST_LIMIT "the name and tags of a member are limited to 1,000 bytes in total"
 
 struct tag_list {
-    char text[TAG_LIST_SIZE]; /* `key=value` texts, each ended by a zero, and then an empty one */
+    char text[TAG_LIST_SIZE]; /* NUL-terminated `key=value` strings, followed by an empty string */
 };
 
 /* Add `key=value`, or change the value of this key. */
@@ -20,10 +20,10 @@ bool tag_list_set(struct tag_list *list, const char *tag, struct error *error);
 /* `key`: the key, or the whole tag. */
 void tag_list_remove(struct tag_list *list, const char *key);
 
-/* Returns the number of bytes in use, without the empty text at the end. */
+/* Returns the number of bytes in use, without the final empty string. */
 size_t tag_list_size(const struct tag_list *list);
 
-/* Returns the next tag, or the first one after NULL. NULL: there is no other. */
+/* Returns the next tag, or the first tag if given NULL. Returns NULL at the end. */
 const char *tag_list_next(const struct tag_list *list, const char *tag);
 
 /* Returns the value of a key. NULL: there is none. */

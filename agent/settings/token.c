@@ -64,7 +64,7 @@ bool http_token_read(const char *path, const struct cluster_keys *keys, char tok
 
 /* ---- Requests ---- */
 
-/* It takes the same time wherever they differ. */
+/* Compares in constant time. */
 static bool is_same(const char *token, const char *given) {
     size_t length = strlen(token), given_length = strlen(given);
     unsigned char difference = length != given_length;
@@ -74,7 +74,7 @@ static bool is_same(const char *token, const char *given) {
     return difference == 0;
 }
 
-/* Decodes base64 up to the first character that is none. */
+/* Decodes base64 up to the first invalid character. */
 static void decode(const char *from, char *to) {
     static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
     unsigned bits = 0, count = 0;

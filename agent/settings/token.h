@@ -1,4 +1,4 @@
-/* The token of --http-token, which others than the users of this machine need to read the API. */
+/* The token of --http-token, which remote clients need to read the API. */
 #ifndef SELKIE_AGENT_SETTINGS_TOKEN_H
 #define SELKIE_AGENT_SETTINGS_TOKEN_H
 
@@ -8,12 +8,12 @@
 
 enum { HTTP_TOKEN_SIZE = 201 };
 
-/* Read the file. `path`: "" for no token. `keys`: those of the cluster, because a token that is one of them would give
- * the cluster away. `token` is written only on success. */
+/* Reads the token file; an empty `path` means no token. A token that equals one of the cluster's `keys` is rejected,
+ * because it would leak that key. `token` is written only on success. */
 bool http_token_read(const char *path, const struct cluster_keys *keys, char token[HTTP_TOKEN_SIZE],
                      struct error *error);
 
-/* Does the field Authorization of a request have the token? As "Bearer TOKEN", or as the password of "Basic". */
+/* Returns true if an Authorization header has the token, as "Bearer TOKEN" or as the password of "Basic". */
 bool http_token_matches(const char *token, const char *authorization);
 
 #endif
