@@ -61,7 +61,7 @@ static int run(struct agent *agent, struct error *error) {
         return EXIT_FAILURE;
     }
     watch_signals(agent);
-    invite_others(agent);
+    banner_print(agent);
     handlers_use_settings(agent);
     checks_use_settings(agent);
     agent->watchdog = watchdog_start(&agent->loop);
@@ -77,7 +77,7 @@ static struct agent the_agent; /* too large for the stack */
 static int agent_main(const struct command *command, int argc, char **argv) {
     struct error error = {""};
     int code = EXIT_USAGE;
-    reserve_begin();
+    reserve_init();
     the_agent.argc = argc;
     the_agent.argv = argv;
     if (agent_options_read(&the_agent.options, argc, argv, &error)) {

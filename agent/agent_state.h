@@ -14,10 +14,10 @@
 #include "agent/settings/token.h"
 #include "selkie/uv.h"
 
-enum { SIGNAL_COUNT = 3, LEAVE_REQUESTS_MOST = 64 };
+enum { SIGNAL_COUNT = 3, LEAVE_REQUESTS_MAX = 64 };
 
 struct reachability;
-struct reachability_of_all;
+struct reachability_matrix;
 struct query_request;
 struct views;
 struct monitor;
@@ -36,22 +36,22 @@ struct agent {
     uint64_t started_at;      /* in seconds since the Unix epoch */
     uv_loop_t loop;
     selkie_uv member;
-    const struct selkie_host *host;   /* the node's callbacks; agent_host, except in tests */
-    struct http_server server;        /* serves the control socket */
-    struct http_server visitors;      /* serves --http */
-    struct selkie_inet visitors_at;   /* the address that --http listens on */
-    char http_token[HTTP_TOKEN_SIZE]; /* required for the API over TCP; "": none */
-    struct dns *dns;                  /* NULL: off */
-    struct seed_search *searches;     /* the programs that list hosts to join */
+    const struct selkie_host *host;           /* the node's callbacks; agent_host, except in tests */
+    struct http_server server;                /* serves the control socket */
+    struct http_server remote_server;         /* serves --http */
+    struct selkie_inet remote_server_address; /* the address that --http listens on */
+    char http_token[HTTP_TOKEN_SIZE];         /* required for the API over TCP; "": none */
+    struct dns *dns;                          /* NULL: off */
+    struct seed_search *searches;             /* the programs that list hosts to join */
     struct service_reason *service_reasons;
     struct watchdog *watchdog; /* NULL: systemd does not watch the agent */
     uv_signal_t signals[SIGNAL_COUNT];
     bool is_leaving;
-    struct http_request *leave_requests[LEAVE_REQUESTS_MOST]; /* answered when the agent has left */
+    struct http_request *leave_requests[LEAVE_REQUESTS_MAX]; /* answered when the agent has left */
     size_t leave_request_count;
     struct reachability *reachability;               /* the test in progress; NULL: none */
     struct query_request *queries;                   /* queries in progress */
-    struct reachability_of_all *reachability_of_all; /* NULL: none in progress */
+    struct reachability_matrix *reachability_matrix; /* NULL: none in progress */
     struct views *views; /* cached views of the members; NULL: none was requested recently */
     struct accused_list accused;
     struct handlers handlers;

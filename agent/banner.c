@@ -50,7 +50,7 @@ static void print_command(const struct agent_options *options, char *address, bo
     printf("\n\n");
 }
 
-void invite_others(const struct agent *agent) {
+void banner_print(const struct agent *agent) {
     const struct agent_options *options = &agent->options;
     struct selkie_node_member self = own_member(agent->member.node);
     char address[SELKIE_INET_TEXT_SIZE];

@@ -5,6 +5,6 @@
 #include "agent/agent_state.h"
 
 /* Logs the address and, if the log format is text, prints the banner to standard output. */
-void invite_others(const struct agent *agent);
+void banner_print(const struct agent *agent);
 
 #endif

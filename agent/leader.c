@@ -14,44 +14,43 @@ bool lead_use_settings(struct agent *agent, const struct agent_options *options,
     return failed == 0 || error_set(error, "--lead: %s", selkie_node_strerror(failed));
 }
 
-/* ---- Telling ---- */
+/* ---- Notification ---- */
 
-static bool is_told(const struct selkie_node_leader *told, const struct selkie_node_leader *leader) {
-    return told->term == leader->term && told->is_self == leader->is_self &&
-           memcmp(&told->address, &leader->address, sizeof told->address) == 0;
+static bool is_same_leader(const struct selkie_node_leader *notified, const struct selkie_node_leader *leader) {
+    return notified->term == leader->term && notified->is_self == leader->is_self &&
+           memcmp(&notified->address, &leader->address, sizeof notified->address) == 0;
 }
 
-static void log_leader(const struct agent *agent, const struct occurrence *occurrence) {
-    const struct selkie_node_member *member = &occurrence->member;
+static void log_leader(const struct agent *agent, const struct agent_event *event) {
+    const struct selkie_node_member *member = &event->member;
     char address[SELKIE_INET_TEXT_SIZE];
-    if (occurrence->term == 0) {
+    if (event->term == 0) {
         log_write_event(&agent->options.log, SELKIE_LOG_INFO, "nobody leads");
         return;
     }
     log_write_event(&agent->options.log, SELKIE_LOG_INFO, "%s%s%s leads, term %" PRIu64, member->name,
-                    member->name[0] != '\0' ? " " : "", selkie_inet_format(&member->address, address),
-                    occurrence->term);
+                    member->name[0] != '\0' ? " " : "", selkie_inet_format(&member->address, address), event->term);
 }
 
-void lead_tell(struct agent *agent, const struct selkie_node_leader *leader) {
+void lead_notify(struct agent *agent, const struct selkie_node_leader *leader) {
     static const struct selkie_node_leader none = {.struct_size = sizeof none};
     bool has_ended = agent->is_leaving && leader != NULL && leader->is_self;
     const struct selkie_node_leader *now = leader != NULL && !has_ended ? leader : &none;
-    if (is_told(&agent->lead.told, now)) {
+    if (is_same_leader(&agent->lead.notified, now)) {
         return;
     }
-    agent->lead.told = *now;
-    struct occurrence occurrence = occurrence_from_leader(agent->member.node, now);
-    log_leader(agent, &occurrence);
-    (void)tell_occurrence(agent, &occurrence);
+    agent->lead.notified = *now;
+    struct agent_event event = agent_event_from_leader(agent->member.node, now);
+    log_leader(agent, &event);
+    (void)notify_event(agent, &event);
 }
 
-/* ---- The end ---- */
+/* ---- Leaving ---- */
 
 static void on_tick(uv_timer_t *timer) {
     struct agent *agent = timer->data;
     struct lead *lead = &agent->lead;
-    bool is_running = handlers_hear_of_leader(&agent->handlers), is_late = uv_now(&agent->loop) >= lead->ends_ms;
+    bool is_running = handlers_have_leader_event(&agent->handlers), is_late = uv_now(&agent->loop) >= lead->ends_ms;
     if (is_running && is_late) {
         log_write(&agent->options.log, SELKIE_LOG_WARNING,
                   "a leader handler has not finished after %d s: leaving anyway, so its service may still run",
@@ -65,12 +64,12 @@ static void on_tick(uv_timer_t *timer) {
 
 void lead_end(struct agent *agent, void (*ended)(struct agent *agent)) {
     struct lead *lead = &agent->lead;
-    lead_tell(agent, lead->told.is_self ? NULL : &lead->told);
-    if (!handlers_hear_of_leader(&agent->handlers)) {
+    lead_notify(agent, lead->notified.is_self ? NULL : &lead->notified);
+    if (!handlers_have_leader_event(&agent->handlers)) {
         ended(agent);
         return;
     }
-    systemd_notify("EXTEND_TIMEOUT_USEC=45000000"); /* for them, and for leaving */
+    systemd_notify("EXTEND_TIMEOUT_USEC=45000000"); /* for the handlers, and for leaving */
     lead->ended = ended;
     lead->ends_ms = uv_now(&agent->loop) + END_MS;
     (void)uv_timer_init(&agent->loop, &lead->timer);

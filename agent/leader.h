@@ -1,7 +1,7 @@
-/* The leader of the cluster: whether this member can lead, and who is told which one does.
+/* Leader election in the agent: applies --lead and --quorum, and notifies handlers and monitors of the leader.
  *
- * When the agent leaves, the handlers for `leader` end first, so that the next leader does not begin before this one has
- * stopped. */
+ * When the agent leaves, its `leader` handlers finish first, so that the next leader does not start its work before this
+ * one has stopped. */
 #ifndef SELKIE_AGENT_LEADER_H
 #define SELKIE_AGENT_LEADER_H
 
@@ -14,20 +14,20 @@ struct agent;
 struct agent_options;
 
 struct lead {
-    struct selkie_node_leader told; /* the one that handlers and monitors know; term 0: there is none */
-    uv_timer_t timer;               /* while handlers end */
-    uint64_t ends_ms;               /* when it waits for them no longer */
+    struct selkie_node_leader notified; /* the last leader that was delivered; term 0: none */
+    uv_timer_t timer;                   /* polls while the handlers finish */
+    uint64_t ends_ms;                   /* the deadline for the handlers */
     void (*ended)(struct agent *agent);
 };
 
-/* Lead or not, as these options say. */
+/* Applies --lead and --quorum. */
 bool lead_use_settings(struct agent *agent, const struct agent_options *options, struct error *error);
 
-/* Another member leads, or none does (NULL). */
-void lead_tell(struct agent *agent, const struct selkie_node_leader *leader);
+/* The leader has changed. NULL means that there is none. */
+void lead_notify(struct agent *agent, const struct selkie_node_leader *leader);
 
-/* Tell the handlers that this member does not lead any more, and call `ended` when they know it. The cluster learns it
- * later. */
+/* Notifies the handlers that this member no longer leads, and calls `ended` when they have finished. The cluster learns
+ * of it afterwards. */
 void lead_end(struct agent *agent, void (*ended)(struct agent *agent));
 
 #endif

@@ -22,8 +22,8 @@ bool member_filter_add_status(struct member_filter *filter, const char *status, 
 }
 
 bool member_filter_add_tag(struct member_filter *filter, const char *tag, struct error *error) {
-    if (filter->tag_count == FILTER_TAGS_MOST) {
-        return error_set(error, "at most %d tags are expected", FILTER_TAGS_MOST);
+    if (filter->tag_count == FILTER_TAGS_MAX) {
+        return error_set(error, "at most %d tags are expected", FILTER_TAGS_MAX);
     }
     filter->tags[filter->tag_count++] = tag;
     return true;

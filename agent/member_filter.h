@@ -7,12 +7,12 @@
 #include <jansson.h>
 #include <stddef.h>
 
-enum { FILTER_STATUS_COUNT = 4, FILTER_TAGS_MOST = 64 };
+enum { FILTER_STATUS_COUNT = 4, FILTER_TAGS_MAX = 64 };
 
 struct member_filter {
     const char *name; /* can contain * and ?; NULL: any */
     bool has_status[FILTER_STATUS_COUNT], has_any_status;
-    const char *tags[FILTER_TAGS_MOST]; /* "role=web", or "role" for any value; values can contain * and ? */
+    const char *tags[FILTER_TAGS_MAX]; /* "role=web", or "role" for any value; values can contain * and ? */
     size_t tag_count;
 };
 

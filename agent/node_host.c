@@ -18,24 +18,24 @@ static void on_changed(void *ctx, enum selkie_node_change change, const struct s
     struct agent *agent = agent_of(ctx);
     dns_follow(agent->dns, member);
     if (change != SELKIE_NODE_NAME_TAKEN && change != SELKIE_NODE_ACCUSED) { /* the node logs the first itself */
-        tell_change(agent, change, member);
+        notify_change(agent, change, member);
     }
     accusers_follow(&agent->accused, change, member);
 }
 
-static void on_event(void *ctx, const struct selkie_node_event *event) {
+static void on_event(void *ctx, const struct selkie_node_event *custom) {
     struct agent *agent = agent_of(ctx);
     char address[SELKIE_INET_TEXT_SIZE];
-    struct occurrence occurrence = occurrence_from_event(agent->member.node, event);
-    log_write_event(&agent->options.log, SELKIE_LOG_INFO, "event %s from %s", event->name,
-                    selkie_inet_format(&event->sender, address));
-    (void)tell_occurrence(agent, &occurrence);
+    struct agent_event event = agent_event_from_custom(agent->member.node, custom);
+    log_write_event(&agent->options.log, SELKIE_LOG_INFO, "event %s from %s", custom->name,
+                    selkie_inet_format(&custom->sender, address));
+    (void)notify_event(agent, &event);
 }
 
 static void on_asked(void *ctx, const struct selkie_node_question *question) {
     struct agent *agent = agent_of(ctx);
-    struct occurrence occurrence = occurrence_from_question(agent->member.node, question);
-    if (tell_occurrence(agent, &occurrence) == 0) {
+    struct agent_event event = agent_event_from_query(agent->member.node, question);
+    if (notify_event(agent, &event) == 0) {
         (void)selkie_node_answer(agent->member.node, question->query, NULL, 0);
     }
 }
@@ -64,14 +64,14 @@ static const char *on_explain_service(void *ctx, const char *service) {
 }
 
 static void on_leader(void *ctx, const struct selkie_node_leader *leader) {
-    lead_tell(agent_of(ctx), leader);
+    lead_notify(agent_of(ctx), leader);
 }
 
 static void on_left(void *ctx, bool heard) {
     struct agent *agent = agent_of(ctx);
     log_write(&agent->options.log, heard ? SELKIE_LOG_INFO : SELKIE_LOG_WARNING, "%s",
               heard ? "left the cluster" : "left, but no other member confirmed it: they may report a failure");
-    api_tell_left(agent, heard);
+    api_notify_left(agent, heard);
     handlers_stop(agent);
     checks_stop(&agent->checks);
     seed_search_stop(agent);

@@ -48,18 +48,18 @@ static bool set_seeds(struct agent *agent, const char *seeds, struct error *erro
 }
 
 /* The node's previous state, for a rollback together with the agent's options. */
-struct former {
+struct previous {
     struct tag_list tags;
     char seeds[SEEDS_SIZE];
 };
 
-static void go_back(struct agent *agent, const struct agent_options *options, const struct former *former) {
+static void roll_back(struct agent *agent, const struct agent_options *options, const struct previous *previous) {
     struct tag_list tags;
     struct error ignored;
     member_get_tags(agent, &tags);
     (void)services_change(agent, options, &agent->options, &ignored);
-    (void)member_set_tags(agent, &tags, &former->tags, &ignored);
-    (void)set_seeds(agent, former->seeds, &ignored);
+    (void)member_set_tags(agent, &tags, &previous->tags, &ignored);
+    (void)set_seeds(agent, previous->seeds, &ignored);
     (void)set_clear(agent, agent->options.clear, &ignored);
     (void)lead_use_settings(agent, &agent->options, &ignored);
 }
@@ -67,15 +67,15 @@ static void go_back(struct agent *agent, const struct agent_options *options, co
 /* Applies all changes or none. Changes that other members see at once come last. */
 static bool change_node(struct agent *agent, const struct agent_options *options, const struct cluster_keys *keys,
                         struct error *error) {
-    struct former former;
-    member_get_tags(agent, &former.tags);
-    memcpy(former.seeds, agent->seeds, sizeof former.seeds);
+    struct previous previous;
+    member_get_tags(agent, &previous.tags);
+    memcpy(previous.seeds, agent->seeds, sizeof previous.seeds);
     bool good = set_clear(agent, options->clear, error) && set_seeds(agent, options->seeds, error) &&
                 services_change(agent, &agent->options, options, error) &&
                 member_set_tags(agent, &agent->options.tags, &options->tags, error) &&
                 lead_use_settings(agent, options, error) && (keys->count == 0 || member_set_keys(agent, keys, error));
     if (!good) {
-        go_back(agent, options, &former);
+        roll_back(agent, options, &previous);
     }
     return good;
 }
@@ -87,7 +87,7 @@ static bool change_node(struct agent *agent, const struct agent_options *options
 static void set_http_token(struct agent *agent, const char *token) {
     if (strcmp(agent->http_token, token) != 0) {
         memcpy(agent->http_token, token, strlen(token) + 1);
-        http_server_abort_pending(&agent->visitors);
+        http_server_abort_pending(&agent->remote_server);
     }
 }
 
@@ -103,7 +103,7 @@ static json_t *list_waiting(const struct agent *agent, const struct agent_option
     return names;
 }
 
-static json_t *use(struct agent *agent, struct agent_options *options, struct error *error) {
+static json_t *apply_settings(struct agent *agent, struct agent_options *options, struct error *error) {
     struct cluster_keys keys;
     char http_token[HTTP_TOKEN_SIZE];
     json_t *waiting = NULL;
@@ -124,7 +124,7 @@ static json_t *use(struct agent *agent, struct agent_options *options, struct er
 
 json_t *reload_settings(struct agent *agent, struct error *error) {
     struct agent_options *options = memory_zeroed(1, sizeof *options);
-    json_t *waiting = use(agent, options, error);
+    json_t *waiting = apply_settings(agent, options, error);
     free(options);
     if (waiting != NULL) {
         log_write(&agent->options.log, SELKIE_LOG_INFO, "reloaded the settings");

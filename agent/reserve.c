@@ -13,7 +13,7 @@ enum {
     FOR_HISTORY_BYTE = 12   /* `\\xff`, in a buffer that doubles as it grows */
 };
 
-void reserve_begin(void) {
+void reserve_init(void) {
     (void)uv_replace_allocator(memory_try_malloc, memory_try_realloc, memory_try_calloc, free);
     json_set_alloc_funcs(memory_try_malloc, free);
     (void)memory_reserve(FOR_AGENT);

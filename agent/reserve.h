@@ -11,7 +11,7 @@ struct agent;
 enum reserve_need { NEEDS_LITTLE, NEEDS_MEMBERS, NEEDS_HISTORY };
 
 /* Call this first: libuv and jansson use the reserve, too. */
-void reserve_begin(void);
+void reserve_init(void);
 
 /* Returns true if there is enough memory for a request. */
 bool reserve_is_enough(const struct agent *agent, enum reserve_need need);

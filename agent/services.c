@@ -103,7 +103,7 @@ void services_report(struct agent *agent, const char *name, bool is_passing, con
         return;
     }
     if (set(agent, &agent->options, service, is_passing, &error)) {
-        tell_own_data(agent);
+        notify_own_data(agent);
     } else {
         log_write(&agent->options.log, SELKIE_LOG_ERROR, "%s", error.text);
     }
@@ -128,6 +128,6 @@ bool services_drain(struct agent *agent, const char *name, bool is_draining, str
     if (failed == SELKIE_NODE_E_TOO_LARGE && !member_check_size(agent, NULL, strlen(name), error)) {
         return false;
     }
-    tell_own_data(agent);
+    notify_own_data(agent);
     return failed == 0 || error_set(error, "%s", selkie_node_strerror(failed));
 }

@@ -16,7 +16,7 @@ static const char *given(const char *text) {
 /* The library also returns UV_EACCES for a port below 1024 and for a snapshot that this user may not read. */
 static bool explain(const struct agent *agent, int failed, struct error *error) {
     const struct agent_options *options = &agent->options;
-    const char *complaint = selkie_uv_complaint(&agent->member);
+    const char *message = selkie_uv_complaint(&agent->member);
     const char *address = options->advertise[0] != '\0' ? options->advertise : options->bind;
     enum selkie_uv_cause cause = selkie_uv_start_cause(&agent->member);
     bool is_exposed = cause == SELKIE_UV_CAUSE_INSECURE;
@@ -34,7 +34,7 @@ static bool explain(const struct agent *agent, int failed, struct error *error) 
     const char *advice = failed == UV_EADDRINUSE ? ": is another agent running? --bind 127.0.0.1:0 picks a free port"
                          : failed == UV_EACCES && cause == SELKIE_UV_CAUSE_BIND ? ": only root may use ports below 1024"
                                                                                 : "";
-    return error_set(error, "%s%s", complaint, advice);
+    return error_set(error, "%s%s", message, advice);
 }
 
 static bool start_node(struct agent *agent, struct error *error) {

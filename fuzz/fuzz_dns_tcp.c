@@ -13,7 +13,7 @@ enum { STREAM_MAX = 8192 /* so that the socket buffers hold all answers */ };
 static const uint8_t *next_message(struct input *stream, size_t *size) {
     bool has_prefix = stream->left >= 2;
     *size = input_u16(stream);
-    return has_prefix && *size <= DNS_QUESTION_MOST && *size <= stream->left ? input_bytes(stream, size) : NULL;
+    return has_prefix && *size <= DNS_QUESTION_MAX && *size <= stream->left ? input_bytes(stream, size) : NULL;
 }
 
 static const struct dns_reply *on_query(void *context, const struct dns_client *client, const void *bytes,

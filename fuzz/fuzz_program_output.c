@@ -25,7 +25,7 @@ static void on_check_ended(void *context, const char *error) {
 
 static void on_handler_ended(void *run, const struct program_end *end) {
     const struct output *output = end->output;
-    FUZZ_MUST(end->exit_code == 1 && output->first_size <= OUTPUT_MOST && output->last_size <= OUTPUT_MOST);
+    FUZZ_MUST(end->exit_code == 1 && output->first_size <= OUTPUT_MAX && output->last_size <= OUTPUT_MAX);
     FUZZ_MUST(strlen(output->error) < ERROR_SIZE && strchr(output->error, '\n') == NULL);
     run_log_failure(run, end);
 }

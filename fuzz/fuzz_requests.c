@@ -62,9 +62,9 @@ static void must_be_valid(const char *response, size_t size) {
 static bool choose_listener(struct agent *agent, char part) {
     bool is_tcp = part == TCP_WITH_TOKEN || part == TCP_LOOPBACK || part == TCP_PUBLIC;
     agent->server.is_tcp = is_tcp;
-    agent->server.handler = is_tcp ? api_handle_visitor : api_handle;
+    agent->server.handler = is_tcp ? api_handle_remote : api_handle;
     snprintf(agent->http_token, sizeof agent->http_token, "%s", part == TCP_WITH_TOKEN ? TOKEN : "");
-    FUZZ_MUST(selkie_inet_parse(&agent->visitors_at, part == TCP_LOOPBACK ? "127.0.0.1:80" : "10.0.0.1:80"));
+    FUZZ_MUST(selkie_inet_parse(&agent->remote_server_address, part == TCP_LOOPBACK ? "127.0.0.1:80" : "10.0.0.1:80"));
     return is_tcp;
 }
 

@@ -58,19 +58,19 @@ static void use_command(const char *command, bool for_serf) {
     char *redacted = invocation_redact(&invocation, command);
     FUZZ_MUST(invocation.words[0] != NULL && strpbrk(invocation.name, " \t=?") == NULL);
     FUZZ_MUST(strlen(redacted) <= strlen(command));
-    (void)invocation_complaint(&invocation);
+    (void)invocation_check(&invocation);
     free(redacted);
     invocation_free(&invocation);
 }
 
 static void use_handler(const char *text, bool for_serf) {
-    static const struct occurrence occurrences[] = {
+    static const struct agent_event event_count[] = {
         {.kind = "member-join", .member = {.tags = "zone=a\0role=web\0"}},
         {.kind = "service-failing", .member = {.tags = ""}, .service = {.name = "web"}},
         {.kind = "event", .serf_kind = "user", .member = {.tags = ""}, .name = "deploy"},
         {.kind = "leader", .member = {.tags = ""}, .is_about_leader = true}};
-    for (size_t i = 0; i < sizeof occurrences / sizeof *occurrences; i++) {
-        const char *program = handler_match(text, &occurrences[i]);
+    for (size_t i = 0; i < sizeof event_count / sizeof *event_count; i++) {
+        const char *program = handler_match(text, &event_count[i]);
         FUZZ_MUST(program == NULL || program == handler_program(text));
     }
     use_command(handler_program(text), for_serf);

@@ -28,7 +28,7 @@ static bool is_address(const char *host) {
     return strcasecmp(text, "localhost") == 0 || uv_inet_pton(is_v6 ? AF_INET6 : AF_INET, text, address) == 0;
 }
 
-bool visitor_may_read(const struct agent *agent, struct http_request *request) {
+bool access_authorize(const struct agent *agent, struct http_request *request) {
     request->fields = COMMON_FIELDS;
     if (agent->http_token[0] != '\0') {
         if (http_token_matches(agent->http_token, request->authorization)) {
@@ -39,7 +39,7 @@ bool visitor_may_read(const struct agent *agent, struct http_request *request) {
                       "authentication required: send the token of --http-token as a password or as \"Bearer TOKEN\"");
         return false;
     }
-    if (!selkie_inet_is_loopback(&agent->visitors_at)) {
+    if (!selkie_inet_is_loopback(&agent->remote_server_address)) {
         respond_error(request, 403,
                       "this is not a loopback address: only /metrics and /healthz are served without --http-token");
         return false;

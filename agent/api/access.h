@@ -5,6 +5,6 @@
 #include "agent/agent_state.h"
 
 /* Returns true if the client is authorized. Otherwise it sends an error response, and returns false. */
-bool visitor_may_read(const struct agent *agent, struct http_request *request);
+bool access_authorize(const struct agent *agent, struct http_request *request);
 
 #endif

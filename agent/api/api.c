@@ -55,7 +55,7 @@ static bool is_possible(const struct route *route, const char *method) {
 }
 
 /* Unexpected input is an error: a client that sends parameters to `leave` may mean another member. */
-static bool has_what_it_takes(const struct route *route, const struct http_request *request, struct error *error) {
+static bool check_input(const struct route *route, const struct http_request *request, struct error *error) {
     if (*request->query != '\0' && route->takes != TAKES_QUERY) {
         return error_set(error, "%s takes no parameters, such as \"%s\"", request->path, request->query);
     }
@@ -70,7 +70,7 @@ static void handle(const struct route *route, struct agent *agent, struct http_r
         request->allow = strcmp(route->method, "GET") == 0 ? "GET, HEAD" : route->method;
         error_set(&error, "%s %s is not allowed: use %s", request->method, request->path, route->method);
         respond_error(request, 405, error.text);
-    } else if (!has_what_it_takes(route, request, &error)) {
+    } else if (!check_input(route, request, &error)) {
         respond_error(request, 400, error.text);
     } else if (!reserve_is_enough(agent, route->need)) {
         http_refuse(request, 503, "out of memory: try again later");
@@ -101,9 +101,9 @@ void api_handle(void *agent, struct http_request *request) {
     }
 }
 
-void api_handle_visitor(void *agent, struct http_request *request) {
+void api_handle_remote(void *agent, struct http_request *request) {
     const struct route *route = find_route(http_routes, request->path);
-    if ((route == NULL || route->who != FOR_ALL) && !visitor_may_read(agent, request)) {
+    if ((route == NULL || route->who != FOR_ALL) && !access_authorize(agent, request)) {
         return;
     }
     route = route != NULL ? route : find_route(routes, request->path);

@@ -8,23 +8,23 @@
 #include <stdbool.h>
 
 struct agent;
-struct occurrence;
+struct agent_event;
 
 /* The request handlers for the control socket and for --http. Their context is the agent. */
 void api_handle(void *agent, struct http_request *request);
-void api_handle_visitor(void *agent, struct http_request *request);
+void api_handle_remote(void *agent, struct http_request *request);
 
 /* A member answered selkie_node_ping. */
 void reachability_answered(struct agent *agent, const struct selkie_inet *address, uint64_t round_trip_us);
 
 /* Publish an event or a log line to monitors, and add it to the history. The second is a log_listener for the agent. */
-void api_tell_occurrence(struct agent *agent, const struct occurrence *occurrence);
-void api_tell_line(void *context, enum selkie_log_level level, const char *time, const char *message);
+void api_publish_event(struct agent *agent, const struct agent_event *event);
+void api_publish_log_line(void *context, enum selkie_log_level level, const char *time, const char *message);
 
 /* Handles a reply to a query, or the end of the query. */
 void api_replied(struct agent *agent, const struct selkie_node_reply *reply);
 
 /* The agent has left the cluster: responds to the pending leave requests. */
-void api_tell_left(struct agent *agent, bool heard);
+void api_notify_left(struct agent *agent, bool heard);
 
 #endif

@@ -68,7 +68,7 @@ void post_join(struct agent *agent, struct http_request *request) {
 /* ---- Leaving ---- */
 
 void post_leave(struct agent *agent, struct http_request *request) {
-    if (agent->leave_request_count == LEAVE_REQUESTS_MOST) {
+    if (agent->leave_request_count == LEAVE_REQUESTS_MAX) {
         respond_error(request, 503, "too many leave requests are pending");
         return;
     }
@@ -76,14 +76,14 @@ void post_leave(struct agent *agent, struct http_request *request) {
     agent_leave(agent);
 }
 
-void api_tell_left(struct agent *agent, bool heard) {
+void api_notify_left(struct agent *agent, bool heard) {
     for (size_t i = 0; i < agent->leave_request_count; i++) {
         json_t *object = json_object();
         json_put(object, "heard", json_boolean(heard));
         respond(agent->leave_requests[i], 200, object);
     }
     agent->leave_request_count = 0;
-    reachability_of_all_stop(agent);
+    reachability_matrix_stop(agent);
 }
 
 /* ---- Force-leave ---- */

@@ -6,7 +6,7 @@
 
 /* ---- Adding ---- */
 
-void history_begin(struct history *history) {
+void history_init(struct history *history) {
     struct timespec now;
     (void)clock_gettime(CLOCK_REALTIME, &now);
     history->began_at = (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
@@ -14,13 +14,13 @@ void history_begin(struct history *history) {
     history->lines = (struct ring){.memory = history->line_memory, .size = sizeof history->line_memory};
 }
 
-uint64_t history_add_event(struct history *history, const char *time, const struct occurrence *occurrence) {
-    struct past *past = ring_add(&history->events, sizeof *past + occurrence_room(occurrence));
+uint64_t history_add_event(struct history *history, const char *time, const struct agent_event *event) {
+    struct past *past = ring_add(&history->events, sizeof *past + agent_event_copy_size(event));
     uint64_t number = history->count++;
     if (past == NULL) {
         return number;
     }
-    *past = (struct past){.number = number, .occurrence = occurrence_copy(occurrence, (char *)(past + 1))};
+    *past = (struct past){.number = number, .event = agent_event_copy(event, (char *)(past + 1))};
     snprintf(past->time, sizeof past->time, "%s", time);
     return number;
 }

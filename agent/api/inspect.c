@@ -133,7 +133,8 @@ void get_agent(struct agent *agent, struct http_request *request) {
     json_put(object, "failed_after_s", json_seconds(failed_after_us(engine)));
     json_put(object, "propagation", describe_propagation(agent));
     json_put(object, "version", json_string(selkie_version()));
-    json_put(object, "http", agent->options.http[0] != '\0' ? describe_address(&agent->visitors_at) : json_null());
+    json_put(object, "http",
+             agent->options.http[0] != '\0' ? describe_address(&agent->remote_server_address) : json_null());
     json_put(object, "dns", list_dns(agent->dns));
     if (!request->is_tcp) { /* they may contain passwords */
         json_put(object, "handlers", list_handlers(agent));

@@ -5,8 +5,8 @@
 #include <inttypes.h>
 
 static json_t *describe_leader(const selkie_node *node, const struct selkie_node_leader *leader) {
-    const struct occurrence occurrence = occurrence_from_leader(node, leader);
-    json_t *object = describe_member(&occurrence.member);
+    const struct agent_event event = agent_event_from_leader(node, leader);
+    json_t *object = describe_member(&event.member);
     json_put(object, "term", json_count(leader->term));
     return object;
 }

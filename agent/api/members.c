@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { EVENTS_MOST = 10 };
+enum { EVENTS_MAX = 10 };
 
 /* "2026-01-31T12:00:00.123Z", or null for 0. */
 static json_t *describe_time(const selkie_node *node, uint64_t node_us) {
@@ -82,7 +82,7 @@ void get_members(struct agent *agent, struct http_request *request) {
 /* ---- GET /v1/why ---- */
 
 /* Returns true if this is the member's name or address. The port may be omitted. */
-static bool is_called(const struct selkie_node_member *member, const char *text) {
+static bool has_name_or_address(const struct selkie_node_member *member, const char *text) {
     char address[SELKIE_INET_TEXT_SIZE];
     size_t length = strlen(text);
     selkie_inet_format(&member->address, address);
@@ -110,7 +110,7 @@ static json_t *list_called(const struct agent *agent, const char *called, json_t
     struct selkie_node_member member;
     json_t *members = json_array();
     while (selkie_node_next(agent->member.node, &cursor, &member)) {
-        if (is_called(&member, called)) {
+        if (has_name_or_address(&member, called)) {
             json_append(members, describe_now(agent, &member));
             add_names(agent, names, find_accusers(agent, &member));
         }
@@ -119,8 +119,8 @@ static json_t *list_called(const struct agent *agent, const char *called, json_t
 }
 
 static bool is_about(const struct past *past, const char *called) {
-    return !past->is_line && strncmp(past->occurrence.kind, "member-", 7) == 0 &&
-           strcmp(past->occurrence.kind, "member-update") != 0 && is_called(&past->occurrence.member, called);
+    return !past->is_line && strncmp(past->event.kind, "member-", 7) == 0 &&
+           strcmp(past->event.kind, "member-update") != 0 && has_name_or_address(&past->event.member, called);
 }
 
 /* Lists the latest events, oldest first. */
@@ -128,14 +128,14 @@ static json_t *list_events(const struct agent *agent, const char *called, json_t
     struct history_position position = history_end(&agent->history);
     const struct past *past;
     json_t *events = json_array();
-    while (json_array_size(events) < EVENTS_MOST && (past = history_previous(&agent->history, &position)) != NULL) {
+    while (json_array_size(events) < EVENTS_MAX && (past = history_previous(&agent->history, &position)) != NULL) {
         if (is_about(past, called)) {
-            json_t *object = occurrence_describe(&past->occurrence);
+            json_t *object = agent_event_describe(&past->event);
             json_put(object, "time", json_string(past->time));
             (void)json_array_insert_new(events, 0, object);
-            add_names(agent, names, past->occurrence.accusers);
-            if (past->occurrence.member.has_accuser) {
-                add_name(agent, names, &past->occurrence.member.accuser);
+            add_names(agent, names, past->event.accusers);
+            if (past->event.member.has_accuser) {
+                add_name(agent, names, &past->event.member.accuser);
             }
         }
     }

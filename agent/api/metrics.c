@@ -77,7 +77,7 @@ static void print_dns(FILE *out, const struct dns *dns) {
     print_head(out, "dns_questions_total", "counter", "DNS queries, labelled with their result");
     for (unsigned i = 0; i < DNS_RESULTS; i++) {
         print_label(out, "selkie_dns_questions_total{result", dns_result_names[i]);
-        fprintf(out, "} %" PRIu64 "\n", counts.questions[i]);
+        fprintf(out, "} %" PRIu64 "\n", counts.queries[i]);
     }
     print_number(out, "dns_clients_dropped_total", "counter", counts.dropped_clients,
                  "DNS clients over TCP that were disconnected at the connection limit");

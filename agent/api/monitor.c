@@ -10,7 +10,7 @@
 #include <string.h>
 
 enum {
-    MONITORS_MOST = 64, /* per kind, so that web UIs cannot lock out `selkie monitor` */
+    MONITORS_MAX = 64, /* per kind, so that web UIs cannot lock out `selkie monitor` */
     HEARTBEAT_MS = 10000
 };
 
@@ -57,9 +57,9 @@ static void on_client_left(void *context) {
 
 /* ---- Publishing ---- */
 
-static bool wants_event(const struct monitor *monitor, const struct occurrence *occurrence) {
+static bool wants_event(const struct monitor *monitor, const struct agent_event *event) {
     const char *text = monitor->events.texts;
-    while (*text != '\0' && handler_match(text, occurrence) == NULL) {
+    while (*text != '\0' && handler_match(text, event) == NULL) {
         text += strlen(text) + 1;
     }
     return *text != '\0';
@@ -80,7 +80,7 @@ static json_t *describe_line(const char *time, const char *level, const char *me
 
 /* Frames the JSON for this client, without the final newline. `number` is its number in the history. The caller frees
  * the text. */
-static char *frame(const struct monitor *monitor, uint64_t number, bool is_past, const char *json) {
+static char *frame_line(const struct monitor *monitor, uint64_t number, bool is_past, const char *json) {
     size_t size = strlen(json) + 100;
     char *text = memory_resize(NULL, size, 1), id[50] = "";
     if (!monitor->is_stream) {
@@ -103,40 +103,40 @@ static void send_text(struct monitor *monitor, const char *text) {
     json_put(object, "time", json_string(log_time(time)));
     json_put(object, "kind", json_string("lost"));
     json_put(object, "message", json_string("fell behind: events were lost"));
-    char *json = json_line(object), *last = frame(monitor, NO_NUMBER, false, json);
+    char *json = json_line(object), *last = frame_line(monitor, NO_NUMBER, false, json);
     monitor->is_over = true;
     http_send_last_line(monitor->request, last);
     free(last);
     free(json);
 }
 
-static void tell(struct monitor *monitor, uint64_t number, const char *json) {
-    char *text = frame(monitor, number, false, json);
+static void publish(struct monitor *monitor, uint64_t number, const char *json) {
+    char *text = frame_line(monitor, number, false, json);
     send_text(monitor, text);
     free(text);
 }
 
-void api_tell_occurrence(struct agent *agent, const struct occurrence *occurrence) {
+void api_publish_event(struct agent *agent, const struct agent_event *event) {
     char time[LOG_TIME_SIZE];
-    uint64_t number = history_add_event(&agent->history, log_time(time), occurrence);
-    char *line = agent->monitors != NULL ? json_line(occurrence_describe(occurrence)) : NULL;
+    uint64_t number = history_add_event(&agent->history, log_time(time), event);
+    char *line = agent->monitors != NULL ? json_line(agent_event_describe(event)) : NULL;
     for (struct monitor *monitor = agent->monitors, *next; monitor != NULL; monitor = next) {
         next = monitor->next;
-        if (wants_event(monitor, occurrence)) {
-            tell(monitor, number, line);
+        if (wants_event(monitor, event)) {
+            publish(monitor, number, line);
         }
     }
     free(line);
 }
 
-void api_tell_line(void *context, enum selkie_log_level level, const char *time, const char *message) {
+void api_publish_log_line(void *context, enum selkie_log_level level, const char *time, const char *message) {
     struct agent *agent = context;
     uint64_t number = history_add_line(&agent->history, time, level, message);
     char *line = agent->monitors != NULL ? json_line(describe_line(time, log_level_names[level], message)) : NULL;
     for (struct monitor *monitor = agent->monitors, *next; monitor != NULL; monitor = next) {
         next = monitor->next;
         if (wants_line(monitor, level)) {
-            tell(monitor, number, line);
+            publish(monitor, number, line);
         }
     }
     free(line);
@@ -166,47 +166,47 @@ static void start_heartbeat(struct agent *agent) {
 /* ---- History ---- */
 
 /* How much of the history a client wants. */
-struct extent {
+struct history_range {
     size_t last;
     uint64_t from; /* the lowest sequence number */
     bool follows;  /* it also wants live events */
 };
 
 static bool wants(const struct monitor *monitor, const struct past *past) {
-    return past->is_line ? wants_line(monitor, past->level) : wants_event(monitor, &past->occurrence);
+    return past->is_line ? wants_line(monitor, past->level) : wants_event(monitor, &past->event);
 }
 
 static json_t *describe_past(const struct past *past) {
     if (past->is_line) {
         return describe_line(past->time, log_level_names[past->level], past->message);
     }
-    json_t *object = occurrence_describe(&past->occurrence);
+    json_t *object = agent_event_describe(&past->event);
     json_put(object, "time", json_string(past->time));
     return object;
 }
 
 /* The oldest comes first. The caller frees the text. */
-static char *describe_history(const struct monitor *monitor, const struct extent *extent) {
+static char *describe_history(const struct monitor *monitor, const struct history_range *history_range) {
     const struct history *history = &monitor->agent->history;
     struct history_position position = history_end(history);
     const struct past *past, **chosen = memory_zeroed((size_t)2 * RING_RECORDS, sizeof *chosen);
-    size_t count = 0, size = 0, room = 0;
+    size_t count = 0, size = 0, capacity = 0;
     char *text = memory_copy("");
-    while (count < extent->last && (past = history_previous(history, &position)) != NULL &&
-           past->number >= extent->from) {
+    while (count < history_range->last && (past = history_previous(history, &position)) != NULL &&
+           past->number >= history_range->from) {
         if (wants(monitor, past)) {
             chosen[count++] = past;
         }
     }
     while (count > 0) {
         past = chosen[--count];
-        char *json = json_line(describe_past(past)), *line = frame(monitor, past->number, true, json);
+        char *json = json_line(describe_past(past)), *line = frame_line(monitor, past->number, true, json);
         size_t needed = size + strlen(line) + 2;
-        if (needed > room) {
-            room = 2 * needed;
-            text = memory_resize(text, room, 1);
+        if (needed > capacity) {
+            capacity = 2 * needed;
+            text = memory_resize(text, capacity, 1);
         }
-        size += (size_t)snprintf(text + size, room - size, "%s\n", line);
+        size += (size_t)snprintf(text + size, capacity - size, "%s\n", line);
         free(line);
         free(json);
     }
@@ -231,7 +231,7 @@ static bool read_log_level(struct monitor *monitor, const char *text) {
     return false;
 }
 
-static bool want(struct monitor *monitor, const char *text, struct error *error) {
+static bool add_filter(struct monitor *monitor, const char *text, struct error *error) {
     if (read_log_level(monitor, text)) {
         return true;
     }
@@ -261,19 +261,19 @@ static struct monitor *new_monitor(struct agent *agent, struct http_request *req
 }
 
 /* The client may disconnect at any time, which frees the monitor. */
-static void begin(struct monitor *monitor, const struct extent *extent) {
+static void start_monitor(struct monitor *monitor, const struct history_range *history_range) {
     struct agent *agent = monitor->agent;
     struct http_request *request = monitor->request;
-    char *text = describe_history(monitor, extent);
+    char *text = describe_history(monitor, history_range);
     monitor->next = agent->monitors;
     agent->monitors = monitor;
-    monitor->is_over = !extent->follows;
+    monitor->is_over = !history_range->follows;
     if (monitor->is_stream) {
         start_heartbeat(agent);
     }
     http_begin_lines(request, monitor->is_stream ? "text/event-stream" : "application/x-ndjson", text, on_client_left,
                      monitor);
-    if (!extent->follows && agent->monitors == monitor) {
+    if (!history_range->follows && agent->monitors == monitor) {
         http_send_last_line(request, NULL);
     }
     free(text);
@@ -295,14 +295,14 @@ static bool read_events(struct monitor *monitor, const json_t *events, struct er
         if (text == NULL) {
             return error_set(error, "\"events\" is not a list of strings");
         }
-        if (!want(monitor, text, error)) {
+        if (!add_filter(monitor, text, error)) {
             return false;
         }
     }
     return true;
 }
 
-static bool read_extent(struct extent *extent, const json_t *body, struct error *error) {
+static bool read_history_range(struct history_range *history_range, const json_t *body, struct error *error) {
     const json_t *last = json_object_get(body, "last"), *follow = json_object_get(body, "follow");
     if (last != NULL && !(json_is_integer(last) && json_integer_value(last) >= 0)) {
         return error_set(error, "\"last\" is not a whole number of 0 or more");
@@ -310,16 +310,16 @@ static bool read_extent(struct extent *extent, const json_t *body, struct error 
     if (follow != NULL && !json_is_boolean(follow)) {
         return error_set(error, "\"follow\" is not true or false");
     }
-    extent->last = (size_t)json_integer_value(last);
-    extent->follows = follow != NULL ? json_is_true(follow) : last == NULL;
+    history_range->last = (size_t)json_integer_value(last);
+    history_range->follows = follow != NULL ? json_is_true(follow) : last == NULL;
     return true;
 }
 
 void post_monitor(struct agent *agent, struct http_request *request) {
     static const char *const fields[] = {"events", "last", "follow", NULL};
     struct error error = {""};
-    struct extent extent = {.last = 0};
-    if (count_monitors(agent, false) == MONITORS_MOST) {
+    struct history_range history_range = {.last = 0};
+    if (count_monitors(agent, false) == MONITORS_MAX) {
         respond_error(request, 503, "too many monitors are connected");
         return;
     }
@@ -328,8 +328,9 @@ void post_monitor(struct agent *agent, struct http_request *request) {
         return;
     }
     struct monitor *monitor = new_monitor(agent, request, false);
-    if (read_events(monitor, json_object_get(body, "events"), &error) && read_extent(&extent, body, &error)) {
-        begin(monitor, &extent);
+    if (read_events(monitor, json_object_get(body, "events"), &error) &&
+        read_history_range(&history_range, body, &error)) {
+        start_monitor(monitor, &history_range);
     } else {
         free(monitor);
         respond_error(request, 400, error.text);
@@ -346,7 +347,7 @@ static bool read_number(const char *text, uint64_t *number, char end) {
 }
 
 /* "last=200&event=member-failed&event=log:warning" */
-static bool read_query(struct monitor *monitor, char *query, struct extent *extent, struct error *error) {
+static bool read_query(struct monitor *monitor, char *query, struct history_range *history_range, struct error *error) {
     static const char *const names[] = {"last", "event", NULL};
     const char *name, *value;
     bool good = true, is_choice = false;
@@ -354,10 +355,10 @@ static bool read_query(struct monitor *monitor, char *query, struct extent *exte
         if (strcmp(name, "last") == 0) {
             uint64_t last;
             good = read_number(value, &last, '\0') || error_set(error, "\"last\" is not a whole number of 0 or more");
-            extent->last = last < SIZE_MAX ? (size_t)last : SIZE_MAX;
+            history_range->last = last < SIZE_MAX ? (size_t)last : SIZE_MAX;
         } else if (strcmp(name, "event") == 0) {
             is_choice = true;
-            good = want(monitor, value, error);
+            good = add_filter(monitor, value, error);
         } else {
             good = suggestion_refuse("parameter", name, names, error);
         }
@@ -366,32 +367,32 @@ static bool read_query(struct monitor *monitor, char *query, struct extent *exte
 }
 
 /* A client that reconnects gets what it missed. Its event ID is meaningless after a restart of the agent. */
-static void go_on_after(const struct agent *agent, const char *last_id, struct extent *extent) {
+static void resume_after(const struct agent *agent, const char *last_id, struct history_range *history_range) {
     const char *dash = strchr(last_id, '-');
     uint64_t began_at, number;
     if (dash != NULL && read_number(last_id, &began_at, '-') && read_number(dash + 1, &number, '\0') &&
         began_at == agent->history.began_at && number < agent->history.count) {
-        extent->last = SIZE_MAX;
-        extent->from = number + 1;
+        history_range->last = SIZE_MAX;
+        history_range->from = number + 1;
     }
 }
 
 void get_events(struct agent *agent, struct http_request *request) {
     struct error error;
-    struct extent extent = {.follows = true};
+    struct history_range history_range = {.follows = true};
     if (strcmp(request->method, "HEAD") == 0) {
         http_respond(request, 200, "text/event-stream", NULL, 0);
         return;
     }
-    if (count_monitors(agent, true) == MONITORS_MOST) {
+    if (count_monitors(agent, true) == MONITORS_MAX) {
         respond_error(request, 503, "too many clients are connected");
         return;
     }
     struct monitor *monitor = new_monitor(agent, request, true);
     char *query = memory_copy(request->query);
-    if (read_query(monitor, query, &extent, &error)) {
-        go_on_after(agent, request->last_event_id, &extent);
-        begin(monitor, &extent);
+    if (read_query(monitor, query, &history_range, &error)) {
+        resume_after(agent, request->last_event_id, &history_range);
+        start_monitor(monitor, &history_range);
     } else {
         free(monitor);
         respond_error(request, 400, error.text);

@@ -13,7 +13,7 @@ enum {
     ROUND_TICKS = 6,      /* how long a member has to answer */
     ROUNDS = 5,           /* how often a member is pinged */
     PINGS_PER_TICK = 200, /* so that the packets do not overflow the socket buffer */
-    REQUESTS_MOST = 16
+    REQUESTS_MAX = 16
 };
 
 struct target {
@@ -29,7 +29,7 @@ struct reachability {
     size_t count, answered;
     size_t next; /* the next member to ping in this round */
     unsigned round, ticks;
-    struct http_request *requests[REQUESTS_MOST];
+    struct http_request *requests[REQUESTS_MAX];
     size_t request_count;
 };
 
@@ -77,7 +77,7 @@ void reachability_answered(struct agent *agent, const struct selkie_inet *addres
 
 /* ---- Pinging ---- */
 
-static void ask_some(struct agent *agent) {
+static void query_batch(struct agent *agent) {
     struct reachability *check = agent->reachability;
     for (unsigned asked = 0; asked < PINGS_PER_TICK && check->next < check->count; check->next++) {
         if (!check->targets[check->next].answered) {
@@ -99,12 +99,12 @@ static void on_tick(uv_timer_t *timer) {
         check->round++;
         check->next = check->ticks = 0;
     }
-    ask_some(agent);
+    query_batch(agent);
     check->ticks += check->next == check->count;
 }
 
-static void add_target(struct reachability *check, size_t *room, const struct selkie_node_member *member) {
-    check->targets = memory_for_one_more(check->targets, check->count, room, sizeof *check->targets);
+static void add_target(struct reachability *check, size_t *capacity, const struct selkie_node_member *member) {
+    check->targets = memory_for_one_more(check->targets, check->count, capacity, sizeof *check->targets);
     struct target *target = &check->targets[check->count++];
     *target = (struct target){.address = member->address, .description = json_object()};
     json_put(target->description, "name", json_text(member->name));
@@ -118,10 +118,10 @@ static struct reachability *begin(struct agent *agent) {
     struct reachability *check = memory_zeroed(1, sizeof *check);
     struct selkie_cursor cursor = {0};
     struct selkie_node_member member;
-    size_t room = 0;
+    size_t capacity = 0;
     while (selkie_node_next(agent->member.node, &cursor, &member)) {
         if (!member.is_self && (member.status == SELKIE_MEMBER_ALIVE || member.status == SELKIE_MEMBER_SUSPECT)) {
-            add_target(check, &room, &member);
+            add_target(check, &capacity, &member);
         }
     }
     check->round = 1;
@@ -158,14 +158,14 @@ void get_reachability(struct agent *agent, struct http_request *request) {
         return;
     }
     if (from_all) {
-        get_reachability_of_all(agent, request);
+        get_reachability_matrix(agent, request);
         return;
     }
     if (agent->reachability == NULL) {
         agent->reachability = begin(agent);
     }
     struct reachability *check = agent->reachability;
-    if (check->request_count == REQUESTS_MOST) {
+    if (check->request_count == REQUESTS_MAX) {
         respond_error(request, 503, "too many requests of this kind are pending");
         return;
     }

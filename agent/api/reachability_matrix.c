@@ -8,13 +8,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { REQUESTS_MOST = 16 };
+enum { REQUESTS_MAX = 16 };
 
 /* One query, and the requests that wait for its end. */
-struct reachability_of_all {
+struct reachability_matrix {
     uint64_t query;
     json_t *members; /* by address. "misses" is an object, too: whether packets of the missed member arrive */
-    struct http_request *requests[REQUESTS_MOST];
+    struct http_request *requests[REQUESTS_MAX];
     size_t request_count;
 };
 
@@ -48,14 +48,14 @@ static json_t *describe_all(json_t *members) {
 }
 
 static void end(struct agent *agent) {
-    struct reachability_of_all *check = agent->reachability_of_all;
-    agent->reachability_of_all = NULL;
+    struct reachability_matrix *check = agent->reachability_matrix;
+    agent->reachability_matrix = NULL;
     json_decref(check->members);
     free(check);
 }
 
 static void answer(struct agent *agent) {
-    struct reachability_of_all *check = agent->reachability_of_all;
+    struct reachability_matrix *check = agent->reachability_matrix;
     json_t *members = describe_all(check->members);
     for (size_t i = 0; i < check->request_count; i++) {
         json_t *object = json_object();
@@ -66,8 +66,8 @@ static void answer(struct agent *agent) {
     end(agent);
 }
 
-void reachability_of_all_stop(struct agent *agent) {
-    struct reachability_of_all *check = agent->reachability_of_all;
+void reachability_matrix_stop(struct agent *agent) {
+    struct reachability_matrix *check = agent->reachability_matrix;
     if (check != NULL) {
         for (size_t i = 0; i < check->request_count; i++) {
             respond_error(check->requests[i], 503, "the agent is leaving the cluster");
@@ -108,8 +108,8 @@ static json_t *read_misses(const struct agent *agent, const struct selkie_node_r
     return misses;
 }
 
-bool reachability_of_all_replied(struct agent *agent, const struct selkie_node_reply *reply) {
-    struct reachability_of_all *check = agent->reachability_of_all;
+bool reachability_matrix_replied(struct agent *agent, const struct selkie_node_reply *reply) {
+    struct reachability_matrix *check = agent->reachability_matrix;
     struct selkie_node_member member;
     char address[SELKIE_INET_TEXT_SIZE];
     if (check == NULL || check->query != reply->query) {
@@ -138,13 +138,13 @@ static uint64_t choose_timeout(const struct agent *agent) {
     return SELKIE_S(5) + SELKIE_MS(10) * (others < 1000 ? others : 1000);
 }
 
-void get_reachability_of_all(struct agent *agent, struct http_request *request) {
-    if (agent->reachability_of_all == NULL) {
-        struct reachability_of_all *check = memory_zeroed(1, sizeof *check);
+void get_reachability_matrix(struct agent *agent, struct http_request *request) {
+    if (agent->reachability_matrix == NULL) {
+        struct reachability_matrix *check = memory_zeroed(1, sizeof *check);
         struct selkie_node_query query = {
             .struct_size = sizeof query, .name = "selkie:reach", .timeout_us = choose_timeout(agent)};
         check->members = json_object();
-        agent->reachability_of_all = check;
+        agent->reachability_matrix = check;
         int failed = selkie_node_send_query(agent->member.node, &query, &check->query);
         if (failed != 0) {
             end(agent);
@@ -152,8 +152,8 @@ void get_reachability_of_all(struct agent *agent, struct http_request *request) 
             return;
         }
     }
-    struct reachability_of_all *check = agent->reachability_of_all;
-    if (check->request_count == REQUESTS_MOST) {
+    struct reachability_matrix *check = agent->reachability_matrix;
+    if (check->request_count == REQUESTS_MAX) {
         respond_error(request, 503, "too many requests of this kind are pending");
         return;
     }

@@ -19,14 +19,14 @@ void get_health(struct agent *agent, struct http_request *request);
 void get_views(struct agent *agent, struct http_request *request);
 void get_events(struct agent *agent, struct http_request *request);
 void get_reachability(struct agent *agent, struct http_request *request);
-void get_reachability_of_all(struct agent *agent, struct http_request *request);
+void get_reachability_matrix(struct agent *agent, struct http_request *request);
 
 /* Handle a reply to the query of get_views or get_reachability_matrix. They return false for any other query. */
 bool views_replied(struct agent *agent, const struct selkie_node_reply *reply);
-bool reachability_of_all_replied(struct agent *agent, const struct selkie_node_reply *reply);
+bool reachability_matrix_replied(struct agent *agent, const struct selkie_node_reply *reply);
 
 /* The agent is stopping: responds to the pending requests. */
-void reachability_of_all_stop(struct agent *agent);
+void reachability_matrix_stop(struct agent *agent);
 
 /* Routes that change state or send something. */
 void post_join(struct agent *agent, struct http_request *request);

@@ -13,7 +13,7 @@ enum {
     ANSWER_MS = 3000,  /* how long members can answer */
     ANSWER_TICKS = 40, /* after these ticks, respond without waiting for the end of the query */
     KEPT_TICKS = 50,
-    REQUESTS_MOST = 64,
+    REQUESTS_MAX = 64,
     VIEW_LENGTH = 16
 };
 
@@ -21,7 +21,7 @@ struct views {
     uv_timer_t timer;
     uint64_t query;
     json_t *members;
-    struct http_request *requests[REQUESTS_MOST]; /* pending */
+    struct http_request *requests[REQUESTS_MAX]; /* pending */
     size_t request_count;
     unsigned ticks;
     bool is_complete;
@@ -112,7 +112,7 @@ void get_views(struct agent *agent, struct http_request *request) {
     }
     if (agent->views->is_complete) {
         answer(agent->views, request);
-    } else if (agent->views->request_count < REQUESTS_MOST) {
+    } else if (agent->views->request_count < REQUESTS_MAX) {
         agent->views->requests[agent->views->request_count++] = request;
     } else {
         respond_error(request, 503, "too many requests of this kind are pending");

@@ -14,7 +14,7 @@
 struct job {
     background_work *work;
     uv_file pipe;
-    char result[BACKGROUND_RESULT_MOST];
+    char result[BACKGROUND_RESULT_MAX];
     char text[];
 };
 
@@ -24,7 +24,7 @@ struct background {
     void (*done)(void *context, const void *result, size_t size);
     void *context;
     size_t size;
-    char result[BACKGROUND_RESULT_MOST];
+    char result[BACKGROUND_RESULT_MAX];
 };
 
 /* ---- The thread ---- */

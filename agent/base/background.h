@@ -6,7 +6,7 @@
 #include <stddef.h>
 #include <uv.h>
 
-enum { BACKGROUND_RESULT_MOST = 4096 }; /* one atomic write to a pipe */
+enum { BACKGROUND_RESULT_MAX = 4096 }; /* one atomic write to a pipe */
 
 /* Runs in the thread. Writes at most BACKGROUND_RESULT_MAX bytes to `result`, and returns their number. */
 typedef size_t background_work(const char *text, void *result);

@@ -5,7 +5,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define HASH_BEGIN UINT64_C(0xcbf29ce484222325)
+#define HASH_INIT UINT64_C(0xcbf29ce484222325)
 
 /* Continues `hash` with these bytes. */
 uint64_t hash_add(uint64_t hash, const void *bytes, size_t size);

@@ -58,8 +58,8 @@ void log_listen(log_listener *new_listener, void *context) {
     listener_context = context;
 }
 
-static void write_line(const struct log *log, enum selkie_log_level level, log_listener *told, const char *line) {
-    if (level > log->level && told == NULL) {
+static void write_line(const struct log *log, enum selkie_log_level level, log_listener *notify, const char *line) {
+    if (level > log->level && notify == NULL) {
         return;
     }
     char *message = printable_copy(line), time[LOG_TIME_SIZE];
@@ -69,8 +69,8 @@ static void write_line(const struct log *log, enum selkie_log_level level, log_l
     } else if (level <= log->level) {
         fprintf(stderr, "%s%s %-7s %s\n", log_priority(level), time, log_level_names[level], message);
     }
-    if (told != NULL) {
-        told(listener_context, level, time, message);
+    if (notify != NULL) {
+        notify(listener_context, level, time, message);
     }
     free(message);
 }

@@ -12,13 +12,13 @@
 #include <unistd.h>
 
 /* The variable lists several directories if the unit does. */
-bool systemd_path(char *path, size_t size, const char *folder_variable, const char *file) {
-    const char *folders = getenv(folder_variable);
-    int length = folders != NULL ? (int)strcspn(folders, ":") : 0;
+bool systemd_path(char *path, size_t size, const char *directory_variable, const char *file) {
+    const char *directories = getenv(directory_variable);
+    int length = directories != NULL ? (int)strcspn(directories, ":") : 0;
     if (length == 0 || (size_t)length + 1 + strlen(file) >= size) {
         return false;
     }
-    snprintf(path, size, "%.*s/%s", length, folders, file);
+    snprintf(path, size, "%.*s/%s", length, directories, file);
     return true;
 }
 

@@ -8,7 +8,7 @@
 
 /* Writes the path of a file in a directory that systemd created for the service: RUNTIME_DIRECTORY or STATE_DIRECTORY,
  * see systemd.exec(5). Returns false and changes nothing if there is no such directory, or if the path is too long. */
-bool systemd_path(char *path, size_t size, const char *folder_variable, const char *file);
+bool systemd_path(char *path, size_t size, const char *directory_variable, const char *file);
 
 /* Links the agent's socket into RUNTIME_DIRECTORY, where the other commands look for it, unless it is already there. */
 void systemd_link_socket(const char *path);

@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { COMPLAINT_SIZE = 300 };
+enum { FAILURE_SIZE = 300 };
 
 struct attempt {
     check_ended *ended;
@@ -20,9 +20,9 @@ struct attempt {
     struct environment environment;
 };
 
-static void on_connection_ended(void *context, const char *complaint) {
+static void on_connection_ended(void *context, const char *failure) {
     struct attempt *attempt = context;
-    attempt->ended(attempt->context, complaint);
+    attempt->ended(attempt->context, failure);
     free(attempt);
 }
 
@@ -37,16 +37,15 @@ static char *first_line(const struct output *output) {
     return line;
 }
 
-static void explain(char complaint[COMPLAINT_SIZE], const struct invocation *invocation,
-                    const struct program_end *end) {
+static void explain(char failure[FAILURE_SIZE], const struct invocation *invocation, const struct program_end *end) {
     char *printed = first_line(end->output), *line = invocation_redact(invocation, printed);
     const char *separator = line[0] != '\0' ? ": " : "";
     if (end->error != 0) {
-        snprintf(complaint, COMPLAINT_SIZE, "%s", invocation_error(invocation, end->error));
+        snprintf(failure, FAILURE_SIZE, "%s", invocation_error(invocation, end->error));
     } else if (end->signal != 0) {
-        snprintf(complaint, COMPLAINT_SIZE, "killed by signal %d%s%s", end->signal, separator, line);
+        snprintf(failure, FAILURE_SIZE, "killed by signal %d%s%s", end->signal, separator, line);
     } else {
-        snprintf(complaint, COMPLAINT_SIZE, "exit code %" PRId64 "%s%s", end->exit_code, separator, line);
+        snprintf(failure, FAILURE_SIZE, "exit code %" PRId64 "%s%s", end->exit_code, separator, line);
     }
     free(line);
     free(printed);
@@ -54,10 +53,10 @@ static void explain(char complaint[COMPLAINT_SIZE], const struct invocation *inv
 
 static void on_program_ended(void *context, const struct program_end *end) {
     struct attempt *attempt = context;
-    char complaint[COMPLAINT_SIZE];
+    char failure[FAILURE_SIZE];
     bool is_good = end->error == 0 && end->signal == 0 && end->exit_code == 0;
-    explain(complaint, &attempt->invocation, end);
-    attempt->ended(attempt->context, is_good ? NULL : complaint);
+    explain(failure, &attempt->invocation, end);
+    attempt->ended(attempt->context, is_good ? NULL : failure);
     invocation_free(&attempt->invocation);
     environment_free(&attempt->environment);
     free(attempt);

@@ -33,7 +33,7 @@ struct check {
 /* ---- Reports ---- */
 
 /* Returns the first check of a service that has this state, or NULL. */
-static const struct check *find(const struct checks *checks, const char *service, enum health_state state) {
+static const struct check *find_check(const struct checks *checks, const char *service, enum health_state state) {
     const struct check *check = checks->first;
     while (check != NULL && (check->health.state != state || !check_is_for(check->text, service))) {
         check = check->next;
@@ -43,17 +43,17 @@ static const struct check *find(const struct checks *checks, const char *service
 
 /* A service keeps its state while some of its checks pass and the others have not run yet. */
 static void report(const struct checks *checks, const char *service) {
-    const struct check *failing = find(checks, service, HEALTH_FAILING);
+    const struct check *failing = find_check(checks, service, HEALTH_FAILING);
     if (failing != NULL) {
         checks->report(checks->context, service, false, failing->reason);
-    } else if (find(checks, service, HEALTH_UNKNOWN) == NULL) {
+    } else if (find_check(checks, service, HEALTH_UNKNOWN) == NULL) {
         checks->report(checks->context, service, true, NULL);
     }
 }
 
 static void log_change(const struct check *check) {
     const struct checks *checks = check->checks;
-    const struct check *failing = find(checks, check->service, HEALTH_FAILING);
+    const struct check *failing = find_check(checks, check->service, HEALTH_FAILING);
     if (check->health.state == HEALTH_FAILING) {
         log_write(checks->log, SELKIE_LOG_WARNING, "the service %s is failing: %s", check->service, check->reason);
     } else if (failing != NULL) {
@@ -75,20 +75,20 @@ static char *public_name(const struct check *check) {
 }
 
 /* "tcp:8080: connection refused". The log, clients over TCP and other members see it. */
-static void explain(const struct check *check, const char *complaint, char reason[REASON_SIZE]) {
+static void explain(const struct check *check, const char *failure, char reason[REASON_SIZE]) {
     char *name = public_name(check);
-    snprintf(reason, REASON_SIZE, "%.*s: %s", REASON_SIZE / 2, name, complaint);
+    snprintf(reason, REASON_SIZE, "%.*s: %s", REASON_SIZE / 2, name, failure);
     free(name);
 }
 
-static void decide(struct check *check, enum health_result result, const char *complaint) {
+static void decide(struct check *check, enum health_result result, const char *failure) {
     struct checks *checks = check->checks;
     char reason[REASON_SIZE] = "";
     check->is_decided = true;
     checks->failed += result != RESULT_PASSED;
     bool has_changed = health_add(&check->health, result);
-    if (complaint != NULL) {
-        explain(check, complaint, reason);
+    if (failure != NULL) {
+        explain(check, failure, reason);
     }
     bool is_other_reason = check->health.state == HEALTH_FAILING && strcmp(reason, check->reason) != 0;
     memcpy(check->reason, reason, sizeof reason);
@@ -124,7 +124,7 @@ static void wait_for_next(struct check *check) {
     (void)uv_timer_start(&check->timer, on_time, next_ms > now_ms ? next_ms - now_ms : 0, 0);
 }
 
-static void on_ended(void *context, const char *complaint) {
+static void on_ended(void *context, const char *failure) {
     struct check *check = context;
     check->attempt = NULL;
     if (check->checks == NULL) {
@@ -132,7 +132,7 @@ static void on_ended(void *context, const char *complaint) {
         return;
     }
     if (!check->is_decided) {
-        decide(check, complaint == NULL ? RESULT_PASSED : is_late(check) ? RESULT_LATE : RESULT_FAILED, complaint);
+        decide(check, failure == NULL ? RESULT_PASSED : is_late(check) ? RESULT_LATE : RESULT_FAILED, failure);
     }
     wait_for_next(check);
 }
@@ -154,14 +154,14 @@ static void begin(struct check *check) {
 static void on_time(uv_timer_t *timer) {
     struct check *check = timer->data;
     const struct checks *checks = check->checks;
-    char complaint[60];
+    char failure[60];
     if (check->attempt == NULL) {
         begin(check);
         return;
     }
     bool is_first = !check->is_decided;
-    snprintf(complaint, sizeof complaint, "timed out after %g s", (double)health_timeout_ms(checks->every_ms) / 1000);
-    decide(check, is_first && is_late(check) ? RESULT_LATE : RESULT_FAILED, complaint);
+    snprintf(failure, sizeof failure, "timed out after %g s", (double)health_timeout_ms(checks->every_ms) / 1000);
+    decide(check, is_first && is_late(check) ? RESULT_LATE : RESULT_FAILED, failure);
     (void)uv_timer_start(timer, on_time, health_pause_ms(&check->health, checks->every_ms), 0);
     if (is_first) {
         attempt_stop(check->attempt);
@@ -183,7 +183,7 @@ static struct check *new_check(struct checks *checks, const char *text) {
 }
 
 /* Remove the check with this text from a list. NULL: there is none. */
-static struct check *take(struct check **list, const char *text) {
+static struct check *remove_check(struct check **list, const char *text) {
     while (*list != NULL && strcmp((*list)->text, text) != 0) {
         list = &(*list)->next;
     }
@@ -209,15 +209,15 @@ static void end(struct check *check) {
     uv_close((uv_handle_t *)&check->timer, on_closed);
 }
 
-static void complain_of_missing(const struct check *check) {
+static void warn_missing_programs(const struct check *check) {
     if (check->target.kind != TARGET_PROGRAM) {
         return;
     }
     struct invocation invocation = invocation_make(check->target.program, false);
-    const char *complaint = invocation_complaint(&invocation);
-    if (complaint != NULL) {
+    const char *failure = invocation_check(&invocation);
+    if (failure != NULL) {
         log_write(check->checks->log, SELKIE_LOG_ERROR, "the check %s of the service %s will fail: %s", invocation.name,
-                  check->service, complaint);
+                  check->service, failure);
     }
     invocation_free(&invocation);
 }
@@ -236,7 +236,7 @@ static void start_all(struct checks *checks) {
     uint64_t pause_ms = pause_between_new_ms(checks), next_ms = 0;
     for (struct check *check = checks->first; check != NULL; check = check->next) {
         if (check->began_ms == 0) {
-            complain_of_missing(check);
+            warn_missing_programs(check);
             (void)uv_timer_start(&check->timer, on_time, next_ms, 0);
             next_ms += pause_ms;
         } else if (check->attempt == NULL) {
@@ -250,7 +250,7 @@ void checks_use(struct checks *checks, const struct check_list *list, uint64_t e
     checks->first = NULL;
     checks->every_ms = every_ms;
     for (const char *text = list->texts; *text != '\0'; text += strlen(text) + 1) {
-        struct check *check = take(&before, text);
+        struct check *check = remove_check(&before, text);
         *last = check != NULL ? check : new_check(checks, text);
         last = &(*last)->next;
     }

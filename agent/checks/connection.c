@@ -12,16 +12,16 @@
 #include <string.h>
 #include <strings.h>
 
-enum { ADDRESSES_MOST = 8, BODY_MOST = 1 << 20, COMPLAINT_SIZE = 300, LINE_MOST = 100 };
+enum { ADDRESSES_MAX = 8, BODY_MAX = 1 << 20, FAILURE_SIZE = 300, LINE_SIZE_MAX = 100 };
 
 /* The addresses of a host, as the resolver thread returns them. */
 struct found {
     int failed; /* an error of getaddrinfo */
     unsigned count;
-    struct sockaddr_storage addresses[ADDRESSES_MOST];
+    struct sockaddr_storage addresses[ADDRESSES_MAX];
 };
 
-_Static_assert(sizeof(struct found) <= BACKGROUND_RESULT_MOST, "the addresses of a host fit into a result");
+_Static_assert(sizeof(struct found) <= BACKGROUND_RESULT_MAX, "the addresses of a host fit into a result");
 
 struct connection {
     const struct target *target;
@@ -35,7 +35,7 @@ struct connection {
     char *request;
     struct http_message *response;
     bool has_passed, is_stopped;
-    char complaint[COMPLAINT_SIZE];
+    char failure[FAILURE_SIZE];
     char bytes[4096];
 };
 
@@ -51,7 +51,7 @@ static void on_closed(uv_handle_t *handle) {
         try_next(connection);
         return;
     }
-    connection->ended(connection->context, connection->has_passed ? NULL : connection->complaint);
+    connection->ended(connection->context, connection->has_passed ? NULL : connection->failure);
     http_message_free(connection->response);
     free(connection->request);
     free(connection);
@@ -64,9 +64,9 @@ static void finish(struct connection *connection) {
 }
 
 /* With several addresses, the first error is reported: a machine may have no IPv6 at all. */
-static void fail(struct connection *connection, const char *complaint) {
-    if (connection->complaint[0] == '\0') {
-        snprintf(connection->complaint, sizeof connection->complaint, "%s", complaint);
+static void fail(struct connection *connection, const char *failure) {
+    if (connection->failure[0] == '\0') {
+        snprintf(connection->failure, sizeof connection->failure, "%s", failure);
     }
     finish(connection);
 }
@@ -77,7 +77,7 @@ static void fail(struct connection *connection, const char *complaint) {
  * its query is masked. The caller frees the line. */
 static char *reason_in_body(const struct target *target, const char *body) {
     size_t length = body[0] == '<' ? 0 : strcspn(body, "\r\n"), query_at = strcspn(target->path, "?#");
-    char *line = memory_copy_part(body, length < LINE_MOST ? length : LINE_MOST);
+    char *line = memory_copy_part(body, length < LINE_SIZE_MAX ? length : LINE_SIZE_MAX);
     char *query[] = {memory_copy_part(target->path + query_at, target->path_length - query_at), NULL};
     char *reason = redact_output(line, query);
     free(query[0]);
@@ -85,12 +85,12 @@ static char *reason_in_body(const struct target *target, const char *body) {
     return reason;
 }
 
-static void judge(struct connection *connection) {
+static void evaluate_response(struct connection *connection) {
     size_t size;
     unsigned status = http_message_status(connection->response);
     char *reason = reason_in_body(connection->target, http_message_body(connection->response, &size));
     connection->has_passed = status >= 200 && status < 300;
-    snprintf(connection->complaint, sizeof connection->complaint, "HTTP %u%s%s", status, *reason != '\0' ? ": " : "",
+    snprintf(connection->failure, sizeof connection->failure, "HTTP %u%s%s", status, *reason != '\0' ? ": " : "",
              reason);
     free(reason);
     finish(connection);
@@ -107,7 +107,7 @@ static void on_response(uv_stream_t *stream, ssize_t size, const uv_buf_t *buffe
         return;
     }
     if (http_message_status(connection->response) != 0) {
-        judge(connection);
+        evaluate_response(connection);
     } else if (progress == HTTP_REFUSED) {
         fail(connection, "the response is not HTTP");
     } else {
@@ -139,7 +139,7 @@ static void ask(struct connection *connection) {
                  target->path, is_ipv6 ? "[" : "", target->host, is_ipv6 ? "]" : "", target->port, selkie_version());
     uv_buf_t request = uv_buf_init(connection->request, (unsigned)length);
     uv_stream_t *stream = (uv_stream_t *)&connection->tcp;
-    connection->response = http_message_new(HTTP_IS_RESPONSE, BODY_MOST);
+    connection->response = http_message_new(HTTP_IS_RESPONSE, BODY_MAX);
     int failed = connection->response == NULL ? UV_ENOMEM : uv_read_start(stream, provide_buffer, on_response);
     if (failed == 0) {
         failed = uv_write(&connection->write, stream, &request, 1, on_written);
@@ -152,7 +152,7 @@ static void ask(struct connection *connection) {
 /* ---- Connecting ---- */
 
 /* A TCP self-connect: if nothing listens on a port in the ephemeral range, a client can get connected to itself. */
-static bool is_own_end(const uv_tcp_t *tcp) {
+static bool is_self_connect(const uv_tcp_t *tcp) {
     struct sockaddr_storage ours, theirs;
     int our_size = sizeof ours, their_size = sizeof theirs;
     memset(&ours, 0, sizeof ours);
@@ -164,7 +164,7 @@ static bool is_own_end(const uv_tcp_t *tcp) {
 
 static void on_connected(uv_connect_t *connect, int status) {
     struct connection *connection = connect->data;
-    if (status == 0 && is_own_end(&connection->tcp)) {
+    if (status == 0 && is_self_connect(&connection->tcp)) {
         status = UV_ECONNREFUSED;
     }
     if (status != 0) {
@@ -198,7 +198,7 @@ static size_t look_up(const char *text, void *result) {
     memcpy(host, text, length);
     host[length] = '\0';
     found.failed = getaddrinfo(host, text + length + 1, &hints, &all);
-    for (const struct addrinfo *one = found.failed == 0 ? all : NULL; one != NULL && found.count < ADDRESSES_MOST;
+    for (const struct addrinfo *one = found.failed == 0 ? all : NULL; one != NULL && found.count < ADDRESSES_MAX;
          one = one->ai_next) {
         memcpy(&found.addresses[found.count++], one->ai_addr, one->ai_addrlen);
     }

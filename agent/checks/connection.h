@@ -8,7 +8,7 @@
 
 /* Called once, later. `failure` is NULL if the service passes. Otherwise it is the reason, and may quote the
  * service. */
-typedef void check_ended(void *context, const char *complaint);
+typedef void check_ended(void *context, const char *failure);
 
 struct connection;
 

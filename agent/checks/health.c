@@ -1,6 +1,6 @@
 #include "agent/checks/health.h"
 
-enum { FAILURES = 2, PAUSE_AFTER_FAILURE_MS = 2000, TIMEOUT_LEAST_MS = 1000, TIMEOUT_MOST_MS = 5000 };
+enum { FAILURES = 2, PAUSE_AFTER_FAILURE_MS = 2000, TIMEOUT_MIN_MS = 1000, TIMEOUT_MAX_MS = 5000 };
 
 /* The first result after a pause is ignored. If all results are late, the machine is too slow to wait for a better
  * one. */
@@ -28,5 +28,5 @@ uint64_t health_pause_ms(const struct health *health, uint64_t every_ms) {
 }
 
 uint64_t health_timeout_ms(uint64_t every_ms) {
-    return every_ms < TIMEOUT_LEAST_MS ? TIMEOUT_LEAST_MS : every_ms > TIMEOUT_MOST_MS ? TIMEOUT_MOST_MS : every_ms;
+    return every_ms < TIMEOUT_MIN_MS ? TIMEOUT_MIN_MS : every_ms > TIMEOUT_MAX_MS ? TIMEOUT_MAX_MS : every_ms;
 }

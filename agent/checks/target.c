@@ -37,8 +37,8 @@ static bool read_host(const char *text, char host[TARGET_HOST_SIZE], struct erro
 }
 
 /* Parses `localhost:8080`. A `default_port` of 0 means that the port is required. */
-static bool read_place(struct target *target, const char *text, size_t length, uint16_t default_port,
-                       struct error *error) {
+static bool read_host_port(struct target *target, const char *text, size_t length, uint16_t default_port,
+                           struct error *error) {
     if (strcspn(text, " \t?#=") < length) { /* not quoted, because the rest may be a secret */
         return error_set(error, "unexpected text after \"%.*s\": HOST:PORT is expected", redact_length(text), text);
     }
@@ -59,22 +59,22 @@ static bool read_place(struct target *target, const char *text, size_t length, u
 
 /* ---- Kinds ---- */
 
-static bool read_tcp(struct target *target, const char *place, struct error *error) {
+static bool read_tcp(struct target *target, const char *authority, struct error *error) {
     target->kind = TARGET_TCP;
-    if (is_text(place, DIGITS)) {
+    if (is_text(authority, DIGITS)) {
         memcpy(target->host, "localhost", sizeof "localhost");
-        return address_text_read_port(place, &target->port, error);
+        return address_text_read_port(authority, &target->port, error);
     }
-    if (strchr(place, '@') != NULL) {
+    if (strchr(authority, '@') != NULL) {
         return error_set(error, "a TCP check takes no user name: tcp:PORT or tcp:HOST:PORT is expected");
     }
-    return read_place(target, place, strlen(place), 0, error);
+    return read_host_port(target, authority, strlen(authority), 0, error);
 }
 
-static bool read_http(struct target *target, const char *place, struct error *error) {
-    size_t length = strcspn(place, "/?#");
+static bool read_http(struct target *target, const char *authority, struct error *error) {
+    size_t length = strcspn(authority, "/?#");
     target->kind = TARGET_HTTP;
-    target->path = place + length;
+    target->path = authority + length;
     target->path_length = strcspn(target->path, "#");
     for (size_t i = 0; i < target->path_length; i++) {
         unsigned char c = (unsigned char)target->path[i];
@@ -82,10 +82,11 @@ static bool read_http(struct target *target, const char *place, struct error *er
             return error_set(error, "the URL has a character that must be percent-encoded, such as %%20 for a space");
         }
     }
-    if (memchr(place, '@', length) == NULL && read_place(target, place, length, HTTP_PORT_OF_URLS, error)) {
+    if (memchr(authority, '@', length) == NULL && read_host_port(target, authority, length, HTTP_PORT_OF_URLS, error)) {
         return true;
     }
-    if (strchr(place, '@') != NULL) { /* a password with a slash looks like a wrong port, which the error would quote */
+    if (strchr(authority, '@') !=
+        NULL) { /* a password with a slash looks like a wrong port, which the error would quote */
         return error_set(error, "credentials in the URL are not supported: use a program, such as curl -fsS URL");
     }
     return false;
@@ -98,31 +99,31 @@ static bool read_program(struct target *target, const char *text, struct error *
         return error_set(error, "\"%s\" is not a program: did you mean tcp:%s?", text, text);
     }
     size_t count = invocation_argument_count(text);
-    return count <= ARGUMENTS_MOST ||
-           error_set(error, "the program has %zu arguments, and the limit is %d", count, ARGUMENTS_MOST);
+    return count <= ARGUMENTS_MAX ||
+           error_set(error, "the program has %zu arguments, and the limit is %d", count, ARGUMENTS_MAX);
 }
 
 /* Returns what follows the prefix, or NULL if the text does not start with it. */
-static const char *behind(const char *text, const char *beginning) {
+static const char *skip_prefix(const char *text, const char *beginning) {
     size_t length = strlen(beginning);
     return strncasecmp(text, beginning, length) == 0 ? text + length : NULL;
 }
 
 bool target_read(struct target *target, const char *text, struct error *error) {
-    const char *place;
+    const char *authority;
     *target = (struct target){.path = ""};
     if (text[strspn(text, " ")] == '\0') {
         return error_set(error, "a program, tcp:PORT or http://HOST:PORT/PATH is expected");
     }
-    if (behind(text, "https://") != NULL) {
+    if (skip_prefix(text, "https://") != NULL) {
         return error_set(error, "HTTP checks do not support TLS: use a program, such as curl -fsS %.*s",
                          redact_length(text), text);
     }
-    if ((place = behind(text, "http://")) != NULL) {
-        return read_http(target, place, error);
+    if ((authority = skip_prefix(text, "http://")) != NULL) {
+        return read_http(target, authority, error);
     }
-    if ((place = behind(text, "tcp://")) != NULL || (place = behind(text, "tcp:")) != NULL) {
-        return read_tcp(target, place, error);
+    if ((authority = skip_prefix(text, "tcp://")) != NULL || (authority = skip_prefix(text, "tcp:")) != NULL) {
+        return read_tcp(target, authority, error);
     }
     return read_program(target, text, error);
 }

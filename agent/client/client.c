@@ -13,7 +13,7 @@
 #include <sys/time.h>
 #include <unistd.h>
 
-enum { RESPONSE_MOST = 1 << 28, WAIT_SECONDS = 15, LONG_WAIT_SECONDS = 60 };
+enum { RESPONSE_MAX = 1 << 28, WAIT_SECONDS = 15, LONG_WAIT_SECONDS = 60 };
 
 #define FIELD(field, kind) SETTING_FIELD(struct client_options, field, kind, 0, 1)
 
@@ -107,7 +107,7 @@ static bool send_request(int file, const char *method, const char *target, const
 }
 
 /* `why` is an errno, or 0 if the connection was closed. */
-static bool complain_of_silence(int why, struct error *error) {
+static bool set_no_response_error(int why, struct error *error) {
     return error_set(error, "the agent does not respond: %s",
                      why == 0                              ? "it has exited"
                      : why == EAGAIN || why == EWOULDBLOCK ? "is it stopped?"
@@ -123,7 +123,7 @@ static bool read_response(int file, struct http_message *message, struct error *
             continue;
         }
         if (size <= 0) {
-            return complain_of_silence(size == 0 ? 0 : errno, error);
+            return set_no_response_error(size == 0 ? 0 : errno, error);
         }
         progress = http_message_read(message, bytes, (size_t)size);
     }
@@ -154,14 +154,14 @@ static struct http_message *exchange(const struct client_options *options, const
     if (file < 0) {
         return NULL;
     }
-    struct http_message *message = http_message_new(HTTP_IS_RESPONSE, RESPONSE_MOST);
+    struct http_message *message = http_message_new(HTTP_IS_RESPONSE, RESPONSE_MAX);
     if (message == NULL) {
         memory_exhausted();
     }
     if (options->takes_long) {
         limit_wait(file, LONG_WAIT_SECONDS);
     }
-    bool good = send_request(file, method, target, body) || complain_of_silence(errno, error);
+    bool good = send_request(file, method, target, body) || set_no_response_error(errno, error);
     if (!good || !read_response(file, message, error)) {
         http_message_free(message);
         message = NULL;
@@ -171,7 +171,7 @@ static struct http_message *exchange(const struct client_options *options, const
 }
 
 /* Sends a quick request first, so that nobody waits a minute for an agent that is stopped. */
-static bool is_awake(const struct client_options *options, int *code, struct error *error) {
+static bool is_responsive(const struct client_options *options, int *code, struct error *error) {
     struct client_options quick = *options;
     quick.takes_long = false;
     struct http_message *message = exchange(&quick, "GET", "/v1/agent", NULL, code, error);
@@ -179,7 +179,7 @@ static bool is_awake(const struct client_options *options, int *code, struct err
     return message != NULL;
 }
 
-static bool complain_of_refusal(const json_t *answer, struct error *error) {
+static bool set_refusal_error(const json_t *answer, struct error *error) {
     const char *refusal = json_string_value(json_object_get(answer, "error"));
     return error_set(error, "%s", refusal != NULL ? refusal : "the agent refused the request");
 }
@@ -188,7 +188,7 @@ json_t *client_request(const struct client_options *options, const char *method,
                        int *code, struct error *error) {
     json_error_t invalid;
     size_t size;
-    bool is_there = !options->takes_long || is_awake(options, code, error);
+    bool is_there = !options->takes_long || is_responsive(options, code, error);
     struct http_message *message = is_there ? exchange(options, method, target, body, code, error) : NULL;
     json_decref(body);
     if (message == NULL) {
@@ -199,7 +199,7 @@ json_t *client_request(const struct client_options *options, const char *method,
     if (object == NULL) {
         error_set(error, "the response is not valid: %s", invalid.text);
     } else if (http_message_status(message) >= 300) {
-        complain_of_refusal(object, error);
+        set_refusal_error(object, error);
         json_decref(object);
         object = NULL;
     }
@@ -213,7 +213,7 @@ json_t *client_request(const struct client_options *options, const char *method,
 static bool read_refusal(FILE *response, struct error *error) {
     json_error_t invalid;
     json_t *object = json_loadf(response, 0, &invalid);
-    complain_of_refusal(object, error);
+    set_refusal_error(object, error);
     json_decref(object);
     return false;
 }
@@ -221,12 +221,12 @@ static bool read_refusal(FILE *response, struct error *error) {
 /* Returns the status; 0: there is no answer. */
 static unsigned read_head(FILE *response) {
     char *text = NULL;
-    size_t room = 0;
+    size_t capacity = 0;
     unsigned status = 0;
     errno = 0;
-    bool goes_on = getline(&text, &room, response) > 0 && sscanf(text, "HTTP/1.1 %u", &status) == 1;
+    bool goes_on = getline(&text, &capacity, response) > 0 && sscanf(text, "HTTP/1.1 %u", &status) == 1;
     while (goes_on && strcmp(text, "\r\n") != 0) {
-        goes_on = getline(&text, &room, response) > 0;
+        goes_on = getline(&text, &capacity, response) > 0;
     }
     free(text);
     return goes_on ? status : 0;
@@ -234,13 +234,13 @@ static unsigned read_head(FILE *response) {
 
 static bool read_lines(FILE *response, client_on_line *on_line, void *context, struct error *error) {
     char *text = NULL;
-    size_t room = 0;
+    size_t capacity = 0;
     unsigned status = read_head(response);
     if (status != 200) {
-        return status == 0 ? complain_of_silence(errno, error) : read_refusal(response, error);
+        return status == 0 ? set_no_response_error(errno, error) : read_refusal(response, error);
     }
     limit_wait(fileno(response), 0);
-    for (bool goes_on = true; goes_on && getline(&text, &room, response) > 0;) {
+    for (bool goes_on = true; goes_on && getline(&text, &capacity, response) > 0;) {
         json_error_t invalid;
         json_t *line = json_loads(text, 0, &invalid);
         goes_on = line != NULL && on_line(context, line);
@@ -257,7 +257,7 @@ bool client_request_lines(const struct client_options *options, const char *meth
     bool good = file >= 0;
     if (good) {
         good = response != NULL && send_request(file, method, target, body);
-        good = good ? read_lines(response, on_line, context, error) : complain_of_silence(errno, error);
+        good = good ? read_lines(response, on_line, context, error) : set_no_response_error(errno, error);
     }
     json_decref(body);
     if (response != NULL) {
@@ -281,7 +281,7 @@ char *client_get_text(const struct client_options *options, const char *target, 
         text = memory_copy(body);
     } else {
         json_t *answer = json_loadb(body, size, 0, &invalid);
-        complain_of_refusal(answer, error);
+        set_refusal_error(answer, error);
         json_decref(answer);
     }
     http_message_free(message);

@@ -38,11 +38,11 @@ static bool all_know(json_t *answers, const char *own_address, struct error *err
 
 static int wait_until_known(const struct drain_options *options, const char *address, struct error *error) {
     static const struct timespec pause = {.tv_nsec = PAUSE_US * 1000L};
-    const struct member_question question = {.name = "selkie:view", .payload = address};
+    const struct member_query query = {.name = "selkie:view", .payload = address};
     uint64_t begin = selkie_clock_us();
     for (;;) {
         int code;
-        json_t *answers = member_answers_get(&options->common, &question, &code, error);
+        json_t *answers = member_query_send(&options->common, &query, &code, error);
         if (answers == NULL) {
             return code;
         }

@@ -88,7 +88,7 @@ static void print_joined(const struct join_options *options, const json_t *agent
     }
 }
 
-static void complain(const struct progress *progress, struct error *error) {
+static void set_join_error(const struct progress *progress, struct error *error) {
     if (progress->not_found != NULL) {
         error_set(error, "cannot resolve %s: is the name right? " GOES_ON, progress->not_found);
     } else if (progress->self != NULL && !progress->is_awaited) {
@@ -136,7 +136,7 @@ static int wait_for(const struct join_options *options, const struct arguments *
             wait_for_names(options);
             print_joined(options, agent);
         } else if (is_over || waited_us >= options->wait_us) {
-            complain(&progress, error);
+            set_join_error(&progress, error);
             is_over = true;
         }
         json_decref(agent);

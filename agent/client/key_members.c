@@ -12,7 +12,7 @@ const char *key_member_name(const json_t *member) {
     return *name != '\0' ? name : member_text(member, "address");
 }
 
-int key_member_place(const json_t *member, const char *fingerprint) {
+int key_member_index(const json_t *member, const char *fingerprint) {
     size_t i;
     const json_t *key;
     json_array_foreach(json_object_get(member, "keys"), i, key) {
@@ -131,8 +131,8 @@ static void add_all_away(json_t *members) {
 
 /* ---- Asking ---- */
 
-json_t *key_members_ask(const struct client_options *options, const char *what, const char *key, int *code,
-                        struct error *error) {
+json_t *key_members_query(const struct client_options *options, const char *what, const char *key, int *code,
+                          struct error *error) {
     json_t *body = json_object(), *payload = json_object(), *members = json_array();
     json_put(payload, "do", json_string(what));
     if (key != NULL) {

@@ -8,14 +8,14 @@
 /* Sends an action to all members: "list", "install", "use" or "remove"; `key` may be NULL. Returns a list, which the
  * caller frees, or NULL on error. Each member has a name, an address, and "keys" or an "error". A member that is away
  * also has "away_s", the duration of its absence. */
-json_t *key_members_ask(const struct client_options *options, const char *what, const char *key, int *code,
-                        struct error *error);
+json_t *key_members_query(const struct client_options *options, const char *what, const char *key, int *code,
+                          struct error *error);
 
 /* Returns the name of a member, or its address if it has none. */
 const char *key_member_name(const json_t *member);
 
 /* Returns the index of a key at a member: 0 if the member encrypts with it, -1 if the member does not have it. */
-int key_member_place(const json_t *member, const char *fingerprint);
+int key_member_index(const json_t *member, const char *fingerprint);
 
 bool key_member_is_away(const json_t *member);
 

@@ -10,7 +10,7 @@
 
 /* `selkie keygen >cluster.key` creates a file that others could read. A file that already had contents keeps its
  * mode. */
-static void hide_from_others(int file) {
+static void restrict_permissions(int file) {
     struct stat about;
     if (fstat(file, &about) == 0 && S_ISREG(about.st_mode) && about.st_size == 0) {
         (void)fchmod(file, 0600);
@@ -20,7 +20,7 @@ static void hide_from_others(int file) {
 static int print_key(void *options, const struct arguments *arguments, struct error *error) {
     (void)options;
     (void)arguments;
-    hide_from_others(STDOUT_FILENO);
+    restrict_permissions(STDOUT_FILENO);
     if (!key_file_print_new(stdout)) {
         error_set(error, "cannot get random numbers from the operating system");
         return EXIT_FAILURE;

@@ -53,12 +53,12 @@ static void add_row(struct table *table, const json_t *members, const char *fing
     const json_t *member;
     char text[60], *missing = memory_copy("");
     json_array_foreach(members, i, member) {
-        int place = key_member_place(member, fingerprint);
+        int index = key_member_index(member, fingerprint);
         bool is_there = !key_member_is_away(member);
         all += is_there;
-        having += is_there && place >= 0;
-        encrypting += is_there && place == 0;
-        if (place < 0) {
+        having += is_there && index >= 0;
+        encrypting += is_there && index == 0;
+        if (index < 0) {
             add_name(&missing, member);
         }
     }
@@ -158,7 +158,7 @@ static int finish(const struct keys_options *options, json_t *members, struct er
 static int list(const struct keys_options *options, const char *word, struct error *error) {
     int code;
     (void)word;
-    json_t *members = key_members_ask(&options->common, "list", NULL, &code, error);
+    json_t *members = key_members_query(&options->common, "list", NULL, &code, error);
     return members != NULL ? finish(options, members, error) : code;
 }
 
@@ -166,7 +166,7 @@ static int list(const struct keys_options *options, const char *word, struct err
 
 static int change(const struct keys_options *options, const char *what, const char *key, struct error *error) {
     int code;
-    json_t *members = key_members_ask(&options->common, what, key, &code, error);
+    json_t *members = key_members_query(&options->common, what, key, &code, error);
     if (members == NULL || options->common.json || all_answered(members, error)) {
         return members != NULL ? finish(options, members, error) : code;
     }
@@ -248,7 +248,7 @@ static bool may_use(const json_t *members, const char *key, struct error *error)
     size_t i;
     const json_t *member;
     json_array_foreach(members, i, member) {
-        if (key_member_place(member, key) >= 0) {
+        if (key_member_index(member, key) >= 0) {
             continue;
         }
         return key_member_is_away(member)
@@ -260,12 +260,12 @@ static bool may_use(const json_t *members, const char *key, struct error *error)
 }
 
 /* Returns a member that encrypts with a key that this member does not have, or NULL. */
-static const json_t *find_unheard(const json_t *members, const json_t *member) {
+static const json_t *find_undecryptable(const json_t *members, const json_t *member) {
     size_t i;
     const json_t *other;
     json_array_foreach(members, i, other) {
         const char *used = json_string_value(json_array_get(json_object_get(other, "keys"), 0));
-        if (used != NULL && !key_member_is_away(other) && key_member_place(member, used) < 0) {
+        if (used != NULL && !key_member_is_away(other) && key_member_index(member, used) < 0) {
             return other;
         }
     }
@@ -277,18 +277,18 @@ static bool may_remove(const json_t *members, const char *key, struct error *err
     size_t i;
     const json_t *member;
     json_array_foreach(members, i, member) {
-        bool is_used = key_member_place(member, key) == 0;
-        const json_t *unheard = find_unheard(members, member);
-        if (key_member_is_away(member) && (is_used || unheard != NULL)) {
+        bool is_used = key_member_index(member, key) == 0;
+        const json_t *undecryptable = find_undecryptable(members, member);
+        if (key_member_is_away(member) && (is_used || undecryptable != NULL)) {
             return refuse_for_away(member, is_used ? "encrypts with this key" : "needs this key", error);
         }
         if (is_used) {
             return error_set(error, "%s encrypts with this key: switch to another key with `selkie keys use` first",
                              key_member_name(member));
         }
-        if (unheard != NULL) {
+        if (undecryptable != NULL) {
             return error_set(error, "%s needs this key: it does not have the key that %s encrypts with",
-                             key_member_name(member), key_member_name(unheard));
+                             key_member_name(member), key_member_name(undecryptable));
         }
     }
     return true;
@@ -298,7 +298,7 @@ static int change_if(const struct keys_options *options, const char *what, const
                      bool (*may)(const json_t *members, const char *key, struct error *error), struct error *error) {
     char fingerprint[SELKIE_FINGERPRINT_SIZE];
     int code;
-    json_t *members = key_members_ask(&options->common, "list", NULL, &code, error);
+    json_t *members = key_members_query(&options->common, "list", NULL, &code, error);
     if (members == NULL) {
         return code;
     }

@@ -14,12 +14,12 @@ static bool on_reply(void *answers, const json_t *line) {
     return true;
 }
 
-json_t *member_answers_get(const struct client_options *options, const struct member_question *question, int *code,
-                           struct error *error) {
+json_t *member_query_send(const struct client_options *options, const struct member_query *query, int *code,
+                          struct error *error) {
     json_t *body = json_object(), *answers = json_object();
-    json_put(body, "name", json_string(question->name));
-    json_put(body, "payload", json_string(question->payload != NULL ? question->payload : ""));
-    json_put(body, "names", question->names != NULL ? question->names : json_array());
+    json_put(body, "name", json_string(query->name));
+    json_put(body, "payload", json_string(query->payload != NULL ? query->payload : ""));
+    json_put(body, "names", query->names != NULL ? query->names : json_array());
     json_put(body, "timeout_s", json_seconds(ANSWER_US));
     if (!client_request_lines(options, "POST", "/v1/query", body, on_reply, answers, code, error)) {
         json_decref(answers);

@@ -4,9 +4,9 @@
 
 #include "agent/client/client.h"
 
-enum { QUESTION_NAMES_MOST = 800 /* bytes of member names that fit into a query */ };
+enum { QUERY_NAMES_MAX = 800 /* bytes of member names that fit into a query */ };
 
-struct member_question {
+struct member_query {
     const char *name;
     const char *payload; /* NULL: none */
     json_t *names;       /* the members to query: a list, which is freed; NULL or empty: all */
@@ -14,7 +14,7 @@ struct member_question {
 
 /* Returns an object that maps each member's address to its answer, or to "" if the member was silent. Members that have
  * no answer for this query are omitted. The caller frees the object. Returns NULL on error. */
-json_t *member_answers_get(const struct client_options *options, const struct member_question *question, int *code,
-                           struct error *error);
+json_t *member_query_send(const struct client_options *options, const struct member_query *query, int *code,
+                          struct error *error);
 
 #endif

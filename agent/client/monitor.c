@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { EVENTS_MOST = 64, LAST_MOST = 2000 /* events and lines of the log */ };
+enum { EVENTS_MAX = 64, LAST_MAX = 2000 /* events and lines of the log */ };
 
 struct monitor_options {
     struct client_options common;
@@ -20,7 +20,7 @@ struct monitor_options {
 
 static const struct setting monitor_settings[] = {
     {"last", "N", "print the last N past events, and exit",
-     SETTING_FIELD(struct monitor_options, last, SETTING_COUNT, 0, LAST_MOST)},
+     SETTING_FIELD(struct monitor_options, last, SETTING_COUNT, 0, LAST_MAX)},
     {"follow", NULL, "with --last, continue with new events instead of exiting",
      SETTING_FIELD(struct monitor_options, follow, SETTING_SWITCH, 0, 1)},
     SETTING_END};
@@ -119,6 +119,6 @@ const struct command monitor_command = {
         "Streams events and log lines until Ctrl-C. EVENT filters them: `log`, `log:warning`, or any event type of\n"
         "`selkie agent --on`, such as member-failed, member-join:role=web or event:deploy.\n",
     .flags = {.title = "History", .settings = monitor_settings},
-    .most_words = EVENTS_MOST,
+    .most_words = EVENTS_MAX,
     .options = &(struct monitor_options){.last = NOT_GIVEN},
     .run = monitor};

@@ -9,18 +9,18 @@
 
 struct owner_options {
     struct client_options common;
-    struct owner_question question;
+    struct owner_request request;
 };
 
 static const struct setting owner_settings[] = {
     {"service", "NAME", "only members where this service is passing and not draining",
-     SETTING_FIELD(struct owner_options, question.service, SETTING_TEXT, 0, 0)},
+     SETTING_FIELD(struct owner_options, request.service, SETTING_TEXT, 0, 0)},
     {"tag", "KEY=VALUE", "only members with this tag; KEY alone matches any value",
-     SETTING_FIELD(struct owner_options, question.tag, SETTING_TEXT, 0, 0)},
+     SETTING_FIELD(struct owner_options, request.tag, SETTING_TEXT, 0, 0)},
     {"n", "N", "print N members: the owner, and then its successors in failover order",
-     SETTING_FIELD(struct owner_options, question.count, SETTING_COUNT, 1, SELKIE_NODE_OWNERS_MAX)},
+     SETTING_FIELD(struct owner_options, request.count, SETTING_COUNT, 1, SELKIE_NODE_OWNERS_MAX)},
     {"job", NULL, "KEY is a job of `selkie run`, which only agents can own",
-     SETTING_FIELD(struct owner_options, question.is_job, SETTING_SWITCH, 0, 1)},
+     SETTING_FIELD(struct owner_options, request.is_job, SETTING_SWITCH, 0, 1)},
     SETTING_END};
 
 static void print_owners(const json_t *owners) {
@@ -38,7 +38,7 @@ static void print_owners(const json_t *owners) {
 static int find_owner(void *values, const struct arguments *arguments, struct error *error) {
     const struct owner_options *options = values;
     int code;
-    json_t *answer = owner_question_ask(&options->question, arguments->words[0].text, &options->common, &code, error);
+    json_t *answer = owner_request_send(&options->request, arguments->words[0].text, &options->common, &code, error);
     if (answer == NULL) {
         return code;
     }
@@ -70,5 +70,5 @@ const struct command owner_command = {
     .flags = {.title = "Eligible members", .settings = owner_settings},
     .least_words = 1,
     .most_words = 1,
-    .options = &(struct owner_options){.question.count = 1},
+    .options = &(struct owner_options){.request.count = 1},
     .run = find_owner};

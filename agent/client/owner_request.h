@@ -6,7 +6,7 @@
 
 enum { AMONG_SIZE = 1024 };
 
-struct owner_question {
+struct owner_request {
     char service[AMONG_SIZE], tag[AMONG_SIZE]; /* restrict the eligible members; "": any */
     uint32_t count;                            /* how many members to return */
     bool is_job;                               /* only agents are eligible */
@@ -14,7 +14,7 @@ struct owner_question {
 
 /* Returns the response of /v1/owners, which the caller frees. On error, it returns NULL and sets *code to the exit
  * status. */
-json_t *owner_question_ask(const struct owner_question *question, const char *key, const struct client_options *options,
+json_t *owner_request_send(const struct owner_request *request, const char *key, const struct client_options *options,
                            int *code, struct error *error);
 
 #endif

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { NAMES_MOST = 3 }; /* unreachable members named per line */
+enum { NAMES_MAX = 3 }; /* unreachable members named per line */
 
 struct reachability_options {
     struct client_options common;
@@ -65,7 +65,7 @@ static void print_name(const json_t *members, const char *address) {
 
 /* "does not reach web-1, web-2 and 7 others" */
 static void print_misses(const json_t *members, const json_t *misses) {
-    size_t count = json_array_size(misses), named = count > NAMES_MOST ? NAMES_MOST - 1 : count;
+    size_t count = json_array_size(misses), named = count > NAMES_MAX ? NAMES_MAX - 1 : count;
     printf("does not reach ");
     for (size_t i = 0; i < named; i++) {
         printf("%s", i == 0 ? "" : i + 1 == count ? " and " : ", ");

@@ -41,7 +41,7 @@ static json_t *describe_query(const json_t *origin, json_t **members, size_t cou
 }
 
 /* Parses one word of the answer for each member. Returns false if the answer has another format. */
-static bool take_times(const char *text, json_t **members, size_t count) {
+static bool parse_times(const char *text, json_t **members, size_t count) {
     for (size_t i = 0; i < count; i++) {
         char *end;
         unsigned long long us = strtoull(text, &end, 10);
@@ -56,8 +56,8 @@ static bool take_times(const char *text, json_t **members, size_t count) {
     return true;
 }
 
-static bool ask_some(const struct client_options *options, const json_t *origin, json_t **members, size_t count,
-                     int *code, struct error *error) {
+static bool query_batch(const struct client_options *options, const json_t *origin, json_t **members, size_t count,
+                        int *code, struct error *error) {
     struct answer answer = {.origin = origin};
     json_t *body = describe_query(origin, members, count);
     if (!client_request_lines(options, "POST", "/v1/query", body, on_reply, &answer, code, error)) {
@@ -66,7 +66,7 @@ static bool ask_some(const struct client_options *options, const json_t *origin,
     const char *name = member_text(origin, "name"), *reply = member_text(answer.line, "reply");
     name = *name != '\0' ? name : member_text(origin, "address");
     bool is_silent = answer.line == NULL || strcmp(reply, "silent") == 0;
-    bool good = !is_silent && take_times(member_text(answer.line, "answer"), members, count);
+    bool good = !is_silent && parse_times(member_text(answer.line, "answer"), members, count);
     if (!good) {
         error_set(error,
                   is_silent ? "%s does not answer"
@@ -78,11 +78,11 @@ static bool ask_some(const struct client_options *options, const json_t *origin,
     return good;
 }
 
-bool rtt_ask(const struct client_options *options, const json_t *origin, json_t **members, size_t count, int *code,
-             struct error *error) {
+bool remote_rtt_get(const struct client_options *options, const json_t *origin, json_t **members, size_t count,
+                    int *code, struct error *error) {
     for (size_t i = 0; i < count; i += MEMBERS_ASKED) {
         size_t some = count - i < MEMBERS_ASKED ? count - i : MEMBERS_ASKED;
-        if (!ask_some(options, origin, members + i, some, code, error)) {
+        if (!query_batch(options, origin, members + i, some, code, error)) {
             return false;
         }
     }

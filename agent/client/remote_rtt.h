@@ -6,7 +6,7 @@
 
 /* Queries `origin` for its RTT to each of `members`, and replaces their "rtt_s". On error, it returns false and sets
  * *code to the exit status. */
-bool rtt_ask(const struct client_options *options, const json_t *origin, json_t **members, size_t count, int *code,
-             struct error *error);
+bool remote_rtt_get(const struct client_options *options, const json_t *origin, json_t **members, size_t count,
+                    int *code, struct error *error);
 
 #endif

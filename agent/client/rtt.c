@@ -120,7 +120,7 @@ static int show_some(const struct rtt_options *options, const json_t *all, const
             members[count++] = member;
         }
     }
-    if (options->from[0] == '\0' || rtt_ask(&options->common, origin, members, count, &code, error)) {
+    if (options->from[0] == '\0' || remote_rtt_get(&options->common, origin, members, count, &code, error)) {
         print_members(options, members, count);
     }
     free(members);

@@ -11,11 +11,11 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { JOB_SIZE = 1024, QUORUM_MOST = 16384, EXIT_CANNOT_RUN = 126, EXIT_NO_PROGRAM = 127 /* as in shells */ };
+enum { JOB_SIZE = 1024, QUORUM_MAX = 16384, EXIT_CANNOT_RUN = 126, EXIT_NO_PROGRAM = 127 /* as in shells */ };
 
 struct run_options {
     struct client_options common;
-    struct owner_question question;
+    struct owner_request request;
     char job[JOB_SIZE];
     uint64_t quorum;
     bool verbose;
@@ -25,11 +25,11 @@ static const struct setting run_settings[] = {
     {"one", "JOB", "the name of the job; different jobs are spread across the machines",
      SETTING_FIELD(struct run_options, job, SETTING_TEXT, 0, 0)},
     {"service", "NAME", "only on machines where this service is passing and not draining",
-     SETTING_FIELD(struct run_options, question.service, SETTING_TEXT, 0, 0)},
+     SETTING_FIELD(struct run_options, request.service, SETTING_TEXT, 0, 0)},
     {"tag", "KEY=VALUE", "only on machines with this tag; KEY alone matches any value",
-     SETTING_FIELD(struct run_options, question.tag, SETTING_TEXT, 0, 0)},
+     SETTING_FIELD(struct run_options, request.tag, SETTING_TEXT, 0, 0)},
     {"quorum", "N", "only while at least N eligible machines are alive, including this one (1)",
-     SETTING_FIELD(struct run_options, quorum, SETTING_COUNT, 1, QUORUM_MOST)},
+     SETTING_FIELD(struct run_options, quorum, SETTING_COUNT, 1, QUORUM_MAX)},
     {"verbose", NULL, "if the job runs on another machine, print which one",
      SETTING_FIELD(struct run_options, verbose, SETTING_SWITCH, 0, 1)},
     SETTING_END};
@@ -44,8 +44,8 @@ static bool check_quorum(const struct run_options *options, const json_t *answer
 }
 
 /* Returns true if the job runs here. Otherwise *code becomes the exit code. */
-static bool is_ours(const struct run_options *options, int *code, struct error *error) {
-    json_t *answer = owner_question_ask(&options->question, options->job, &options->common, code, error);
+static bool runs_here(const struct run_options *options, int *code, struct error *error) {
+    json_t *answer = owner_request_send(&options->request, options->job, &options->common, code, error);
     if (answer == NULL) {
         return false;
     }
@@ -66,7 +66,7 @@ static bool is_ours(const struct run_options *options, int *code, struct error *
 /* ---- The program ---- */
 
 /* Returns the exit code if it cannot be started. */
-static int become(const struct arguments *arguments, struct error *error) {
+static int exec_job(const struct arguments *arguments, struct error *error) {
     char **words = memory_zeroed(arguments->word_count + 1, sizeof *words);
     for (size_t i = 0; i < arguments->word_count; i++) {
         words[i] = (char *)arguments->words[i].text;
@@ -86,7 +86,7 @@ static int run_one(void *values, const struct arguments *arguments, struct error
         error_set(error, "--one JOB is expected before the command");
         return EXIT_USAGE;
     }
-    return is_ours(options, &code, error) ? become(arguments, error) : code;
+    return runs_here(options, &code, error) ? exec_job(arguments, error) : code;
 }
 
 /* ---- The command ---- */
@@ -104,5 +104,5 @@ const struct command run_command = {
     .least_words = 1,
     .most_words = SIZE_MAX,
     .runs_program = true,
-    .options = &(struct run_options){.question = {.count = 1, .is_job = true}, .quorum = 1},
+    .options = &(struct run_options){.request = {.count = 1, .is_job = true}, .quorum = 1},
     .run = run_one};

@@ -62,11 +62,11 @@ static json_t *choose_members(const json_t *services) {
     json_array_foreach(services, i, service) {
         const char *member = member_text(service, "member");
         if (lacks_reason(service)) {
-            size += *member != '\0' ? strlen(member) + 1 : QUESTION_NAMES_MOST + 1;
+            size += *member != '\0' ? strlen(member) + 1 : QUERY_NAMES_MAX + 1;
             json_append(names, json_text(member));
         }
     }
-    if (size > QUESTION_NAMES_MOST) {
+    if (size > QUERY_NAMES_MAX) {
         (void)json_array_clear(names);
     }
     return names;
@@ -85,8 +85,8 @@ static void ask_for_reasons(const struct client_options *options, json_t *servic
         return;
     }
     json_t *names = choose_members(services);
-    const struct member_question question = {.name = "selkie:services", .names = names};
-    json_t *answers = member_answers_get(options, &question, &code, &ignored);
+    const struct member_query query = {.name = "selkie:services", .names = names};
+    json_t *answers = member_query_send(options, &query, &code, &ignored);
     json_array_foreach(services, i, service) {
         json_t *reason =
             find_reason(member_text(answers, member_text(service, "member_address")), member_text(service, "name"));

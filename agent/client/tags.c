@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { TAGS_MOST = 64 };
+enum { TAGS_MAX = 64 };
 
 /* The arguments after the action. */
 struct words {
@@ -160,8 +160,8 @@ static const struct action {
 } actions[] = {
     {"list", "nothing", 0, 0, list_tags},
     {"get", "KEY", 1, 1, get_tag},
-    {"set", "KEY=VALUE...", 1, TAGS_MOST, set_tags},
-    {"delete", "KEY...", 1, TAGS_MOST, delete_tags},
+    {"set", "KEY=VALUE...", 1, TAGS_MAX, set_tags},
+    {"delete", "KEY...", 1, TAGS_MAX, delete_tags},
 };
 
 static int refuse(const char *name, struct error *error) {
@@ -209,6 +209,6 @@ const struct command tags_command = {
         "  get KEY                     print the value of a tag\n"
         "  set KEY=VALUE...            add tags, or change their values\n"
         "  delete KEY...               remove tags\n",
-    .most_words = 1 + TAGS_MOST,
+    .most_words = 1 + TAGS_MAX,
     .options = &(struct client_options){.json = false},
     .run = run};

@@ -14,7 +14,7 @@
 
 #define PAUSE_US 200000
 
-enum { ASKED_MOST = 16 /* members that are queried for their view */, PATTERN_SIZE = 256 };
+enum { ASKED_MAX = 16 /* members that are queried for their view */, PATTERN_SIZE = 256 };
 
 struct wait_options {
     struct client_options common;
@@ -97,10 +97,10 @@ static bool check_count(const struct wait_options *options, size_t count, struct
 static json_t *choose_names(const json_t *alive) {
     json_t *names = json_array();
     size_t count = json_array_size(alive), size = 0, begin = (size_t)selkie_clock_us();
-    for (size_t i = 0; i < ASKED_MOST && count > ASKED_MOST; i++) {
+    for (size_t i = 0; i < ASKED_MAX && count > ASKED_MAX; i++) {
         const json_t *member = json_array_get(alive, i == 0 ? 0 : 1 + (begin + i) % (count - 1));
         size += strlen(member_text(member, "name")) + 1;
-        if (size <= QUESTION_NAMES_MOST) {
+        if (size <= QUERY_NAMES_MAX) {
             json_append(names, json_text(member_text(member, "name")));
         }
     }
@@ -139,9 +139,9 @@ static bool check_views(const struct wait_options *options, const json_t *alive,
 }
 
 static bool check_agreement(const struct wait_options *options, const json_t *alive, struct error *error) {
-    const struct member_question question = {.name = "selkie:view", .names = choose_names(alive)};
+    const struct member_query query = {.name = "selkie:view", .names = choose_names(alive)};
     int code;
-    json_t *views = member_answers_get(&options->common, &question, &code, error);
+    json_t *views = member_query_send(&options->common, &query, &code, error);
     bool good = views != NULL && check_views(options, alive, views, error);
     json_decref(views);
     return good;
@@ -160,7 +160,7 @@ static void print_count(const struct wait_options *options, size_t count) {
 }
 
 /* Polls once. Returns false, and says what is missing, if the condition does not hold yet. */
-static bool look(const struct wait_options *options, struct error *error) {
+static bool poll_once(const struct wait_options *options, struct error *error) {
     json_t *alive = list_alive(options, error);
     if (alive == NULL) {
         return false;
@@ -180,7 +180,7 @@ static int wait_for_members(void *values, const struct arguments *arguments, str
     uint64_t begin = selkie_clock_us();
     (void)arguments;
     options->filter.name = options->name[0] != '\0' ? options->name : NULL;
-    while (!look(options, error)) {
+    while (!poll_once(options, error)) {
         if (selkie_clock_us() - begin >= options->timeout_us) {
             return EXIT_FAILURE;
         }

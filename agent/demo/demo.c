@@ -63,7 +63,7 @@ static bool wait_until(struct demo *demo, size_t member, const char *status, con
     char line[200], time[HUMAN_TEXT_SIZE];
     bool done = false;
     while (!done && now - begin < STEP_TIMEOUT && !interrupted) {
-        demo_agents_look(&demo->cluster);
+        demo_agents_poll(&demo->cluster);
         now = selkie_clock_us();
         done = status != NULL ? all_see(&demo->cluster, member, status) : all_see_all(&demo->cluster);
         demo_screen_draw(&demo->screen, &demo->cluster, step);
@@ -78,7 +78,7 @@ static bool wait_until(struct demo *demo, size_t member, const char *status, con
     snprintf(line, sizeof line, "%-40s all know after %s", step, human_duration(time, (double)(now - begin)));
     demo_screen_print(&demo->screen, line);
     for (now = begin = selkie_clock_us(); now - begin < demo->pause_us && !interrupted; now = selkie_clock_us()) {
-        demo_agents_look(&demo->cluster);
+        demo_agents_poll(&demo->cluster);
         demo_screen_draw(&demo->screen, &demo->cluster, "");
         wait_a_moment();
     }
@@ -124,10 +124,10 @@ static int run_demo(void *options, const struct arguments *arguments, struct err
     struct sigaction action = {.sa_handler = on_interrupt};
     (void)sigaction(SIGINT, &action, NULL);
     (void)sigaction(SIGTERM, &action, NULL);
-    demo_screen_begin(&demo.screen);
+    demo_screen_init(&demo.screen);
     demo.pause_us = demo.screen.is_live ? SELKIE_S(1) : 0;
-    bool good = demo_agents_begin(&demo.cluster, &latest) && play(&demo, &latest);
-    demo_agents_end(&demo.cluster);
+    bool good = demo_agents_init(&demo.cluster, &latest) && play(&demo, &latest);
+    demo_agents_free(&demo.cluster);
     if (!good) {
         *error = latest;
     }

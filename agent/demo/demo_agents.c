@@ -28,7 +28,7 @@ extern char **environ;
 
 /* The path of a file in the demo's directory. */
 static void path_of(const struct demo_agents *demo, char *path, size_t size, const char *name, const char *suffix) {
-    snprintf(path, size, "%s/%s%s", demo->folder, name, suffix);
+    snprintf(path, size, "%s/%s%s", demo->directory, name, suffix);
 }
 
 /* Settings of the user's own agent do not concern the demo. */
@@ -125,7 +125,7 @@ void demo_agents_signal(struct demo_agents *demo, size_t which, int number) {
 
 /* ---- What they see ---- */
 
-static void look(struct demo_agents *demo, struct demo_agent *agent) {
+static void poll_agent(struct demo_agents *demo, struct demo_agent *agent) {
     struct error error;
     int code;
     size_t i;
@@ -142,11 +142,11 @@ static void look(struct demo_agents *demo, struct demo_agent *agent) {
     json_decref(members);
 }
 
-void demo_agents_look(struct demo_agents *demo) {
+void demo_agents_poll(struct demo_agents *demo) {
     for (size_t i = 0; i < DEMO_AGENT_COUNT; i++) {
         struct demo_agent *agent = &demo->agents[i];
         if (agent->process > 0 && !agent->is_frozen) {
-            look(demo, agent);
+            poll_agent(demo, agent);
         }
     }
 }
@@ -160,19 +160,19 @@ static bool make_key(const struct demo_agents *demo, struct error *error) {
     FILE *out = file >= 0 ? fdopen(file, "w") : NULL;
     bool good = out != NULL && key_file_print_new(out);
     good = (out == NULL || fclose(out) == 0) && good;
-    return good || error_set(error, "cannot create a key in %s", demo->folder);
+    return good || error_set(error, "cannot create a key in %s", demo->directory);
 }
 
-bool demo_agents_begin(struct demo_agents *demo, struct error *error) {
+bool demo_agents_init(struct demo_agents *demo, struct error *error) {
     size_t size = sizeof demo->program;
     const char *parent = getenv("TMPDIR");
-    *demo = (struct demo_agents){.folder = ""};
-    if (parent == NULL || parent[0] == '\0' || strlen(parent) > DEMO_FOLDER_SIZE / 2) {
+    *demo = (struct demo_agents){.directory = ""};
+    if (parent == NULL || parent[0] == '\0' || strlen(parent) > DEMO_DIRECTORY_SIZE / 2) {
         parent = "/tmp"; /* the path of a socket has to be short */
     }
-    snprintf(demo->folder, sizeof demo->folder, "%s/selkie-demo-XXXXXX", parent);
-    if (uv_exepath(demo->program, &size) != 0 || mkdtemp(demo->folder) == NULL) {
-        demo->folder[0] = '\0';
+    snprintf(demo->directory, sizeof demo->directory, "%s/selkie-demo-XXXXXX", parent);
+    if (uv_exepath(demo->program, &size) != 0 || mkdtemp(demo->directory) == NULL) {
+        demo->directory[0] = '\0';
         return error_set(error, "cannot create a directory in %s: %s", parent, strerror(errno));
     }
     for (size_t i = 0; i < DEMO_AGENT_COUNT; i++) {
@@ -185,10 +185,10 @@ bool demo_agents_begin(struct demo_agents *demo, struct error *error) {
     return make_key(demo, error);
 }
 
-void demo_agents_end(struct demo_agents *demo) {
+void demo_agents_free(struct demo_agents *demo) {
     static const char *const suffixes[] = {".sock", ".log"};
     char path[128];
-    for (size_t i = 0; i < DEMO_AGENT_COUNT && demo->folder[0] != '\0'; i++) {
+    for (size_t i = 0; i < DEMO_AGENT_COUNT && demo->directory[0] != '\0'; i++) {
         demo_agents_signal(demo, i, SIGKILL);
         for (size_t j = 0; j < sizeof suffixes / sizeof *suffixes; j++) {
             path_of(demo, path, sizeof path, names[i], suffixes[j]);
@@ -197,5 +197,5 @@ void demo_agents_end(struct demo_agents *demo) {
     }
     path_of(demo, path, sizeof path, "cluster", ".key");
     (void)unlink(path);
-    (void)rmdir(demo->folder);
+    (void)rmdir(demo->directory);
 }

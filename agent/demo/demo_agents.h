@@ -6,7 +6,7 @@
 
 #include <sys/types.h>
 
-enum { DEMO_AGENT_COUNT = 5, DEMO_STATUS_SIZE = 12, DEMO_FOLDER_SIZE = 90 };
+enum { DEMO_AGENT_COUNT = 5, DEMO_STATUS_SIZE = 12, DEMO_DIRECTORY_SIZE = 90 };
 
 struct demo_agent {
     const char *name;
@@ -18,16 +18,16 @@ struct demo_agent {
 };
 
 struct demo_agents {
-    char folder[DEMO_FOLDER_SIZE];
+    char directory[DEMO_DIRECTORY_SIZE];
     char program[4096];
     struct demo_agent agents[DEMO_AGENT_COUNT];
 };
 
 /* Creates the directory and a key. */
-bool demo_agents_begin(struct demo_agents *demo, struct error *error);
+bool demo_agents_init(struct demo_agents *demo, struct error *error);
 
 /* Stops all processes, and removes the directory. */
-void demo_agents_end(struct demo_agents *demo);
+void demo_agents_free(struct demo_agents *demo);
 
 /* Starts an agent that joins the others, and waits until it responds. */
 bool demo_agents_start(struct demo_agents *demo, size_t which, struct error *error);
@@ -36,6 +36,6 @@ bool demo_agents_start(struct demo_agents *demo, size_t which, struct error *err
 void demo_agents_signal(struct demo_agents *demo, size_t which, int number);
 
 /* Fetches the member list of each running agent. */
-void demo_agents_look(struct demo_agents *demo);
+void demo_agents_poll(struct demo_agents *demo);
 
 #endif

@@ -7,7 +7,7 @@
 
 enum { COLUMN = 9 };
 
-void demo_screen_begin(struct demo_screen *screen) {
+void demo_screen_init(struct demo_screen *screen) {
     const char *terminal = getenv("TERM"), *no_colour = getenv("NO_COLOR");
     bool is_live = isatty(STDOUT_FILENO) == 1 && terminal != NULL && strcmp(terminal, "dumb") != 0;
     *screen = (struct demo_screen){.is_live = is_live, .has_colours = no_colour == NULL || no_colour[0] == '\0'};

@@ -10,7 +10,7 @@ struct demo_screen {
     unsigned drawn; /* lines that the next drawing replaces */
 };
 
-void demo_screen_begin(struct demo_screen *screen);
+void demo_screen_init(struct demo_screen *screen);
 
 /* Draws the table, and below it what the demo is waiting for. */
 void demo_screen_draw(struct demo_screen *screen, const struct demo_agents *demo, const char *step);

@@ -7,13 +7,13 @@
 #include <string.h>
 
 enum {
-    UDP_LOCAL_MOST = 8192, /* some clients, such as haproxy, do not retry over TCP */
-    UDP_MOST = 1232,       /* avoids IP fragmentation on any network */
-    UDP_TIMES = 4,         /* the highest amplification factor for a spoofed source address */
-    IPV4_AT = 12,          /* the offset in an IPv4-mapped IPv6 address */
-    SRV_SIZE = 6,          /* without the target */
-    STRING_MOST = 255,
-    TXT_ROOM = 2 * SELKIE_DATA_MAX,
+    UDP_LOCAL_MAX = 8192, /* some clients, such as haproxy, do not retry over TCP */
+    UDP_MAX = 1232,       /* avoids IP fragmentation on any network */
+    UDP_TIMES = 4,        /* the highest amplification factor for a spoofed source address */
+    IPV4_AT = 12,         /* the offset in an IPv4-mapped IPv6 address */
+    SRV_SIZE = 6,         /* without the target */
+    STRING_MAX = 255,
+    TXT_CAPACITY = 2 * SELKIE_DATA_MAX,
     SEEN = 4096, /* a power of two, above the number of records that are compared */
     /* Query types for zone transfers. */
     TRANSFERS = 251,
@@ -39,7 +39,7 @@ static bool asks_for(const struct task *task, enum dns_type type) {
 
 /* Returns false if a record of this type with the same data was already added. */
 static bool is_new(struct task *task, enum dns_type type, const void *data, size_t size) {
-    uint64_t hash = hash_add(hash_add(HASH_BEGIN, &type, sizeof type), data, size);
+    uint64_t hash = hash_add(hash_add(HASH_INIT, &type, sizeof type), data, size);
     size_t at = (size_t)(hash >> 32) % SEEN;
     while (task->seen[at] != 0 && task->seen[at] != hash) {
         at = (at + 1) % SEEN;
@@ -52,7 +52,7 @@ static bool is_new(struct task *task, enum dns_type type, const void *data, size
 /* ---- Addresses ---- */
 
 /* Finds the address at which this client reaches a member. A loopback address is useless to a remote client. */
-static struct selkie_inet reach(const struct task *task, const struct host *host) {
+static struct selkie_inet find_client_address(const struct task *task, const struct host *host) {
     const struct dns_client *client = task->client;
     bool is_unreachable = selkie_inet_is_loopback(&host->address) || selkie_inet_is_placeholder(&host->address);
     if (client->is_local) {
@@ -109,7 +109,7 @@ static size_t answer_service(struct task *task, const struct host *host) {
 /* Additional address records save clients a query for each member. Returns how many members fit. */
 static size_t answer_services(struct task *task) {
     const struct host_list *list = &task->responder->hosts;
-    size_t names[HOSTS_MOST];
+    size_t names[HOSTS_MAX];
     for (size_t i = 0; i < list->count; i++) {
         names[i] = answer_service(task, &list->hosts[i]);
         if (task->answer.is_cut) {
@@ -117,7 +117,7 @@ static size_t answer_services(struct task *task) {
         }
     }
     for (size_t i = 0; i < list->count && !task->is_partial; i++) {
-        struct selkie_inet address = reach(task, &list->hosts[i]);
+        struct selkie_inet address = find_client_address(task, &list->hosts[i]);
         const uint8_t *name = task->answer.bytes + names[i];
         if (names[i] != 0 && is_new(task, DNS_A, name, strlen((const char *)name))) {
             add_address(task, DNS_ADDITIONAL, names[i], &address);
@@ -131,12 +131,12 @@ static size_t answer_services(struct task *task) {
 /* A record for each tag. A long one continues in further strings. */
 static void answer_tags(struct task *task, const struct selkie_inet *address) {
     struct selkie_node_member member;
-    const char *tag = directory_look(&task->responder->directory, address, &member) ? member.tags : "";
+    const char *tag = directory_get_member(&task->responder->directory, address, &member) ? member.tags : "";
     for (; *tag != '\0'; tag++) {
-        uint8_t data[TXT_ROOM];
+        uint8_t data[TXT_CAPACITY];
         size_t size = 0;
         do {
-            size_t length = strnlen(tag, STRING_MOST);
+            size_t length = strnlen(tag, STRING_MAX);
             data[size++] = (uint8_t)length;
             memcpy(data + size, tag, length);
             size += length;
@@ -177,7 +177,7 @@ static void answer_domain(struct task *task) {
 /* ---- Queries ---- */
 
 static void answer_host(struct task *task, enum name_kind kind, const struct host *host) {
-    struct selkie_inet address = reach(task, host);
+    struct selkie_inet address = find_client_address(task, host);
     if (kind == NAME_ADDRESS) {
         if (asks_for(task, DNS_PTR)) {
             answer_name(task, host);
@@ -191,12 +191,12 @@ static void answer_host(struct task *task, enum name_kind kind, const struct hos
 }
 
 static size_t room_for(const struct dns_client *client, const struct dns_question *question) {
-    size_t most = client->is_local ? UDP_LOCAL_MOST : UDP_MOST;
+    size_t max = client->is_local ? UDP_LOCAL_MAX : UDP_MAX;
     if (client->uses_tcp) {
-        return DNS_ANSWER_MOST;
+        return DNS_ANSWER_MAX;
     }
-    most = !client->is_local && most > UDP_TIMES * question->size ? UDP_TIMES * question->size : most;
-    return question->udp_size < most ? question->udp_size : most;
+    max = !client->is_local && max > UDP_TIMES * question->size ? UDP_TIMES * question->size : max;
+    return question->udp_size < max ? question->udp_size : max;
 }
 
 /* Returns how many members fit. */
@@ -255,7 +255,7 @@ static enum dns_result answer_question(struct task *task, struct dns_reply *repl
     case NAME_SERVER:
         answer_address(task, &task->client->at);
         return DNS_WAS_EMPTY;
-    case NAME_FOLDER:
+    case NAME_EMPTY_NONTERMINAL:
         return DNS_WAS_EMPTY;
     case NAME_MEMBER:
     case NAME_SERVICE:
@@ -270,7 +270,7 @@ static enum dns_result answer_question(struct task *task, struct dns_reply *repl
     }
 }
 
-static bool is_ours(const struct dns_question *question) {
+static bool runs_here(const struct dns_question *question) {
     bool is_transfer = question->type >= TRANSFERS && question->type <= TRANSFERS_END;
     return !is_transfer && (question->class == DNS_CLASS_IN || question->class == DNS_CLASS_ANY);
 }
@@ -280,7 +280,7 @@ static enum dns_code conclude(struct task *task, struct dns_reply *reply) {
                                           [DNS_WAS_EMPTY] = DNS_NO_ERROR,
                                           [DNS_WAS_MISSING] = DNS_NO_SUCH_NAME,
                                           [DNS_WAS_REFUSED] = DNS_REFUSED};
-    reply->result = is_ours(task->question) ? answer_question(task, reply) : DNS_WAS_REFUSED;
+    reply->result = runs_here(task->question) ? answer_question(task, reply) : DNS_WAS_REFUSED;
     if (task->answer.counts[DNS_ANSWER] > 0 || task->answer.is_cut) {
         reply->result = DNS_WAS_ANSWERED;
     } else if (reply->result != DNS_WAS_REFUSED) {

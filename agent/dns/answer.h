@@ -32,7 +32,7 @@ struct dns_responder {
 };
 
 struct dns_reply {
-    uint8_t bytes[DNS_ANSWER_MOST];
+    uint8_t bytes[DNS_ANSWER_MAX];
     size_t size; /* 0: send no response */
     enum dns_result result;
     struct directory_entry *failing; /* a service whose instances are all failing; NULL: none */

@@ -53,7 +53,7 @@ static void add_member(struct directory *directory, const char *name, const stru
         entry->name = memory_copy(name);
         add(&directory->entries, entry, compare_entries);
     }
-    entry->members = memory_for_one_more(entry->members, entry->count, &entry->room, sizeof *entry->members);
+    entry->members = memory_for_one_more(entry->members, entry->count, &entry->capacity, sizeof *entry->members);
     entry->members[entry->count++] = *member;
 }
 
@@ -125,7 +125,7 @@ static void list_labels(struct labels *labels, const struct selkie_node_member *
 /* Entries that stay are the same as before. */
 static void relabel(struct directory *directory, struct registration *registration, const struct labels *labels) {
     struct directory_member member = {.registration = registration, .rank = registration->rank};
-    char *former = registration->labels;
+    char *previous = registration->labels;
     registration->size = labels->size;
     registration->labels = memory_zeroed(labels->size + 1, 1);
     memcpy(registration->labels, labels->text, labels->size);
@@ -133,16 +133,16 @@ static void relabel(struct directory *directory, struct registration *registrati
         next = read_label(label, &member);
         add_member(directory, label, &member);
     }
-    for (const char *label = former, *next; label != NULL && *label != '\0'; label = next) {
+    for (const char *label = previous, *next; label != NULL && *label != '\0'; label = next) {
         next = read_label(label, &member);
         remove_member(directory, label, &member);
     }
-    free(former);
+    free(previous);
 }
 
 /* The hash, and then its best bits. */
 static uint32_t rank_of(const struct directory *directory, const struct selkie_inet *address) {
-    uint64_t hash = hash_add(HASH_BEGIN ^ directory->seed, address, SELKIE_INET_ADDR_SIZE);
+    uint64_t hash = hash_add(HASH_INIT ^ directory->seed, address, SELKIE_INET_ADDR_SIZE);
     return (uint32_t)((hash ^ hash >> 29) * UINT64_C(0xbf58476d1ce4e5b9) >> 32);
 }
 
@@ -162,8 +162,8 @@ static void unregister(struct directory *directory, struct registration *registr
     free(registration);
 }
 
-bool directory_look(const struct directory *directory, const struct selkie_inet *address,
-                    struct selkie_node_member *member) {
+bool directory_get_member(const struct directory *directory, const struct selkie_inet *address,
+                          struct selkie_node_member *member) {
     return directory->find(directory->context, address, member) &&
            (member->status == SELKIE_MEMBER_ALIVE || member->status == SELKIE_MEMBER_SUSPECT);
 }
@@ -173,7 +173,7 @@ void directory_follow(struct directory *directory, const struct selkie_inet *add
     char host[DNS_NAME_SIZE];
     struct labels labels;
     struct selkie_node_member member;
-    if (!directory_look(directory, address, &member)) {
+    if (!directory_get_member(directory, address, &member)) {
         if (known != NULL) {
             unregister(directory, known);
         }

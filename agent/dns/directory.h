@@ -25,7 +25,7 @@ struct registration {
     size_t size;
     uint8_t distance; /* for hosts.c, like the following fields */
     bool is_measured;
-    uint64_t look_again_at_ms; /* when to recompute the distance */
+    uint64_t distance_expires_ms; /* when to recompute the distance */
 };
 
 /* One of the members that share a name. */
@@ -40,13 +40,13 @@ struct directory_member {
 struct directory_entry {
     char *name;
     struct directory_member *members;
-    size_t count, room;
-    uint64_t complained_at_ms; /* when the log last warned that all of them are failing; 0: never */
+    size_t count, capacity;
+    uint64_t warned_at_ms; /* when the log last warned that all of them are failing; 0: never */
 };
 
 /* Finds a member that is alive or suspect. Returns false if there is none at this address. */
-bool directory_look(const struct directory *directory, const struct selkie_inet *address,
-                    struct selkie_node_member *member);
+bool directory_get_member(const struct directory *directory, const struct selkie_inet *address,
+                          struct selkie_node_member *member);
 
 /* Updates the index for the member at this address, which may have changed. */
 void directory_follow(struct directory *directory, const struct selkie_inet *address);

@@ -12,8 +12,8 @@
 #include <string.h>
 
 enum {
-    COMPLAINT_MS = 60000,    /* the interval between warnings that a service is failing everywhere */
-    LOCAL_ADDRESS_MS = 10000 /* how long the local address is cached */
+    WARNING_INTERVAL_MS = 60000, /* the interval between warnings that a service is failing everywhere */
+    LOCAL_ADDRESS_MS = 10000     /* how long the local address is cached */
 };
 
 struct dns {
@@ -24,7 +24,7 @@ struct dns {
     uint64_t found_local_at_ms;
     struct dns_listener *listeners;
     struct dns_tcp tcp;
-    uint64_t questions[DNS_RESULTS];
+    uint64_t queries[DNS_RESULTS];
 };
 
 /* ---- Members ---- */
@@ -59,10 +59,10 @@ void dns_follow(struct dns *dns, const struct selkie_node_member *member) {
 
 /* ---- Queries ---- */
 
-static void complain_of_service(struct dns *dns, struct directory_entry *service) {
-    uint64_t now = uv_now(&dns->agent->loop) + COMPLAINT_MS; /* so that it is never 0 */
-    if (now - service->complained_at_ms >= COMPLAINT_MS) {
-        service->complained_at_ms = now;
+static void warn_all_failing(struct dns *dns, struct directory_entry *service) {
+    uint64_t now = uv_now(&dns->agent->loop) + WARNING_INTERVAL_MS; /* so that it is never 0 */
+    if (now - service->warned_at_ms >= WARNING_INTERVAL_MS) {
+        service->warned_at_ms = now;
         log_write(&dns->agent->options.log, SELKIE_LOG_WARNING,
                   "all instances of the service %.*s are failing their health checks, so DNS returns all of them",
                   (int)strcspn(service->name, "."), service->name);
@@ -75,9 +75,9 @@ static const struct dns_reply *on_question(void *context, const struct dns_clien
     follow_self(dns);
     dns->responder.hosts.now_ms = uv_now(&dns->agent->loop);
     dns_answer(&dns->responder, client, bytes, size, &dns->reply);
-    dns->questions[dns->reply.result]++;
+    dns->queries[dns->reply.result]++;
     if (dns->reply.failing != NULL) {
-        complain_of_service(dns, dns->reply.failing);
+        warn_all_failing(dns, dns->reply.failing);
     }
     return &dns->reply;
 }
@@ -85,7 +85,7 @@ static const struct dns_reply *on_question(void *context, const struct dns_clien
 struct dns_counts dns_counts(const struct dns *dns) {
     struct dns_counts counts = {.dropped_clients = 0};
     if (dns != NULL) {
-        memcpy(counts.questions, dns->questions, sizeof counts.questions);
+        memcpy(counts.queries, dns->queries, sizeof counts.queries);
         counts.dropped_clients = dns->tcp.dropped;
     }
     return counts;
@@ -93,7 +93,7 @@ struct dns_counts dns_counts(const struct dns *dns) {
 
 /* ---- Addresses ---- */
 
-static void on_client_waits(void *context, int error) {
+static void on_accept_error(void *context, int error) {
     const struct dns *dns = context;
     log_write(&dns->agent->options.log, SELKIE_LOG_ERROR, "cannot accept a --dns connection for now: %s",
               uv_strerror(error));
@@ -180,7 +180,7 @@ static void begin(struct agent *agent) {
         (struct directory){.find = find_member, .context = agent->member.node, .seed = uv_hrtime()};
     dns->responder.hosts.random = uv_hrtime();
     dns->tcp =
-        (struct dns_tcp){.asked = on_question, .complain = on_client_waits, .context = dns, .loop = &agent->loop};
+        (struct dns_tcp){.asked = on_question, .on_error = on_accept_error, .context = dns, .loop = &agent->loop};
     while (selkie_node_next(agent->member.node, &cursor, &member)) {
         directory_follow(&dns->responder.directory, &member.address);
     }

@@ -21,7 +21,7 @@ void dns_follow(struct dns *dns, const struct selkie_node_member *member);
 
 /* A NULL server has all counts 0. */
 struct dns_counts {
-    uint64_t questions[DNS_RESULTS];
+    uint64_t queries[DNS_RESULTS];
     uint64_t dropped_clients; /* TCP only */
 };
 struct dns_counts dns_counts(const struct dns *dns);

@@ -34,7 +34,8 @@ static uint8_t distance_of(uint64_t round_trip_us) {
 static void update_distance(const struct host_list *list, const struct directory *directory,
                             struct registration *registration) {
     struct selkie_node_member member;
-    if (list->now_ms < registration->look_again_at_ms || !directory_look(directory, &registration->address, &member)) {
+    if (list->now_ms < registration->distance_expires_ms ||
+        !directory_get_member(directory, &registration->address, &member)) {
         return;
     }
     uint64_t us = member.round_trip_us;
@@ -43,7 +44,7 @@ static void update_distance(const struct host_list *list, const struct directory
         registration->distance = distance_of(us);
     }
     registration->is_measured = us > 0;
-    registration->look_again_at_ms = list->now_ms + (us > 0 ? DISTANCE_MS : FIRST_DISTANCE_MS);
+    registration->distance_expires_ms = list->now_ms + (us > 0 ? DISTANCE_MS : FIRST_DISTANCE_MS);
 }
 
 /* ---- Members ---- */
@@ -67,7 +68,7 @@ static void make_room(struct host_list *list) {
 }
 
 /* Passing instances replace failing ones. */
-static void take(struct host_list *list, const struct directory_member *member) {
+static void add_host(struct host_list *list, const struct directory_member *member) {
     bool passes = member->state == SELKIE_SERVICE_PASSING;
     if (passes && list->all_fail) {
         begin(list, false);
@@ -75,7 +76,7 @@ static void take(struct host_list *list, const struct directory_member *member) 
     if (passes == list->all_fail || member->rank > list->highest) {
         return;
     }
-    while (list->count == HOSTS_MOST) {
+    while (list->count == HOSTS_MAX) {
         make_room(list);
     }
     if (member->rank <= list->highest) {
@@ -135,7 +136,7 @@ void hosts_list(struct host_list *list, const struct directory *directory, const
     begin(list, true);
     for (size_t i = 0; i < entry->count; i++) {
         if (entry->members[i].state != SELKIE_SERVICE_DRAINING) {
-            take(list, &entry->members[i]);
+            add_host(list, &entry->members[i]);
         }
     }
     for (size_t i = 0; i < list->count; i++) {

@@ -4,7 +4,7 @@
 
 #include "agent/dns/directory.h"
 
-enum { HOSTS_MOST = 1000 /* for a larger service, each agent returns a different subset */ };
+enum { HOSTS_MAX = 1000 /* for a larger service, each agent returns a different subset */ };
 
 struct host {
     struct selkie_inet address;
@@ -17,7 +17,7 @@ struct host {
 };
 
 struct host_list {
-    struct host hosts[HOSTS_MOST];
+    struct host hosts[HOSTS_MAX];
     size_t count;
     uint32_t highest; /* members with a higher rank do not fit */
     bool all_fail;    /* no instance of the service is passing, so these are the failing instances */

@@ -42,9 +42,9 @@ static void on_client(void *context, int socket) {
     dns_tcp_serve(context, socket);
 }
 
-static void on_client_waits(void *context, int error) {
+static void on_accept_error(void *context, int error) {
     const struct dns_tcp *tcp = context;
-    tcp->complain(tcp->context, error);
+    tcp->on_error(tcp->context, error);
 }
 
 /* Takes ownership of the socket. Returns 0 or a libuv error. */
@@ -77,7 +77,7 @@ static bool try_ports(struct dns_listener *listener, uv_loop_t *loop, const char
 struct dns_listener *dns_listener_open(struct dns_tcp *tcp, const char *address, struct error *error) {
     struct dns_listener *listener = memory_zeroed(1, sizeof *listener);
     listener->udp = (struct dns_udp){.asked = tcp->asked, .context = tcp->context};
-    listener->clients = (struct acceptor){.accepted = on_client, .complain = on_client_waits, .context = tcp};
+    listener->clients = (struct acceptor){.accepted = on_client, .on_error = on_accept_error, .context = tcp};
     if (address_text_read(address, DNS_PORT, &listener->wanted, error) &&
         try_ports(listener, tcp->loop, address, error)) {
         return listener;

@@ -4,11 +4,11 @@
 
 enum {
     HEADER_SIZE = 12,
-    LABEL_MOST = 63,
+    LABEL_MAX = 63,
     POINTER = 0xc0,
     RECORD_SIZE = 10, /* of what lies between the name and the data of a record */
     OPT_SIZE = 1 + RECORD_SIZE,
-    UDP_SIZE_LEAST = 512,
+    UDP_SIZE_MIN = 512,
     /* Flags in the third and fourth byte. */
     IS_ANSWER = 0x80,
     OPCODE = 0x78,
@@ -42,7 +42,7 @@ static size_t read_name(struct dns_question *question, size_t at) {
     size_t length = 0;
     while (at < question->size && question->bytes[at] != 0) {
         size_t label = question->bytes[at++];
-        if (label > LABEL_MOST || label > question->size - at || length + label + 1 >= DNS_NAME_SIZE - 1) {
+        if (label > LABEL_MAX || label > question->size - at || length + label + 1 >= DNS_NAME_SIZE - 1) {
             return 0;
         }
         for (size_t end = at + label; at < end; at++) {
@@ -72,7 +72,7 @@ static enum dns_code read_edns(struct dns_question *question, const uint8_t *rec
     }
     unsigned udp_size = get_u16(record + 2), version = record[5];
     question->has_edns = true;
-    question->udp_size = (uint16_t)(udp_size > UDP_SIZE_LEAST ? udp_size : UDP_SIZE_LEAST);
+    question->udp_size = (uint16_t)(udp_size > UDP_SIZE_MIN ? udp_size : UDP_SIZE_MIN);
     question->wants_dnssec = (record[6] & DNSSEC_OK) != 0;
     return version == 0 ? DNS_NO_ERROR : DNS_BAD_VERSION;
 }
@@ -96,7 +96,7 @@ static enum dns_code read_records(struct dns_question *question) {
 }
 
 enum dns_code dns_read(struct dns_question *question, const uint8_t *bytes, size_t size) {
-    *question = (struct dns_question){.bytes = bytes, .size = size, .end = DNS_QUESTION_AT, .udp_size = UDP_SIZE_LEAST};
+    *question = (struct dns_question){.bytes = bytes, .size = size, .end = DNS_QUESTION_AT, .udp_size = UDP_SIZE_MIN};
     if (size < HEADER_SIZE || (bytes[2] & IS_ANSWER) != 0) {
         return DNS_SILENCE;
     }
@@ -117,16 +117,16 @@ enum dns_code dns_read(struct dns_question *question, const uint8_t *bytes, size
 
 /* The question is echoed byte for byte: some resolvers randomize its case (DNS 0x20), and reject responses that
  * differ. */
-void dns_begin(struct dns_answer *answer, const struct dns_question *question, uint8_t *bytes, size_t room) {
+void dns_begin(struct dns_answer *answer, const struct dns_question *question, uint8_t *bytes, size_t capacity) {
     *answer = (struct dns_answer){.question = question, .bytes = bytes, .size = question->end};
-    answer->room = room - (question->has_edns ? OPT_SIZE : 0);
+    answer->capacity = capacity - (question->has_edns ? OPT_SIZE : 0);
     memcpy(bytes, question->bytes, question->end);
 }
 
 size_t dns_add(struct dns_answer *answer, enum dns_section section, size_t owner, enum dns_type type, const void *data,
                size_t size) {
     size_t start = answer->size, at = start + 2 + RECORD_SIZE;
-    if (at + size > answer->room || owner > DNS_POINTER_MOST) {
+    if (at + size > answer->capacity || owner > DNS_POINTER_MAX) {
         answer->is_cut = answer->is_cut || section != DNS_ADDITIONAL;
         return 0;
     }
@@ -146,7 +146,7 @@ static void add_edns(struct dns_answer *answer, unsigned code) {
     uint8_t *opt = answer->bytes + answer->size;
     memset(opt, 0, OPT_SIZE);
     put_u16(opt + 1, DNS_OPT);
-    put_u16(opt + 3, DNS_QUESTION_MOST);
+    put_u16(opt + 3, DNS_QUESTION_MAX);
     opt[5] = (uint8_t)(code >> 4);
     opt[7] = answer->question->wants_dnssec ? DNSSEC_OK : 0;
     answer->size += OPT_SIZE;
@@ -173,7 +173,7 @@ size_t dns_write_name(uint8_t bytes[DNS_NAME_SIZE], const char *name) {
     size_t size = 0;
     while (*name != '\0') {
         size_t label = strcspn(name, ".");
-        if (label == 0 || label > LABEL_MOST || size + 1 + label + 1 >= DNS_NAME_SIZE) {
+        if (label == 0 || label > LABEL_MAX || size + 1 + label + 1 >= DNS_NAME_SIZE) {
             return 0;
         }
         bytes[size++] = (uint8_t)label;

@@ -7,9 +7,9 @@
 #include <stdint.h>
 
 enum {
-    DNS_NAME_SIZE = 256,      /* of a name, both as a NUL-terminated string and in wire format */
-    DNS_QUESTION_MOST = 1232, /* the largest query that is read */
-    DNS_ANSWER_MOST = 65535
+    DNS_NAME_SIZE = 256,     /* of a name, both as a NUL-terminated string and in wire format */
+    DNS_QUESTION_MAX = 1232, /* the largest query that is read */
+    DNS_ANSWER_MAX = 65535
 };
 
 enum dns_type {
@@ -57,20 +57,20 @@ enum dns_code dns_read(struct dns_question *question, const uint8_t *bytes, size
 enum dns_section { DNS_ANSWER, DNS_AUTHORITY, DNS_ADDITIONAL };
 
 enum {
-    DNS_QUESTION_AT = 12,     /* the offset of the question's name */
-    DNS_POINTER_MOST = 0x3fff /* the highest offset that a compression pointer can hold */
+    DNS_QUESTION_AT = 12,    /* the offset of the question's name */
+    DNS_POINTER_MAX = 0x3fff /* the highest offset that a compression pointer can hold */
 };
 
 struct dns_answer {
     const struct dns_question *question;
     uint8_t *bytes;
-    size_t size, room;
+    size_t size, capacity;
     uint16_t counts[3]; /* of records, by section */
     bool is_cut;
 };
 
 /* Starts a response of at most `capacity` bytes, which must hold the question and DNS_QUESTION_AT more. */
-void dns_begin(struct dns_answer *answer, const struct dns_question *question, uint8_t *bytes, size_t room);
+void dns_begin(struct dns_answer *answer, const struct dns_question *question, uint8_t *bytes, size_t capacity);
 
 /* Adds a record. `owner` is the offset of its name in the response. The TTL is always 0, because members come and go.
  * Returns the offset of the data, or 0 if the record does not fit. In that case the response is marked as truncated,

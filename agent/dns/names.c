@@ -5,22 +5,22 @@
 
 #define LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
 
-enum { LABEL_MOST = 63, IPV4_AT = 12 /* the offset in an IPv4-mapped IPv6 address */ };
+enum { LABEL_MAX = 63, IPV4_AT = 12 /* the offset in an IPv4-mapped IPv6 address */ };
 
 /* ---- Writing ---- */
 
 /* Returns false, and writes an empty string, if the name is too long for a query. */
-static bool write_key(char key[DNS_NAME_SIZE], const char *name, const char *folder) {
-    static const size_t room = DNS_NAME_SIZE - sizeof "." DNS_DOMAIN - 1; /* the wire format takes one more byte */
-    size_t length = strlen(name), folder_size = strlen(folder) + 1;
+static bool write_key(char key[DNS_NAME_SIZE], const char *name, const char *suffix) {
+    static const size_t capacity = DNS_NAME_SIZE - sizeof "." DNS_DOMAIN - 1; /* the wire format takes one more byte */
+    size_t length = strlen(name), suffix_size = strlen(suffix) + 1;
     key[0] = '\0';
-    if (length + folder_size > room) {
+    if (length + suffix_size > capacity) {
         return false;
     }
     for (size_t i = 0; i < length; i++) {
         key[i] = (char)(name[i] >= 'A' && name[i] <= 'Z' ? name[i] - 'A' + 'a' : name[i]);
     }
-    memcpy(key + length, folder, folder_size);
+    memcpy(key + length, suffix, suffix_size);
     return true;
 }
 
@@ -58,7 +58,7 @@ bool names_is_host(const char *name) {
     size_t label;
     do {
         label = strspn(name, LETTERS "-_");
-        if (label == 0 || label > LABEL_MOST || name[0] == '-' || name[label - 1] == '-') {
+        if (label == 0 || label > LABEL_MAX || name[0] == '-' || name[label - 1] == '-') {
             return false;
         }
         name += label;
@@ -69,7 +69,7 @@ bool names_is_host(const char *name) {
 /* ---- Reading ---- */
 
 /* Removes the suffix and returns true, if the name ends with it. */
-static bool cut_end(char *name, const char *end) {
+static bool strip_suffix(char *name, const char *end) {
     size_t length = strlen(name), end_length = strlen(end);
     if (length < end_length || strcmp(name + length - end_length, end) != 0) {
         return false;
@@ -80,7 +80,7 @@ static bool cut_end(char *name, const char *end) {
 
 /* `web` or `_web._tcp`. Members do not say what protocol a service speaks. */
 static bool read_service(char *name, char key[DNS_NAME_SIZE]) {
-    bool has_protocol = name[0] == '_' && (cut_end(name, "._tcp") || cut_end(name, "._udp"));
+    bool has_protocol = name[0] == '_' && (strip_suffix(name, "._tcp") || strip_suffix(name, "._udp"));
     const char *service = name + has_protocol;
     if (service[strspn(service, LETTERS "-")] != '\0') {
         return false;
@@ -100,15 +100,15 @@ static bool read_member(char *name, char key[DNS_NAME_SIZE]) {
 static enum name_kind read_ours(char *name, char key[DNS_NAME_SIZE]) {
     if (strcmp(name, "node") == 0 || strcmp(name, "addr") == 0 || strcmp(name, "service") == 0 ||
         strcmp(name, "_tcp.service") == 0 || strcmp(name, "_udp.service") == 0) {
-        return NAME_FOLDER;
+        return NAME_EMPTY_NONTERMINAL;
     }
-    if (cut_end(name, ".service")) {
+    if (strip_suffix(name, ".service")) {
         return read_service(name, key) ? NAME_SERVICE : NAME_MISSING;
     }
-    if (cut_end(name, ".node")) {
+    if (strip_suffix(name, ".node")) {
         return read_member(name, key) ? NAME_MEMBER : NAME_MISSING;
     }
-    if (cut_end(name, ".addr")) {
+    if (strip_suffix(name, ".addr")) {
         return write_key(key, name, ".addr") ? NAME_MEMBER : NAME_MISSING;
     }
     return strcmp(name, "ns") == 0 ? NAME_SERVER : NAME_MISSING;
@@ -118,11 +118,11 @@ enum name_kind names_read(const char *name, char key[DNS_NAME_SIZE]) {
     char text[DNS_NAME_SIZE];
     snprintf(key, DNS_NAME_SIZE, "%s", name);
     snprintf(text, sizeof text, "%s", name);
-    if (cut_end(text, ".arpa")) {
+    if (strip_suffix(text, ".arpa")) {
         return NAME_ADDRESS;
     }
     if (strcmp(text, DNS_DOMAIN) == 0) {
         return NAME_DOMAIN;
     }
-    return cut_end(text, "." DNS_DOMAIN) ? read_ours(text, key) : NAME_FOREIGN;
+    return strip_suffix(text, "." DNS_DOMAIN) ? read_ours(text, key) : NAME_FOREIGN;
 }

@@ -14,12 +14,12 @@
 #define DNS_DOMAIN "selkie"
 
 enum name_kind {
-    NAME_FOREIGN, /* outside our zone */
-    NAME_DOMAIN,  /* `selkie` itself */
-    NAME_SERVER,  /* ns.selkie, which stands for this agent */
-    NAME_FOLDER,  /* node.selkie and the like: they exist, but have no records */
-    NAME_MEMBER,  /* by name or address */
-    NAME_SERVICE, /* members with a service */
+    NAME_FOREIGN,           /* outside our zone */
+    NAME_DOMAIN,            /* `selkie` itself */
+    NAME_SERVER,            /* ns.selkie, which stands for this agent */
+    NAME_EMPTY_NONTERMINAL, /* node.selkie and the like: they exist, but have no records */
+    NAME_MEMBER,            /* by name or address */
+    NAME_SERVICE,           /* members with a service */
     NAME_ADDRESS, /* 5.0.0.10.in-addr.arpa: a reverse lookup. We are authoritative only for members' addresses */
     NAME_MISSING  /* another name below `selkie` */
 };

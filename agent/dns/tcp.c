@@ -7,8 +7,8 @@
 /* At the connection limit, the longest-idle connection is evicted, so nobody can lock others out by holding connections
  * open. */
 enum {
-    CONNECTIONS_MOST = 100,
-    OF_CLIENT_MOST = 20, /* unless it is on this machine */
+    CONNECTIONS_MAX = 100,
+    PER_CLIENT_MAX = 20, /* unless it is on this machine */
     PREFIX_SIZE = 2,     /* the length prefix of a message */
     SILENCE_MS = 10000   /* a client is disconnected if it sends no query, or reads no response, for this long */
 };
@@ -23,7 +23,7 @@ struct dns_connection {
     struct dns_client client;
     struct selkie_inet from;
     size_t size; /* of the buffered input */
-    uint8_t bytes[PREFIX_SIZE + DNS_QUESTION_MOST];
+    uint8_t bytes[PREFIX_SIZE + DNS_QUESTION_MAX];
 };
 
 /* ---- The list of connections ---- */
@@ -84,10 +84,10 @@ static void make_room(struct dns_tcp *tcp, const struct dns_connection *newcomer
             count_of_client++;
         }
     }
-    if (count_of_client >= OF_CLIENT_MOST && !newcomer->client.is_local) {
+    if (count_of_client >= PER_CLIENT_MAX && !newcomer->client.is_local) {
         tcp->dropped++;
         disconnect(last_of_client);
-    } else if (count >= CONNECTIONS_MOST) {
+    } else if (count >= CONNECTIONS_MAX) {
         tcp->dropped++;
         disconnect(last);
     }

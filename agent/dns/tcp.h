@@ -10,7 +10,7 @@ struct dns_connection;
 
 struct dns_tcp {
     dns_asked *asked;
-    void (*complain)(void *context, int error); /* a connection cannot be accepted: see http/acceptor.h */
+    void (*on_error)(void *context, int error); /* a connection cannot be accepted: see http/acceptor.h */
     void *context;
     uv_loop_t *loop;
     uint64_t dropped;                   /* clients that were disconnected at the connection limit */

@@ -9,7 +9,7 @@
 /* A datagram with its addresses. The response must come from the address that the query was sent to, which the system
  * does not know if the socket is bound to the wildcard address. */
 struct datagram {
-    uint8_t bytes[DNS_QUESTION_MOST];
+    uint8_t bytes[DNS_QUESTION_MAX];
     struct sockaddr_storage from;
     struct iovec part;
     _Alignas(struct cmsghdr) uint8_t control[CMSG_SPACE(sizeof(struct in6_pktinfo))];
@@ -21,7 +21,7 @@ struct datagram {
 /* For IPv4, systems have one of two options. */
 #ifdef IP_PKTINFO
 
-enum { TELL_ADDRESS = IP_PKTINFO };
+enum { DESTINATION_OPTION = IP_PKTINFO };
 
 static struct in_addr read_asked_v4(unsigned char *data) {
     struct in_pktinfo info;
@@ -34,7 +34,7 @@ static struct in_addr read_asked_v4(unsigned char *data) {
 
 #else /* FreeBSD: the same bytes set the source address of a response */
 
-enum { TELL_ADDRESS = IP_RECVDSTADDR };
+enum { DESTINATION_OPTION = IP_RECVDSTADDR };
 
 static struct in_addr read_asked_v4(const unsigned char *data) {
     struct in_addr address;
@@ -44,10 +44,10 @@ static struct in_addr read_asked_v4(const unsigned char *data) {
 
 #endif
 
-static void tell_addresses(int socket, const struct selkie_inet *at) {
+static void enable_destination_address(int socket, const struct selkie_inet *at) {
     static const int yes = 1;
     if (selkie_inet_is_v4(at)) {
-        (void)setsockopt(socket, IPPROTO_IP, TELL_ADDRESS, &yes, sizeof yes);
+        (void)setsockopt(socket, IPPROTO_IP, DESTINATION_OPTION, &yes, sizeof yes);
     } else {
         (void)setsockopt(socket, IPPROTO_IPV6, IPV6_RECVPKTINFO, &yes, sizeof yes);
     }
@@ -60,7 +60,7 @@ static void read_asked(struct msghdr *message, struct selkie_inet *asked) {
     if (control == NULL) {
         return;
     }
-    if (control->cmsg_level == IPPROTO_IP && control->cmsg_type == TELL_ADDRESS) {
+    if (control->cmsg_level == IPPROTO_IP && control->cmsg_type == DESTINATION_OPTION) {
         struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr = read_asked_v4(CMSG_DATA(control))};
         (void)!selkie_inet_from_sockaddr(asked, (const struct sockaddr *)&address, sizeof address);
     } else if (control->cmsg_level == IPPROTO_IPV6 && control->cmsg_type == IPV6_PKTINFO) {
@@ -114,7 +114,7 @@ int dns_udp_start(struct dns_udp *udp, uv_loop_t *loop, const struct selkie_inet
     if (udp->socket < 0) {
         return -errno;
     }
-    tell_addresses(udp->socket, at);
+    enable_destination_address(udp->socket, at);
     int failed = uv_poll_init(loop, &udp->poll, udp->socket);
     if (failed != 0) {
         close(udp->socket);

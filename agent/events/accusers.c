@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { ACCUSED_MOST = 1000 }; /* if more members fail at once, the oldest entries are dropped */
+enum { ACCUSED_MAX = 1000 }; /* if more members fail at once, the oldest entries are dropped */
 
 static struct accused_member *find(const struct accused_list *list, const struct selkie_inet *address) {
     for (size_t i = list->count; i > 0; i--) { /* the latest are asked for most often */
@@ -35,14 +35,14 @@ static void drop(struct accused_list *list, struct accused_member *member) {
 static void add(struct accused_list *list, const struct selkie_node_member *member) {
     struct accused_member *accused = find(list, &member->address);
     if (accused == NULL) {
-        if (list->count == ACCUSED_MOST) {
+        if (list->count == ACCUSED_MAX) {
             drop(list, list->members);
         }
-        list->members = memory_for_one_more(list->members, list->count, &list->room, sizeof *list->members);
+        list->members = memory_for_one_more(list->members, list->count, &list->capacity, sizeof *list->members);
         accused = &list->members[list->count++];
         *accused = (struct accused_member){.address = member->address};
     }
-    if (accused->accusers.count < ACCUSERS_MOST) {
+    if (accused->accusers.count < ACCUSERS_MAX) {
         accused->accusers.members[accused->accusers.count++] = member->accuser;
     }
 }

@@ -5,11 +5,11 @@
 #include "cli/json.h"
 #include "selkie/node.h"
 
-enum { ACCUSERS_MOST = 4 };
+enum { ACCUSERS_MAX = 4 };
 
 /* The first accuser raised the suspicion, and the others confirmed it. */
 struct accusers {
-    struct selkie_inet members[ACCUSERS_MOST];
+    struct selkie_inet members[ACCUSERS_MAX];
     uint8_t count;
 };
 
@@ -21,7 +21,7 @@ struct accused_member {
 /* Starts zero-initialized. */
 struct accused_list {
     struct accused_member *members;
-    size_t count, room;
+    size_t count, capacity;
 };
 
 /* Tracks a membership change. Call this after the change has been delivered to everyone who needs the accusers. */

@@ -8,7 +8,7 @@
 #include "selkie/node.h"
 
 /* Member event types: the node's change, our name, and Serf's name or NULL. */
-#define MEMBER_OCCURRENCES(X)                                                                                          \
+#define MEMBER_EVENT_TYPES(X)                                                                                          \
     X(JOINED, "member-join", "member-join")                                                                            \
     X(RESTARTED, "member-join", "member-join")                                                                         \
     X(UPDATED, "member-update", "member-update")                                                                       \
@@ -20,16 +20,16 @@
     X(MOVED, "member-join", "member-join")
 
 /* Service event types. */
-#define SERVICE_OCCURRENCES(X)                                                                                         \
+#define SERVICE_EVENT_TYPES(X)                                                                                         \
     X("service-passing")                                                                                               \
     X("service-failing")                                                                                               \
     X("service-draining")                                                                                              \
     X("service-removed")
 
-struct occurrence {
+struct agent_event {
     const char *kind;                   /* "member-join", "service-failing", "leader", "event" or "query" */
     const char *serf_kind;              /* "member-join", "user" or "query"; NULL: Serf does not have it */
-    struct selkie_node_member member;   /* that joined, leads, or sent the event; see occurrence_has_member */
+    struct selkie_node_member member;   /* that joined, leads, or sent the event; see agent_event_has_member */
     const struct accusers *accusers;    /* of a failed member; NULL: none */
     struct selkie_node_service service; /* of that member; its name is NULL unless this is a service event */
     const char *name;                   /* of a custom event or query; otherwise NULL */
@@ -43,32 +43,33 @@ struct occurrence {
 };
 
 /* Returns false if this change has no event type. */
-bool occurrence_from_change(struct occurrence *occurrence, enum selkie_node_change change,
-                            const struct selkie_node_member *member);
-struct occurrence occurrence_from_service(const struct selkie_node_member *member, const struct service_news *news);
+bool agent_event_from_change(struct agent_event *event, enum selkie_node_change change,
+                             const struct selkie_node_member *member);
+struct agent_event agent_event_from_service(const struct selkie_node_member *member,
+                                            const struct service_change *service_change);
 
 /* A `leader` with term 0 means that there is no leader. */
-struct occurrence occurrence_from_leader(const selkie_node *node, const struct selkie_node_leader *leader);
+struct agent_event agent_event_from_leader(const selkie_node *node, const struct selkie_node_leader *leader);
 
 /* Returns false for the event that there is no leader any more. */
-bool occurrence_has_member(const struct occurrence *occurrence);
+bool agent_event_has_member(const struct agent_event *event);
 
 /* Returns "passing", "failing", "draining" or "removed". */
-const char *occurrence_service_state(const struct occurrence *occurrence);
+const char *agent_event_service_state(const struct agent_event *event);
 
 /* Returns true if both events are about services with the same name, or neither is about a service. */
-bool occurrence_same_service(const struct occurrence *one, const struct occurrence *other);
+bool agent_event_same_service(const struct agent_event *one, const struct agent_event *other);
 
-struct occurrence occurrence_from_event(const selkie_node *node, const struct selkie_node_event *event);
-struct occurrence occurrence_from_question(const selkie_node *node, const struct selkie_node_question *question);
+struct agent_event agent_event_from_custom(const selkie_node *node, const struct selkie_node_event *event);
+struct agent_event agent_event_from_query(const selkie_node *node, const struct selkie_node_question *question);
 
 /* Returns the size of the event's strings and payload. */
-size_t occurrence_room(const struct occurrence *occurrence);
+size_t agent_event_copy_size(const struct agent_event *event);
 
 /* Returns a deep copy, whose strings and payload are stored in `buffer`. */
-struct occurrence occurrence_copy(const struct occurrence *occurrence, char *room);
+struct agent_event agent_event_copy(const struct agent_event *event, char *buffer);
 
 /* Returns the event as JSON, in the format of docs/api.md. */
-json_t *occurrence_describe(const struct occurrence *occurrence);
+json_t *agent_event_describe(const struct agent_event *event);
 
 #endif

@@ -3,9 +3,9 @@
 #include "agent/api/api.h"
 #include "agent/own_member.h"
 
-unsigned tell_occurrence(struct agent *agent, const struct occurrence *occurrence) {
-    api_tell_occurrence(agent, occurrence);
-    return handlers_run(agent, occurrence);
+unsigned notify_event(struct agent *agent, const struct agent_event *event) {
+    api_publish_event(agent, event);
+    return handlers_run(agent, event);
 }
 
 static void log_change(const struct agent *agent, enum selkie_node_change change,
@@ -18,40 +18,40 @@ static void log_change(const struct agent *agent, enum selkie_node_change change
                     is_accused ? selkie_inet_format(&member->accuser, accuser) : "");
 }
 
-static void log_service(const struct agent *agent, const struct occurrence *occurrence) {
-    const struct selkie_node_member *member = &occurrence->member;
+static void log_service(const struct agent *agent, const struct agent_event *event) {
+    const struct selkie_node_member *member = &event->member;
     char address[SELKIE_INET_TEXT_SIZE];
     log_write_event(&agent->options.log, SELKIE_LOG_INFO, "%s%s%s service %s %s", member->name,
                     member->name[0] != '\0' ? " " : "", selkie_inet_format(&member->address, address),
-                    occurrence->service.name, occurrence_service_state(occurrence));
+                    event->service.name, agent_event_service_state(event));
 }
 
-static void log_and_tell(void *context, enum selkie_node_change change, const struct selkie_node_member *member,
-                         const struct service_news *news) {
+static void log_and_deliver(void *context, enum selkie_node_change change, const struct selkie_node_member *member,
+                            const struct service_change *service_change) {
     struct agent *agent = context;
-    struct occurrence occurrence;
-    if (news != NULL) {
-        occurrence = occurrence_from_service(member, news);
-        log_service(agent, &occurrence);
-        (void)tell_occurrence(agent, &occurrence);
+    struct agent_event event;
+    if (service_change != NULL) {
+        event = agent_event_from_service(member, service_change);
+        log_service(agent, &event);
+        (void)notify_event(agent, &event);
         return;
     }
     if (change != SELKIE_NODE_MOVED) { /* the join has already been logged */
         log_change(agent, change, member);
     }
-    if (occurrence_from_change(&occurrence, change, member)) {
+    if (agent_event_from_change(&event, change, member)) {
         if (change == SELKIE_NODE_FAILED) {
-            occurrence.accusers = accusers_of(&agent->accused, &member->address);
+            event.accusers = accusers_of(&agent->accused, &member->address);
         }
-        (void)tell_occurrence(agent, &occurrence);
+        (void)notify_event(agent, &event);
     }
 }
 
-void tell_change(struct agent *agent, enum selkie_node_change change, const struct selkie_node_member *member) {
-    roster_follow(&agent->handlers.roster, change, member, log_and_tell, agent);
+void notify_change(struct agent *agent, enum selkie_node_change change, const struct selkie_node_member *member) {
+    roster_follow(&agent->handlers.roster, change, member, log_and_deliver, agent);
 }
 
-void tell_own_data(struct agent *agent) {
+void notify_own_data(struct agent *agent) {
     struct selkie_node_member self = own_member(agent->member.node);
-    tell_change(agent, SELKIE_NODE_UPDATED, &self);
+    notify_change(agent, SELKIE_NODE_UPDATED, &self);
 }

@@ -5,12 +5,12 @@
 #include "agent/agent_state.h"
 
 /* Returns the number of handlers that match the event. */
-unsigned tell_occurrence(struct agent *agent, const struct occurrence *occurrence);
+unsigned notify_event(struct agent *agent, const struct agent_event *event);
 
 /* Logs and delivers the events that follow from this membership change (events/roster.h). */
-void tell_change(struct agent *agent, enum selkie_node_change change, const struct selkie_node_member *member);
+void notify_change(struct agent *agent, enum selkie_node_change change, const struct selkie_node_member *member);
 
 /* The tags or services of this member may have changed. The first call, at startup, delivers nothing. */
-void tell_own_data(struct agent *agent);
+void notify_own_data(struct agent *agent);
 
 #endif

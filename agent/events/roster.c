@@ -10,7 +10,7 @@
 /* A roster, and the callback for its changes. */
 struct change_context {
     struct roster *roster;
-    roster_teller *tell;
+    roster_deliver_cb *deliver;
     void *context;
 };
 
@@ -38,10 +38,12 @@ static char *copy_services(const struct selkie_node_member *member) {
 }
 
 /* Records a member as delivered. Returns the previous record, whose strings the caller frees. */
-static struct known_member remember(struct roster *roster, const struct selkie_node_member *member, bool has_joined) {
+static struct known_member record_member(struct roster *roster, const struct selkie_node_member *member,
+                                         bool has_joined) {
     struct known_member *known = find(roster, &member->address, member->is_self);
     if (known == NULL) {
-        roster->members = memory_for_one_more(roster->members, roster->count, &roster->room, sizeof *roster->members);
+        roster->members =
+            memory_for_one_more(roster->members, roster->count, &roster->capacity, sizeof *roster->members);
         known = &roster->members[roster->count++];
         *known = (struct known_member){.is_self = member->is_self};
     }
@@ -55,7 +57,7 @@ static struct known_member remember(struct roster *roster, const struct selkie_n
 }
 
 /* Removes the record. The caller frees its strings. */
-static struct known_member take(struct roster *roster, struct known_member *known) {
+static struct known_member remove_record(struct roster *roster, struct known_member *known) {
     const struct known_member taken = *known;
     memmove(known, known + 1, (size_t)(roster->members + --roster->count - known) * sizeof *known);
     return taken;
@@ -81,9 +83,9 @@ struct selkie_node_member roster_describe(const struct known_member *known) {
 
 /* ---- Delivery ---- */
 
-static void tell(const struct change_context *to, enum selkie_node_change change,
-                 const struct selkie_node_member *member) {
-    to->tell(to->context, change, member, NULL);
+static void deliver(const struct change_context *to, enum selkie_node_change change,
+                    const struct selkie_node_member *member) {
+    to->deliver(to->context, change, member, NULL);
 }
 
 static bool find_service(const struct selkie_node_member *member, const char *name,
@@ -102,39 +104,39 @@ static const struct selkie_node_member no_services = {.tags = ""};
 /* Delivers the differences between two service lists of `member`. */
 static void compare_services(const struct change_context *to, const struct selkie_node_member *before,
                              const struct selkie_node_member *after, const struct selkie_node_member *member) {
-    struct service_news news = {.is_gone = false};
+    struct service_change service_change = {.is_gone = false};
     struct selkie_node_service other;
     struct selkie_cursor cursor = {0};
-    while (selkie_node_next_service(after, &cursor, &news.service)) {
-        if (!find_service(before, news.service.name, &other) || other.state != news.service.state ||
-            other.port != news.service.port) {
-            to->tell(to->context, SELKIE_NODE_SERVICES, member, &news);
+    while (selkie_node_next_service(after, &cursor, &service_change.service)) {
+        if (!find_service(before, service_change.service.name, &other) || other.state != service_change.service.state ||
+            other.port != service_change.service.port) {
+            to->deliver(to->context, SELKIE_NODE_SERVICES, member, &service_change);
         }
     }
-    news.is_gone = true;
+    service_change.is_gone = true;
     cursor = (struct selkie_cursor){0};
-    while (selkie_node_next_service(before, &cursor, &news.service)) {
-        if (!find_service(after, news.service.name, &other)) {
-            to->tell(to->context, SELKIE_NODE_SERVICES, member, &news);
+    while (selkie_node_next_service(before, &cursor, &service_change.service)) {
+        if (!find_service(after, service_change.service.name, &other)) {
+            to->deliver(to->context, SELKIE_NODE_SERVICES, member, &service_change);
         }
     }
 }
 
-void roster_tell_services(const struct selkie_node_member *member, roster_teller *teller, void *context) {
-    const struct change_context to = {.tell = teller, .context = context};
+void roster_deliver_services(const struct selkie_node_member *member, roster_deliver_cb *deliver_cb, void *context) {
+    const struct change_context to = {.deliver = deliver_cb, .context = context};
     compare_services(&to, &no_services, member, member);
 }
 
 /* `known` is the previous record of the member. `is_gone`: the member is gone, and so are its services. */
-static void tell_services(const struct change_context *to, const struct known_member *known,
-                          const struct selkie_node_member *member, bool is_gone) {
+static void deliver_services(const struct change_context *to, const struct known_member *known,
+                             const struct selkie_node_member *member, bool is_gone) {
     const struct selkie_node_member before = known->name != NULL ? roster_describe(known) : no_services;
     compare_services(to, &before, is_gone ? &no_services : member, member);
 }
 
 /* Consumers that key by name have just removed this name. If other members have it, deliver the latest of them
  * again. */
-static void tell_of_namesake(const struct change_context *to, const char *name) {
+static void redeliver_duplicate_name(const struct change_context *to, const char *name) {
     const struct known_member *latest = NULL, *end = to->roster->members + to->roster->count;
     for (const struct known_member *known = to->roster->members; known != end; known++) {
         if (known->has_joined && name[0] != '\0' && strcmp(known->name, name) == 0 &&
@@ -144,19 +146,19 @@ static void tell_of_namesake(const struct change_context *to, const char *name) 
     }
     if (latest != NULL) {
         struct selkie_node_member member = roster_describe(latest);
-        tell(to, SELKIE_NODE_MOVED, &member);
+        deliver(to, SELKIE_NODE_MOVED, &member);
         compare_services(to, &no_services, &member, &member);
     }
 }
 
 /* The member is gone from its address, although the node does not report that. `change` is FAILED or LEFT. */
-static void tell_gone(const struct change_context *to, enum selkie_node_change change, struct known_member *known) {
-    const struct known_member gone = take(to->roster, known);
+static void deliver_gone(const struct change_context *to, enum selkie_node_change change, struct known_member *known) {
+    const struct known_member gone = remove_record(to->roster, known);
     struct selkie_node_member member = roster_describe(&gone);
     member.status = change == SELKIE_NODE_FAILED ? SELKIE_MEMBER_FAILED : SELKIE_MEMBER_LEFT;
-    tell(to, change, &member);
-    tell_services(to, &gone, &member, true);
-    tell_of_namesake(to, gone.name);
+    deliver(to, change, &member);
+    deliver_services(to, &gone, &member, true);
+    redeliver_duplicate_name(to, gone.name);
     free_texts(&gone);
 }
 
@@ -166,43 +168,44 @@ static void join(const struct change_context *to, enum selkie_node_change change
                  const struct selkie_node_member *member) {
     struct known_member *before = find(to->roster, &member->address, member->is_self);
     if (before != NULL && before->has_joined && strcmp(before->name, member->name) != 0) {
-        tell_gone(to, SELKIE_NODE_LEFT, before);
+        deliver_gone(to, SELKIE_NODE_LEFT, before);
     }
-    const struct known_member former = remember(to->roster, member, true);
-    tell(to, change, member);
-    tell_services(to, &former, member, false);
-    free_texts(&former);
+    const struct known_member previous = record_member(to->roster, member, true);
+    deliver(to, change, member);
+    deliver_services(to, &previous, member, false);
+    free_texts(&previous);
 }
 
 static void update(const struct change_context *to, const struct selkie_node_member *member) {
     const struct known_member *before = find(to->roster, &member->address, member->is_self);
     if (before == NULL && member->is_self) {
-        (void)remember(to->roster, member, false);
+        (void)record_member(to->roster, member, false);
         return;
     }
     if (before == NULL || strcmp(before->name, member->name) != 0) {
         join(to, SELKIE_NODE_JOINED, member);
         return;
     }
-    const struct known_member former = remember(to->roster, member, false);
-    if (!tag_text_equal(former.tags, member->tags)) {
-        tell(to, SELKIE_NODE_UPDATED, member);
+    const struct known_member previous = record_member(to->roster, member, false);
+    if (!tag_text_equal(previous.tags, member->tags)) {
+        deliver(to, SELKIE_NODE_UPDATED, member);
     }
-    tell_services(to, &former, member, false);
-    free_texts(&former);
+    deliver_services(to, &previous, member, false);
+    free_texts(&previous);
 }
 
 static void end(const struct change_context *to, enum selkie_node_change change,
                 const struct selkie_node_member *member) {
     struct known_member *found = find(to->roster, &member->address, false);
     if (found != NULL && strcmp(found->name, member->name) != 0) {
-        tell_gone(to, SELKIE_NODE_LEFT, found);
+        deliver_gone(to, SELKIE_NODE_LEFT, found);
         found = NULL;
     }
-    const struct known_member gone = found != NULL ? take(to->roster, found) : (struct known_member){.name = NULL};
-    tell(to, change, member);
-    tell_services(to, &gone, member, true);
-    tell_of_namesake(to, member->name);
+    const struct known_member gone =
+        found != NULL ? remove_record(to->roster, found) : (struct known_member){.name = NULL};
+    deliver(to, change, member);
+    deliver_services(to, &gone, member, true);
+    redeliver_duplicate_name(to, member->name);
     free_texts(&gone);
 }
 
@@ -212,9 +215,9 @@ static void move(const struct change_context *to, const struct selkie_node_membe
     if (!member->is_self && live == NULL) {
         join(to, SELKIE_NODE_JOINED, member);
     }
-    struct known_member *former = find(to->roster, &member->former, false);
-    if (former != NULL) {
-        tell_gone(to, SELKIE_NODE_FAILED, former);
+    struct known_member *previous = find(to->roster, &member->former, false);
+    if (previous != NULL) {
+        deliver_gone(to, SELKIE_NODE_FAILED, previous);
     }
 }
 
@@ -231,8 +234,8 @@ static struct selkie_node_member with_name(const struct roster *roster, const st
 }
 
 void roster_follow(struct roster *roster, enum selkie_node_change change, const struct selkie_node_member *member,
-                   roster_teller *teller, void *context) {
-    const struct change_context to = {.roster = roster, .tell = teller, .context = context};
+                   roster_deliver_cb *deliver_cb, void *context) {
+    const struct change_context to = {.roster = roster, .deliver = deliver_cb, .context = context};
     const struct selkie_node_member named = with_name(roster, member);
     switch (change) {
     case SELKIE_NODE_JOINED:
@@ -252,7 +255,7 @@ void roster_follow(struct roster *roster, enum selkie_node_change change, const 
         move(&to, &named);
         break;
     default:
-        tell(&to, change, &named);
+        deliver(&to, change, &named);
         break;
     }
 }

@@ -21,29 +21,29 @@ struct known_member {
 /* The present members, in the order in which they joined. */
 struct roster {
     struct known_member *members;
-    size_t count, room;
+    size_t count, capacity;
 };
 
 /* A change to one service of a member. */
-struct service_news {
+struct service_change {
     struct selkie_node_service service;
     bool is_gone; /* the member no longer offers the service */
 };
 
 /* `service_change` is NULL unless the change is SERVICES. */
-typedef void roster_teller(void *context, enum selkie_node_change change, const struct selkie_node_member *member,
-                           const struct service_news *news);
+typedef void roster_deliver_cb(void *context, enum selkie_node_change change, const struct selkie_node_member *member,
+                               const struct service_change *service_change);
 
 /* Applies a change, and passes the resulting changes to `deliver`: none, one or several. The first update of the local
  * member only records its tags. */
 void roster_follow(struct roster *roster, enum selkie_node_change change, const struct selkie_node_member *member,
-                   roster_teller *tell, void *context);
+                   roster_deliver_cb *deliver, void *context);
 
 /* Describes a present member. Valid until the next change. */
 struct selkie_node_member roster_describe(const struct known_member *known);
 
 /* Delivers all services of a present member. */
-void roster_tell_services(const struct selkie_node_member *member, roster_teller *tell, void *context);
+void roster_deliver_services(const struct selkie_node_member *member, roster_deliver_cb *deliver, void *context);
 
 void roster_clear(struct roster *roster);
 

@@ -20,10 +20,10 @@ struct item {
 
 static const char *const kind_names[] = {
 #define X(change, kind, serf_kind) kind, serf_kind,
-    MEMBER_OCCURRENCES(X)
+    MEMBER_EVENT_TYPES(X)
 #undef X
 #define X(kind) kind,
-        SERVICE_OCCURRENCES(X)
+        SERVICE_EVENT_TYPES(X)
 #undef X
             "service",
     "leader",
@@ -154,10 +154,10 @@ bool handler_list_add(struct handler_list *list, const char *text, struct error 
 bool handler_list_check(const struct handler_list *list, bool for_serf, struct error *error) {
     for (const char *text = list->texts; *text != '\0' && !for_serf; text += strlen(text) + 1) {
         size_t count = invocation_argument_count(handler_program(text));
-        if (count > ARGUMENTS_MOST) {
+        if (count > ARGUMENTS_MAX) {
             char *program = memory_copy_part(text, strcspn(text, " "));
             error_set(error, "--on %s: the program has %zu arguments, and the limit is %d", program, count,
-                      ARGUMENTS_MOST);
+                      ARGUMENTS_MAX);
             free(program);
             return false;
         }
@@ -169,17 +169,17 @@ bool handler_list_check(const struct handler_list *list, bool for_serf, struct e
 
 /* `*` excludes service and leader events, so that handlers and monitors written for version 0.1 get no unknown
  * types. */
-static bool has_kind(const struct item *item, const struct occurrence *occurrence) {
-    const char *all = occurrence->service.name != NULL ? "service" : occurrence->is_about_leader ? "leader" : "*";
-    return is_text(item->kind, item->kind_length, occurrence->kind) ||
-           is_text(item->kind, item->kind_length, occurrence->serf_kind) || is_text(item->kind, item->kind_length, all);
+static bool has_kind(const struct item *item, const struct agent_event *event) {
+    const char *all = event->service.name != NULL ? "service" : event->is_about_leader ? "leader" : "*";
+    return is_text(item->kind, item->kind_length, event->kind) ||
+           is_text(item->kind, item->kind_length, event->serf_kind) || is_text(item->kind, item->kind_length, all);
 }
 
-static bool is_named(const struct item *item, const struct occurrence *occurrence) {
-    const char *service = occurrence->service.name;
+static bool is_named(const struct item *item, const struct agent_event *event) {
+    const char *service = event->service.name;
     return service != NULL
                ? strlen(service) == item->filter_length && strncasecmp(service, item->filter, item->filter_length) == 0
-               : is_text(item->filter, item->filter_length, occurrence->name);
+               : is_text(item->filter, item->filter_length, event->name);
 }
 
 static bool has_tag(const struct selkie_node_member *member, const struct item *item) {
@@ -192,18 +192,17 @@ static bool has_tag(const struct selkie_node_member *member, const struct item *
 
 /* A tag is the last filter. It does not apply to leader events, because those handlers must see every change of
  * leader. */
-const char *handler_match(const char *text, const struct occurrence *occurrence) {
+const char *handler_match(const char *text, const struct agent_event *event) {
     struct item item;
     bool matches = false;
     for (;; text++) {
         text = read_item(text, &item);
         bool needs_name = has_name(&item) && item.filter != NULL;
-        matches = matches || (has_kind(&item, occurrence) && (!needs_name || is_named(&item, occurrence)));
+        matches = matches || (has_kind(&item, event) && (!needs_name || is_named(&item, event)));
         if (*text != ',') {
             break;
         }
     }
-    bool has_tag_filter =
-        item.filter != NULL && !has_name(&item) && occurrence->name == NULL && !occurrence->is_about_leader;
-    return matches && (!has_tag_filter || has_tag(&occurrence->member, &item)) ? text + 1 : NULL;
+    bool has_tag_filter = item.filter != NULL && !has_name(&item) && event->name == NULL && !event->is_about_leader;
+    return matches && (!has_tag_filter || has_tag(&event->member, &item)) ? text + 1 : NULL;
 }

@@ -26,6 +26,6 @@ bool handler_list_add(struct handler_list *list, const char *text, struct error 
 bool handler_list_check(const struct handler_list *list, bool for_serf, struct error *error);
 
 /* Returns the program of a handler, with its arguments, if the handler matches this event. Otherwise NULL. */
-const char *handler_match(const char *text, const struct occurrence *occurrence);
+const char *handler_match(const char *text, const struct agent_event *event);
 
 #endif

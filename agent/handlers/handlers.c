@@ -14,7 +14,7 @@
 
 #define TIMEOUT_MS 60000 /* the default timeout of a program; Serf handlers have none */
 
-enum { COMPLAINT_PAUSE_MS = 1000 };
+enum { WARNING_INTERVAL_MS = 1000 };
 
 static void on_time_to_start(uv_timer_t *timer);
 
@@ -27,7 +27,7 @@ static void start_soon(struct agent *agent) {
 
 static bool is_in_queue(const struct queue *queue, uint64_t query) {
     const struct waiting *waiting = queue->first;
-    while (waiting != NULL && waiting->occurrence.query != query) {
+    while (waiting != NULL && waiting->event.query != query) {
         waiting = waiting->next;
     }
     return waiting != NULL;
@@ -36,7 +36,7 @@ static bool is_in_queue(const struct queue *queue, uint64_t query) {
 /* Returns true if another program is handling the query, or will handle it. */
 static bool is_open(const struct handlers *handlers, uint64_t query) {
     for (const struct run *run = handlers->runs; run != NULL; run = run->next) {
-        if (run->told->occurrence.query == query) {
+        if (run->events->event.query == query) {
             return true;
         }
     }
@@ -53,7 +53,7 @@ static bool is_open(const struct handlers *handlers, uint64_t query) {
 static void answer(const struct run *run, const struct program_end *end, bool is_good) {
     const struct agent *agent = run->agent;
     const struct output *output = end->output;
-    uint64_t query = run->told->occurrence.query;
+    uint64_t query = run->events->event.query;
     if ((!is_good || output->size == 0) && is_open(&agent->handlers, query)) {
         return;
     }
@@ -67,27 +67,27 @@ static void answer(const struct run *run, const struct program_end *end, bool is
 
 /* ---- Warnings ---- */
 
-static void complain(struct agent *agent, struct handler *handler) {
+static void warn_dropped(struct agent *agent, struct handler *handler) {
     if (handler->dropped > 0) {
         const char *program = handler_program(handler->text);
         log_write(&agent->options.log, SELKIE_LOG_ERROR,
                   "dropped %" PRIu64 " events for the handler %.*s: its queue exceeded 1 MiB", handler->dropped,
                   redact_length(program), program);
         handler->dropped = 0;
-        handler->complained_ms = uv_now(&agent->loop);
+        handler->warned_ms = uv_now(&agent->loop);
     }
 }
 
 static void drop(struct agent *agent, struct handler *handler) {
     agent->handlers.counts.dropped++;
     handler->dropped++;
-    if (handler->complained_ms == 0 || uv_now(&agent->loop) - handler->complained_ms >= COMPLAINT_PAUSE_MS) {
-        complain(agent, handler);
+    if (handler->warned_ms == 0 || uv_now(&agent->loop) - handler->warned_ms >= WARNING_INTERVAL_MS) {
+        warn_dropped(agent, handler);
     }
 }
 
 /* Without a timeout, a program that hangs blocks all others. */
-static void complain_of_slow(const struct agent *agent) {
+static void warn_slow_handler(const struct agent *agent) {
     for (struct run *run = agent->handlers.runs; run != NULL; run = run->next) {
         if (!run->is_known_as_slow && uv_now(&agent->loop) - run->began_ms > TIMEOUT_MS) {
             run->is_known_as_slow = true;
@@ -100,7 +100,7 @@ static void complain_of_slow(const struct agent *agent) {
 static void clear(struct agent *agent, struct queue *queue) {
     while (queue->first != NULL) {
         struct waiting *waiting = queue_take(queue);
-        uint64_t query = waiting->occurrence.query;
+        uint64_t query = waiting->event.query;
         free(waiting);
         if (query != 0 && !agent->handlers.has_stopped && !is_open(&agent->handlers, query)) {
             (void)selkie_node_answer(agent->member.node, query, NULL, 0);
@@ -144,7 +144,7 @@ static void on_ended(struct run *run, const struct program_end *end) {
             handlers->counts.failed++;
             run_log_failure(run, end);
         }
-        if (run->told->occurrence.query != 0 && uv_now(&agent->loop) < run->told->ends_ms) {
+        if (run->events->event.query != 0 && uv_now(&agent->loop) < run->events->ends_ms) {
             answer(run, end, is_good);
         }
         start_soon(agent);
@@ -154,32 +154,32 @@ static void on_ended(struct run *run, const struct program_end *end) {
 }
 
 /* Returns true if the query has timed out. Serf handlers receive such queries, too. */
-static bool is_late(const struct agent *agent, const struct waiting *told) {
-    return told->occurrence.query != 0 && !agent->options.serf_handlers && told->ends_ms <= uv_now(&agent->loop);
+static bool is_late(const struct agent *agent, const struct waiting *events) {
+    return events->event.query != 0 && !agent->options.serf_handlers && events->ends_ms <= uv_now(&agent->loop);
 }
 
 /* Returns the timeout of a program; 0: none. */
-static uint64_t timeout_ms(const struct agent *agent, const struct waiting *told) {
+static uint64_t timeout_ms(const struct agent *agent, const struct waiting *events) {
     uint64_t chosen_ms = agent->options.handler_timeout_us / 1000;
     if (agent->options.serf_handlers) {
         return chosen_ms;
     }
-    if (told->occurrence.query != 0) {
-        return told->ends_ms - uv_now(&agent->loop);
+    if (events->event.query != 0) {
+        return events->ends_ms - uv_now(&agent->loop);
     }
     return chosen_ms > 0 ? chosen_ms : TIMEOUT_MS;
 }
 
-static void start(struct agent *agent, struct handler *handler, const struct queue *queue, struct waiting *told) {
+static void start(struct agent *agent, struct handler *handler, const struct queue *queue, struct waiting *events) {
     struct handlers *handlers = &agent->handlers;
     struct run *run = memory_zeroed(1, sizeof *run);
-    *run = (struct run){.next = handlers->runs, .agent = agent, .handler = handler, .told = told};
+    *run = (struct run){.next = handlers->runs, .agent = agent, .handler = handler, .events = events};
     handlers->runs = run;
     handlers->running++;
     handler->runs++;
     handler->run = queue == &handler->queue ? run : handler->run;
-    handler->leads = told->occurrence.is_about_leader ? told->occurrence.member.is_self : handler->leads;
-    run_start(run, handler->text, timeout_ms(agent, told), on_ended);
+    handler->leads = events->event.is_about_leader ? events->event.member.is_self : handler->leads;
+    run_start(run, handler->text, timeout_ms(agent, events), on_ended);
 }
 
 static void on_time_to_start(uv_timer_t *timer) {
@@ -187,56 +187,55 @@ static void on_time_to_start(uv_timer_t *timer) {
     struct handler *handler;
     struct queue *queue;
     while ((queue = order_next(agent, &handler)) != NULL) {
-        struct waiting *told = order_take(agent, queue);
-        if (is_late(agent, told)) {
+        struct waiting *events = order_take(agent, queue);
+        if (is_late(agent, events)) {
             agent->handlers.counts.dropped++;
-            free(told);
+            free(events);
         } else {
-            start(agent, handler, queue, told);
+            start(agent, handler, queue, events);
         }
         if (queue->first == NULL) {
-            complain(agent, handler);
+            warn_dropped(agent, handler);
         }
     }
 }
 
 /* ---- Events ---- */
 
-static bool add(struct agent *agent, struct handler *handler, const struct occurrence *occurrence) {
-    bool is_at_once = occurrence->query != 0 && !agent->options.serf_handlers;
+static bool add(struct agent *agent, struct handler *handler, const struct agent_event *event) {
+    bool is_at_once = event->query != 0 && !agent->options.serf_handlers;
     struct queue *queue = is_at_once ? &handler->queries : &handler->queue;
-    struct waiting *waiting = queue_add(queue, occurrence, agent->handlers.occurrences);
+    struct waiting *waiting = queue_add(queue, event, agent->handlers.event_count);
     if (waiting == NULL) {
         drop(agent, handler);
         return false;
     }
-    handler->leads = handler->leads || (occurrence->is_about_leader && occurrence->member.is_self);
-    waiting->ends_ms = uv_now(&agent->loop) + occurrence->timeout_us / 1000;
-    complain_of_slow(agent);
+    handler->leads = handler->leads || (event->is_about_leader && event->member.is_self);
+    waiting->ends_ms = uv_now(&agent->loop) + event->timeout_us / 1000;
+    warn_slow_handler(agent);
     start_soon(agent);
     return true;
 }
 
-static bool is_for(const struct agent *agent, const struct handler *handler, const struct occurrence *occurrence) {
-    return (occurrence->serf_kind != NULL || !agent->options.serf_handlers) &&
-           handler_match(handler->text, occurrence) != NULL;
+static bool is_for(const struct agent *agent, const struct handler *handler, const struct agent_event *event) {
+    return (event->serf_kind != NULL || !agent->options.serf_handlers) && handler_match(handler->text, event) != NULL;
 }
 
-unsigned handlers_run(struct agent *agent, const struct occurrence *occurrence) {
+unsigned handlers_run(struct agent *agent, const struct agent_event *event) {
     unsigned count = 0;
-    agent->handlers.occurrences++;
+    agent->handlers.event_count++;
     for (struct handler *handler = agent->handlers.first; handler != NULL && !agent->handlers.has_stopped;
          handler = handler->next) {
-        if (handler->is_active && is_for(agent, handler, occurrence) && add(agent, handler, occurrence)) {
+        if (handler->is_active && is_for(agent, handler, event) && add(agent, handler, event)) {
             count++;
         }
     }
     return count;
 }
 
-bool handlers_hear_of_leader(const struct handlers *handlers) {
+bool handlers_have_leader_event(const struct handlers *handlers) {
     const struct handler *handler = handlers->first;
-    while (handler != NULL && !order_hears_of_leader(handler)) {
+    while (handler != NULL && !order_has_leader_event(handler)) {
         handler = handler->next;
     }
     return handler != NULL;
@@ -245,7 +244,7 @@ bool handlers_hear_of_leader(const struct handlers *handlers) {
 /* ---- Settings ---- */
 
 /* Removes the handler with this text from a list, or creates it. */
-static struct handler *claim(struct handler **list, const char *text) {
+static struct handler *claim_handler(struct handler **list, const char *text) {
     while (*list != NULL && strcmp((*list)->text, text) != 0) {
         list = &(*list)->next;
     }
@@ -259,73 +258,74 @@ static struct handler *claim(struct handler **list, const char *text) {
     return handler;
 }
 
-static void tell_nobody(void *context, enum selkie_node_change change, const struct selkie_node_member *member,
-                        const struct service_news *news) {
+static void deliver_nothing(void *context, enum selkie_node_change change, const struct selkie_node_member *member,
+                            const struct service_change *service_change) {
     (void)context;
     (void)change;
     (void)member;
-    (void)news;
+    (void)service_change;
 }
 
 /* Serf handlers receive the join of every member, including their own. */
 static void know_self(struct agent *agent) {
     if (agent->options.serf_handlers) {
         struct selkie_node_member self = own_member(agent->member.node);
-        roster_follow(&agent->handlers.roster, SELKIE_NODE_JOINED, &self, tell_nobody, NULL);
+        roster_follow(&agent->handlers.roster, SELKIE_NODE_JOINED, &self, deliver_nothing, NULL);
     }
 }
 
 /* A new handler that is receiving the current state. */
-struct newcomer {
+struct new_handler {
     struct agent *agent;
     struct handler *handler;
 };
 
-static void tell_newcomer(void *context, enum selkie_node_change change, const struct selkie_node_member *member,
-                          const struct service_news *news) {
-    const struct newcomer *newcomer = context;
-    const struct occurrence occurrence = occurrence_from_service(member, news);
+static void deliver_to_new_handler(void *context, enum selkie_node_change change,
+                                   const struct selkie_node_member *member,
+                                   const struct service_change *service_change) {
+    const struct new_handler *new_handler = context;
+    const struct agent_event event = agent_event_from_service(member, service_change);
     (void)change;
-    newcomer->agent->handlers.occurrences++;
-    if (is_for(newcomer->agent, newcomer->handler, &occurrence)) {
-        (void)add(newcomer->agent, newcomer->handler, &occurrence);
+    new_handler->agent->handlers.event_count++;
+    if (is_for(new_handler->agent, new_handler->handler, &event)) {
+        (void)add(new_handler->agent, new_handler->handler, &event);
     }
 }
 
-static void tell_of_leader(struct agent *agent, struct handler *handler, const struct selkie_node_leader *leader) {
-    const struct occurrence occurrence = occurrence_from_leader(agent->member.node, leader);
-    agent->handlers.occurrences++;
-    if (is_for(agent, handler, &occurrence)) {
-        (void)add(agent, handler, &occurrence);
+static void deliver_leader(struct agent *agent, struct handler *handler, const struct selkie_node_leader *leader) {
+    const struct agent_event event = agent_event_from_leader(agent->member.node, leader);
+    agent->handlers.event_count++;
+    if (is_for(agent, handler, &event)) {
+        (void)add(agent, handler, &event);
     }
 }
 
 /* A new handler receives the present members, all services, and the leader or its absence: what a leader handler
  * started may have survived a crash of the agent. */
-static void welcome(struct agent *agent, struct handler *handler) {
-    struct newcomer newcomer = {agent, handler};
+static void deliver_current_state(struct agent *agent, struct handler *handler) {
+    struct new_handler new_handler = {agent, handler};
     const struct roster *roster = &agent->handlers.roster;
     for (size_t i = 0; i < roster->count; i++) {
         struct selkie_node_member member = roster_describe(&roster->members[i]);
-        struct occurrence occurrence;
-        agent->handlers.occurrences++;
+        struct agent_event event;
+        agent->handlers.event_count++;
         if (roster->members[i].has_joined && (!member.is_self || agent->options.serf_handlers) &&
-            occurrence_from_change(&occurrence, SELKIE_NODE_JOINED, &member) && is_for(agent, handler, &occurrence)) {
-            (void)add(agent, handler, &occurrence);
+            agent_event_from_change(&event, SELKIE_NODE_JOINED, &member) && is_for(agent, handler, &event)) {
+            (void)add(agent, handler, &event);
         }
-        roster_tell_services(&member, tell_newcomer, &newcomer);
+        roster_deliver_services(&member, deliver_to_new_handler, &new_handler);
     }
-    tell_of_leader(agent, handler, &agent->lead.told);
+    deliver_leader(agent, handler, &agent->lead.notified);
 }
 
 /* The handler was removed from the settings. What it started as the leader must stop. */
-static void retire(struct agent *agent, struct handler *handler) {
+static void retire_handler(struct agent *agent, struct handler *handler) {
     static const struct selkie_node_leader none = {.struct_size = sizeof none};
     handler->is_active = false;
     clear(agent, &handler->queue);
     clear(agent, &handler->queries);
     if (handler->leads) {
-        tell_of_leader(agent, handler, &none);
+        deliver_leader(agent, handler, &none);
     }
 }
 
@@ -338,14 +338,14 @@ static bool repeats_program(const struct agent *agent, const struct handler *han
     return other != handler;
 }
 
-static void complain_of_missing(const struct agent *agent, const struct handler *handler) {
+static void warn_missing_programs(const struct agent *agent, const struct handler *handler) {
     if (repeats_program(agent, handler)) {
         return;
     }
     struct invocation invocation = invocation_make(handler_program(handler->text), agent->options.serf_handlers);
-    const char *complaint = invocation_complaint(&invocation);
-    if (complaint != NULL) {
-        log_write(&agent->options.log, SELKIE_LOG_ERROR, "the handler %s will fail: %s", invocation.name, complaint);
+    const char *problem = invocation_check(&invocation);
+    if (problem != NULL) {
+        log_write(&agent->options.log, SELKIE_LOG_ERROR, "the handler %s will fail: %s", invocation.name, problem);
     }
     invocation_free(&invocation);
 }
@@ -366,18 +366,18 @@ void handlers_use_settings(struct agent *agent) {
     }
     know_self(agent);
     for (const char *text = agent->options.handlers.texts; *text != '\0'; text += strlen(text) + 1) {
-        *end = claim(&before, text);
+        *end = claim_handler(&before, text);
         end = &(*end)->next;
     }
     *end = before;
     for (struct handler *handler = before; handler != NULL; handler = handler->next) {
-        retire(agent, handler);
+        retire_handler(agent, handler);
     }
     for (struct handler *handler = handlers->first; handler != before; handler = handler->next) {
-        complain_of_missing(agent, handler);
+        warn_missing_programs(agent, handler);
         if (!handler->is_active) {
             handler->is_active = true;
-            welcome(agent, handler);
+            deliver_current_state(agent, handler);
         }
     }
     free_unused(handlers);

@@ -26,7 +26,7 @@ struct handlers {
     struct handler *first; /* in the order of the settings */
     struct run *runs;
     unsigned running;
-    uint64_t occurrences; /* the number of events so far */
+    uint64_t event_count; /* the number of events so far */
     uv_timer_t starter;   /* defers starting programs until simultaneous events are queued */
     uv_timer_t reaper;
     bool has_begun, has_stopped;
@@ -37,10 +37,10 @@ struct handlers {
 void handlers_use_settings(struct agent *agent);
 
 /* Queues the event for the matching handlers. Returns their number. */
-unsigned handlers_run(struct agent *agent, const struct occurrence *occurrence);
+unsigned handlers_run(struct agent *agent, const struct agent_event *event);
 
 /* Returns true while a leader event is queued or running for any handler. */
-bool handlers_hear_of_leader(const struct handlers *handlers);
+bool handlers_have_leader_event(const struct handlers *handlers);
 
 /* The agent is stopping: starts no more programs, and stops those that are running. */
 void handlers_stop(struct agent *agent);

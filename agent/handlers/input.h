@@ -9,18 +9,18 @@
 
 struct agent;
 
-struct details {
+struct handler_input {
     struct environment environment;
     char *input;
     size_t input_size;
 };
 
 /* `for_serf` selects Serf's format. */
-struct details details_make(const struct agent *agent, const struct occurrence *occurrence, bool for_serf);
+struct handler_input handler_input_make(const struct agent *agent, const struct agent_event *event, bool for_serf);
 
 /* For Serf: adds another member with the same event type. */
-void details_add_member(struct details *details, const struct selkie_node_member *member);
+void handler_input_add_member(struct handler_input *input, const struct selkie_node_member *member);
 
-void details_free(struct details *details);
+void handler_input_free(struct handler_input *input);
 
 #endif

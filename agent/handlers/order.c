@@ -4,66 +4,65 @@
 
 #include <string.h>
 
-enum { RUNNING_MOST = 16 }; /* running programs, above which queries wait */
+enum { RUNNING_MAX = 16 }; /* running programs, above which queries wait */
 
 /* ---- Ordering ---- */
 
 /* Returns 1 if the event says that the member is present or its service is usable, and -1 for the opposite. */
-static int presence(const struct occurrence *occurrence) {
+static int presence(const struct agent_event *event) {
     static const char *const ends[] = {"member-left", "member-failed", "member-forgotten"};
-    if (occurrence->service.name != NULL) {
-        return strcmp(occurrence->kind, "service-passing") == 0 ? 1 : -1;
+    if (event->service.name != NULL) {
+        return strcmp(event->kind, "service-passing") == 0 ? 1 : -1;
     }
     for (size_t i = 0; i < sizeof ends / sizeof *ends; i++) {
-        if (strcmp(occurrence->kind, ends[i]) == 0) {
+        if (strcmp(event->kind, ends[i]) == 0) {
             return -1;
         }
     }
-    return strcmp(occurrence->kind, "member-join") == 0;
+    return strcmp(event->kind, "member-join") == 0;
 }
 
 static bool must_follow(const struct handler *handler, const struct waiting *waiting, const struct waiting *other) {
-    return other->number < waiting->number &&
-           strcmp(other->occurrence.member.name, waiting->occurrence.member.name) == 0 &&
-           occurrence_same_service(&other->occurrence, &waiting->occurrence) &&
-           presence(&other->occurrence) * presence(&waiting->occurrence) == -1 &&
-           handler_match(handler->text, &other->occurrence) == NULL;
+    return other->number < waiting->number && strcmp(other->event.member.name, waiting->event.member.name) == 0 &&
+           agent_event_same_service(&other->event, &waiting->event) &&
+           presence(&other->event) * presence(&waiting->event) == -1 &&
+           handler_match(handler->text, &other->event) == NULL;
 }
 
 /* What a removed handler started as the leader has to stop before another handler starts it. */
-static bool waits_for_former(const struct handlers *handlers, const struct handler *handler) {
+static bool waits_for_removed_handler(const struct handlers *handlers, const struct handler *handler) {
     for (const struct handler *other = handlers->first; other != NULL && handler->is_active; other = other->next) {
-        if (!other->is_active && order_hears_of_leader(other)) {
+        if (!other->is_active && order_has_leader_event(other)) {
             return true;
         }
     }
     return false;
 }
 
-bool order_hears_of_leader(const struct handler *handler) {
+bool order_has_leader_event(const struct handler *handler) {
     const struct waiting *waiting = handler->queue.first;
-    while (waiting != NULL && !waiting->occurrence.is_about_leader) {
+    while (waiting != NULL && !waiting->event.is_about_leader) {
         waiting = waiting->next;
     }
-    return waiting != NULL || (handler->run != NULL && handler->run->told->occurrence.is_about_leader);
+    return waiting != NULL || (handler->run != NULL && handler->run->events->event.is_about_leader);
 }
 
 /* If one handler adds members somewhere and another removes them, they have to run in event order: for a member that
  * joined and left, the removal must not run first. A handler that receives both types waits for no other. */
 static bool waits_for_others(const struct handlers *handlers, const struct handler *handler,
                              const struct waiting *waiting) {
-    const char *name = waiting->occurrence.member.name;
-    if (waiting->occurrence.is_about_leader) {
-        return waits_for_former(handlers, handler);
+    const char *name = waiting->event.member.name;
+    if (waiting->event.is_about_leader) {
+        return waits_for_removed_handler(handlers, handler);
     }
-    if (waiting->occurrence.name != NULL || presence(&waiting->occurrence) == 0 || name[0] == '\0') {
+    if (waiting->event.name != NULL || presence(&waiting->event) == 0 || name[0] == '\0') {
         return false;
     }
     for (const struct handler *other = handlers->first; other != NULL; other = other->next) {
-        if (other == handler || handler_match(other->text, &waiting->occurrence) != NULL) {
+        if (other == handler || handler_match(other->text, &waiting->event) != NULL) {
             continue;
         }
-        if (other->run != NULL && must_follow(handler, waiting, other->run->told)) {
+        if (other->run != NULL && must_follow(handler, waiting, other->run->events)) {
             return true;
         }
         for (const struct waiting *at = NULL; (at = queue_next_of(&other->queue, name, at)) != NULL;) {
@@ -87,7 +86,7 @@ static bool may_start(const struct agent *agent, const struct handler *handler, 
         return handlers->running == 0;
     }
     if (queue == &handler->queries) {
-        return handlers->running < RUNNING_MOST;
+        return handlers->running < RUNNING_MAX;
     }
     return handler->run == NULL && !waits_for_others(handlers, handler, queue->first);
 }
@@ -112,7 +111,7 @@ static uint64_t next_of_other_kind(const struct handlers *handlers, const char *
     uint64_t next = UINT64_MAX;
     for (const struct handler *handler = handlers->first; handler != NULL; handler = handler->next) {
         const struct waiting *waiting = handler->queue.first;
-        while (waiting != NULL && strcmp(waiting->occurrence.kind, kind) == 0) {
+        while (waiting != NULL && strcmp(waiting->event.kind, kind) == 0) {
             waiting = waiting->next;
         }
         next = waiting != NULL && waiting->number < next ? waiting->number : next;
@@ -122,10 +121,10 @@ static uint64_t next_of_other_kind(const struct handlers *handlers, const char *
 
 struct waiting *order_take(const struct agent *agent, struct queue *queue) {
     struct waiting *first = queue_take(queue), *last = first;
-    const char *kind = first->occurrence.kind;
-    if (agent->options.serf_handlers && first->occurrence.name == NULL) {
+    const char *kind = first->event.kind;
+    if (agent->options.serf_handlers && first->event.name == NULL) {
         uint64_t end = next_of_other_kind(&agent->handlers, kind);
-        while (queue->first != NULL && queue->first->number < end && strcmp(queue->first->occurrence.kind, kind) == 0) {
+        while (queue->first != NULL && queue->first->number < end && strcmp(queue->first->event.kind, kind) == 0) {
             last = last->next = queue_take(queue);
         }
     }

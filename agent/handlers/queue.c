@@ -7,19 +7,19 @@
 #include <string.h>
 
 /* Copies the event and all that it points to into one allocation. */
-static struct waiting *copy(const struct occurrence *occurrence, uint64_t number) {
-    size_t size = sizeof(struct waiting) + occurrence_room(occurrence);
+static struct waiting *copy(const struct agent_event *event, uint64_t number) {
+    size_t size = sizeof(struct waiting) + agent_event_copy_size(event);
     struct waiting *waiting = memory_zeroed(1, size);
     waiting->number = number;
     waiting->size = size;
-    waiting->occurrence = occurrence_copy(occurrence, (char *)(waiting + 1));
+    waiting->event = agent_event_copy(event, (char *)(waiting + 1));
     return waiting;
 }
 
 /* ---- Index by name ---- */
 
 static struct waiting **bucket_of(const struct queue *queue, const char *name) {
-    return &queue->buckets[hash_add(HASH_BEGIN, name, strlen(name)) % QUEUE_BUCKETS];
+    return &queue->buckets[hash_add(HASH_INIT, name, strlen(name)) % QUEUE_BUCKETS];
 }
 
 struct waiting *queue_next_of(const struct queue *queue, const char *name, const struct waiting *last) {
@@ -27,7 +27,7 @@ struct waiting *queue_next_of(const struct queue *queue, const char *name, const
     if (last == NULL && queue->buckets != NULL) {
         waiting = *bucket_of(queue, name);
     }
-    while (waiting != NULL && strcmp(waiting->occurrence.member.name, name) != 0) {
+    while (waiting != NULL && strcmp(waiting->event.member.name, name) != 0) {
         waiting = waiting->next_in_bucket;
     }
     return waiting;
@@ -37,13 +37,13 @@ static void add_to_bucket(struct queue *queue, struct waiting *waiting) {
     if (queue->buckets == NULL) {
         queue->buckets = memory_zeroed(QUEUE_BUCKETS, sizeof *queue->buckets);
     }
-    struct waiting **bucket = bucket_of(queue, waiting->occurrence.member.name);
+    struct waiting **bucket = bucket_of(queue, waiting->event.member.name);
     waiting->next_in_bucket = *bucket;
     *bucket = waiting;
 }
 
 static void remove_from_bucket(const struct queue *queue, const struct waiting *waiting) {
-    struct waiting **at = bucket_of(queue, waiting->occurrence.member.name);
+    struct waiting **at = bucket_of(queue, waiting->event.member.name);
     while (*at != waiting) {
         at = &(*at)->next_in_bucket;
     }
@@ -55,7 +55,7 @@ static void remove_from_bucket(const struct queue *queue, const struct waiting *
 static void remove_from(struct queue *queue, const struct waiting *waiting) {
     *(waiting->previous != NULL ? &waiting->previous->next : &queue->first) = waiting->next;
     *(waiting->next != NULL ? &waiting->next->previous : &queue->last) = waiting->previous;
-    if (waiting->occurrence.name == NULL) {
+    if (waiting->event.name == NULL) {
         remove_from_bucket(queue, waiting);
     } else {
         queue->event_bytes -= waiting->size;
@@ -64,12 +64,11 @@ static void remove_from(struct queue *queue, const struct waiting *waiting) {
 
 /* Finds the entry of the same type for the member with this name and address, or for the same service of that member.
  * Another name at that address is another member, whose departure must still be delivered. */
-static struct waiting *find_same(const struct queue *queue, const struct occurrence *occurrence) {
+static struct waiting *find_same(const struct queue *queue, const struct agent_event *event) {
     struct waiting *old = NULL;
-    while ((old = queue_next_of(queue, occurrence->member.name, old)) != NULL &&
-           !(strcmp(old->occurrence.kind, occurrence->kind) == 0 &&
-             occurrence_same_service(&old->occurrence, occurrence) &&
-             selkie_inet_same_address(&old->occurrence.member.address, &occurrence->member.address))) {
+    while ((old = queue_next_of(queue, event->member.name, old)) != NULL &&
+           !(strcmp(old->event.kind, event->kind) == 0 && agent_event_same_service(&old->event, event) &&
+             selkie_inet_same_address(&old->event.member.address, &event->member.address))) {
     }
     return old;
 }
@@ -86,26 +85,26 @@ static void discard(struct queue *queue, struct waiting *old) {
 static void discard_earlier_leaders(struct queue *queue, bool keeps_stop) {
     for (struct waiting *old = queue->first, *next; old != NULL; old = next) {
         next = old->next;
-        if (old->occurrence.is_about_leader && (!keeps_stop || old->occurrence.member.is_self)) {
+        if (old->event.is_about_leader && (!keeps_stop || old->event.member.is_self)) {
             discard(queue, old);
         }
     }
 }
 
-static void replace(struct queue *queue, const struct occurrence *occurrence) {
-    if (occurrence->is_about_leader) {
-        discard_earlier_leaders(queue, occurrence->member.is_self);
+static void replace(struct queue *queue, const struct agent_event *event) {
+    if (event->is_about_leader) {
+        discard_earlier_leaders(queue, event->member.is_self);
     } else {
-        discard(queue, find_same(queue, occurrence));
+        discard(queue, find_same(queue, event));
     }
 }
 
-struct waiting *queue_add(struct queue *queue, const struct occurrence *occurrence, uint64_t number) {
-    struct waiting *waiting = copy(occurrence, number);
-    if (occurrence->name == NULL) {
-        replace(queue, occurrence);
+struct waiting *queue_add(struct queue *queue, const struct agent_event *event, uint64_t number) {
+    struct waiting *waiting = copy(event, number);
+    if (event->name == NULL) {
+        replace(queue, event);
         add_to_bucket(queue, waiting);
-    } else if (queue->event_bytes + waiting->size > QUEUE_MOST) {
+    } else if (queue->event_bytes + waiting->size > QUEUE_MAX) {
         free(waiting);
         return NULL;
     } else {

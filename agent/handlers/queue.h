@@ -5,7 +5,7 @@
 
 #include "agent/events/event.h"
 
-enum { QUEUE_MOST = 1 << 20, QUEUE_BUCKETS = 1024 };
+enum { QUEUE_MAX = 1 << 20, QUEUE_BUCKETS = 1024 };
 
 /* A queued event, with copies of all that it points to. */
 struct waiting {
@@ -13,7 +13,7 @@ struct waiting {
     struct waiting *next_in_bucket;
     uint64_t number;  /* the sequence number of the event */
     uint64_t ends_ms; /* the deadline of a query */
-    struct occurrence occurrence;
+    struct agent_event event;
     size_t size;
 };
 
@@ -24,7 +24,7 @@ struct queue {
 };
 
 /* Adds an event. Returns NULL if the queue is full. */
-struct waiting *queue_add(struct queue *queue, const struct occurrence *occurrence, uint64_t number);
+struct waiting *queue_add(struct queue *queue, const struct agent_event *event, uint64_t number);
 
 /* Removes the first entry. The caller frees it. */
 struct waiting *queue_take(struct queue *queue);

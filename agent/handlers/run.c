@@ -53,8 +53,8 @@ void run_log_failure(const struct run *run, const struct program_end *end) {
 
 /* Uses the latest tags and services of a live member, unless the handler would no longer match it. A restart at the
  * same address is another member. */
-static struct occurrence with_latest_data(const struct run *run, const char *text, const struct waiting *waiting) {
-    struct occurrence latest = waiting->occurrence;
+static struct agent_event with_latest_data(const struct run *run, const char *text, const struct waiting *waiting) {
+    struct agent_event latest = waiting->event;
     struct selkie_node_member now = {.struct_size = sizeof now, .name = ""};
     bool is_live = latest.member.status <= SELKIE_MEMBER_SUSPECT;
     if (latest.name == NULL && is_live && selkie_node_find(run->agent->member.node, &latest.member.address, &now) &&
@@ -63,7 +63,7 @@ static struct occurrence with_latest_data(const struct run *run, const char *tex
         latest.member.tags = now.tags;
         latest.member.services = now.services;
     }
-    return handler_match(text, &latest) != NULL ? latest : waiting->occurrence;
+    return handler_match(text, &latest) != NULL ? latest : waiting->event;
 }
 
 static void on_ended(void *context, const struct program_end *end) {
@@ -74,21 +74,21 @@ static void on_ended(void *context, const struct program_end *end) {
 void run_start(struct run *run, const char *text, uint64_t timeout_ms,
                void (*ended)(struct run *run, const struct program_end *end)) {
     bool for_serf = run->agent->options.serf_handlers;
-    struct occurrence first = with_latest_data(run, text, run->told);
+    struct agent_event first = with_latest_data(run, text, run->events);
     run->ended = ended;
     run->began_ms = uv_now(&run->agent->loop);
     run->invocation = invocation_make(handler_program(text), for_serf);
-    run->details = details_make(run->agent, &first, for_serf);
-    for (const struct waiting *next = run->told->next; next != NULL; next = next->next) {
-        struct occurrence occurrence = with_latest_data(run, text, next);
-        details_add_member(&run->details, &occurrence.member);
+    run->input = handler_input_make(run->agent, &first, for_serf);
+    for (const struct waiting *next = run->events->next; next != NULL; next = next->next) {
+        struct agent_event event = with_latest_data(run, text, next);
+        handler_input_add_member(&run->input, &event.member);
     }
     const struct program program = {.arguments = run->invocation.words,
-                                    .environment = run->details.environment.variables,
-                                    .input = run->details.input,
-                                    .input_size = run->details.input_size,
+                                    .environment = run->input.environment.variables,
+                                    .input = run->input.input,
+                                    .input_size = run->input.input_size,
                                     .timeout_ms = timeout_ms,
-                                    .answer_most = first.query != 0 ? SELKIE_NODE_MESSAGE_MAX : 0,
+                                    .answer_max = first.query != 0 ? SELKIE_NODE_MESSAGE_MAX : 0,
                                     .answers_with_errors = for_serf,
                                     .ended = on_ended,
                                     .context = run};
@@ -96,11 +96,11 @@ void run_start(struct run *run, const char *text, uint64_t timeout_ms,
 }
 
 void run_free(struct run *run) {
-    for (struct waiting *waiting = run->told, *next; waiting != NULL; waiting = next) {
+    for (struct waiting *waiting = run->events, *next; waiting != NULL; waiting = next) {
         next = waiting->next;
         free(waiting);
     }
-    details_free(&run->details);
+    handler_input_free(&run->input);
     invocation_free(&run->invocation);
     free(run);
 }

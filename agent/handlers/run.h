@@ -13,11 +13,11 @@ struct run {
     struct run *next;
     struct agent *agent;
     struct handler *handler;
-    struct waiting *told; /* linked by their `next` */
+    struct waiting *events; /* linked by their `next` */
     uint64_t began_ms;
     bool is_known_as_slow; /* the warning has been logged */
     struct invocation invocation;
-    struct details details;
+    struct handler_input input;
     struct program_run *program;
     void (*ended)(struct run *run, const struct program_end *end);
 };

@@ -32,7 +32,7 @@ static void on_client(uv_poll_t *clients, int status, int events) {
         (void)fcntl(client, F_SETFD, FD_CLOEXEC);
         acceptor->accepted(acceptor->context, client);
     } else if (errno != EAGAIN && errno != EWOULDBLOCK && errno != EINTR && errno != ECONNABORTED) {
-        acceptor->complain(acceptor->context, -errno);
+        acceptor->on_error(acceptor->context, -errno);
         (void)uv_timer_start(&acceptor->pause, on_pause_over, PAUSE_MS, 0);
     }
     watch(acceptor);

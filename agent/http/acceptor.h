@@ -11,7 +11,7 @@ struct acceptor {
     void (*accepted)(void *context, int client); /* takes ownership of the client's socket */
 
     /* Called at most once per second if a connection cannot be accepted, with a libuv error such as UV_EMFILE. */
-    void (*complain)(void *context, int error);
+    void (*on_error)(void *context, int error);
     void *context;
     /* The remaining fields are private. */
     int socket;

@@ -11,13 +11,13 @@
 #include <unistd.h>
 
 enum {
-    BODY_MOST = 65536,
-    UNREAD_MOST = 1 << 20, /* bytes of a stream that may be queued for a client */
+    BODY_MAX = 65536,
+    UNREAD_MAX = 1 << 20, /* bytes of a stream that may be queued for a client */
     READ_SIZE = 16384,
     REQUEST_MS = 4000,   /* the timeout for a complete request. Clients that are queued for a slot wait longer */
     RESPONSE_MS = 10000, /* the timeout for reading the response */
     LINGER_MS = 1000,    /* how long to wait for the client to close its end */
-    LOOK_MS = 500        /* the interval for checking that a half-closed client is still there */
+    POLL_MS = 500        /* the interval for checking that a half-closed client is still there */
 };
 
 /* What a connection waits for. */
@@ -48,10 +48,10 @@ struct http_connection {
     unsigned open_handles;
     bool is_closing;
     bool is_half_closed;          /* the client sends no more, and may still read */
-    bool takes_place;             /* counts towards the server's limit */
+    bool holds_slot;              /* counts towards the server's limit */
     void (*ended)(void *context); /* set while the response is a stream; otherwise NULL */
     void *ended_context;
-    size_t unread_most;
+    size_t unread_max;
     unsigned lines; /* writes in progress */
     bool has_last_line;
     char bytes[READ_SIZE];
@@ -59,9 +59,9 @@ struct http_connection {
 
 /* ---- Closing ---- */
 
-static void give_place_back(struct http_connection *connection) {
-    if (connection->takes_place) {
-        connection->takes_place = false;
+static void release_slot(struct http_connection *connection) {
+    if (connection->holds_slot) {
+        connection->holds_slot = false;
         connection->server->count--;
         http_server_accept(connection->server);
     }
@@ -76,7 +76,7 @@ static void free_if_done(struct http_connection *connection) {
         at = &(*at)->next;
     }
     *at = connection->next;
-    give_place_back(connection);
+    release_slot(connection);
     http_message_free(connection->message);
     free(connection->target);
     free(connection->body);
@@ -218,14 +218,14 @@ void http_begin_lines(struct http_request *request, const char *type, const char
              request->fields != NULL ? request->fields : "", type);
     connection->ended = ended;
     connection->ended_context = context;
-    connection->unread_most = UNREAD_MOST + strlen(text);
-    give_place_back(connection);
+    connection->unread_max = UNREAD_MAX + strlen(text);
+    release_slot(connection);
     write_line(connection, head, text);
 }
 
 bool http_send_line(struct http_request *request, const char *line) {
     struct http_connection *connection = (struct http_connection *)(void *)request;
-    if (uv_stream_get_write_queue_size(&connection->client.stream) > connection->unread_most) {
+    if (uv_stream_get_write_queue_size(&connection->client.stream) > connection->unread_max) {
         return false;
     }
     write_line(connection, line, "\n");
@@ -311,7 +311,7 @@ static bool is_gone(const struct http_connection *connection) {
            (poll(&client, 1, 0) > 0 && (client.revents & (POLLHUP | POLLERR)) != 0);
 }
 
-static void on_look(uv_timer_t *timer) {
+static void on_poll(uv_timer_t *timer) {
     struct http_connection *connection = timer->data;
     if (is_gone(connection)) {
         close_connection(connection);
@@ -327,7 +327,7 @@ static void on_end_of_requests(struct http_connection *connection, ssize_t why) 
     }
     connection->is_half_closed = true;
     if (connection->phase == PHASE_HANDLER) {
-        (void)uv_timer_start(&connection->timer, on_look, LOOK_MS, LOOK_MS);
+        (void)uv_timer_start(&connection->timer, on_poll, POLL_MS, POLL_MS);
     }
 }
 
@@ -350,7 +350,7 @@ static void provide_buffer(uv_handle_t *handle, size_t size, uv_buf_t *buffer) {
 
 static struct http_connection *new_connection(struct http_server *server) {
     struct http_connection *connection = calloc(1, sizeof *connection);
-    struct http_message *message = http_message_new(HTTP_IS_REQUEST, BODY_MOST);
+    struct http_message *message = http_message_new(HTTP_IS_REQUEST, BODY_MAX);
     if (connection == NULL || message == NULL) {
         free(connection);
         http_message_free(message);
@@ -360,7 +360,7 @@ static struct http_connection *new_connection(struct http_server *server) {
     connection->message = message;
     connection->next = server->connections;
     server->connections = connection;
-    connection->takes_place = true;
+    connection->holds_slot = true;
     server->count++;
     uv_loop_t *loop = server->loop;
     if (server->is_tcp) {

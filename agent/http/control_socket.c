@@ -18,39 +18,40 @@ enum { CLIENTS_WAITING = 64, CONNECT_SECONDS = 5 };
 /* ---- Paths ---- */
 
 /* A directory that only this user can write to. */
-static const char *own_folder(char folder[SOCKET_PATH_SIZE]) {
+static const char *own_directory(char directory[SOCKET_PATH_SIZE]) {
     const char *runtime = getenv("XDG_RUNTIME_DIR");
     if (runtime != NULL && runtime[0] == '/' && strlen(runtime) < SOCKET_PATH_SIZE) {
-        snprintf(folder, SOCKET_PATH_SIZE, "%s", runtime);
+        snprintf(directory, SOCKET_PATH_SIZE, "%s", runtime);
     } else {
-        snprintf(folder, SOCKET_PATH_SIZE, "/tmp/selkie-%u", (unsigned)geteuid());
+        snprintf(directory, SOCKET_PATH_SIZE, "/tmp/selkie-%u", (unsigned)geteuid());
     }
-    return folder;
+    return directory;
 }
 
 void control_socket_default(char path[SOCKET_PATH_SIZE]) {
-    char folder[SOCKET_PATH_SIZE];
+    char directory[SOCKET_PATH_SIZE];
     if (systemd_path(path, SOCKET_PATH_SIZE, "RUNTIME_DIRECTORY", "agent.sock")) {
         return;
     }
     if (geteuid() == 0) {
         snprintf(path, SOCKET_PATH_SIZE, "%s", SOCKET_OF_SYSTEM);
-    } else if (snprintf(path, SOCKET_PATH_SIZE, "%s/selkie.sock", own_folder(folder)) >= (int)SOCKET_PATH_SIZE) {
+    } else if (snprintf(path, SOCKET_PATH_SIZE, "%s/selkie.sock", own_directory(directory)) >= (int)SOCKET_PATH_SIZE) {
         snprintf(path, SOCKET_PATH_SIZE, "/tmp/selkie-%u/selkie.sock", (unsigned)geteuid());
     }
 }
 
 /* Creates the directory of the default path if it is missing. In /tmp it may belong to another user, who could
  * impersonate the agent. */
-static bool make_default_folder(const char *path, struct error *error) {
-    char folder[SOCKET_PATH_SIZE];
+static bool make_default_directory(const char *path, struct error *error) {
+    char directory[SOCKET_PATH_SIZE];
     struct stat about;
-    snprintf(folder, sizeof folder, "%s", path);
-    *strrchr(folder, '/') = '\0';
+    snprintf(directory, sizeof directory, "%s", path);
+    *strrchr(directory, '/') = '\0';
     bool is_root = geteuid() == 0;
-    (void)mkdir(folder, is_root ? 0755 : 0700); /* if this fails, so does opening the socket */
-    if (!is_root && lstat(folder, &about) == 0 && (!S_ISDIR(about.st_mode) || about.st_uid != geteuid())) {
-        return error_set(error, "the directory %s belongs to another user: choose another path with --socket", folder);
+    (void)mkdir(directory, is_root ? 0755 : 0700); /* if this fails, so does opening the socket */
+    if (!is_root && lstat(directory, &about) == 0 && (!S_ISDIR(about.st_mode) || about.st_uid != geteuid())) {
+        return error_set(error, "the directory %s belongs to another user: choose another path with --socket",
+                         directory);
     }
     return true;
 }
@@ -114,7 +115,7 @@ int control_socket_open(const char *path, struct error *error) {
     struct sockaddr_un address;
     char usual[SOCKET_PATH_SIZE];
     control_socket_default(usual);
-    if ((strcmp(path, usual) == 0 && !make_default_folder(path, error)) || !make_address(path, &address, error)) {
+    if ((strcmp(path, usual) == 0 && !make_default_directory(path, error)) || !make_address(path, &address, error)) {
         return -1;
     }
     errno = 0;
@@ -138,7 +139,7 @@ int control_socket_open(const char *path, struct error *error) {
 
 /* ---- Connecting ---- */
 
-static bool is_nobody_there(int error) {
+static bool is_no_agent_error(int error) {
     return error == ENOENT || error == ECONNREFUSED;
 }
 
@@ -149,7 +150,7 @@ static int connect_to_default(struct sockaddr_un *address) {
     control_socket_default(address->sun_path);
     bool is_own = lstat(address->sun_path, &about) == 0 && about.st_uid == geteuid();
     int file = is_own ? connect_to(address) : -1;
-    if (file < 0 && (!is_own || is_nobody_there(errno))) {
+    if (file < 0 && (!is_own || is_no_agent_error(errno))) {
         snprintf(address->sun_path, sizeof address->sun_path, "%s", SOCKET_OF_SYSTEM);
         file = connect_to(address);
     }
@@ -167,7 +168,7 @@ int control_socket_connect(const char *path, bool *no_agent, struct error *error
         return file;
     }
     int why = errno;
-    *no_agent = is_nobody_there(why);
+    *no_agent = is_no_agent_error(why);
     if (why == ECONNREFUSED && !is_socket(address.sun_path)) {
         error_set(error, "%s is not the socket of an agent", address.sun_path);
     } else if (*no_agent && path[0] == '\0') {

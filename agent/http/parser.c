@@ -17,8 +17,8 @@ typedef http_parser_settings parser_settings;
 #endif
 
 enum {
-    TARGET_MOST = 8192,
-    HEAD_MOST = 65536,
+    TARGET_MAX = 8192,
+    HEAD_MAX = 65536,
     NAME_SIZE = 16,  /* for the header names that are kept */
     VALUE_SIZE = 512 /* for their values */
 };
@@ -40,7 +40,7 @@ struct http_message {
     const char *method;
     unsigned status;
     struct text target, body;
-    size_t body_most;
+    size_t body_max;
     size_t head_size; /* bytes received while the headers were incomplete */
     struct field field;
     char values[HTTP_FIELD_COUNT][VALUE_SIZE];
@@ -57,12 +57,12 @@ static int refuse(struct http_message *message, unsigned status) {
 }
 
 /* `too_long` is the status for exceeding `max`. */
-static int append(struct http_message *message, struct text *text, size_t most, unsigned too_long, const char *bytes,
+static int append(struct http_message *message, struct text *text, size_t max, unsigned too_long, const char *bytes,
                   size_t size) {
     if (message->is_complete) {
         return 0;
     }
-    if (size > most - text->size) {
+    if (size > max - text->size) {
         return refuse(message, too_long);
     }
     char *longer = realloc(text->bytes, text->size + size + 1);
@@ -78,19 +78,19 @@ static int append(struct http_message *message, struct text *text, size_t most, 
 
 static int on_target(http_library_parser *parser, const char *bytes, size_t size) {
     struct http_message *message = parser->data;
-    return append(message, &message->target, TARGET_MOST, 414, bytes, size);
+    return append(message, &message->target, TARGET_MAX, 414, bytes, size);
 }
 
 static int on_body(http_library_parser *parser, const char *bytes, size_t size) {
     struct http_message *message = parser->data;
-    return append(message, &message->body, message->body_most, 413, bytes, size);
+    return append(message, &message->body, message->body_max, 413, bytes, size);
 }
 
 /* What does not fit is truncated: it cannot be one of the values that matter. */
 static void extend(char *text, size_t text_size, const char *bytes, size_t size) {
-    size_t length = strlen(text), room = text_size - 1 - length;
-    memcpy(text + length, bytes, size < room ? size : room);
-    text[length + (size < room ? size : room)] = '\0';
+    size_t length = strlen(text), capacity = text_size - 1 - length;
+    memcpy(text + length, bytes, size < capacity ? size : capacity);
+    text[length + (size < capacity ? size : capacity)] = '\0';
 }
 
 static void finish_field(struct http_message *message) {
@@ -132,7 +132,7 @@ static int on_head(http_library_parser *parser) {
     finish_field(message);
     message->has_head = true;
     message->status = parser->status_code;
-    return has_length && parser->content_length > message->body_most ? refuse(message, 413) : 0;
+    return has_length && parser->content_length > message->body_max ? refuse(message, 413) : 0;
 }
 
 /* ---- The two parsers ---- */
@@ -191,12 +191,12 @@ static int on_complete(http_library_parser *parser) {
 
 /* ---- Messages ---- */
 
-struct http_message *http_message_new(enum http_kind kind, size_t body_most) {
+struct http_message *http_message_new(enum http_kind kind, size_t body_max) {
     struct http_message *message = calloc(1, sizeof *message);
     if (message != NULL) {
         init_parser(message, kind);
         message->parser.data = message;
-        message->body_most = body_most;
+        message->body_max = body_max;
         message->settings.on_url = on_target;
         message->settings.on_header_field = on_field_name;
         message->settings.on_header_value = on_field_value;
@@ -231,7 +231,7 @@ enum http_progress http_message_read(struct http_message *message, const char *b
         return HTTP_COMPLETE;
     }
     message->head_size += message->has_head ? 0 : size;
-    if (good && message->head_size <= HEAD_MOST) {
+    if (good && message->head_size <= HEAD_MAX) {
         return HTTP_INCOMPLETE;
     }
     if (message->refusal == 0) {

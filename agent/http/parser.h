@@ -19,7 +19,7 @@ enum http_progress {
 struct http_message;
 
 /* Returns NULL if out of memory. `body_max` is the largest body in bytes. */
-struct http_message *http_message_new(enum http_kind kind, size_t body_most);
+struct http_message *http_message_new(enum http_kind kind, size_t body_max);
 void http_message_free(struct http_message *message); /* NULL is fine */
 
 /* Parses the next bytes. */

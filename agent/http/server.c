@@ -2,7 +2,7 @@
 
 #include "agent/http/connection.h"
 
-enum { CONNECTIONS_MOST = 64 /* further clients wait for a free slot */ };
+enum { CONNECTIONS_MAX = 64 /* further clients wait for a free slot */ };
 
 static void on_client(void *context, int client) {
     struct http_server *server = context;
@@ -10,18 +10,18 @@ static void on_client(void *context, int client) {
     http_server_accept(server);
 }
 
-static void on_complaint(void *context, int error) {
+static void on_accept_error(void *context, int error) {
     const struct http_server *server = context;
-    server->complain(server->context, error);
+    server->on_error(server->context, error);
 }
 
 void http_server_accept(struct http_server *server) {
-    acceptor_open(&server->clients, server->count < CONNECTIONS_MOST);
+    acceptor_open(&server->clients, server->count < CONNECTIONS_MAX);
 }
 
 int http_server_start(struct http_server *server, uv_loop_t *loop, int socket) {
     server->loop = loop;
-    server->clients = (struct acceptor){.accepted = on_client, .complain = on_complaint, .context = server};
+    server->clients = (struct acceptor){.accepted = on_client, .on_error = on_accept_error, .context = server};
     return acceptor_start(&server->clients, loop, socket);
 }
 

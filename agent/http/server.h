@@ -24,13 +24,13 @@ struct http_request {
 typedef void http_handler(void *context, struct http_request *request);
 
 /* Called at most once per second if a connection cannot be accepted, with a libuv error such as UV_EMFILE. */
-typedef void http_complaint(void *context, int error);
+typedef void http_accept_error_cb(void *context, int error);
 
 struct http_connection;
 
 struct http_server {
     http_handler *handler;
-    http_complaint *complain;
+    http_accept_error_cb *on_error;
     void *context;
     bool is_tcp; /* otherwise it is a Unix socket */
     /* The remaining fields are private. */

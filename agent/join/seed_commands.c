@@ -22,7 +22,7 @@ static bool begins(const char *text, const char *beginning) {
 }
 
 static void write_name(char name[SEED_COMMAND_NAME_SIZE], const char *command) {
-    uint32_t hash = (uint32_t)hash_add(HASH_BEGIN, command, strlen(command));
+    uint32_t hash = (uint32_t)hash_add(HASH_INIT, command, strlen(command));
     snprintf(name, SEED_COMMAND_NAME_SIZE, FIND "exec-%08" PRIx32, hash);
 }
 

@@ -11,10 +11,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { TIMEOUT_MS = 30000, HOSTS_MOST = 65536 /* bytes */, COMPLAINT_SIZE = 300 };
+enum { TIMEOUT_MS = 30000, HOSTS_MAX = 65536 /* bytes */, FAILURE_SIZE = 300 };
 
 /* Cloud providers rate-limit their APIs. */
-enum { PAUSE_FIRST_MS = 1000, PAUSE_MOST_MS = 60000 };
+enum { PAUSE_FIRST_MS = 1000, PAUSE_MAX_MS = 60000 };
 
 /* One per command. It lives until the agent stops, to remember when the command last ran. */
 struct seed_search {
@@ -34,34 +34,33 @@ struct seed_search {
 /* ---- Results ---- */
 
 /* Returns false if it printed no hosts, and says why. */
-static bool check(char complaint[COMPLAINT_SIZE], const struct invocation *invocation, const struct program_end *end) {
+static bool check(char problem[FAILURE_SIZE], const struct invocation *invocation, const struct program_end *end) {
     if (end->error != 0) {
-        snprintf(complaint, COMPLAINT_SIZE, "the program cannot run: %s", invocation_error(invocation, end->error));
+        snprintf(problem, FAILURE_SIZE, "the program cannot run: %s", invocation_error(invocation, end->error));
     } else if (end->was_stopped) {
-        snprintf(complaint, COMPLAINT_SIZE, "the program timed out after %d s", TIMEOUT_MS / 1000);
+        snprintf(problem, FAILURE_SIZE, "the program timed out after %d s", TIMEOUT_MS / 1000);
     } else if (end->signal != 0) {
-        snprintf(complaint, COMPLAINT_SIZE, "the program was killed by signal %d", end->signal);
+        snprintf(problem, FAILURE_SIZE, "the program was killed by signal %d", end->signal);
     } else if (end->exit_code != 0) {
         char *line = invocation_redact(invocation, end->output->error);
-        snprintf(complaint, COMPLAINT_SIZE, "exit code %" PRId64 "%s%s", end->exit_code, *line != '\0' ? ": " : "",
-                 line);
+        snprintf(problem, FAILURE_SIZE, "exit code %" PRId64 "%s%s", end->exit_code, *line != '\0' ? ": " : "", line);
         free(line);
-    } else if (end->output->size > HOSTS_MOST) {
-        snprintf(complaint, COMPLAINT_SIZE, "the program printed more than %d KiB", HOSTS_MOST / 1024);
+    } else if (end->output->size > HOSTS_MAX) {
+        snprintf(problem, FAILURE_SIZE, "the program printed more than %d KiB", HOSTS_MAX / 1024);
     } else {
         return true;
     }
     return false;
 }
 
-static void tell_node(const struct seed_search *search, const struct program_end *end) {
-    char complaint[COMPLAINT_SIZE];
-    if (check(complaint, &search->invocation, end)) {
+static void report_to_node(const struct seed_search *search, const struct program_end *end) {
+    char problem[FAILURE_SIZE];
+    if (check(problem, &search->invocation, end)) {
         char *hosts = memory_copy_part(end->output->first, end->output->first_size);
         selkie_uv_found(&search->agent->member, search->lookup, hosts);
         free(hosts);
     } else {
-        selkie_node_not_found(search->agent->member.node, search->lookup, complaint);
+        selkie_node_not_found(search->agent->member.node, search->lookup, problem);
     }
 }
 
@@ -69,9 +68,9 @@ static void on_ended(void *context, const struct program_end *end) {
     struct seed_search *search = context;
     search->run = NULL;
     search->next_ms = uv_now(&search->agent->loop) + search->pause_ms;
-    search->pause_ms = 2 * search->pause_ms < PAUSE_MOST_MS ? 2 * search->pause_ms : PAUSE_MOST_MS;
+    search->pause_ms = 2 * search->pause_ms < PAUSE_MAX_MS ? 2 * search->pause_ms : PAUSE_MAX_MS;
     if (!search->is_stopped) {
-        tell_node(search, end);
+        report_to_node(search, end);
     }
     invocation_free(&search->invocation);
     environment_free(&search->environment);
@@ -97,7 +96,7 @@ static void on_due(uv_timer_t *timer) {
                                     .environment = search->environment.variables,
                                     .input = "",
                                     .timeout_ms = TIMEOUT_MS,
-                                    .answer_most = HOSTS_MOST,
+                                    .answer_max = HOSTS_MAX,
                                     .ends_children = true,
                                     .ended = on_ended,
                                     .context = search};
@@ -131,7 +130,7 @@ void seed_search_start(struct agent *agent, uint32_t lookup, const char *name) {
     if (search->run != NULL || uv_is_active((uv_handle_t *)&search->timer)) {
         return;
     }
-    if (now_ms >= search->next_ms + PAUSE_MOST_MS || search->pause_ms == 0) {
+    if (now_ms >= search->next_ms + PAUSE_MAX_MS || search->pause_ms == 0) {
         search->pause_ms = PAUSE_FIRST_MS;
     }
     (void)uv_timer_start(&search->timer, on_due, search->next_ms > now_ms ? search->next_ms - now_ms : 0, 0);

@@ -11,7 +11,8 @@ extern char **environ;
 
 static void add(struct environment *environment, char *variable) {
     size_t with_end = environment->count + 1;
-    environment->variables = memory_for_one_more(environment->variables, with_end, &environment->room, sizeof(char *));
+    environment->variables =
+        memory_for_one_more(environment->variables, with_end, &environment->capacity, sizeof(char *));
     environment->variables[environment->count++] = variable;
     environment->variables[environment->count] = NULL;
 }

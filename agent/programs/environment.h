@@ -6,7 +6,7 @@
 
 struct environment {
     char **variables; /* ends with NULL */
-    size_t count, room;
+    size_t count, capacity;
 };
 
 /* Returns the agent's environment, without its settings and systemd's variables. `socket` is the agent's socket, so

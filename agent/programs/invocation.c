@@ -53,7 +53,7 @@ struct invocation invocation_make(const char *program, bool for_serf) {
         size_t count = 0;
         do {
             invocation.words[count++] = next_word(&rest);
-        } while (count <= ARGUMENTS_MOST && rest[strspn(rest, " ")] != '\0');
+        } while (count <= ARGUMENTS_MAX && rest[strspn(rest, " ")] != '\0');
     }
     const char *name = for_serf ? invocation.text : invocation.words[0];
     invocation.name = memory_copy_part(name, (size_t)redact_length(name));
@@ -89,13 +89,14 @@ static int check_file(const char *path) {
 
 /* Searches PATH as execvp does. */
 static int search(const char *name) {
-    const char *folder = getenv("PATH");
+    const char *directory = getenv("PATH");
     int why = ENOENT;
-    for (size_t length; folder != NULL && why != 0; folder = folder[length] == ':' ? folder + length + 1 : NULL) {
-        length = strcspn(folder, ":");
+    for (size_t length; directory != NULL && why != 0;
+         directory = directory[length] == ':' ? directory + length + 1 : NULL) {
+        length = strcspn(directory, ":");
         size_t size = length + strlen(name) + 3;
         char *path = memory_resize(NULL, size, 1);
-        snprintf(path, size, "%.*s/%s", length > 0 ? (int)length : 1, length > 0 ? folder : ".", name);
+        snprintf(path, size, "%.*s/%s", length > 0 ? (int)length : 1, length > 0 ? directory : ".", name);
         why = check_file(path) == 0 ? 0 : why;
         free(path);
     }
@@ -111,7 +112,7 @@ static int check_command(const char *command) {
     return why;
 }
 
-const char *invocation_complaint(const struct invocation *invocation) {
+const char *invocation_check(const struct invocation *invocation) {
     const char *program = invocation->words[0];
     int why;
     if (invocation->uses_shell) {
@@ -128,7 +129,7 @@ const char *invocation_complaint(const struct invocation *invocation) {
 }
 
 const char *invocation_error(const struct invocation *invocation, int error) {
-    const char *complaint = error == UV_ENOENT ? invocation_complaint(invocation) : uv_strerror(error);
-    return complaint != NULL ? complaint
-                             : "the interpreter in its first line is missing, or that line has a Windows line ending";
+    const char *problem = error == UV_ENOENT ? invocation_check(invocation) : uv_strerror(error);
+    return problem != NULL ? problem
+                           : "the interpreter in its first line is missing, or that line has a Windows line ending";
 }

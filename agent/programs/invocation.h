@@ -5,12 +5,12 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-enum { ARGUMENTS_MOST = 63 };
+enum { ARGUMENTS_MAX = 63 };
 
 struct invocation {
-    char *name;                      /* for the log and other members: the program, without any secret */
-    char *words[ARGUMENTS_MOST + 2]; /* the program and its arguments; end with NULL */
-    char *text;                      /* the storage of `words` */
+    char *name;                     /* for the log and other members: the program, without any secret */
+    char *words[ARGUMENTS_MAX + 2]; /* the program and its arguments; end with NULL */
+    char *text;                     /* the storage of `words` */
     bool uses_shell;
 };
 
@@ -27,7 +27,7 @@ size_t invocation_argument_count(const char *program);
 
 /* Returns why the program cannot run, as a static string, or NULL. For a shell command, only a leading path is
  * checked. */
-const char *invocation_complaint(const struct invocation *invocation);
+const char *invocation_check(const struct invocation *invocation);
 
 /* Returns why the program did not start, as a static string. `error` is the libuv error. */
 const char *invocation_error(const struct invocation *invocation, int error);

@@ -8,7 +8,7 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
-#define PATIENCE_MS 2000 /* the grace period before the program is killed */
+#define TIMEOUT_MS 2000 /* the grace period before the program is killed */
 
 enum { INPUT, OUTPUT, ERRORS, PIPES };
 
@@ -29,12 +29,12 @@ struct program_run {
 /* ---- Output ---- */
 
 static void keep_last(struct output *output, const char *bytes, size_t size) {
-    if (size >= OUTPUT_MOST) {
-        memcpy(output->last, bytes + size - OUTPUT_MOST, OUTPUT_MOST);
-        output->last_size = OUTPUT_MOST;
+    if (size >= OUTPUT_MAX) {
+        memcpy(output->last, bytes + size - OUTPUT_MAX, OUTPUT_MAX);
+        output->last_size = OUTPUT_MAX;
         return;
     }
-    size_t kept = output->last_size < OUTPUT_MOST - size ? output->last_size : OUTPUT_MOST - size;
+    size_t kept = output->last_size < OUTPUT_MAX - size ? output->last_size : OUTPUT_MAX - size;
     memmove(output->last, output->last + output->last_size - kept, kept);
     memcpy(output->last + kept, bytes, size);
     output->last_size = kept + size;
@@ -53,7 +53,7 @@ static void keep_error(struct output *output, const char *bytes, size_t size) {
 static void keep(struct program_run *run, const uv_pipe_t *pipe, size_t size) {
     struct output *output = &run->output;
     if (pipe == &run->pipes[OUTPUT]) {
-        size_t room = run->program.answer_most - output->first_size, more = size < room ? size : room;
+        size_t capacity = run->program.answer_max - output->first_size, more = size < capacity ? size : capacity;
         memcpy(output->first + output->first_size, run->bytes, more);
         output->first_size += more;
         output->size += size;
@@ -84,7 +84,7 @@ static void read_rest(struct program_run *run, const uv_pipe_t *pipe) {
 
 /* ---- Exit ---- */
 
-static void tell_end(struct program_run *run) {
+static void report_end(struct program_run *run) {
     run->end.output = &run->output;
     run->program.ended(run->program.context, &run->end);
 }
@@ -93,7 +93,7 @@ static void on_closed(uv_handle_t *handle) {
     struct program_run *run = handle->data;
     if (--run->open_handles == 0) {
         if (run->end.error != 0) {
-            tell_end(run);
+            report_end(run);
         }
         free(run);
     }
@@ -106,7 +106,7 @@ static void close_handle(uv_handle_t *handle) {
 }
 
 /* Children that outlive the program keep their output pipes. The agent does not wait for them when it stops. */
-static void let_children_go_on(struct program_run *run) {
+static void detach_children(struct program_run *run) {
     for (unsigned i = OUTPUT; i <= ERRORS; i++) {
         uv_unref((uv_handle_t *)&run->pipes[i]);
     }
@@ -134,13 +134,13 @@ static void on_exit(uv_process_t *process, int64_t exit_code, int signal) {
     if (run->program.ends_children) {
         end_children(run);
     } else {
-        let_children_go_on(run);
+        detach_children(run);
     }
-    tell_end(run);
+    report_end(run);
 }
 
 /* The program leads its own process group, so its children are killed with it. */
-static void on_patience_for_end_over(uv_timer_t *timer) {
+static void on_grace_period_over(uv_timer_t *timer) {
     struct program_run *run = timer->data;
     (void)kill(-run->process.pid, SIGKILL);
 }
@@ -149,7 +149,7 @@ static void on_timeout(uv_timer_t *timer) {
     struct program_run *run = timer->data;
     run->end.was_stopped = true;
     (void)kill(-run->process.pid, SIGTERM);
-    (void)uv_timer_start(timer, on_patience_for_end_over, PATIENCE_MS, 0);
+    (void)uv_timer_start(timer, on_grace_period_over, TIMEOUT_MS, 0);
 }
 
 /* ---- Pipes ---- */
@@ -237,10 +237,10 @@ static void close_all(struct program_run *run) {
 }
 
 struct program_run *program_start(uv_loop_t *loop, const struct program *program) {
-    size_t answer_most = program->answer_most > 0 ? program->answer_most : OUTPUT_MOST;
-    struct program_run *run = memory_zeroed(1, sizeof *run + answer_most);
+    size_t answer_max = program->answer_max > 0 ? program->answer_max : OUTPUT_MAX;
+    struct program_run *run = memory_zeroed(1, sizeof *run + answer_max);
     run->program = *program;
-    run->program.answer_most = answer_most;
+    run->program.answer_max = answer_max;
     run->output.first = run->answer;
     for (unsigned i = 0; i < PIPES; i++) {
         (void)uv_pipe_init(loop, &run->pipes[i], 0);

@@ -8,13 +8,13 @@
 #include <stdint.h>
 #include <uv.h>
 
-enum { OUTPUT_MOST = 1024, ERROR_SIZE = 200 };
+enum { OUTPUT_MAX = 1024, ERROR_SIZE = 200 };
 
 /* What a program printed. */
 struct output {
     char *first; /* the start of the answer: standard output, or both streams */
     size_t first_size;
-    char last[OUTPUT_MOST + 1]; /* the end of both streams, as text */
+    char last[OUTPUT_MAX + 1]; /* the end of both streams, as text */
     size_t last_size;
     uint64_t size;          /* of the answer */
     char error[ERROR_SIZE]; /* the first line of standard error that is not empty; "" if there is none */
@@ -36,7 +36,7 @@ struct program {
     const char *input;
     size_t input_size;
     uint64_t timeout_ms;      /* 0: no timeout */
-    size_t answer_most;       /* how many bytes of the answer are kept; 0: OUTPUT_MAX */
+    size_t answer_max;        /* how many bytes of the answer are kept; 0: OUTPUT_MAX */
     bool answers_with_errors; /* standard error is part of the answer */
     bool ends_children;       /* kill its remaining children when it exits */
     void (*ended)(void *context, const struct program_end *end); /* called once, also if it could not start */

@@ -10,7 +10,7 @@
 #define DIGITS "0123456789"
 #define SEPARATORS ", \t\r\n"
 
-enum { PORT_MOST = 65535, HOST_MOST = 253, TEXT_SIZE = 100 };
+enum { PORT_MAX = 65535, HOST_MAX = 253, TEXT_SIZE = 100 };
 
 const char *address_text_port(const char *address) {
     const char *bracket = strrchr(address, ']'), *colon = strrchr(bracket != NULL ? bracket : address, ':');
@@ -21,18 +21,18 @@ const char *address_text_port(const char *address) {
 bool address_text_read_port(const char *text, uint16_t *port, struct error *error) {
     unsigned long number = text[strspn(text, DIGITS)] == '\0' ? strtoul(text, NULL, 10) : 0;
     *port = (uint16_t)number;
-    return (number > 0 && number <= PORT_MOST) ||
-           error_set(error, "\"%s\" is not a port: 1 to %d is expected", text, PORT_MOST);
+    return (number > 0 && number <= PORT_MAX) ||
+           error_set(error, "\"%s\" is not a port: 1 to %d is expected", text, PORT_MAX);
 }
 
-bool address_text_check(const char *address, unsigned least, struct error *error) {
+bool address_text_check(const char *address, unsigned min, struct error *error) {
     const char *port = address_text_port(address);
     if (port == NULL || port[0] == '\0' || port[strspn(port, DIGITS)] != '\0') {
         return true;
     }
     unsigned long number = strtoul(port, NULL, 10);
-    return (number >= least && number <= PORT_MOST) ||
-           error_set(error, "%s is not a port: %u to %d is expected", port, least, PORT_MOST);
+    return (number >= min && number <= PORT_MAX) ||
+           error_set(error, "%s is not a port: %u to %d is expected", port, min, PORT_MAX);
 }
 
 bool address_text_read(const char *given, unsigned port, struct selkie_inet *address, struct error *error) {
@@ -62,8 +62,8 @@ static bool check_host(const char *seed, struct error *error) {
         return error_set(error, "\"%s\" is not a host name: letters from a to z, digits, - and . are expected%s", seed,
                          advice);
     }
-    return strlen(seed) <= HOST_MOST ||
-           error_set(error, "\"%s\" is too long: a host name has at most %d bytes", seed, HOST_MOST);
+    return strlen(seed) <= HOST_MAX ||
+           error_set(error, "\"%s\" is too long: a host name has at most %d bytes", seed, HOST_MAX);
 }
 
 /* Checks that a host given as an address is valid for a member. */
@@ -73,8 +73,8 @@ static bool check_member(const char *seed, struct error *error) {
     if (!address_text_read(seed, 1, &address, &ignored)) {
         return true;
     }
-    const char *complaint = selkie_inet_member_complaint(&address);
-    return complaint == NULL || error_set(error, "%s", complaint);
+    const char *problem = selkie_inet_member_complaint(&address);
+    return problem == NULL || error_set(error, "%s", problem);
 }
 
 const char *address_text_next(const char **rest, size_t *length) {

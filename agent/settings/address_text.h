@@ -15,7 +15,7 @@ const char *address_text_port(const char *address);
 bool address_text_read_port(const char *text, uint16_t *port, struct error *error);
 
 /* Checks the port of `10.0.0.5:7946`, if there is one. `min` is 0 if the system may choose the port, otherwise 1. */
-bool address_text_check(const char *address, unsigned least, struct error *error);
+bool address_text_check(const char *address, unsigned min, struct error *error);
 
 /* Parses "10.0.0.5", "10.0.0.5:9746", "2001:db8::5", "[2001:db8::5]:9746" or ":9746". `port` is the default port. */
 bool address_text_read(const char *given, unsigned port, struct selkie_inet *address, struct error *error);

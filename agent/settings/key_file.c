@@ -81,9 +81,9 @@ bool key_file_change(const char *path, const struct selkie_node_key_change *chan
     if (text == NULL) {
         return false;
     }
-    size_t old_size = strlen(text), room = old_size + SELKIE_KEYS_TEXT_MORE;
-    char *changed = memory_resize(NULL, room, 1);
-    size_t size = selkie_keys_write(changed, room, text, old_size, change);
+    size_t old_size = strlen(text), capacity = old_size + SELKIE_KEYS_TEXT_MORE;
+    char *changed = memory_resize(NULL, capacity, 1);
+    size_t size = selkie_keys_write(changed, capacity, text, old_size, change);
     bool good = key_file_parse(changed, path, &keys, error);
     int failed = good ? selkie_file_replace(path, changed, size, is_in_place) : 0;
     free_text(text, old_size);

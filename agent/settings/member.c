@@ -103,7 +103,7 @@ bool member_set_tags(struct agent *agent, const struct tag_list *before, const s
         member_get_tags(agent, &reached);
         (void)change_tags(agent, &reached, &old, &ignored);
     }
-    tell_own_data(agent);
+    notify_own_data(agent);
     return good;
 }
 

@@ -18,7 +18,7 @@
 #include <string.h>
 #include <uv.h>
 
-enum { QUORUM_MOST = 16384 };
+enum { QUORUM_MAX = 16384 };
 enum { SOURCE_FILE = 1, SOURCE_ENVIRONMENT, SOURCE_FLAGS };
 
 /* ---- Settings ---- */
@@ -216,7 +216,7 @@ static const struct setting cluster_settings[] = {
     {"failed-after", "TIME",
      "how long a member may be silent before it is considered failed; use the same value on all members, because the "
      "lowest value wins (5s; 10s with the wan profile)",
-     DURATION(failed_after_us, PROFILE_LEAST_PROBE_PERIOD, SELKIE_NODE_FAILED_AFTER_MAX, ON_RESTART)},
+     DURATION(failed_after_us, PROFILE_MIN_PROBE_PERIOD, SELKIE_NODE_FAILED_AFTER_MAX, ON_RESTART)},
     {"propagation-every", "TIME",
      "how often the cluster measures the propagation latency of events; 0 on all members turns this off (1m)",
      DURATION(propagation_every_us, 0, SELKIE_PROPAGATION_EVERY_MAX, ON_RESTART)},
@@ -270,7 +270,7 @@ static const struct setting leader_settings[] = {
     {"quorum", "N",
      "the votes that a leader needs, including its own; use more than half of the members with --lead, and the same "
      "number on all of them",
-     NUMBER(quorum, SETTING_COUNT, 1, QUORUM_MOST, ON_RELOAD)},
+     NUMBER(quorum, SETTING_COUNT, 1, QUORUM_MAX, ON_RELOAD)},
     SETTING_END};
 
 static const struct setting handler_settings[] = {
@@ -385,11 +385,11 @@ static bool check_quorum(const struct agent_options *options, struct error *erro
 }
 
 static bool check_propagation(const struct agent_options *options, struct error *error) {
-    char given[VALUE_TEXT_SIZE], least[VALUE_TEXT_SIZE];
+    char given[VALUE_TEXT_SIZE], min[VALUE_TEXT_SIZE];
     uint64_t us = options->propagation_every_us;
     return us == 0 || us >= SELKIE_PROPAGATION_EVERY_MIN ||
            error_set(error, "--propagation-every %s is too short: at least %s is expected, or 0 for never",
-                     format_duration(given, us), format_duration(least, SELKIE_PROPAGATION_EVERY_MIN));
+                     format_duration(given, us), format_duration(min, SELKIE_PROPAGATION_EVERY_MIN));
 }
 
 static const char *config_path(const struct arguments *arguments) {

@@ -50,8 +50,8 @@ bool service_settings_add(struct service_settings *settings, const char *text, u
         return error_set(error, "the service %s already has port %u, and a service has one port per member",
                          known->name, known->port);
     }
-    if (known == NULL && settings->count == SERVICES_MOST) {
-        return error_set(error, "at most %d services are expected", SERVICES_MOST);
+    if (known == NULL && settings->count == SERVICES_MAX) {
+        return error_set(error, "at most %d services are expected", SERVICES_MAX);
     }
     settings->items[known != NULL ? (size_t)(known - settings->items) : settings->count++] = service;
     return true;

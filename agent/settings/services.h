@@ -7,7 +7,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-enum { SERVICE_NAME_SIZE = 64, SERVICES_MOST = 100 /* the member data cannot hold more */ };
+enum { SERVICE_NAME_SIZE = 64, SERVICES_MAX = 100 /* the member data cannot hold more */ };
 
 struct agent_options;
 
@@ -18,7 +18,7 @@ struct service_setting {
 };
 
 struct service_settings {
-    struct service_setting items[SERVICES_MOST];
+    struct service_setting items[SERVICES_MAX];
     size_t count;
 };
 

@@ -7,7 +7,7 @@
 #include <string.h>
 #include <strings.h>
 
-enum { TOKEN_LEAST = 16 };
+enum { TOKEN_MIN = 16 };
 
 /* ---- The file ---- */
 
@@ -31,9 +31,9 @@ static bool check(const char *token, const struct cluster_keys *keys, struct err
             return error_set(error, "one line of printable ASCII characters without spaces is expected");
         }
     }
-    if (length < TOKEN_LEAST || length >= HTTP_TOKEN_SIZE) {
+    if (length < TOKEN_MIN || length >= HTTP_TOKEN_SIZE) {
         return error_set(error, "a token of %d to %d characters is expected: generate one with `selkie keygen`",
-                         TOKEN_LEAST, HTTP_TOKEN_SIZE - 1);
+                         TOKEN_MIN, HTTP_TOKEN_SIZE - 1);
     }
     return !is_key(token, keys) || error_set(error, "this is an encryption key of the cluster, which must stay secret: "
                                                     "generate a separate token with `selkie keygen`");

@@ -11,7 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { REPETITIONS = 9, QUESTIONS = 200, A = 1, SRV = 33, EDNS_SIZE = 11, UDP_MOST = 8192 };
+enum { REPETITIONS = 9, QUESTIONS = 200, A = 1, SRV = 33, EDNS_SIZE = 11, UDP_MAX = 8192 };
 
 static struct dns_responder responder;
 static struct dns_reply reply;
@@ -20,8 +20,8 @@ static bool find_member(const void *node, const struct selkie_inet *address, str
     return selkie_node_find((const selkie_node *)node, address, member);
 }
 
-static size_t write_question(uint8_t bytes[DNS_QUESTION_MOST], const char *name, uint8_t type) {
-    static const uint8_t edns[EDNS_SIZE] = {[2] = 41, [3] = UDP_MOST >> 8};
+static size_t write_question(uint8_t bytes[DNS_QUESTION_MAX], const char *name, uint8_t type) {
+    static const uint8_t edns[EDNS_SIZE] = {[2] = 41, [3] = UDP_MAX >> 8};
     memset(bytes, 0, DNS_QUESTION_AT);
     bytes[5] = bytes[11] = 1;
     size_t end = DNS_QUESTION_AT + dns_write_name(bytes + DNS_QUESTION_AT, name);
@@ -36,7 +36,7 @@ static int compare(const void *a, const void *b) {
 }
 
 static double answer_us(const char *name, uint8_t type, bool uses_tcp) {
-    uint8_t question[DNS_QUESTION_MOST];
+    uint8_t question[DNS_QUESTION_MAX];
     double times[REPETITIONS];
     const struct dns_client client = {.is_local = true, .uses_tcp = uses_tcp, .at = responder.local_address};
     size_t size = write_question(question, name, type);

@@ -79,12 +79,12 @@ static void serve(struct served *served) {
 void served_begin(struct served *served) {
     struct agent *agent = &served->agent;
     memset(served, 0, sizeof *served);
-    reserve_begin();
+    reserve_init();
     served->now = SELKIE_S(1000);
     agent->options.log.level = SELKIE_LOG_ERROR;
     demand(uv_loop_init(&agent->loop) == 0 && selkie_uv_init(&agent->loop, &agent->member) == 0, "the loop");
     agent->member.data = agent; /* the first field of *served */
-    history_begin(&agent->history);
+    history_init(&agent->history);
     start_node(served);
     serve(served);
     for (size_t i = 0; i < SIGNAL_COUNT; i++) {

@@ -31,7 +31,7 @@ static void on_done(void *context, const void *result, size_t size) {
 }
 
 static size_t repeat(const char *text, void *result) {
-    size_t size = strcmp(text, "none") == 0 ? 0 : BACKGROUND_RESULT_MOST;
+    size_t size = strcmp(text, "none") == 0 ? 0 : BACKGROUND_RESULT_MAX;
     memset(result, text[0], size);
     return size;
 }
@@ -51,7 +51,7 @@ static void the_loop_gets_the_whole_result_once(void **state) {
     static const struct {
         const char *text;
         size_t size;
-    } cases[] = {{"x", BACKGROUND_RESULT_MOST}, {"none", 0}};
+    } cases[] = {{"x", BACKGROUND_RESULT_MAX}, {"none", 0}};
     uv_loop_t loop;
     (void)state;
     assert_int_equal(uv_loop_init(&loop), 0);

@@ -34,7 +34,7 @@ struct heard {
 };
 
 static void hear(void *context, enum selkie_node_change change, const struct selkie_node_member *member,
-                 const struct service_news *news) {
+                 const struct service_change *news) {
     struct heard *heard = context;
     size_t length = strlen(heard->text);
     if (news != NULL) {
@@ -175,12 +175,12 @@ static unsigned choose(struct world *world, unsigned count) {
 }
 
 static void enqueue(void *context, enum selkie_node_change change, const struct selkie_node_member *member,
-                    const struct service_news *news) {
+                    const struct service_change *news) {
     struct world *world = context;
-    struct occurrence occurrence;
+    struct agent_event event;
     assert_null(news);
-    assert_true(occurrence_from_change(&occurrence, change, member));
-    assert_non_null(queue_add(&world->queue, &occurrence, ++world->told));
+    assert_true(agent_event_from_change(&event, change, member));
+    assert_non_null(queue_add(&world->queue, &event, ++world->told));
 }
 
 static void follow(struct world *world, enum selkie_node_change change, const struct selkie_node_member *member) {
@@ -190,12 +190,12 @@ static void follow(struct world *world, enum selkie_node_change change, const st
 /* The handler is told the next thing. */
 static void handle(struct world *world) {
     struct waiting *waiting = queue_take(&world->queue);
-    const struct occurrence *occurrence = &waiting->occurrence;
-    bool is_there = strcmp(occurrence->kind, "member-join") == 0;
-    if (is_there || strcmp(occurrence->kind, "member-update") != 0) {
-        world->by_address[occurrence->member.address.ip[15] - 1] = is_there;
+    const struct agent_event *event = &waiting->event;
+    bool is_there = strcmp(event->kind, "member-join") == 0;
+    if (is_there || strcmp(event->kind, "member-update") != 0) {
+        world->by_address[event->member.address.ip[15] - 1] = is_there;
         for (unsigned i = 0; i <= NAMES; i++) {
-            if (strcmp(names[i], occurrence->member.name) == 0) {
+            if (strcmp(names[i], event->member.name) == 0) {
                 world->by_name[i] = is_there;
             }
         }
@@ -302,13 +302,13 @@ static void lists_end_with_the_members_that_are_there(void **state) {
 
 static void what_waits_is_bounded_by_the_members(void **state) {
     struct queue queue = {0};
-    struct occurrence occurrence;
+    struct agent_event event;
     unsigned count = 0;
     (void)state;
     for (unsigned i = 0; i < 1000; i++) {
         struct selkie_node_member member = member_at(i % 10, "web", "", i + 1);
-        assert_true(occurrence_from_change(&occurrence, i / 10 % 2 ? SELKIE_NODE_FAILED : SELKIE_NODE_JOINED, &member));
-        assert_non_null(queue_add(&queue, &occurrence, i));
+        assert_true(agent_event_from_change(&event, i / 10 % 2 ? SELKIE_NODE_FAILED : SELKIE_NODE_JOINED, &member));
+        assert_non_null(queue_add(&queue, &event, i));
     }
     for (; queue.first != NULL; count++) {
         struct waiting *waiting = queue_take(&queue);
@@ -321,7 +321,7 @@ static void what_waits_is_bounded_by_the_members(void **state) {
 
 static void events_wait_up_to_a_limit(void **state) {
     static char payload[1025];
-    struct occurrence event = {.kind = "event", .name = "deploy", .payload = payload, .payload_size = 1024};
+    struct agent_event event = {.kind = "event", .name = "deploy", .payload = payload, .payload_size = 1024};
     struct queue queue = {0};
     uint64_t number = 0;
     (void)state;

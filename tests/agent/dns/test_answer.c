@@ -368,7 +368,7 @@ static void answers_without_room_for_all_have_the_same_members(void **state) {
         static char first[DIG_TEXT_SIZE];
         (void)ask_as(kind, "web.service.selkie", A, 8192);
         unsigned long sum = sum_of_addresses();
-        assert_in_range(count(" A "), 480, HOSTS_MOST);
+        assert_in_range(count(" A "), 480, HOSTS_MAX);
         assert_int_equal(strncmp(text, "NOERROR cut", 11) == 0, kind == LOCAL);
         memcpy(first, text, sizeof first);
         assert_string_not_equal(ask_as(kind, "web.service.selkie", A, 8192), first);

@@ -18,8 +18,8 @@ static void each_name_has_its_meaning(void **state) {
     } cases[] = {
         {"selkie", NAME_DOMAIN, NULL},
         {"ns.selkie", NAME_SERVER, NULL},
-        {"node.selkie", NAME_FOLDER, NULL},
-        {"_tcp.service.selkie", NAME_FOLDER, NULL},
+        {"node.selkie", NAME_EMPTY_NONTERMINAL, NULL},
+        {"_tcp.service.selkie", NAME_EMPTY_NONTERMINAL, NULL},
         {"web-1.node.selkie", NAME_MEMBER, "web-1.node"},
         {"db.eu.1.node.selkie", NAME_MEMBER, "db.eu.1.node"},
         {"db\1eu.1.node.selkie", NAME_MEMBER, "db.eu.1.node"},
