@@ -1,7 +1,7 @@
 /* Leader election in the agent: applies --lead and --quorum, and notifies handlers and monitors of the leader.
  *
- * When the agent leaves, its `leader` handlers finish first, so that the next leader does not start its work before this
- * one has stopped. */
+ * When the agent leaves, its `leader` handlers finish first, so that the next leader does not start its work before
+ * this one has stopped. */
 #ifndef SELKIE_AGENT_LEADER_H
 #define SELKIE_AGENT_LEADER_H
 

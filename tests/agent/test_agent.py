@@ -39,7 +39,7 @@ class Cluster(unittest.TestCase):
             agent = self.agents.start("--join", "127.0.0.1")
             self.assertEqual("127.0.0.1:%d" % seed.recvfrom(2048)[1][1], agent.address)
 
-    def test_a_second_signal_ends_the_agent_at_once(self):
+    def test_a_second_signal_stops_the_agent_at_once(self):
         first = self.agents.start()
         second = self.agents.start(join=first)
         until(lambda: len(second.members()) == 2, second)

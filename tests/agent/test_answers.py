@@ -16,7 +16,7 @@ class Answers(unittest.TestCase):
         cls.db.until_prints(r"^\d.* web-2 ", "rtt")
         cls.web.until_prints(r"^\d.* db-1 ", "rtt")
 
-    def test_answers_that_are_cut_off_are_marked(self):
+    def test_truncated_answers_are_marked(self):
         for asker in (self.db, self.web):
             for size, is_cut in ((1025, False), (65536, False), (65537, True)):
                 code, out, _ = asker.run("query", "--json", "--name", "db-1", size)
@@ -33,7 +33,7 @@ class Answers(unittest.TestCase):
         self.assertEqual(time["name"], "web-2")
         self.assertGreater(time["rtt_s"], 0)
 
-    def test_who_cannot_be_asked_is_named(self):
+    def test_a_member_that_cannot_be_queried_is_named(self):
         for flags, complaint in (
             (("--from", "db-2"), '--from: there is no member "db-2"'),
             (("--from", "db-1", "web-3"), 'there is no member "web-3"'),

@@ -84,10 +84,10 @@ class Api(unittest.TestCase):
             self.assertIn(sentence, answer[1]["error"])
         self.assertEqual(self.agent.json("tags"), {})
 
-    def test_a_byte_order_mark_does_no_harm(self):
+    def test_a_byte_order_mark_is_ignored(self):
         self.assertEqual(self.request("POST", "/v1/event", b'\xef\xbb\xbf{"name": "a"}'), (200, {}))
 
-    def test_members_can_be_chosen(self):
+    def test_members_can_be_filtered(self):
         self.agent.run("tags", "set", "role=web 1+1")
         for query, count in (
             ("status=alive", 1),
@@ -105,14 +105,14 @@ class Api(unittest.TestCase):
             self.assertEqual((status, len(answer["members"])), (200, count), query)
         self.agent.run("tags", "delete", "role")
 
-    def test_requests_may_come_in_pieces_and_with_more_behind(self):
+    def test_requests_may_be_fragmented_or_have_trailing_data(self):
         request = b"GET /v1/members HTTP/1.1\r\n\r\n"
         for size in (1, 5):
             parts = [request[i : i + size] for i in range(0, len(request), size)]
             self.assertIn(b"200 OK", self.send(*parts))
         self.assertEqual(self.send(request + request + b"garbage").count(b"200 OK"), 1)
 
-    def test_what_is_no_request_does_no_harm(self):
+    def test_malformed_requests_are_refused(self):
         self.assertIn(b"400 Bad Request", self.send(b"\x00\xff garbage\r\n\r\n"))
         self.assertIn(b"501 ", self.send(b"EAT /v1/members HTTP/1.1\r\n\r\n"))
         self.assertIn(b"414 ", self.send(b"GET /" + 20000 * b"x" + b" HTTP/1.1\r\n\r\n"))
@@ -122,14 +122,14 @@ class Api(unittest.TestCase):
             self.connect().sendall(b"GET /v1/me")  # and then leaves
         self.assertEqual(self.request("GET", "/v1/agent")[0], 200)
 
-    def test_the_head_of_an_answer_comes_alone(self):
+    def test_a_head_request_gets_no_body(self):
         answer, head = (self.send(method + b" /v1/stats HTTP/1.1\r\n\r\n") for method in (b"GET", b"HEAD"))
         length = next(line for line in answer.split(b"\r\n") if line.startswith(b"Content-Length"))
         self.assertTrue(head.startswith(b"HTTP/1.1 200 OK\r\nDate: "))
         self.assertTrue(head.endswith(b"\r\n\r\n"))
         self.assertIn(length, head)
 
-    def test_a_client_that_waits_to_continue_is_told_to(self):
+    def test_a_client_that_expects_100_continue_gets_it(self):
         client = self.connect()
         client.sendall(b"POST /v1/event HTTP/1.1\r\nExpect: 100-continue\r\nContent-Length: 13\r\n\r\n")
         self.assertEqual(client.recv(1000), b"HTTP/1.1 100 Continue\r\n\r\n")
@@ -148,7 +148,7 @@ class Api(unittest.TestCase):
             self.assertIn(b'"one"', self.send(b"GET " + target + b" HTTP/1.1\r\nHost: agent\r\n\r\n"))
         self.assertIn(b"there is no /:", self.send(b"GET http://agent HTTP/1.1\r\n\r\n"))
 
-    def test_a_client_that_sends_no_more_gets_its_answer(self):
+    def test_a_half_closed_client_gets_its_response(self):
         """Also if that takes a while: nobody answers this query before the agent has asked itself."""
         body = b'{"name": "a"}'
         client = self.connect()
@@ -178,7 +178,7 @@ class Api(unittest.TestCase):
         done = subprocess.run([*curl, "http://agent/v1/members"], capture_output=True, text=True, check=True)
         self.assertEqual(json.loads(done.stdout)["members"][0]["address"], self.agent.address)
 
-    def test_the_socket_of_a_dead_agent_does_no_harm(self):
+    def test_a_stale_socket_is_replaced(self):
         agent = self.agents.start(name="dies")
         agent.signal(9)
         agent.exit_code()
@@ -193,7 +193,7 @@ class Monitors(unittest.TestCase):
     def setUp(self):
         self.agents = self.enterContext(_agents.Agents())
 
-    def test_monitors_take_no_places_of_requests(self):
+    def test_monitors_do_not_count_towards_the_connection_limit(self):
         agent = self.agents.start()
 
         def listen():
@@ -213,7 +213,7 @@ class Monitors(unittest.TestCase):
         clients.pop().close()
         until(lambda: b"200 OK" in listen()[1], agent)
 
-    def test_a_client_that_sends_no_more_and_goes_gives_its_place_back(self):
+    def test_a_half_closed_client_that_disconnects_frees_its_slot(self):
         """Nothing happens that the agent could tell it."""
         body = b'{"events": ["event:never"]}'
         agent = self.agents.start()

@@ -11,7 +11,7 @@
 
 #include <cmocka.h>
 
-static void places_are_read(void **state) {
+static void hosts_and_ports_are_parsed(void **state) {
     static const struct {
         const char *text;
         enum target_kind kind;
@@ -126,8 +126,8 @@ static void a_list_has_a_limit(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(places_are_read),        cmocka_unit_test(all_else_is_a_program),
-        cmocka_unit_test(mistakes_are_explained), cmocka_unit_test(a_list_knows_which_services_have_checks),
+        cmocka_unit_test(hosts_and_ports_are_parsed), cmocka_unit_test(all_else_is_a_program),
+        cmocka_unit_test(mistakes_are_explained),     cmocka_unit_test(a_list_knows_which_services_have_checks),
         cmocka_unit_test(a_list_has_a_limit),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -63,7 +63,7 @@ class Dns(unittest.TestCase):
         if socket.has_ipv6:
             self.assertEqual(_dns.ask(f"[::1]:{port}", "web.service.selkie"), ("NOERROR", 1))
 
-    def test_questions_over_tcp_can_come_in_any_pieces(self):
+    def test_tcp_queries_can_be_fragmented(self):
         _, address = self.start(*WEB)
         questions = b"".join(
             _dns.framed(_dns.question("web.service.selkie", number=number)) for number in range(200)
@@ -116,7 +116,7 @@ class Dns(unittest.TestCase):
         agent.signal(signal.SIGCONT)
         self.assertEqual(agent.exit_code(), 0)
 
-    def test_whatever_comes_answers_go_on(self):
+    def test_malformed_queries_do_not_stop_the_server(self):
         seed = random.randrange(1 << 32)
         print("seed", seed)
         chance = random.Random(seed)

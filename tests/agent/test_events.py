@@ -42,7 +42,7 @@ class Events(unittest.TestCase):
         self.assertEqual(self.first.run("event", "$(touch x) \"'\\%s"), (0, "", ""))
         until(lambda: "event $(touch x) \"'\\%s from " in self.second.text(), self.second)
 
-    def test_what_is_no_event_is_refused(self):
+    def test_invalid_events_are_refused(self):
         self.refused("NAME [PAYLOAD] is expected", code=2)
         self.refused('unexpected "c"', "a", "b", "c", code=2)
         self.refused('"name" is expected', "")

@@ -71,7 +71,7 @@ class Formats(unittest.TestCase):
                 self.assertIn("suspected_by", member)
             self.assertEqual(set(info["members"]), {"alive", "suspect", "left", "failed"})
 
-    def test_handlers_are_told_the_same(self):
+    def test_handlers_get_the_same_input(self):
         with _agents.Agents() as agents:
             handler = agents.folder / "handler"
             handler.write_text('#!/bin/sh\n{ env | grep ^SELKIE_; cat; } >"$0.part"; mv "$0.part" "$0.out"; echo ok\n')

@@ -75,7 +75,7 @@ class Handlers(Case):
         self.assertIn("SELKIE_MEMBER_TAG_MY_ROLE=web", read(pathlib.Path(f"{keep}.env")).splitlines())
         self.assertFalse(pathlib.Path("x").exists())
 
-    def test_members_can_be_chosen_by_a_tag(self):
+    def test_members_can_be_filtered_by_tag(self):
         keep = self.program("keep")
         first = self.agents.start("--profile", "local", "--on", f"member-failed,member-join:role=web={keep}")
         web = self.agents.start("--profile", "local", "--name", "web", "--tag", "role=web", join=first)
@@ -221,7 +221,7 @@ class Handlers(Case):
         until(lambda: read(pathlib.Path(f"{keep}.runs")), agent)
         self.assertNotIn("cannot run", agent.text())
 
-    def test_a_new_handler_hears_of_the_members_that_are_there(self):
+    def test_a_new_handler_receives_the_present_members(self):
         keep, config = self.program("keep"), self.agents.folder / "agent.conf"
         config.write_text("on event=/bin/true\n")
         agent = self.agents.start("--config", config)
@@ -234,7 +234,7 @@ class Handlers(Case):
         self.assertIn("SELKIE_MEMBER_NAME=other", read(pathlib.Path(f"{keep}.env")).splitlines())
         self.assertEqual(agent.text().count("the handler /nosuch will fail: no such file or directory"), 1)
 
-    def test_handlers_hear_of_changes_of_the_own_tags_once(self):
+    def test_handlers_receive_changes_of_the_local_tags_once(self):
         keep = self.program("keep")
         agent = self.agents.start("--name", "own", "--tag", "a=b", "--on", f"member-update={keep}")
         for value in ("c", "c", "d"):
@@ -258,7 +258,7 @@ class Handlers(Case):
         (agent,) = children_of(container.pid)
         until(lambda: len(children_of(agent)) == 1)
 
-    def test_what_is_no_handler_is_refused(self):
+    def test_invalid_handlers_are_refused(self):
         for text, complaint in (
             ("./program", "EVENT=PROGRAM is expected"),
             ("event=", "EVENT=PROGRAM is expected"),
@@ -388,7 +388,7 @@ class Queries(Case):
         self.assertTrue(json.loads(out.splitlines()[0])["cut"])
         self.assertIn("was truncated to 65536 bytes", agent.text())
 
-    def test_what_is_no_query_is_refused(self):
+    def test_invalid_queries_are_refused(self):
         agent = self.agents.start()
         for arguments, code, complaint in (
             ((), 2, "NAME [PAYLOAD] is expected"),

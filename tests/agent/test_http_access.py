@@ -13,7 +13,7 @@ from _agents import _selkie, until
 TOKEN = "0123456789abcdef-XYZ~"
 
 
-class Visitors(unittest.TestCase):
+class RemoteClients(unittest.TestCase):
     def setUp(self):
         self.agents = self.enterContext(_agents.Agents())
 
@@ -55,7 +55,7 @@ class Visitors(unittest.TestCase):
         self.assertEqual(self.ask(agent, "/v1/nosuch")[0], 404)
         self.assertEqual(agent.members(), {agent.address: "alive"})
 
-    def test_a_web_page_whose_name_leads_here_reads_nothing(self):
+    def test_dns_rebinding_is_refused(self):
         agent = self.agents.start("--http", "127.0.0.1:0")
         for host in ("pages.example:9746", "127.0.0.1.pages.example", "localhost.pages.example", "[pages.example]", ""):
             self.assertEqual(self.ask(agent, "/v1/members", Host=host)[0], 403, host)
@@ -99,7 +99,7 @@ class Visitors(unittest.TestCase):
         self.assertEqual(self.ask(agent, "/v1/members", Authorization=f"Bearer {TOKEN}")[0], 401)
         self.assertEqual(self.ask(agent, "/v1/members", Authorization="Bearer another-token-of-today")[0], 200)
 
-    def test_what_is_no_token_is_refused(self):
+    def test_invalid_tokens_are_refused(self):
         key = self.write("key", _selkie.run("keygen")[1])
         for text, complaint in (
             ("short", "16 to 200 characters"),
@@ -230,7 +230,7 @@ class Events(unittest.TestCase):
         self.assertEqual(third[::2], ("message", "d\nid: 7"))
         self.assertEqual(len({first[1], second[1], third[1]}), 3)
 
-    def test_a_client_that_was_here_gets_what_it_missed(self):
+    def test_a_client_that_reconnects_gets_what_it_missed(self):
         stream = self.open("?event=event:test")
         for payload in "abc":
             self.agent.run("event", "test", payload)
@@ -256,7 +256,7 @@ class Events(unittest.TestCase):
             self.assertEqual(stream.status, 400)
             self.assertIn(complaint, stream.response.read().decode())
 
-    def test_browsers_keep_no_commands_out(self):
+    def test_browsers_cannot_lock_out_commands(self):
         streams = [self.open() for _ in range(64)]
         self.assertEqual(self.open().status, 503)
         self.assertEqual(self.agent.run("monitor", "--last", "0"), (0, "", ""))
@@ -264,7 +264,7 @@ class Events(unittest.TestCase):
         self.agent.run("event", "test")  # the agent notices when it writes
         until(lambda: self.open().status == 200, self.agent)
 
-    def test_an_agent_that_ends_ends_them(self):
+    def test_streams_end_when_the_agent_stops(self):
         stream = self.open("?event=event:never")
         self.agent.signal(signal.SIGTERM)
         self.assertEqual(self.agent.exit_code(), 0)

@@ -57,7 +57,7 @@ class Keys(unittest.TestCase):
         self.assertEqual((result, out, err.count("\n")), (code, "", 1), err)
         self.assertIn(complaint, err)
 
-    def test_a_key_is_changed_without_losing_a_member(self):
+    def test_a_key_rotation_loses_no_member(self):
         ((old,),) = {tuple(keys) for keys in self.fingerprints().values()}
         self.assertEqual(self.keys()[1].splitlines()[1].split(), [old, "3", "of", "3", "3"])
         new_file = self.new_key("new.key")

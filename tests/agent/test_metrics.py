@@ -64,7 +64,7 @@ class Metrics(unittest.TestCase):
         self.assertIn("node_textfile_scrape_error 0\n", text)
         self.assertIn('selkie_member_status{address="%s",name="one",status="alive"} 1\n' % agent.address, text)
 
-    def test_alarms_know_members_seeds_and_the_agent(self):
+    def test_alerts_cover_members_seeds_and_the_agent(self):
         before = time.time()
         flags = ("--profile", "local", "--http", "127.0.0.1:0", "--join", "127.0.0.1:1", "--name", 'a"b\\c')
         agent = self.agents.start(*flags)
@@ -81,7 +81,7 @@ class Metrics(unittest.TestCase):
         started = int(re.search(r"\nselkie_start_time_seconds (\d+)\n", text)[1])
         self.assertTrue(before - 1 <= started <= time.time())
 
-    def test_all_agents_know_how_long_events_take(self):
+    def test_all_agents_know_the_propagation_latency(self):
         first = self.agents.start("--propagation-every", "1s")
         second = self.agents.start("--propagation-every", "0", join=first)
         for agent in (first, second):
@@ -128,11 +128,11 @@ class Rules(unittest.TestCase):
 
     FOLDER = _selkie.SOURCE / "packaging/prometheus"
 
-    def test_alarms_come_when_they_should(self):
+    def test_alerts_fire_when_they_should(self):
         self.assertEqual(_prometheus.promtool("check", "rules", self.FOLDER / "selkie.rules.yml"), "")
         self.assertEqual(_prometheus.promtool("test", "rules", self.FOLDER / "tests.yml"), "")
 
-    def test_alarms_are_about_metrics_that_there_are(self):
+    def test_alerts_use_metrics_that_exist(self):
         rules = (self.FOLDER / "selkie.rules.yml").read_text()
         with _agents.Agents() as agents:
             text = agents.start("--join", "127.0.0.1:1").run("stats", "--prometheus")[1]
@@ -142,7 +142,7 @@ class Rules(unittest.TestCase):
             self.assertIn(f"\n{bucket} ", text)
 
 
-class Visitors(unittest.TestCase):
+class RemoteClients(unittest.TestCase):
     """`selkie agent --http`."""
 
     def setUp(self):

@@ -119,7 +119,7 @@ class Monitor(unittest.TestCase):
 
         until(lambda: kept() == [str(i) for i in range(10, 1010)], agent)
 
-    def test_what_is_no_event_is_refused(self):
+    def test_invalid_events_are_refused(self):
         agent = self.agents.start()
         for event, complaint in (
             ("member-joined", "did you mean member-join?"),

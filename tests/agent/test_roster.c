@@ -113,7 +113,7 @@ static void a_name_can_come_late(void **state) {
     roster_clear(&heard.roster);
 }
 
-static void each_change_of_tags_is_told_once(void **state) {
+static void each_change_of_tags_is_delivered_once(void **state) {
     struct heard heard = {.text = ""};
     struct selkie_node_member self = member_at(3, "self", "a=b\0", 1);
     (void)state;
@@ -132,7 +132,7 @@ static void each_change_of_tags_is_told_once(void **state) {
 #define PASSING "\0\0\0\120"
 #define FAILING "\0\1\0\120"
 
-static void changes_of_services_are_told(void **state) {
+static void changes_of_services_are_delivered(void **state) {
     struct heard heard = {.text = ""};
     struct selkie_node_member member = member_at(1, "one", "", 1);
     (void)state;
@@ -147,7 +147,7 @@ static void changes_of_services_are_told(void **state) {
     roster_clear(&heard.roster);
 }
 
-static void services_of_another_member_with_the_same_name_are_told_again(void **state) {
+static void services_of_a_duplicate_name_are_delivered_again(void **state) {
     struct heard heard = {.text = ""};
     struct selkie_node_member old = member_at(1, "one", "", 1), new = member_at(2, "one", "", 2);
     (void)state;
@@ -345,9 +345,9 @@ int main(void) {
         cmocka_unit_test(another_name_at_the_same_address_is_another_member),
         cmocka_unit_test(members_that_swap_their_addresses_do_not_fail),
         cmocka_unit_test(a_name_can_come_late),
-        cmocka_unit_test(each_change_of_tags_is_told_once),
-        cmocka_unit_test(changes_of_services_are_told),
-        cmocka_unit_test(services_of_another_member_with_the_same_name_are_told_again),
+        cmocka_unit_test(each_change_of_tags_is_delivered_once),
+        cmocka_unit_test(changes_of_services_are_delivered),
+        cmocka_unit_test(services_of_a_duplicate_name_are_delivered_again),
         cmocka_unit_test(lists_end_with_the_members_that_are_there),
         cmocka_unit_test(what_waits_is_bounded_by_the_members),
         cmocka_unit_test(events_wait_up_to_a_limit),

@@ -54,7 +54,7 @@ class SeedCommands(unittest.TestCase):
         until(lambda: self.seed(agent)["error"], agent)
         self.assertEqual(self.seed(agent)["error"], "exit code 3: one")
 
-    def test_what_is_no_host_is_named(self):
+    def test_an_invalid_host_is_named(self):
         agent = self.start("--join", "exec:echo 500 404")
         until(lambda: self.seed(agent)["error"], agent)
         self.assertRegex(self.seed(agent)["error"], "^500: [A-Z]")

@@ -33,7 +33,7 @@ class Services(unittest.TestCase):
         web = next(one for one in first.json("members")["members"][0]["services"] if one["name"] == "web")
         self.assertEqual(web["address"], "127.0.0.1:8080")
 
-    def test_monitors_and_handlers_are_told(self):
+    def test_monitors_and_handlers_are_notified(self):
         handler = self.agents.folder / "handler"
         handler.write_text(
             "#!/bin/sh\n"
@@ -57,7 +57,7 @@ class Services(unittest.TestCase):
         self.assertEqual([line["service"]["state"] for line in lines], ["passing", "removed"])
         self.assertRegex(first.run("monitor", "--last", "99")[1], r"service-removed db, of two 127.0.0.1:\d+\n")
 
-    def test_services_are_listed_and_chosen(self):
+    def test_services_are_listed_and_filtered(self):
         first = self.agents.start("--name", "one", "--service", "web:80,db:1")
         second = self.agents.start("--name", "two", "--service", "web:81", join=first)
         until(lambda: len(first.json("services")["services"]) == 3, first, second)
@@ -123,7 +123,7 @@ class Services(unittest.TestCase):
         self.assertEqual(first.run("drain", "web"), (0, "", ""))
         self.assertEqual(services(second), {"web:80 draining"})
 
-    def test_a_service_drains_on_after_a_restart(self):
+    def test_a_service_stays_drained_after_a_restart(self):
         snapshot = self.agents.folder / "snapshot"
         flags = ("--service", "web:80", "--service", "db:1", "--snapshot", snapshot)
         for number, end in enumerate((signal.SIGKILL, signal.SIGTERM)):
@@ -163,7 +163,7 @@ class Services(unittest.TestCase):
         self.assertIn('selkie_service_state{service="web",state="passing"} 1\n', metrics)
         self.assertIn('selkie_services{state="draining"} 1\n', metrics)
 
-    def test_what_is_no_service_is_refused(self):
+    def test_invalid_services_are_refused(self):
         for text, complaint in (
             ("web", "has no port: NAME:PORT is expected"),
             ("my_web:80", '"my_web" is not a service name'),
@@ -177,7 +177,7 @@ class Services(unittest.TestCase):
             self.assertEqual((code, out, err.count("\n")), (2, "", 1), err)
             self.assertIn(complaint, err)
 
-    def test_a_member_has_room_for_so_many(self):
+    def test_the_number_of_services_is_limited(self):
         many = ",".join(f"{'long-name' * 6}-{i}:80" for i in range(20))
         code, out, err = _selkie.run("agent", "--bind", "127.0.0.1:0", "--service", many)
         self.assertEqual((code, out, err.count("\n")), (1, "", 1), err)

@@ -196,7 +196,7 @@ class Settings(unittest.TestCase):
         self.assertEqual(agent.run("reload"), (0, "", ""))
         self.assertEqual(len(set(agent.json("keys")[0]["keys"]) - set(before)), 8)
 
-    def test_systemd_hears_when_it_is_ready_and_when_it_stops(self):
+    def test_systemd_is_notified_of_readiness_and_stopping(self):
         path = self.agents.folder / "notify"
         with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as notify:
             notify.bind(str(path))
@@ -219,7 +219,7 @@ class Settings(unittest.TestCase):
         other = self.agents.start(environment=stream)
         self.assertNotIn("<6>", other.text())
 
-    def test_folders_that_systemd_made_have_the_socket_and_the_snapshot(self):
+    def test_the_socket_and_snapshot_are_in_systemd_directories(self):
         run, state = self.agents.folder / "run", self.agents.folder / "state"
         environment = {"RUNTIME_DIRECTORY": f"{run}:/nonexistent", "STATE_DIRECTORY": str(state)}
         for folder in (run, state):

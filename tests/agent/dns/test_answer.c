@@ -115,7 +115,7 @@ static size_t count(const char *what) {
 
 #define AUTHORITY "authority selkie SOA ns.selkie hostmaster.selkie 1 3600 600 86400 0\n"
 
-static void each_question_has_its_answer(void **state) {
+static void each_query_has_its_answer(void **state) {
     static const struct {
         const char *name;
         unsigned type;
@@ -357,7 +357,7 @@ static unsigned long sum_of_addresses(void) {
 }
 
 /* Otherwise haproxy replaces servers each time that it asks. */
-static void answers_without_room_for_all_have_the_same_members(void **state) {
+static void truncated_answers_have_a_stable_subset(void **state) {
     static char addresses[MEMBERS_MOST][20];
     (void)state;
     for (unsigned i = 0; i < MEMBERS_MOST; i++) {
@@ -390,7 +390,7 @@ static void long_tags_are_whole(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        TEST(each_question_has_its_answer),
+        TEST(each_query_has_its_answer),
         TEST(each_member_has_a_name_that_clients_accept),
         TEST(near_members_come_first_and_share_the_load),
         TEST(distances_are_measured_again),
@@ -399,7 +399,7 @@ int main(void) {
         TEST(services_that_fail_or_drain_are_left_out),
         TEST(members_at_one_address_give_one_record),
         TEST(each_client_gets_addresses_that_it_reaches),
-        TEST(answers_without_room_for_all_have_the_same_members),
+        TEST(truncated_answers_have_a_stable_subset),
         TEST(long_tags_are_whole),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

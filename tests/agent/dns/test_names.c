@@ -89,7 +89,7 @@ static void hosts_have_letters_digits_and_hyphens(void **state) {
 }
 
 /* As bytes, a question has at most 255: a name of a member, ".node.selkie", and two more. */
-static void long_names_have_no_question(void **state) {
+static void names_that_are_too_long_are_refused(void **state) {
     char name[256], key[DNS_NAME_SIZE];
     (void)state;
     memset(name, 'A', sizeof name);
@@ -111,7 +111,7 @@ int main(void) {
         cmocka_unit_test(each_name_has_its_meaning),
         cmocka_unit_test(addresses_have_two_names),
         cmocka_unit_test(hosts_have_letters_digits_and_hyphens),
-        cmocka_unit_test(long_names_have_no_question),
+        cmocka_unit_test(names_that_are_too_long_are_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
