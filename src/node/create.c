@@ -30,7 +30,7 @@ void node_destroy(selkie_node *node) {
     queries_free(node);
     messages_free(node);
     leader_free(node);
-    members_free(node);
+    member_slots_free(node);
     snapshot_free(node);
     sessions_free(node);
     keys_free(node);

@@ -151,7 +151,7 @@ void members_finish_notify(selkie_node *node, const struct selkie_notification *
     }
 }
 
-void members_free(selkie_node *node) {
+void member_slots_free(selkie_node *node) {
     changes_free(node);
     history_free(node);
     slots_free(node);

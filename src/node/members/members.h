@@ -13,6 +13,6 @@ void members_notify(selkie_node *node, const struct selkie_notification *notific
 /* After they have got it: releases what they still needed. */
 void members_finish_notify(selkie_node *node, const struct selkie_notification *notification);
 
-void members_free(selkie_node *node);
+void member_slots_free(selkie_node *node);
 
 #endif
