@@ -45,8 +45,8 @@ static char *copy_name(const char *text, size_t length) {
 static bool check_utf8(const char *text, struct error *error) {
     for (size_t length; *text != '\0'; text += length) {
         if (utf8_decode(text, &length) == UTF8_INVALID && length == 1) {
-            /* Only enough to find the place: the rest of the line may be a secret. */
-            return error_set(error, "\"%.5s\" is not UTF-8: save the file in that encoding", text);
+            /* The line is not quoted, because it may hold a secret. */
+            return error_set(error, "this line is not UTF-8: save the file in that encoding");
         }
     }
     return true;

@@ -65,10 +65,10 @@ static void link_address(const struct sessions *sessions, struct session *sessio
 
 static void unlink_address(const struct sessions *sessions, struct session *session) {
     struct session **at = bucket_of(sessions, &session->address);
-    while (*at != session) {
-        SELKIE_ASSERT(*at != NULL); /* a session with an address is in the bucket of that address */
+    while (*at != NULL && *at != session) {
         at = &(*at)->next;
     }
+    SELKIE_ASSERT(*at != NULL); /* a session with an address is in the bucket of that address */
     *at = session->next;
     session->address = (struct selkie_inet){.port = {0}};
 }
