@@ -151,7 +151,8 @@ class Checks(unittest.TestCase):
         for name, text in programs.items():
             flags += ["--service", f"{name}:1", "--check", f"{name}={self.program(name, '#!/bin/sh' + chr(10) + text)}"]
         agent = self.agents.start(*flags, *OFTEN)
-        self.wait_for_log(agent, "forks is failing: ", "hangs is failing: ", "floods is failing: ", "timed out after 1 s")
+        failing = (f"{name} is failing: " for name in ("forks", "hangs", "floods"))
+        self.wait_for_log(agent, *failing, "timed out after 1 s")
         self.assertEqual(set(states(agent).values()), {"failing"})
         agent.signal(signal.SIGTERM)
         self.assertEqual(agent.exit_code(), 0)

@@ -149,7 +149,8 @@ class Dns(unittest.TestCase):
         config.write_text("dns 127.0.0.3:0\ndns 192.0.2.1:0\n")
         self.assertIn("--dns 192.0.2.1:0: Cannot assign requested address", agent.run("reload")[2])
         config.write_text(f"dns 0.0.0.0:{first.split(':')[1]}\n")
-        self.assertIn(f"this agent already uses the port at {first}: restart it without that address", agent.run("reload")[2])
+        expected = f"this agent already uses the port at {first}: restart it without that address"
+        self.assertIn(expected, agent.run("reload")[2])
         self.assertEqual(agent.json("info")["dns"], [first, second])
         config.write_text("dns 127.0.0.2:0\ndns 127.0.0.3:0\n")
         self.assertEqual(agent.run("reload")[0], 0)

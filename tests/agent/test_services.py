@@ -117,7 +117,8 @@ class Services(unittest.TestCase):
         address = second.address
         second.signal(signal.SIGSTOP)
         code, out, err = first.run("drain", "--timeout", "100ms", "web")
-        self.assertEqual((code, out, err), (1, "", f"selkie drain: done, but the change has not reached {address} yet\n"))
+        expected = f"selkie drain: done, but the change has not reached {address} yet\n"
+        self.assertEqual((code, out, err), (1, "", expected))
         self.assertEqual(services(first), {"web:80 draining"})
         second.signal(signal.SIGCONT)
         self.assertEqual(first.run("drain", "web"), (0, "", ""))

@@ -83,7 +83,7 @@ class Folder:
         wrong = [f"{self.name}/README.md has no row for the module {x}" for x in present - set(allowed)]
         wrong += [f"{self.name}/README.md names the module {x}, which is not there" for x in named - present]
         return sorted(wrong) or [
-            f"{self.name}: {file} needs {function} of {home}, but README.md does not let {caller} call {module_of(home)}"
+            f"{self.name}: {file} needs {function} of {home}, but README.md forbids {caller} to call {module_of(home)}"
             for file, caller in sorted((file, module_of(file)) for file in self.files)
             for function, home in sorted(self.needs[file])
             if not {"all", module_of(home)} & {caller, *allowed[caller]}

@@ -1,4 +1,5 @@
-"""The first cluster of docs/getting-started.md: a new installation says that it lacks a key, and then the lines of the page make
+"""The first cluster of docs/getting-started.md: a new installation says that it lacks a key, and then the
+lines of the page make
 an encrypted cluster with services in DNS."""
 
 import re
