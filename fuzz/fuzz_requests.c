@@ -107,7 +107,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size) {
         next = end - next >= 4 ? next : end;
         if (*at == ANSWER) {
             free(answer);
-            answer = calloc((size_t)(next - at), 1); /* not strndup: the sanitizer wants its input terminated */
+            answer = calloc((size_t)(next - at) + 1, 1); /* not strndup: the sanitizer wants its input terminated */
             if (answer != NULL) {
                 memcpy(answer, at + 1, (size_t)(next - at) - 1);
             }
