@@ -181,8 +181,8 @@ def requests() -> Seeds:
     force_leave = request("POST", "force-leave", '{"address": "10.0.0.3:7946"}')
     yield "other-members", b"---\n".join((announce, gossip, request("GET", "members"), force_leave, force_leave))
     late = (("raise-term", '{"term": 5}'), ("event", '{"name": "a"}'), ("query", '{"name": "a"}'))
-    refused = [request("POST", path, body) for path, body in late] + [request("GET", "views")]
-    yield "while-leaving", b"---\n".join((announce, b"6", *refused))
+    while_leaving = [request("POST", path, body) for path, body in late] + [request("GET", "views")]
+    yield "while-leaving", b"---\n".join((announce, b"6", *while_leaving))
     yield from requests_over_tcp()
     yield "continue", b"POST /v1/event HTTP/1.1\r\nExpect: 100-continue\r\nContent-Length: 2\r\n\r\n"
     refused = (b"EAT /v1 HTTP/1.1\r\n\r\n", b"POST / HTTP/1.1\r\nContent-Length: 99999\r\n\r\n")
