@@ -104,7 +104,8 @@ class Agents:
             if agent.process.poll() is None:
                 agent.signal(signal.SIGKILL)
                 agent.process.wait()
-        shutil.rmtree(self.folder)
+        # A handler outlives its killed agent, and may create a file while the folder is being removed.
+        until(lambda: shutil.rmtree(self.folder, ignore_errors=True) or not self.folder.exists())
 
     def describe(self):
         """Print what may explain a failure."""
