@@ -71,7 +71,8 @@ def the_headers_are_those_of_the_prefix(build, prefix, libraries):
     headers = "|".join(HEADERS[name][0] for name in libraries).replace(".", r"\.")
     for entry in json.loads((build / "compile_commands.json").read_text()):
         source = pathlib.Path(entry["file"])
-        if re.search(f"^#include <({headers})>", source.read_text(), re.M):
+        is_generated = source.is_relative_to(build)  # and so not there before the build
+        if not is_generated and re.search(f"^#include <({headers})>", source.read_text(), re.M):
             expect(f"-isystem {prefix}/include" in entry["command"], f"{source} gets other headers", entry["command"])
 
 
