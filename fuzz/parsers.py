@@ -33,7 +33,6 @@ WHOLE_FILES = {
     "src/node/leader/wire.c": "votes, and the leader's part of member data and snapshots",
     "src/node/messages/wire.c": "segments and acks",
     "src/node/receive.c": "the kind of a payload",
-    "src/node/queries/builtin/inspect.c": "the queries selkie:rtt and selkie:view",
     "src/node/join/seed_text.c": "lists of seeds",
     "src/node/members/service_list.c": "the services in member data",
     "src/node/snapshot/snapshot.c": "snapshots",
@@ -61,6 +60,7 @@ WHOLE_FILES = {
 PARTLY = {
     "src/node/members/rtt.c": "",
     "src/node/events/events.c": "is_valid",
+    "src/node/queries/builtin/inspect.c": "format_rtt rtt_query_answer format_member_hash view_query_answer",
     "src/node/queries/builtin/key_change.c": "prepare_install prepare_use prepare_remove key_change_apply",
     "src/node/keys/dates.c": "",
     "src/node/keys/keys.c": "",

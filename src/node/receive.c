@@ -46,14 +46,14 @@ static void receive_me(selkie_node *node, const struct selkie_inet *from, const 
     }
 }
 
+#define HANDLER_CASE(name, number, handler, bound, padded, resend)                                                     \
+    case PAYLOAD_##name:                                                                                               \
+        return handler;
+
 /* The engine also gets the kinds that this version does not know, and counts them as invalid. */
 static payload_handler *handler_of(uint8_t kind) {
     switch (kind) {
-#define SELKIE_X(name, number, handler, bound, padded, resend)                                                         \
-    case PAYLOAD_##name:                                                                                               \
-        return handler;
-        PAYLOADS(SELKIE_X)
-#undef SELKIE_X
+        PAYLOADS(HANDLER_CASE)
     default:
         return receive_for_engine;
     }
