@@ -31,15 +31,16 @@ class Port:
         self.socket.bind((host, ANY_PROTOCOL))
         self.socket.setblocking(False)
 
-    def recorded(self):
-        """The datagrams since the last call."""
+    def recorded(self, address):
+        """The datagrams for this IPv4 address since the last call. The switch also floods frames for other hosts."""
         frames = []
         while True:
             try:
                 frame, (_, _, direction, _, _) = self.socket.recvfrom(2000)
             except BlockingIOError:
                 return frames
-            if direction == OUTGOING and frame[12:14] == b"\x08\0" and frame[ETHERNET + 9] == socket.IPPROTO_UDP:
+            is_udp = frame[12:14] == b"\x08\0" and frame[ETHERNET + 9] == socket.IPPROTO_UDP
+            if direction == OUTGOING and is_udp and frame[ETHERNET + 16 : ETHERNET + IP] == socket.inet_aton(address):
                 frames.append(with_payload(frame, frame[ETHERNET + IP + UDP :]))
 
 
@@ -89,7 +90,7 @@ class Flood(unittest.TestCase):
         self.network.agree("a crash is noticed")
         self.network.start_member(crashed.namespace, "--join", self.target.address)
         self.network.agree("it is back")
-        return self.port.recorded()
+        return self.port.recorded(self.target.address.partition(":")[0])
 
     def flood(self, what, make, counters):
         reports = _network.Reports(self.network.members)
@@ -129,7 +130,7 @@ class Flood(unittest.TestCase):
         """Each reason has at most one line a second."""
         times = collections.defaultdict(list)
         for entry in entries:
-            reason = entry["message"].split(", from")[0]
+            reason = entry["message"].split(" from ")[0].rstrip(",")
             times[reason].append(datetime.datetime.fromisoformat(entry["time"]).timestamp())
         for reason, said in times.items():
             print(f"logged {len(said)} times: {reason}", flush=True)

@@ -51,7 +51,9 @@ class Cuts(unittest.TestCase):
 
     def test_two_minutes_alone(self):
         self.network.divide([self.first], self.others)
-        self.network.agree("both parts noticed the partition", [self.first], self.others, within=90)
+        # An isolated member slows down to one probe in 9 s. It reaches each of 9 members within 17 probes, and a
+        # suspicion that nobody confirms lasts 30 s.
+        self.network.agree("both parts noticed the partition", [self.first], self.others, within=17 * 9 + 30 + 10)
         time.sleep(120)
         self.check_healing(within=20)
 
