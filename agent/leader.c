@@ -25,7 +25,7 @@ static void log_leader(const struct agent *agent, const struct agent_event *even
     const struct selkie_node_member *member = &event->member;
     char address[SELKIE_INET_TEXT_SIZE];
     if (event->term == 0) {
-        log_write_event(&agent->options.log, SELKIE_LOG_INFO, "nobody leads");
+        log_write_event(&agent->options.log, SELKIE_LOG_INFO, "there is no leader");
         return;
     }
     log_write_event(&agent->options.log, SELKIE_LOG_INFO, "%s%s%s leads, term %" PRIu64, member->name,

@@ -75,10 +75,10 @@ static void send_segment(struct input *input, unsigned to) {
     struct selkie_writer writer = {payload, 1200, false};
     unsigned what = input_u8(input);
     size_t size = (size_t)input_u8(input) + input_u8(input) / 8;
-    const struct frame_head frame = {.size = what & 1 ? input_u16(input) * 2u : (uint32_t)size, .number = what};
+    const struct frame_header frame = {.size = what & 1 ? input_u16(input) * 2u : (uint32_t)size, .number = what};
     struct selkie_inet receiver = identity_of(to);
     if (world.own.channel == 0 || (what & 2) != 0) {
-        world.own = (struct segment_header){.channel = 1 + input_u8(input), .before = wire_hash_begin(&receiver)};
+        world.own = (struct segment_header){.channel = 1 + input_u8(input), .before = wire_hash_init(&receiver)};
     }
     struct segment_header head = what & 4 ? world.latest : world.own;
     head.sender = identity_of(what & 8 ? 3 - to : MALICIOUS);

@@ -97,8 +97,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size) {
     static struct served served;
     const char *at = (const char *)bytes, *end = at + size;
     char *answer = NULL;
-    served_begin(&served);
-    served.agent.history.began_at = 1; /* so that an input can name an event in Last-Event-ID */
+    served_init(&served);
+    served.agent.history.started_at = 1; /* so that an input can name an event in Last-Event-ID */
     for (unsigned i = 0; i < PARTS_MAX && at < end && served.agent.member.node != NULL; i++) {
         const char *next = at;
         while (end - next >= 4 && memcmp(next, separator, 4) != 0) {
@@ -121,7 +121,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size) {
         }
         at = next < end ? next + 4 : end;
     }
-    served_end(&served);
+    served_free(&served);
     free(answer);
     return 0;
 }

@@ -16,7 +16,7 @@ static void must_be_valid(const struct hosts *hosts) {
 
 static void read_srv_answer(const uint8_t *answer, size_t size) {
     struct hosts hosts;
-    hosts_begin(&hosts);
+    hosts_init(&hosts);
     const char *error = srv_read_answer(&hosts, answer, size);
     FUZZ_MUST((error == NULL) == (hosts.count > 0));
     must_be_valid(&hosts);
@@ -24,7 +24,7 @@ static void read_srv_answer(const uint8_t *answer, size_t size) {
 
 static void read_program_output(const char *text) {
     struct hosts hosts;
-    hosts_begin(&hosts);
+    hosts_init(&hosts);
     hosts_read(&hosts, text);
     must_be_valid(&hosts);
 }

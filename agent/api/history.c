@@ -9,7 +9,7 @@
 void history_init(struct history *history) {
     struct timespec now;
     (void)clock_gettime(CLOCK_REALTIME, &now);
-    history->began_at = (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
+    history->started_at = (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
     history->events = (struct ring){.memory = history->event_memory, .size = sizeof history->event_memory};
     history->lines = (struct ring){.memory = history->line_memory, .size = sizeof history->line_memory};
 }

@@ -13,8 +13,8 @@ enum { HISTORY_EVENTS_SIZE = RING_RECORDS * 3584, HISTORY_LINES_SIZE = RING_RECO
 
 struct history {
     struct ring events, lines;
-    uint64_t began_at; /* in milliseconds since the Unix epoch; identifies this run of the agent */
-    uint64_t count;    /* entries ever added */
+    uint64_t started_at; /* in milliseconds since the Unix epoch; identifies this run of the agent */
+    uint64_t count;      /* entries ever added */
     _Alignas(max_align_t) unsigned char event_memory[HISTORY_EVENTS_SIZE];
     _Alignas(max_align_t) unsigned char line_memory[HISTORY_LINES_SIZE];
 };

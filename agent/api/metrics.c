@@ -12,12 +12,12 @@
 
 /* ---- Metrics ---- */
 
-static void print_head(FILE *out, const char *name, const char *type, const char *help) {
+static void print_header(FILE *out, const char *name, const char *type, const char *help) {
     fprintf(out, "# HELP selkie_%s %s\n# TYPE selkie_%s %s\n", name, help, name, type);
 }
 
 static void print_number(FILE *out, const char *name, const char *type, uint64_t value, const char *help) {
-    print_head(out, name, type, help);
+    print_header(out, name, type, help);
     fprintf(out, "selkie_%s %" PRIu64 "\n", name, value);
 }
 
@@ -37,7 +37,7 @@ static void print_members(FILE *out, const selkie_node *node) {
     char address[SELKIE_INET_TEXT_SIZE];
     struct selkie_cursor cursor = {0};
     struct selkie_node_member member;
-    print_head(out, "member_status", "gauge", "1 for each member, labelled with its status");
+    print_header(out, "member_status", "gauge", "1 for each member, labelled with its status");
     while (selkie_node_next(node, &cursor, &member)) {
         print_label(out, "selkie_member_status{name", member.name);
         print_label(out, ",address", selkie_inet_format(&member.address, address));
@@ -49,8 +49,8 @@ static void print_members(FILE *out, const selkie_node *node) {
 static void print_seeds(FILE *out, const struct agent *agent) {
     struct selkie_cursor cursor = {0};
     struct selkie_node_seed seed;
-    print_head(out, "seed_silent_seconds", "gauge",
-               "how long a seed has not responded; 0 if it responded or was not contacted");
+    print_header(out, "seed_silent_seconds", "gauge",
+                 "how long a seed has not responded; 0 if it responded or was not contacted");
     while (selkie_node_next_seed(agent->member.node, &cursor, &seed)) {
         char *text = seed_commands_explain(&agent->options.seed_commands, seed.text);
         print_label(out, "selkie_seed_silent_seconds{seed", text);
@@ -64,7 +64,7 @@ static void print_services(FILE *out, const selkie_node *node) {
     struct selkie_node_member self = own_member(node);
     struct selkie_cursor cursor = {0};
     struct selkie_node_service service;
-    print_head(out, "service_state", "gauge", "1 for each service of this member, labelled with its state");
+    print_header(out, "service_state", "gauge", "1 for each service of this member, labelled with its state");
     while (selkie_node_next_service(&self, &cursor, &service)) {
         print_label(out, "selkie_service_state{service", service.name);
         print_label(out, ",state", selkie_service_state_name(service.state));
@@ -74,7 +74,7 @@ static void print_services(FILE *out, const selkie_node *node) {
 
 static void print_dns(FILE *out, const struct dns *dns) {
     const struct dns_counts counts = dns_counts(dns);
-    print_head(out, "dns_questions_total", "counter", "DNS queries, labelled with their result");
+    print_header(out, "dns_questions_total", "counter", "DNS queries, labelled with their result");
     for (unsigned i = 0; i < DNS_RESULTS; i++) {
         print_label(out, "selkie_dns_questions_total{result", dns_result_names[i]);
         fprintf(out, "} %" PRIu64 "\n", counts.queries[i]);
@@ -100,7 +100,7 @@ static void print_leader(FILE *out, const struct agent *agent) {
 }
 
 static void print_agent(FILE *out, const struct agent *agent) {
-    print_head(out, "build_info", "gauge", "always 1, labelled with the version of selkie");
+    print_header(out, "build_info", "gauge", "always 1, labelled with the version of selkie");
     print_label(out, "selkie_build_info{version", selkie_version());
     fputs("} 1\n", out);
     print_number(out, "handlers_failed_total", "counter", agent->handlers.counts.failed,

@@ -87,7 +87,7 @@ static char *frame_line(const struct monitor *monitor, uint64_t number, bool is_
         return memcpy(text, json, strlen(json) + 1);
     }
     if (number != NO_NUMBER) {
-        snprintf(id, sizeof id, "id: %" PRIu64 "-%" PRIu64 "\n", monitor->agent->history.began_at, number);
+        snprintf(id, sizeof id, "id: %" PRIu64 "-%" PRIu64 "\n", monitor->agent->history.started_at, number);
     }
     snprintf(text, size, "%s%sdata: %s\n", is_past ? "event: past\n" : "", id, json);
     return text;
@@ -369,9 +369,9 @@ static bool read_query(struct monitor *monitor, char *query, struct history_rang
 /* A client that reconnects gets what it missed. Its event ID is meaningless after a restart of the agent. */
 static void resume_after(const struct agent *agent, const char *last_id, struct history_range *history_range) {
     const char *dash = strchr(last_id, '-');
-    uint64_t began_at, number;
-    if (dash != NULL && read_number(last_id, &began_at, '-') && read_number(dash + 1, &number, '\0') &&
-        began_at == agent->history.began_at && number < agent->history.count) {
+    uint64_t started_at, number;
+    if (dash != NULL && read_number(last_id, &started_at, '-') && read_number(dash + 1, &number, '\0') &&
+        started_at == agent->history.started_at && number < agent->history.count) {
         history_range->last = SIZE_MAX;
         history_range->from = number + 1;
     }

@@ -1,7 +1,7 @@
 #include "agent/dns/answer.h"
 
-#include "agent/base/hash.h"
 #include "agent/dns/names.h"
+#include "base/fnv.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -39,7 +39,7 @@ static bool asks_for(const struct task *task, enum dns_type type) {
 
 /* Returns false if a record of this type with the same data was already added. */
 static bool is_new(struct task *task, enum dns_type type, const void *data, size_t size) {
-    uint64_t hash = hash_add(hash_add(HASH_INIT, &type, sizeof type), data, size);
+    uint64_t hash = fnv64_add(fnv64_add(FNV64_INIT, &type, sizeof type), data, size);
     size_t at = (size_t)(hash >> 32) % SEEN;
     while (task->seen[at] != 0 && task->seen[at] != hash) {
         at = (at + 1) % SEEN;

@@ -1,7 +1,7 @@
 #include "agent/dns/directory.h"
 
-#include "agent/base/hash.h"
 #include "agent/dns/names.h"
+#include "base/fnv.h"
 #include "cli/memory.h"
 
 #include <search.h>
@@ -142,7 +142,7 @@ static void relabel(struct directory *directory, struct registration *registrati
 
 /* The hash, and then its best bits. */
 static uint32_t rank_of(const struct directory *directory, const struct selkie_inet *address) {
-    uint64_t hash = hash_add(HASH_INIT ^ directory->seed, address, SELKIE_INET_ADDR_SIZE);
+    uint64_t hash = fnv64_add(FNV64_INIT ^ directory->seed, address, SELKIE_INET_ADDR_SIZE);
     return (uint32_t)((hash ^ hash >> 29) * UINT64_C(0xbf58476d1ce4e5b9) >> 32);
 }
 

@@ -89,7 +89,7 @@ static void drop(struct agent *agent, struct handler *handler) {
 /* Without a timeout, a program that hangs blocks all others. */
 static void warn_slow_handler(const struct agent *agent) {
     for (struct run *run = agent->handlers.runs; run != NULL; run = run->next) {
-        if (!run->is_known_as_slow && uv_now(&agent->loop) - run->began_ms > TIMEOUT_MS) {
+        if (!run->is_known_as_slow && uv_now(&agent->loop) - run->started_ms > TIMEOUT_MS) {
             run->is_known_as_slow = true;
             log_write(&agent->options.log, SELKIE_LOG_WARNING,
                       "the handler %s has run for over a minute, and events are queued for it", run->invocation.name);

@@ -1,6 +1,6 @@
 #include "agent/handlers/queue.h"
 
-#include "agent/base/hash.h"
+#include "base/fnv.h"
 #include "cli/memory.h"
 
 #include <stdlib.h>
@@ -19,7 +19,7 @@ static struct waiting *copy(const struct agent_event *event, uint64_t number) {
 /* ---- Index by name ---- */
 
 static struct waiting **bucket_of(const struct queue *queue, const char *name) {
-    return &queue->buckets[hash_add(HASH_INIT, name, strlen(name)) % QUEUE_BUCKETS];
+    return &queue->buckets[fnv64_add(FNV64_INIT, name, strlen(name)) % QUEUE_BUCKETS];
 }
 
 struct waiting *queue_next_of(const struct queue *queue, const char *name, const struct waiting *last) {

@@ -76,7 +76,7 @@ void run_start(struct run *run, const char *text, uint64_t timeout_ms,
     bool for_serf = run->agent->options.serf_handlers;
     struct agent_event first = with_latest_data(run, text, run->events);
     run->ended = ended;
-    run->began_ms = uv_now(&run->agent->loop);
+    run->started_ms = uv_now(&run->agent->loop);
     run->invocation = invocation_make(handler_program(text), for_serf);
     run->input = handler_input_make(run->agent, &first, for_serf);
     for (const struct waiting *next = run->events->next; next != NULL; next = next->next) {

@@ -14,7 +14,7 @@ struct run {
     struct agent *agent;
     struct handler *handler;
     struct waiting *events; /* linked by their `next` */
-    uint64_t began_ms;
+    uint64_t started_ms;
     bool is_known_as_slow; /* the warning has been logged */
     struct invocation invocation;
     struct handler_input input;

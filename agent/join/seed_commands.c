@@ -1,9 +1,9 @@
 #include "agent/join/seed_commands.h"
 
-#include "agent/base/hash.h"
 #include "agent/base/text_list.h"
 #include "agent/programs/invocation.h"
 #include "agent/settings/address_text.h"
+#include "base/fnv.h"
 #include "cli/memory.h"
 
 #include <inttypes.h>
@@ -22,7 +22,7 @@ static bool begins(const char *text, const char *beginning) {
 }
 
 static void write_name(char name[SEED_COMMAND_NAME_SIZE], const char *command) {
-    uint32_t hash = (uint32_t)hash_add(HASH_INIT, command, strlen(command));
+    uint32_t hash = (uint32_t)fnv64_add(FNV64_INIT, command, strlen(command));
     snprintf(name, SEED_COMMAND_NAME_SIZE, FIND "exec-%08" PRIx32, hash);
 }
 

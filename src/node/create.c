@@ -102,14 +102,14 @@ static int create_node(selkie_node **created, const struct options *options) {
     node->host = options->host;
     node->clear = options->given.clear;
     node->trusted_network = options->given.trusted_network;
-    node->payload_most = options->config.max_packet_size;
+    node->max_payload_size = options->config.max_packet_size;
     messages_init(node, &options->given);
     node->seeds.default_port = (uint16_t)options->given.seed_port;
     node->woken_at = node->last = NEVER;
     for (unsigned i = 0; i < DEADLINE_COUNT; i++) {
         node->deadlines[i] = NEVER;
     }
-    node->now = node->began = node->since_us = node->host.now(node->host.ctx);
+    node->now = node->created_at = node->since_us = node->host.now(node->host.ctx);
     selkie_cluster_prefix(options->given.cluster, node->cluster);
     handshake_init(node);
     sent_new_session(node, 0);

@@ -74,9 +74,9 @@ static deadline_handler *handler_of(enum deadline deadline) {
         return duplicate_names_forget;
     case DEADLINE_ENGINE_TIMERS:
         return restart_engine_timers;
-    case DEADLINE_SPREAD:
+    case DEADLINE_EVENT_GOSSIP:
         return event_gossip_run;
-    case DEADLINE_COMPARE:
+    case DEADLINE_EVENT_REPAIR:
         return event_repair_run;
     case DEADLINE_MARKER:
         return propagation_run;

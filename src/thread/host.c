@@ -168,7 +168,7 @@ static void on_leader(void *ctx, const struct selkie_node_leader *leader) {
     struct notification *item =
         leader != NULL ? format_notification(SELKIE_NEWS_LEADER, SELKIE_LOG_INFO, 0, "%s leads, term %" PRIu64,
                                              selkie_inet_format(&leader->address, address), leader->term)
-                       : format_notification(SELKIE_NEWS_LEADER, SELKIE_LOG_INFO, 0, "nobody leads");
+                       : format_notification(SELKIE_NEWS_LEADER, SELKIE_LOG_INFO, 0, "there is no leader");
     if (item != NULL && leader != NULL) {
         item->leader = *leader;
         item->news.leader = &item->leader;

@@ -14,12 +14,12 @@
 #include "thread/key_store.h"
 #include "thread/loop.h"
 
-/* Writes an error message, unless `complaint` is NULL. Returns false. */
-static bool fail_with(char *complaint, const char *format, ...) {
+/* Writes an error message, unless `message` is NULL. Returns false. */
+static bool fail_with(char *message, const char *format, ...) {
     va_list arguments;
     va_start(arguments, format);
-    if (complaint != NULL) {
-        vsnprintf(complaint, SELKIE_THREAD_COMPLAINT_SIZE, format, arguments);
+    if (message != NULL) {
+        vsnprintf(message, SELKIE_THREAD_COMPLAINT_SIZE, format, arguments);
     }
     va_end(arguments);
     return false;
@@ -56,12 +56,12 @@ static void free_thread(selkie_thread *thread) {
     free(thread);
 }
 
-static selkie_thread *make_thread(char *complaint) {
+static selkie_thread *make_thread(char *message) {
     selkie_thread *thread = (selkie_thread *)calloc(1, sizeof *thread);
     int error = thread != NULL ? -notifications_init(&thread->queue) : UV_ENOMEM;
     if (error != 0) {
         free(thread);
-        fail_with(complaint, "%s", uv_strerror(error));
+        fail_with(message, "%s", uv_strerror(error));
         return NULL;
     }
     thread->process = getpid();
@@ -71,7 +71,7 @@ static selkie_thread *make_thread(char *complaint) {
     error = open_loop(thread);
     if (error != 0) {
         free_thread(thread);
-        fail_with(complaint, "%s", uv_strerror(error));
+        fail_with(message, "%s", uv_strerror(error));
         return NULL;
     }
     return thread;
@@ -80,28 +80,28 @@ static selkie_thread *make_thread(char *complaint) {
 /* ---- The node ---- */
 
 static bool read_keys(selkie_thread *thread, const char *path, struct selkie_node_options *node,
-                      struct selkie_keys *keys, char *complaint) {
+                      struct selkie_keys *keys, char *message) {
     char text[SELKIE_THREAD_COMPLAINT_SIZE];
     if (path == NULL) {
         return true;
     }
     if (node->key_count > 0) {
-        return fail_with(complaint, "key_file: `node` has keys, too: give one of them");
+        return fail_with(message, "key_file: `node` has keys, too: give one of them");
     }
     if (!key_store_read(path, keys, text, sizeof text)) {
-        return fail_with(complaint, "%s", text);
+        return fail_with(message, "%s", text);
     }
     node->keys = keys->bytes;
     node->key_count = keys->count;
     thread->key_file = strdup(path);
-    return thread->key_file != NULL || fail_with(complaint, "%s", uv_strerror(UV_ENOMEM));
+    return thread->key_file != NULL || fail_with(message, "%s", uv_strerror(UV_ENOMEM));
 }
 
-static bool start_member(selkie_thread *thread, const struct selkie_thread_options *options, char *complaint) {
+static bool start_member(selkie_thread *thread, const struct selkie_thread_options *options, char *message) {
     struct selkie_keys keys = {.count = 0};
     struct selkie_node_options node = {.struct_size = sizeof node};
     if (options->node != NULL && !versioned_take(&node, sizeof node, options->node, VERSIONED_ANY)) {
-        return fail_with(complaint, "node: struct_size is not set, or a field that this version does not know is set");
+        return fail_with(message, "node: struct_size is not set, or a field that this version does not know is set");
     }
     node.host = &host_of_thread;
     node.name = options->name != NULL ? options->name : node.name;
@@ -111,9 +111,9 @@ static bool start_member(selkie_thread *thread, const struct selkie_thread_optio
                                    .snapshot_path = options->snapshot_path,
                                    .node = &node,
                                    .wait_for_address = true};
-    bool is_started = read_keys(thread, options->key_file, &node, &keys, complaint);
+    bool is_started = read_keys(thread, options->key_file, &node, &keys, message);
     if (is_started && selkie_uv_start(&thread->member, &uv) != 0) {
-        is_started = fail_with(complaint, "%s", selkie_uv_complaint(&thread->member));
+        is_started = fail_with(message, "%s", selkie_uv_complaint(&thread->member));
     }
     key_store_wipe(&keys);
     return is_started;
@@ -131,11 +131,11 @@ static int set_tag(selkie_node *node, const char *tag) {
     return error;
 }
 
-static bool set_tags(selkie_node *node, const char *tags, char *complaint) {
+static bool set_tags(selkie_node *node, const char *tags, char *message) {
     for (const char *tag = tags; tag != NULL && *tag != '\0'; tag += strlen(tag) + 1) {
         int error = set_tag(node, tag);
         if (error != 0) {
-            return fail_with(complaint, "tags: \"%s\": %s", tag,
+            return fail_with(message, "tags: \"%s\": %s", tag,
                              error == SELKIE_NODE_E_INVALID ? "expected key=value, in UTF-8 without control characters"
                                                             : selkie_node_strerror(error));
         }
@@ -143,9 +143,9 @@ static bool set_tags(selkie_node *node, const char *tags, char *complaint) {
     return true;
 }
 
-static bool join(selkie_node *node, const char *seeds, char *complaint) {
+static bool join(selkie_node *node, const char *seeds, char *message) {
     int error = selkie_node_join(node, seeds);
-    return error == 0 || fail_with(complaint, "seeds: \"%s\": %s", seeds, selkie_node_strerror(error));
+    return error == 0 || fail_with(message, "seeds: \"%s\": %s", seeds, selkie_node_strerror(error));
 }
 
 /* ---- The thread ---- */
@@ -168,29 +168,29 @@ static void block_signals(sigset_t *before) {
     (void)pthread_sigmask(SIG_SETMASK, &others, before);
 }
 
-static bool start(selkie_thread *thread, const struct selkie_thread_options *options, char *complaint) {
-    if (!start_member(thread, options, complaint) || !set_tags(thread->member.node, options->tags, complaint) ||
-        !join(thread->member.node, options->seeds, complaint)) {
+static bool start(selkie_thread *thread, const struct selkie_thread_options *options, char *message) {
+    if (!start_member(thread, options, message) || !set_tags(thread->member.node, options->tags, message) ||
+        !join(thread->member.node, options->seeds, message)) {
         return false;
     }
     thread->socket = -1;
     uv_walk(&thread->loop, find_socket, &thread->socket);
     (void)member_cache_update(&thread->member_cache, thread->member.node);
     int error = pthread_create(&thread->thread, NULL, loop_run, thread);
-    return error == 0 || fail_with(complaint, "cannot start a thread: %s", uv_strerror(-error));
+    return error == 0 || fail_with(message, "cannot start a thread: %s", uv_strerror(-error));
 }
 
 selkie_thread *selkie_thread_start(const struct selkie_thread_options *given,
                                    char complaint[SELKIE_THREAD_COMPLAINT_SIZE]) {
     struct selkie_thread_options options;
     if (!versioned_take(&options, sizeof options, given, VERSIONED_ANY)) {
-        fail_with(complaint, "options: struct_size is not set, or a field that this version does not know is set");
+        fail_with(message, "options: struct_size is not set, or a field that this version does not know is set");
         return NULL;
     }
     sigset_t signals;
     block_signals(&signals); /* new threads inherit the mask, including those of libuv */
-    selkie_thread *thread = make_thread(complaint);
-    if (thread != NULL && !start(thread, &options, complaint)) {
+    selkie_thread *thread = make_thread(message);
+    if (thread != NULL && !start(thread, &options, message)) {
         loop_close(thread);
         (void)uv_run(&thread->loop, UV_RUN_DEFAULT);
         (void)uv_loop_close(&thread->loop);

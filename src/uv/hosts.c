@@ -12,7 +12,7 @@
 enum { PORT_MAX = 65535 };
 
 /* Seeds the generator from the time and the process id, so that members sample different hosts. */
-void hosts_begin(struct hosts *hosts) {
+void hosts_init(struct hosts *hosts) {
     struct timespec now;
     clock_gettime(CLOCK_REALTIME, &now);
     uint64_t number = (uint64_t)now.tv_nsec ^ (uint64_t)now.tv_sec << 16 ^ (uint64_t)getpid() << 24;

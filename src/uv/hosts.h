@@ -20,7 +20,7 @@ struct hosts {
     unsigned short random[3]; /* see nrand48 */
 };
 
-void hosts_begin(struct hosts *hosts);
+void hosts_init(struct hosts *hosts);
 
 /* Adds a host. Ignores a name that is too long. */
 void hosts_add(struct hosts *hosts, const char *name, size_t length, uint16_t port);

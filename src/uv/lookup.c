@@ -78,7 +78,7 @@ static void resolve_host(struct lookup *lookup, const struct host *host) {
 
 static void resolve_all(struct lookup *lookup) {
     struct hosts hosts;
-    hosts_begin(&hosts);
+    hosts_init(&hosts);
     if (strncmp(lookup->hosts, SRV, strlen(SRV)) == 0) {
         lookup->error = srv_look_up(&hosts, lookup->hosts + strlen(SRV));
     } else {

@@ -76,7 +76,7 @@ static void serve(struct served *served) {
     demand(http_server_start(&agent->server, &agent->loop, file) == 0, "the server");
 }
 
-void served_begin(struct served *served) {
+void served_init(struct served *served) {
     struct agent *agent = &served->agent;
     memset(served, 0, sizeof *served);
     reserve_init();
@@ -106,7 +106,7 @@ static void pass_time(struct served *served, uint64_t time_us) {
     run_loop(served);
 }
 
-void served_end(struct served *served) {
+void served_free(struct served *served) {
     struct agent *agent = &served->agent;
     for (size_t i = 0; i < served->client_count; i++) {
         close(served->clients[i]);

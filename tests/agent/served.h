@@ -16,10 +16,10 @@ struct served {
     const char *answer; /* replaces the node's own answers to queries, as if a member had sent it; NULL: it does not */
 };
 
-void served_begin(struct served *served);
+void served_init(struct served *served);
 
 /* Let the agent leave, if it did not yet, and check that nothing is left open. */
-void served_end(struct served *served);
+void served_free(struct served *served);
 
 /* Send bytes as a client, and read what comes back within 6 s of the node's clock. Returns how many bytes that are,
  * with a zero behind them; what does not fit is dropped. A client whose response did not end stays, but reads no

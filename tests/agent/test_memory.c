@@ -50,17 +50,17 @@ static unsigned ask(size_t number) {
 }
 
 static unsigned usual_status(size_t number, uint64_t *calls) {
-    served_begin(&served);
+    served_init(&served);
     heap_fill_at(0);
     unsigned status = ask(number);
     *calls = heap_calls();
-    served_end(&served);
+    served_free(&served);
     return status;
 }
 
 /* Returns true if the request was refused. */
 static bool handle_without_memory(size_t number, uint64_t call, unsigned usual) {
-    served_begin(&served);
+    served_init(&served);
     heap_fill_at(call);
     unsigned status = ask(number);
     heap_fill_at(0);
@@ -71,7 +71,7 @@ static bool handle_without_memory(size_t number, uint64_t call, unsigned usual) 
         assert_true(!is_refused || strstr(response, "\"tags\": {}") != NULL); /* none was set */
         assert_int_equal(ask(number), usual);
     }
-    served_end(&served);
+    served_free(&served);
     return is_refused;
 }
 

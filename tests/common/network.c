@@ -271,7 +271,7 @@ bool __wrap_selkie_schedule_push(struct selkie_schedule *schedule, const struct 
 
 /* ---- Members ---- */
 
-void network_begin(struct network *network, unsigned count, uint64_t seed) {
+void network_init(struct network *network, unsigned count, uint64_t seed) {
     demand(count <= NETWORK_MEMBERS, "too many members");
     *network = (struct network){.count = count, .now = SELKIE_S(1000), .random = seed, .delay_us = 500};
     network->options = (struct selkie_node_options){.struct_size = sizeof network->options, .trusted_network = true};
@@ -287,7 +287,7 @@ void network_begin(struct network *network, unsigned count, uint64_t seed) {
     }
 }
 
-void network_end(struct network *network) {
+void network_free(struct network *network) {
     for (unsigned i = 0; i < network->count; i++) {
         selkie_node_free(network->members[i].node);
     }

@@ -86,8 +86,8 @@ struct network {
 /* While this is set, scheduling a timer of the engine fails. */
 extern bool network_refuses_timers;
 
-void network_begin(struct network *network, unsigned count, uint64_t seed);
-void network_end(struct network *network);
+void network_init(struct network *network, unsigned count, uint64_t seed);
+void network_free(struct network *network);
 
 /* Gives the member's next start the current time as its generation, as on a real machine. */
 void network_date(struct network *network, unsigned member);

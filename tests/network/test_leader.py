@@ -45,7 +45,7 @@ class Leader(unittest.TestCase):
         _agents.until(lambda: [leader_of(member) for member in smaller] == [None, None], *smaller)
         second, later = agree(larger, term)
         chosen = next(member for member in larger if member.namespace == second)
-        self.assertLess(last(first, "nobody leads"), last(chosen, f"leads, term {later}"))
+        self.assertLess(last(first, "there is no leader"), last(chosen, f"leads, term {later}"))
         _agents.until(lambda: "2 candidates are alive, and the quorum is 3" in first.run("leader")[2], first)
 
         network.filter()

@@ -72,7 +72,7 @@ static void *allocate_or_free(void *ctx, void *memory, size_t old_size, size_t n
 }
 
 void election_form(unsigned members, uint32_t quorum, uint64_t seed) {
-    network_begin(&cluster, members, seed);
+    network_init(&cluster, members, seed);
     static const struct selkie_allocator strict = {.struct_size = sizeof strict, .resize = allocate_or_free};
     cluster.options.allocator = &strict;
     cluster.on_leader = check_notification;

@@ -54,7 +54,7 @@ static void record_loss(struct member *member, const struct selkie_inet *receive
 
 void ledger_init(unsigned members) {
     memset(&ledger, 0, sizeof ledger);
-    network_begin(&ledger.network, members, 1);
+    network_init(&ledger.network, members, 1);
     ledger.network.on_message = record_message;
     ledger.network.on_lost = record_loss;
     ledger.network.confirms_messages = true;
@@ -93,7 +93,7 @@ void ledger_move(unsigned member, const char *address) {
 }
 
 void ledger_free(void) {
-    network_end(&ledger.network);
+    network_free(&ledger.network);
 }
 
 selkie_node *ledger_node(unsigned member) {

@@ -42,7 +42,7 @@ static unsigned survive(unsigned fail_from, unsigned fail_to) {
     memset(&memory, 0, sizeof memory);
     memory.fail_from = fail_from;
     memory.fail_to = fail_to;
-    network_begin(&network, 4, 1);
+    network_init(&network, 4, 1);
     network.options.allocator = &allocator;
     network.options.keys = key;
     network.options.key_count = 1;
@@ -59,7 +59,7 @@ static unsigned survive(unsigned fail_from, unsigned fail_to) {
     if (network_until_agreed(&network, SELKIE_S(30)) > SELKIE_S(30)) {
         fail_msg("allocations %u to %u failed, and the members do not agree", fail_from, fail_to - 1);
     }
-    network_end(&network);
+    network_free(&network);
     assert_int_equal(memory.used, 0);
     return asked;
 }
@@ -82,7 +82,7 @@ static void several_allocations_may_fail(void **state) {
 
 static void a_node_recovers_from_lost_timers(void **state) {
     (void)state;
-    network_begin(&network, 2, 6);
+    network_init(&network, 2, 6);
     network_start_all(&network, "10.0.0.1");
     assert_true(network_until_agreed(&network, SELKIE_S(5)) <= SELKIE_S(5));
     network_refuses_timers = true;
@@ -93,7 +93,7 @@ static void a_node_recovers_from_lost_timers(void **state) {
     network_crash(&network, 1);
     network_run(&network, SELKIE_S(60));
     assert_int_equal(network_status(&network, 0, 1), SELKIE_MEMBER_FAILED);
-    network_end(&network);
+    network_free(&network);
 }
 
 static void a_failed_member_is_remembered_for_as_long_as_configured(void **state) {
@@ -101,14 +101,14 @@ static void a_failed_member_is_remembered_for_as_long_as_configured(void **state
     struct selkie_config config;
     selkie_config_lan(&config, 2);
     config.remove_down_after_us = UINT64_MAX;
-    network_begin(&network, 2, 7);
+    network_init(&network, 2, 7);
     network.options.config = &config;
     network_start_all(&network, "10.0.0.1");
     assert_true(network_until_agreed(&network, SELKIE_S(5)) <= SELKIE_S(5));
     network_crash(&network, 1);
     network_run(&network, SELKIE_S(60));
     assert_int_equal(network_status(&network, 0, 1), SELKIE_MEMBER_FAILED);
-    network_end(&network);
+    network_free(&network);
 }
 
 /* ---- Calls from callbacks ---- */
@@ -121,35 +121,35 @@ static void free_node(struct member *member, enum selkie_node_change change) {
 
 static void a_node_can_be_freed_in_a_callback(void **state) {
     (void)state;
-    network_begin(&network, 3, 2);
+    network_init(&network, 3, 2);
     network_start_all(&network, "10.0.0.1");
     network.on_change = free_node;
     network_run(&network, SELKIE_S(10));
     assert_null(network.members[0].node);
     assert_int_equal(network.members[0].changes[SELKIE_NODE_JOINED], 1); /* and no callback came after that */
-    network_end(&network);
+    network_free(&network);
 }
 
 static void a_lone_node_can_be_freed_when_it_left(void **state) {
     (void)state;
-    network_begin(&network, 1, 3);
+    network_init(&network, 1, 3);
     network_start(&network, 0, "");
     network.on_change = free_node;
     assert_int_equal(selkie_node_leave(network.members[0].node, SELKIE_S(1)), 0);
     assert_null(network.members[0].node);
-    network_end(&network);
+    network_free(&network);
 }
 
 static void a_node_can_be_freed_while_it_resolves_names(void **state) {
     (void)state;
-    network_begin(&network, 1, 5);
+    network_init(&network, 1, 5);
     network_start(&network, 0, "a,b,10.0.0.2,c");
     unsigned lookups = network.lookups;
     network.on_change = free_node;
     network_run(&network, SELKIE_S(10));
     assert_null(network.members[0].node);
     assert_int_equal(network.lookups, lookups + 1);
-    network_end(&network);
+    network_free(&network);
 }
 
 /* Makes every possible call on each change. */
@@ -174,14 +174,14 @@ static void call(struct member *member, enum selkie_node_change change) {
 
 static void everything_can_be_called_in_a_callback(void **state) {
     (void)state;
-    network_begin(&network, 4, 4);
+    network_init(&network, 4, 4);
     network.on_change = call;
     network_start_all(&network, "10.0.0.1");
     assert_true(network_until_agreed(&network, SELKIE_S(5)) <= SELKIE_S(5));
     network_crash(&network, 3);
     network_run(&network, SELKIE_S(60));
     assert_true(network.members[0].left || network.members[1].left || network.members[2].left);
-    network_end(&network);
+    network_free(&network);
 }
 
 int main(void) {

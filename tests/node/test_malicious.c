@@ -75,7 +75,7 @@ static void put_event(struct lie *lie, enum event_kind kind, uint64_t time, cons
 }
 
 static void begin(uint64_t seed) {
-    network_begin(&network, MEMBERS, seed);
+    network_init(&network, MEMBERS, seed);
     network_start_all(&network, "10.0.0.1");
     network_run(&network, SELKIE_S(5));
     assert_int_equal(network_until_agreed(&network, 0), 0);
@@ -93,7 +93,7 @@ static void a_member_that_is_declared_left_returns(void **state) {
     network_run(&network, SELKIE_S(1));
     assert_int_equal(network.members[0].changes[SELKIE_NODE_LEFT], 1);
     assert_int_equal(network_until_agreed(&network, 0), 0);
-    network_end(&network);
+    network_free(&network);
 }
 
 /* Other members consider it restarted, until it takes a higher generation. */
@@ -113,7 +113,7 @@ static void a_member_takes_its_address_back(void **state) {
         assert_true(selkie_inet_generation(&seen.address) > selkie_inet_generation(&claimed));
         assert_int_equal(seen.status, SELKIE_MEMBER_ALIVE);
     }
-    network_end(&network);
+    network_free(&network);
 }
 
 /* It says so in its log, and returns at another address. */
@@ -134,7 +134,7 @@ static void the_highest_generation_keeps_a_member_out(void **state) {
     assert_int_equal(selkie_node_move(network.members[VICTIM].node, &other), 0);
     network.members[VICTIM].address = other;
     assert_true(network_until_agreed(&network, SELKIE_S(20)) <= SELKIE_S(20));
-    network_end(&network);
+    network_free(&network);
 }
 
 /* Sends a member forged data of another member. */
@@ -166,7 +166,7 @@ static void a_member_takes_its_tags_back(void **state) {
         assert_true(selkie_node_find(network.members[i].node, &network.members[VICTIM].address, &seen));
         assert_string_equal(selkie_node_tag(&seen, "role"), "web");
     }
-    network_end(&network);
+    network_free(&network);
 }
 
 /* Everything that one member can make another store: members with data, and events. */
@@ -178,7 +178,7 @@ static void lies_do_not_fill_the_memory(void **state) {
     const struct selkie_allocator allocator = memory_allocator(&memory);
     struct selkie_inet invented = network_address("10.1.0.1:7946");
     struct lie lie;
-    network_begin(&network, 2, 6);
+    network_init(&network, 2, 6);
     network_start(&network, 1, "");
     network.options.allocator = &allocator;
     network_start(&network, 0, "10.0.0.2");
@@ -208,7 +208,7 @@ static void lies_do_not_fill_the_memory(void **state) {
     assert_int_not_equal(stats.members_refused, 0);
     print_message("a node holds at most %u kB\n", (unsigned)(memory.bytes / 1000));
     assert_true(memory.bytes < 64000000);
-    network_end(&network);
+    network_free(&network);
 }
 
 /* ---- Events and queries ---- */
@@ -233,7 +233,7 @@ static void an_event_can_name_another_sender(void **state) {
     tell(&lie, 0);
     network_run(&network, SELKIE_S(5));
     assert_int_equal(told, MEMBERS);
-    network_end(&network);
+    network_free(&network);
 }
 
 static void answer(struct member *member, const struct selkie_node_question *question) {
@@ -270,7 +270,7 @@ static void an_answer_can_name_another_member(void **state) {
     tell(&lie, 0);
     network_run(&network, SELKIE_S(6));
     assert_int_equal(lies_believed, 1);
-    network_end(&network);
+    network_free(&network);
 }
 
 static void tell_clock(unsigned to, uint64_t clock) {
@@ -298,7 +298,7 @@ static void a_clock_that_was_moved_forward_stops_no_events(void **state) {
     for (unsigned i = 0; i < MEMBERS; i++) {
         assert_int_equal(network.members[i].events, 1);
     }
-    network_end(&network);
+    network_free(&network);
 }
 
 /* Events end with the clock. */
@@ -312,7 +312,7 @@ static void nobody_can_move_a_clock_to_its_end(void **state) {
     }
     network_run(&network, SELKIE_S(1));
     assert_true(network.members[0].node->events.clock < (UINT64_C(1) << 49));
-    network_end(&network);
+    network_free(&network);
 }
 
 static unsigned drawn;
@@ -340,7 +340,7 @@ static void a_query_draws_one_answer_from_each_member_to_a_stranger(void **state
     tell(&lie, 0);
     network_run(&network, SELKIE_S(600));
     assert_int_equal(drawn, MEMBERS);
-    network_end(&network);
+    network_free(&network);
 }
 
 int main(void) {

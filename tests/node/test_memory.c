@@ -163,7 +163,7 @@ static void start(const char *seeds) {
 /* The others have both keys from the start, and memory. */
 static void begin(void) {
     static struct selkie_allocator allocator;
-    network_begin(&network, MEMBERS + 1, 1);
+    network_init(&network, MEMBERS + 1, 1);
     network.on_event = hear;
     network.on_question = answer;
     network.on_reply = see_reply;
@@ -242,7 +242,7 @@ static uint32_t live(uint32_t denied, bool from_there) {
     must_restart_without_seeds();
     must_leave();
     uint32_t asked = memory.asked;
-    network_end(&network);
+    network_free(&network);
     assert_int_equal(memory.blocks, 0);
     return asked;
 }
@@ -286,7 +286,7 @@ static void a_move_without_memory_keeps_the_old_address(void **state) {
     for (unsigned count = 1; count < 300; count++) {
         struct selkie_allocator allocator = memory_allocator(&memory);
         memory = (struct memory){0};
-        network_begin(&network, MEMBERS, count);
+        network_init(&network, MEMBERS, count);
         network.options.allocator = &allocator;
         start("");
         hear_of(count);
@@ -303,7 +303,7 @@ static void a_move_without_memory_keeps_the_old_address(void **state) {
             assert_int_equal(move(), 0);
         }
         assert_int_not_equal(selkie_connection(tested()->engine), SELKIE_UNDEAD);
-        network_end(&network);
+        network_free(&network);
     }
     assert_in_range(denied, 1, 298);
 }
@@ -313,7 +313,7 @@ static void a_leave_without_memory_is_announced_later(void **state) {
     struct selkie_allocator allocator = memory_allocator(&memory);
     (void)state;
     memory = (struct memory){0};
-    network_begin(&network, MEMBERS, 1);
+    network_init(&network, MEMBERS, 1);
     network.options.allocator = &allocator;
     start("");
     memory.fail_at = memory.asked + 1;
@@ -324,7 +324,7 @@ static void a_leave_without_memory_is_announced_later(void **state) {
     memory.fail_at = 0;
     network_run(&network, SELKIE_MS(100));
     assert_true(network.members[TESTED].left && network.members[TESTED].heard);
-    network_end(&network);
+    network_free(&network);
 }
 
 int main(void) {

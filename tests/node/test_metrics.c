@@ -13,7 +13,7 @@
 static struct network network;
 
 static void form(unsigned count, uint64_t seed) {
-    network_begin(&network, count, seed);
+    network_init(&network, count, seed);
     network_start_all(&network, "10.0.0.1");
     assert_true(network_until_agreed(&network, SELKIE_S(5)) <= SELKIE_S(5));
 }
@@ -53,7 +53,7 @@ static void metrics_have_all_counters(void **state) {
     assert_int_equal(selkie_node_metrics(node, part, sizeof part), size);
     assert_int_equal(strlen(part), sizeof part - 1);
     assert_memory_equal(part, text, sizeof part - 1);
-    network_end(&network);
+    network_free(&network);
 }
 
 /* Prometheus refuses the whole text otherwise. */
@@ -70,7 +70,7 @@ static void no_metric_appears_twice(void **state) {
         metrics++;
     }
     assert_true(metrics > 100);
-    network_end(&network);
+    network_free(&network);
 }
 
 static void times_are_in_seconds(void **state) {
@@ -85,7 +85,7 @@ static void times_are_in_seconds(void **state) {
     assert_non_null(line);
     assert_int_equal(sscanf(line, " selkie_probes_time_seconds_total %lf", &seconds), 1);
     assert_true(seconds > 60 * 0.04 && seconds < 60 * 0.08);
-    network_end(&network);
+    network_free(&network);
 }
 
 int main(void) {

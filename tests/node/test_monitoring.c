@@ -14,7 +14,7 @@
 static struct network network;
 
 static void form(unsigned count, uint64_t seed) {
-    network_begin(&network, count, seed);
+    network_init(&network, count, seed);
     network_start_all(&network, "10.0.0.1");
     assert_true(network_until_agreed(&network, SELKIE_S(5)) <= SELKIE_S(5));
 }
@@ -31,7 +31,7 @@ static void round_trips_are_timed(void **state) {
     selkie_node_get_stats(network.members[0].node, &stats);
     assert_in_range(stats.probes_timed, 58, 62);
     assert_in_range(stats.probes_time_us / stats.probes_timed, SELKIE_MS(40), SELKIE_MS(80));
-    network_end(&network);
+    network_free(&network);
 }
 
 /* Returns how long a member has had its current status. */
@@ -60,7 +60,7 @@ static void members_have_their_status_since_a_known_time(void **state) {
     assert_int_equal(selkie_node_leave(network.members[0].node, SELKIE_S(5)), 0);
     network_run(&network, SELKIE_S(4));
     assert_int_equal(age_of(0, SELKIE_MEMBER_LEFT), SELKIE_S(4));
-    network_end(&network);
+    network_free(&network);
 }
 
 static void send_junk(unsigned from, unsigned count, uint64_t pause_us) {
@@ -96,7 +96,7 @@ static void a_bad_datagram_is_counted_and_logged_with_backoff(void **state) {
     member->log_count = 0;
     send_junk(0, 2, SELKIE_S(1)); /* and the backoff has been reset */
     assert_int_equal(member->log_count, 2);
-    network_end(&network);
+    network_free(&network);
 }
 
 static void a_pause_is_not_blamed_on_others(void **state) {
@@ -113,7 +113,7 @@ static void a_pause_is_not_blamed_on_others(void **state) {
     }
     assert_int_equal(network_logged(&network, 4, "this process did not run for a while: "), 1);
     assert_int_equal(network_logged(&network, 3, "this process did not run for a while"), 0);
-    network_end(&network);
+    network_free(&network);
 }
 
 /* A node without a key runs at 127.0.0.1. The system does not send from there to other machines. */

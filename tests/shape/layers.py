@@ -27,7 +27,7 @@ MAY = {
     "src/sim/checks": ({"sim/", "sim/checks"} | PUBLIC, None),
     "src/sim/conform": ({"sim/", "sim/conform", "base"} | PUBLIC, None),
     "src/cli": ({"cli", "base"} | PUBLIC, None),
-    "agent": ({"cli", "agent"} | PUBLIC, None),
+    "agent": ({"cli", "agent", "base"} | PUBLIC, None),
     "lab": ({"cli", "lab"} | PUBLIC, None),
     "lab/chart": ({"cli", "lab/chart"}, None),
     "lab/scenario": (SCENARIO, None),

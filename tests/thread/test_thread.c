@@ -323,7 +323,7 @@ static void both_nodes_learn_the_leader(void **state) {
     assert_int_equal(selkie_thread_set_can_lead(pair.second, false, 0), 0);
     struct selkie_news *news = await(pair.first, SELKIE_NEWS_LEADER);
     assert_null(news->leader);
-    assert_string_equal(news->text, "nobody leads");
+    assert_string_equal(news->text, "there is no leader");
     selkie_news_free(news);
     assert_false(selkie_thread_leader(pair.second, &leader));
     stop_pair(pair);

@@ -19,7 +19,7 @@ static void expect(const struct hosts *hosts, uint32_t number, const char *name,
 static void hosts_are_read_as_programs_print_them(void **state) {
     struct hosts hosts;
     (void)state;
-    hosts_begin(&hosts);
+    hosts_init(&hosts);
     hosts_read(&hosts, "# of the region\nhost1 # spot\r\nhost2:7000,10.0.0.5\t[2001:db8::5]:7001\n\n"
                        "2001:db8::6, [2001:db8::7]");
     assert_int_equal(hosts.count, 6);
@@ -34,7 +34,7 @@ static void hosts_are_read_as_programs_print_them(void **state) {
 static void a_list_in_json_is_read(void **state) {
     struct hosts hosts;
     (void)state;
-    hosts_begin(&hosts);
+    hosts_init(&hosts);
     hosts_read(&hosts, "[\n    \"10.0.0.5\",\n    \"[2001:db8::5]:7001\"\n]\n[\"host1\", \"host2:7000\"]\n[]\n");
     assert_int_equal(hosts.count, 4);
     expect(&hosts, 0, "10.0.0.5", 0);
@@ -46,7 +46,7 @@ static void a_list_in_json_is_read(void **state) {
 static void hosts_with_bad_ports_are_left_out(void **state) {
     struct hosts hosts;
     (void)state;
-    hosts_begin(&hosts);
+    hosts_init(&hosts);
     hosts_read(&hosts, "host1:0 host2:65536 host3:7x host4: :7946 [] host5:65535");
     assert_int_equal(hosts.count, 1);
     expect(&hosts, 0, "host5", 65535);
@@ -58,7 +58,7 @@ static void some_of_many_hosts_are_kept(void **state) {
     char name[20], longest[HOST_SIZE + 1];
     uint32_t late = 0;
     (void)state;
-    hosts_begin(&hosts);
+    hosts_init(&hosts);
     for (unsigned i = 0; i < 100000; i++) {
         snprintf(name, sizeof name, "%u", i);
         hosts_add(&hosts, name, strlen(name), 0);

@@ -23,7 +23,7 @@ static const char *read_part(struct hosts *hosts, size_t size) {
     unsigned char *part = malloc(size + (size == 0));
     assert_non_null(part);
     memcpy(part, ANSWER, size);
-    hosts_begin(hosts);
+    hosts_init(hosts);
     const char *complaint = srv_read_answer(hosts, part, size);
     free(part);
     return complaint;

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "node/core/fnv.h"
+#include "base/fnv.h"
 #include "node/core/state.h"
 
 #define BACKOFF_INITIAL SELKIE_S(1) /* also the minimum between two lines of one kind */

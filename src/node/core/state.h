@@ -40,8 +40,8 @@ enum deadline {
     DEADLINE_NAME,          /* check whether another member still has our name */
     DEADLINE_FORGET,        /* forget members that were replaced */
     DEADLINE_ENGINE_TIMERS, /* restart the engine's timers after it has lost one */
-    DEADLINE_SPREAD,        /* gossip events */
-    DEADLINE_COMPARE,       /* repair events: compare, or ask a member for events or the clock */
+    DEADLINE_EVENT_GOSSIP,  /* gossip events */
+    DEADLINE_EVENT_REPAIR,  /* repair events: compare, or ask a member for events or the clock */
     DEADLINE_MARKER,        /* measure propagation latency */
     DEADLINE_QUERY,         /* retransmit an answer, or end a query */
     DEADLINE_REACH,         /* probe more members for selkie:reach */
@@ -71,7 +71,7 @@ struct selkie_node {
     uint64_t deadlines[DEADLINE_COUNT];
     uint64_t woken_at;                            /* the latest argument of host.wake_at */
     uint64_t now;                                 /* when the outermost call began */
-    uint64_t began;                               /* when the node was created */
+    uint64_t created_at;                          /* when the node was created */
     uint64_t epoch_ms;                            /* wall-clock time when the host's clock was 0 */
     uint64_t since_us;                            /* when this node got its current status */
     uint64_t last;                                /* `now` of the previous call; NEVER: there was none */
@@ -80,7 +80,7 @@ struct selkie_node {
     unsigned char cluster[SELKIE_CLUSTER_PREFIX]; /* the prefix of plaintext datagrams */
     enum selkie_clear clear;
     bool trusted_network;
-    size_t payload_most; /* maximum size of a payload that we send, from max_datagram_size */
+    size_t max_payload_size; /* maximum size of a payload that we send, from max_datagram_size */
     struct keys keys;
     struct sessions sessions; /* of other nodes */
     struct sent sent;

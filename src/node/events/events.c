@@ -18,7 +18,7 @@ enum { BACKLOG_COUNT_MAX = 512, BACKLOG_BYTES_MAX = 65536 }; /* what gossip spre
 /* ---- Validation ---- */
 
 /* Returns false for a malformed event or query. Other kinds are not checked. */
-static bool is_valid(const struct event_head *head, uint64_t *lifetime_us) {
+static bool is_valid(const struct event_header *head, uint64_t *lifetime_us) {
     const char *name = (const char *)head->text;
     *lifetime_us = NEVER;
     if (head->kind > EVENT_KIND_QUERY) {
@@ -27,7 +27,7 @@ static bool is_valid(const struct event_head *head, uint64_t *lifetime_us) {
     if (head->text_size == 0 || name[0] == '\0' || memchr(name, '\0', head->text_size) == NULL || !tags_is_name(name)) {
         return false;
     }
-    struct query_head query;
+    struct query_header query;
     if (head->kind == EVENT_KIND_PLAIN) {
         return true;
     }
@@ -45,17 +45,17 @@ static uint64_t expiry_of(const selkie_node *node, uint64_t lifetime_us) {
 /* ---- Scheduling repair ---- */
 
 static void schedule_repair(selkie_node *node) {
-    node_lower_deadline(node, DEADLINE_COMPARE, node->now + EVENTS_REPAIR_INTERVAL);
+    node_lower_deadline(node, DEADLINE_EVENT_REPAIR, node->now + EVENTS_REPAIR_INTERVAL);
 }
 
 static void schedule_ask(selkie_node *node) {
     uint64_t next = node->events.asked_at + EVENTS_ASK_INTERVAL;
-    node_lower_deadline(node, DEADLINE_COMPARE, next > node->now ? next : node->now);
+    node_lower_deadline(node, DEADLINE_EVENT_REPAIR, next > node->now ? next : node->now);
 }
 
 void events_note_missing(selkie_node *node) {
     node->events.pulls_until = node->now + PULL_TIME;
-    node_lower_deadline(node, DEADLINE_COMPARE, node->now + EVENTS_PULL_INTERVAL);
+    node_lower_deadline(node, DEADLINE_EVENT_REPAIR, node->now + EVENTS_PULL_INTERVAL);
 }
 
 /* ---- Receiving ---- */
@@ -80,7 +80,7 @@ bool events_advance_clock(selkie_node *node, uint64_t clock) {
     return true;
 }
 
-enum selkie_verdict events_receive(selkie_node *node, const struct event_head *head, const void *bytes, size_t size) {
+enum selkie_verdict events_receive(selkie_node *node, const struct event_header *head, const void *bytes, size_t size) {
     struct events *events = &node->events;
     uint64_t lifetime_us;
     if (!is_valid(head, &lifetime_us) || !events_advance_clock(node, head->time)) {
@@ -132,7 +132,7 @@ static void notice_own_pause(selkie_node *node) {
 
 bool events_is_clock_check_overdue(const selkie_node *node) {
     const struct clock_check *check = &node->events.clock_check;
-    return check->began != 0 && node->now - check->began >= EVENTS_ASK_INTERVAL;
+    return check->started_at != 0 && node->now - check->started_at >= EVENTS_ASK_INTERVAL;
 }
 
 /* A query does not wait long: its sender learns who missed it, and a node that is cut off must still answer itself. */
@@ -158,7 +158,7 @@ static bool clear_to_publish(selkie_node *node, const struct event_draft *draft)
         return false;
     }
     if (is_gossip_congested(node)) {
-        node_lower_deadline(node, DEADLINE_SPREAD, node->now + EVENT_PACING_INTERVAL);
+        node_lower_deadline(node, DEADLINE_EVENT_GOSSIP, node->now + EVENT_PACING_INTERVAL);
         return false;
     }
     return event_queue_spend_budget(node, draft->size);
@@ -194,7 +194,7 @@ static void publish_queued(selkie_node *node) {
     const struct event_draft *draft;
     while ((draft = event_queue_peek(&node->events.queue)) != NULL) {
         if (draft->ends_at > node->now && !(clear_to_publish(node, draft) && publish(node, draft))) {
-            uint64_t interval_ends = node->events.queue.interval_began + EVENT_PACING_INTERVAL;
+            uint64_t interval_ends = node->events.queue.interval_start + EVENT_PACING_INTERVAL;
             node_lower_deadline(node, DEADLINE_ORDER,
                                 interval_ends > node->now ? interval_ends : node->now + EVENT_PACING_INTERVAL);
             return;
@@ -207,7 +207,7 @@ static void publish_queued(selkie_node *node) {
 bool events_are_in_flight(const selkie_node *node) {
     const struct events *events = &node->events;
     bool is_gossiping = events->published_at != 0 && node->now - events->published_at < SELKIE_S(2) &&
-                        node->deadlines[DEADLINE_SPREAD] != NEVER;
+                        node->deadlines[DEADLINE_EVENT_GOSSIP] != NEVER;
     return !is_alone(node) && (events->queue.count > 0 || is_gossiping);
 }
 
@@ -321,7 +321,7 @@ void events_notify(selkie_node *node, const struct selkie_notification *notifica
 
 /* ---- Delivery ---- */
 
-void events_deliver(selkie_node *node, const struct event_head *head) {
+void events_deliver(selkie_node *node, const struct event_header *head) {
     const char *name = (const char *)head->text;
     size_t skipped = strlen(name) + 1;
     const struct selkie_node_event delivered = {.struct_size = sizeof delivered,

@@ -24,7 +24,7 @@ enum { EVENT_PRIORITY = 3 }; /* of our own events among the broadcasts */
 /* A copy of an event for delivery. The host may send events from its callback, which can evict the original from the
  * log. */
 struct event_copy {
-    struct event_head head;
+    struct event_header head;
     uint64_t ends_at;
     unsigned char bytes[EVENT_MAX + 1];
 };
@@ -58,7 +58,7 @@ struct events {
     struct clock_check {
         bool is_needed;            /* before the next event is published */
         struct selkie_inet member; /* the member that came up last */
-        uint64_t began;            /* when the first Ask was sent; 0: not yet */
+        uint64_t started_at;       /* when the first Ask was sent; 0: not yet */
     } clock_check;
 };
 
@@ -79,7 +79,7 @@ int events_send_plain(selkie_node *node, const char *name, const void *payload, 
 bool events_advance_clock(selkie_node *node, uint64_t clock);
 
 /* Handles an event from gossip or repair. It must not be a marker. */
-enum selkie_verdict events_receive(selkie_node *node, const struct event_head *head, const void *bytes, size_t size);
+enum selkie_verdict events_receive(selkie_node *node, const struct event_header *head, const void *bytes, size_t size);
 
 /* Returns true if the member that the clock check asked first has had its time to answer. */
 bool events_is_clock_check_overdue(const selkie_node *node);
@@ -104,7 +104,7 @@ void events_notify(selkie_node *node, const struct selkie_notification *notifica
 bool events_next(selkie_node *node, struct event_copy *next);
 
 /* Delivers an event that is not a query to the host. */
-void events_deliver(selkie_node *node, const struct event_head *head);
+void events_deliver(selkie_node *node, const struct event_header *head);
 
 /* Returns true while own events are queued or still being gossiped, so that leaving would lose them. */
 bool events_are_in_flight(const selkie_node *node);

@@ -23,12 +23,12 @@ static const struct key marker_key = {0}; /* shared by all markers, so that each
 static void schedule_rounds(selkie_node *node, unsigned rounds) {
     uint64_t next = node->events.gossiped_at + ROUND_INTERVAL;
     node->events.gossip_rounds = rounds;
-    if (node->deadlines[DEADLINE_SPREAD] == NEVER) {
-        node->deadlines[DEADLINE_SPREAD] = next > node->now ? next : node->now;
+    if (node->deadlines[DEADLINE_EVENT_GOSSIP] == NEVER) {
+        node->deadlines[DEADLINE_EVENT_GOSSIP] = next > node->now ? next : node->now;
     }
 }
 
-static enum selkie_verdict receive_broadcast(selkie_node *node, const struct event_head *head, const void *bytes,
+static enum selkie_verdict receive_broadcast(selkie_node *node, const struct event_header *head, const void *bytes,
                                              size_t size) {
     if (head->kind == EVENT_KIND_MARKER) {
         return propagation_receive_marker(node, head) ? SELKIE_NEW : SELKIE_KNOWN;
@@ -39,7 +39,7 @@ static enum selkie_verdict receive_broadcast(selkie_node *node, const struct eve
 /* `sender` is NULL for our own broadcasts. */
 static enum selkie_verdict on_broadcast(void *ctx, const void *bytes, size_t size, const void *sender, void *key) {
     selkie_node *node = ctx;
-    struct event_head head;
+    struct event_header head;
     if (!event_head_read(bytes, size, &head)) {
         return SELKIE_REFUSED;
     }
@@ -88,7 +88,7 @@ const struct selkie_broadcasts *event_gossip_handler(struct selkie_broadcasts *h
 /* Sends the whole backlog to a few members, or as much of it as a round allows. Returns false if nothing was sent. */
 static bool send_round(selkie_node *node) {
     uint64_t sent_before = node->stats.datagrams_sent;
-    size_t packets = 1 + node->events.backlog_bytes / node->payload_most;
+    size_t packets = 1 + node->events.backlog_bytes / node->max_payload_size;
     for (size_t i = 0; i < packets && node->stats.datagrams_sent - sent_before < ROUND_DATAGRAMS_MAX; i++) {
         node_check(node, selkie_send_broadcasts(node->engine));
     }
@@ -105,7 +105,7 @@ void event_gossip_run(selkie_node *node) {
     events->gossiped_at = node->now;
     if (events->gossip_rounds > 1) {
         schedule_rounds(node, events->gossip_rounds - 1);
-    } else if (has_sent && events->backlog_bytes > node->payload_most) {
+    } else if (has_sent && events->backlog_bytes > node->max_payload_size) {
         schedule_rounds(node, 1);
     }
 }

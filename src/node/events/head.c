@@ -32,7 +32,7 @@ uint64_t event_head_put(struct selkie_writer *writer, enum event_kind kind, uint
     return hash(before.next, before.left - writer->left);
 }
 
-bool event_head_read(const void *bytes, size_t size, struct event_head *head) {
+bool event_head_read(const void *bytes, size_t size, struct event_header *head) {
     struct selkie_reader reader = {bytes, size, false};
     uint8_t flags = 0;
     if (size > EVENT_MAX || !selkie_get_u8(&reader, &flags) || !selkie_get_u64(&reader, &head->time) ||
@@ -63,7 +63,7 @@ static bool get_list(struct selkie_reader *reader, const char **texts) {
     return false;
 }
 
-bool event_head_read_query(const void *text, size_t size, struct query_head *head) {
+bool event_head_read_query(const void *text, size_t size, struct query_header *head) {
     size_t name_size = strlen(text) + 1;
     struct selkie_reader reader = {(const unsigned char *)text + name_size, size - name_size, false};
     bool good = selkie_get_u64(&reader, &head->id) && selkie_get_u32(&reader, &head->lifetime_ms) &&

@@ -19,7 +19,7 @@ enum event_kind {
     EVENT_KIND_EMPTY   /* only advances the clock */
 };
 
-struct event_head {
+struct event_header {
     uint8_t kind;
     uint64_t time, id;
     struct selkie_inet sender;
@@ -35,12 +35,12 @@ uint64_t event_head_put(struct selkie_writer *writer, enum event_kind kind, uint
                         const struct selkie_inet *sender);
 
 /* Parses the header of a complete event. Returns false if it is malformed. */
-bool event_head_read(const void *bytes, size_t size, struct event_head *head);
+bool event_head_read(const void *bytes, size_t size, struct event_header *head);
 
 #define QUERY_LIFETIME_MAX SELKIE_S(3600)
 
 /* The fields between the name and the payload of a query. A list of strings ends with an empty string. */
-struct query_head {
+struct query_header {
     uint64_t id;
     uint32_t lifetime_ms;
     const char *names, *tags; /* lists that select the targets */
@@ -48,6 +48,6 @@ struct query_head {
 };
 
 /* Reads the text of a query, which begins with a name and a zero. Returns false if it is malformed. */
-bool event_head_read_query(const void *text, size_t size, struct query_head *head);
+bool event_head_read_query(const void *text, size_t size, struct query_header *head);
 
 #endif

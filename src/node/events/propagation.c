@@ -27,7 +27,7 @@ static void put_delays(struct selkie_writer *writer, const struct delays *delays
     }
 }
 
-static struct delays read_delays(const struct event_head *head) {
+static struct delays read_delays(const struct event_header *head) {
     struct selkie_reader reader = {head->text, head->text_size, false};
     struct delays delays = {0};
     uint8_t count = 0;
@@ -147,7 +147,7 @@ static bool is_new(const struct marker *marker, const struct marker *latest) {
 }
 
 /* Confirmations go only to members, so that a forged marker cannot direct packets elsewhere. */
-static void maybe_confirm(selkie_node *node, const struct event_head *head) {
+static void maybe_confirm(selkie_node *node, const struct event_header *head) {
     unsigned char payload[1 + 8];
     struct selkie_writer writer = {payload, sizeof payload, false};
     struct selkie_member sender = {.struct_size = sizeof sender};
@@ -160,7 +160,7 @@ static void maybe_confirm(selkie_node *node, const struct event_head *head) {
     }
 }
 
-bool propagation_receive_marker(selkie_node *node, const struct event_head *head) {
+bool propagation_receive_marker(selkie_node *node, const struct event_header *head) {
     const struct marker marker = {
         .id = head->id, .wall_ms = selkie_inet_generation(&head->sender), .seen_at = node->now};
     if (!is_new(&marker, &node->propagation.latest)) {

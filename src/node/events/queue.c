@@ -55,11 +55,11 @@ void event_queue_pop(selkie_node *node) {
  * event of an interval always passes, because a share in a large cluster may be smaller than one event. */
 bool event_queue_spend_budget(selkie_node *node, size_t size) {
     struct event_queue *queue = &node->events.queue;
-    uint64_t elapsed_us = node->now - queue->interval_began;
+    uint64_t elapsed_us = node->now - queue->interval_start;
     if (elapsed_us >= EVENT_PACING_INTERVAL) {
         queue->spent_before = elapsed_us < 2 * EVENT_PACING_INTERVAL ? queue->spent : 0;
         queue->spent = 0;
-        queue->interval_began = node->now;
+        queue->interval_start = node->now;
     }
     size_t share = CLUSTER_BUDGET / (selkie_active_count(node->engine) + 1);
     size_t cost = event_log_footprint(size) > COST_MIN ? event_log_footprint(size) : COST_MIN;

@@ -25,7 +25,7 @@ struct event_queue {
     uint32_t count;
     size_t bytes; /* that these events will take in the log */
 
-    uint64_t interval_began;
+    uint64_t interval_start;
     size_t spent, spent_before; /* of the budget, in this interval and in the previous one */
 };
 

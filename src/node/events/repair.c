@@ -69,7 +69,7 @@ static void send_known(selkie_node *node, const struct selkie_inet *to, uint8_t 
     uint32_t left = log->count;
     do {
         unsigned char payload[PAYLOAD_MAX];
-        struct selkie_writer writer = {payload, node->payload_most, false};
+        struct selkie_writer writer = {payload, node->max_payload_size, false};
         uint64_t salt;
         node_random(node, &salt, sizeof salt);
         selkie_put_u8(&writer, PAYLOAD_KNOWN);
@@ -104,7 +104,7 @@ static void finish_clock_check(selkie_node *node, const struct selkie_inet *from
     struct clock_check *check = &node->events.clock_check;
     if (events_is_clock_check_overdue(node) || selkie_inet_same_address(from, &check->member)) {
         check->is_needed = false;
-        check->began = 0;
+        check->started_at = 0;
     }
 }
 
@@ -112,7 +112,7 @@ static void receive_known(selkie_node *node, const struct selkie_inet *from, str
     struct events *events = &node->events;
     struct hashes ours = {0};
     unsigned char payload[PAYLOAD_MAX];
-    struct selkie_writer writer = {payload, node->payload_most, false};
+    struct selkie_writer writer = {payload, node->max_payload_size, false};
     uint8_t flags = 0;
     uint64_t clock = 0, base = 0;
     uint16_t hash;
@@ -154,7 +154,7 @@ struct batch {
 };
 
 static void batch_init(const selkie_node *node, struct batch *batch) {
-    batch->writer = (struct selkie_writer){batch->payload, node->payload_most, false};
+    batch->writer = (struct selkie_writer){batch->payload, node->max_payload_size, false};
     selkie_put_u8(&batch->writer, PAYLOAD_EVENTS);
 }
 
@@ -195,7 +195,7 @@ static void receive_want(selkie_node *node, const struct selkie_inet *from, stru
 
 /* A marker is valid only in gossip: by the time of repair it is too old to measure anything. */
 static void receive_events(selkie_node *node, struct selkie_reader *reader) {
-    struct event_head head;
+    struct event_header head;
     uint16_t size;
     while (selkie_get_u16(reader, &size) && size <= reader->left) {
         if (event_head_read(reader->next, size, &head) && head.kind != EVENT_KIND_MARKER &&
@@ -260,7 +260,7 @@ static void sync_clock_on_join(selkie_node *node) {
     for (unsigned i = 0; i < ASK_MEMBERS && pick_random_member(node, &other); i++) {
         send_ask(node, &other);
     }
-    node_lower_deadline(node, DEADLINE_COMPARE, node->now + EVENTS_ASK_INTERVAL);
+    node_lower_deadline(node, DEADLINE_EVENT_REPAIR, node->now + EVENTS_ASK_INTERVAL);
 }
 
 /* Only a member with events to publish needs a current clock, so the check costs nothing at rest. */
@@ -268,15 +268,15 @@ static void check_clock(selkie_node *node) {
     struct clock_check *check = &node->events.clock_check;
     struct selkie_inet other;
     if (!check->is_needed || node->events.queue.count == 0) {
-        check->began = 0;
+        check->started_at = 0;
         return;
     }
-    if (check->began == 0 || node->now - node->events.asked_at >= EVENTS_ASK_INTERVAL) {
+    if (check->started_at == 0 || node->now - node->events.asked_at >= EVENTS_ASK_INTERVAL) {
         send_ask(node, &check->member);
-        for (unsigned i = 0; check->began != 0 && i < ASK_MEMBERS && pick_random_member(node, &other); i++) {
+        for (unsigned i = 0; check->started_at != 0 && i < ASK_MEMBERS && pick_random_member(node, &other); i++) {
             send_ask(node, &other);
         }
-        check->began = check->began != 0 ? check->began : node->now;
+        check->started_at = check->started_at != 0 ? check->started_at : node->now;
     }
 }
 
@@ -291,7 +291,7 @@ static void pull_missing(selkie_node *node) {
     if (node->now - events->asked_at >= EVENTS_PULL_INTERVAL && pick_random_member(node, &other)) {
         send_ask(node, &other);
     }
-    node_lower_deadline(node, DEADLINE_COMPARE, node->now + EVENTS_PULL_INTERVAL);
+    node_lower_deadline(node, DEADLINE_EVENT_REPAIR, node->now + EVENTS_PULL_INTERVAL);
 }
 
 static void repair_periodically(selkie_node *node) {
@@ -312,7 +312,7 @@ static void repair_periodically(selkie_node *node) {
         }
     }
     uint64_t next = events->repaired_at + EVENTS_REPAIR_INTERVAL;
-    node_lower_deadline(node, DEADLINE_COMPARE, next > node->now ? next : node->now + EVENTS_REPAIR_INTERVAL);
+    node_lower_deadline(node, DEADLINE_EVENT_REPAIR, next > node->now ? next : node->now + EVENTS_REPAIR_INTERVAL);
 }
 
 void event_repair_run(selkie_node *node) {

@@ -20,13 +20,13 @@ enum { NEAREST = 3, OTHERS = 3 };
 const char *lan_ask(selkie_node *node) {
     struct lan *lan = &node->seeds.lan;
     unsigned char request[PAYLOAD_MAX] = {0}, datagram[DATAGRAM_MAX];
-    size_t size = node->payload_most + SEALED_OVERHEAD;
+    size_t size = node->max_payload_size + SEALED_OVERHEAD;
     struct nonce nonce = sent_next_nonce(node);
     request[0] = selkie_active_count(node->engine) > 0 ? HAS_OTHERS : 0;
     lan->requests[lan->asked++ % LAN_REQUESTS] = nonce.counter;
     lan->session = nonce.session;
     lan->answers = 0;
-    keys_seal_for_all(&node->keys, datagram, &nonce, request, node->payload_most);
+    keys_seal_for_all(&node->keys, datagram, &nonce, request, node->max_payload_size);
     node->stats.datagrams_sent++;
     node->stats.bytes_sent += size;
     int error = node->host.search(node->host.ctx, datagram, size);

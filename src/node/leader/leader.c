@@ -211,14 +211,14 @@ static void publish_term(selkie_node *node) {
 }
 
 /* Earlier callbacks of this call may have taken long, so a leader reads the clock again. */
-static struct selkie_node_leader leader_to_tell(const selkie_node *node) {
+static struct selkie_node_leader leader_to_report(const selkie_node *node) {
     bool leads = node->leader.election.role == ROLE_LEADER;
     return find_leader(node, leads ? node->host.now(node->host.ctx) : node->now);
 }
 
 bool leader_deliver(selkie_node *node) {
     election_review(node);
-    const struct selkie_node_leader found = leader_to_tell(node);
+    const struct selkie_node_leader found = leader_to_report(node);
     if (!is_same_leader(&found, &node->leader.told)) {
         node->leader.told = found;
         if (node->host.leader != NULL) {

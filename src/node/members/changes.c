@@ -2,8 +2,8 @@
 
 #include <string.h>
 
+#include "base/fnv.h"
 #include "base/panic.h"
-#include "node/core/fnv.h"
 #include "node/core/state.h"
 #include "node/members/service_list.h"
 
@@ -205,7 +205,7 @@ static void queue_with_labels(selkie_node *node, enum selkie_node_change change,
         return;
     }
     if (duplicate_names_may_be_former(node, member)) {
-        node->deadlines[DEADLINE_NAME] = node->began + DUPLICATE_NAMES_OVERLAP_US;
+        node->deadlines[DEADLINE_NAME] = node->created_at + DUPLICATE_NAMES_OVERLAP_US;
     } else {
         queue_name_taken(node, member);
     }

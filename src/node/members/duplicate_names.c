@@ -45,13 +45,13 @@ bool duplicate_names_next_of_ours(const selkie_node *node, uint32_t *link, struc
 
 bool duplicate_names_may_be_former(const selkie_node *node, const struct selkie_member *member) {
     return start_time_of(member) < selkie_inet_generation(node_self(node)) &&
-           node->now - node->began < DUPLICATE_NAMES_OVERLAP_US;
+           node->now - node->created_at < DUPLICATE_NAMES_OVERLAP_US;
 }
 
 static bool is_replaced_by_us(const selkie_node *node, const struct selkie_member *failed,
                               const struct member_history *history, const char *name) {
-    return selkie_inet_generation(node_self(node)) > start_time_of(failed) && !have_overlapped(history, node->began) &&
-           !node_is_leaving(node) && strcmp(own_name(node), name) == 0;
+    return selkie_inet_generation(node_self(node)) > start_time_of(failed) &&
+           !have_overlapped(history, node->created_at) && !node_is_leaving(node) && strcmp(own_name(node), name) == 0;
 }
 
 bool duplicate_names_find_live(const selkie_node *node, const struct selkie_member *failed,

@@ -46,7 +46,7 @@ const char *history_name(const selkie_node *node, const struct selkie_member *me
 void history_restore(selkie_node *node, const struct selkie_member *member, uint64_t since_us, const void *data,
                      size_t size) {
     struct member_history *history = &slots_find(node, member->slot)->history;
-    history->known_since = history->silent_since = node->began;
+    history->known_since = history->silent_since = node->created_at;
     history->since_us = since_us;
     history->failed = (member->flags & SELKIE_LEFT) == 0;
     retain_data(node, history, data, size);

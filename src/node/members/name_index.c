@@ -1,7 +1,7 @@
 #include "node/members/name_index.h"
 
+#include "base/fnv.h"
 #include "base/panic.h"
-#include "node/core/fnv.h"
 #include "node/core/state.h"
 
 static struct name_entry *entry_at(const selkie_node *node, uint32_t slot) {

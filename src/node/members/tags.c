@@ -98,11 +98,11 @@ bool tags_know_receivers(const void *data, size_t size) {
     return (tags_read(data, size).flags & KNOWS_RECEIVERS) != 0;
 }
 
-bool tags_take_messages(const void *data, size_t size) {
+bool tags_accept_messages(const void *data, size_t size) {
     return (tags_read(data, size).flags & KNOWS_MESSAGES) != 0;
 }
 
-bool tags_take_answers(const void *data, size_t size) {
+bool tags_accept_answers(const void *data, size_t size) {
     return (tags_read(data, size).flags & KNOWS_ANSWERS) != 0;
 }
 

@@ -38,11 +38,11 @@ struct candidacy tags_read_candidacy(const void *data, size_t size);
 bool tags_know_receivers(const void *data, size_t size);
 
 /* Returns true if the program of the member with this data accepts messages. */
-bool tags_take_messages(const void *data, size_t size);
+bool tags_accept_messages(const void *data, size_t size);
 
 /* Returns true if the member with this data accepts answers over a message channel, even if its program accepts no
  * messages. */
-bool tags_take_answers(const void *data, size_t size);
+bool tags_accept_answers(const void *data, size_t size);
 
 /* Returns true if the member with this data can own jobs. */
 bool tags_run_jobs(const void *data, size_t size);

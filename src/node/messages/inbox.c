@@ -92,7 +92,7 @@ static bool was_renamed(const selkie_node *node) {
 }
 
 static enum progress begin_message(selkie_node *node, struct inbox *inbox) {
-    const struct frame_head head = wire_get_frame(inbox->head);
+    const struct frame_header head = wire_get_frame(inbox->head);
     uint32_t min = inbox->kind == CHANNEL_ANSWERS ? 1 + FRAME_QUERY : 1;
     if (head.size < min || head.size - min > SELKIE_NODE_MESSAGE_MAX) {
         return INVALID;
@@ -180,7 +180,7 @@ static uint16_t receive_window(const selkie_node *node, const struct inbox *inbo
 
 static void transmit_ack(selkie_node *node, const struct inbox *inbox, const struct ack *ack) {
     unsigned char payload[PAYLOAD_MAX];
-    struct selkie_writer writer = {payload, node->payload_most, false};
+    struct selkie_writer writer = {payload, node->max_payload_size, false};
     wire_put_ack(&writer, ack);
     envelope_send(node, &inbox->sender, payload, (size_t)(writer.next - payload));
 }
@@ -293,7 +293,7 @@ static bool is_obsolete(const struct inbox *inbox, const struct segment_header *
 
 static void send_reset(selkie_node *node, const struct inbox *inbox, uint64_t channel) {
     const struct ack reset = {
-        .channel = channel, .is_reset = true, .up_to = inbox->epoch, .hash = wire_hash_begin(node_self(node))};
+        .channel = channel, .is_reset = true, .up_to = inbox->epoch, .hash = wire_hash_init(node_self(node))};
     transmit_ack(node, inbox, &reset);
 }
 
@@ -303,7 +303,7 @@ static void open_channel(selkie_node *node, struct inbox *inbox, const struct se
     inbox->channel = head->channel;
     inbox->epoch = head->has_epoch ? wire_epoch(head->channel) : 0;
     inbox->own_generation = selkie_inet_generation(node_self(node));
-    inbox->hash = wire_hash_begin(node_self(node));
+    inbox->hash = wire_hash_init(node_self(node));
     inbox->up_to = inbox->handled = 0;
     inbox->processed = inbox->head_size = inbox->unacked = 0;
     if (inbox->kind == CHANNEL_MESSAGES && !messages->has_received) {

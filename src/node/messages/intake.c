@@ -50,7 +50,7 @@ void intake_add(selkie_node *node, struct received *received) {
 }
 
 static struct received *new_received(selkie_node *node, enum channel_kind kind, const struct selkie_inet *sender,
-                                     const struct frame_head *head, struct message *own) {
+                                     const struct frame_header *head, struct message *own) {
     struct received *received = node_allocate(node, size_of_received(node, kind));
     if (received != NULL) {
         *received = (struct received){.own = own,
@@ -66,7 +66,7 @@ static struct received *new_received(selkie_node *node, enum channel_kind kind, 
 }
 
 struct received *intake_make_message(selkie_node *node, enum channel_kind kind, const struct selkie_inet *sender,
-                                     const struct frame_head *head) {
+                                     const struct frame_header *head) {
     return new_received(node, kind, sender, head, NULL);
 }
 
@@ -83,7 +83,7 @@ static void admit_next_own(selkie_node *node) {
         return;
     }
     struct message *message = messages->own.first->message;
-    const struct frame_head head = wire_get_frame(message->frame);
+    const struct frame_header head = wire_get_frame(message->frame);
     struct received *received = new_received(node, CHANNEL_MESSAGES, node_self(node), &head, message);
     if (received == NULL) {
         node_lower_deadline(node, DEADLINE_MESSAGES, node->now + RETRY_US);

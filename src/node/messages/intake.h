@@ -28,7 +28,7 @@ struct received {
 
 /* Creates an empty message, which is charged with its full size at once. Returns NULL if out of memory. */
 struct received *intake_make_message(selkie_node *node, enum channel_kind kind, const struct selkie_inet *sender,
-                                     const struct frame_head *head);
+                                     const struct frame_header *head);
 
 /* Frees a message that is not in the queue. */
 void intake_free_message(selkie_node *node, struct received *received);

@@ -50,9 +50,9 @@ static struct message *make_message(const selkie_node *node, const struct selkie
                                     const struct receivers *receivers) {
     size_t name_size = strlen(given->name) + 1,
            among_size = receivers->among != NULL ? strlen(receivers->among) + 1 : 0;
-    const struct frame_head head = {.size = (uint32_t)(name_size + given->payload_size),
-                                    .is_for_all = receivers->is_for_all,
-                                    .number = given->number};
+    const struct frame_header head = {.size = (uint32_t)(name_size + given->payload_size),
+                                      .is_for_all = receivers->is_for_all,
+                                      .number = given->number};
     const struct message fields = {.created_at = node->now,
                                    .references = 1,
                                    .frame_size = FRAME_HEAD + head.size,
@@ -292,7 +292,7 @@ static struct selkie_node_message parse_frame(const unsigned char *bytes, size_t
 
 static void deliver_lost(selkie_node *node, struct delivery *delivery) {
     struct message *message = delivery->message;
-    const struct frame_head head = wire_get_frame(message->frame);
+    const struct frame_header head = wire_get_frame(message->frame);
     struct selkie_node_message delivered = parse_frame(message->frame + FRAME_HEAD, head.size);
     SELKIE_ASSERT(delivery->why < 0 && message->route == NULL);
     delivered.number = head.number;

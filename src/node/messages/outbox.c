@@ -84,7 +84,7 @@ static uint32_t next_epoch(selkie_node *node) {
 static void begin_channel(selkie_node *node, struct outbox *outbox) {
     outbox->state = outbox->kind == CHANNEL_ANSWERS ? OUTBOX_OPEN : OUTBOX_WAITING;
     outbox->channel = (uint64_t)next_epoch(node) << 32 | outbox->slot;
-    outbox->hash_sent = wire_hash_begin(&outbox->to);
+    outbox->hash_sent = wire_hash_init(&outbox->to);
     outbox->acked = outbox->sent = outbox->handled = 0;
     outbox->in_flight = outbox->lost = outbox->unsent_from = 0;
     outbox->peer_window = SEGMENTS_MAX;
@@ -243,7 +243,7 @@ static void copy_stream(struct selkie_writer *writer, struct delivery **delivery
 
 static struct selkie_writer begin_segment(const selkie_node *node, const struct outbox *outbox, uint64_t number,
                                           uint32_t before, unsigned char payload[PAYLOAD_MAX]) {
-    struct selkie_writer writer = {payload, node->payload_most, false};
+    struct selkie_writer writer = {payload, node->max_payload_size, false};
     const struct segment_header head = {.sender = *node_self(node),
                                         .channel = outbox->channel,
                                         .number = number,
@@ -367,7 +367,7 @@ static bool may_send_new(const struct outbox *outbox) {
 static void open_if_ready(const selkie_node *node, struct outbox *outbox) {
     size_t size;
     const void *data = outbox->state == OUTBOX_WAITING ? selkie_member_data(node->engine, &outbox->to, &size) : NULL;
-    if (data != NULL && tags_take_messages(data, size)) {
+    if (data != NULL && tags_accept_messages(data, size)) {
         outbox->state = OUTBOX_OPEN;
     }
 }
@@ -578,7 +578,7 @@ void outbox_receive_ack(selkie_node *node, const unsigned char *payload, size_t 
         return;
     }
     if (ack.is_reset) {
-        bool is_same_process = ack.hash == wire_hash_begin(&outbox->to);
+        bool is_same_process = ack.hash == wire_hash_init(&outbox->to);
         if (is_same_process) {
             skip_epochs(node, (uint32_t)ack.up_to);
         }

@@ -145,7 +145,7 @@ static size_t rank_owners(const selkie_node *node, const struct search *search, 
         if (weight > 0) {
             const struct candidate candidate = {.address = member.address,
                                                 .takes_messages =
-                                                    !search->is_job && has_flag(node, &member, tags_take_messages),
+                                                    !search->is_job && has_flag(node, &member, tags_accept_messages),
                                                 .score = score_of(hash, &member.address, weight)};
             insert_candidate(owners, &count, capacity, &candidate);
             *alive += member.status == SELKIE_MEMBER_ALIVE;

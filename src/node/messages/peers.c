@@ -26,5 +26,5 @@ bool peers_take_messages(const selkie_node *node, const struct selkie_inet *addr
         return node->host.message != NULL;
     }
     const void *data = selkie_member_data(node->engine, address, &size);
-    return data != NULL ? tags_take_messages(data, size) : selkie_find(node->engine, address, &member);
+    return data != NULL ? tags_accept_messages(data, size) : selkie_find(node->engine, address, &member);
 }

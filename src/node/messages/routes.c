@@ -42,7 +42,7 @@ static bool may_be_renamed_owner(const selkie_node *node, const struct message *
 }
 
 static void mark_frame(struct message *message, bool may_be_renamed) {
-    struct frame_head head = wire_get_frame(message->frame);
+    struct frame_header head = wire_get_frame(message->frame);
     head.redeliveries = message->owner_count;
     head.may_be_renamed = may_be_renamed;
     wire_put_frame(message->frame, &head);

@@ -86,13 +86,13 @@ uint32_t wire_hash(uint32_t before, const void *bytes, size_t size) {
     return after;
 }
 
-uint32_t wire_hash_begin(const struct selkie_inet *receiver) {
+uint32_t wire_hash_init(const struct selkie_inet *receiver) {
     return wire_hash(0, receiver, sizeof *receiver);
 }
 
 /* ---- Frames ---- */
 
-void wire_put_frame(unsigned char bytes[FRAME_HEAD], const struct frame_head *head) {
+void wire_put_frame(unsigned char bytes[FRAME_HEAD], const struct frame_header *head) {
     struct selkie_writer writer = {bytes, FRAME_HEAD, false};
     unsigned flags = (head->is_for_all ? FRAME_FOR_ALL : 0u) | (head->may_be_renamed ? FRAME_MAY_BE_RENAMED : 0u) |
                      (unsigned)head->redeliveries << FRAME_REDELIVERIES_SHIFT;
@@ -101,9 +101,9 @@ void wire_put_frame(unsigned char bytes[FRAME_HEAD], const struct frame_head *he
     selkie_put_u32(&writer, head->number);
 }
 
-struct frame_head wire_get_frame(const unsigned char bytes[FRAME_HEAD]) {
+struct frame_header wire_get_frame(const unsigned char bytes[FRAME_HEAD]) {
     struct selkie_reader reader = {bytes, FRAME_HEAD, false};
-    struct frame_head head = {0};
+    struct frame_header head = {0};
     uint8_t flags = 0;
     selkie_get_u32(&reader, &head.size);
     selkie_get_u8(&reader, &flags);

@@ -31,7 +31,7 @@ struct segment_header {
 };
 
 /* An ack, or a reset if `is_reset` is set. In a reset, `up_to` is the sender's latest epoch and `hash` is
- * wire_hash_begin of the member that resets. Version 0.2 leaves both 0. */
+ * wire_hash_init of the member that resets. Version 0.2 leaves both 0. */
 struct ack {
     uint64_t channel;
     bool is_reset;                        /* the receiver no longer has this channel */
@@ -67,9 +67,9 @@ static inline bool wire_ack_has(const struct ack *ack, unsigned index) {
     return (ack->sack[index / 8] >> index % 8 & 1) != 0;
 }
 
-/* Extends the hash of a channel by more bytes. The hash starts from the receiver's identity: wire_hash_begin. */
+/* Extends the hash of a channel by more bytes. The hash starts from the receiver's identity: wire_hash_init. */
 uint32_t wire_hash(uint32_t before, const void *bytes, size_t size);
-uint32_t wire_hash_begin(const struct selkie_inet *receiver);
+uint32_t wire_hash_init(const struct selkie_inet *receiver);
 
 /* A message in a channel is a frame: this header, then the name, a zero and the payload.
  *
@@ -77,7 +77,7 @@ uint32_t wire_hash_begin(const struct selkie_inet *receiver);
  * ID. */
 enum { FRAME_HEAD = 4 + 1 + 4, FRAME_QUERY = 8 };
 
-struct frame_head {
+struct frame_header {
     uint32_t size; /* bytes after the header */
     bool is_for_all;
     bool may_be_renamed;  /* an earlier owner may be the receiver itself, under a former identity */
@@ -85,7 +85,7 @@ struct frame_head {
     uint32_t number;
 };
 
-void wire_put_frame(unsigned char bytes[FRAME_HEAD], const struct frame_head *head);
-struct frame_head wire_get_frame(const unsigned char bytes[FRAME_HEAD]);
+void wire_put_frame(unsigned char bytes[FRAME_HEAD], const struct frame_header *head);
+struct frame_header wire_get_frame(const unsigned char bytes[FRAME_HEAD]);
 
 #endif

@@ -62,14 +62,14 @@ enum answer_transport { VIA_CHANNEL, VIA_DATAGRAM, VIA_UNKNOWN };
 static enum answer_transport transport_for(const selkie_node *node, const struct selkie_inet *address) {
     size_t size;
     const void *data = selkie_member_data(node->engine, address, &size);
-    if (selkie_inet_same_address(address, node_self(node)) || tags_take_answers(data, size)) {
+    if (selkie_inet_same_address(address, node_self(node)) || tags_accept_answers(data, size)) {
         return VIA_CHANNEL;
     }
     return data != NULL ? VIA_DATAGRAM : VIA_UNKNOWN;
 }
 
 static size_t datagram_capacity(const selkie_node *node) {
-    size_t capacity = node->payload_most - ANSWER_HEAD_MAX;
+    size_t capacity = node->max_payload_size - ANSWER_HEAD_MAX;
     return capacity < ANSWER_DATAGRAM_MAX ? capacity : ANSWER_DATAGRAM_MAX;
 }
 
@@ -120,7 +120,7 @@ void answers_receive_receipt(selkie_node *node, uint64_t id) {
 
 static struct message *new_answer_message(const selkie_node *node, uint64_t query, const void *bytes, size_t size,
                                           unsigned flags) {
-    const struct frame_head head = {.size = (uint32_t)(1 + FRAME_QUERY + size), .number = flags};
+    const struct frame_header head = {.size = (uint32_t)(1 + FRAME_QUERY + size), .number = flags};
     size_t frame_size = FRAME_HEAD + head.size;
     struct message *message = node_allocate(node, sizeof *message + frame_size + 1);
     if (message != NULL) {

@@ -273,7 +273,7 @@ static void answer_builtin(selkie_node *node, const struct selkie_node_question 
     node_release(node, bytes, limit);
 }
 
-void queries_receive(selkie_node *node, const struct event_head *head, uint64_t ends_at) {
+void queries_receive(selkie_node *node, const struct event_header *head, uint64_t ends_at) {
     struct query_text text;
     struct selkie_cursor cursor = {0};
     struct selkie_node_member self;

@@ -9,7 +9,7 @@
 
 enum { QUERIES_MAX = 64 }; /* open outgoing queries */
 
-struct event_head;
+struct event_header;
 struct query;
 struct incoming_query;
 struct reach;
@@ -28,7 +28,7 @@ int queries_send(selkie_node *node, const struct selkie_node_query *query, uint6
 int queries_answer(selkie_node *node, uint64_t query, const void *bytes, size_t size, bool may_truncate);
 
 /* Delivers a query, which may be our own, to the host or to a built-in handler. */
-void queries_receive(selkie_node *node, const struct event_head *head, uint64_t ends_at);
+void queries_receive(selkie_node *node, const struct event_header *head, uint64_t ends_at);
 
 /* Handlers of payloads: see transport/payloads.h. */
 void queries_receive_answer(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,

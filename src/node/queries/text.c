@@ -41,7 +41,7 @@ void query_text_put(struct selkie_writer *writer, const struct query_text *query
 }
 
 bool query_text_read(struct query_text *query, const void *text, size_t size) {
-    struct query_head head;
+    struct query_header head;
     if (!event_head_read_query(text, size, &head)) {
         return false;
     }

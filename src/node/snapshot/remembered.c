@@ -116,7 +116,7 @@ bool remembered_next(const selkie_node *node, struct remembered_cursor *cursor, 
     cursor->present_done = true;
     while (remembered_next_former(node, &cursor->former, member)) {
         if (!is_self(node, member) && !is_known(node, member) &&
-            (member->status == SELKIE_MEMBER_LEFT || node->now - node->began < SELKIE_MS(REMEMBERED_FOR_MS))) {
+            (member->status == SELKIE_MEMBER_LEFT || node->now - node->created_at < SELKIE_MS(REMEMBERED_FOR_MS))) {
             return true;
         }
     }

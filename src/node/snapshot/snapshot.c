@@ -175,7 +175,7 @@ bool snapshot_deliver(selkie_node *node) {
 }
 
 void snapshot_init(selkie_node *node) {
-    node->epoch_ms = selkie_inet_generation(node_self(node)) - node->began / 1000;
+    node->epoch_ms = selkie_inet_generation(node_self(node)) - node->created_at / 1000;
     key_dates_init(node);
     snapshot_change(node, true);
 }

@@ -2,8 +2,8 @@
 
 #include <string.h>
 
+#include "base/fnv.h"
 #include "base/panic.h"
-#include "node/core/fnv.h"
 #include "node/core/state.h"
 
 enum { INITIAL_CAPACITY = 16, EVICTION_SAMPLES = 8 };

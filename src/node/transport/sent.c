@@ -7,12 +7,12 @@
 
 void sent_new_session(selkie_node *node, uint64_t age_us) {
     struct sent *sent = &node->sent;
-    if (node->now - sent->began < age_us) {
+    if (node->now - sent->started_at < age_us) {
         return;
     }
     node_random(node, &sent->session, sizeof sent->session);
     sent->counter = 0;
-    sent->began = node->now;
+    sent->started_at = node->now;
     for (unsigned i = 0; i < SENT_PACKETS; i++) {
         sent->packets[i].counter = 0;
     }

@@ -44,7 +44,7 @@ static void count_delivery(struct member *member, const struct selkie_node_event
 
 static void prepare(unsigned count) {
     static const struct selkie_allocator allocator = {.struct_size = sizeof allocator, .resize = resize};
-    network_begin(&network, count, seed);
+    network_init(&network, count, seed);
     network.options.allocator = &allocator;
     network.on_event = count_delivery;
     memset(deliveries, 0, sizeof deliveries);
@@ -118,7 +118,7 @@ static void expect_exactly_once_from(uint32_t first, unsigned within_s) {
             duplicates += deliveries[i][number] > 1 ? 1 : 0;
         }
     }
-    network_end(&network);
+    network_free(&network);
     assert_int_equal(missing, 0);
     assert_int_equal(duplicates, 0);
 }
@@ -194,7 +194,7 @@ static void gossip_stops_when_the_other_members_are_gone(void **state) {
     network_run(&network, SELKIE_MS(100));
     network_crash(&network, 1);
     network_run(&network, SELKIE_S(60));
-    assert_true(network.members[0].node->deadlines[DEADLINE_SPREAD] == NEVER);
+    assert_true(network.members[0].node->deadlines[DEADLINE_EVENT_GOSSIP] == NEVER);
     expect_exactly_once(0);
 }
 
@@ -266,7 +266,7 @@ static void a_joining_sender_refuses_what_it_cannot_send(void **state) {
     start_until_joined(1, "10.0.0.1");
     assert_int_equal(selkie_node_send_event(network.members[1].node, "e", payload, sizeof payload),
                      SELKIE_NODE_E_EVENT_TOO_LARGE);
-    network_end(&network);
+    network_free(&network);
 }
 
 /* Rules: P32.8 */

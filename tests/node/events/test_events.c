@@ -22,7 +22,7 @@ static int send_number(unsigned member, uint32_t number) {
 }
 
 static void form(unsigned count, uint64_t seed) {
-    network_begin(&network, count, seed);
+    network_init(&network, count, seed);
     network_start_all(&network, "10.0.0.1");
     assert_true(network_until_agreed(&network, SELKIE_S(30)) <= SELKIE_S(30));
     network_run(&network, SELKIE_S(2));
@@ -95,7 +95,7 @@ static void every_member_gets_each_event_once(void **state) {
                 (unsigned long long)late, (unsigned long long)(slowest_us / 1000));
             assert_int_equal(missed, 0);
             assert_int_equal(twice, 0);
-            network_end(&network);
+            network_free(&network);
         }
     }
 }
@@ -136,7 +136,7 @@ static void a_new_member_gets_old_events_only_if_it_asks(void **state) {
     assert_int_equal(network.members[3].events, 10);
     assert_int_equal(network.members[4].events, 110);
     assert_int_equal(network.members[5].events, 0);
-    network_end(&network);
+    network_free(&network);
 }
 
 /* Most members that a new member can ask are just as new. */
@@ -144,7 +144,7 @@ static void a_new_member_gets_old_events_only_if_it_asks(void **state) {
 static void many_new_members_get_no_old_events(void **state) {
     (void)state;
     for (uint64_t seed = 0; seed < 100; seed++) {
-        network_begin(&network, 12, seed);
+        network_init(&network, 12, seed);
         network.loss_percent = 5;
         for (unsigned i = 0; i < 4; i++) {
             network_start(&network, i, "10.0.0.1");
@@ -161,13 +161,13 @@ static void many_new_members_get_no_old_events(void **state) {
         for (unsigned i = 0; i < 12; i++) {
             assert_int_equal(network.members[i].events, i < 4 ? 11 : 1);
         }
-        network_end(&network);
+        network_free(&network);
     }
 }
 
 static void events_of_a_lone_member_do_not_reach_a_later_member(void **state) {
     (void)state;
-    network_begin(&network, 2, 3);
+    network_init(&network, 2, 3);
     network_start(&network, 0, "");
     network_run(&network, SELKIE_S(5));
     run_events(0, 0, 10);
@@ -179,7 +179,7 @@ static void events_of_a_lone_member_do_not_reach_a_later_member(void **state) {
     network_run(&network, SELKIE_MS(100));
     assert_int_equal(network.members[0].events, 11);
     assert_int_equal(network.members[1].events, 1);
-    network_end(&network);
+    network_free(&network);
 }
 
 /* Rules: P32.24, P33.7 */
@@ -195,7 +195,7 @@ static void a_restarted_member_gets_what_it_missed_if_it_asks(void **state) {
     network_start(&network, 3, "");
     network_run(&network, SELKIE_S(20));
     assert_int_equal(network.members[3].events, 30);
-    network_end(&network);
+    network_free(&network);
 }
 
 /* After thousands of events, a clock that starts at zero would make all events of the new member look old. */
@@ -220,7 +220,7 @@ static void events_of_a_new_member_are_delivered_at_once(void **state) {
         assert_int_equal(network.members[i].events, 2 * EVENTS_MAX + 1);
     }
     assert_int_equal(network.members[3].events, 1);
-    network_end(&network);
+    network_free(&network);
 }
 
 /* Rules: P32.22 */
@@ -239,7 +239,7 @@ static void both_sides_exchange_events_after_a_partition_heals(void **state) {
     for (unsigned i = 0; i < 10; i++) {
         assert_int_equal(network.members[i].events, 70);
     }
-    network_end(&network);
+    network_free(&network);
 }
 
 /* ---- Order ---- */
@@ -273,7 +273,7 @@ static void an_event_comes_after_those_that_its_sender_knew(void **state) {
     for (unsigned i = 0; i < 3; i++) {
         assert_int_equal(network.members[i].events, 301);
     }
-    network_end(&network);
+    network_free(&network);
 }
 
 /* ---- Bounds ---- */
@@ -294,7 +294,7 @@ static void a_flood_is_refused_and_takes_bounded_memory(void **state) {
     (void)state;
     static const struct selkie_allocator allocator = {.struct_size = sizeof allocator, .resize = resize};
     static const char payload[1000];
-    network_begin(&network, 3, 8);
+    network_init(&network, 3, 8);
     network.options.allocator = &allocator;
     network_start_all(&network, "10.0.0.1");
     network_run(&network, SELKIE_S(5));
@@ -314,7 +314,7 @@ static void a_flood_is_refused_and_takes_bounded_memory(void **state) {
     for (unsigned i = 0; i < 3; i++) {
         assert_int_equal(network.members[i].events, sent);
     }
-    network_end(&network);
+    network_free(&network);
     assert_int_equal(allocated, 0);
 }
 
@@ -333,7 +333,7 @@ static void name_and_payload_are_checked(void **state) {
     assert_int_equal(network.members[1].events, 2);
     assert_int_equal(selkie_node_leave(node, SELKIE_S(1)), 0);
     assert_int_equal(selkie_node_send_event(node, "a", "", 0), SELKIE_NODE_E_LEAVING);
-    network_end(&network);
+    network_free(&network);
 }
 
 /* ---- Malformed packets ---- */
@@ -362,7 +362,7 @@ static void corrupt_packets_do_no_harm(void **state) {
     for (unsigned i = 0; i < 5; i++) {
         assert_true(network.members[i].events >= 2000);
     }
-    network_end(&network);
+    network_free(&network);
 }
 
 int main(void) {

@@ -37,7 +37,7 @@ static bool count_sent(struct network *where, struct datagram *datagram) {
 
 static int start(void **state) {
     (void)state;
-    network_begin(&network, 2, 1);
+    network_init(&network, 2, 1);
     network.on_event = note_time;
     network.on_datagram = count_sent;
     network_start(&network, 0, "");
@@ -50,7 +50,7 @@ static int start(void **state) {
 
 static int stop(void **state) {
     (void)state;
-    network_end(&network);
+    network_free(&network);
     return 0;
 }
 

@@ -19,7 +19,7 @@
 static struct network network;
 
 static void begin(unsigned count, uint64_t seed) {
-    network_begin(&network, count, seed);
+    network_init(&network, count, seed);
     network.options.propagation_every_us = MINUTE;
 }
 
@@ -103,7 +103,7 @@ static void all_members_have_the_same_delays_and_no_program_gets_an_event(void *
         assert_in_range(network.now - other.latest_at_us, 0, MINUTE);
         assert_int_equal(network.members[i].events, 0);
     }
-    network_end(&network);
+    network_free(&network);
 }
 
 /* Rules: P32.36 */
@@ -120,7 +120,7 @@ static void a_delay_is_a_round_trip(void **state) {
     assert_in_range(count, 7, 9);
     assert_in_range(histogram.sum_us, count * SELKIE_MS(120), count * SELKIE_MS(240));
     assert_in_range(histogram.latest_slowest_us, SELKIE_MS(120), SELKIE_MS(240));
-    network_end(&network);
+    network_free(&network);
 }
 
 static uint64_t event_sent_at, events_took_us;
@@ -152,7 +152,7 @@ static void a_sample_of_members_predicts_the_latency_of_real_events(void **state
     assert_in_range(delays_of(0), 3 * MINUTES, 7 * MINUTES);
     uint64_t real_us = events_took_us / MINUTES / (MEMBERS - 1), back_us = SELKIE_MS(15);
     assert_in_range(histogram_of(0).sum_us / delays_of(0) - back_us, real_us * 3 / 4, real_us * 5 / 4);
-    network_end(&network);
+    network_free(&network);
 }
 
 static void a_member_that_is_paused_shows_as_slow(void **state) {
@@ -164,7 +164,7 @@ static void a_member_that_is_paused_shows_as_slow(void **state) {
     network_run(&network, MINUTE + SELKIE_S(1));
     assert_in_range(histogram_of(0).latest_slowest_us, SELKIE_MS(1990), SELKIE_MS(2050));
     assert_int_equal(histogram_of(0).counts[8], 1);
-    network_end(&network);
+    network_free(&network);
 }
 
 static void prometheus_gets_a_histogram(void **state) {
@@ -187,14 +187,14 @@ static void prometheus_gets_a_histogram(void **state) {
                                  "selkie_propagation_seconds_bucket{le=\"+Inf\"} 7\n"
                                  "selkie_propagation_seconds_sum 41.005000\n"
                                  "selkie_propagation_seconds_count 7\n"));
-    network_end(&network);
+    network_free(&network);
 }
 
 /* ---- Choosing the sender ---- */
 
 static void only_nodes_that_are_told_to_measure_send_markers(void **state) {
     (void)state;
-    network_begin(&network, 4, 6);
+    network_init(&network, 4, 6);
     start_all();
     assert_int_equal(learned_in(0, 5), 0);
     assert_int_equal(network.members[0].node->events.clock, 0);
@@ -204,7 +204,7 @@ static void only_nodes_that_are_told_to_measure_send_markers(void **state) {
     network_run(&network, 3 * MINUTE);
     assert_int_equal(the_sender(), 3);
     assert_int_equal(learned_in(0, 5), 5 * 3);
-    network_end(&network);
+    network_free(&network);
 }
 
 /* Members that started later have clocks that are hours behind. */
@@ -226,7 +226,7 @@ static void another_member_takes_over_whatever_its_clock_says(void **state) {
         }
         assert_int_equal(learned_in(other, 2), 2 * (running - 1));
     }
-    network_end(&network);
+    network_free(&network);
 }
 
 static void members_that_only_take_part_follow_a_sender_whose_clock_is_behind(void **state) {
@@ -244,7 +244,7 @@ static void members_that_only_take_part_follow_a_sender_whose_clock_is_behind(vo
     network_start(&network, 2, "10.0.0.1");
     network_run(&network, 2 * MINUTE);
     assert_int_equal(learned_in(0, 2), 2 * 2);
-    network_end(&network);
+    network_free(&network);
 }
 
 /* Rules: P32.38 */
@@ -258,7 +258,7 @@ static void a_member_that_misses_one_marker_does_not_take_over(void **state) {
     network.loss_percent = 0;
     network_run(&network, 3 * MINUTE);
     assert_int_equal(the_sender(), sender);
-    network_end(&network);
+    network_free(&network);
 }
 
 static void each_part_of_a_partition_measures_and_afterwards_one_sender_remains(void **state) {
@@ -273,7 +273,7 @@ static void each_part_of_a_partition_measures_and_afterwards_one_sender_remains(
     network_run(&network, 3 * MINUTE);
     assert_int_equal(count_senders(), 1);
     assert_int_equal(learned_in(0, 2), 2 * 5);
-    network_end(&network);
+    network_free(&network);
 }
 
 /* Rules: P32.37 */
@@ -291,7 +291,7 @@ static void of_members_that_send_at_once_one_remains(void **state) {
     for (unsigned i = 0; i < network.count; i++) {
         assert_int_equal(selkie_broadcasts_backlog(network.members[i].node->engine), 0);
     }
-    network_end(&network);
+    network_free(&network);
 }
 
 static void the_period_is_checked(void **state) {
@@ -301,7 +301,7 @@ static void the_period_is_checked(void **state) {
     assert_int_equal(network_try(&network, 0, NULL), SELKIE_NODE_E_INVALID);
     network.options.propagation_every_us = UINT64_MAX;
     assert_int_equal(network_try(&network, 0, NULL), SELKIE_NODE_E_INVALID);
-    network_end(&network);
+    network_free(&network);
 }
 
 /* ---- What it costs ---- */
@@ -317,7 +317,7 @@ static uint64_t bytes_a_second_at_rest(uint64_t every_us) {
     bytes = member->sent_bytes - bytes;
     assert_int_equal(member->stored, stored);
     assert_in_range(member->node->events.log.count, 0, 1);
-    network_end(&network);
+    network_free(&network);
     return bytes / 600;
 }
 
@@ -341,7 +341,7 @@ static void events_do_not_wait_for_markers_that_a_member_missed(void **state) {
     for (unsigned i = 0; i < network.count; i++) {
         assert_int_equal(network.members[i].events, 1);
     }
-    network_end(&network);
+    network_free(&network);
 }
 
 /* ---- Input from other members ---- */
@@ -370,7 +370,7 @@ static void only_confirmations_of_the_latest_marker_count_and_not_too_many(void 
         confirm(sender, propagation->latest.id, 9);
     }
     assert_int_equal(learned_in(0, 1), DELAYS_MAX);
-    network_end(&network);
+    network_free(&network);
 }
 
 /* A marker is valid only in gossip. */
@@ -385,7 +385,7 @@ static void a_marker_that_repair_brings_is_ignored(void **state) {
     send_payload(0, payload, sizeof payload);
     assert_int_equal(node->events.log.count, 1);
     assert_int_not_equal(node->propagation.latest.id, id);
-    network_end(&network);
+    network_free(&network);
 }
 
 /* Later versions understand these bytes, too. */
@@ -397,13 +397,13 @@ static void a_marker_of_this_version_is_understood(void **state) {
                                            0,    0,   9,          /* sender and wall-clock time */
                                            2,    7,   0, 0x2c, 1, /* 7 and 300 ms */
                                            0xff, 0xff};           /* of a later version */
-    network_begin(&network, 2, 19);
+    network_init(&network, 2, 19);
     start_all();
     assert_int_equal(selkie_add_broadcast(network.members[1].node->engine, marker, sizeof marker, 0), 1);
     network_run(&network, SELKIE_S(2));
     assert_int_equal(delays_of(0), 2);
     assert_int_equal(histogram_of(0).sum_us, SELKIE_MS(307));
-    network_end(&network);
+    network_free(&network);
 }
 
 static bool expect_member(struct network *where, struct datagram *datagram) {
@@ -425,7 +425,7 @@ static void a_forged_marker_reaches_no_stranger_and_does_not_end_the_measuring(v
     network_run(&network, 4 * MINUTE);
     assert_int_equal(histogram_of(0).counts[SELKIE_PROPAGATION_BUCKETS - 1], DELAYS_MAX);
     assert_int_equal(learned_in(0, 2), 2 * 2);
-    network_end(&network);
+    network_free(&network);
 }
 
 int main(void) {

@@ -33,7 +33,7 @@ static void stop(unsigned count) {
 
 /* The power fails, and all but the last member come back. */
 static void form_and_restart(uint64_t seed) {
-    network_begin(&network, MEMBERS, seed);
+    network_init(&network, MEMBERS, seed);
     for (unsigned i = 0; i <= ABSENT; i++) {
         start(i, i, "10.0.0.1");
     }
@@ -76,12 +76,12 @@ static void a_member_that_does_not_come_back_has_failed(void **state) {
     for (unsigned i = 0; i < ABSENT; i++) {
         assert_int_equal(network_status(&network, i, ABSENT), SELKIE_MEMBER_ALIVE);
     }
-    network_end(&network);
+    network_free(&network);
 }
 
 static void a_member_that_left_is_not_listed(void **state) {
     (void)state;
-    network_begin(&network, MEMBERS, 2);
+    network_init(&network, MEMBERS, 2);
     for (unsigned i = 0; i <= ABSENT; i++) {
         start(i, i, "10.0.0.1");
     }
@@ -95,14 +95,14 @@ static void a_member_that_left_is_not_listed(void **state) {
     network_run(&network, SELKIE_S(300));
     assert_int_equal(network_status(&network, 0, ABSENT), -1);
     assert_int_equal(network.members[0].changes[SELKIE_NODE_FAILED], 0);
-    network_end(&network);
+    network_free(&network);
 }
 
 /* Rules: P31.8, P33.9 */
 static void a_member_that_left_while_the_node_was_down_is_not_marked_failed(void **state) {
     (void)state;
     struct selkie_node_member member;
-    network_begin(&network, MEMBERS, 2);
+    network_init(&network, MEMBERS, 2);
     for (unsigned i = 0; i <= ABSENT; i++) {
         start(i, i, "10.0.0.1");
     }
@@ -119,7 +119,7 @@ static void a_member_that_left_while_the_node_was_down_is_not_marked_failed(void
     assert_int_equal(member.status, SELKIE_MEMBER_LEFT);
     assert_string_equal(member.name, "node 4");
     assert_int_equal(network.members[0].answers, 0);
-    network_end(&network);
+    network_free(&network);
 }
 
 /* Rules: P33.9 */
@@ -135,7 +135,7 @@ static void a_node_that_stays_alone_lists_all_others(void **state) {
         assert_int_equal(network_status(&network, 0, i), SELKIE_MEMBER_FAILED);
     }
     assert_int_equal(network.members[0].changes[SELKIE_NODE_FAILED], ABSENT);
-    network_end(&network);
+    network_free(&network);
 }
 
 static void a_member_that_returns_at_another_address_is_replaced(void **state) {
@@ -150,7 +150,7 @@ static void a_member_that_returns_at_another_address_is_replaced(void **state) {
         assert_int_equal(network.members[i].changes[SELKIE_NODE_FORGOTTEN], 1);
         assert_int_equal(network.members[i].changes[SELKIE_NODE_UPDATED], 1);
     }
-    network_end(&network);
+    network_free(&network);
 }
 
 /* Each allocation of one of the nodes fails in turn. */
@@ -171,7 +171,7 @@ static void an_absent_member_is_listed_despite_a_failed_allocation(void **state)
         asked = denied == 0 ? memory.asked - before : asked;
         assert_int_equal(network_status(&network, 0, ABSENT), SELKIE_MEMBER_FAILED);
         assert_int_equal(network.members[0].changes[SELKIE_NODE_FAILED], 1);
-        network_end(&network);
+        network_free(&network);
         assert_int_equal(memory.blocks, 0);
     }
     assert_true(asked > 2);

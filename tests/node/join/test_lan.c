@@ -15,7 +15,7 @@ static const unsigned char keys[2][SELKIE_KEY_SIZE] = {{1, 2, 3}, {4, 5, 6}};
 static struct network network;
 
 static void begin(unsigned count, uint64_t seed) {
-    network_begin(&network, count, seed);
+    network_init(&network, count, seed);
     network.options.keys = keys[0];
     network.options.key_count = 1;
 }
@@ -41,7 +41,7 @@ static void a_newcomer_finds_the_cluster(void **state) {
     network_run(&network, SELKIE_S(60));
     network_start(&network, 19, "lan");
     assert_true(network_until_agreed(&network, SELKIE_S(2)) <= SELKIE_S(2));
-    network_end(&network);
+    network_free(&network);
 }
 
 /* No node knows another. They must not form several clusters. */
@@ -58,7 +58,7 @@ static void start_at_once(unsigned count, uint64_t seed, unsigned loss_percent) 
                       loss_percent, (unsigned)(took_us / 1000), (unsigned)(sent / count));
     }
     assert_true(took_us <= SELKIE_S(30));
-    network_end(&network);
+    network_free(&network);
 }
 
 static void nodes_that_start_at_once_form_one_cluster(void **state) {
@@ -82,7 +82,7 @@ static void clusters_merge_when_their_networks_are_connected(void **state) {
     assert_int_equal(active(9), 4);
     network.partition = 0;
     assert_true(network_until_agreed(&network, SELKIE_S(60)) <= SELKIE_S(60));
-    network_end(&network);
+    network_free(&network);
 }
 
 /* The last members have addresses 10.0.1.x, and only they receive the requests on that network. */
@@ -109,7 +109,7 @@ static void a_newcomer_finds_the_few_members_on_its_network(void **state) {
     network.on_datagram = is_heard;
     network_start(&network, NEWCOMER, "lan");
     assert_true(network_until_agreed(&network, SELKIE_S(2)) <= SELKIE_S(2));
-    network_end(&network);
+    network_free(&network);
 }
 
 /* ---- When nodes ask, and who answers ---- */
@@ -134,7 +134,7 @@ static void a_node_asks_often_while_alone_and_rarely_afterwards(void **state) {
         network_run(&network, SELKIE_MS(100));
         assert_int_equal(network.searches, i + 1);
     }
-    network_end(&network);
+    network_free(&network);
 }
 
 static uint64_t greetings_sent(void) {
@@ -158,7 +158,7 @@ static void members_do_not_answer_each_other(void **state) {
     network_run(&network, SELKIE_S(600));
     assert_true(network.searches > 0);
     assert_int_equal(greetings_sent(), greetings);
-    network_end(&network);
+    network_free(&network);
 }
 
 /* ---- Others on the network ---- */
@@ -175,15 +175,15 @@ static void clusters_with_other_keys_ignore_each_other(void **state) {
         assert_int_equal(active(i), 2);
         assert_int_equal(network_logged(&network, i, "ignored"), 0);
     }
-    network_end(&network);
+    network_free(&network);
 }
 
 /* Rules: P31.29 */
 static void without_a_key_lan_is_refused(void **state) {
     (void)state;
-    network_begin(&network, 1, 1);
+    network_init(&network, 1, 1);
     assert_int_equal(network_try(&network, 0, "lan"), SELKIE_NODE_E_NO_KEY);
-    network_end(&network);
+    network_free(&network);
 }
 
 /* Rules: P31.29 */
@@ -198,7 +198,7 @@ static void nodes_without_this_seed_neither_ask_nor_answer(void **state) {
     assert_true(network.searches > 5);
     assert_int_equal(active(2), 0);
     assert_int_equal(network_logged(&network, 2, "no answer from the seed: lan"), 1);
-    network_end(&network);
+    network_free(&network);
 }
 
 /* ---- Recorded packets ---- */
@@ -254,7 +254,7 @@ static void a_replayed_request_is_not_amplified(void **state) {
     print_message("%.1f of 100 members answer a question\n", (double)answers / 50);
     assert_true(answers >= 50);
     assert_int_equal(active(0), 99);
-    network_end(&network);
+    network_free(&network);
 }
 
 /* The only reply of member 1 is captured, and replayed at once from other addresses. */
@@ -278,7 +278,7 @@ static void a_replayed_reply_is_not_amplified(void **state) {
     network_run(&network, SELKIE_S(30));
     assert_in_range(bytes_to_victims, 1, 10 * recorded.size);
     assert_int_equal(active(0), 1);
-    network_end(&network);
+    network_free(&network);
 }
 
 int main(void) {

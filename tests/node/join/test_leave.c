@@ -14,7 +14,7 @@
 static struct network network;
 
 static void form(unsigned count, uint64_t seed) {
-    network_begin(&network, count, seed);
+    network_init(&network, count, seed);
     network_start_all(&network, "10.0.0.1");
     assert_true(network_until_agreed(&network, SELKIE_S(5)) <= SELKIE_S(5));
 }
@@ -45,7 +45,7 @@ static void others_know_when_leaving_is_done(void **state) {
     }
     assert_int_equal(network.members[0].changes[SELKIE_NODE_LEFT], 1);
     assert_int_equal(network.members[0].changes[SELKIE_NODE_FAILED], 0);
-    network_end(&network);
+    network_free(&network);
 }
 
 static bool is_not_for_member_1(struct network *net, struct datagram *datagram) {
@@ -66,7 +66,7 @@ static void a_leave_is_confirmed_even_after_the_last_farewell(void **state) {
     network.on_datagram = NULL;
     network_run(&network, SELKIE_S(1));
     assert_true(network.members[1].left && network.members[1].heard);
-    network_end(&network);
+    network_free(&network);
 }
 
 static void end_when_it_left(struct member *member, enum selkie_node_change change) {
@@ -103,14 +103,14 @@ static void most_of_a_cluster_leaves_at_once(void **state) {
         assert_int_equal(network.members[i].changes[SELKIE_NODE_LEFT], 68);
         assert_int_equal(network.members[i].changes[SELKIE_NODE_FAILED], 0);
     }
-    network_end(&network);
+    network_free(&network);
 }
 
 static void a_whole_cluster_leaves_at_once(void **state) {
     (void)state;
     for (unsigned count = 2; count <= 32; count *= 2) {
         assert_true(leave_together(count, count, 5) < SELKIE_S(5));
-        network_end(&network);
+        network_free(&network);
     }
 }
 
@@ -124,7 +124,7 @@ static void an_unconfirmed_leave_times_out(void **state) {
     network_run(&network, 1);
     assert_true(network.members[1].left);
     assert_false(network.members[1].heard);
-    network_end(&network);
+    network_free(&network);
 }
 
 static void a_leave_without_a_timeout_waits_for_confirmation(void **state) {
@@ -138,14 +138,14 @@ static void a_leave_without_a_timeout_waits_for_confirmation(void **state) {
         network.loss_percent = 0;
         network_run(&network, SELKIE_S(5));
         assert_true(network.members[1].left && network.members[1].heard);
-        network_end(&network);
+        network_free(&network);
     }
 }
 
 /* Without a higher generation the node cannot rejoin, and logs that. */
 static void a_node_that_was_evicted_reports_it(void **state) {
     (void)state;
-    network_begin(&network, 2, 6);
+    network_init(&network, 2, 6);
     selkie_inet_set_generation(&network.members[1].address, CODEC_GENERATION_MAX - 1000);
     network_start_all(&network, "10.0.0.1");
     assert_true(network_until_agreed(&network, SELKIE_S(5)) <= SELKIE_S(5));
@@ -154,16 +154,16 @@ static void a_node_that_was_evicted_reports_it(void **state) {
     network_run(&network, SELKIE_S(10));
     assert_int_equal(network_status(&network, 1, 1), SELKIE_MEMBER_FAILED);
     assert_int_equal(network_logged(&network, 1, "the other members consider this node failed"), 1);
-    network_end(&network);
+    network_free(&network);
 }
 
 static void a_lone_node_leaves_at_once(void **state) {
     (void)state;
-    network_begin(&network, 1, 4);
+    network_init(&network, 1, 4);
     network_start(&network, 0, "");
     assert_int_equal(selkie_node_leave(network.members[0].node, SELKIE_S(2)), 0);
     assert_true(network.members[0].left && network.members[0].heard);
-    network_end(&network);
+    network_free(&network);
 }
 
 /* ---- Other members ---- */
@@ -184,7 +184,7 @@ static bool all_see(unsigned other, int status) {
 static void a_failed_member_can_be_declared_left(void **state) {
     (void)state;
     for (uint64_t seed = 0; seed < 50; seed++) {
-        network_begin(&network, 10, seed);
+        network_init(&network, 10, seed);
         network_start_all(&network, "10.0.0.1");
         network_run(&network, SELKIE_S(5));
         network_crash(&network, 4);
@@ -195,25 +195,25 @@ static void a_failed_member_can_be_declared_left(void **state) {
         assert_true(all_see(4, SELKIE_MEMBER_LEFT));
         network_start(&network, 4, "10.0.0.1"); /* it was repaired after all */
         assert_true(network_until_agreed(&network, SELKIE_S(5)) <= SELKIE_S(5));
-        network_end(&network);
+        network_free(&network);
     }
 }
 
 static void a_member_that_still_runs_comes_back(void **state) {
     (void)state;
-    network_begin(&network, 10, 22);
+    network_init(&network, 10, 22);
     network_start_all(&network, "10.0.0.1");
     network_run(&network, SELKIE_S(5));
     assert_int_equal(force(7, 4), 0);
     assert_int_equal(network_status(&network, 7, 4), SELKIE_MEMBER_LEFT);
     network_run(&network, SELKIE_S(10));
     assert_true(all_see(4, SELKIE_MEMBER_ALIVE));
-    network_end(&network);
+    network_free(&network);
 }
 
 static void only_other_members_can_be_declared_left(void **state) {
     (void)state;
-    network_begin(&network, 3, 23);
+    network_init(&network, 3, 23);
     network_start(&network, 0, "");
     network_start(&network, 1, "10.0.0.1");
     network_run(&network, SELKIE_S(5));
@@ -221,7 +221,7 @@ static void only_other_members_can_be_declared_left(void **state) {
     assert_int_equal(force(0, 2), SELKIE_NODE_E_UNKNOWN_MEMBER);
     assert_int_equal(selkie_node_leave(network.members[0].node, SELKIE_S(1)), 0);
     assert_int_equal(force(0, 1), SELKIE_NODE_E_LEAVING);
-    network_end(&network);
+    network_free(&network);
 }
 
 int main(void) {

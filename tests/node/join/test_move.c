@@ -34,7 +34,7 @@ static enum selkie_member_status status_of(const char *text) {
 static void all_members_follow_a_move_without_reporting_a_failure(void **state) {
     (void)state;
     for (uint64_t seed = 0; seed < 50; seed++) {
-        network_begin(&network, MEMBERS, seed);
+        network_init(&network, MEMBERS, seed);
         network_start_all(&network, "10.0.0.1");
         network_run(&network, SELKIE_S(5));
         assert_int_equal(selkie_node_set_tag(network.members[MOVED].node, "role", "web"), 0);
@@ -52,14 +52,14 @@ static void all_members_follow_a_move_without_reporting_a_failure(void **state) 
             assert_true(selkie_node_find(network.members[i].node, &network.members[MOVED].address, &found));
             assert_string_equal(selkie_node_tag(&found, "role"), "web");
         }
-        network_end(&network);
+        network_free(&network);
     }
 }
 
 /* The seed cannot help, because it has left. */
 static void a_member_whose_move_is_lost_in_the_network_reconnects(void **state) {
     (void)state;
-    network_begin(&network, 3, 12);
+    network_init(&network, 3, 12);
     network_start_all(&network, "10.0.0.1");
     network_run(&network, SELKIE_S(5));
     assert_int_equal(selkie_node_leave(network.members[0].node, SELKIE_S(1)), 0);
@@ -72,13 +72,13 @@ static void a_member_whose_move_is_lost_in_the_network_reconnects(void **state) 
     network_run(&network, SELKIE_S(1));
     network.partition = 0;
     assert_true(network_until_agreed(&network, SELKIE_S(30)) <= SELKIE_S(30));
-    network_end(&network);
+    network_free(&network);
 }
 
 static void two_nodes_swap_their_addresses(void **state) {
     (void)state;
     for (uint64_t seed = 0; seed < 50; seed++) {
-        network_begin(&network, MEMBERS, seed);
+        network_init(&network, MEMBERS, seed);
         network_start_all(&network, "10.0.0.1");
         network_run(&network, SELKIE_S(5));
         struct member *first = &network.members[MOVED], *second = first + 1;
@@ -94,13 +94,13 @@ static void two_nodes_swap_their_addresses(void **state) {
             assert_int_equal(network.members[i].changes[SELKIE_NODE_FAILED], 0);
             assert_int_equal(network_logged(&network, i, "our own address"), 0);
         }
-        network_end(&network);
+        network_free(&network);
     }
 }
 
 static void unusable_addresses_are_refused(void **state) {
     (void)state;
-    network_begin(&network, MEMBERS, 1);
+    network_init(&network, MEMBERS, 1);
     network_start_all(&network, "10.0.0.1");
     network_run(&network, SELKIE_S(5));
     assert_int_equal(move("224.0.0.1:7946", 1), SELKIE_NODE_E_INVALID);
@@ -108,24 +108,24 @@ static void unusable_addresses_are_refused(void **state) {
     assert_int_equal(move("10.0.0.5:7946", 1), 0); /* where it is */
     assert_int_equal(selkie_node_leave(network.members[MOVED].node, SELKIE_S(5)), 0);
     assert_int_equal(move("10.0.0.77:7946", 1), SELKIE_NODE_E_LEAVING);
-    network_end(&network);
+    network_free(&network);
 }
 
 static void a_node_without_a_key_stays_on_its_machine(void **state) {
     (void)state;
-    network_begin(&network, MEMBERS, 1);
+    network_init(&network, MEMBERS, 1);
     network.options.trusted_network = false;
     network.members[MOVED].address = network_address("127.0.0.1:7946");
     network_start(&network, MOVED, "");
     assert_int_equal(move("10.0.0.77:7946", 1), SELKIE_NODE_E_INSECURE);
     assert_int_equal(move("127.0.0.2:7946", 1), 0);
-    network_end(&network);
+    network_free(&network);
 }
 
 static void a_node_that_moved_off_loopback_sends_no_plaintext(void **state) {
     (void)state;
     static const unsigned char key[SELKIE_KEY_SIZE] = {1};
-    network_begin(&network, MEMBERS, 1);
+    network_init(&network, MEMBERS, 1);
     network.options.trusted_network = false;
     network.options.keys = key;
     network.options.key_count = 1;
@@ -140,22 +140,22 @@ static void a_node_that_moved_off_loopback_sends_no_plaintext(void **state) {
     assert_int_equal(selkie_node_set_clear(node, SELKIE_CLEAR_SEND), SELKIE_NODE_E_INSECURE);
     assert_int_equal(move("127.0.0.1:7946", 1), 0);
     assert_int_equal(selkie_node_set_clear(node, SELKIE_CLEAR_SEND), 0);
-    network_end(&network);
+    network_free(&network);
 }
 
 static void a_node_on_a_trusted_network_moves_without_a_key(void **state) {
     (void)state;
-    network_begin(&network, MEMBERS, 1);
+    network_init(&network, MEMBERS, 1);
     network.members[MOVED].address = network_address("127.0.0.1:7946");
     network_start(&network, MOVED, "");
     assert_int_equal(move("10.0.0.77:7946", 1), 0);
     assert_int_equal(selkie_node_set_clear(network.members[MOVED].node, SELKIE_CLEAR_SEND), 0);
-    network_end(&network);
+    network_free(&network);
 }
 
 static void a_node_without_an_address_waits_for_one(void **state) {
     (void)state;
-    network_begin(&network, MEMBERS, 1);
+    network_init(&network, MEMBERS, 1);
     struct member *member = &network.members[MOVED];
     member->address = selkie_inet_placeholder(7946);
     network_start_all(&network, "10.0.0.1,seeds.example");
@@ -176,7 +176,7 @@ static void a_node_without_an_address_waits_for_one(void **state) {
         assert_int_equal(count, MEMBERS);
         assert_int_equal(network.members[i].changes[SELKIE_NODE_LEFT], 0);
     }
-    network_end(&network);
+    network_free(&network);
 }
 
 int main(void) {

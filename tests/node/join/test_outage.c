@@ -30,7 +30,7 @@ static void move_to(unsigned number, const char *text) {
 
 /* Cuts a member off. It may return at another address. `mute_us`: how long the switch then takes to forward packets. */
 static void expect_recovery(uint64_t outage_us, bool moves, uint64_t mute_us, uint64_t seed) {
-    network_begin(&network, MEMBERS, seed);
+    network_init(&network, MEMBERS, seed);
     network_start_all(&network, "10.0.0.1,10.0.0.2,10.0.0.3");
     network_run(&network, SELKIE_S(10));
     network.partition = 1;
@@ -47,7 +47,7 @@ static void expect_recovery(uint64_t outage_us, bool moves, uint64_t mute_us, ui
         }
         network_run(&network, SELKIE_MS(100));
     }
-    network_end(&network);
+    network_free(&network);
 }
 
 static void a_returned_host_sees_all_others_alive_within_10_seconds(void **state) {

@@ -13,19 +13,19 @@ static struct network network;
 
 static void nodes_join_a_seed(void **state) {
     (void)state;
-    network_begin(&network, 50, 1);
+    network_init(&network, 50, 1);
     network_start_all(&network, "10.0.0.1");
     uint64_t took_us = network_until_agreed(&network, SELKIE_S(20));
     print_message("50 nodes join one seed at once: %u ms\n", (unsigned)(took_us / 1000));
     assert_true(took_us <= SELKIE_S(2));
     network_run(&network, SELKIE_S(2));
     assert_int_equal(network.members[7].changes[SELKIE_NODE_JOINED], 49);
-    network_end(&network);
+    network_free(&network);
 }
 
 static void a_seed_that_starts_late_is_found(void **state) {
     (void)state;
-    network_begin(&network, 3, 2);
+    network_init(&network, 3, 2);
     network_start(&network, 1, "10.0.0.1:7946");
     network_start(&network, 2, "10.0.0.1:7946");
     network_run(&network, SELKIE_S(100));
@@ -33,14 +33,14 @@ static void a_seed_that_starts_late_is_found(void **state) {
     assert_int_equal(network_logged(&network, 1, "no answer from the seed 10.0.0.1:7946: does a member run there"), 1);
     network_start(&network, 0, "");
     assert_true(network_until_agreed(&network, SELKIE_S(10)) <= SELKIE_S(10));
-    network_end(&network);
+    network_free(&network);
 }
 
 static void a_node_reports_which_seeds_are_silent(void **state) {
     (void)state;
     struct selkie_cursor cursor = {0};
     struct selkie_node_seed seed;
-    network_begin(&network, 3, 2);
+    network_init(&network, 3, 2);
     network_start(&network, 0, "");
     network_start(&network, 1, "10.0.0.1,10.0.0.3:7946");
     network_run(&network, SELKIE_S(30));
@@ -53,7 +53,7 @@ static void a_node_reports_which_seeds_are_silent(void **state) {
     assert_false(seed.is_member);
     assert_in_range(seed.silent_for_us, SELKIE_S(29), SELKIE_S(30));
     assert_false(selkie_node_next_seed(network.members[1].node, &cursor, &seed));
-    network_end(&network);
+    network_free(&network);
 }
 
 /* Like a name that also has an unreachable IPv6 address. */
@@ -61,7 +61,7 @@ static void a_seed_is_a_member_if_one_of_its_addresses_leads_to_one(void **state
     (void)state;
     struct selkie_cursor cursor = {0};
     struct selkie_node_seed seed;
-    network_begin(&network, 2, 2);
+    network_init(&network, 2, 2);
     network.names[0] = (struct name){.name = "seed.example", .count = 2};
     network.names[0].addresses[0] = network_address("[2001:db8::1]:7946");
     network.names[0].addresses[1] = network.members[0].address;
@@ -73,23 +73,23 @@ static void a_seed_is_a_member_if_one_of_its_addresses_leads_to_one(void **state
     assert_true(selkie_inet_same_address(&seed.address, &network.members[0].address));
     assert_true(selkie_node_next_seed(network.members[1].node, &cursor, &seed));
     assert_true(!seed.is_member && seed.silent_for_us > 0 && selkie_inet_port(&seed.address) == 0);
-    network_end(&network);
+    network_free(&network);
 }
 
 static void a_seed_may_advertise_another_address(void **state) {
     (void)state;
-    network_begin(&network, 2, 3);
+    network_init(&network, 2, 3);
     network.alias = network_address("192.0.2.1:9000");
     network.alias_for = network.members[0].address;
     network_start(&network, 0, "");
     network_start(&network, 1, "192.0.2.1:9000");
     assert_true(network_until_agreed(&network, SELKIE_S(2)) <= SELKIE_S(2));
-    network_end(&network);
+    network_free(&network);
 }
 
 static void all_addresses_of_a_name_are_seeds(void **state) {
     (void)state;
-    network_begin(&network, 4, 4);
+    network_init(&network, 4, 4);
     network.names[0] = (struct name){.name = "seeds.example", .count = 3};
     for (unsigned i = 0; i < 3; i++) {
         network.names[0].addresses[i] = network.members[i].address;
@@ -99,12 +99,12 @@ static void all_addresses_of_a_name_are_seeds(void **state) {
     unsigned lookups = network.lookups;
     network_run(&network, SELKIE_S(60));
     assert_int_equal(network.lookups, lookups); /* all are members: nothing to resolve */
-    network_end(&network);
+    network_free(&network);
 }
 
 static void a_name_is_resolved_again_until_it_has_an_address(void **state) {
     (void)state;
-    network_begin(&network, 2, 5);
+    network_init(&network, 2, 5);
     network_start(&network, 0, "");
     network_start(&network, 1, "seed.example");
     network_run(&network, SELKIE_S(30));
@@ -113,7 +113,7 @@ static void a_name_is_resolved_again_until_it_has_an_address(void **state) {
     network.names[0] = (struct name){.name = "seed.example", .count = 1};
     network.names[0].addresses[0] = network.members[0].address;
     assert_true(network_until_agreed(&network, SELKIE_S(10)) <= SELKIE_S(10));
-    network_end(&network);
+    network_free(&network);
 }
 
 static struct selkie_node_seed first_seed(unsigned member) {
@@ -125,7 +125,7 @@ static struct selkie_node_seed first_seed(unsigned member) {
 
 static void a_node_reports_what_a_seed_resolved_to(void **state) {
     (void)state;
-    network_begin(&network, 3, 5);
+    network_init(&network, 3, 5);
     network.names[0] = (struct name){.name = "srv:_a.example", .complaint = "no name server answers"};
     network_start(&network, 0, "");
     network_start(&network, 1, "10.0.0.1");
@@ -146,13 +146,13 @@ static void a_node_reports_what_a_seed_resolved_to(void **state) {
     assert_null(first_seed(2).complaint);
     assert_int_equal(first_seed(2).address_count, 2);
     assert_int_equal(network_logged(&network, 2, "srv:_a.example: found 10.0.0.1:7946 and 1 more"), 1);
-    network_end(&network);
+    network_free(&network);
 }
 
 /* Like srv:_selkie._udp.example.com. Two records share an IP address. */
 static void an_srv_seed_resolves_to_addresses_with_ports(void **state) {
     (void)state;
-    network_begin(&network, 4, 6);
+    network_init(&network, 4, 6);
     network.members[1].address = network_address("10.0.0.1:7001");
     network.names[0] = (struct name){.name = "srv:_selkie._udp.example", .count = 3};
     network.names[0].addresses[0] = network.members[0].address;
@@ -167,23 +167,23 @@ static void an_srv_seed_resolves_to_addresses_with_ports(void **state) {
     network_start(&network, 1, "");
     assert_true(network_until_agreed(&network, SELKIE_S(30)) <= SELKIE_S(30));
     assert_true(network.lookups > lookups);
-    network_end(&network);
+    network_free(&network);
 }
 
 static void seeds_without_a_port_use_the_default_port(void **state) {
     (void)state;
-    network_begin(&network, 2, 9);
+    network_init(&network, 2, 9);
     network_start(&network, 0, "");
     assert_true(selkie_inet_parse(&network.members[1].address, "10.0.0.2:9000"));
     network.options.seed_port = 7946;
     network_start(&network, 1, "10.0.0.1");
     assert_true(network_until_agreed(&network, SELKIE_S(5)) <= SELKIE_S(5));
-    network_end(&network);
+    network_free(&network);
 }
 
 static void a_silent_seed_is_reported_soon_and_then_rarely(void **state) {
     (void)state;
-    network_begin(&network, 2, 11);
+    network_init(&network, 2, 11);
     network_start(&network, 1, "10.0.0.1");
     network_run(&network, SELKIE_S(2));
     assert_int_equal(network_logged(&network, 1, "no answer from the seed"), 1);
@@ -195,20 +195,20 @@ static void a_silent_seed_is_reported_soon_and_then_rarely(void **state) {
     network_crash(&network, 0);
     network_run(&network, SELKIE_S(60));
     assert_int_equal(network_logged(&network, 1, "no answer from the seed"), before + 1);
-    network_end(&network);
+    network_free(&network);
 }
 
 static void nodes_with_keys_join_quickly_despite_packet_loss(void **state) {
     static const unsigned char keys[SELKIE_KEY_SIZE] = {1, 2, 3};
     (void)state;
     for (uint64_t seed = 0; seed < 50; seed++) {
-        network_begin(&network, 10, seed);
+        network_init(&network, 10, seed);
         network.options.keys = keys;
         network.options.key_count = 1;
         network.loss_percent = 20;
         network_start_all(&network, "10.0.0.1");
         assert_true(network_until_agreed(&network, SELKIE_S(12)) <= SELKIE_S(12));
-        network_end(&network);
+        network_free(&network);
     }
 }
 
@@ -230,7 +230,7 @@ static bool translate(struct network *where, struct datagram *datagram) {
 static void a_node_that_others_cannot_reach_learns_why_it_is_alone(void **state) {
     static const char complaint[] = "10.0.0.1:7946: it answers, but perhaps cannot reach this node at 10.0.0.2:7946";
     (void)state;
-    network_begin(&network, 2, 12);
+    network_init(&network, 2, 12);
     network.on_datagram = translate;
     network_start(&network, 0, "");
     network_start(&network, 1, "10.0.0.1");
@@ -249,7 +249,7 @@ static void a_node_that_others_cannot_reach_learns_why_it_is_alone(void **state)
         network_run(&network, SELKIE_S(10));
     }
     assert_int_equal(network_logged(&network, 1, complaint), before);
-    network_end(&network);
+    network_free(&network);
 }
 
 /* Packets are lost until the network heals. The last ones to the seed are queued, as in routers and kernels. */
@@ -266,7 +266,7 @@ static bool hold(struct network *where, struct datagram *datagram) {
 
 static void a_burst_of_replies_from_a_seed_causes_no_warning(void **state) {
     (void)state;
-    network_begin(&network, 2, 21);
+    network_init(&network, 2, 21);
     network_start_all(&network, "10.0.0.1");
     assert_true(network_until_agreed(&network, SELKIE_S(5)) <= SELKIE_S(5));
     healed_at = network.now + SELKIE_S(30);
@@ -275,13 +275,13 @@ static void a_burst_of_replies_from_a_seed_causes_no_warning(void **state) {
     assert_int_equal(network_status(&network, 1, 0), SELKIE_MEMBER_FAILED);
     assert_true(network_until_agreed(&network, SELKIE_S(20)) <= SELKIE_S(20));
     assert_int_equal(network_logged(&network, 1, "cannot reach this node"), 0);
-    network_end(&network);
+    network_free(&network);
 }
 
 /* Rules: P31.5 */
 static void clusters_with_other_names_stay_apart(void **state) {
     (void)state;
-    network_begin(&network, 2, 6);
+    network_init(&network, 2, 6);
     network.options.cluster = "blue";
     network_start(&network, 0, "10.0.0.2");
     network.options.cluster = "green";
@@ -290,12 +290,12 @@ static void clusters_with_other_names_stay_apart(void **state) {
     assert_int_equal(network_status(&network, 0, 1), -1);
     assert_int_equal(network_status(&network, 1, 0), -1);
     assert_int_not_equal(network_logged(&network, 0, "ignored a packet of another cluster"), 0);
-    network_end(&network);
+    network_free(&network);
 }
 
 static void a_partitioned_cluster_heals(void **state) {
     (void)state;
-    network_begin(&network, 6, 7);
+    network_init(&network, 6, 7);
     network_start_all(&network, "10.0.0.1,10.0.0.2");
     assert_true(network_until_agreed(&network, SELKIE_S(2)) <= SELKIE_S(2));
     network.partition = 3;
@@ -303,12 +303,12 @@ static void a_partitioned_cluster_heals(void **state) {
     assert_int_equal(network_status(&network, 0, 5), SELKIE_MEMBER_FAILED);
     network.partition = 0;
     assert_true(network_until_agreed(&network, SELKIE_S(15)) <= SELKIE_S(15));
-    network_end(&network);
+    network_free(&network);
 }
 
 static void a_node_that_lost_all_others_finds_them_again(void **state) {
     (void)state;
-    network_begin(&network, 2, 8);
+    network_init(&network, 2, 8);
     network_start_all(&network, "10.0.0.1");
     assert_true(network_until_agreed(&network, SELKIE_S(2)) <= SELKIE_S(2));
     network_crash(&network, 0);
@@ -316,7 +316,7 @@ static void a_node_that_lost_all_others_finds_them_again(void **state) {
     assert_int_equal(network_status(&network, 1, 0), SELKIE_MEMBER_FAILED);
     network_start(&network, 0, "");
     assert_true(network_until_agreed(&network, SELKIE_S(10)) <= SELKIE_S(10));
-    network_end(&network);
+    network_free(&network);
 }
 
 /* ---- Seeds that lead to the node itself ---- */
@@ -351,7 +351,7 @@ static void nodes_join_through_a_balancer_that_first_picks_the_sender(void **sta
     (void)state;
     struct selkie_cursor cursor = {0};
     struct selkie_node_seed seed;
-    network_begin(&network, 2, 13);
+    network_init(&network, 2, 13);
     service = network_address("10.96.0.10:7946");
     network.on_datagram = balance;
     network_start_all(&network, "10.96.0.10");
@@ -360,7 +360,7 @@ static void nodes_join_through_a_balancer_that_first_picks_the_sender(void **sta
     assert_true(seed.is_self && !seed.is_member && seed.silent_for_us == 0);
     assert_true(selkie_inet_same_address(&seed.address, &service));
     assert_true(network_until_agreed(&network, SELKIE_S(300)) <= SELKIE_S(300));
-    network_end(&network);
+    network_free(&network);
 }
 
 static void a_node_that_is_its_own_seed_asks_rarely(void **state) {
@@ -368,7 +368,7 @@ static void a_node_that_is_its_own_seed_asks_rarely(void **state) {
     static const unsigned packets[] = {0, 30, 60}; /* an answer is one, too */
     (void)state;
     for (unsigned i = 0; i < 3; i++) {
-        network_begin(&network, 1, 14);
+        network_init(&network, 1, 14);
         network.names[0] = (struct name){.name = "self.example", .count = 1};
         network.names[0].addresses[0] = network_address("127.0.1.1:7946");
         network.alias = network_address(i == 1 ? "127.0.1.1:7946" : "192.0.2.1:9000");
@@ -378,14 +378,14 @@ static void a_node_that_is_its_own_seed_asks_rarely(void **state) {
         assert_in_range(network.members[0].sent, 0, packets[i] + 10);
         assert_in_range(network.lookups, 0, 20);
         assert_int_equal(network.members[0].log_count, network_logged(&network, 0, ": found "));
-        network_end(&network);
+        network_free(&network);
     }
 }
 
 /* Like a headless service: DNS lists a member only once it is ready. */
 static void a_name_that_resolves_only_to_the_node_is_resolved_again(void **state) {
     (void)state;
-    network_begin(&network, 2, 15);
+    network_init(&network, 2, 15);
     network.names[0] = (struct name){.name = "members.example", .count = 1};
     network.names[0].addresses[0] = network.members[0].address;
     network_start(&network, 0, "members.example");
@@ -394,7 +394,7 @@ static void a_name_that_resolves_only_to_the_node_is_resolved_again(void **state
     network.names[0].addresses[1] = network.members[1].address;
     network.names[0].count = 2;
     assert_true(network_until_agreed(&network, SELKIE_S(15)) <= SELKIE_S(15));
-    network_end(&network);
+    network_free(&network);
 }
 
 /* ---- Seeds that left ---- */
@@ -403,7 +403,7 @@ static void a_seed_that_left_causes_no_warning(void **state) {
     (void)state;
     struct selkie_cursor cursor = {0};
     struct selkie_node_seed seed;
-    network_begin(&network, 3, 16);
+    network_init(&network, 3, 16);
     network.names[0] = (struct name){.name = "seed.example", .count = 1};
     network.names[0].addresses[0] = network.members[0].address;
     network_start(&network, 0, "");
@@ -426,7 +426,7 @@ static void a_seed_that_left_causes_no_warning(void **state) {
     network_crash(&network, 0); /* which is a problem */
     network_run(&network, SELKIE_S(60));
     assert_int_equal(network_logged(&network, 1, "no answer from the seed"), 1);
-    network_end(&network);
+    network_free(&network);
 }
 
 /* ---- Formats ---- */
@@ -446,7 +446,7 @@ static void the_format_of_who_and_me_is_stable(void **state) {
                                         4,    5,    6,    7,    8,    'm', 'o', 'r', 'e'};
     static const unsigned char me[] = {0xff, 0x55, 0x3e, 0x81, 0x6d, 33,   0,    1,    2,    3,    4,    5,    6,   7,
                                        8,    10,   0,    0,    1,    0x1f, 0x0a, 0x01, 0x8b, 0xcf, 0xe5, 0x6b, 0xe8};
-    network_begin(&network, 1, 10);
+    network_init(&network, 1, 10);
     network_start(&network, 0, "");
     network.on_datagram = keep_answer;
     struct selkie_inet asker = network_address("10.0.0.9:1");
@@ -454,7 +454,7 @@ static void the_format_of_who_and_me_is_stable(void **state) {
     assert_int_equal(answer.size, sizeof me);
     assert_memory_equal(answer.bytes, me, sizeof me);
     assert_true(selkie_inet_same_address(&answer.to, &asker));
-    network_end(&network);
+    network_free(&network);
 }
 
 static int join(const char *seeds) {
@@ -468,7 +468,7 @@ static void invalid_seeds_are_refused(void **state) {
                                       "a,b,:7", "224.0.0.1",   "a:1:2",         "[host]:1234"};
     static const char *const good[] = {
         "", " , ", "a,b c\td\n", "[2001:db8::1]", "[2001:db8::1]:5", "2001:db8::1", "1.2.3.4:65535", "a-b.example.:1"};
-    network_begin(&network, 1, 9);
+    network_init(&network, 1, 9);
     network_start(&network, 0, "");
     for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) {
         if (join(bad[i]) != SELKIE_NODE_E_BAD_SEED) {
@@ -486,7 +486,7 @@ static void invalid_seeds_are_refused(void **state) {
     }
     assert_int_equal(join(many), 0);
     assert_int_equal(join(strcat(many, "a")), SELKIE_NODE_E_TOO_MANY);
-    network_end(&network);
+    network_free(&network);
 }
 
 int main(void) {

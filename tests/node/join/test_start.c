@@ -57,7 +57,7 @@ struct start {
 static struct start start_all(unsigned members, unsigned loss_percent, uint64_t seed) {
     static const unsigned char key[SELKIE_KEY_SIZE] = {1, 2, 3};
     struct start start = {0, 0};
-    network_begin(&network, members, seed);
+    network_init(&network, members, seed);
     network.loss_percent = loss_percent;
     network.options.trusted_network = false;
     network.options.keys = key;
@@ -74,7 +74,7 @@ static struct start start_all(unsigned members, unsigned loss_percent, uint64_t 
     for (unsigned member = 0; member < members; member++) {
         start.bytes += network.members[member].sent_bytes;
     }
-    network_end(&network);
+    network_free(&network);
     return start;
 }
 

@@ -11,7 +11,7 @@
 static struct network network;
 
 static void begin(unsigned members) {
-    network_begin(&network, members, 1);
+    network_init(&network, members, 1);
     network_start_all(&network, "10.0.0.1");
     network_run(&network, SELKIE_S(5));
 }
@@ -23,7 +23,7 @@ static void a_member_whose_machine_refuses_packets_is_suspect(void **state) {
     selkie_node_unreachable(network.members[0].node, &network.members[3].address);
     assert_int_equal(network_status(&network, 0, 3), SELKIE_MEMBER_SUSPECT);
     assert_int_equal(network.members[0].changes[SELKIE_NODE_SUSPECTED], 1);
-    network_end(&network);
+    network_free(&network);
 }
 
 /* Even if there is no third member to probe it indirectly. */
@@ -40,7 +40,7 @@ static void a_live_member_refutes_forged_refusals(void **state) {
         for (unsigned member = 0; member < members; member++) {
             assert_int_equal(network.members[member].changes[SELKIE_NODE_FAILED], 0);
         }
-        network_end(&network);
+        network_free(&network);
     }
 }
 
@@ -52,7 +52,7 @@ static void a_refusal_by_a_stranger_or_by_itself_changes_nothing(void **state) {
     selkie_node_unreachable(network.members[0].node, &network.members[0].address);
     assert_int_equal(network.members[0].changes[SELKIE_NODE_SUSPECTED], 0);
     assert_int_equal(network_status(&network, 0, 1), SELKIE_MEMBER_ALIVE);
-    network_end(&network);
+    network_free(&network);
 }
 
 int main(void) {

@@ -24,7 +24,7 @@ static void begin(unsigned count, uint64_t seed) {
     for (unsigned i = 0; i < 3; i++) {
         memset(keys[i], (int)(i + 1), SELKIE_KEY_SIZE);
     }
-    network_begin(&network, count, seed);
+    network_init(&network, count, seed);
     network.options.trusted_network = false;
     use_keys(0, 1);
 }
@@ -52,7 +52,7 @@ static void nodes_with_a_key_join_a_seed(void **state) {
     assert_true(took_us <= SELKIE_S(2));
     network_run(&network, SELKIE_S(60));
     must_fail_nobody();
-    network_end(&network);
+    network_free(&network);
 }
 
 static void a_bad_network_makes_no_member_fail(void **state) {
@@ -63,7 +63,7 @@ static void a_bad_network_makes_no_member_fail(void **state) {
     must_agree(SELKIE_S(10));
     network_run(&network, SELKIE_S(300));
     must_fail_nobody();
-    network_end(&network);
+    network_free(&network);
 }
 
 /* Member 2 does not have the key. */
@@ -94,7 +94,7 @@ static void packets_without_the_key_are_ignored(void **state) {
     network_start(&network, 2, "10.0.0.1");
     must_stay_alone("not encrypted, from 10.0.0.3:7946");
     assert_int_equal(network_status(&network, 0, 1), SELKIE_MEMBER_ALIVE);
-    network_end(&network);
+    network_free(&network);
 }
 
 /* ---- Changing keys ---- */
@@ -118,7 +118,7 @@ static void a_running_cluster_rotates_its_key(void **state) {
     network_run(&network, SELKIE_S(60));
     must_agree(0);
     must_fail_nobody();
-    network_end(&network);
+    network_free(&network);
 }
 
 /* The old key is compromised, so no member accepts it longer than it must: docs/security.md. */
@@ -137,7 +137,7 @@ static void a_stolen_key_is_replaced_member_by_member(void **state) {
         }
         uint64_t took_us = network_until_agreed(&network, SELKIE_S(60));
         longest_us = took_us > longest_us ? took_us : longest_us;
-        network_end(&network);
+        network_free(&network);
     }
     print_message("20 members agree %u ms after the last one got the new key\n", (unsigned)(longest_us / 1000));
     assert_true(longest_us <= SELKIE_S(30));
@@ -154,7 +154,7 @@ static void nodes_start_with_several_keys(void **state) {
     use_keys(1, 2);
     network_start(&network, 1, "10.0.0.1");
     must_agree(SELKIE_S(1));
-    network_end(&network);
+    network_free(&network);
 }
 
 /* The first half rotates as far as it can alone, and finishes after the partition heals. */
@@ -173,7 +173,7 @@ static void a_key_is_rotated_during_a_partition(void **state) {
     assert_int_equal(network_status(&network, 0, 5), SELKIE_MEMBER_FAILED);
     network.partition = 0;
     must_agree(SELKIE_S(15));
-    network_end(&network);
+    network_free(&network);
 }
 
 /* Rules: P31.10, P31.11 */
@@ -196,7 +196,7 @@ static void keys_are_checked(void **state) {
     assert_int_equal(selkie_node_remove_key(node(0), keys[0]), 0);
     assert_int_equal(selkie_node_remove_key(node(0), more), SELKIE_NODE_E_KEY_IN_USE);
     assert_int_equal(selkie_node_set_clear(node(0), SELKIE_CLEAR_SEND), SELKIE_NODE_E_INSECURE);
-    network_end(&network);
+    network_free(&network);
 }
 
 /* Rules: P31.6 */
@@ -217,7 +217,7 @@ static void a_plaintext_cluster_turns_encryption_on(void **state) {
     }
     must_agree(0);
     must_fail_nobody();
-    network_end(&network);
+    network_free(&network);
 }
 
 /* ---- Replays ---- */
@@ -287,7 +287,7 @@ static void replayed_packets_are_ignored(void **state) {
     network_run(&network, SELKIE_S(10));
     assert_int_equal(packets_taken(0), 0);
     assert_int_equal(selkie_member_count(selkie_node_engine(node(0))), 0);
-    network_end(&network);
+    network_free(&network);
     free(record);
 }
 
@@ -313,7 +313,7 @@ static void duplicated_packets_draw_no_replies(void **state) {
     }
     assert_int_equal(greetings[0], greetings[1]);
     assert_int_not_equal(node(0)->stats.ignored_replayed, 0);
-    network_end(&network);
+    network_free(&network);
 }
 
 static uint64_t last_use(unsigned member, uint64_t session) {
@@ -338,7 +338,7 @@ static void a_replay_does_not_keep_its_session_alive(void **state) {
     uint64_t used_at = last_use(0, session);
     replay();
     assert_int_equal(last_use(0, session), used_at);
-    network_end(&network);
+    network_free(&network);
     free(record);
 }
 
@@ -357,7 +357,7 @@ static void a_node_whose_counter_was_rolled_back_does_not_fail(void **state) {
     network_run(&network, SELKIE_S(60));
     must_agree(0);
     must_fail_nobody();
-    network_end(&network);
+    network_free(&network);
 }
 
 /* ---- Formats ---- */
@@ -400,7 +400,7 @@ static void the_format_of_encrypted_datagrams_is_stable(void **state) {
     network_start(&network, 0, "");
     must_be_sealed_as(for_all, NULL);
     must_be_sealed_as(for_one, &network.members[0].address);
-    network_end(&network);
+    network_free(&network);
 }
 
 static struct datagram answered;
@@ -433,7 +433,7 @@ static void the_format_of_the_handshake_is_stable(void **state) {
         assert_int_equal(answered.size - SEALED_OVERHEAD, i == 0 ? 26 + 34 : 26);
         assert_true(i == 1 || answer[26] == 32);
     }
-    network_end(&network);
+    network_free(&network);
 }
 
 int main(void) {

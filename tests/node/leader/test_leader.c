@@ -37,7 +37,7 @@ static void the_first_in_the_order_leads(void **state) {
         leader = election_wait(0, 5, SELKIE_S(1));
         assert_true(selkie_inet_same_address(&order[1], &cluster.members[leader].address));
         assert_int_equal(elected.terms, 2);
-        network_end(&cluster);
+        network_free(&cluster);
     }
 }
 
@@ -48,13 +48,13 @@ static void a_member_that_is_alone_waits_for_its_seeds(void **state) {
     network_run(&cluster, SELKIE_S(15));
     assert_false(election_leads(0));
     (void)election_wait(0, 1, SELKIE_S(1));
-    network_end(&cluster);
+    network_free(&cluster);
 }
 
 static void many_voters_elect_a_leader(void **state) {
     (void)state;
     assert_stays(election_settle(ELECTION_MEMBERS_MAX, ELECTION_MEMBERS_MAX, 1), SELKIE_S(10));
-    network_end(&cluster);
+    network_free(&cluster);
 }
 
 static void the_next_member_leads_after_a_crash(void **state) {
@@ -64,7 +64,7 @@ static void the_next_member_leads_after_a_crash(void **state) {
     assert_true(network_until_agreed(&cluster, SELKIE_S(60)) <= SELKIE_S(60));
     (void)election_wait(0, 5, SELKIE_S(1));
     assert_int_equal(elected.terms, 2);
-    network_end(&cluster);
+    network_free(&cluster);
 }
 
 /* Rules: P36.1 */
@@ -80,7 +80,7 @@ static void changes_of_tags_and_services_leave_the_leader_alone(void **state) {
     assert_int_equal(selkie_node_drain_service(node, "web", true), 0);
     network_run(&cluster, SELKIE_S(1));
     assert_memory_equal(elected.told, before.told, sizeof before.told);
-    network_end(&cluster);
+    network_free(&cluster);
 }
 
 /* Rules: P36.1 */
@@ -101,7 +101,7 @@ static void tags_cannot_displace_the_term(void **state) {
     assert_int_equal(selkie_node_set_tag(election_node(leader), "k", value), SELKIE_NODE_E_TOO_LARGE);
     assert_int_equal(selkie_node_set_tag(election_node(leader), "k", value + 1), 0);
     assert_stays(leader, SELKIE_S(5));
-    network_end(&cluster);
+    network_free(&cluster);
 }
 
 static void only_the_side_with_the_quorum_has_a_leader(void **state) {
@@ -118,7 +118,7 @@ static void only_the_side_with_the_quorum_has_a_leader(void **state) {
         cluster.partition = 0;
         network_run(&cluster, SELKIE_S(30));
         assert_int_equal(election_agreed(0, 5), leader);
-        network_end(&cluster);
+        network_free(&cluster);
     }
 }
 
@@ -133,7 +133,7 @@ static void a_leader_that_lost_its_quorum_steps_down(void **state) {
     }
     cluster.partition = 0;
     (void)election_wait(0, 3, SELKIE_S(60));
-    network_end(&cluster);
+    network_free(&cluster);
 }
 
 /* When it returns, it knows the members before it knows which of them leads. */
@@ -149,7 +149,7 @@ static void a_member_that_was_cut_off_leaves_the_leader_alone(void **state) {
         network_run(&cluster, SELKIE_S(10));
         assert_int_equal(election_agreed(0, 20), leader);
         assert_int_equal(elected.terms, 1);
-        network_end(&cluster);
+        network_free(&cluster);
     }
 }
 
@@ -164,7 +164,7 @@ static void the_leader_stays_while_the_others_restart_in_turn(void **state) {
     }
     assert_int_equal(election_agreed(0, 3), leader);
     assert_int_equal(elected.terms, 1);
-    network_end(&cluster);
+    network_free(&cluster);
 }
 
 /* Rules: P36.23 */
@@ -179,7 +179,7 @@ static void a_leader_steps_down_when_it_moves_or_drops_its_quorum(void **state) 
     leader = election_wait(0, 3, SELKIE_S(6));
     assert_int_equal(selkie_node_set_can_lead(election_node(leader), true, 0), 0);
     assert_false(election_leads(leader));
-    network_end(&cluster);
+    network_free(&cluster);
 }
 
 /* Rules: P36.23 */
@@ -188,7 +188,7 @@ static void a_leader_without_votes_steps_down_when_it_gets_a_quorum(void **state
     unsigned leader = election_settle(3, 0, 8);
     assert_int_equal(selkie_node_set_can_lead(election_node(leader), true, 2), 0);
     assert_false(election_leads(leader));
-    network_end(&cluster);
+    network_free(&cluster);
 }
 
 /* Rules: P36.23, P36.25 */
@@ -204,7 +204,7 @@ static void without_a_quorum_each_side_has_a_leader(void **state) {
     unsigned leader = election_wait(0, 4, SELKIE_S(2));
     assert_int_equal(election_term_at(leader), elected.highest_term);
     assert_int_equal(elected.terms, 2);
-    network_end(&cluster);
+    network_free(&cluster);
 }
 
 /* Rules: P36.25 */
@@ -217,7 +217,7 @@ static void without_a_quorum_a_long_pause_ends_the_term(void **state) {
     network_run(&cluster, SELKIE_S(30) - 1);
     selkie_node_wake(election_node(leader));
     assert_false(election_leads(leader));
-    network_end(&cluster);
+    network_free(&cluster);
 }
 
 /* ---- Terms ---- */
@@ -249,7 +249,7 @@ static void a_leader_that_returns_does_not_keep_its_old_term(void **state) {
         network_run(&cluster, SELKIE_S(30));
         assert_int_equal(election_term_at(election_wait(0, 5, 0)), elected.highest_term);
         assert_true(elected.terms >= 3);
-        network_end(&cluster);
+        network_free(&cluster);
     }
 }
 
@@ -277,7 +277,7 @@ static void terms_rise_with_snapshots_or_with_right_clocks(void **state) {
         term = election_term_at(election_wait(0, 3, 0));
         restart_all(true, 1);
         assert_true(election_term_at(election_wait(0, 3, SELKIE_S(10))) > term);
-        network_end(&cluster);
+        network_free(&cluster);
     }
 }
 
@@ -298,7 +298,7 @@ static void any_member_can_raise_the_term(void **state) {
                          SELKIE_NODE_E_INVALID);
         assert_int_equal(selkie_node_raise_term(election_node(member), SELKIE_NODE_RAISED_TERM_MAX), 0);
         assert_true(election_term_at(election_wait(0, 4, SELKIE_S(2))) > SELKIE_NODE_RAISED_TERM_MAX);
-        network_end(&cluster);
+        network_free(&cluster);
     }
 }
 
@@ -315,7 +315,7 @@ static void members_that_can_lead_are_counted(void **state) {
         network_run(&cluster, SELKIE_S(2));
     }
     assert_int_equal(selkie_node_leader_candidates(election_node(0)), 0);
-    network_end(&cluster);
+    network_free(&cluster);
 }
 
 static unsigned warnings_within(uint64_t duration_us) {
@@ -343,7 +343,7 @@ static void a_quorum_that_is_no_majority_is_reported(void **state) {
     network_run(&cluster, SELKIE_S(1));
     assert_int_equal(selkie_node_leader_voters(election_node(0)), 3);
     assert_int_equal(warnings_within(SELKIE_S(60)), 0);
-    network_end(&cluster);
+    network_free(&cluster);
 }
 
 /* Rules: P36.26 */
@@ -353,7 +353,7 @@ static void a_voter_that_lacks_the_quorum_of_the_others_is_reported(void **state
     assert_int_equal(selkie_node_set_can_lead(election_node(follower), true, 0), 0);
     network_run(&cluster, SELKIE_S(3));
     assert_int_not_equal(network_logged(&cluster, follower, "this voter has none"), 0);
-    network_end(&cluster);
+    network_free(&cluster);
 }
 
 int main(void) {

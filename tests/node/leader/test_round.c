@@ -83,7 +83,7 @@ static void the_lease_counts_from_the_request_and_not_from_the_reply(void **stat
     network_run(&cluster, SELKIE_MS(1500));
     deliver(leader, &held[held_count - 1]);
     assert_lease_was_renewed(leader, true);
-    network_end(&cluster);
+    network_free(&cluster);
 }
 
 /* Rules: P36.18, P36.21 */
@@ -96,7 +96,7 @@ static void a_voter_counts_once(void **state) {
             deliver(leader, &held[i % voters]);
         }
         assert_lease_was_renewed(leader, voters == 2);
-        network_end(&cluster);
+        network_free(&cluster);
     }
 }
 
@@ -109,7 +109,7 @@ static void a_reply_counts_only_for_the_address_that_was_asked(void **state) {
     memcpy(held[0].bytes + AT_VOTER, held[1].bytes + AT_VOTER, 12);
     deliver(leader, &held[0]);
     assert_lease_was_renewed(leader, false);
-    network_end(&cluster);
+    network_free(&cluster);
 }
 
 /* Rules: P36.18 */
@@ -122,7 +122,7 @@ static void a_reply_counts_only_in_its_round(void **state) {
     hold_next_renewal();
     deliver(leader, &earlier);
     assert_lease_was_renewed(leader, false);
-    network_end(&cluster);
+    network_free(&cluster);
 }
 
 /* Rules: P36.18 */
@@ -133,7 +133,7 @@ static void a_refusal_is_no_vote(void **state) {
     held[0].bytes[AT_TYPE] &= (unsigned char)~IS_GRANTED;
     deliver(leader, &held[0]);
     assert_lease_was_renewed(leader, false);
-    network_end(&cluster);
+    network_free(&cluster);
 }
 
 /* Rules: P36.18 */
@@ -147,7 +147,7 @@ static void a_voter_that_was_forgotten_no_longer_counts(void **state) {
     round_notify(election_node(leader), &removed);
     deliver(leader, &held[1]);
     assert_lease_was_renewed(leader, false);
-    network_end(&cluster);
+    network_free(&cluster);
 }
 
 /* Rules: P36.22 */
@@ -163,7 +163,7 @@ static void a_lease_that_expired_during_a_pause_does_not_resume(void **state) {
     network_run(&cluster, SELKIE_S(5));
     assert_int_not_equal(election_agreed(0, 3), NOBODY);
     assert_int_equal(elected.terms, 2);
-    network_end(&cluster);
+    network_free(&cluster);
 }
 
 /* Rules: P36.17 */
@@ -174,7 +174,7 @@ static void a_member_that_cannot_win_asks_for_no_votes(void **state) {
     network_run(&cluster, SELKIE_S(30));
     assert_true(requests[PRE_VOTE] > 0);
     assert_int_equal(requests[VOTE] + requests[RELEASE], 0);
-    network_end(&cluster);
+    network_free(&cluster);
 }
 
 /* Lets pre-votes pass, and holds the replies from the first request for a vote on. */
@@ -212,7 +212,7 @@ static void a_candidate_needs_a_quorum_of_votes(void **state) {
     assert_true(election_leads(0));
     assert_int_equal(election_term_at(0), selkie_inet_generation(&cluster.members[0].address) * 1000 + 1);
     assert_lease_was_renewed(0, true);
-    network_end(&cluster);
+    network_free(&cluster);
 }
 
 /* Rules: P36.19, P36.5 */
@@ -230,7 +230,7 @@ static void a_candidate_and_a_leader_are_bound_by_their_own_vote(void **state) {
         network_run(&cluster, SELKIE_S(10));
         assert_true(election_leads(0));
     }
-    network_end(&cluster);
+    network_free(&cluster);
 }
 
 /* Rules: P36.19 */
@@ -242,7 +242,7 @@ static void votes_that_come_after_a_pause_elect_nobody(void **state) {
     network_run(&cluster, SELKIE_S(4));
     deliver(0, &held[0]);
     assert_int_equal(elected.terms, 0);
-    network_end(&cluster);
+    network_free(&cluster);
 }
 
 /* Rules: P36.19, P36.20 */
@@ -250,11 +250,11 @@ static void a_candidate_with_a_stuck_disk_makes_way(void **state) {
     (void)state;
     for (uint64_t seed = 1; seed <= 5; seed++) {
         unsigned first = election_settle(3, 2, seed);
-        network_end(&cluster);
+        network_free(&cluster);
         election_form(3, 2, seed);
         election_node(first)->host.confirms_stores = true;
         assert_int_not_equal(election_wait(0, 3, SELKIE_S(10)), first);
-        network_end(&cluster);
+        network_free(&cluster);
     }
 }
 
@@ -277,7 +277,7 @@ static void voters_with_slow_disks_elect_a_leader(void **state) {
     }
     assert_int_not_equal(election_agreed(0, 3), NOBODY);
     assert_int_not_equal(network_logged(&cluster, (unsigned)election_agreed(0, 3), "an election timed out"), 0);
-    network_end(&cluster);
+    network_free(&cluster);
 }
 
 static bool note_release(struct network *network, struct datagram *datagram) {
@@ -296,7 +296,7 @@ static void votes_are_released_after_the_host_was_told(void **state) {
     assert_int_equal(requests[RELEASE], 2);
     assert_true(was_told_before_release);
     assert_int_not_equal(election_wait(0, 3, SELKIE_S(1)), leader);
-    network_end(&cluster);
+    network_free(&cluster);
 }
 
 /* Rules: P36.27 */
@@ -315,7 +315,7 @@ static void voters_of_version_0_2_are_polled(void **state) {
     cluster.partition = 1;
     network_run(&cluster, SELKIE_S(3));
     assert_false(election_leads(0));
-    network_end(&cluster);
+    network_free(&cluster);
 }
 
 int main(void) {

@@ -55,7 +55,7 @@ static int start_voter(void **state) {
 
 static int end_voter(void **state) {
     (void)state;
-    network_end(&cluster);
+    network_free(&cluster);
     return 0;
 }
 

@@ -16,7 +16,7 @@
 static struct network network;
 
 static void form(unsigned count, unsigned tags, uint64_t seed) {
-    network_begin(&network, count, seed);
+    network_init(&network, count, seed);
     for (unsigned i = 0; i < count; i++) {
         char name[20], key[20];
         snprintf(name, sizeof name, "node %u", i);
@@ -53,7 +53,7 @@ static void each_change_of_tags_is_reported_once(void **state) {
     set_round("1"); /* as it is */
     network_run(&network, SELKIE_S(10));
     expect_updates(0);
-    network_end(&network);
+    network_free(&network);
 }
 
 /* Rules: P31.43 */
@@ -69,7 +69,7 @@ static void a_partition_or_a_pause_changes_no_tags(void **state) {
     network_run(&network, SELKIE_S(120));
     expect_updates(0);
     assert_true(network.members[0].changes[SELKIE_NODE_FAILED] >= 7);
-    network_end(&network);
+    network_free(&network);
 }
 
 /* ---- Joining with a name ---- */
@@ -101,7 +101,7 @@ static void all_members_join_with_their_names(void **state) {
         assert_true(joined >= 99);
         assert_int_equal(nameless, 0);
     }
-    network_end(&network);
+    network_free(&network);
 }
 
 static bool drop_data(struct network *on, struct datagram *datagram) {
@@ -122,7 +122,7 @@ static void hear(enum selkie_state said, uint16_t incarnation) {
 static void a_suspicion_waits_for_the_name_too(void **state) {
     (void)state;
     for (int refuted = 0; refuted < 2; refuted++) {
-        network_begin(&network, 2, 4);
+        network_init(&network, 2, 4);
         joined = nameless = 0;
         network.on_change = count_names;
         network.on_datagram = drop_data;
@@ -144,7 +144,7 @@ static void a_suspicion_waits_for_the_name_too(void **state) {
         assert_int_equal(nameless, 0);
         assert_int_equal(network.members[0].changes[SELKIE_NODE_SUSPECTED],
                          network.members[0].changes[SELKIE_NODE_RECOVERED]);
-        network_end(&network);
+        network_free(&network);
     }
 }
 
@@ -197,7 +197,7 @@ static void the_changes_add_up_to_the_list_even_after_a_lack_of_memory(void **st
     (void)state;
     static const struct selkie_allocator allocator = {.struct_size = sizeof allocator, .resize = resize};
     uint64_t random = 1;
-    network_begin(&network, LEDGER_MEMBERS, 5);
+    network_init(&network, LEDGER_MEMBERS, 5);
     memset(ledger, UNLISTED, sizeof ledger);
     network.on_change = keep_ledger;
     network.options.allocator = &allocator;
@@ -219,14 +219,14 @@ static void the_changes_add_up_to_the_list_even_after_a_lack_of_memory(void **st
                                 : ledger[i] == status);
         }
     }
-    network_end(&network);
+    network_free(&network);
 }
 
 /* ---- Single changes that are dropped for lack of memory ---- */
 
 static void start_ledger(void) {
     static const struct selkie_allocator allocator = {.struct_size = sizeof allocator, .resize = resize};
-    network_begin(&network, 2, 6);
+    network_init(&network, 2, 6);
     memset(ledger, UNLISTED, sizeof ledger);
     network.on_change = keep_ledger;
     network.options.allocator = &allocator;
@@ -257,14 +257,14 @@ static void a_member_that_is_back_before_its_absence_was_reported_has_restarted(
         network_run(&network, SELKIE_S(5));
         assert_int_equal(network.members[0].changes[SELKIE_NODE_RESTARTED], 1);
         assert_memory_equal(&network.members[0].last.address, &network.members[1].address, sizeof(struct selkie_inet));
-        network_end(&network);
+        network_free(&network);
     }
 }
 
 /* Rules: P31.45, P31.47 */
 static void a_member_that_moved_is_not_updated_before_it_has_joined(void **state) {
     (void)state;
-    network_begin(&network, 3, 7);
+    network_init(&network, 3, 7);
     memset(ledger, UNLISTED, sizeof ledger);
     network_start(&network, 0, "");
     network.options.name = "moving";
@@ -282,7 +282,7 @@ static void a_member_that_moved_is_not_updated_before_it_has_joined(void **state
     network_run(&network, SELKIE_S(15));
     assert_int_equal(network.members[0].changes[SELKIE_NODE_FORGOTTEN], 1);
     assert_int_equal(network.members[0].changes[SELKIE_NODE_UPDATED], 0);
-    network_end(&network);
+    network_free(&network);
 }
 
 /* Rules: P31.45, P31.47 */
@@ -304,7 +304,7 @@ static void a_suspect_that_restarts_and_is_suspected_again_is_reported_as_suspec
     assert_int_equal(network_status(&network, 0, 1), SELKIE_MEMBER_SUSPECT);
     assert_int_equal(network.members[0].changes[SELKIE_NODE_RESTARTED], 1);
     assert_int_equal(ledger[1], SELKIE_MEMBER_SUSPECT);
-    network_end(&network);
+    network_free(&network);
 }
 
 int main(void) {

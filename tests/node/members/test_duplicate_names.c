@@ -60,7 +60,7 @@ static void follow(struct member *member, enum selkie_node_change change) {
 /* ---- The cluster ---- */
 
 static void form(uint64_t seed, bool wants_moves) {
-    network_begin(&network, MEMBERS, seed);
+    network_init(&network, MEMBERS, seed);
     network.on_change = follow;
     network.wants_moves = wants_moves;
     failures = moves = 0;
@@ -132,7 +132,7 @@ static void a_member_that_is_back_before_it_failed_has_moved(void **state) {
             crash_loop(SELKIE_S(5), SELKIE_S(2));
             assert_int_equal(failures, wants_moves ? 0 : OTHERS * (LAST - OTHERS));
             assert_int_equal(moves, wants_moves ? OTHERS * (LAST - OTHERS) : 0);
-            network_end(&network);
+            network_free(&network);
         }
     }
 }
@@ -145,7 +145,7 @@ static void replaced_members_are_forgotten_after_some_minutes(void **state) {
     network_run(&network, SELKIE_S(600));
     assert_int_equal(selkie_member_count(selkie_node_engine(network.members[0].node)), OTHERS);
     expect_webs(1, 0);
-    network_end(&network);
+    network_free(&network);
 }
 
 static void a_member_that_is_back_after_it_failed_joins(void **state) {
@@ -154,7 +154,7 @@ static void a_member_that_is_back_after_it_failed_joins(void **state) {
     crash_loop(SELKIE_S(60), SELKIE_S(60));
     assert_int_equal(failures, OTHERS * (LAST - OTHERS));
     assert_int_equal(moves, 0);
-    network_end(&network);
+    network_free(&network);
 }
 
 /* Rules: P31.46 */
@@ -174,7 +174,7 @@ static void of_two_live_members_with_one_name_either_can_fail(void **state) {
         assert_int_equal(selkie_node_set_tag(network.members[11 - crashed].node, "role", "a"), 0);
         network_run(&network, SELKIE_S(5));
         expect_webs(1, 1);
-        network_end(&network);
+        network_free(&network);
     }
 }
 
@@ -192,7 +192,7 @@ static void a_member_that_was_only_partitioned_returns(void **state) {
     network.partition = 0;
     network_run(&network, SELKIE_S(30));
     expect_webs(2, 0);
-    network_end(&network);
+    network_free(&network);
 }
 
 static void a_node_reports_that_it_replaced_its_previous_identity(void **state) {
@@ -209,7 +209,7 @@ static void a_node_reports_that_it_replaced_its_previous_identity(void **state) 
         assert_int_equal(web->changes[SELKIE_NODE_FAILED], !wants_moves);
         assert_int_equal(web->changes[SELKIE_NODE_NAME_TAKEN], 0);
         assert_int_equal(network_status(&network, 6, 5), -1);
-        network_end(&network);
+        network_free(&network);
     }
 }
 
@@ -225,7 +225,7 @@ static void an_older_member_with_the_same_name_is_reported_after_a_while(void **
     network_run(&network, SELKIE_S(10));
     assert_int_equal(network.members[6].changes[SELKIE_NODE_NAME_TAKEN], 1);
     assert_int_equal(network_logged(&network, 6, "has the name of this node: 10.0.0.6:7946: web"), 1);
-    network_end(&network);
+    network_free(&network);
 }
 
 int main(void) {

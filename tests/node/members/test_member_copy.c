@@ -17,7 +17,7 @@ static void a_copy_keeps_all_fields_of_the_member(void **state) {
     struct selkie_node_service service;
     char room[100];
     (void)state;
-    network_begin(&network, 1, 1);
+    network_init(&network, 1, 1);
     network.options.name = "one";
     network_start_all(&network, "10.0.0.1");
     selkie_node *node = network.members[0].node;
@@ -32,7 +32,7 @@ static void a_copy_keeps_all_fields_of_the_member(void **state) {
     assert_int_equal(selkie_node_copy_member(&copy, &member, room, size), size);
     assert_int_equal(selkie_node_set_tag(node, "a", NULL), 0);
     assert_int_equal(selkie_node_remove_service(node, "web"), 0);
-    network_end(&network);
+    network_free(&network);
 
     assert_string_equal(copy.name, "one");
     assert_string_equal(selkie_node_tag(&copy, "a"), "b");

@@ -20,7 +20,7 @@ static selkie_node *node_of(unsigned member) {
 }
 
 static void form(unsigned count, uint64_t seed) {
-    network_begin(&network, count, seed);
+    network_init(&network, count, seed);
     network_start_all(&network, "10.0.0.1");
     assert_true(network_until_agreed(&network, SELKIE_S(5)) <= SELKIE_S(5));
     network_run(&network, SELKIE_S(2));
@@ -61,7 +61,7 @@ static void all_members_know_a_service_and_its_state(void **state) {
     assert_int_equal(selkie_node_remove_service(node_of(3), "web"), SELKIE_NODE_E_UNKNOWN_SERVICE);
     network_run(&network, SELKIE_S(2));
     assert_string_equal(seen_by(0, 3), "metrics:9100 failing");
-    network_end(&network);
+    network_free(&network);
 }
 
 /* Returns how many members see exactly this service of another one. */
@@ -94,7 +94,7 @@ static void all_members_know_a_change_within_a_second(void **state) {
             assert_int_equal(selkie_node_remove_service(node_of(member), "web"), 0);
             assert_true(spread(member, "") <= SELKIE_S(1));
         }
-        network_end(&network);
+        network_free(&network);
     }
 }
 
@@ -112,7 +112,7 @@ static void a_change_of_services_alone_is_reported(void **state) {
     assert_int_equal(changes[SELKIE_NODE_SERVICES], 1);
     assert_int_equal(changes[SELKIE_NODE_UPDATED], 1);
     assert_string_equal(seen_by(0, 1), "web:8080 passing");
-    network_end(&network);
+    network_free(&network);
 }
 
 static void a_service_shows_its_health_when_draining_ends(void **state) {
@@ -128,7 +128,7 @@ static void a_service_shows_its_health_when_draining_ends(void **state) {
     assert_string_equal(seen_by(0, 1), "web:8080 draining and failing");
     assert_int_equal(selkie_node_drain_service(node, "web", false), 0);
     assert_string_equal(seen_by(1, 1), "web:8080 failing");
-    network_end(&network);
+    network_free(&network);
 }
 
 /* Rules: P31.41 */
@@ -153,7 +153,7 @@ static void tags_describe_a_service(void **state) {
     assert_string_equal(seen_by(0, 0), "WEB:80 draining");
     assert_int_equal(selkie_node_remove_service(node, "web"), 0);
     assert_string_equal(seen_by(0, 0), "web:8080 passing");
-    network_end(&network);
+    network_free(&network);
 }
 
 static bool is_stored(unsigned member, const void *bytes, size_t size) {
@@ -188,7 +188,7 @@ static void a_service_still_drains_after_a_restart(void **state) {
     network_start(&network, 1, "10.0.0.1");
     assert_int_equal(selkie_node_set_service(node_of(1), "web", 80, true), 0);
     assert_string_equal(seen_by(1, 1), "web:80 passing");
-    network_end(&network);
+    network_free(&network);
 }
 
 /* Rules: P31.39 */
@@ -207,7 +207,7 @@ static void service_names_are_dns_labels(void **state) {
     for (size_t i = 0; i < sizeof good / sizeof *good; i++) {
         assert_int_equal(selkie_node_set_service(node_of(0), good[i], 1, true), 0);
     }
-    network_end(&network);
+    network_free(&network);
 }
 
 static void a_change_that_does_not_fit_changes_nothing(void **state) {
@@ -230,7 +230,7 @@ static void a_change_that_does_not_fit_changes_nothing(void **state) {
     assert_int_equal(selkie_node_set_tag(node, "a", NULL), 0);
     assert_non_null(strstr(seen_by(0, 0), "ao:1 passing"));
     assert_null(strstr(seen_by(0, 0), "ap:1"));
-    network_end(&network);
+    network_free(&network);
 }
 
 /* Rules: P31.38 */
@@ -238,7 +238,7 @@ static void the_format_of_services_is_stable(void **state) {
     (void)state;
     static const char sample[] = "\1name\0a=b\0\0\x0b"
                                  "db\0\2\x15\x38web\0\1\x1f\x90";
-    network_begin(&network, 1, 8);
+    network_init(&network, 1, 8);
     network.options.name = "name";
     network.options.runs_jobs = true;
     network_start(&network, 0, "");
@@ -256,7 +256,7 @@ static void the_format_of_services_is_stable(void **state) {
         assert_string_equal(tags_read(sample, cut).services, "");
         assert_string_equal(tags_read(sample, cut).tags, "a=b");
     }
-    network_end(&network);
+    network_free(&network);
 }
 
 /* Rules: P31.40 */

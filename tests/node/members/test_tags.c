@@ -39,7 +39,7 @@ static void a_member_joins_with_its_name_and_tags(void **state) {
     (void)state;
     char name[20];
     joined_without_role = 0;
-    network_begin(&network, 20, 1);
+    network_init(&network, 20, 1);
     network.on_change = check_joined;
     for (unsigned i = 0; i < 20; i++) {
         snprintf(name, sizeof name, "node %u", i);
@@ -56,7 +56,7 @@ static void a_member_joins_with_its_name_and_tags(void **state) {
     assert_string_equal(selkie_node_tag(&member, "role"), "database");
     assert_null(selkie_node_tag(&member, "rol"));
     assert_string_equal(self.name, "node 7");
-    network_end(&network);
+    network_free(&network);
 }
 
 /* Returns true if all members see this value of the member's tag `round`. */
@@ -75,7 +75,7 @@ static bool all_know(unsigned member, const char *value) {
 static void changes_reach_all_within_a_second(void **state) {
     (void)state;
     unsigned late = 0;
-    network_begin(&network, 100, 2);
+    network_init(&network, 100, 2);
     network_start_all(&network, "10.0.0.1");
     assert_true(network_until_agreed(&network, SELKIE_S(5)) <= SELKIE_S(5));
     network_run(&network, SELKIE_S(10));
@@ -90,12 +90,12 @@ static void changes_reach_all_within_a_second(void **state) {
     }
     assert_in_range(late, 0, 1);
     assert_int_equal(network.members[50].changes[SELKIE_NODE_UPDATED], 20);
-    network_end(&network);
+    network_free(&network);
 }
 
 static void a_member_that_failed_keeps_its_name(void **state) {
     (void)state;
-    network_begin(&network, 3, 3);
+    network_init(&network, 3, 3);
     start(0, "first", "a");
     start(1, "second", "b");
     network_run(&network, SELKIE_S(5));
@@ -108,12 +108,12 @@ static void a_member_that_failed_keeps_its_name(void **state) {
     start(1, "renamed", "c");
     network_run(&network, SELKIE_S(5));
     assert_string_equal(find(0, 1).name, "renamed");
-    network_end(&network);
+    network_free(&network);
 }
 
 static void both_nodes_report_a_duplicate_name(void **state) {
     (void)state;
-    network_begin(&network, 3, 4);
+    network_init(&network, 3, 4);
     start(0, "same", "a");
     start(1, "same", "b");
     start(2, "other", "c");
@@ -122,7 +122,7 @@ static void both_nodes_report_a_duplicate_name(void **state) {
     assert_int_equal(network.members[1].changes[SELKIE_NODE_NAME_TAKEN], 1);
     assert_int_equal(network.members[2].changes[SELKIE_NODE_NAME_TAKEN], 0);
     assert_int_equal(network_logged(&network, 0, "has the name of this node: 10.0.0.2:7946: same"), 1);
-    network_end(&network);
+    network_free(&network);
 }
 
 static bool drop_data(struct network *where, struct datagram *datagram) {
@@ -133,7 +133,7 @@ static bool drop_data(struct network *where, struct datagram *datagram) {
 /* Rules: P31.42 */
 static void a_member_without_data_joins_after_a_second(void **state) {
     (void)state;
-    network_begin(&network, 2, 5);
+    network_init(&network, 2, 5);
     network.on_datagram = drop_data;
     network_start(&network, 0, "");
     network.options.name = "late";
@@ -147,7 +147,7 @@ static void a_member_without_data_joins_after_a_second(void **state) {
     network_run(&network, SELKIE_S(60));
     assert_int_equal(network.members[0].changes[SELKIE_NODE_JOINED], 1);
     assert_int_equal(network.members[0].changes[SELKIE_NODE_UPDATED], 1);
-    network_end(&network);
+    network_free(&network);
 }
 
 /* ---- Text ---- */
@@ -163,7 +163,7 @@ static void names_and_tags_that_are_not_text_are_refused(void **state) {
                                       "\xc3(",    "\xc0\x80",     "\xe0\x80\x80", "\xed\xa0\x80", "\xf4\x90\x80\x80",
                                       "\xc2\x85", "\xf0\x80\x80", "\x80"};
     static const char *const good[] = {"", " ", "a=b=c", "\xc3\xa9", "\xe2\x82\xac", "\xf0\x9f\xa6\xad"};
-    network_begin(&network, 1, 6);
+    network_init(&network, 1, 6);
     network_start(&network, 0, "");
     for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) {
         assert_int_equal(set("key", bad[i]), SELKIE_NODE_E_INVALID);
@@ -177,14 +177,14 @@ static void names_and_tags_that_are_not_text_are_refused(void **state) {
     }
     assert_int_equal(set("", "value"), SELKIE_NODE_E_INVALID);
     assert_int_equal(set("a=b", "value"), SELKIE_NODE_E_INVALID);
-    network_end(&network);
+    network_free(&network);
 }
 
 /* Rules: P31.37 */
 static void name_and_tags_take_up_to_1000_bytes(void **state) {
     (void)state;
     char value[SELKIE_DATA_MAX + 1];
-    network_begin(&network, 1, 7);
+    network_init(&network, 1, 7);
     network.options.name = "name";
     network_start(&network, 0, "");
     memset(value, 'x', sizeof value);
@@ -197,14 +197,14 @@ static void name_and_tags_take_up_to_1000_bytes(void **state) {
     assert_int_equal(set("key", NULL), 0);
     assert_int_equal(set("k", ""), 0);
     assert_string_equal(find(0, 0).tags, "k=");
-    network_end(&network);
+    network_free(&network);
 }
 
 /* Rules: P31.36 */
 static void the_format_of_member_data_is_stable(void **state) {
     (void)state;
     static const char sample[] = "\1name\0key=value\0other=\0\0\x0b";
-    network_begin(&network, 1, 8);
+    network_init(&network, 1, 8);
     network.options.name = "name";
     network.options.runs_jobs = true;
     network_start(&network, 0, "");
@@ -217,8 +217,8 @@ static void the_format_of_member_data_is_stable(void **state) {
     assert_memory_equal(data, sample, size);
     assert_true(tags_know_receivers(sample, size));
     assert_false(tags_know_receivers("\1name\0\0\1", 8)); /* flag 1 only */
-    assert_true(tags_take_answers(sample, size));
-    assert_false(tags_take_answers("\1name\0\0\7", 8));
+    assert_true(tags_accept_answers(sample, size));
+    assert_false(tags_accept_answers("\1name\0\0\7", 8));
     for (size_t cut = 0; cut < size - 1; cut++) { /* truncated data has no name and no tags */
         assert_string_equal(tags_read(sample, cut).name, "");
     }
@@ -227,7 +227,7 @@ static void the_format_of_member_data_is_stable(void **state) {
     assert_string_equal(tags_read("\2name\0", 8).name, "");
     assert_string_equal(tags_read("\1na\nme\0", 9).name, "");
     assert_string_equal(tags_read("\1name\0key\0", 12).name, "");
-    network_end(&network);
+    network_free(&network);
 }
 
 int main(void) {

@@ -92,7 +92,7 @@ static void form(unsigned members, uint64_t seed) {
     memset(next, 0, sizeof next);
     memset(fates, 0, sizeof fates);
     losses = 0;
-    network_begin(&network, members, seed);
+    network_init(&network, members, seed);
     network.options.keys = key;
     network.options.key_count = 1;
     network.on_message = receive;
@@ -151,7 +151,7 @@ static void messages_of_all_sizes_arrive(void **state) {
     assert_int_equal(stats(0)->messages_handled, came[0][1]);
     assert_int_equal(stats(0)->messages_received, came[1][0]);
     assert_int_equal(stats(0)->message_parts_repeated, 0);
-    network_end(&network);
+    network_free(&network);
 }
 
 /* Rules: P34.1, P34.23 */
@@ -170,7 +170,7 @@ static void messages_arrive_in_order_despite_loss(void **state) {
         assert_int_equal(came[0][1], 300);
         assert_int_equal(came[0][2], 300);
         assert_int_equal(came[1][0], 300);
-        network_end(&network);
+        network_free(&network);
     }
 }
 
@@ -199,7 +199,7 @@ static void a_short_pause_loses_nothing(void **state) {
         network_run(&network, SELKIE_S(5));
         assert_int_equal(came[0][1], sent[0][1]);
         assert_int_equal(losses, 0);
-        network_end(&network);
+        network_free(&network);
     }
 }
 
@@ -217,7 +217,7 @@ static void a_sender_that_was_considered_failed_continues(void **state) {
     run_until_handled(SELKIE_S(5));
     assert_int_equal(came[0][1], 100);
     assert_int_equal(losses, 0);
-    network_end(&network);
+    network_free(&network);
 }
 
 /* Rules: P34.10 */
@@ -240,7 +240,7 @@ static void messages_to_a_failed_member_are_lost_and_later_ones_arrive(void **st
     assert_int_equal(next[0][1], 150);
     assert_int_equal(losses, 50);
     check_fates();
-    network_end(&network);
+    network_free(&network);
 }
 
 /* Rules: P34.3, P34.10 */
@@ -265,7 +265,7 @@ static void a_restarted_member_gets_new_messages_only(void **state) {
         run_until_handled(SELKIE_S(1));
         assert_int_equal(next[0][1], 250);
         assert_int_equal(next[1][0], 250);
-        network_end(&network);
+        network_free(&network);
     }
 }
 
@@ -285,7 +285,7 @@ static void a_channel_with_a_wrong_hash_is_reset(void **state) {
     run_until_handled(SELKIE_S(1));
     assert_int_equal(came[0][1], 20);
     check_fates();
-    network_end(&network);
+    network_free(&network);
 }
 
 /* ---- Owners of keys ---- */
@@ -302,7 +302,7 @@ static void a_member_can_send_to_itself(void **state) {
     assert_int_equal(came[0][0], 1);
     send_to_owner(1, "user:42", 1); /* which belongs to it */
     assert_int_equal(came[1][1], 1);
-    network_end(&network);
+    network_free(&network);
 }
 
 /* The key belongs to 10.0.0.2, then to 10.0.0.4, and then to the sender. */
@@ -324,7 +324,7 @@ static void the_next_owner_gets_what_a_failed_one_did_not_handle(void **state) {
     network_run(&network, SELKIE_S(10));
     assert_int_equal(came[0][0], 1);
     assert_int_equal(losses, 0);
-    network_end(&network);
+    network_free(&network);
 }
 
 /* ---- Members that accept no messages ---- */
@@ -340,7 +340,7 @@ static bool drop_messages(struct network *on, struct datagram *datagram) {
 /* Rules: P34.2 */
 static void members_that_accept_no_messages_get_none(void **state) {
     (void)state;
-    network_begin(&network, 3, 9);
+    network_init(&network, 3, 9);
     network.on_lost = lose;
     network.on_datagram = drop_messages;
     network_start(&network, 1, "");
@@ -352,15 +352,15 @@ static void members_that_accept_no_messages_get_none(void **state) {
     assert_int_equal(selkie_node_send_to_all(network.members[0].node, &message), 0);
     assert_int_equal(try_send(0, 2, 1), SELKIE_NODE_E_UNKNOWN_MEMBER);
     network_run(&network, SELKIE_S(2));
-    network_end(&network);
+    network_free(&network);
 }
 
 /* Rules: P34.2 */
 static void a_new_member_gets_messages_once_its_data_has_arrived(void **state) {
     (void)state;
     form(2, 14);
-    network_end(&network);
-    network_begin(&network, 2, 14);
+    network_free(&network);
+    network_init(&network, 2, 14);
     network.on_message = receive;
     network.on_lost = lose;
     network.on_datagram = newcomer_is_hidden;
@@ -376,7 +376,7 @@ static void a_new_member_gets_messages_once_its_data_has_arrived(void **state) {
     run_until_handled(SELKIE_S(90));
     assert_int_equal(came[0][1], 15);
     assert_int_equal(losses, 0);
-    network_end(&network);
+    network_free(&network);
 }
 
 /* ---- Members that leave ---- */
@@ -411,7 +411,7 @@ static void a_member_that_leaves_confirms_what_it_handled(void **state) {
         network_run(&network, SELKIE_S(1));
         assert_int_equal(losses, 0);
         assert_int_equal(stats(0)->messages_handled, 1);
-        network_end(&network);
+        network_free(&network);
     }
 }
 
@@ -467,7 +467,7 @@ static void a_slow_receiver_applies_backpressure(void **state) {
     run_until_handled(SELKIE_S(5));
     assert_int_equal(losses, 0);
     check_fates();
-    network_end(&network);
+    network_free(&network);
 }
 
 /* ---- The socket's receive buffer ---- */
@@ -497,7 +497,7 @@ static void senders_share_the_socket_buffer_with_other_packets(void **state) {
     assert_in_range(for_first, 19, 90);
     network.on_datagram = NULL;
     run_until_handled(SELKIE_S(20));
-    network_end(&network);
+    network_free(&network);
 }
 
 int main(void) {

@@ -93,7 +93,7 @@ static void disturb(unsigned step) {
 static void members_disagree_about_owners_no_longer_than_about_members(void **state) {
     unsigned about_members = 0, about_owners = 0, only_about_owners = 0;
     (void)state;
-    network_begin(&network, MEMBERS, 5);
+    network_init(&network, MEMBERS, 5);
     network.on_message = ignore;
     network_start_all(&network, "10.0.0.1");
     assert_true(network_until_agreed(&network, SELKIE_S(5)) <= SELKIE_S(5));
@@ -112,7 +112,7 @@ static void members_disagree_about_owners_no_longer_than_about_members(void **st
            about_members * STEP_MS / 1000.0, about_owners * STEP_MS / 1000.0, only_about_owners * STEP_MS / 1000.0);
     assert_true(about_owners > 0);
     assert_int_equal(only_about_owners, 0);
-    network_end(&network);
+    network_free(&network);
 }
 
 int main(void) {

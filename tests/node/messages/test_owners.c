@@ -19,7 +19,7 @@ static void ignore(struct member *member, const struct selkie_node_message *mess
 }
 
 static void form(unsigned members, uint64_t seed) {
-    network_begin(&network, members, seed);
+    network_init(&network, members, seed);
     network.on_message = ignore;
     network_start_all(&network, "10.0.0.1");
     assert_true(network_until_agreed(&network, SELKIE_S(5)) <= SELKIE_S(5));
@@ -65,7 +65,7 @@ static void keys_have_the_owners_of_the_protocol(void **state) {
     check("gr\xc3\xbcn", NULL, "1354");
     set_tag(1, "weight", "heavy"); /* as without one */
     check("gr\xc3\xbcn", NULL, "12354");
-    network_end(&network);
+    network_free(&network);
 }
 
 /* Rules: P35.6 */
@@ -87,7 +87,7 @@ static void owners_are_among_those_with_a_tag_or_service(void **state) {
     assert_int_equal(selkie_node_drain_service(network.members[3].node, "web", true), 0);
     network_run(&network, SELKIE_S(2));
     check("user:42", "service=web", "1");
-    network_end(&network);
+    network_free(&network);
 }
 
 /* Rules: P35.5 */
@@ -99,7 +99,7 @@ static void members_that_accept_no_messages_rank_last(void **state) {
     network_start(&network, 1, "10.0.0.1");
     network_run(&network, SELKIE_S(3));
     check("user:42", NULL, "41352");
-    network_end(&network);
+    network_free(&network);
 }
 
 /* Checks the result on all running members; `expected` is as in check_at. */
@@ -144,7 +144,7 @@ static void only_members_that_run_jobs_own_them(void **state) {
     set_tag(2, "role", "db");
     check_job(NULL, "43", 2);
     check_job("role=db", "3", 1);
-    network_end(&network);
+    network_free(&network);
 }
 
 /* Rules: P35.4 */
@@ -163,7 +163,7 @@ static void a_program_that_returns_owns_no_job_while_its_data_is_missing(void **
     network.partition = 0;
     assert_true(network_until_agreed(&network, SELKIE_S(60)) <= SELKIE_S(60));
     check_job(NULL, "", 0);
-    network_end(&network);
+    network_free(&network);
 }
 
 static void a_suspect_member_keeps_its_keys_until_it_fails(void **state) {
@@ -178,7 +178,7 @@ static void a_suspect_member_keeps_its_keys_until_it_fails(void **state) {
     }
     assert_true(was_suspect);
     check_at(0, "user:42", NULL, "4135");
-    network_end(&network);
+    network_free(&network);
 }
 
 int main(void) {

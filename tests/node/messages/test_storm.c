@@ -128,7 +128,7 @@ static bool is_done(void) {
 
 static void all_messages_arrive_once_and_in_order(void **state) {
     (void)state;
-    network_begin(&network, MEMBERS, seed);
+    network_init(&network, MEMBERS, seed);
     network.options.keys = key;
     network.options.key_count = 1;
     network.on_message = receive;
@@ -163,7 +163,7 @@ static void all_messages_arrive_once_and_in_order(void **state) {
     }
     printf("seed %llu, %u %% loss: sent in %.2f s, %u sent again by the program, %u that the next owner got, too\n",
            (unsigned long long)seed, loss_percent, (double)(sent_at - begin) / 1e6, losses, repeats);
-    network_end(&network);
+    network_free(&network);
 }
 
 int main(int argc, char **argv) {

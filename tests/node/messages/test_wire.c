@@ -74,19 +74,19 @@ static void acks_have_their_format(void **state) {
 }
 
 static void messages_and_hashes_have_their_format(void **state) {
-    const struct frame_head head = {.size = 8, .number = 7};
+    const struct frame_header head = {.size = 8, .number = 7};
     unsigned char bytes[FRAME_HEAD];
     (void)state;
     wire_put_frame(bytes, &head);
     assert_memory_equal(bytes, message_sample, FRAME_HEAD);
     assert_int_equal(wire_get_frame(message_sample).size, 8);
     assert_int_equal(wire_get_frame(message_sample).number, 7);
-    assert_int_equal(wire_hash_begin(&receiver), 0x3691f3d3);
-    assert_int_equal(wire_hash(wire_hash_begin(&receiver), message_sample, sizeof message_sample), 0x0fa16b34);
+    assert_int_equal(wire_hash_init(&receiver), 0x3691f3d3);
+    assert_int_equal(wire_hash(wire_hash_init(&receiver), message_sample, sizeof message_sample), 0x0fa16b34);
 }
 
 static void the_flags_of_version_0_3_have_their_format(void **state) {
-    const struct frame_head head = {.size = 8, .may_be_renamed = true, .redeliveries = 15};
+    const struct frame_header head = {.size = 8, .may_be_renamed = true, .redeliveries = 15};
     unsigned char bytes[64];
     struct selkie_writer writer = {bytes, sizeof bytes, false};
     (void)state;

@@ -65,7 +65,7 @@ static void count(struct member *member, const struct selkie_node_reply *reply) 
 }
 
 static void begin(unsigned members, uint64_t seed) {
-    network_begin(&network, members, seed);
+    network_init(&network, members, seed);
     network.options.keys = key;
     network.options.key_count = 1;
     network.on_question = answer;
@@ -111,7 +111,7 @@ static void answers_of_all_sizes_arrive_whole(void **state) {
     run_until_ended(SELKIE_S(1));
     assert_int_equal(cut, 3);
     assert_int_equal(network.members[1].node->stats.messages_sent, 0); /* answers do not count as messages */
-    network_end(&network);
+    network_free(&network);
 }
 
 static void refuse_to_cut(struct member *member, const struct selkie_node_question *question) {
@@ -127,7 +127,7 @@ static void an_answer_that_is_too_long_is_refused(void **state) {
     ask(0, 2000, 0);
     run_until_ended(SELKIE_S(1));
     assert_int_equal(whole, 2);
-    network_end(&network);
+    network_free(&network);
 }
 
 static void long_answers_arrive_despite_loss(void **state) {
@@ -139,7 +139,7 @@ static void long_answers_arrive_despite_loss(void **state) {
         run_until_ended(SELKIE_S(60));
         assert_int_equal(whole, 20);
     }
-    network_end(&network);
+    network_free(&network);
 }
 
 /* ---- Members that fail and return ---- */
@@ -160,7 +160,7 @@ static void a_member_that_restarts_while_it_answers_is_silent(void **state) {
     run_until_ended(SELKIE_S(1));
     assert_int_equal(whole, 5);
     assert_int_equal(network.members[0].node->messages.intakes[CHANNEL_ANSWERS].bytes, 0);
-    network_end(&network);
+    network_free(&network);
 }
 
 static void an_asker_that_was_considered_failed_gets_its_answers(void **state) {
@@ -173,7 +173,7 @@ static void an_asker_that_was_considered_failed_gets_its_answers(void **state) {
     assert_int_equal(network_status(&network, 1, 0), SELKIE_MEMBER_FAILED);
     run_until_ended(SELKIE_S(60));
     assert_int_equal(whole, 5);
-    network_end(&network);
+    network_free(&network);
 }
 
 /* ---- Bounds ---- */
@@ -200,7 +200,7 @@ static void many_long_answers_take_bounded_memory(void **state) {
     }
     network_run(&network, SELKIE_S(1));
     assert_int_equal(network.members[1].node->queries.incoming_count, 0); /* it does not keep its answer */
-    network_end(&network);
+    network_free(&network);
 }
 
 static bool drop_large(struct network *on, struct datagram *datagram) {
@@ -225,7 +225,7 @@ static void all_askers_share_the_memory_for_answers(void **state) {
     network_run(&network, SELKIE_S(20));
     assert_int_equal(whole, 8 * 8);
     assert_int_equal(network.members[0].node->messages.answer_bytes, 0);
-    network_end(&network);
+    network_free(&network);
 }
 
 static void keep(struct member *member, const struct selkie_node_message *message) {
@@ -252,7 +252,7 @@ static void answers_do_not_wait_for_messages(void **state) {
     ask(0, MOST, 0);
     run_until_ended(SELKIE_S(1));
     assert_int_equal(whole, 2);
-    network_end(&network);
+    network_free(&network);
 }
 
 /* More queries than a node keeps open. */
@@ -265,7 +265,7 @@ static void acknowledged_answers_free_their_slots(void **state) {
         assert_int_equal(whole, 3);
     }
     assert_int_equal(network.members[1].node->stats.queries_ignored, 0);
-    network_end(&network);
+    network_free(&network);
 }
 
 /* ---- Askers without a channel for answers, and new members ---- */
@@ -282,7 +282,7 @@ static void an_asker_without_a_channel_gets_a_truncated_answer(void **state) {
         assert_int_equal(whole, i == 1 ? 1 : 5); /* its own */
         assert_int_equal(cut, i == 1 ? 4 : 0);
     }
-    network_end(&network);
+    network_free(&network);
 }
 
 static void a_new_member_gets_long_answers_once_its_data_has_arrived(void **state) {
@@ -313,7 +313,7 @@ static void a_new_member_gets_long_answers_once_its_data_has_arrived(void **stat
         run_until_ended(SELKIE_S(90));
         assert_int_equal(whole, is_earlier ? 1 : 3);
         assert_int_equal(cut, is_earlier ? 2 : 0);
-        network_end(&network);
+        network_free(&network);
     }
 }
 

@@ -75,7 +75,7 @@ static void begin(unsigned count, uint64_t seed) {
     }
     memset(stored, 0, sizeof stored);
     refusal = NULL;
-    network_begin(&network, count, seed);
+    network_init(&network, count, seed);
     network.on_question = must_not_be_asked;
     network.options.trusted_network = false;
     network.options.keys = keys[0];
@@ -172,7 +172,7 @@ static void a_change_reaches_all_nodes_and_their_hosts(void **state) {
     char line[200];
     snprintf(line, sizeof line, "installed the key %s, which node2 10.0.0.3:7946 asked for", fingerprints[1]);
     assert_int_equal(network_logged(&network, 0, line), 1);
-    network_end(&network);
+    network_free(&network);
 }
 
 /* Rules: P31.14 */
@@ -187,7 +187,7 @@ static void a_node_keeps_its_keys_if_they_are_not_stored(void **state) {
     must_answer(2, "{\"keys\":[\"%s\",\"%s\"]}", fingerprints[0], fingerprints[1]);
     assert_int_equal(node(0)->keys.count, 1);
     assert_int_equal(node(1)->keys.count, 1);
-    network_end(&network);
+    network_free(&network);
 }
 
 static const char *end_node(void *ctx, const struct selkie_node_key_change *change) {
@@ -205,7 +205,7 @@ static void a_host_may_free_its_node_when_it_gets_keys(void **state) {
     install(1, 1);
     assert_null(node(0));
     must_answer(1, "{\"keys\":[\"%s\",\"%s\"]}", fingerprints[0], fingerprints[1]);
-    network_end(&network);
+    network_free(&network);
 }
 
 static void invalid_requests_get_an_error(void **state) {
@@ -222,7 +222,7 @@ static void invalid_requests_get_an_error(void **state) {
     node(0)->keys.count = 0;
     ask(0, "{\"do\":\"list\"}");
     must_answer(0, "{\"error\":\"it runs without a key: start it with --key\"}");
-    network_end(&network);
+    network_free(&network);
 }
 
 static void requests_are_flat_objects_of_strings(void **state) {
@@ -259,7 +259,7 @@ static void reserved_names_are_not_for_programs(void **state) {
     uint64_t number;
     begin(2, 4);
     assert_int_equal(selkie_node_send_query(node(0), &query, &number), SELKIE_NODE_E_INVALID);
-    network_end(&network);
+    network_free(&network);
 }
 
 /* ---- Absentees ---- */
@@ -313,7 +313,7 @@ static void absentees_are_listed_with_their_keys(void **state) {
     ask(0, "{\"do\":\"list\"}");
     must_name_nobody(0);
     must_name_nobody(1);
-    network_end(&network);
+    network_free(&network);
 }
 
 static void a_member_that_was_forced_to_leave_is_no_absentee(void **state) {
@@ -327,7 +327,7 @@ static void a_member_that_was_forced_to_leave_is_no_absentee(void **state) {
     for (unsigned i = 0; i < 3; i++) {
         must_name_nobody(i);
     }
-    network_end(&network);
+    network_free(&network);
 }
 
 /* It moved: the address differs, and the name is the same. */
@@ -345,7 +345,7 @@ static void a_member_that_returned_at_another_address_is_no_absentee(void **stat
     ask(0, "{\"do\":\"list\"}");
     must_name(0, 3, "0,1");
     assert_non_null(strstr(answers[0], "\"away_count\":1}"));
-    network_end(&network);
+    network_free(&network);
 }
 
 static void an_answer_in_a_datagram_lists_the_absentees_that_fit(void **state) {
@@ -366,7 +366,7 @@ static void an_answer_in_a_datagram_lists_the_absentees_that_fit(void **state) {
     must_name(1, MEMBERS_MOST - 2, "0");
     assert_null(strstr(answers[1], "node2\""));
     assert_non_null(strstr(answers[1], "],\"away_count\":38}"));
-    network_end(&network);
+    network_free(&network);
 }
 
 int main(void) {

@@ -62,7 +62,7 @@ static void count(struct member *member, const struct selkie_node_reply *reply) 
 
 static void form(unsigned members, uint64_t seed) {
     static char name[20]; /* the options keep it */
-    network_begin(&network, members, seed);
+    network_init(&network, members, seed);
     for (unsigned i = 0; i < members; i++) {
         snprintf(name, sizeof name, "node%u", i);
         network.options.name = name;
@@ -110,7 +110,7 @@ static void all_members_answer_once(void **state) {
             assert_int_equal(questions, 30);
             assert_true(ended_at - begin < (loss == 0 ? SELKIE_MS(500) : SELKIE_S(5)));
         }
-        network_end(&network);
+        network_free(&network);
     }
 }
 
@@ -129,7 +129,7 @@ static void names_and_tags_select_members(void **state) {
     check(1, 0, 0);
     ask(NULL, "rol\0"); /* nobody */
     check(0, 0, 0);
-    network_end(&network);
+    network_free(&network);
 }
 
 /* Rules: P32.28 */
@@ -143,7 +143,7 @@ static void a_member_that_crashed_is_silent(void **state) {
     check(5, 4, 1);
     assert_int_equal(silent, 6);
     assert_in_range(ended_at - begin, SELKIE_S(5), SELKIE_S(5) + 1000);
-    network_end(&network);
+    network_free(&network);
 }
 
 static void keep_silent(struct member *member, const struct selkie_node_question *question) {
@@ -172,7 +172,7 @@ static void open_queries_are_bounded(void **state) {
     assert_int_equal(network.members[0].node->queries.incoming_count, 0);
     assert_int_equal(network.members[0].node->queries.outgoing_count, 0);
     assert_int_equal(selkie_node_send_query(network.members[0].node, &query, &number), 0);
-    network_end(&network);
+    network_free(&network);
 }
 
 /* Rules: P32.30 */
@@ -189,7 +189,7 @@ static void an_expired_query_is_not_delivered(void **state) {
     network_start(&network, 3, "10.0.0.1");
     network_run(&network, SELKIE_S(20));
     assert_int_equal(questions, 0);
-    network_end(&network);
+    network_free(&network);
 }
 
 /* Rules: P32.30 */
@@ -210,7 +210,7 @@ static void an_invalid_query_is_rejected(void **state) {
     query.payload_size = 1010;
     assert_int_equal(selkie_node_send_query(node, &query, &number), SELKIE_NODE_E_EVENT_TOO_LARGE);
     assert_int_equal(selkie_node_answer(node, 5, "", 0), SELKIE_NODE_E_UNKNOWN_QUERY);
-    network_end(&network);
+    network_free(&network);
 }
 
 /* Member 0 has a long answer, member 1 an answer that just fits into a datagram, and member 2 a short answer. Member 3
@@ -249,7 +249,7 @@ static void an_asker_without_a_channel_learns_that_an_answer_is_truncated(void *
     assert_int_equal(selkie_node_send_query(network.members[3].node, &query, &number), 0);
     network_run(&network, SELKIE_S(2));
     assert_int_equal(replies[SELKIE_REPLY_ANSWER], 4);
-    network_end(&network);
+    network_free(&network);
 }
 
 /* ---- Formats ---- */
@@ -319,14 +319,14 @@ static void formats_stay_as_they_are(void **state) {
         assert_int_equal(messages_seen, 1);
         assert_int_equal(answers_seen, is_earlier);
         assert_int_equal(receipts_seen, is_earlier);
-        network_end(&network);
+        network_free(&network);
     }
     form(1, 7);
     assert_int_equal(selkie_node_send_event(network.members[0].node, "deploy", "v42", 3), 0);
     const struct event *event = network.members[0].node->events.log.events[0];
     assert_int_equal(event->size, sizeof event_sample - 1);
     assert_memory_equal(event->bytes, event_sample, event->size);
-    network_end(&network);
+    network_free(&network);
 }
 
 /* Rules: P32.33 */
@@ -341,7 +341,7 @@ static void a_query_for_nodes_of_a_later_version_does_not_reach_the_host(void **
     network_run(&network, SELKIE_S(2));
     assert_int_equal(network.members[1].node->events.log.count, 1);
     assert_int_equal(questions, 0);
-    network_end(&network);
+    network_free(&network);
 }
 
 static bool drop_receipts(struct network *where, struct datagram *datagram) {
@@ -361,7 +361,7 @@ static void a_retransmitted_answer_counts_once(void **state) {
     ask(NULL, NULL);
     network_run(&network, SELKIE_S(6));
     check(1, 2, 1);
-    network_end(&network);
+    network_free(&network);
 }
 
 static const char *given; /* NULL: no answer */
@@ -385,7 +385,7 @@ static void short_answers_arrive_as_they_are(void **state) {
     (void)state;
     static const char *const texts[] = {NULL, "", "y", "yes", "four", "fives"};
     static const unsigned char key[SELKIE_KEY_SIZE] = {1};
-    network_begin(&network, 3, 11);
+    network_init(&network, 3, 11);
     network.options.keys = key;
     network.options.key_count = 1;
     network.on_question = give_text;
@@ -400,7 +400,7 @@ static void short_answers_arrive_as_they_are(void **state) {
         network_run(&network, SELKIE_S(1));
         assert_int_equal(same, 3);
     }
-    network_end(&network);
+    network_free(&network);
 }
 
 int main(void) {

@@ -34,7 +34,7 @@ static void note(struct member *member, const struct selkie_node_reply *reply) {
 }
 
 static void form(unsigned members, uint64_t seed) {
-    network_begin(&network, members, seed);
+    network_init(&network, members, seed);
     network_start_all(&network, "10.0.0.1");
     assert_true(network_until_agreed(&network, SELKIE_S(60)) <= SELKIE_S(60));
     network_run(&network, SELKIE_S(2));
@@ -78,7 +78,7 @@ static void both_ends_report_which_direction_is_cut(void **state) {
         assert_null(network.members[i].node->queries.reach);
         assert_int_equal(network.members[i].answers, 0); /* the query is not delivered to the program */
     }
-    network_end(&network);
+    network_free(&network);
 }
 
 static void a_failed_member_is_pinged_and_a_left_member_is_not(void **state) {
@@ -93,7 +93,7 @@ static void a_failed_member_is_pinged_and_a_left_member_is_not(void **state) {
     for (unsigned i = 0; i < 3; i++) {
         assert_string_equal(answers[i], "silent: 10.0.0.5:7946");
     }
-    network_end(&network);
+    network_free(&network);
 }
 
 static void a_node_that_is_freed_during_the_test_leaks_nothing(void **state) {
@@ -105,7 +105,7 @@ static void a_node_that_is_freed_during_the_test_leaks_nothing(void **state) {
     assert_int_equal(selkie_node_send_query(network.members[0].node, &query, &number), 0);
     network_run(&network, SELKIE_MS(200));
     assert_non_null(network.members[0].node->queries.reach);
-    network_end(&network);
+    network_free(&network);
 }
 
 /* Version 0.2 sends this tag for as long as it lists a member of version 0.1. */

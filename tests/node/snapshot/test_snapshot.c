@@ -17,7 +17,7 @@
 static struct network network;
 
 static void form(unsigned count, uint64_t seed) {
-    network_begin(&network, count, seed);
+    network_init(&network, count, seed);
     network_start_all(&network, "10.0.0.1");
     assert_true(network_until_agreed(&network, SELKIE_S(5)) <= SELKIE_S(5));
     network_run(&network, SELKIE_S(30));
@@ -42,7 +42,7 @@ static void a_restart_finds_the_cluster_again(void **state) {
     network_run(&network, SELKIE_S(60));
     assert_int_equal(network.members[0].changes[SELKIE_NODE_FAILED], 0);
     assert_int_equal(network.members[0].changes[SELKIE_NODE_RESTARTED], 1);
-    network_end(&network);
+    network_free(&network);
 }
 
 /* A member crashes, and starts again at another address, where no member contacts it. */
@@ -57,7 +57,7 @@ static void move(unsigned from, unsigned to) {
 /* Rules: P33.5 */
 static void a_crash_soon_after_joining_does_not_lose_the_cluster(void **state) {
     (void)state;
-    network_begin(&network, 6, 8);
+    network_init(&network, 6, 8);
     for (unsigned i = 0; i < 4; i++) {
         network_start(&network, i, "10.0.0.1");
     }
@@ -65,14 +65,14 @@ static void a_crash_soon_after_joining_does_not_lose_the_cluster(void **state) {
     move(3, 4);
     move(4, 5);
     assert_true(network_until_agreed(&network, SELKIE_S(20)) <= SELKIE_S(20));
-    network_end(&network);
+    network_free(&network);
 }
 
 /* The node is partitioned until it considers all others failed, and then restarts. */
 /* Rules: P33.5 */
 static void a_partition_does_not_lose_the_cluster(void **state) {
     (void)state;
-    network_begin(&network, 5, 9);
+    network_init(&network, 5, 9);
     for (unsigned i = 0; i < 4; i++) {
         network_start(&network, i, "10.0.0.1");
     }
@@ -83,7 +83,7 @@ static void a_partition_does_not_lose_the_cluster(void **state) {
     network.partition = 0;
     move(3, 4);
     assert_true(network_until_agreed(&network, SELKIE_S(5)) <= SELKIE_S(5));
-    network_end(&network);
+    network_free(&network);
 }
 
 /* The others remember a higher generation than the one that it starts with. */
@@ -98,7 +98,7 @@ static void a_node_whose_clock_was_set_back_rejoins_without_a_snapshot(void **st
     assert_true(generation(3) < before);
     assert_true(network_until_agreed(&network, SELKIE_S(2)) <= SELKIE_S(2));
     assert_true(generation(3) > before);
-    network_end(&network);
+    network_free(&network);
 }
 
 /* After a power failure no member runs, and no seed is known. */
@@ -111,7 +111,7 @@ static void a_cluster_restarts_without_seeds(void **state) {
     network_run(&network, SELKIE_S(60));
     network_start_all(&network, "");
     assert_true(network_until_agreed(&network, SELKIE_S(2)) <= SELKIE_S(2));
-    network_end(&network);
+    network_free(&network);
 }
 
 static void a_restart_long_after_all_others_changed_address_makes_no_member_fail(void **state) {
@@ -123,13 +123,13 @@ static void a_restart_long_after_all_others_changed_address_makes_no_member_fail
     network_start(&network, 2, "");
     assert_true(network_until_agreed(&network, SELKIE_S(5)) <= SELKIE_S(5));
     assert_int_equal(network_status(&network, 2, 1), -1);
-    network_end(&network);
+    network_free(&network);
 }
 
 /* Rules: P33.4 */
 static void the_generation_is_stored_before_it_is_used_again(void **state) {
     (void)state;
-    network_begin(&network, 1, 3);
+    network_init(&network, 1, 3);
     uint64_t last = 0;
     for (unsigned i = 0; i < 5; i++) {
         selkie_inet_set_generation(&network.members[0].address, 1000); /* the clock stands still */
@@ -138,7 +138,7 @@ static void the_generation_is_stored_before_it_is_used_again(void **state) {
         last = generation(0);
         network_crash(&network, 0);
     }
-    network_end(&network);
+    network_free(&network);
 }
 
 /* Other members gossip that its previous identity is down, and the engine keeps that entry. */
@@ -158,7 +158,7 @@ static void a_restarted_node_lists_itself_once(void **state) {
         assert_int_equal(member.status, SELKIE_MEMBER_ALIVE);
     }
     assert_false(selkie_node_next(network.members[0].node, &cursor, &member));
-    network_end(&network);
+    network_free(&network);
 }
 
 /* ---- Members of the previous run ---- */
@@ -207,7 +207,7 @@ static void leave(unsigned member) {
 static void a_restarted_node_remembers_members_with_name_and_status(void **state) {
     (void)state;
     static const char *const names[] = {"a", "left", "failed", "alive"};
-    network_begin(&network, 4, 12);
+    network_init(&network, 4, 12);
     for (unsigned i = 0; i < 4; i++) {
         start_named(i, names[i], "10.0.0.1");
     }
@@ -224,12 +224,12 @@ static void a_restarted_node_remembers_members_with_name_and_status(void **state
     network_run(&network, SELKIE_MS(23 * HOUR_MS));
     restart_first();
     assert_null(find_remembered(0, 1));
-    network_end(&network);
+    network_free(&network);
 }
 
 static void tags_that_changed_later_are_remembered(void **state) {
     (void)state;
-    network_begin(&network, 2, 14);
+    network_init(&network, 2, 14);
     start_named(0, "a", "10.0.0.1");
     start_named(1, "b", "10.0.0.1");
     network_run(&network, SELKIE_S(60));
@@ -239,11 +239,11 @@ static void tags_that_changed_later_are_remembered(void **state) {
     const struct remembered *found = find_remembered(0, 1);
     assert_non_null(found);
     assert_string_equal(tags_read(found->data, found->data_size).tags, "role=db");
-    network_end(&network);
+    network_free(&network);
 }
 
 static void force_to_leave(bool is_deaf) {
-    network_begin(&network, 3, 13);
+    network_init(&network, 3, 13);
     network.is_deaf = is_deaf;
     for (unsigned i = 0; i < 3; i++) {
         start_named(i, "", "10.0.0.1");
@@ -259,7 +259,7 @@ static void force_to_leave(bool is_deaf) {
     restart_first();
     assert_null(find_remembered(0, 2));
     assert_non_null(find_remembered(0, 1));
-    network_end(&network);
+    network_free(&network);
 }
 
 /* Rules: P33.8 */
@@ -283,7 +283,7 @@ static void storing_is_rate_limited(void **state) {
         network_run(&network, SELKIE_MS(500));
     }
     assert_in_range(network.members[0].stored - stored, 0, 7);
-    network_end(&network);
+    network_free(&network);
 }
 
 /* Rules: P33.2 */
@@ -308,7 +308,7 @@ static void a_damaged_snapshot_is_ignored(void **state) {
         assert_int_equal(generation(0), 1000);
         assert_int_equal(network_logged(&network, 0, "the snapshot is damaged"), i == size ? 0 : 1);
     }
-    network_end(&network);
+    network_free(&network);
 }
 
 /* Rules: P33.3 */
@@ -326,7 +326,7 @@ static void a_section_of_an_unknown_kind_is_skipped(void **state) {
     crypto_generichash(member->snapshot + summed, CHECKSUM, member->snapshot, summed, NULL, 0);
     network_start(&network, 0, "");
     assert_int_equal(member->node->snapshot.count, 2);
-    network_end(&network);
+    network_free(&network);
 }
 
 /* Version 0.1 stored no times and no names. */
@@ -339,7 +339,7 @@ static const unsigned char first_version[] = {
 /* Rules: P33.1 */
 static void snapshots_of_version_0_1_are_read(void **state) {
     (void)state;
-    network_begin(&network, 2, 6);
+    network_init(&network, 2, 6);
     struct member *member = &network.members[0];
     memcpy(member->snapshot, first_version, sizeof first_version);
     member->snapshot_size = sizeof first_version;
@@ -348,7 +348,7 @@ static void snapshots_of_version_0_1_are_read(void **state) {
     assert_int_equal(member->node->snapshot.count, 1);
     assert_true(generation(0) > UINT64_C(1700000000000));
     assert_int_equal(network_logged(&network, 0, "the snapshot is damaged"), 0);
-    network_end(&network);
+    network_free(&network);
 }
 
 /* Rules: P33.1 */
@@ -362,7 +362,7 @@ static void the_snapshot_format_is_stable(void **state) {
         0x00, 0x00, 0x00, 0x00, 0x00, 0x00, 0x00, 0x00, 0x00, 0x01, 0x1f, 0x0a, 0x00, 0x00, 0x00, 0x00, 0x03,
         0xe8, 0x00, 0xd2, 0x6f, 0xe5, 0xcf, 0x8b, 0x01, 0x00, 0x00, 0x04, 0x00, 0x01, 0x00, 0x00, 0x03, 0x6e,
         0x48, 0x8c, 0xec, 0x26, 0x27, 0xef, 0x2b, 0xf6, 0x70, 0x40, 0x0a, 0xd6, 0xcf, 0x79, 0xd6};
-    network_begin(&network, 2, 6);
+    network_init(&network, 2, 6);
     network.members[1].address = network_address("[2001:db8::1]:7946");
     network_start_all(&network, "10.0.0.1");
     earlier_takes_no_long_answers(network.members[1].node);
@@ -370,7 +370,7 @@ static void the_snapshot_format_is_stable(void **state) {
     struct member *member = &network.members[0];
     assert_int_equal(member->snapshot_size, sizeof sample);
     assert_memory_equal(member->snapshot, sample, sizeof sample);
-    network_end(&network);
+    network_free(&network);
 }
 
 int main(void) {

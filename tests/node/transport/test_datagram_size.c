@@ -18,7 +18,7 @@ static struct network network;
 static void form(bool is_encrypted) {
     static const uint32_t limits[] = {1400, 500, 0};
     static const unsigned char key[SELKIE_KEY_SIZE] = {1};
-    network_begin(&network, MEMBERS, 1);
+    network_init(&network, MEMBERS, 1);
     network.options.keys = key;
     network.options.key_count = is_encrypted ? 1 : 0;
     for (unsigned i = 0; i < MEMBERS; i++) {
@@ -49,7 +49,7 @@ static void a_member_with_small_datagrams_asks_for_many_events(void **state) {
         for (unsigned i = 0; i < MEMBERS; i++) {
             assert_int_equal(network.members[i].events, EVENTS);
         }
-        network_end(&network);
+        network_free(&network);
     }
 }
 
@@ -63,7 +63,7 @@ static void a_member_receives_larger_datagrams_than_it_sends(void **state) {
     assert_int_equal(selkie_node_send_event(network.members[0].node, "e", payload, sizeof payload), 0);
     network_run(&network, SELKIE_S(5));
     assert_int_equal(network.members[1].events, 1);
-    network_end(&network);
+    network_free(&network);
 }
 
 static size_t whole_size; /* of the longest answer that a member with small datagrams may give */
@@ -116,7 +116,7 @@ static void an_answer_is_as_long_as_a_datagram_allows(void **state) {
         assert_in_range(whole_size, is_earlier ? 390 : 1024, is_earlier ? 500 : 1024);
         assert_int_equal(cut, is_earlier ? 2 : 0); /* of the members 2 and 4 */
         assert_int_equal(whole, MEMBERS - cut);
-        network_end(&network);
+        network_free(&network);
     }
 }
 

@@ -56,7 +56,7 @@ static bool read_response(struct network *where, struct datagram *datagram) {
 
 static int start(void **state) {
     (void)state;
-    network_begin(&network, 1, 1);
+    network_init(&network, 1, 1);
     network.options.keys = key;
     network.options.key_count = 1;
     network_start(&network, 0, "");
@@ -67,7 +67,7 @@ static int start(void **state) {
 
 static int stop(void **state) {
     (void)state;
-    network_end(&network);
+    network_free(&network);
     return 0;
 }
 

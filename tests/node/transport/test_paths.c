@@ -63,7 +63,7 @@ static void count_answer(struct member *member, const struct selkie_node_reply *
 static void begin(bool for_all) {
     all_have_two = for_all;
     port = 4000;
-    network_begin(&network, MEMBERS, 1);
+    network_init(&network, MEMBERS, 1);
     network.options.keys = key;
     network.options.key_count = 1;
     network.options.trusted_network = false;
@@ -116,14 +116,14 @@ static void a_member_behind_nat_takes_part_when_its_mapping_changes(void **state
     must_work();
     port = 5000;
     must_work();
-    network_end(&network);
+    network_free(&network);
 }
 
 static void members_that_send_from_a_second_address_take_part(void **state) {
     (void)state;
     begin(true);
     must_work();
-    network_end(&network);
+    network_free(&network);
 }
 
 int main(void) {

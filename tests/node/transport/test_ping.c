@@ -18,7 +18,7 @@ static void a_ping_measures_the_round_trip_time(void **state) {
     static const unsigned char keys[SELKIE_KEY_SIZE] = {1, 2, 3};
     (void)state;
     for (unsigned encrypted = 0; encrypted < 2; encrypted++) {
-        network_begin(&network, 3, 1);
+        network_init(&network, 3, 1);
         network.options.keys = keys;
         network.options.key_count = encrypted;
         network.delay_us = SELKIE_MS(20);
@@ -31,14 +31,14 @@ static void a_ping_measures_the_round_trip_time(void **state) {
         assert_int_equal(member->answers, 1);
         assert_true(selkie_inet_same_address(&member->answer, &network.members[2].address));
         assert_in_range(member->answer_took_us, SELKIE_MS(40), SELKIE_MS(80));
-        network_end(&network);
+        network_free(&network);
     }
 }
 
 static void a_member_that_does_not_run_does_not_answer(void **state) {
     struct selkie_inet nowhere = {.port = {0}};
     (void)state;
-    network_begin(&network, 2, 2);
+    network_init(&network, 2, 2);
     network_start_all(&network, "10.0.0.1");
     network_run(&network, SELKIE_S(5));
     network_crash(&network, 1);
@@ -46,7 +46,7 @@ static void a_member_that_does_not_run_does_not_answer(void **state) {
     network_run(&network, SELKIE_S(5));
     assert_int_equal(network.members[0].answers, 0);
     assert_int_equal(selkie_node_ping(network.members[0].node, &nowhere), SELKIE_NODE_E_INVALID);
-    network_end(&network);
+    network_free(&network);
 }
 
 static bool make_token_up(struct network *where, struct datagram *datagram) {
@@ -60,14 +60,14 @@ static bool make_token_up(struct network *where, struct datagram *datagram) {
 
 static void an_answer_without_a_request_is_ignored(void **state) {
     (void)state;
-    network_begin(&network, 2, 3);
+    network_init(&network, 2, 3);
     network_start_all(&network, "10.0.0.1");
     network_run(&network, SELKIE_S(5));
     network.on_datagram = make_token_up;
     assert_int_equal(ping(0, 1), 0);
     network_run(&network, SELKIE_S(5));
     assert_int_equal(network.members[0].answers, 0);
-    network_end(&network);
+    network_free(&network);
 }
 
 int main(void) {

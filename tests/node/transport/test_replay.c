@@ -123,7 +123,7 @@ static void must_agree(void) {
 }
 
 static void form(void) {
-    network_begin(&network, MEMBERS, 1);
+    network_init(&network, MEMBERS, 1);
     network.options.keys = keys[0];
     network.options.key_count = 1;
     network.options.trusted_network = false;
@@ -242,7 +242,7 @@ static void replays_from_other_addresses_are_not_amplified(void **state) {
         }
     }
     print_message("copies of %u bytes drew %u\n", (unsigned)all_in, (unsigned)all_out);
-    network_end(&network);
+    network_free(&network);
 }
 
 /* Rules: P31.23, P31.28 */
@@ -250,7 +250,7 @@ static void replays_with_the_addresses_of_members_change_nothing(void **state) {
     (void)state;
     for (source = SENDER; source <= ANOTHER; source++) {
         run();
-        network_end(&network);
+        network_free(&network);
     }
 }
 

@@ -14,7 +14,7 @@
 static struct network network;
 
 static selkie_node *begin(void) {
-    network_begin(&network, 1, 1);
+    network_init(&network, 1, 1);
     network_start(&network, 0, "");
     return network.members[0].node;
 }
@@ -38,7 +38,7 @@ static void each_counter_is_accepted_once(void **state) {
     assert_true(session_accept(session, UINT64_MAX));
     assert_false(session_accept(session, UINT64_MAX));
     assert_true(session_accept(session, UINT64_MAX - 1));
-    network_end(&network);
+    network_free(&network);
 }
 
 /* Compares with a model that remembers every counter. */
@@ -66,7 +66,7 @@ static void the_window_forgets_nothing(void **state) {
         came[counter] = true;
         highest = counter > highest ? counter : highest;
     }
-    network_end(&network);
+    network_free(&network);
 }
 
 /* Ids that collide in the table. */
@@ -99,7 +99,7 @@ static void sessions_are_found_until_they_are_evicted(void **state) {
         new += sessions_find(&node->sessions, id(i + 250)) != NULL ? 1 : 0;
     }
     assert_true(old < new / 4); /* eviction is approximately LRU */
-    network_end(&network);
+    network_free(&network);
 }
 
 /* Rules: P31.21 */
@@ -126,7 +126,7 @@ static void an_address_has_one_session(void **state) {
     assert_int_equal(selkie_inet_port(&placed[SESSIONS - 2]->address), 0);
     while (sessions_evict(network.members[0].node, 0)) {
     }
-    network_end(&network);
+    network_free(&network);
 }
 
 int main(void) {

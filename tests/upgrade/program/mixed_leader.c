@@ -132,7 +132,7 @@ static void change_all_to(enum version version) {
 
 int main(int argc, char **argv) {
     versions_init(argc, argv);
-    network_begin(&network, MEMBERS, seed);
+    network_init(&network, MEMBERS, seed);
     network.delay_us = versions_draw(2) == 0 ? 500 : SELKIE_MS(10);
     candidates = versions_draw(3) == 0 ? 5 : 3;
     quorum = versions_draw(3) == 0 ? 0 : candidates / 2 + 1;
@@ -144,6 +144,6 @@ int main(int argc, char **argv) {
     must_agree_on_leader();
     change_all_to(CURRENT);
     change_all_to(PREVIOUS);
-    network_end(&network);
+    network_free(&network);
     return 0;
 }

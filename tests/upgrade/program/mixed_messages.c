@@ -157,7 +157,7 @@ static void must_deliver_again(void) {
 
 int main(int argc, char **argv) {
     versions_init(argc, argv);
-    network_begin(&network, MEMBERS, seed);
+    network_init(&network, MEMBERS, seed);
     network.on_message = on_message;
     network.on_lost = on_lost;
     network.confirms_messages = true;
@@ -173,6 +173,6 @@ int main(int argc, char **argv) {
     run(RECOVERY_US, false);
     must_account_for_all();
     must_deliver_again();
-    network_end(&network);
+    network_free(&network);
     return 0;
 }

@@ -174,7 +174,7 @@ static void replay(void) {
 
 int main(int argc, char **argv) {
     versions_init(argc, argv);
-    network_begin(&network, MEMBERS, seed);
+    network_init(&network, MEMBERS, seed);
     network.options.keys = keys[0];
     network.options.key_count = 2;
     network.options.trusted_network = false;
@@ -204,6 +204,6 @@ int main(int argc, char **argv) {
     }
     must_work();
     replay();
-    network_end(&network);
+    network_free(&network);
     return 0;
 }

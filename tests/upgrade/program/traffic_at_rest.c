@@ -18,7 +18,7 @@ static uint64_t bytes_sent(void) {
 /* Returns the bytes per second and member of an encrypted cluster with the defaults of agents. */
 static double measure(enum version version, unsigned candidates, uint32_t quorum) {
     static const unsigned char key[SELKIE_KEY_SIZE] = {1};
-    network_begin(&network, MEMBERS, seed);
+    network_init(&network, MEMBERS, seed);
     network.options.keys = key;
     network.options.key_count = 1;
     network.options.propagation_every_us = SELKIE_S(60);
@@ -32,7 +32,7 @@ static double measure(enum version version, unsigned candidates, uint32_t quorum
     double rate = (double)(bytes_sent() - before) / SECONDS / MEMBERS;
     struct selkie_node_leader leader;
     must(selkie_node_leader(network.members[0].node, &leader) == (candidates > 0), "the candidates have no leader");
-    network_end(&network);
+    network_free(&network);
     return rate;
 }
 

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "node/core/fnv.h"
+#include "base/fnv.h"
 #include "node/core/state.h"
 #include "node/members/tags.h"
 
