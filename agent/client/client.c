@@ -5,6 +5,7 @@
 #include "cli/memory.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -142,7 +143,8 @@ static int connect_to_agent(const struct client_options *options, int *code, str
     int file = control_socket_connect(options->socket, &no_agent, error);
     *code = no_agent ? EXIT_NO_AGENT : EXIT_FAILURE;
     if (file >= 0) {
-        limit_wait(file, WAIT_SECONDS);
+        (void)fcntl(file, F_SETFD, FD_CLOEXEC);
+        limit_wait(file, options->wait_s != 0 ? options->wait_s : WAIT_SECONDS);
     }
     return file;
 }
@@ -209,37 +211,97 @@ json_t *client_request(const struct client_options *options, const char *method,
 
 /* ---- Streaming responses ---- */
 
-/* The agent refused: the body has the reason. */
-static bool read_refusal(FILE *response, struct error *error) {
+/* Reads up to and including `last`, or to the end of the response if `last` is EOF. It reads no further, so nothing is
+ * left in a buffer. Returns NULL if the text is incomplete; errno is then 0 if the connection was closed. */
+static char *read_until(int file, int last) {
+    char *text = NULL;
+    size_t length = 0, capacity = 0;
+    for (;;) {
+        unsigned char byte = 0;
+        ssize_t size = read(file, &byte, 1);
+        if (size < 0 && errno == EINTR) {
+            continue;
+        }
+        if (size < 0 || (size == 0 && last != EOF)) {
+            int why = size == 0 ? 0 : errno;
+            free(text);
+            errno = why;
+            return NULL;
+        }
+        text = memory_for_one_more(text, length + 1, &capacity, 1);
+        text[length++] = (char)byte;
+        text[length] = '\0';
+        if (size == 0 || byte == last) {
+            return text;
+        }
+    }
+}
+
+static json_t *read_json_until(int file, int last) {
     json_error_t invalid;
-    json_t *object = json_loadf(response, 0, &invalid);
-    set_refusal_error(object, error);
-    json_decref(object);
-    return false;
+    char *text = read_until(file, last);
+    json_t *object = text != NULL ? json_loads(text, 0, &invalid) : NULL;
+    free(text);
+    return object;
 }
 
 /* Returns the status; 0: there is no answer. */
-static unsigned read_head(FILE *response) {
-    char *text = NULL;
-    size_t capacity = 0;
+static unsigned read_head(int file) {
     unsigned status = 0;
-    errno = 0;
-    bool goes_on = getline(&text, &capacity, response) > 0 && sscanf(text, "HTTP/1.1 %u", &status) == 1;
-    while (goes_on && strcmp(text, "\r\n") != 0) {
-        goes_on = getline(&text, &capacity, response) > 0;
+    char *line;
+    while ((line = read_until(file, '\n')) != NULL) {
+        bool is_last = strcmp(line, "\r\n") == 0 || (status == 0 && sscanf(line, "HTTP/1.1 %u", &status) != 1);
+        free(line);
+        if (is_last) {
+            errno = 0;
+            return status;
+        }
     }
-    free(text);
-    return goes_on ? status : 0;
+    return 0;
 }
 
-static bool read_lines(FILE *response, client_on_line *on_line, void *context, struct error *error) {
+static bool begin_stream(int file, const char *method, const char *target, const json_t *body, struct error *error) {
+    unsigned status = send_request(file, method, target, body) ? read_head(file) : 0;
+    if (status == 0) {
+        return set_no_response_error(errno, error);
+    }
+    if (status != 200) {
+        json_t *answer = read_json_until(file, EOF);
+        set_refusal_error(answer, error);
+        json_decref(answer);
+    }
+    return status == 200;
+}
+
+int client_stream_open(const struct client_options *options, const char *method, const char *target, json_t *body,
+                       int *code, struct error *error) {
+    int file = connect_to_agent(options, code, error);
+    if (file >= 0 && !begin_stream(file, method, target, body, error)) {
+        close(file);
+        file = -1;
+    }
+    json_decref(body);
+    return file;
+}
+
+json_t *client_stream_read(int file) {
+    return read_json_until(file, '\n');
+}
+
+/* Unlike client_stream_read, this reads through a buffer, since a monitor must keep up with bursts. */
+bool client_request_lines(const struct client_options *options, const char *method, const char *target, json_t *body,
+                          client_on_line *on_line, void *context, int *code, struct error *error) {
     char *text = NULL;
     size_t capacity = 0;
-    unsigned status = read_head(response);
-    if (status != 200) {
-        return status == 0 ? set_no_response_error(errno, error) : read_refusal(response, error);
+    int file = client_stream_open(options, method, target, body, code, error);
+    if (file < 0) {
+        return false;
     }
-    limit_wait(fileno(response), 0);
+    limit_wait(file, 0);
+    FILE *response = fdopen(file, "r");
+    if (response == NULL) {
+        memory_exhausted();
+    }
     for (bool goes_on = true; goes_on && getline(&text, &capacity, response) > 0;) {
         json_error_t invalid;
         json_t *line = json_loads(text, 0, &invalid);
@@ -247,25 +309,8 @@ static bool read_lines(FILE *response, client_on_line *on_line, void *context, s
         json_decref(line);
     }
     free(text);
+    (void)fclose(response);
     return true;
-}
-
-bool client_request_lines(const struct client_options *options, const char *method, const char *target, json_t *body,
-                          client_on_line *on_line, void *context, int *code, struct error *error) {
-    int file = connect_to_agent(options, code, error);
-    FILE *response = file >= 0 ? fdopen(file, "r") : NULL;
-    bool good = file >= 0;
-    if (good) {
-        good = response != NULL && send_request(file, method, target, body);
-        good = good ? read_lines(response, on_line, context, error) : set_no_response_error(errno, error);
-    }
-    json_decref(body);
-    if (response != NULL) {
-        (void)fclose(response);
-    } else if (file >= 0) {
-        close(file);
-    }
-    return good;
 }
 
 char *client_get_text(const struct client_options *options, const char *target, int *code, struct error *error) {

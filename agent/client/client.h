@@ -12,6 +12,7 @@ struct client_options {
     bool json;
     bool help;
     bool takes_long; /* the response may take up to a minute */
+    unsigned wait_s; /* the timeout for any other response; 0: the default */
 };
 
 /* The `main` of all client commands. Parses the command line into the command's options, and calls its `run`, which
@@ -28,6 +29,14 @@ json_t *client_request(const struct client_options *options, const char *method,
 typedef bool client_on_line(void *context, const json_t *line);
 bool client_request_lines(const struct client_options *options, const char *method, const char *target, json_t *body,
                           client_on_line *on_line, void *context, int *code, struct error *error);
+
+/* The same for a caller that polls. Returns a file from which the lines can be read; the caller closes it, and programs
+ * do not inherit it. On error, it returns -1 and sets *code to the exit status. */
+int client_stream_open(const struct client_options *options, const char *method, const char *target, json_t *body,
+                       int *code, struct error *error);
+
+/* Reads exactly one line, so poll() shows whether there is another. NULL means that the stream has ended. */
+json_t *client_stream_read(int file);
 
 /* GETs a response that is not JSON. The caller frees the text. */
 char *client_get_text(const struct client_options *options, const char *target, int *code, struct error *error);
