@@ -26,6 +26,7 @@
 
 #include "selkie/inet.h"
 #include "selkie/leader.h"
+#include "selkie/life_cycle.h"
 #include "selkie/messages.h"
 #include "selkie/node_stats.h"
 #include "selkie/owners.h"
@@ -278,8 +279,9 @@ enum selkie_log_level { SELKIE_LOG_ERROR, SELKIE_LOG_WARNING, SELKIE_LOG_INFO };
 
 /* What the node needs from your program. All but `now` and `send` may be NULL.
  *
- * The callbacks `changed`, `event`, `asked`, `replied`, `message`, `lost`, `leader`, `left`, `look_up`, `answered` and
- * `store` may call any function, including selkie_node_free. The other callbacks must not call this node. */
+ * The callbacks `changed`, `event`, `asked`, `replied`, `message`, `lost`, `leader`, `left`, `look_up`, `answered`,
+ * `store` and `state_changed` may call any function, including selkie_node_free. The other callbacks must not call this
+ * node. */
 struct selkie_host {
     size_t struct_size;
     void *ctx; /* passed to all functions */
@@ -383,6 +385,9 @@ struct selkie_host {
 
     /* `store` only starts to write the snapshot, and the program calls selkie_node_stored later. */
     bool confirms_stores;
+
+    /* The state of this node has changed (selkie/life_cycle.h). */
+    void (*state_changed)(void *ctx, enum selkie_node_state state);
 };
 
 /* ---- 4 Life ------------------------------------------------------------------------------------------------------ */
@@ -469,6 +474,10 @@ struct selkie_node_options {
     /* This member runs the jobs that selkie_node_job_owners assigns to it, as agents do. Other members never own jobs.
      * Not for a host that accepts messages. */
     bool runs_jobs;
+
+    /* How long this node waits for its seeds before it acts alone (selkie/life_cycle.h). Up to
+     * SELKIE_NODE_JOIN_TIMEOUT_MAX. 0: 3 s. */
+    uint64_t join_timeout_us;
 };
 
 #define SELKIE_NODE_FAILED_AFTER_MAX SELKIE_S(3600)
@@ -524,8 +533,9 @@ SELKIE_API int selkie_node_remove_service(selkie_node *node, const char *name) S
 SELKIE_API int selkie_node_drain_service(selkie_node *node, const char *name, bool is_draining) SELKIE_CHECK;
 
 /* Starts a graceful leave of the cluster. Keep the loop running until host.left is called: when others know, or
- * after timeout_us (UINT64_MAX: no limit). Unconfirmed messages that this node sent to its own keys first go to their
- * next owners, which may take half of timeout_us and at most a minute. LEAVING: it is leaving already. */
+ * after timeout_us (UINT64_MAX: no limit). The node gives up its keys and its leadership at once. Before it announces
+ * the leave, it finishes what is in flight, for up to half of timeout_us and at most a minute; selkie_node_undelivered
+ * tells what remained. LEAVING: it is leaving already. */
 SELKIE_API int selkie_node_leave(selkie_node *node, uint64_t timeout_us);
 
 /* Marks another member as left on all members, for a machine that is gone for good. A failed member then no longer

@@ -30,8 +30,8 @@ static bool deliver_event(selkie_node *node) {
 /* Delivers one queued item. Returns false if there is none. */
 static bool deliver_next(selkie_node *node) {
     messages_reroute(node);
-    return snapshot_deliver(node) || leader_deliver(node) || changes_deliver(node) || deliver_event(node) ||
-           queries_deliver(node) || messages_deliver(node) || leave_deliver(node);
+    return snapshot_deliver(node) || leader_deliver(node) || changes_deliver(node) || life_cycle_deliver(node) ||
+           deliver_event(node) || queries_deliver(node) || messages_deliver(node) || leave_deliver(node);
 }
 
 int call_end(selkie_node *node, int result) {

@@ -104,6 +104,7 @@ static int create_node(selkie_node **created, const struct options *options) {
     node->trusted_network = options->given.trusted_network;
     node->max_payload_size = options->config.max_packet_size;
     messages_init(node, &options->given);
+    life_cycle_init(node, &options->given);
     node->seeds.default_port = (uint16_t)options->given.seed_port;
     node->woken_at = node->last = NEVER;
     for (unsigned i = 0; i < DEADLINE_COUNT; i++) {

@@ -84,6 +84,7 @@ static deadline_handler *handler_of(enum deadline deadline) {
         return queries_retransmit;
     case DEADLINE_REACH:
         return queries_reach;
+    case DEADLINE_JOINING:
     case DEADLINE_ORDER:
         return wake_only;
     case DEADLINE_LEADER:

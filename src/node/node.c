@@ -6,6 +6,7 @@
 #include "node/deadlines.h"
 #include "node/events/events.h"
 #include "node/join/leave.h"
+#include "node/join/life_cycle.h"
 #include "node/join/move.h"
 #include "node/join/resolve.h"
 #include "node/join/seeds.h"
@@ -23,7 +24,7 @@
 /* ---- The cluster ---- */
 
 int selkie_node_join(selkie_node *node, const char *seeds) {
-    return call_end(node, seeds_join(call_begin(node), seeds));
+    return call_end(node, life_cycle_join(call_begin(node), seeds));
 }
 
 static int change_address(selkie_node *node, const struct selkie_inet *address) {

@@ -121,6 +121,9 @@ static const char *validate(struct options *options) {
     if (validate_messages(options) != NULL) {
         return validate_messages(options);
     }
+    if (options->given.join_timeout_us > SELKIE_NODE_JOIN_TIMEOUT_MAX) {
+        return "join_timeout_us: expected up to an hour";
+    }
     uint64_t every_us = options->given.propagation_every_us;
     if (every_us != 0 && (every_us < SELKIE_PROPAGATION_EVERY_MIN || every_us > SELKIE_PROPAGATION_EVERY_MAX)) {
         return "propagation_every_us: expected a second to an hour, or 0";

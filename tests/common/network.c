@@ -331,6 +331,9 @@ int network_try(struct network *network, unsigned member_number, const char *see
     member->wake_at = UINT64_MAX;
     member->left = member->heard = false;
     member->largest = options.max_datagram_size != 0 ? options.max_datagram_size : 1232;
+    if (network->on_host != NULL) {
+        network->on_host(member, &host);
+    }
     options.host = &host;
     options.address = member->address;
     options.snapshot = member->snapshot;

@@ -78,6 +78,9 @@ struct network {
     /* The leader has changed; NULL: there is none. */
     void (*on_leader)(struct member *member, const struct selkie_node_leader *leader);
 
+    /* Sets further callbacks of each host that is started. Their `ctx` is the member. */
+    void (*on_host)(struct member *member, struct selkie_host *host);
+
     struct datagram **queue; /* a heap */
     size_t queued, capacity;
     uint64_t numbers;

@@ -13,6 +13,7 @@
 #include "node/events/events.h"
 #include "node/events/propagation.h"
 #include "node/join/leave.h"
+#include "node/join/life_cycle.h"
 #include "node/join/move.h"
 #include "node/join/seeds.h"
 #include "node/keys/keys.h"
@@ -33,6 +34,7 @@
 /* The node's one-shot timers; deadlines.c has their handlers. The engine's timers are in node->timers. */
 enum deadline {
     DEADLINE_JOIN,          /* retry the seeds */
+    DEADLINE_JOINING,       /* stop waiting for the seeds */
     DEADLINE_LEAVE,         /* retransmit the leave announcement */
     DEADLINE_LEFT,          /* give up waiting for its confirmations */
     DEADLINE_CHANGES,       /* report members whose data has not arrived, and dropped changes */
@@ -97,6 +99,7 @@ struct selkie_node {
     struct queries queries;
     struct messages messages;
     struct seeds seeds;
+    struct joining joining;
     uint64_t ping_secret;
     struct move move;
     struct leave leave;
@@ -109,6 +112,21 @@ struct selkie_node {
 /* Returns true from selkie_node_leave on, also after the node has left. */
 static inline bool node_is_leaving(const selkie_node *node) {
     return node->life_cycle == NODE_LEAVING || node->life_cycle == NODE_LEFT;
+}
+
+/* Returns true once a leaving node has stopped finishing its work. */
+static inline bool node_has_said_farewell(const selkie_node *node) {
+    return node->life_cycle == NODE_LEFT || (node->life_cycle == NODE_LEAVING && !node->leave.delays_farewell);
+}
+
+/* Returns true while the member list is too incomplete to choose receivers. A leaving node may still be joining. */
+static inline bool node_is_joining(const selkie_node *node) {
+    return node->joining.state == SELKIE_NODE_STATE_JOINING;
+}
+
+/* A node that leaves while it is joining may still have to deliver its messages. */
+static inline bool node_has_stopped_joining(const selkie_node *node) {
+    return node_has_said_farewell(node) || (node_is_leaving(node) && !node_is_joining(node));
 }
 
 void node_random(const selkie_node *node, void *bytes, size_t size);

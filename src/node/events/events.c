@@ -150,6 +150,9 @@ static bool clear_to_publish(selkie_node *node, const struct event_draft *draft)
     if (!make_log_space(node, 1, event_log_footprint(draft->size))) {
         return false;
     }
+    if (is_alone(node) && node_is_joining(node) && draft->kind == EVENT_KIND_PLAIN && !is_last_chance) {
+        return false; /* only repair would spread it, and this node may have left by then */
+    }
     if (is_alone(node) || is_last_chance) {
         return true;
     }

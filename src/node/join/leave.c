@@ -103,7 +103,13 @@ void leave_receive(selkie_node *node, const struct notice *notice) {
 }
 
 static bool has_work_in_flight(const selkie_node *node) {
-    return messages_wait_for_owners(node) || events_are_in_flight(node);
+    bool has_early_events = node_is_joining(node) && node->events.queue.count > 0;
+    return messages_are_in_flight(node) || events_are_in_flight(node) || has_early_events;
+}
+
+uint64_t selkie_node_undelivered(const selkie_node *node) {
+    uint64_t lost = node_is_leaving(node) ? node->messages.lost_count - node->leave.lost_before : 0;
+    return lost + messages_count_pending(node) + node->events.queue.count;
 }
 
 bool leave_deliver(selkie_node *node) {
@@ -129,13 +135,13 @@ int leave_start(selkie_node *node, uint64_t timeout_us) {
     inbox_ack_all(node, true);
     node_set_deadline(node, DEADLINE_LEFT, timeout_us);
     node->leave.delays_farewell = true;
+    node->leave.lost_before = node->messages.lost_count;
     messages_hand_over(node);
     if (has_work_in_flight(node)) {
         node_set_deadline(node, DEADLINE_LEAVE, timeout_us / 2 < HANDOVER_MAX ? timeout_us / 2 : HANDOVER_MAX);
     } else {
         leave_repeat(node);
     }
-    node->deadlines[DEADLINE_JOIN] = NEVER;
     snapshot_change(node, true); /* with the clock of events */
     return 0;
 }

@@ -1,6 +1,5 @@
-/* Graceful leave. The node first finishes its events, and hands the messages for its own keys over to their next
- * owners. Then it repeats the engine's leave announcement, the *farewell*, until other members, the *witnesses*,
- * confirm it. */
+/* Graceful leave. The node first gives up its keys and its leadership, and finishes what is in flight. Then it repeats
+ * the engine's leave announcement, the *farewell*, until other members, the *witnesses*, confirm it. */
 #ifndef SELKIE_NODE_JOIN_LEAVE_H
 #define SELKIE_NODE_JOIN_LEAVE_H
 
@@ -14,6 +13,7 @@ struct leave {
     bool confirmed;
     bool others_leave;    /* other members have announced their own leave */
     uint64_t answered_at; /* when gossip last arrived */
+    uint64_t lost_before; /* messages.lost_count when the leave began */
     uint32_t repeats;
     uint32_t witness_count;
     struct selkie_inet witnesses[LEAVE_WITNESSES]; /* members that have confirmed */

@@ -104,7 +104,7 @@ void resolve_succeeded(selkie_node *node, uint32_t lookup, const struct selkie_i
         return;
     }
     uint32_t number = finish_lookup(seeds, lookup);
-    if (number < seeds->count && !node_is_leaving(node)) {
+    if (number < seeds->count && !node_has_stopped_joining(node)) {
         seeds->list[number].not_found = 0;
         seeds->list[number].last_error[0] = '\0';
         remove_stale_targets(seeds, number, addresses, count);

@@ -99,7 +99,7 @@ void seeds_add_lan_member(selkie_node *node, const struct selkie_inet *address) 
     while (number < seeds->count && !seeds->list[number].is_lan) {
         number++;
     }
-    if (number == seeds->count || node_is_leaving(node)) {
+    if (number == seeds->count || node_has_stopped_joining(node)) {
         return;
     }
     for (uint32_t i = seeds->target_count; i-- > 0;) {
@@ -196,7 +196,7 @@ static bool ask_if_missing(selkie_node *node, uint32_t number) {
 
 void seeds_run(selkie_node *node) {
     struct seeds *seeds = &node->seeds;
-    if (selkie_inet_is_placeholder(node_self(node))) {
+    if (selkie_inet_is_placeholder(node_self(node)) || node_has_stopped_joining(node)) {
         return;
     }
     bool missing = selkie_active_count(node->engine) == 0 && ask_snapshot_members(node);
@@ -283,7 +283,7 @@ static void announce_to_seeds(selkie_node *node) {
 
 bool seeds_receive(selkie_node *node, uint64_t token, const struct selkie_inet *member) {
     struct target *target = find_target(&node->seeds, token);
-    if (target == NULL || node_is_leaving(node)) {
+    if (target == NULL || node_has_stopped_joining(node)) {
         return target != NULL;
     }
     if (target->seed != SEED_SNAPSHOT) {

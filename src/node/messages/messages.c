@@ -99,59 +99,7 @@ static int copy_message(const selkie_node *node, const struct selkie_node_messag
     return *message != NULL ? 0 : SELKIE_NODE_E_NO_MEMORY;
 }
 
-/* ---- Sending ---- */
-
-static int send_to_self(selkie_node *node, struct message *message) {
-    if (node->host.message == NULL) {
-        return SELKIE_NODE_E_NO_MESSAGES;
-    }
-    if (!intake_takes_own(node)) {
-        return SELKIE_NODE_E_BUSY;
-    }
-    struct delivery *delivery = delivery_new(node, message, node_self(node));
-    if (delivery == NULL) {
-        return SELKIE_NODE_E_NO_MEMORY;
-    }
-    delivery_queue_push(&node->messages.own, delivery);
-    return 0;
-}
-
-static int send_to(selkie_node *node, const struct selkie_inet *to, struct message *message) {
-    struct selkie_member member;
-    if (selkie_inet_same_address(to, node_self(node))) {
-        return send_to_self(node, message);
-    }
-    if (!selkie_find(node->engine, to, &member) || member.state == SELKIE_DOWN) {
-        return SELKIE_NODE_E_UNKNOWN_MEMBER;
-    }
-    if (!peers_take_messages(node, to)) {
-        return SELKIE_NODE_E_NO_MESSAGES;
-    }
-    struct outbox *outbox = outbox_for(node, &member, CHANNEL_MESSAGES);
-    return outbox != NULL ? outbox_add(node, outbox, message) : SELKIE_NODE_E_NO_MEMORY;
-}
-
-int messages_send(selkie_node *node, const struct selkie_inet *to, const struct selkie_node_message *given) {
-    struct message *message;
-    int error = copy_message(node, given, &(struct receivers){0}, &message);
-    if (error == 0) {
-        error = send_to(node, to, message);
-        message_release(node, message);
-    }
-    return error;
-}
-
-int messages_send_to_owner(selkie_node *node, const void *key, size_t key_size, const char *among,
-                           const struct selkie_node_message *given) {
-    const struct receivers receivers = {.key = key, .key_size = key_size, .among = among, .is_for_owner = true};
-    struct message *message;
-    int error = copy_message(node, given, &receivers, &message);
-    if (error == 0) {
-        error = routes_send(node, message);
-        message_release(node, message);
-    }
-    return error;
-}
+/* ---- Messages to all ---- */
 
 /* Creates an outbox and a delivery for each receiver of a message to all. Returns false if out of memory. */
 static bool prepare_deliveries(selkie_node *node, struct message *message, struct delivery_queue *deliveries) {
@@ -187,11 +135,103 @@ static int send_to_all(selkie_node *node, struct message *message) {
     return 0;
 }
 
+/* ---- Messages that wait until this node has joined ---- */
+
+static int hold_until_joined(selkie_node *node, struct message *message) {
+    struct delivery_queue *early = &node->messages.early;
+    if (early->first != NULL && early->bytes + message_cost(message) > node->messages.outgoing_max) {
+        return SELKIE_NODE_E_BUSY;
+    }
+    struct delivery *delivery = delivery_new(node, message, node_self(node));
+    if (delivery == NULL) {
+        return SELKIE_NODE_E_NO_MEMORY;
+    }
+    delivery_queue_push(early, delivery);
+    return 0;
+}
+
+static void release_early(selkie_node *node, bool only_for_all) {
+    struct messages *messages = &node->messages;
+    for (size_t left = messages->early.count; left > 0; left--) {
+        struct delivery *delivery = delivery_queue_pop(&messages->early);
+        struct message *message = delivery->message;
+        if (only_for_all && !message->is_for_all) {
+            delivery_queue_push(&messages->early, delivery);
+            continue;
+        }
+        delivery->why = message->is_for_all ? send_to_all(node, message) : routes_send_accepted(node, message);
+        if (delivery->why != 0) {
+            delivery_queue_push(&messages->lost, delivery);
+        } else {
+            delivery_free(node, delivery);
+        }
+    }
+}
+
+void messages_joined(selkie_node *node) {
+    release_early(node, false);
+}
+
+/* ---- Sending ---- */
+
+static int send_to_self(selkie_node *node, struct message *message) {
+    if (node->host.message == NULL) {
+        return SELKIE_NODE_E_NO_MESSAGES;
+    }
+    if (!intake_takes_own(node)) {
+        return SELKIE_NODE_E_BUSY;
+    }
+    struct delivery *delivery = delivery_new(node, message, node_self(node));
+    if (delivery == NULL) {
+        return SELKIE_NODE_E_NO_MEMORY;
+    }
+    delivery_queue_push(&node->messages.own, delivery);
+    return 0;
+}
+
+static int send_to(selkie_node *node, const struct selkie_inet *to, struct message *message) {
+    struct selkie_member member;
+    if (selkie_inet_same_address(to, node_self(node))) {
+        return send_to_self(node, message);
+    }
+    if (!selkie_find(node->engine, to, &member) || member.state == SELKIE_DOWN) {
+        return SELKIE_NODE_E_UNKNOWN_MEMBER;
+    }
+    if (!peers_take_messages(node, to)) {
+        return SELKIE_NODE_E_NO_MESSAGES;
+    }
+    release_early(node, true); /* this message must not overtake those to all */
+    struct outbox *outbox = outbox_for(node, &member, CHANNEL_MESSAGES);
+    return outbox != NULL ? outbox_add(node, outbox, message) : SELKIE_NODE_E_NO_MEMORY;
+}
+
+int messages_send(selkie_node *node, const struct selkie_inet *to, const struct selkie_node_message *given) {
+    struct message *message;
+    int error = copy_message(node, given, &(struct receivers){0}, &message);
+    if (error == 0) {
+        error = send_to(node, to, message);
+        message_release(node, message);
+    }
+    return error;
+}
+
+int messages_send_to_owner(selkie_node *node, const void *key, size_t key_size, const char *among,
+                           const struct selkie_node_message *given) {
+    const struct receivers receivers = {.key = key, .key_size = key_size, .among = among, .is_for_owner = true};
+    struct message *message;
+    int error = copy_message(node, given, &receivers, &message);
+    if (error == 0) {
+        error = node_is_joining(node) ? hold_until_joined(node, message) : routes_send(node, message);
+        message_release(node, message);
+    }
+    return error;
+}
+
 int messages_send_to_all(selkie_node *node, const struct selkie_node_message *given) {
     struct message *message;
     int error = copy_message(node, given, &(struct receivers){.is_for_all = true}, &message);
     if (error == 0) {
-        error = send_to_all(node, message);
+        error = node_is_joining(node) ? hold_until_joined(node, message) : send_to_all(node, message);
         message_release(node, message);
     }
     return error;
@@ -272,8 +312,18 @@ void messages_hand_over(selkie_node *node) {
     }
 }
 
-bool messages_wait_for_owners(const selkie_node *node) {
-    return node->messages.routes.count > 0;
+uint64_t messages_count_pending(const selkie_node *node) {
+    const struct messages *messages = &node->messages;
+    uint64_t count =
+        messages->early.count + messages->lost.count + messages->routes.returned.count + messages->routes.held_count;
+    for (const struct outbox *outbox = messages->outboxes; outbox != NULL; outbox = outbox->next) {
+        count += outbox->kind == CHANNEL_MESSAGES ? outbox->queue.count + (outbox->missed != NULL) : 0;
+    }
+    return count;
+}
+
+bool messages_are_in_flight(const selkie_node *node) {
+    return node->messages.routes.count > 0 || messages_count_pending(node) > 0;
 }
 
 void messages_reroute(selkie_node *node) {
@@ -299,6 +349,7 @@ static void deliver_lost(selkie_node *node, struct delivery *delivery) {
     delivered.is_for_all = head.is_for_all;
     delivered.redeliveries = head.redeliveries;
     delivered.sender = *node_self(node);
+    node->messages.lost_count++;
     if (node->host.lost != NULL) {
         node->host.lost(node->host.ctx, &delivery->to, delivery->why, &delivered);
     }
@@ -335,6 +386,7 @@ void messages_free(selkie_node *node) {
     outbox_free_all(node);
     inbox_free_all(node);
     routes_free(node);
+    delivery_queue_free(node, &node->messages.early);
     delivery_queue_free(node, &node->messages.lost);
     node_release(node, node->messages.peers, node->messages.peer_capacity * sizeof *node->messages.peers);
 }

@@ -33,8 +33,14 @@ void messages_moved(selkie_node *node);
 /* This node starts to leave: hands the messages that it sent to its own keys over to their next owners. */
 void messages_hand_over(selkie_node *node);
 
-/* Returns true while messages for owners are neither handled nor lost. */
-bool messages_wait_for_owners(const selkie_node *node);
+/* This node has joined, or is alone: sends the messages that have waited for that. */
+void messages_joined(selkie_node *node);
+
+/* Returns true while messages for other members or for owners are neither handled nor lost. */
+bool messages_are_in_flight(const selkie_node *node);
+
+/* Counts those messages, once for each receiver. */
+uint64_t messages_count_pending(const selkie_node *node);
 
 /* Reroutes the messages that earlier owners did not handle. Call it before the host learns of an owner's failure, so
  * that messages which the host sends in response come later. */

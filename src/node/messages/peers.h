@@ -20,6 +20,8 @@ struct messages {
     uint64_t timeout_us;                    /* of a stalled channel */
     uint32_t epoch;                         /* of the latest channel; 0: none yet */
     struct delivery_queue lost;             /* until the host is notified */
+    uint64_t lost_count;                    /* messages that were reported as lost */
+    struct delivery_queue early;            /* messages to owners and to all, until this node has joined */
     uint64_t burst_began;                   /* pacing: the current interval, and its remaining segments */
     uint32_t burst_left;
 

@@ -24,6 +24,7 @@ struct routes {
     struct delivery_queue returned;
     size_t bytes;      /* of all messages that have a route */
     size_t held_bytes; /* of the held messages */
+    size_t held_count;
 };
 
 /* Returns the route of a message's key, or NULL if there is no memory for it. */

@@ -94,25 +94,27 @@ static bool has_capacity(const selkie_node *node, const struct selkie_inet *owne
            (!must_wait || routes->held_bytes < messages->outgoing_max);
 }
 
-static int admit(selkie_node *node, struct route *route, struct delivery *delivery) {
+static int admit(selkie_node *node, struct route *route, struct delivery *delivery, bool is_accepted) {
     struct routes *routes = &node->messages.routes;
     size_t cost = message_cost(delivery->message);
     bool must_wait = route->held.first != NULL || !keeps_order(route, &delivery->to);
-    if (!has_capacity(node, &delivery->to, cost, must_wait)) {
+    if (!is_accepted && !has_capacity(node, &delivery->to, cost, must_wait)) {
         return SELKIE_NODE_E_BUSY;
     }
     delivery->message->route = route;
     if (must_wait) {
         delivery_queue_push(&route->held, delivery);
         routes->held_bytes += cost;
+        routes->held_count++;
     } else if (dispatch(node, delivery) != 0) {
+        delivery->message->route = NULL;
         return SELKIE_NODE_E_NO_MEMORY;
     }
     routes->bytes += cost;
     return 0;
 }
 
-int routes_send(selkie_node *node, struct message *message) {
+static int route_message(selkie_node *node, struct message *message, bool is_accepted) {
     struct selkie_inet owner;
     if (!find_owner(node, message, &owner)) {
         return SELKIE_NODE_E_NO_OWNER;
@@ -122,12 +124,20 @@ int routes_send(selkie_node *node, struct message *message) {
         return SELKIE_NODE_E_NO_MEMORY;
     }
     struct delivery *delivery = delivery_new(node, message, &owner);
-    int error = delivery != NULL ? admit(node, route, delivery) : SELKIE_NODE_E_NO_MEMORY;
+    int error = delivery != NULL ? admit(node, route, delivery, is_accepted) : SELKIE_NODE_E_NO_MEMORY;
     if (error != 0 && delivery != NULL) {
         delivery_free(node, delivery);
     }
     routes_remove_if_unused(node, route);
     return error;
+}
+
+int routes_send(selkie_node *node, struct message *message) {
+    return route_message(node, message, false);
+}
+
+int routes_send_accepted(selkie_node *node, struct message *message) {
+    return route_message(node, message, true);
 }
 
 /* ---- Returned messages ---- */
@@ -166,6 +176,7 @@ static void release_held(selkie_node *node, struct route *route) {
             return;
         }
         node->messages.routes.held_bytes -= message_cost(message);
+        node->messages.routes.held_count--;
         reroute_or_lose(node, delivery_queue_pop(&route->held));
     }
 }

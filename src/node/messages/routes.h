@@ -20,6 +20,9 @@
 /* Sends a message to the owner of its key, or holds it. Returns 0, NO_OWNER, BUSY or NO_MEMORY. */
 int routes_send(selkie_node *node, struct message *message);
 
+/* Like routes_send, for a message that was accepted earlier: it ignores the limits, and is never BUSY. */
+int routes_send_accepted(selkie_node *node, struct message *message);
+
 /* Sends returned and held messages on. Not inside a callback of the engine, whose members may be changing. */
 void routes_run(selkie_node *node);
 

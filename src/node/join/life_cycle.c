@@ -1,0 +1,98 @@
+#include "node/join/life_cycle.h"
+
+#include "node/core/state.h"
+#include "node/join/targets.h"
+#include "node/messages/messages.h"
+
+#define JOIN_TIMEOUT_DEFAULT SELKIE_S(3)
+
+void life_cycle_init(selkie_node *node, const struct selkie_node_options *options) {
+    node->joining.timeout_us = options->join_timeout_us != 0 ? options->join_timeout_us : JOIN_TIMEOUT_DEFAULT;
+}
+
+/* Returns false if there is nobody to wait for, as when all members have one seed and this node is that seed. */
+static bool expects_members(const selkie_node *node) {
+    for (uint32_t seed = 0; seed < node->seeds.count; seed++) {
+        const struct target_summary summary = targets_summarize(node, seed);
+        if (summary.all == 0 || summary.own < summary.all) {
+            return true;
+        }
+    }
+    return node->snapshot.count > 0;
+}
+
+int life_cycle_join(selkie_node *node, const char *seeds) {
+    struct joining *joining = &node->joining;
+    int error = seeds_join(node, seeds);
+    if (error == 0 && joining->state == SELKIE_NODE_STATE_ALONE && expects_members(node)) {
+        joining->state = SELKIE_NODE_STATE_JOINING;
+        joining->ends_at = node->now + joining->timeout_us;
+        node_lower_deadline(node, DEADLINE_JOINING, joining->ends_at);
+    }
+    return error;
+}
+
+/* Returns true if the data of some live member has arrived, or if that of some live member has not. */
+static bool has_member(const selkie_node *node, bool with_data) {
+    struct selkie_cursor cursor = {0};
+    struct selkie_member member;
+    size_t size;
+    while (selkie_next(node->engine, &cursor, &member)) {
+        if (member.state != SELKIE_DOWN &&
+            (selkie_member_data(node->engine, member.identity, &size) != NULL) == with_data) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Owners depend on tags, so joining ends only when the data of all members has arrived. */
+static bool is_done_joining(const selkie_node *node) {
+    if (node->now >= node->joining.ends_at) {
+        return true;
+    }
+    return selkie_active_count(node->engine) > 0 ? !has_member(node, false) : !expects_members(node);
+}
+
+static enum selkie_node_state next_state(const selkie_node *node) {
+    enum selkie_node_state state = node->joining.state;
+    if (state == SELKIE_NODE_STATE_JOINING && !is_done_joining(node)) {
+        return state;
+    }
+    bool has_joined =
+        selkie_active_count(node->engine) > 0 && (state == SELKIE_NODE_STATE_JOINED || has_member(node, true));
+    return has_joined ? SELKIE_NODE_STATE_JOINED : SELKIE_NODE_STATE_ALONE;
+}
+
+bool life_cycle_deliver(selkie_node *node) {
+    struct joining *joining = &node->joining;
+    const enum selkie_node_state visible = selkie_node_get_state(node);
+    if (visible != joining->reported) {
+        joining->reported = visible;
+        if (node->host.state_changed != NULL) {
+            node->host.state_changed(node->host.ctx, visible);
+        }
+        return true;
+    }
+    const enum selkie_node_state before = joining->state;
+    joining->state = node_has_said_farewell(node) ? before : next_state(node);
+    if (before == SELKIE_NODE_STATE_JOINING && joining->state != before) {
+        node->deadlines[DEADLINE_JOINING] = NEVER;
+        messages_joined(node);
+    }
+    return joining->state != before;
+}
+
+/* ---- Public calls ---- */
+
+enum selkie_node_state selkie_node_get_state(const selkie_node *node) {
+    if (node_is_leaving(node)) {
+        return node->life_cycle == NODE_LEFT ? SELKIE_NODE_STATE_LEFT : SELKIE_NODE_STATE_LEAVING;
+    }
+    return node->joining.state;
+}
+
+const char *selkie_node_state_name(enum selkie_node_state state) {
+    static const char *const names[] = {"alone", "joining", "joined", "leaving", "left"};
+    return (unsigned)state < sizeof names / sizeof *names ? names[state] : "unknown";
+}
