@@ -7,13 +7,6 @@
 #include <string.h>
 #include <strings.h>
 
-bool service_name_is_valid(const char *name) {
-    static const char allowed[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-";
-    size_t length = strlen(name);
-    return length > 0 && length < SERVICE_NAME_SIZE && strspn(name, allowed) == length && name[0] != '-' &&
-           name[length - 1] != '-';
-}
-
 const struct service_setting *service_settings_find(const struct service_settings *settings, const char *name) {
     for (size_t i = 0; i < settings->count; i++) {
         if (strcasecmp(settings->items[i].name, name) == 0) {

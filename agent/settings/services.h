@@ -2,12 +2,12 @@
 #ifndef SELKIE_AGENT_SETTINGS_SERVICES_H
 #define SELKIE_AGENT_SETTINGS_SERVICES_H
 
-#include "cli/error.h"
+#include "agent/services/instance.h"
 
 #include <stddef.h>
 #include <stdint.h>
 
-enum { SERVICE_NAME_SIZE = 64, SERVICES_MAX = 100 /* the member data cannot hold more */ };
+enum { SERVICES_MAX = 100 /* the member data cannot hold more */ };
 
 struct agent_options;
 
@@ -31,8 +31,5 @@ const struct service_setting *service_settings_find(const struct service_setting
 /* Iterates over the service names of this member: those of --service, and then the one that its tags describe. Pass
  * NULL as `last` to start. */
 const char *service_settings_next(const struct agent_options *options, const char *last);
-
-/* Returns true if this is a valid service name. */
-bool service_name_is_valid(const char *name);
 
 #endif

@@ -1,0 +1,116 @@
+/* The words that describe an instance. */
+#include "agent/services/instance.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+static void assert_canonical(const char *words, const char *expected) {
+    struct instance_spec spec;
+    struct error error;
+    if (!instance_spec_read(&spec, words, &error)) {
+        fail_msg("%s: %s", words, error.text);
+    }
+    char *canonical = instance_spec_format(&spec);
+    assert_string_equal(canonical, expected);
+    free(canonical);
+}
+
+static void the_canonical_words_are_read_as_the_same_instance(void **state) {
+    static const char *const cases[][2] = {
+        {"web:8080", "web:8080"},
+        {" Db:172.17.0.2:5432\tstrict ", "Db:172.17.0.2:5432 strict=yes"},
+        {"db:[fd00:0::2]:5432 strict=no", "db:[fd00::2]:5432"},
+        {"web:1 tag=a weight=65535 tag=b,A,c check=TCP check-port=2",
+         "web:1 tag=a,b,c weight=65535 check=tcp check-port=2"},
+        {"web:1 check-grace=1m check-failures=3 check-timeout=500ms check-every=2s check-status=200-299,404 "
+         "check-host=a.example:80 check-path=/a?b=c",
+         "web:1 check-path=/a?b=c check-host=a.example:80 check-status=200-299,404 check-every=2s check-timeout=500ms "
+         "check-failures=3 check-grace=60s"},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        assert_canonical(cases[i][0], cases[i][1]);
+        assert_canonical(cases[i][1], cases[i][1]);
+    }
+}
+
+static void mistakes_are_explained(void **state) {
+    static const char *const cases[][2] = {
+        {"", "has no port"},
+        {"web tag=a", "\"web\" has no port"},
+        {"my_web:80", "\"my_web\" is not a service name"},
+        {"web:10.0.0.5", "\"10.0.0.5\" is not a port"},
+        {"web:db-1:80", "\"db-1\" is not an IP address"},
+        {"web:fd00::2:80", "such as 172.17.0.2 or [2001:db8::5]"},
+        {"web:0.0.0.0:80", "leave the address out"},
+        {"web:10.0.0.5:0", "\"0\" is not a port"},
+        {"web:80 tags=a", "did you mean tag?"},
+        {"web:80 tag", "tag needs a value"},
+        {"web:80 tag=a.b", "tag: \"a.b\" is not a tag"},
+        {"web:80 tag=a,", "tag: \"\" is not a tag"},
+        {"web:80 weight=0", "weight: "},
+        {"web:80 weight=65536", "weight: "},
+        {"web:80 weight=1 weight=2", "weight: it is given twice"},
+        {"web:80 check=/bin/true", "Only the agent's setting `check` can run a program"},
+        {"web:80 check-path=health", "begins with /"},
+        {"web:80 check-path=/\xc3\xa4", "percent-encoded"},
+        {"web:80 check-path=/ check=tcp", "cannot be used together"},
+        {"web:80 check=tcp check-host=a", "need an HTTP check"},
+        {"web:80 check-every=1s", "but no check"},
+        {"web:80 check-port=1", "but no check"},
+        {"web:80 check=tcp check-every=10ms", "at least 100ms"},
+        {"web:80 check=tcp check-failures=0", "check-failures: "},
+        {"web:80 check-path=/ check-status=200,", "is not a list of statuses"},
+        {"web:80 check-path=/ check-status=299-200", "is not a list of statuses"},
+        {"web:80 check-path=/ check-status=2000", "is not a list of statuses"},
+        {"web:80 check-path=/ check-status=", "is not a list of statuses"},
+    };
+    struct instance_spec spec;
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct error error = {""};
+        if (instance_spec_read(&spec, cases[i][0], &error) || strstr(error.text, cases[i][1]) == NULL) {
+            fail_msg("%s: %s", cases[i][0], error.text);
+        }
+    }
+}
+
+static void a_value_cannot_add_words_or_headers(void **state) {
+    static const char *const cases[][2] = {
+        {"tag", "a strict"}, {"check-path", "/ strict"}, {"check-path", "/\r\nX: y"}, {"check-host", "a\r\nX: y"}};
+    struct instance_spec spec;
+    struct error error;
+    (void)state;
+    assert_false(instance_spec_init(&spec, "web:80 strict", &error));
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        assert_true(instance_spec_init(&spec, "web:80", &error));
+        assert_false(instance_spec_set(&spec, cases[i][0], cases[i][1], &error));
+    }
+}
+
+static void only_the_listed_statuses_are_accepted(void **state) {
+    struct check_options options = {.every_ms = 0};
+    struct error error;
+    (void)state;
+    assert_true(check_options_accept(&options, 200) && check_options_accept(&options, 299));
+    assert_false(check_options_accept(&options, 300));
+    assert_true(check_options_set(&options, "status", "301-302,404", &error));
+    for (unsigned status = 0; status < 1000; status++) {
+        assert_int_equal(check_options_accept(&options, status), status == 301 || status == 302 || status == 404);
+    }
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_canonical_words_are_read_as_the_same_instance),
+        cmocka_unit_test(mistakes_are_explained),
+        cmocka_unit_test(a_value_cannot_add_words_or_headers),
+        cmocka_unit_test(only_the_listed_statuses_are_accepted),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
