@@ -49,7 +49,7 @@ static void watch_signals(struct agent *agent) {
 
 /* ---- The command ---- */
 
-static int run(struct agent *agent, struct error *error) {
+static int run(struct agent *agent, struct origins *origins, struct error *error) {
     int failed = uv_loop_init(&agent->loop);
     if (failed != 0 || (failed = selkie_uv_init(&agent->loop, &agent->member)) != 0) {
         error_set(error, "cannot start: %s", uv_strerror(failed));
@@ -57,9 +57,12 @@ static int run(struct agent *agent, struct error *error) {
     }
     agent->member.data = agent;
     agent->start_ms = uv_now(&agent->loop);
+    origins_log_notices(origins, &agent->options.log);
     if (!start_agent(agent, &agent_host, error)) {
+        origins_locate(origins, error);
         return EXIT_FAILURE;
     }
+    origins_free(origins);
     watch_signals(agent);
     banner_print(agent);
     handlers_use_settings(agent);
@@ -76,17 +79,18 @@ static struct agent the_agent; /* too large for the stack */
 
 static int agent_main(const struct command *command, int argc, char **argv) {
     struct error error = {""};
+    struct origins origins = {.count = 0};
     int code = EXIT_USAGE;
     reserve_init();
     the_agent.argc = argc;
     the_agent.argv = argv;
-    if (agent_options_read(&the_agent.options, argc, argv, &error)) {
+    if (agent_options_read(&the_agent.options, argc, argv, &origins, &error)) {
         if (the_agent.options.help) {
             help_print_command(stdout, command, &agent_settings);
-            return EXIT_SUCCESS;
         }
-        code = run(&the_agent, &error);
+        code = the_agent.options.help ? EXIT_SUCCESS : run(&the_agent, &origins, &error);
     }
+    origins_free(&origins);
     if (error.text[0] != '\0') {
         fprintf(stderr, "%sselkie agent: %s\n", log_priority(SELKIE_LOG_ERROR), error.text);
     }

@@ -1,7 +1,11 @@
 /* The program `selkie`: finds the command and runs it. */
 #include "agent/commands.h"
+#ifdef SELKIE_AGENT
+#include "agent/settings/options.h"
+#endif
 #include "cli/engine_config.h"
 #include "cli/error.h"
+#include "cli/help.h"
 #include "cli/other_program.h"
 #include "cli/standard_streams.h"
 #include "cli/suggestion.h"
@@ -23,11 +27,11 @@ static const struct command sim_command = {
 /* In the order of `selkie help`. */
 static const struct command *const commands[] = {
 #ifdef SELKIE_AGENT
-    &agent_command,        &members_command,     &info_command,  &join_command,     &leave_command,
-    &reload_command,       &force_leave_command, &tags_command,  &services_command, &drain_command,
-    &undrain_command,      &event_command,       &query_command, &monitor_command,  &why_command,
-    &owner_command,        &leader_command,      &run_command,   &rtt_command,      &wait_command,
-    &reachability_command, &stats_command,       &keys_command,  &keygen_command,   &demo_command,
+    &agent_command,    &members_command,     &info_command,    &join_command,         &leave_command, &reload_command,
+    &validate_command, &force_leave_command, &tags_command,    &services_command,     &drain_command, &undrain_command,
+    &event_command,    &query_command,       &monitor_command, &why_command,          &owner_command, &leader_command,
+    &run_command,      &rtt_command,         &wait_command,    &reachability_command, &stats_command, &keys_command,
+    &keygen_command,   &demo_command,
 #endif
     &sim_command};
 enum { COMMAND_COUNT = sizeof commands / sizeof *commands };
@@ -46,7 +50,10 @@ static void print_commands(FILE *out) {
     print_row(out, "help [TOPIC]", "explain a command or topic");
     print_row(out, "version", "print the version");
     fprintf(out, "\nTopics besides the commands:\n\n");
-    print_row(out, "settings", "the settings of the SWIM protocol");
+#ifdef SELKIE_AGENT
+    print_row(out, "settings", "the settings of the agent, as lines of its configuration file");
+#endif
+    print_row(out, "engine", "the settings of the SWIM protocol, for `selkie sim --set`");
 }
 
 /* NULL: there is none. */
@@ -76,7 +83,7 @@ static int refuse(const char *name, const char *kind, const char *const *others)
 }
 
 static int help(int argc, char **argv) {
-    static const char *const topics[] = {"settings", NULL};
+    static const char *const topics[] = {"settings", "engine", NULL};
     char option[] = "--help";
     if (argc > 2) {
         fprintf(stderr, "selkie help: at most one topic is expected\n");
@@ -86,7 +93,15 @@ static int help(int argc, char **argv) {
         print_commands(stdout);
         return EXIT_SUCCESS;
     }
+#ifdef SELKIE_AGENT
     if (strcmp(argv[1], "settings") == 0) {
+        printf("The settings of the agent, as lines of its configuration file. Each is also a flag of `selkie agent`.\n"
+               "`selkie validate` checks them. For the settings of the simulator, see `selkie help engine`.\n");
+        help_print_file_settings(stdout, &agent_settings);
+        return EXIT_SUCCESS;
+    }
+#endif
+    if (strcmp(argv[1], "engine") == 0) {
         engine_config_help(stdout);
         return EXIT_SUCCESS;
     }

@@ -4,6 +4,7 @@
 #include "agent/dns/dns.h"
 #include "agent/member_keys.h"
 #include "agent/settings/member.h"
+#include "agent/settings/programs.h"
 #include "cli/memory.h"
 
 #include <stdlib.h>
@@ -103,18 +104,20 @@ static json_t *list_waiting(const struct agent *agent, const struct agent_option
     return names;
 }
 
-static json_t *apply_settings(struct agent *agent, struct agent_options *options, struct error *error) {
+static json_t *apply_settings(struct agent *agent, struct agent_options *options, struct origins *origins,
+                              struct error *error) {
     struct cluster_keys keys;
     char http_token[HTTP_TOKEN_SIZE];
     json_t *waiting = NULL;
-    if (agent_options_read(options, agent->argc, agent->argv, error) && read_keys(agent, options, &keys, error) &&
-        http_token_read(options->http_token, &keys, http_token, error) && dns_open(agent, options->dns, error) &&
-        change_node(agent, options, &keys, error)) {
+    if (read_keys(agent, options, &keys, error) && http_token_read(options->http_token, &keys, http_token, error) &&
+        dns_open(agent, options->dns, error) && change_node(agent, options, &keys, error)) {
         waiting = list_waiting(agent, options);
         agent_options_keep(options, &agent->options);
         agent->options = *options;
         set_http_token(agent, http_token);
         handlers_use_settings(agent);
+    } else {
+        origins_locate(origins, error);
     }
     dns_close_others(agent);
     checks_use_settings(agent); /* also after an error, because the rollback may have registered the services again */
@@ -122,17 +125,39 @@ static json_t *apply_settings(struct agent *agent, struct agent_options *options
     return waiting;
 }
 
+/* "warnings" is left out if there are none, because clients of version 0.2 compare the whole object. */
+static json_t *describe_result(json_t *waiting, const struct origins *origins) {
+    json_t *result = json_object(), *warnings = json_array();
+    for (size_t i = 0; i < origins->notice_count; i++) {
+        if (origins->notices[i].level != SELKIE_LOG_INFO) {
+            json_append(warnings, json_text(origins->notices[i].message.text));
+        }
+    }
+    json_put(result, "waiting_for_restart", waiting);
+    if (json_array_size(warnings) > 0) {
+        json_put(result, "warnings", json_incref(warnings));
+    }
+    json_decref(warnings);
+    return result;
+}
+
 json_t *reload_settings(struct agent *agent, struct error *error) {
     struct agent_options *options = memory_zeroed(1, sizeof *options);
-    json_t *waiting = apply_settings(agent, options, error);
+    struct origins origins = {.count = 0};
+    bool is_valid = agent_options_read(options, agent->argc, agent->argv, &origins, error) &&
+                    programs_check(options, &agent->options, &origins, error);
+    json_t *waiting = is_valid ? apply_settings(agent, options, &origins, error) : NULL;
+    json_t *result = waiting != NULL ? describe_result(waiting, &origins) : NULL;
     free(options);
-    if (waiting != NULL) {
+    if (result != NULL) {
+        origins_log_notices(&origins, &agent->options.log);
         log_write(&agent->options.log, SELKIE_LOG_INFO, "reloaded the settings");
     } else {
         log_write(&agent->options.log, SELKIE_LOG_ERROR, "reload failed, keeping the current settings: %s",
                   error->text);
     }
-    return waiting;
+    origins_free(&origins);
+    return result;
 }
 
 void reload_all(struct agent *agent) {

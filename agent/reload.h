@@ -5,9 +5,9 @@
 #include "agent/agent_state.h"
 #include "cli/json.h"
 
-/* Reads all settings again, and applies those marked ON_RELOAD (settings/options.c). Returns a list of the other
- * settings that changed and need a restart; the caller frees it. If any setting is invalid, nothing changes and it
- * returns NULL. The outcome is also logged. */
+/* Reads all settings again, and applies those marked ON_RELOAD (settings/options.c). Returns the response of
+ * POST /v1/reload, which the caller frees. If any setting is invalid, nothing changes and it returns NULL. The outcome is
+ * also logged. */
 json_t *reload_settings(struct agent *agent, struct error *error);
 
 /* The same for a caller that does not need the result. */

@@ -22,9 +22,9 @@ static bool explain(const struct agent *agent, int failed, struct error *error) 
     bool is_exposed = cause == SELKIE_UV_CAUSE_INSECURE;
     if (is_exposed && agent->keys.count == 0) {
         return error_set(error,
-                         "%s is reachable from the network, and there is no key: use --key FILE (`selkie keygen` "
+                         "--%s %s is reachable from the network, and there is no key: use --key FILE (`selkie keygen` "
                          "generates one), or --trusted-network if everyone on the network may control the cluster",
-                         address);
+                         options->advertise[0] != '\0' ? "advertise" : "bind", address);
     }
     if (is_exposed) {
         return error_set(error,
@@ -37,7 +37,7 @@ static bool explain(const struct agent *agent, int failed, struct error *error) 
     return error_set(error, "%s%s", message, advice);
 }
 
-static bool start_node(struct agent *agent, struct error *error) {
+static bool start_node(struct agent *agent, const char *bind, struct error *error) {
     const struct agent_options *options = &agent->options;
     struct selkie_config config;
     struct selkie_node_options node = {.struct_size = sizeof node,
@@ -54,7 +54,7 @@ static bool start_node(struct agent *agent, struct error *error) {
                                        .runs_jobs = true,
                                        .propagation_every_us = options->propagation_every_us};
     struct selkie_uv_options member = {.struct_size = sizeof member,
-                                       .bind = given(options->bind),
+                                       .bind = given(bind),
                                        .advertise = given(options->advertise),
                                        .snapshot_path = given(options->snapshot),
                                        .node = &node,
@@ -80,11 +80,15 @@ static bool offer_services(struct agent *agent, struct error *error) {
     return services_change(agent, &none, &agent->options, error);
 }
 
-bool start_agent(struct agent *agent, const struct selkie_host *host, struct error *error) {
+bool start_member(struct agent *agent, const struct selkie_host *host, const char *bind, struct error *error) {
     static const struct tag_list none;
     agent->host = host;
     (void)mlock(&agent->keys, sizeof agent->keys); /* the node logs if that is not possible */
-    return member_read_keys(&agent->options, &agent->keys, error) && start_node(agent, error) &&
+    return member_read_keys(&agent->options, &agent->keys, error) && start_node(agent, bind, error) &&
            offer_services(agent, error) && member_set_tags(agent, &none, &agent->options.tags, error) &&
-           lead_use_settings(agent, &agent->options, error) && start_joining(agent, error) && serve(agent, error);
+           lead_use_settings(agent, &agent->options, error);
+}
+
+bool start_agent(struct agent *agent, const struct selkie_host *host, struct error *error) {
+    return start_member(agent, host, agent->options.bind, error) && start_joining(agent, error) && serve(agent, error);
 }

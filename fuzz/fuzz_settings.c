@@ -164,11 +164,13 @@ static void try_command_line(int argc, char **argv, char **variables) {
     char **inherited = environ;
     environ = variables;
     if (!names_config_file(argc, argv)) {
-        if (agent_options_read(&options, argc, argv, &error)) {
+        struct origins origins = {.count = 0};
+        if (agent_options_read(&options, argc, argv, &origins, &error)) {
             use_options(&options);
         } else {
             must_be_one_line(&error);
         }
+        origins_free(&origins);
     }
     environ = inherited;
 }

@@ -180,12 +180,10 @@ void patch_tags(struct agent *agent, struct http_request *request) {
 
 void post_reload(struct agent *agent, struct http_request *request) {
     struct error error;
-    json_t *waiting = reload_settings(agent, &error);
-    if (waiting == NULL) {
+    json_t *result = reload_settings(agent, &error);
+    if (result == NULL) {
         respond_error(request, 400, error.text);
         return;
     }
-    json_t *object = json_object();
-    json_put(object, "waiting_for_restart", waiting);
-    respond(request, 200, object);
+    respond(request, 200, result);
 }

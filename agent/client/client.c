@@ -16,6 +16,9 @@
 
 enum { RESPONSE_MAX = 1 << 28, WAIT_SECONDS = 15, LONG_WAIT_SECONDS = 60 };
 
+/* How agents of all versions begin the error for a path that they do not have. */
+#define UNKNOWN_ROUTE "there is no /v1/"
+
 #define FIELD(field, kind) SETTING_FIELD(struct client_options, field, kind, 0, 1)
 
 static const struct setting common_settings[] = {
@@ -70,6 +73,7 @@ int client_main(const struct command *command, int argc, char **argv) {
             help_print_command(stdout, command, &settings);
             code = EXIT_SUCCESS;
         } else if (check_words(command, &arguments, &error)) {
+            arguments_warn_of_overrides(&arguments, command->name);
             code = command->run(command->options, &arguments, &error);
         }
     }
@@ -183,6 +187,10 @@ static bool is_responsive(const struct client_options *options, int *code, struc
 
 static bool set_refusal_error(const json_t *answer, struct error *error) {
     const char *refusal = json_string_value(json_object_get(answer, "error"));
+    if (refusal != NULL && strncmp(refusal, UNKNOWN_ROUTE, strlen(UNKNOWN_ROUTE)) == 0) {
+        return error_set(error, "the agent is older than this command, and does not support it: restart the agent "
+                                "after an upgrade (`selkie info` shows its version)");
+    }
     return error_set(error, "%s", refusal != NULL ? refusal : "the agent refused the request");
 }
 

@@ -13,12 +13,20 @@ static void print_waiting(const json_t *names) {
     }
 }
 
+static void print_warnings(const json_t *warnings) {
+    size_t i;
+    const json_t *warning;
+    json_array_foreach(warnings, i, warning) {
+        fprintf(stderr, "selkie reload: warning: %s\n", json_string_value(warning));
+    }
+}
+
 static int reload(void *options, const struct arguments *arguments, struct error *error) {
     int code;
     (void)arguments;
     json_t *answer = client_request(options, "POST", "/v1/reload", NULL, &code, error);
     if (answer == NULL) {
-        if (strstr(error->text, "there is no /v1/reload") != NULL) {
+        if (strstr(error->text, "the agent is older") != NULL) {
             error_set(error, "the agent is older than this command, and cannot confirm a reload: restart it, or send "
                              "it SIGHUP and read its log");
         }
@@ -27,6 +35,7 @@ static int reload(void *options, const struct arguments *arguments, struct error
     if (((struct client_options *)options)->json) {
         json_print(stdout, answer);
     } else {
+        print_warnings(json_object_get(answer, "warnings"));
         print_waiting(json_object_get(answer, "waiting_for_restart"));
         json_decref(answer);
     }

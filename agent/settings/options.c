@@ -1,33 +1,36 @@
 #include "agent/settings/options.h"
 
-#include "agent/base/redact.h"
 #include "agent/base/systemd.h"
 #include "agent/settings/address_text.h"
 #include "agent/settings/profile.h"
-#include "cli/arguments.h"
-#include "cli/config_file.h"
+#include "agent/settings/seed_list.h"
+#include "agent/settings/sources.h"
 #include "cli/config_value.h"
 #include "cli/memory.h"
 #include "cli/plain_text.h"
 #include "selkie/uv.h"
 
 #include <assert.h>
-#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <uv.h>
 
 enum { QUORUM_MAX = 16384 };
-enum { SOURCE_FILE = 1, SOURCE_ENVIRONMENT, SOURCE_FLAGS };
 
 /* ---- Settings ---- */
 
+/* A seed that is given twice counts once. */
 static bool add_seeds(struct agent_options *options, const char *text, struct error *error) {
-    size_t length = strlen(options->seeds);
-    int more = snprintf(options->seeds + length, sizeof options->seeds - length, "%s%s", length > 0 ? "," : "", text);
-    return (size_t)more < sizeof options->seeds - length ||
-           error_set(error, "the seeds exceed the limit of %d characters in total", SEEDS_SIZE - 1);
+    const char *seed;
+    size_t length;
+    while ((seed = address_text_next(&text, &length)) != NULL) {
+        if (address_text_find(options->seeds, seed, length) == NULL &&
+            !seed_list_append(options->seeds, seed, length)) {
+            return error_set(error, "the seeds exceed the limit of %d characters in total", SEEDS_SIZE - 1);
+        }
+    }
+    return true;
 }
 
 /* In a file, a comment can follow without a space, because no host has a #. */
@@ -293,7 +296,9 @@ static const struct setting log_settings[] = {
     SETTING_END};
 
 static const struct setting other_settings[] = {
-    {"config", "FILE", "read settings from this file, one per line and without the leading dashes",
+    {"config", "PATH",
+     "read settings from this file, one per line and without the leading dashes, or from the *.conf files of this "
+     "directory; can be repeated",
      TEXT(config, ON_RESTART)},
     {"help", NULL, "print this help", SWITCH(help, ON_RESTART)},
     SETTING_END};
@@ -310,57 +315,12 @@ static const struct setting_group groups[] = {
 
 const struct setting_groups agent_settings = {"agent", groups, sizeof groups / sizeof *groups};
 
-/* ---- Sources ---- */
-
-static bool is_blank(const char *text) {
-    return text[plain_blanks(text)] == '\0';
-}
-
-/* "log-level" has the variable SELKIE_LOG_LEVEL. */
-static const char *variable_of(const struct setting *setting, char name[80]) {
-    snprintf(name, 80, "SELKIE_%s", setting->name);
-    for (char *c = name; *c != '\0'; c++) {
-        *c = (char)(*c == '-' ? '_' : toupper((unsigned char)*c));
-    }
-    return getenv(name);
-}
-
-/* Empty variables count as not set: the first member of a compose file has nobody to join. */
-static bool read_environment(struct agent_options *options, struct error *error) {
-    char name[80];
-    for (size_t i = 0; i < agent_settings.count; i++) {
-        const struct setting_group *group = &agent_settings.groups[i];
-        for (const struct setting *setting = group->settings; setting->name != NULL && !group->only_flags; setting++) {
-            const char *value = variable_of(setting, name);
-            if (value != NULL && !is_blank(value) && !setting_read(setting, options, value, error)) {
-                error_prefix(error, "%s: ", name);
-                return false;
-            }
-        }
-    }
-    return true;
-}
-
-/* Like arguments_read_flags, but an error does not repeat a command or URL that may hold a secret. */
-static bool read_flags(struct agent_options *options, const struct arguments *arguments, struct error *error) {
-    for (size_t i = 0; i < arguments->flag_count; i++) {
-        const struct argument_flag *flag = &arguments->flags[i];
-        const struct setting *setting = flag->found.setting;
-        const char *value = flag->value != NULL ? flag->value : "";
-        if (!found_setting_read(&flag->found, options, value, error)) {
-            bool is_secret = setting->kind == SETTING_COMMAND_FUNCTION && value[redact_length(value)] != '\0';
-            const char *shown = is_secret ? "" : value;
-            error_prefix(error, "--%s%s%s: ", setting->name, *shown != '\0' ? " " : "", shown);
-            return false;
-        }
-    }
-    return true;
-}
+/* ---- Settings that depend on each other ---- */
 
 /* An empty SELKIE_KEY is usually a mistake, and would leave this member's packets in plaintext. */
 static bool check_key(const struct agent_options *options, struct error *error) {
     const char *key = getenv("SELKIE_KEY");
-    return options->help || options->key[0] != '\0' || key == NULL || !is_blank(key) ||
+    return options->help || options->key[0] != '\0' || key == NULL || key[plain_blanks(key)] != '\0' ||
            error_set(error, "SELKIE_KEY is empty: a file with a key is expected. Unset it to run without a key");
 }
 
@@ -392,51 +352,18 @@ static bool check_propagation(const struct agent_options *options, struct error 
                      format_duration(given, us), format_duration(min, SELKIE_PROPAGATION_EVERY_MIN));
 }
 
-static const char *config_path(const struct arguments *arguments) {
-    const char *path = getenv("SELKIE_CONFIG");
-    for (size_t i = 0; i < arguments->flag_count; i++) {
-        if (strcmp(arguments->flags[i].found.setting->name, "config") == 0) {
-            path = arguments->flags[i].value;
-        }
+static bool check_all(const struct agent_options *options, const struct origins *origins, struct error *error) {
+    bool good = check_key(options, error) && profile_check(options, error) &&
+                handler_list_check(&options->handlers, options->serf_handlers, error) && check_checks(options, error) &&
+                check_quorum(options, error) && check_propagation(options, error);
+    if (!good) {
+        origins_locate(origins, error);
     }
-    return path != NULL && !is_blank(path) ? path : NULL;
+    return good;
 }
 
-/* Without quotes, the arguments of a program become words of the agent's command line. They may be secrets. */
-static bool refuse_word(const struct arguments *arguments, const struct argument_word *word, struct error *error) {
-    for (size_t i = 0; i < arguments->flag_count && word->value_before != NULL; i++) {
-        const struct argument_flag *flag = &arguments->flags[i];
-        const struct setting *setting = flag->found.setting;
-        if (flag->value == word->value_before && setting->kind == SETTING_COMMAND_FUNCTION &&
-            (setting->read != read_seeds || seed_command_of(flag->value) != NULL)) {
-            return error_set(error, "unexpected word after --%s: put a program and its arguments in quotes",
-                             setting->name);
-        }
-    }
-    return error_set(error, "unexpected \"%s\": did you mean --join %s?", word->text, word->text);
-}
-
-static bool read_all(struct agent_options *options, const struct arguments *arguments, struct error *error) {
-    const char *path = config_path(arguments);
-    if (arguments->word_count > 0) {
-        return refuse_word(arguments, &arguments->words[0], error);
-    }
-    options->source = SOURCE_FILE;
-    if (path != NULL && !config_file_read(path, &agent_settings, options, error)) {
-        error_prefix(error, "--config: ");
-        return false;
-    }
-    options->source = SOURCE_ENVIRONMENT;
-    if (!read_environment(options, error)) {
-        return false;
-    }
-    options->source = SOURCE_FLAGS;
-    return read_flags(options, arguments, error) && check_key(options, error) && profile_check(options, error) &&
-           handler_list_check(&options->handlers, options->serf_handlers, error) && check_checks(options, error) &&
-           check_quorum(options, error) && check_propagation(options, error);
-}
-
-bool agent_options_read(struct agent_options *options, int argc, char **argv, struct error *error) {
+bool agent_options_read(struct agent_options *options, int argc, char **argv, struct origins *origins,
+                        struct error *error) {
     struct arguments arguments;
     *options = (struct agent_options){
         .log = {.level = SELKIE_LOG_INFO}, .check_every_us = SELKIE_S(10), .propagation_every_us = SELKIE_S(60)};
@@ -445,7 +372,8 @@ bool agent_options_read(struct agent_options *options, int argc, char **argv, st
     (void)uv_os_gethostname(options->name, &name_size);
     control_socket_default(options->socket);
     (void)systemd_path(options->snapshot, sizeof options->snapshot, "STATE_DIRECTORY", "snapshot");
-    bool good = arguments_parse(&arguments, &agent_settings, argc, argv, error) && read_all(options, &arguments, error);
+    bool good = arguments_parse(&arguments, &agent_settings, argc, argv, error) &&
+                sources_read(options, &arguments, origins, error) && check_all(options, origins, error);
     arguments_free(&arguments);
     return good;
 }

@@ -7,6 +7,7 @@
 #include "agent/handlers/handler.h"
 #include "agent/http/control_socket.h"
 #include "agent/join/seed_commands.h"
+#include "agent/settings/origins.h"
 #include "agent/settings/services.h"
 #include "agent/settings/tag_list.h"
 #include "cli/setting_groups.h"
@@ -53,8 +54,9 @@ struct agent_options {
 
 extern const struct setting_groups agent_settings;
 
-/* Flags override the environment, which overrides the file. */
-bool agent_options_read(struct agent_options *options, int argc, char **argv, struct error *error);
+/* Flags override the environment, which overrides the files. The caller frees `origins`, also after an error. */
+bool agent_options_read(struct agent_options *options, int argc, char **argv, struct origins *origins,
+                        struct error *error);
 
 /* Returns the name of the next setting that differs and needs a restart, or NULL. `after`: the previous result, or NULL
  * to start. */

@@ -1,9 +1,16 @@
 #include "agent/settings/seed_list.h"
 
+#include "agent/agent_state.h"
 #include "agent/settings/address_text.h"
 
 #include <stdio.h>
 #include <string.h>
+
+bool seed_list_append(char list[SEEDS_SIZE], const char *seed, size_t length) {
+    size_t end = strlen(list);
+    int more = snprintf(list + end, SEEDS_SIZE - end, "%s%.*s", end > 0 ? "," : "", (int)length, seed);
+    return (size_t)more < SEEDS_SIZE - end;
+}
 
 /* Removes a seed with the separator after it or, for the last seed, before it. */
 static void drop(char *list, size_t at, size_t length) {
@@ -33,7 +40,7 @@ static bool drop_member(const struct agent *agent, char *list, bool also_of_sett
     return false;
 }
 
-static bool has_room(const char *list, size_t length) {
+static bool has_capacity(const char *list, size_t length) {
     return address_text_count(list) < SELKIE_NODE_SEEDS_MAX && strlen(list) + length + 2 <= SEEDS_SIZE;
 }
 
@@ -41,15 +48,13 @@ static bool add(const struct agent *agent, char *list, const char *seed, size_t 
     if (address_text_find(list, seed, length) != NULL) {
         return true;
     }
-    while (!has_room(list, length)) {
+    while (!has_capacity(list, length)) {
         if (!drop_member(agent, list, false) && !drop_member(agent, list, true)) {
             return error_set(error, "too many seeds: the agent is still trying to join %u others",
                              address_text_count(list));
         }
     }
-    size_t end = strlen(list);
-    snprintf(list + end, SEEDS_SIZE - end, "%s%.*s", end > 0 ? "," : "", (int)length, seed);
-    return true;
+    return seed_list_append(list, seed, length);
 }
 
 bool seed_list_add(const struct agent *agent, char list[SEEDS_SIZE], const char *seeds, struct error *error) {

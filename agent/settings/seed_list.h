@@ -1,8 +1,13 @@
-/* Adding seeds to those of a running agent. */
+/* Lists of seeds, separated by commas. */
 #ifndef SELKIE_AGENT_SETTINGS_SEED_LIST_H
 #define SELKIE_AGENT_SETTINGS_SEED_LIST_H
 
-#include "agent/agent_state.h"
+#include "agent/settings/options.h"
+
+struct agent;
+
+/* Returns false if the seed does not fit. */
+bool seed_list_append(char list[SEEDS_SIZE], const char *seed, size_t length);
 
 /* Adds seeds, separated by commas or spaces, to a copy of agent->seeds, without duplicates. If the list is full, a seed
  * that has become a member is evicted: first among those added at run time, then among the configured ones. */

@@ -107,7 +107,7 @@ const struct setting cluster_settings[] = {
      "the configuration: lan, wan or simple; lan-plain and wan-plain are SWIM without Lifeguard and other extensions; "
      "memberlist has the settings of HashiCorp's memberlist, for comparison (lan)",
      SETTING_ONE_OF(struct scenario, engine.preset, engine_preset_names)},
-    {"set", "NAME=VALUE", "change a setting of the configuration: see `selkie help settings`",
+    {"set", "NAME=VALUE", "change a setting of the configuration: see `selkie help engine`",
      SETTING_READ(SETTING_FUNCTION, read_set, 0)},
     {"group", "NAME=WHO", "name members, so that several events can be about them",
      SETTING_READ(SETTING_FUNCTION, read_group, GROUP)},
@@ -262,7 +262,7 @@ static bool refuse_name(const char *name, struct error *error) {
         }
     }
     error_set(error, "unknown setting \"%s\"", name);
-    return suggestion_complete(&suggestion, "", "see `selkie help settings`", error);
+    return suggestion_complete(&suggestion, "", "see `selkie help engine`", error);
 }
 
 bool scenario_change(struct scenario *scenario, const char *name, const char *value, struct error *error) {

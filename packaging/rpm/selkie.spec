@@ -21,6 +21,7 @@ cp -a %{content}/. %{buildroot}
 
 %files
 %dir /etc/selkie
+%dir /etc/selkie/conf.d
 %config(noreplace) /etc/selkie/agent.conf
 /usr/bin/selkie
 /usr/lib/systemd/system/selkie.service

@@ -6,6 +6,7 @@
 #include "cli/plain_text.h"
 
 #include <ctype.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -150,4 +151,24 @@ bool arguments_read_flags(const struct arguments *arguments, void *values, struc
         }
     }
     return true;
+}
+
+static bool is_overridden(const struct arguments *arguments, size_t index) {
+    const struct argument_flag *flag = &arguments->flags[index];
+    bool has_one_value = flag->found.setting->size > 0 && flag->value != NULL;
+    for (size_t i = index + 1; has_one_value && i < arguments->flag_count; i++) {
+        if (arguments->flags[i].found.setting == flag->found.setting) {
+            return strcmp(arguments->flags[i].value, flag->value) != 0;
+        }
+    }
+    return false;
+}
+
+void arguments_warn_of_overrides(const struct arguments *arguments, const char *command) {
+    for (size_t i = 0; i < arguments->flag_count; i++) {
+        const char *name = arguments->flags[i].found.setting->name;
+        if (is_overridden(arguments, i)) {
+            fprintf(stderr, "selkie %s: warning: --%s is overridden by a later --%s\n", command, name, name);
+        }
+    }
 }

@@ -37,4 +37,7 @@ void arguments_free(struct arguments *arguments);
 /* Read the values of all flags, in their order. */
 bool arguments_read_flags(const struct arguments *arguments, void *values, struct error *error);
 
+/* Prints a warning for each flag that has one value, and is given again with another. */
+void arguments_warn_of_overrides(const struct arguments *arguments, const char *command);
+
 #endif

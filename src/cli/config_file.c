@@ -88,7 +88,8 @@ static bool read_value(const struct found_setting *found, void *values, const ch
     return true;
 }
 
-static bool read_line(const char *line, const struct setting_groups *groups, void *values, struct error *error) {
+static bool read_line(const char *line, unsigned number, const struct setting_groups *groups, void *values,
+                      const struct config_observer *observer, struct error *error) {
     line = skip_dashes(line);
     if (*line == '\0' || is_comment(line)) {
         return true;
@@ -99,13 +100,16 @@ static bool read_line(const char *line, const struct setting_groups *groups, voi
     bool good = check_utf8(name, error) && (found = find_setting(groups, name, error)).setting != NULL &&
                 config_value_take(line + length, found.setting->kind, &value, error) && check_utf8(value, error) &&
                 read_value(&found, values, value, error);
+    if (good && observer != NULL) {
+        observer->on_line(observer->context, found.setting, value, number);
+    }
     free(name);
     free(value);
     return good;
 }
 
-bool config_file_parse(const char *text, const char *path, const struct setting_groups *groups, void *values,
-                       struct error *error) {
+bool config_file_observe(const char *text, const char *path, const struct setting_groups *groups, void *values,
+                         const struct config_observer *observer, struct error *error) {
     if (text[plain_blanks(text)] == '\0') {
         return error_set(error, "%s: this file is empty: one setting per line is expected, see `selkie help %s`", path,
                          groups->command);
@@ -114,7 +118,7 @@ bool config_file_parse(const char *text, const char *path, const struct setting_
     for (unsigned number = 1; good && *text != '\0'; number++) {
         size_t length = strcspn(text, "\n");
         char *line = memory_copy_part(text, length);
-        good = read_line(line, groups, values, error);
+        good = read_line(line, number, groups, values, observer, error);
         free(line);
         if (!good) {
             error_prefix(error, "%s:%u: ", path, number);
@@ -122,6 +126,11 @@ bool config_file_parse(const char *text, const char *path, const struct setting_
         text += length + (text[length] == '\n');
     }
     return good;
+}
+
+bool config_file_parse(const char *text, const char *path, const struct setting_groups *groups, void *values,
+                       struct error *error) {
+    return config_file_observe(text, path, groups, values, NULL, error);
 }
 
 bool config_file_read(const char *path, const struct setting_groups *groups, void *values, struct error *error) {

@@ -1,4 +1,4 @@
-/* Files with one setting a line, as the flags of the command line without their dashes: `members 100`, also written
+/* Files with one setting per line, as the flags of the command line without their dashes: `members 100`, also written
  * `members = 100` or `members: 100`.
  *
  * Empty lines and comments, which start with #, are skipped. Quotes keep spaces and # in a value. Scenarios of
@@ -15,5 +15,15 @@ bool config_file_read(const char *path, const struct setting_groups *groups, voi
 /* The same for the text of a file, which text_file.h reads; `path` is only for errors. */
 bool config_file_parse(const char *text, const char *path, const struct setting_groups *groups, void *values,
                        struct error *error);
+
+/* Is told of each line that was read without an error. */
+struct config_observer {
+    void (*on_line)(void *context, const struct setting *setting, const char *value, unsigned line);
+    void *context;
+};
+
+/* The same as config_file_parse, with an observer, or NULL. */
+bool config_file_observe(const char *text, const char *path, const struct setting_groups *groups, void *values,
+                         const struct config_observer *observer, struct error *error);
 
 #endif

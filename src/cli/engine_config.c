@@ -96,7 +96,7 @@ static bool refuse_name(const char *name, struct error *error) {
         suggestion_add(&suggestion, engine_settings[setting].name);
     }
     error_set(error, "unknown setting \"%s\"", name);
-    return suggestion_complete(&suggestion, "", "see `selkie help settings`", error);
+    return suggestion_complete(&suggestion, "", "see `selkie help engine`", error);
 }
 
 bool engine_config_read_setting(struct engine_config *engine, const char *text, struct error *error) {

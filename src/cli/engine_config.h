@@ -51,7 +51,7 @@ void engine_config_make(const struct engine_config *engine, uint32_t members, st
 /* The same without any changed setting. */
 void engine_config_make_preset(const struct engine_config *engine, uint32_t members, struct selkie_config *config);
 
-/* `selkie help settings` */
+/* `selkie help engine` */
 void engine_config_help(FILE *out);
 
 #endif

@@ -36,13 +36,25 @@ void help_print_item(FILE *out, const char *name, const char *text) {
     print_words(out, text);
 }
 
-void help_print_group(FILE *out, const struct setting_group *group) {
+static void print_group(FILE *out, const struct setting_group *group, const char *dashes) {
     fprintf(out, "\n%s\n", group->title);
     for (const struct setting *setting = group->settings; setting->name != NULL; setting++) {
         char name[80];
-        snprintf(name, sizeof name, "--%s%s%s", setting->name, setting->argument != NULL ? " " : "",
+        snprintf(name, sizeof name, "%s%s%s%s", dashes, setting->name, setting->argument != NULL ? " " : "",
                  setting->argument != NULL ? setting->argument : "");
         help_print_item(out, name, setting->text);
+    }
+}
+
+void help_print_group(FILE *out, const struct setting_group *group) {
+    print_group(out, group, "--");
+}
+
+void help_print_file_settings(FILE *out, const struct setting_groups *settings) {
+    for (size_t i = 0; i < settings->count; i++) {
+        if (!settings->groups[i].only_flags) {
+            print_group(out, &settings->groups[i], "");
+        }
     }
 }
 

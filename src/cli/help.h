@@ -15,4 +15,7 @@ void help_print_group(FILE *out, const struct setting_group *group);
 /* What `selkie help COMMAND` prints. */
 void help_print_command(FILE *out, const struct command *command, const struct setting_groups *settings);
 
+/* Prints the settings that a file can have, without dashes. */
+void help_print_file_settings(FILE *out, const struct setting_groups *settings);
+
 #endif

@@ -105,7 +105,7 @@ static void expect_error(const char *text, const char *message) {
 static void an_error_names_the_setting(void **state) {
     (void)state;
     expect_error("probe_perod=2s", "unknown setting \"probe_perod\": did you mean probe_period?");
-    expect_error("xyzzy=2s", "unknown setting \"xyzzy\": see `selkie help settings`");
+    expect_error("xyzzy=2s", "unknown setting \"xyzzy\": see `selkie help engine`");
     expect_error("probe_period", "\"probe_period\" sets nothing: NAME=VALUE is expected, as in probe_period=500ms");
     expect_error("probe_period=0", "probe_period: 0 is out of range: 1us to 86400s is expected");
 }

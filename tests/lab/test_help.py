@@ -74,10 +74,10 @@ class Help(unittest.TestCase):
             periodic = kind == "struct selkie_periodic"
             fields += [f"{name}.every", f"{name}.members"] if periodic else [name.removesuffix("_us")]
         wanted = set(fields) - {"struct_size", "observe"}  # those change nothing in a run
-        self.assertEqual(set(re.findall(r"^  ([a-z_.]+)(?:  |$)", help_on("settings"), re.M)), wanted)
+        self.assertEqual(set(re.findall(r"^  ([a-z_.]+)(?:  |$)", help_on("engine"), re.M)), wanted)
 
     def test_the_help_is_no_wider_than_a_terminal_may_be(self):
-        for topic in ("sim", "settings"):
+        for topic in ("sim", "engine"):
             text = help_on(topic).split("\nExamples\n")[0]
             self.assertLessEqual(max(map(len, text.splitlines())), 110)
 

@@ -103,6 +103,7 @@ class Life(unittest.TestCase):
 
     def test_a_new_installation_waits_for_a_key(self):
         self.assertIn(CONF, self.succeed(f"dpkg -i /mnt/{self.new}").splitlines()[-1])
+        self.succeed("test -d /etc/selkie/conf.d")
         self.fail_to("systemctl is-active selkie")
         self.fail_to("systemctl is-enabled selkie")
         self.fail_to("systemctl start selkie")

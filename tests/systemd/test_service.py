@@ -47,6 +47,12 @@ class Service(unittest.TestCase):
         self.assertIn("tagg", self.succeed(debian, "systemctl status selkie; journalctl -u selkie"))
         self.assertIn("role=web", self.succeed(debian, "selkie members"))
 
+    def test_it_reads_the_drop_in_directory(self):
+        debian = self.boot(LOCAL + "tag role=web\n")
+        self.succeed(debian, "echo 'tag role=db' >/etc/selkie/conf.d/db.conf && systemctl reload selkie")
+        self.assertIn("role=db", self.succeed(debian, "selkie members"))
+        self.assertIn("is overridden by /etc/selkie/conf.d/db.conf:1", self.succeed(debian, "selkie validate 2>&1"))
+
     def test_ordinary_programs_work_as_handlers(self):
         programs = {
             "uptime": ("/usr/bin/uptime", "load average"),

@@ -1,0 +1,174 @@
+#include "agent/settings/origins.h"
+
+#include "cli/memory.h"
+#include "cli/plain_text.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+struct origin {
+    const struct setting *setting;
+    char *value;
+    unsigned source, line;
+    char *name;
+    bool is_overridden;
+};
+
+/* ---- Overriding ---- */
+
+/* What a value does to an earlier value of the same setting. */
+enum repetition {
+    REPLACES,              /* there is only one value */
+    REPLACES_SAME_KEY,     /* KEY=VALUE */
+    REPLACES_OTHER_SOURCE, /* a list: the values of one source accumulate */
+    REPLACES_SAME_NAME     /* the same for each NAME at the start of the values */
+};
+
+static enum repetition repetition_of(const struct setting *setting) {
+    if (setting->size > 0) {
+        return REPLACES;
+    }
+    if (setting->kind == SETTING_PAIR_FUNCTION) {
+        return REPLACES_SAME_KEY;
+    }
+    return strcmp(setting->name, "service") == 0 ? REPLACES_SAME_NAME : REPLACES_OTHER_SOURCE;
+}
+
+static bool have_same_start(const char *a, const char *b, const char *ends) {
+    size_t length = strcspn(a, ends);
+    return length == strcspn(b, ends) && strncmp(a, b, length) == 0;
+}
+
+static bool overrides(const struct origin *later, const struct origin *earlier) {
+    if (later->setting != earlier->setting || earlier->is_overridden) {
+        return false;
+    }
+    switch (repetition_of(later->setting)) {
+    case REPLACES_SAME_KEY:
+        return have_same_start(later->value, earlier->value, "=");
+    case REPLACES_OTHER_SOURCE:
+        return later->source != earlier->source;
+    case REPLACES_SAME_NAME:
+        return later->source != earlier->source && have_same_start(later->value, earlier->value, ":");
+    case REPLACES:
+    default:
+        return true;
+    }
+}
+
+/* "agent.conf:3: " or "SELKIE_HTTP: ". An error about a flag starts with the flag. */
+static void prefix_place(const struct origin *origin, struct error *error) {
+    if (origin->source == SOURCE_FILE) {
+        error_prefix(error, "%s:%u: ", origin->name, origin->line);
+    } else if (origin->source == SOURCE_ENVIRONMENT) {
+        error_prefix(error, "%s: ", origin->name);
+    }
+}
+
+/* Overriding another file or source is what drop-in files and flags are for. Within one it is probably a mistake. */
+static void report_override(struct origins *origins, const struct origin *later, const struct origin *earlier) {
+    const char *name = later->setting->name;
+    int key_length = repetition_of(later->setting) == REPLACES_SAME_KEY ? (int)strcspn(later->value, "=") : 0;
+    bool is_same_place = later->source == earlier->source && strcmp(later->name, earlier->name) == 0;
+    struct error message;
+    if (later->source == SOURCE_FILE) {
+        error_set(&message, "is overridden by %s:%u", later->name, later->line);
+    } else if (later->source == SOURCE_ENVIRONMENT) {
+        error_set(&message, "is overridden by %s", is_same_place ? "a later value" : later->name);
+    } else {
+        error_set(&message, "is overridden by %s --%s", is_same_place ? "a later" : "the flag", name);
+    }
+    error_prefix(&message, "%s%s%s%.*s ", earlier->source == SOURCE_FLAGS ? "--" : "", name, key_length > 0 ? " " : "",
+                 key_length, later->value);
+    prefix_place(earlier, &message);
+    origins_add_notice(origins, is_same_place ? SELKIE_LOG_WARNING : SELKIE_LOG_INFO, &message);
+}
+
+void origins_add(struct origins *origins, const struct setting *setting, const char *value, struct place place) {
+    struct origin origin = {.setting = setting,
+                            .value = setting->kind == SETTING_PAIR_FUNCTION ? plain_pair(value) : memory_copy(value),
+                            .source = place.source,
+                            .line = place.line,
+                            .name = memory_copy(place.name != NULL ? place.name : "")};
+    for (size_t i = 0; i < origins->count; i++) {
+        struct origin *earlier = &origins->items[i];
+        if (overrides(&origin, earlier)) {
+            earlier->is_overridden = true;
+            if (strcmp(earlier->value, origin.value) != 0) {
+                report_override(origins, &origin, earlier);
+            }
+        }
+    }
+    origins->items = memory_for_one_more(origins->items, origins->count, &origins->capacity, sizeof origin);
+    origins->items[origins->count++] = origin;
+}
+
+/* ---- Notices ---- */
+
+void origins_add_notice(struct origins *origins, enum selkie_log_level level, const struct error *message) {
+    origins->notices = memory_for_one_more(origins->notices, origins->notice_count, &origins->notice_capacity,
+                                           sizeof *origins->notices);
+    origins->notices[origins->notice_count++] = (struct notice){level, *message};
+}
+
+void origins_log_notices(const struct origins *origins, const struct log *log) {
+    for (size_t i = 0; i < origins->notice_count; i++) {
+        log_write(log, origins->notices[i].level, "%s", origins->notices[i].message.text);
+    }
+}
+
+/* ---- Errors ---- */
+
+static size_t common_length(const char *a, const char *b) {
+    size_t length = 0;
+    while (a[length] != '\0' && a[length] == b[length]) {
+        length++;
+    }
+    return length;
+}
+
+/* The libraries name a setting without its dashes: "bind: ...". Among the values of a list, the one that the error
+ * quotes most of wins, and then the last one. */
+void origins_locate(const struct origins *origins, struct error *error) {
+    const char *text = error->text + strspn(error->text, "-"), *rest = text + strcspn(text, " :");
+    const struct origin *best = NULL;
+    size_t best_length = 0;
+    rest += strspn(rest, " :");
+    for (size_t i = 0; i < origins->count; i++) {
+        const struct origin *origin = &origins->items[i];
+        size_t length = common_length(origin->value, rest);
+        if (!origin->is_overridden && have_same_start(origin->setting->name, text, " :") && length >= best_length) {
+            best = origin;
+            best_length = length;
+        }
+    }
+    if (best != NULL) {
+        prefix_place(best, error);
+    }
+}
+
+/* The value may have quotes that the suffix lacks. */
+void origins_locate_value(const struct origins *origins, const char *setting, const char *suffix, struct error *error) {
+    const struct origin *best = NULL;
+    for (size_t i = 0; i < origins->count; i++) {
+        const struct origin *origin = &origins->items[i];
+        bool matches = !origin->is_overridden && strcmp(origin->setting->name, setting) == 0 &&
+                       strstr(origin->value, suffix) != NULL;
+        if (matches && (best == NULL || strlen(strstr(origin->value, suffix)) < strlen(strstr(best->value, suffix)))) {
+            best = origin;
+        }
+    }
+    if (best != NULL) {
+        prefix_place(best, error);
+    }
+}
+
+void origins_free(struct origins *origins) {
+    for (size_t i = 0; i < origins->count; i++) {
+        free(origins->items[i].value);
+        free(origins->items[i].name);
+    }
+    free(origins->items);
+    free(origins->notices);
+    *origins = (struct origins){.count = 0};
+}

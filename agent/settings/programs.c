@@ -1,0 +1,76 @@
+#include "agent/settings/programs.h"
+
+#include "agent/checks/target.h"
+#include "agent/programs/invocation.h"
+
+#include <string.h>
+
+/* A setting that names programs. */
+struct program_list {
+    const char *setting, *noun;
+    const char *texts, *running_texts;           /* see base/text_list.h */
+    const char *(*program_of)(const char *text); /* returns NULL if the text has no program */
+    bool uses_shell;
+};
+
+static const char *program_of_check(const char *text) {
+    struct target target;
+    struct error ignored;
+    return target_read(&target, check_target(text), &ignored) && target.kind == TARGET_PROGRAM ? target.program : NULL;
+}
+
+static const char *program_of_seed(const char *text) {
+    return text;
+}
+
+static bool contains(const char *texts, const char *text) {
+    while (*texts != '\0' && strcmp(texts, text) != 0) {
+        texts += strlen(texts) + 1;
+    }
+    return *texts != '\0';
+}
+
+static bool can_run(const struct program_list *list, const char *program, const struct origins *origins,
+                    struct error *error) {
+    struct invocation invocation = invocation_make(program, list->uses_shell);
+    const char *problem = invocation_check(&invocation);
+    if (problem != NULL) {
+        error_set(error, "the %s %s cannot run: %s", list->noun, invocation.name, problem);
+        origins_locate_value(origins, list->setting, program, error);
+    }
+    invocation_free(&invocation);
+    return problem == NULL;
+}
+
+static bool check_list(const struct program_list *list, struct origins *origins, struct error *error) {
+    for (const char *text = list->texts; *text != '\0'; text += strlen(text) + 1) {
+        const char *program = list->program_of(text);
+        struct error problem;
+        if (program == NULL || can_run(list, program, origins, &problem)) {
+            continue;
+        }
+        if (!contains(list->running_texts, text)) {
+            *error = problem;
+            return false;
+        }
+        origins_add_notice(origins, SELKIE_LOG_WARNING, &problem);
+    }
+    return true;
+}
+
+bool programs_check(const struct agent_options *options, const struct agent_options *running, struct origins *origins,
+                    struct error *error) {
+    bool is_running = running != NULL;
+    const struct program_list lists[] = {{"on", "handler", options->handlers.texts,
+                                          is_running ? running->handlers.texts : "", handler_program,
+                                          options->serf_handlers},
+                                         {"check", "health check", options->checks.texts,
+                                          is_running ? running->checks.texts : "", program_of_check, false},
+                                         {"join", "seed program", options->seed_commands.texts,
+                                          is_running ? running->seed_commands.texts : "", program_of_seed, false}};
+    bool good = true;
+    for (size_t i = 0; good && i < sizeof lists / sizeof *lists; i++) {
+        good = check_list(&lists[i], origins, error);
+    }
+    return good;
+}

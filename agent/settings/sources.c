@@ -1,0 +1,179 @@
+#include "agent/settings/sources.h"
+
+#include "agent/base/redact.h"
+#include "agent/settings/config_paths.h"
+#include "cli/config_file.h"
+#include "cli/plain_text.h"
+#include "cli/text_file.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { VARIABLE_SIZE = 80 };
+
+static bool is_blank(const char *text) {
+    return text[plain_blanks(text)] == '\0';
+}
+
+/* ---- Files ---- */
+
+struct file_being_read {
+    struct origins *origins;
+    const char *path;
+};
+
+static void on_line(void *context, const struct setting *setting, const char *value, unsigned line) {
+    const struct file_being_read *file = context;
+    origins_add(file->origins, setting, value, (struct place){SOURCE_FILE, file->path, line});
+}
+
+/* A file in a directory may be empty, as a template is that has nothing to say for this machine. */
+static bool read_file(struct agent_options *options, const struct config_path *path, struct origins *origins,
+                      struct error *error) {
+    struct file_being_read file = {origins, path->text};
+    const struct config_observer observer = {on_line, &file};
+    char *text = text_file_read(path->text, error);
+    bool good = text != NULL && ((path->is_in_directory && is_blank(text)) ||
+                                 config_file_observe(text, path->text, &agent_settings, options, &observer, error));
+    free(text);
+    return good;
+}
+
+static bool list_files(struct config_paths *paths, const struct arguments *arguments, struct origins *origins,
+                       struct error *error) {
+    static const struct error overridden = {"SELKIE_CONFIG is overridden by the flag --config"};
+    const char *variable = getenv("SELKIE_CONFIG");
+    bool good = true, has_flag = false;
+    for (size_t i = 0; good && i < arguments->flag_count; i++) {
+        if (strcmp(arguments->flags[i].found.setting->name, "config") == 0) {
+            has_flag = true;
+            good = config_paths_add(paths, arguments->flags[i].value, origins, error);
+        }
+    }
+    if (!good || variable == NULL || is_blank(variable)) {
+        return good;
+    }
+    if (has_flag) {
+        origins_add_notice(origins, SELKIE_LOG_INFO, &overridden);
+    }
+    return has_flag || config_paths_add(paths, variable, origins, error);
+}
+
+static bool read_files(struct agent_options *options, const struct arguments *arguments, struct origins *origins,
+                       struct error *error) {
+    struct config_paths paths = {.count = 0};
+    bool good = list_files(&paths, arguments, origins, error);
+    if (!good) {
+        error_prefix(error, "--config: ");
+    }
+    options->source = SOURCE_FILE;
+    for (size_t i = 0; good && i < paths.count; i++) {
+        good = read_file(options, &paths.items[i], origins, error);
+    }
+    config_paths_free(&paths);
+    return good;
+}
+
+/* ---- The environment ---- */
+
+/* "log-level" has the variable SELKIE_LOG_LEVEL. */
+static const char *variable_of(const struct setting *setting, char name[VARIABLE_SIZE]) {
+    snprintf(name, VARIABLE_SIZE, "SELKIE_%s", setting->name);
+    for (char *c = name; *c != '\0'; c++) {
+        *c = (char)(*c == '-' ? '_' : toupper((unsigned char)*c));
+    }
+    return getenv(name);
+}
+
+/* A variable holds several tags, each of which can override another. */
+static void record_variable(struct origins *origins, const struct setting *setting, const char *value,
+                            const char *name) {
+    const char *separators = setting->kind == SETTING_PAIR_FUNCTION ? "," : "";
+    while (*value != '\0') {
+        size_t length = strcspn(value, separators);
+        char *item = plain_trimmed(value, length);
+        origins_add(origins, setting, item, (struct place){SOURCE_ENVIRONMENT, name, 0});
+        free(item);
+        value += length + (value[length] != '\0');
+    }
+}
+
+/* Empty variables count as not set: the first member of a compose file has nobody to join. */
+static bool read_variable(struct agent_options *options, const struct setting *setting, struct origins *origins,
+                          struct error *error) {
+    char name[VARIABLE_SIZE];
+    const char *value = variable_of(setting, name);
+    if (value == NULL || is_blank(value)) {
+        return true;
+    }
+    if (!setting_read(setting, options, value, error)) {
+        error_prefix(error, "%s: ", name);
+        return false;
+    }
+    record_variable(origins, setting, value, name);
+    return true;
+}
+
+static bool read_environment(struct agent_options *options, struct origins *origins, struct error *error) {
+    bool good = true;
+    options->source = SOURCE_ENVIRONMENT;
+    for (size_t i = 0; i < agent_settings.count; i++) {
+        const struct setting_group *group = &agent_settings.groups[i];
+        for (const struct setting *setting = group->settings; setting->name != NULL && !group->only_flags; setting++) {
+            good = good && read_variable(options, setting, origins, error);
+        }
+    }
+    return good;
+}
+
+/* ---- Flags ---- */
+
+/* Like arguments_read_flags, but an error does not repeat a command or URL that may hold a secret. */
+static bool read_flags(struct agent_options *options, const struct arguments *arguments, struct origins *origins,
+                       struct error *error) {
+    options->source = SOURCE_FLAGS;
+    for (size_t i = 0; i < arguments->flag_count; i++) {
+        const struct argument_flag *flag = &arguments->flags[i];
+        const struct setting *setting = flag->found.setting;
+        const char *value = flag->value != NULL ? flag->value : "";
+        if (!found_setting_read(&flag->found, options, value, error)) {
+            bool is_secret = setting->kind == SETTING_COMMAND_FUNCTION && value[redact_length(value)] != '\0';
+            const char *shown = is_secret ? "" : value;
+            error_prefix(error, "--%s%s%s: ", setting->name, *shown != '\0' ? " " : "", shown);
+            return false;
+        }
+        if (!flag->found.group->only_flags) {
+            origins_add(origins, setting, value, (struct place){.source = SOURCE_FLAGS});
+        }
+    }
+    return true;
+}
+
+/* Without quotes, the arguments of a program become words of the agent's command line. They may be secrets. */
+static bool refuse_word(const struct arguments *arguments, const struct argument_word *word, struct error *error) {
+    for (size_t i = 0; i < arguments->flag_count && word->value_before != NULL; i++) {
+        const struct argument_flag *flag = &arguments->flags[i];
+        const struct setting *setting = flag->found.setting;
+        if (flag->value == word->value_before && setting->kind == SETTING_COMMAND_FUNCTION &&
+            (strcmp(setting->name, "join") != 0 || seed_command_of(flag->value) != NULL)) {
+            return error_set(error, "unexpected word after --%s: put a program and its arguments in quotes",
+                             setting->name);
+        }
+        if (flag->value == word->value_before && strcmp(setting->name, "config") == 0) {
+            return error_set(error, "unexpected \"%s\": repeat --config for each file, or give it the directory",
+                             word->text);
+        }
+    }
+    return error_set(error, "unexpected \"%s\": did you mean --join %s?", word->text, word->text);
+}
+
+bool sources_read(struct agent_options *options, const struct arguments *arguments, struct origins *origins,
+                  struct error *error) {
+    if (arguments->word_count > 0) {
+        return refuse_word(arguments, &arguments->words[0], error);
+    }
+    return read_files(options, arguments, origins, error) && read_environment(options, origins, error) &&
+           read_flags(options, arguments, origins, error);
+}

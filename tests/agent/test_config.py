@@ -1,0 +1,185 @@
+"""Several configuration files, directories of them, settings that override each other, and `selkie validate`."""
+
+import os
+import re
+import socket
+import unittest
+
+import _agents
+from _agents import _selkie, until
+
+
+class Files(unittest.TestCase):
+    def setUp(self):
+        self.agents = self.enterContext(_agents.Agents())
+        self.folder = self.agents.folder
+        self.directory = self.folder / "conf.d"
+        self.directory.mkdir()
+
+    def write(self, name, *lines):
+        (self.folder / name).write_text("".join(f"{line}\n" for line in lines))
+        return self.folder / name
+
+    def validate(self, *arguments, **options):
+        code, out, err = _selkie.run("validate", *arguments, **options)
+        self.assertEqual(out, "the settings are valid\n" if code == 0 else "", err)
+        return code, err.replace(f"{self.folder}/", "").replace("selkie validate: ", "")
+
+
+class Sources(Files):
+    def test_all_files_are_read_in_order(self):
+        main = self.write("agent.conf", "name main", "tag a=main", "tag b=main", "service web:80")
+        for name in ("9", "a", "10", "B"):  # by bytes, whatever the locale
+            self.write(f"conf.d/{name}.conf", f"tag last={name}", f"tag from-{name}=1")
+        self.write("conf.d/db.conf", "service db:5432", "tag b=db", "name db")
+        self.write("conf.d/empty.conf")
+        agent = self.agents.start("--config", main, "--config", self.directory)
+        info = agent.json("info")
+        self.assertEqual((info["name"], len(info["tags"])), ("db", 7))
+        self.assertEqual([info["tags"][key] for key in ("a", "b", "last")], ["main", "db", "a"])
+        self.assertEqual(re.findall(r"tag last is overridden by \S+/(\w+).conf:1", agent.text()), ["9", "B", "a"])
+        self.assertRegex(agent.run("services")[1], r"(?s)db.*web")
+
+    def test_a_reload_sees_added_and_removed_files(self):
+        old = self.write("conf.d/old.conf", "tag old=1")
+        agent = self.agents.start("--config", self.directory)
+        old.rename(self.directory / "old.conf.disabled")
+        self.write("conf.d/new.conf", "tag new=1")
+        skipped = f"{self.directory}/old.conf.disabled is skipped: only files named *.conf are read"
+        self.assertEqual(agent.run("reload"), (0, "", f"selkie reload: warning: {skipped}\n"))
+        self.assertIn(skipped, agent.text())
+        self.assertEqual(agent.json("tags"), {"new": "1"})
+        self.write("conf.d/wrong.conf", "", "tga a=1")
+        self.assertIn("conf.d/wrong.conf:2: unknown setting", agent.run("reload")[2])
+
+    def test_other_entries_of_a_directory_are_reported_and_not_read(self):
+        for name in ("web.cfg", "web.conf~", ".web.conf.swp", ".hidden.conf"):
+            self.write(f"conf.d/{name}", "nonsense")
+        (self.directory / "sub.conf").mkdir()
+        os.mkfifo(self.directory / "pipe.conf")
+        code, err = self.validate(self.directory, timeout=_agents.DEADLINE)
+        self.assertEqual(code, 0)
+        self.assertEqual(re.findall(r"conf.d/(\S+) is skipped", err), ["pipe.conf", "sub.conf", "web.cfg", "web.conf~"])
+        (self.directory / "link.conf").symlink_to("gone")
+        self.assertIn("conf.d/link.conf: No such file", self.validate(self.directory)[1])
+
+    def test_a_file_that_is_named_twice_is_read_once(self):
+        path = self.write("conf.d/a.conf", "name a", "name b")
+        self.assertEqual(self.validate(path, self.directory, path)[1].count("overridden"), 1)
+
+    def test_each_overridden_value_is_reported_without_the_value(self):
+        lines = ["http 127.0.0.1:1", "tag a=1", "tag b = 1", "name x", "on event=true secret", "cluster same"]
+        path = self.write("a.conf", *lines, "http 127.0.0.1:2", "tag a=2", "cluster same", "dns :1", "dns :2")
+        flags = ["--on", "query=true", "--profile", "lan", "--profile", "wan"]
+        code, err = self.validate(path, *flags, env={**os.environ, "SELKIE_NAME": "y", "SELKIE_TAG": "c=1,b=2"})
+        self.assertEqual(code, 0)
+        self.assertEqual(
+            err.splitlines(),
+            [
+                "warning: a.conf:1: http is overridden by a.conf:7",
+                "warning: a.conf:2: tag a is overridden by a.conf:8",
+                "info: a.conf:4: name is overridden by SELKIE_NAME",
+                "info: a.conf:3: tag b is overridden by SELKIE_TAG",
+                "info: a.conf:5: on is overridden by the flag --on",
+                "warning: --profile is overridden by a later --profile",
+            ],
+        )
+
+    def test_a_command_reports_a_flag_that_is_overridden(self):
+        agent = self.agents.start()
+        code, _, err = agent.run("wait", "--members", "2", "--members", "1")
+        self.assertEqual((code, err), (0, "selkie wait: warning: --members is overridden by a later --members\n"))
+
+    def test_a_seed_that_is_given_twice_counts_once(self):
+        seed = self.agents.start().address
+        path = self.write("a.conf", f"join {seed}, {seed}", "join exec:true", f"join {seed}", "join exec:true")
+        metrics = self.agents.start("--config", path).run("stats", "--prometheus")[1]
+        self.assertEqual(re.findall(r'(?m)^selkie_seed_silent_seconds\{seed="(.*)"', metrics), [seed, "exec:true"])
+
+    def test_a_reload_refuses_a_new_program_that_cannot_run(self):
+        path = self.write("a.conf", "on event=/missing/old")
+        agent = self.agents.start("--config", path)
+        self.write("a.conf", "on event=/missing/old", "tag a=1", "on query=/missing/new --token secret")
+        problem = "cannot run: no such file or directory\n"
+        self.assertEqual(agent.run("reload"), (1, "", f"selkie reload: {path}:3: the handler /missing/new {problem}"))
+        self.assertEqual(agent.json("tags"), {})
+        self.write("a.conf", "on event=/missing/old", "tag a=1")
+        warning = f"selkie reload: warning: {path}:1: the handler /missing/old {problem}"
+        self.assertEqual(agent.run("reload"), (0, "", warning))
+        self.assertEqual(agent.json("tags"), {"a": "1"})
+
+    def test_the_help_lists_the_settings_of_the_agent(self):
+        settings = re.findall(r"(?m)^  ([a-z-]+)", _selkie.run("help", "settings")[1])
+        flags = re.findall(r"(?m)^  --([a-z-]+)", _selkie.run("help", "agent")[1])
+        self.assertEqual([*settings, "config", "help"], flags)
+
+
+class Validate(Files):
+    def test_it_refuses_what_the_agent_refuses_and_names_the_line(self):
+        empty = self.write("empty")
+        empty.chmod(0o600)
+        for line, error in (
+            ("bnid 127.0.0.1", "unknown setting"),
+            ("quorum 2", "add --lead"),
+            ("check db=tcp:1", "no such service"),
+            ("failed-after 500ms", "too short"),
+            ("key /missing.key", "No such file"),
+            (f"key {empty}", "contains no key"),
+            (f"http-token {empty}", "a token of"),
+            ("bind 0.0.0.0:0", "there is no key"),
+            ("advertise 192.0.2.1", "there is no key"),
+            ("advertise [fe80::1]:1", "link-local"),
+            ("advertise [::1]:1", "IPv4 only"),
+            ("http 192.0.2.1", "no such address"),
+            ("dns 192.0.2.1", "no such address"),
+            (f"snapshot {self.directory}", "snapshot"),
+            ("name a\x01b", "control characters"),
+            ("join " + ",".join(f"127.0.0.1:{port}" for port in range(1, 66)), "too many seeds"),
+        ):
+            with self.subTest(line=line[:30]):
+                path = self.write("a.conf", "service web:80", "check web=tcp:80", line, "tag a=1")
+                flags = ["--config", path, "--socket", self.folder / "socket"]
+                flags += [] if line.startswith("bind") else ["--bind", "127.0.0.1:0"]
+                code, err = self.validate(*flags)
+                self.assertRegex(err, f"^a.conf:3: .*{error}")
+                status, _, refusal = _selkie.run("agent", *flags, timeout=_agents.DEADLINE)
+                self.assertEqual(code, status)
+                self.assertRegex(refusal, f"a.conf:3: .*{error}")
+
+    def test_it_refuses_member_data_that_does_not_fit(self):
+        path = self.write("a.conf", "name " + 200 * "n", "tag a=" + 900 * "x")
+        self.assertRegex(self.validate(path)[1], r"\d+ bytes")
+
+    def test_it_refuses_programs_that_cannot_run(self):
+        for line in ("on event=/missing a", "check web=/missing a", "join exec:/missing a"):
+            path = self.write("a.conf", "service web:80", "on event=true", line, "on query=true")
+            code, err = self.validate(path)
+            self.assertEqual(code, 1)
+            self.assertRegex(err, r"^a.conf:3: the [a-z ]+ /missing cannot run: no such file")
+
+    def test_it_has_no_side_effects_beside_a_running_agent(self):
+        listener = self.enterContext(socket.socket(socket.AF_INET, socket.SOCK_DGRAM))
+        listener.bind(("127.0.0.1", 0))
+        listener.setblocking(False)
+        agent = self.agents.start("--http", "127.0.0.1:0")
+        http = until(lambda: re.search(r"http://(\S+)", agent.text()), agent)[1]
+        touch = f"touch {self.directory}/ran"
+        lines = [f"bind {agent.address}", f"socket {agent.socket}", f"http {http}", f"dns {http}", "lead"]
+        lines += [f"snapshot {self.directory}/snapshot", "join 127.0.0.1:%d" % listener.getsockname()[1]]
+        lines += [f"join exec:{touch}", "service web:80", f"check web={touch}", f"on *,service,leader={touch}"]
+        self.assertEqual(self.validate(self.write("a.conf", *lines)), (0, ""))
+        self.assertRaises(BlockingIOError, listener.recv, 1)
+        self.assertEqual(list(self.directory.iterdir()), [])
+        self.assertEqual(len(agent.members()), 1)
+
+    def test_it_accepts_each_form_of_an_address(self):
+        for bind in ("127.0.0.1", "127.0.0.1:1", ":1"):
+            self.assertEqual(self.validate("--bind", bind), (0, ""))
+
+    def test_it_warns_of_a_missing_directory(self):
+        warning = "warning: a.conf:1: --socket: the directory /missing must exist when the agent starts\n"
+        self.assertEqual(self.validate(self.write("a.conf", "socket /missing/agent.sock")), (0, warning))
+
+
+if __name__ == "__main__":
+    unittest.main()
