@@ -5,6 +5,7 @@
 #include "agent/api/history.h"
 #include "agent/checks/checks.h"
 #include "agent/events/accusers.h"
+#include "agent/events/custom_events.h"
 #include "agent/handlers/handlers.h"
 #include "agent/http/server.h"
 #include "agent/leader.h"
@@ -54,6 +55,7 @@ struct agent {
     struct reachability_matrix *reachability_matrix; /* NULL: none in progress */
     struct views *views; /* cached views of the members; NULL: none was requested recently */
     struct accused_list accused;
+    struct custom_events custom_events;
     struct handlers handlers;
     struct lead lead;
     struct checks checks;

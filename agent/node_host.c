@@ -23,13 +23,8 @@ static void on_changed(void *ctx, enum selkie_node_change change, const struct s
     accusers_follow(&agent->accused, change, member);
 }
 
-static void on_event(void *ctx, const struct selkie_node_event *custom) {
-    struct agent *agent = agent_of(ctx);
-    char address[SELKIE_INET_TEXT_SIZE];
-    struct agent_event event = agent_event_from_custom(agent->member.node, custom);
-    log_write_event(&agent->options.log, SELKIE_LOG_INFO, "event %s from %s", custom->name,
-                    selkie_inet_format(&custom->sender, address));
-    (void)notify_event(agent, &event);
+static void on_event(void *ctx, const struct selkie_node_event *event) {
+    custom_events_receive(agent_of(ctx), event);
 }
 
 static void on_asked(void *ctx, const struct selkie_node_question *question) {
@@ -71,6 +66,7 @@ static void on_left(void *ctx, bool heard) {
     struct agent *agent = agent_of(ctx);
     log_write(&agent->options.log, heard ? SELKIE_LOG_INFO : SELKIE_LOG_WARNING, "%s",
               heard ? "left the cluster" : "left, but no other member confirmed it: they may report a failure");
+    custom_events_flush(agent);
     api_notify_left(agent, heard);
     handlers_stop(agent);
     checks_stop(&agent->checks);

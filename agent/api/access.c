@@ -1,4 +1,4 @@
-/* Protection against DNS rebinding. Any web page can send requests to every address that the browser reaches. It cannot
+/* Who may use the API over TCP. Besides the token, this guards against DNS rebinding and cross-site requests. Any web page can send requests to every address that the browser reaches. It cannot
  * read the responses, because they have no CORS headers. But if the page's host name resolves to this machine, the
  * browser treats the agent as the same origin, and the Host header then has that name. With a token, any name is safe:
  * a browser sends the token only to the host for which somebody typed it. */
@@ -28,10 +28,9 @@ static bool is_address(const char *host) {
     return strcasecmp(text, "localhost") == 0 || uv_inet_pton(is_v6 ? AF_INET6 : AF_INET, text, address) == 0;
 }
 
-bool access_authorize(const struct agent *agent, struct http_request *request) {
-    request->fields = COMMON_FIELDS;
+static bool authenticate(const struct agent *agent, struct http_request *request) {
     if (agent->http_token[0] != '\0') {
-        if (http_token_matches(agent->http_token, request->authorization)) {
+        if (http_token_matches(agent->http_token, http_request_field(request, HTTP_AUTHORIZATION))) {
             return true;
         }
         request->fields = COMMON_FIELDS "WWW-Authenticate: Basic realm=\"selkie\", charset=\"UTF-8\"\r\n";
@@ -44,9 +43,48 @@ bool access_authorize(const struct agent *agent, struct http_request *request) {
                       "this is not a loopback address: only /metrics and /healthz are served without --http-token");
         return false;
     }
-    if (!is_address(request->host)) {
+    if (!is_address(http_request_field(request, HTTP_HOST))) {
         respond_error(request, 403, "without --http-token, the host in the URL must be an IP address or localhost");
         return false;
     }
     return true;
+}
+
+/* ---- Cross-site requests ---- */
+
+static bool field_begins(const struct http_request *request, enum http_field field, const char *beginning) {
+    return strncasecmp(http_request_field(request, field), beginning, strlen(beginning)) == 0;
+}
+
+/* These requests make all members send packets. */
+static bool is_costly(const struct http_request *request) {
+    return strcmp(request->path, "/v1/reachability") == 0 || strcmp(request->path, "/v1/views") == 0;
+}
+
+/* Browsers send Sec-Fetch-Site only to loopback and over HTTPS. Elsewhere a script's request has an Origin, but the request
+ * for an image has nothing, and still carries the password that the browser remembers. So the web UI identifies itself
+ * with a header that another site cannot set. */
+static bool is_cross_site(const struct http_request *request) {
+    const char *site = http_request_field(request, HTTP_SEC_FETCH_SITE);
+    const char *origin = http_request_field(request, HTTP_ORIGIN), *origin_host = strstr(origin, "://");
+    if (*site != '\0') {
+        return strcmp(site, "same-origin") != 0 && strcmp(site, "none") != 0;
+    }
+    if (*origin != '\0') {
+        return origin_host == NULL || strcasecmp(origin_host + 3, http_request_field(request, HTTP_HOST)) != 0;
+    }
+    return is_costly(request) && field_begins(request, HTTP_AUTHORIZATION, "Basic ") &&
+           field_begins(request, HTTP_USER_AGENT, "Mozilla/") &&
+           *http_request_field(request, HTTP_X_REQUESTED_WITH) == '\0';
+}
+
+/* Any site may link to the web UI. A browser never adds a bearer token by itself, so whoever sends one knows it. */
+bool access_authorize(const struct agent *agent, struct http_request *request) {
+    bool has_bearer = agent->http_token[0] != '\0' && field_begins(request, HTTP_AUTHORIZATION, "Bearer ");
+    request->fields = COMMON_FIELDS;
+    if (strcmp(request->path, "/") != 0 && !has_bearer && is_cross_site(request)) {
+        respond_error(request, 403, "requests from the pages of other sites are refused");
+        return false;
+    }
+    return authenticate(agent, request);
 }

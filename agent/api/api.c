@@ -42,11 +42,11 @@ static const struct route routes[] = {
     {NULL, NULL, NULL, NEEDS_LITTLE, TAKES_NOTHING, FOR_OWNER},
 };
 
-/* These routes exist only on --http. */
+/* These routes exist only on --http. They ignore parameters, which probes add to defeat caches. */
 static const struct route http_routes[] = {
     {"GET", "/", get_page, NEEDS_LITTLE, TAKES_QUERY, FOR_READERS},
-    {"GET", "/metrics", get_metrics, NEEDS_MEMBERS, TAKES_NOTHING, FOR_ALL},
-    {"GET", "/healthz", get_health, NEEDS_LITTLE, TAKES_NOTHING, FOR_ALL},
+    {"GET", "/metrics", get_metrics, NEEDS_MEMBERS, TAKES_QUERY, FOR_ALL},
+    {"GET", "/healthz", get_health, NEEDS_LITTLE, TAKES_QUERY, FOR_ALL},
     {NULL, NULL, NULL, NEEDS_LITTLE, TAKES_NOTHING, FOR_ALL},
 };
 

@@ -391,7 +391,7 @@ void get_events(struct agent *agent, struct http_request *request) {
     struct monitor *monitor = new_monitor(agent, request, true);
     char *query = memory_copy(request->query);
     if (read_query(monitor, query, &history_range, &error)) {
-        resume_after(agent, request->last_event_id, &history_range);
+        resume_after(agent, http_request_field(request, HTTP_LAST_EVENT_ID), &history_range);
         start_monitor(monitor, &history_range);
     } else {
         free(monitor);

@@ -88,6 +88,31 @@ static json_t *describe_request(const struct monitor_options *options, const str
     return body;
 }
 
+static bool collect_line(void *lines, const json_t *line) {
+    json_append(lines, json_deep_copy(line));
+    return true;
+}
+
+/* Reads all of it before printing, because the agent disconnects a client that waits for a pager. */
+static int print_history(struct monitor_options *options, json_t *body, struct error *error) {
+    json_t *lines = json_array();
+    int code = EXIT_FAILURE;
+    bool good = client_request_lines(&options->common, "POST", "/v1/monitor", body, collect_line, lines, &code, error);
+    for (size_t i = 0; i < json_array_size(lines) && on_line(options, json_array_get(lines, i)); i++) {
+    }
+    json_decref(lines);
+    return good ? EXIT_SUCCESS : code;
+}
+
+/* A stream also ends without a last line if this command did not read it for a while. */
+static bool is_agent_running(const struct client_options *options) {
+    struct error ignored;
+    int code;
+    json_t *answer = client_request(options, "GET", "/v1/agent", NULL, &code, &ignored);
+    json_decref(answer);
+    return answer != NULL;
+}
+
 static int monitor(void *values, const struct arguments *arguments, struct error *error) {
     struct monitor_options *options = values;
     json_t *body = describe_request(options, arguments, error);
@@ -95,15 +120,15 @@ static int monitor(void *values, const struct arguments *arguments, struct error
     if (body == NULL) {
         return EXIT_USAGE;
     }
+    if (options->last != NOT_GIVEN && !options->follow) {
+        return print_history(options, body, error);
+    }
     if (!client_request_lines(&options->common, "POST", "/v1/monitor", body, on_line, options, &code, error)) {
         return code;
     }
-    if (options->has_lost) {
-        error_set(error, "fell behind: events were lost");
-    } else if (options->last != NOT_GIVEN && !options->follow) {
-        return EXIT_SUCCESS;
-    } else if (!ferror(stdout)) {
-        error_set(error, "the agent exited");
+    if (!ferror(stdout)) {
+        bool has_lost = options->has_lost || is_agent_running(&options->common);
+        error_set(error, "%s", has_lost ? "fell behind: events were lost" : "the agent exited");
     }
     return code;
 }

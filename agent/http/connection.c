@@ -4,6 +4,8 @@
 #include "agent/http/parser.h"
 #include "agent/http/target.h"
 
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,10 +16,16 @@ enum {
     BODY_MAX = 65536,
     UNREAD_MAX = 1 << 20, /* bytes of a stream that may be queued for a client */
     READ_SIZE = 16384,
-    REQUEST_MS = 4000,   /* the timeout for a complete request. Clients that are queued for a slot wait longer */
-    RESPONSE_MS = 10000, /* the timeout for reading the response */
+    REQUEST_MS = 4000,   /* the timeout for a complete request */
+    RESPONSE_MS = 10000, /* the timeout for reading the response, or any more of a stream */
     LINGER_MS = 1000,    /* how long to wait for the client to close its end */
-    POLL_MS = 500        /* the interval for checking that a half-closed client is still there */
+    POLL_MS = 500,       /* the interval for checking that a half-closed client is still there, and a stream is read */
+
+    /* How long a connection must be idle before it may be evicted. A TCP client sends its request right after the
+     * handshake, and silent connections must not delay a load balancer's health check. A local command may first have to
+     * wait for the CPU, and a reader for the network. */
+    TCP_GRACE_MS = 50,
+    GRACE_MS = 1000
 };
 
 /* What a connection waits for. */
@@ -54,8 +62,52 @@ struct http_connection {
     size_t unread_max;
     unsigned lines; /* writes in progress */
     bool has_last_line;
+    uint64_t written, sent; /* bytes that were given to libuv, and that it had sent at the last look */
+    uint64_t idle_since_ms; /* the start of the phase, or when the client was last seen to read */
     char bytes[READ_SIZE];
 };
+
+/* ---- Idle clients ---- */
+
+static void mark_active(struct http_connection *connection) {
+    connection->idle_since_ms = uv_now(connection->server->loop);
+}
+
+/* libuv reports only complete writes, so the progress of a large write has to be sampled. */
+static uint64_t measure_idle_ms(struct http_connection *connection) {
+    uint64_t sent = connection->written - uv_stream_get_write_queue_size(&connection->client.stream);
+    if (sent != connection->sent) {
+        connection->sent = sent;
+        mark_active(connection);
+    }
+    return uv_now(connection->server->loop) - connection->idle_since_ms;
+}
+
+uint64_t http_connection_idle_ms(struct http_connection *connection) {
+    if (!connection->holds_slot || connection->is_closing || connection->phase == PHASE_HANDLER) {
+        return 0;
+    }
+    uint64_t idle_ms = measure_idle_ms(connection);
+    bool is_urgent = connection->server->is_tcp && connection->phase != PHASE_WRITTEN;
+    return idle_ms >= (is_urgent ? TCP_GRACE_MS : GRACE_MS) ? idle_ms : 0;
+}
+
+/* Returns true if nobody reads the response. Over TCP only writing shows that. */
+static bool is_gone(const struct http_connection *connection) {
+    struct pollfd client = {.fd = -1};
+    return uv_fileno((const uv_handle_t *)&connection->client.stream, &client.fd) != 0 ||
+           (poll(&client, 1, 0) > 0 && (client.revents & (POLLHUP | POLLERR)) != 0);
+}
+
+/* The kernel buffers megabytes for a TCP client that has stalled or vanished, and only the kernel can tell. */
+static void limit_unacknowledged_time(int client) {
+#ifdef TCP_USER_TIMEOUT
+    static const unsigned timeout_ms = RESPONSE_MS;
+    (void)setsockopt(client, IPPROTO_TCP, TCP_USER_TIMEOUT, &timeout_ms, sizeof timeout_ms);
+#else
+    (void)client;
+#endif
+}
 
 /* ---- Closing ---- */
 
@@ -114,6 +166,23 @@ static void on_timeout(uv_timer_t *timer) {
     close_connection(timer->data);
 }
 
+/* Runs while a half-closed client waits for its response, and while lines of a stream are unsent. */
+static void on_poll(uv_timer_t *timer) {
+    struct http_connection *connection = timer->data;
+    bool is_stalled = connection->lines > 0 && measure_idle_ms(connection) >= RESPONSE_MS;
+    if (is_stalled || is_gone(connection)) {
+        close_connection(connection);
+    } else if (connection->lines == 0 && !connection->is_half_closed) {
+        (void)uv_timer_stop(timer);
+    }
+}
+
+static void start_polling(struct http_connection *connection) {
+    if (!uv_is_active((uv_handle_t *)&connection->timer)) {
+        (void)uv_timer_start(&connection->timer, on_poll, POLL_MS, POLL_MS);
+    }
+}
+
 static void on_shut_down(uv_shutdown_t *shutdown, int status) {
     (void)shutdown, (void)status;
 }
@@ -122,6 +191,7 @@ static void on_shut_down(uv_shutdown_t *shutdown, int status) {
 static void finish(struct http_connection *connection, int status) {
     bool is_over = status != 0 || connection->is_half_closed || connection->server->has_stopped;
     connection->phase = PHASE_OVER;
+    mark_active(connection);
     if (is_over || connection->is_closing ||
         uv_shutdown(&connection->shutdown, &connection->client.stream, on_shut_down) != 0) {
         close_connection(connection);
@@ -154,6 +224,8 @@ void http_respond(struct http_request *request, unsigned status, const char *typ
     uv_buf_t parts[] = {uv_buf_init(connection->head, (unsigned)length),
                         uv_buf_init(body, has_body ? (unsigned)size : 0)};
     connection->write.data = connection;
+    connection->written += parts[0].len + parts[1].len;
+    mark_active(connection);
     (void)uv_timer_start(&connection->timer, on_timeout, RESPONSE_MS, 0);
     if (uv_write(&connection->write, &connection->client.stream, parts, 2, on_written) != 0) {
         close_connection(connection);
@@ -201,7 +273,11 @@ static void write_line(struct http_connection *connection, const char *text, con
     line->write.data = line;
     line->connection = connection;
     uv_buf_t bytes = uv_buf_init(line->text, (unsigned)(size + end_size));
-    connection->lines++;
+    if (connection->lines++ == 0) {
+        mark_active(connection);
+        start_polling(connection);
+    }
+    connection->written += bytes.len;
     if (uv_write(&line->write, &connection->client.stream, &bytes, 1, on_line_written) != 0) {
         connection->lines--;
         free(line);
@@ -214,7 +290,8 @@ void http_begin_lines(struct http_request *request, const char *type, const char
     struct http_connection *connection = (struct http_connection *)(void *)request;
     char head[HTTP_HEAD_SIZE];
     size_t length = http_head_begin(head, 200);
-    snprintf(head + length, sizeof head - length, "%sContent-Type: %s\r\n\r\n",
+    /* Without X-Accel-Buffering, nginx holds lines back until its buffer is full. */
+    snprintf(head + length, sizeof head - length, "%sX-Accel-Buffering: no\r\nContent-Type: %s\r\n\r\n",
              request->fields != NULL ? request->fields : "", type);
     connection->ended = ended;
     connection->ended_context = context;
@@ -257,12 +334,16 @@ void http_end_lines(struct http_request *request) {
 
 /* ---- Requests ---- */
 
+const char *http_request_field(const struct http_request *request, enum http_field field) {
+    return http_message_field(((const struct http_connection *)(const void *)request)->message, field);
+}
+
 static void handle(struct http_connection *connection) {
     const struct http_message *message = connection->message;
     const struct http_server *server = connection->server;
     struct http_request *request = &connection->request;
     request->method = http_message_method(message);
-    if (http_message_hosts(message) > 1 || (server->is_tcp && http_message_hosts(message) == 0)) {
+    if (!http_message_has_valid_host(message, !server->is_tcp)) {
         http_refuse(request, 400, "exactly one Host header is expected");
         return;
     }
@@ -274,9 +355,6 @@ static void handle(struct http_connection *connection) {
     http_target_split(connection->target, &request->path, &request->query);
     request->body = http_message_body(message, &request->body_size);
     request->is_tcp = server->is_tcp;
-    request->host = http_message_field(message, HTTP_HOST);
-    request->authorization = http_message_field(message, HTTP_AUTHORIZATION);
-    request->last_event_id = http_message_field(message, HTTP_LAST_EVENT_ID);
     connection->phase = PHASE_HANDLER;
     (void)uv_timer_stop(&connection->timer);
     server->handler(server->context, request);
@@ -304,20 +382,6 @@ static void read_request(struct http_connection *connection, const char *bytes, 
     }
 }
 
-/* Returns true if nobody reads the response. Over TCP only writing shows that. */
-static bool is_gone(const struct http_connection *connection) {
-    struct pollfd client = {.fd = -1};
-    return uv_fileno((const uv_handle_t *)&connection->client.stream, &client.fd) != 0 ||
-           (poll(&client, 1, 0) > 0 && (client.revents & (POLLHUP | POLLERR)) != 0);
-}
-
-static void on_poll(uv_timer_t *timer) {
-    struct http_connection *connection = timer->data;
-    if (is_gone(connection)) {
-        close_connection(connection);
-    }
-}
-
 /* A half-closed client may still wait for the response. */
 static void on_end_of_requests(struct http_connection *connection, ssize_t why) {
     bool is_due = connection->phase == PHASE_HANDLER || connection->phase == PHASE_WRITTEN;
@@ -327,7 +391,7 @@ static void on_end_of_requests(struct http_connection *connection, ssize_t why) 
     }
     connection->is_half_closed = true;
     if (connection->phase == PHASE_HANDLER) {
-        (void)uv_timer_start(&connection->timer, on_poll, POLL_MS, POLL_MS);
+        start_polling(connection);
     }
 }
 
@@ -362,6 +426,7 @@ static struct http_connection *new_connection(struct http_server *server) {
     server->connections = connection;
     connection->holds_slot = true;
     server->count++;
+    mark_active(connection);
     uv_loop_t *loop = server->loop;
     if (server->is_tcp) {
         (void)uv_tcp_init(loop, &connection->client.tcp);
@@ -379,6 +444,9 @@ void http_connection_open(struct http_server *server, int client) {
     if (connection == NULL) {
         close(client);
         return;
+    }
+    if (server->is_tcp) {
+        limit_unacknowledged_time(client);
     }
     int failed =
         server->is_tcp ? uv_tcp_open(&connection->client.tcp, client) : uv_pipe_open(&connection->client.pipe, client);
@@ -403,6 +471,11 @@ void http_connection_abort_pending(struct http_connection *connection) {
     if (connection->phase == PHASE_HANDLER) {
         close_connection(connection);
     }
+}
+
+void http_connection_evict(struct http_connection *connection) {
+    close_connection(connection);
+    release_slot(connection);
 }
 
 struct http_connection *http_connection_next(const struct http_connection *connection) {

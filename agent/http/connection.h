@@ -13,9 +13,15 @@ void http_connection_stop(struct http_connection *connection);
 /* Close the connection if its response is a stream, or has not begun. */
 void http_connection_abort_pending(struct http_connection *connection);
 
+/* Returns how long the connection has held a slot and waited for its client, or 0 if it may not be evicted. */
+uint64_t http_connection_idle_ms(struct http_connection *connection);
+
+/* Closes an idle connection, and frees its slot at once. */
+void http_connection_evict(struct http_connection *connection);
+
 struct http_connection *http_connection_next(const struct http_connection *connection);
 
-/* Resumes accepting if the server is below its connection limit. */
+/* Resumes accepting if the server is below its connection limit, or a connection is idle. */
 void http_server_accept(struct http_server *server);
 
 #endif

@@ -19,7 +19,7 @@ typedef http_parser_settings parser_settings;
 enum {
     TARGET_MAX = 8192,
     HEAD_MAX = 65536,
-    NAME_SIZE = 16,  /* for the header names that are kept */
+    NAME_SIZE = 24,  /* for the header names that are kept */
     VALUE_SIZE = 512 /* for their values */
 };
 
@@ -45,6 +45,7 @@ struct http_message {
     struct field field;
     char values[HTTP_FIELD_COUNT][VALUE_SIZE];
     unsigned hosts;
+    bool is_before_1_1; /* the version of HTTP */
     bool has_head, wants_continue, is_complete;
     unsigned refusal; /* a status; 0: none */
 };
@@ -93,8 +94,18 @@ static void extend(char *text, size_t text_size, const char *bytes, size_t size)
     text[length + (size < capacity ? size : capacity)] = '\0';
 }
 
+/* White space around a value is not part of it (RFC 9110, section 5.5). The parsers only remove what precedes it. */
+static void trim_end(char *value) {
+    size_t length = strlen(value);
+    while (length > 0 && (value[length - 1] == ' ' || value[length - 1] == '\t')) {
+        value[--length] = '\0';
+    }
+}
+
 static void finish_field(struct http_message *message) {
-    static const char *const names[HTTP_FIELD_COUNT] = {"host", "authorization", "last-event-id"};
+    static const char *const names[HTTP_FIELD_COUNT] = {"host",           "authorization", "last-event-id",   "origin",
+                                                        "sec-fetch-site", "user-agent",    "x-requested-with"};
+    trim_end(message->field.value);
     for (size_t i = 0; i < HTTP_FIELD_COUNT; i++) {
         if (strcasecmp(message->field.name, names[i]) == 0) {
             memcpy(message->values[i], message->field.value, VALUE_SIZE);
@@ -132,6 +143,7 @@ static int on_head(http_library_parser *parser) {
     finish_field(message);
     message->has_head = true;
     message->status = parser->status_code;
+    message->is_before_1_1 = parser->http_major == 0 || (parser->http_major == 1 && parser->http_minor == 0);
     return has_length && parser->content_length > message->body_max ? refuse(message, 413) : 0;
 }
 
@@ -262,8 +274,8 @@ bool http_message_wants_continue(struct http_message *message) {
     return wants;
 }
 
-unsigned http_message_hosts(const struct http_message *message) {
-    return message->hosts;
+bool http_message_has_valid_host(const struct http_message *message, bool is_optional) {
+    return message->hosts == 1 || (message->hosts == 0 && (is_optional || message->is_before_1_1));
 }
 
 const char *http_message_target(const struct http_message *message) {

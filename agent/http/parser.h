@@ -8,7 +8,16 @@
 enum http_kind { HTTP_IS_REQUEST, HTTP_IS_RESPONSE };
 
 /* The headers whose values are kept. */
-enum http_field { HTTP_HOST, HTTP_AUTHORIZATION, HTTP_LAST_EVENT_ID, HTTP_FIELD_COUNT };
+enum http_field {
+    HTTP_HOST,
+    HTTP_AUTHORIZATION,
+    HTTP_LAST_EVENT_ID,
+    HTTP_ORIGIN,
+    HTTP_SEC_FETCH_SITE,
+    HTTP_USER_AGENT,
+    HTTP_X_REQUESTED_WITH,
+    HTTP_FIELD_COUNT
+};
 
 enum http_progress {
     HTTP_INCOMPLETE, /* more bytes are expected */
@@ -31,8 +40,8 @@ unsigned http_message_refusal(const struct http_message *message, const char **r
 /* The client waits for "100 Continue" before it sends the body. True at most once. */
 bool http_message_wants_continue(struct http_message *message);
 
-/* Returns the number of Host headers. */
-unsigned http_message_hosts(const struct http_message *message);
+/* Returns true if the request has one Host header. It may also have none if it is optional, as it always is in HTTP/1.0. */
+bool http_message_has_valid_host(const struct http_message *message, bool is_optional);
 
 /* Parts of a complete message, valid until it is freed. Texts are never NULL. */
 const char *http_message_method(const struct http_message *message); /* "GET" */

@@ -4,6 +4,7 @@
 #define SELKIE_AGENT_HTTP_SERVER_H
 
 #include "agent/http/acceptor.h"
+#include "agent/http/parser.h"
 
 #include <stddef.h>
 
@@ -14,11 +15,13 @@ struct http_request {
     const char *query;  /* "status=alive"; "": none */
     const char *body;
     size_t body_size;
-    bool is_tcp;                                      /* it arrived over TCP rather than a Unix socket */
-    const char *host, *authorization, *last_event_id; /* header values; "": missing */
+    bool is_tcp;        /* it arrived over TCP rather than a Unix socket */
     const char *allow;  /* for a response with status 405: the allowed methods, a static string */
     const char *fields; /* extra response headers, each ending in "\r\n": a static string, or NULL */
 };
+
+/* Returns the value of a header; "": it is missing. */
+const char *http_request_field(const struct http_request *request, enum http_field field);
 
 /* Called for each request. It calls http_respond once, now or later. */
 typedef void http_handler(void *context, struct http_request *request);
@@ -37,7 +40,8 @@ struct http_server {
     uv_loop_t *loop;
     struct acceptor clients;
     struct http_connection *connections;
-    unsigned count; /* connections that count towards the limit; streaming responses do not */
+    unsigned count;   /* connections that count towards the limit; streaming responses do not */
+    uv_timer_t retry; /* runs while the limit is reached and no connection is idle */
     bool has_stopped;
 };
 
@@ -60,7 +64,7 @@ void http_refuse(struct http_request *request, unsigned status, const char *reas
 
 /* ---- Streaming responses, which consist of lines ----
  *
- * The caller limits how many are open at a time. */
+ * The caller limits how many are open at a time. A client that leaves lines unread for 10 s is disconnected. */
 
 /* Starts a stream with this text: whole lines of any size, or "". `type` is the content type, such as
  * "application/x-ndjson". `ended` is called once: when the client has gone or has read all lines, or when the server

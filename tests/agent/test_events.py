@@ -1,5 +1,6 @@
 """Events between real agents."""
 
+import re
 import unittest
 
 import _agents
@@ -36,6 +37,15 @@ class Events(unittest.TestCase):
         self.assertEqual(self.second.run("event", "late"), (0, "", ""))
         until(lambda: "event late " in new.text(), new)
         self.assertNotIn("event early ", new.text())
+
+    def test_replayed_events_name_their_senders_and_keep_their_order(self):
+        for number, sender in enumerate((self.second, self.first, self.second)):
+            sender.run("event", "named", str(number))
+            until(lambda: all(a.text().count("event named ") > number for a in (self.first, self.second)), sender)
+        replaying = self.agents.start("--replay", join=self.first)
+        out = replaying.until_prints("named: 2", "monitor", "--last", "9", "event:named")
+        senders = re.findall(r"named: (\d, from \S+)", out)
+        self.assertEqual(senders, ["0, from second", "1, from first", "2, from second"])
 
     def test_any_text_is_text(self):
         self.assertEqual(self.first.run("event", "odd", STRANGE), (0, "", ""))

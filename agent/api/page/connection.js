@@ -14,7 +14,8 @@ function updateClockOffset(response) {
 
 /* A connection can die silently, for example when a laptop sleeps, so every request has a timeout. */
 async function get(path, timeoutMs = 8000) {
-  const response = await fetch(BASE + path, {signal: AbortSignal.timeout(timeoutMs)});
+  const headers = {'X-Requested-With': 'selkie'};    /* proves that this is no cross-site request */
+  const response = await fetch(BASE + path, {headers, signal: AbortSignal.timeout(timeoutMs)});
   if (!response.ok) throw new Error(`${path}: ${response.status}`);
   updateClockOffset(response);
   return response.json();
