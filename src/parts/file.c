@@ -1,22 +1,24 @@
 /* Replaces files by renaming a new one. Each step is synced before the next one begins. */
-#define _POSIX_C_SOURCE 200809L
+#define _GNU_SOURCE /* for F_OFD_SETLK */
 
 #include "selkie/file.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <poll.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { LINKS_MAX = 40, TEMPORARY_MAX = 8 };
+enum { LINKS_MAX = 40, TEMPORARY_MAX = 8, BUSY_WAIT_MS = 5, BUSY_ATTEMPTS = 1000 };
 
 /* ---- Paths ---- */
 
-/* The length of the folder in a path, with the slash. */
-static size_t folder_length(const char *path) {
+/* The length of the directory in a path, with the slash. */
+static size_t directory_length(const char *path) {
     const char *slash = strrchr(path, '/');
     return slash != NULL ? (size_t)(slash + 1 - path) : 0;
 }
@@ -34,7 +36,7 @@ static int follow_links(const char *path, char target[PATH_MAX]) {
         if (size < 0) {
             return 0;
         }
-        size_t kept = link[0] == '/' ? 0 : folder_length(target);
+        size_t kept = link[0] == '/' ? 0 : directory_length(target);
         if (kept + (size_t)size >= PATH_MAX) {
             return -ENAMETOOLONG;
         }
@@ -45,12 +47,12 @@ static int follow_links(const char *path, char target[PATH_MAX]) {
 }
 
 /* So that the new name of the file survives a power failure. */
-static void sync_folder(const char *path) {
-    char folder[PATH_MAX];
-    size_t length = folder_length(path);
-    memcpy(folder, length > 0 ? path : ".", length > 0 ? length : 1);
-    folder[length > 0 ? length : 1] = '\0';
-    int file = open(folder, O_RDONLY | O_CLOEXEC);
+static void sync_directory(const char *path) {
+    char directory[PATH_MAX];
+    size_t length = directory_length(path);
+    memcpy(directory, length > 0 ? path : ".", length > 0 ? length : 1);
+    directory[length > 0 ? length : 1] = '\0';
+    int file = open(directory, O_RDONLY | O_CLOEXEC);
     if (file >= 0) {
         (void)fsync(file);
         close(file);
@@ -106,18 +108,28 @@ struct temporary {
     int file;
 };
 
-/* Another process may be writing to it, or have renamed it since it was opened here. */
-static bool is_free(const struct temporary *temporary) {
+/* Returns false if another writer holds the lock. The lock belongs to the open file, because the locks of F_SETLK belong
+ * to the process and so do not exclude its threads. It still conflicts with F_SETLK, which version 0.2 uses. */
+static bool try_lock(int file) {
+#ifdef F_OFD_SETLK
     struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
+    int result = fcntl(file, F_OFD_SETLK, &lock);
+#else
+    int result = flock(file, LOCK_EX | LOCK_NB);
+#endif
+    return result == 0 || (errno != EACCES && errno != EAGAIN); /* some file systems have no locks */
+}
+
+/* Another writer may be using the file, or may have renamed it since it was opened here. */
+static bool is_free(const struct temporary *temporary) {
     struct stat opened, named;
-    bool is_locked = fcntl(temporary->file, F_SETLK, &lock) != 0 && (errno == EACCES || errno == EAGAIN);
-    return !is_locked && fstat(temporary->file, &opened) == 0 && lstat(temporary->path, &named) == 0 &&
+    return try_lock(temporary->file) && fstat(temporary->file, &opened) == 0 && lstat(temporary->path, &named) == 0 &&
            opened.st_ino == named.st_ino && opened.st_dev == named.st_dev;
 }
 
-/* The names are fixed, so that a file that a killed process left is used again. */
+/* The names are fixed, so that a file that a killed process left is used again. EAGAIN: other writers use them all. */
 static int open_temporary(struct temporary *temporary, const char *target) {
-    int error = -EBUSY;
+    int error = -EACCES;
     for (unsigned number = 1; number <= TEMPORARY_MAX; number++) {
         char suffix[16] = ".new";
         if (number > 1) {
@@ -132,10 +144,9 @@ static int open_temporary(struct temporary *temporary, const char *target) {
         }
         if (temporary->file >= 0) {
             close(temporary->file);
+            error = -EAGAIN;
         } else if (errno != EACCES) {
             return -errno;
-        } else {
-            error = -EACCES;
         }
     }
     return error;
@@ -161,6 +172,10 @@ static int fill(int file, const struct stat *old, const void *bytes, size_t size
 static int replace(const char *target, const struct stat *old, const void *bytes, size_t size) {
     struct temporary temporary;
     int error = open_temporary(&temporary, target);
+    for (unsigned i = 0; error == -EAGAIN && i < BUSY_ATTEMPTS; i++) {
+        (void)poll(NULL, 0, BUSY_WAIT_MS);
+        error = open_temporary(&temporary, target);
+    }
     if (error != 0) {
         return error;
     }
@@ -171,13 +186,13 @@ static int replace(const char *target, const struct stat *old, const void *bytes
     if (error != 0) {
         (void)unlink(temporary.path);
     } else {
-        sync_folder(target);
+        sync_directory(target);
     }
     close(temporary.file);
     return error;
 }
 
-/* The file is mounted by itself, or only the file may be written and not its folder. */
+/* The file is mounted by itself, or only the file may be written and not its directory. */
 static bool needs_place(int error) {
     return error == -EBUSY || error == -EXDEV || error == -EACCES || error == -EPERM || error == -EROFS;
 }

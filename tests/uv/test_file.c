@@ -8,6 +8,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <pthread.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -30,7 +31,7 @@ static const char old_text[] = "the old contents", new_text[] = "new contents, w
 
 /* ---- What the disk holds ---- */
 
-static struct {
+static _Thread_local struct {
     bool is_watched;
     unsigned steps;
     ino_t dirty[INODES]; /* files with data that is not synced */
@@ -41,7 +42,8 @@ static struct {
 
 static unsigned dies_at; /* the step at which the process is killed; 0: never */
 static int rename_error;
-static size_t room = SIZE_MAX; /* on the disk, for all that is written */
+static unsigned sync_us;                     /* how long fsync takes */
+static _Thread_local size_t room = SIZE_MAX; /* on the disk, for all that is written */
 
 static ino_t inode_of(const char *name) {
     struct stat about;
@@ -108,6 +110,7 @@ int fsync(int file) {
     struct stat about;
     step();
     clean(file);
+    usleep(sync_us);
     if (fstat(file, &about) == 0 && S_ISDIR(about.st_mode)) {
         disk.named[0] = inode_of(path);
         disk.named_count = 1;
@@ -178,6 +181,7 @@ static int begin(void **state) {
     memset(&disk, 0, sizeof disk);
     dies_at = 0;
     rename_error = 0;
+    sync_us = 0;
     room = SIZE_MAX;
     put(path, old_text);
     return 0;
@@ -319,6 +323,38 @@ static void several_processes_can_write_the_same_file(void **state) {
     assert_int_equal(count_files(false), 1);
 }
 
+/* Returns the number of writes that failed, were not atomic, or left an incomplete file. */
+static void *replace_and_read(void *unused) {
+    uintptr_t faults = 0;
+    (void)unused;
+    for (unsigned i = 0; i < 20; i++) {
+        struct stat about;
+        bool is_in_place;
+        disk.dirty_count = 0;
+        faults += replace(path, &is_in_place) != 0 || is_in_place;
+        faults += stat(path, &about) != 0 || about.st_size != (off_t)strlen(new_text);
+    }
+    return (void *)faults;
+}
+
+/* There are more threads than names for temporary files. */
+static void several_threads_can_write_the_same_file(void **state) {
+    pthread_t threads[12];
+    uintptr_t faults = 0;
+    (void)state;
+    sync_us = 1000;
+    for (size_t i = 0; i < sizeof threads / sizeof *threads; i++) {
+        assert_int_equal(pthread_create(&threads[i], NULL, replace_and_read, NULL), 0);
+    }
+    for (size_t i = 0; i < sizeof threads / sizeof *threads; i++) {
+        void *count;
+        pthread_join(threads[i], &count);
+        faults += (uintptr_t)count;
+    }
+    assert_int_equal(faults, 0);
+    assert_int_equal(count_files(false), 1);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_power_failure_leaves_the_old_or_the_new_contents, begin, end),
@@ -328,6 +364,7 @@ int main(void) {
         cmocka_unit_test_setup_teardown(a_file_that_cannot_be_renamed_over_is_written_in_place, begin, end),
         cmocka_unit_test_setup_teardown(a_full_disk_leaves_the_old_contents, begin, end),
         cmocka_unit_test_setup_teardown(several_processes_can_write_the_same_file, begin, end),
+        cmocka_unit_test_setup_teardown(several_threads_can_write_the_same_file, begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
