@@ -76,7 +76,7 @@ int main(int argc, char **argv) {
     if (argc < 3)
         errx(2, "usage: cache KEY_FILE ADDRESS [SEEDS]");
     struct selkie_thread_options options = {
-        .struct_size = sizeof options, .key_file = argv[1], .bind = argv[2], .seeds = argv[3], .tags = CACHES "\0"};
+        .struct_size = sizeof options, .key_file = argv[1], .bind = argv[2], .seeds = argv[3], .tag_list = {CACHES}};
     selkie_thread *cluster = selkie_thread_start(&options, complaint);
     if (cluster == NULL)
         errx(1, "%s", complaint);

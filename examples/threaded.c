@@ -2,7 +2,6 @@
  * `threaded cluster.key 127.0.0.1:7001 127.0.0.1:7000`. */
 #include "selkie/thread.h"
 #include <err.h>
-#include <poll.h>
 #include <stdio.h>
 
 int main(int argc, char **argv) {
@@ -14,7 +13,6 @@ int main(int argc, char **argv) {
     selkie_thread *cluster = selkie_thread_start(&options, complaint);
     if (cluster == NULL)
         errx(1, "%s", complaint);
-    for (struct pollfd news = {selkie_thread_fd(cluster), POLLIN, 0};; poll(&news, 1, -1))
-        for (struct selkie_news *item; (item = selkie_thread_next(cluster)) != NULL; selkie_news_free(item))
-            puts(item->text);
+    for (struct selkie_news *news; (news = selkie_thread_wait(cluster, UINT64_MAX)) != NULL; selkie_news_free(news))
+        puts(news->text);
 }

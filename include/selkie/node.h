@@ -51,6 +51,9 @@ typedef struct selkie_node selkie_node;
     X(NO_LOOKUP, -6, "the host cannot resolve names, so seeds have to be addresses")                                   \
     X(LEAVING, -7, "the node is leaving the cluster, or has left it")                                                  \
     X(INSECURE, -8, "others can reach this address, and there is no key; or declare the network trusted")              \
+    X(ADDRESS_IN_USE, -32, "another socket listens on this address and port")                                          \
+    X(BAD_KEY_FILE, -33, "the key file cannot be read, or is not valid")                                               \
+    X(SYSTEM, -37, "the operating system refused a socket, a file or a thread")                                        \
     X(UNKNOWN_KEY, -9, "the node does not have this key")                                                              \
     X(KEY_IN_USE, -10, "the node encrypts with this key: use another first")                                           \
     X(TOO_LARGE, -11, "name, tags and services take more than 1,000 bytes together")                                   \

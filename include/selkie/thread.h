@@ -6,18 +6,17 @@
  *     selkie_thread *cluster = selkie_thread_start(&options, complaint);
  *     if (cluster == NULL)
  *         errx(1, "%s", complaint);
- *     for (struct pollfd news = {selkie_thread_fd(cluster), POLLIN, 0};; poll(&news, 1, -1))
- *         for (struct selkie_news *item; (item = selkie_thread_next(cluster)) != NULL; selkie_news_free(item))
- *             puts(item->text);
+ *     for (struct selkie_news *news; (news = selkie_thread_wait(cluster, UINT64_MAX)) != NULL; selkie_news_free(news))
+ *         puts(news->text);
  *
  * General rules:
  * - All functions can be called from any thread, also at the same time.
  * - There are no callbacks. Notifications ("news") wait in a queue that your program reads with selkie_thread_next.
  *   The node stays a member even if the program never reads them.
  * - The thread blocks all signals.
- * - The node does not survive fork; a child that needs a node starts its own. In the child, calls on the parent's
- *   node return FORKED, there are no notifications and no members, and selkie_thread_stop only closes the file
- *   descriptors. A daemon starts the node after it has detached.
+ * - The node does not survive fork; a child that needs a node starts its own. The fork closes the child's copy of the
+ *   socket. In the child, calls on the parent's node return FORKED, or else no notification, member, owner or leader,
+ *   and selkie_thread_stop only closes the other file descriptors. A daemon starts the node after it has detached.
  * - Functions that return int return 0 on success, or a negative enum selkie_node_error. */
 #ifndef SELKIE_THREAD_H
 #define SELKIE_THREAD_H
@@ -32,6 +31,8 @@ typedef struct selkie_thread selkie_thread;
 
 /* ---- Life cycle -------------------------------------------------------------------------------------------------- */
 
+#define SELKIE_THREAD_TAG_LIST_MAX 16u
+
 /* Zero selects the default. */
 struct selkie_thread_options {
     size_t struct_size;
@@ -40,8 +41,9 @@ struct selkie_thread_options {
     const char *key_file; /* from `selkie keygen`; `selkie keys` updates it. NULL: plaintext, so the node listens only
                              on loopback, unless `node` declares the network trusted */
     const char *name;     /* a human-readable name for this member. NULL: the name in `node` */
-    const char *tags;     /* zero-terminated `key=value` strings, then an empty string: "role=cache\0" */
-    const struct selkie_node_options *node; /* everything else, or NULL. `host` and `address` are not used */
+    const char *tags; /* like tag_list, but packed as in struct selkie_node_member. It must end with two zero bytes */
+    const struct selkie_node_options *node;           /* everything else, or NULL. `host` and `address` are not used */
+    const char *tag_list[SELKIE_THREAD_TAG_LIST_MAX]; /* the tags of this member: {"role=cache", "zone=a"} */
 };
 
 /* Starts a node, which then joins the cluster. If there is no network yet, it waits for one. On failure, returns NULL
@@ -49,6 +51,11 @@ struct selkie_thread_options {
 #define SELKIE_THREAD_COMPLAINT_SIZE 512u
 SELKIE_API selkie_thread *selkie_thread_start(const struct selkie_thread_options *options,
                                               char complaint[SELKIE_THREAD_COMPLAINT_SIZE]) SELKIE_CHECK;
+
+/* Like selkie_thread_start, but also returns an error code: ADDRESS_IN_USE, BAD_KEY_FILE, INSECURE, INVALID, SYSTEM,
+ * NO_MEMORY, or an error of selkie_node_set_tag or selkie_node_join. After an error, *thread is NULL. */
+SELKIE_API int selkie_thread_new(selkie_thread **thread, const struct selkie_thread_options *options,
+                                 char message[SELKIE_THREAD_COMPLAINT_SIZE]) SELKIE_CHECK;
 
 /* Waits until this node's messages have been handled, leaves the cluster, waits until other members know that, and
  * frees the node. Messages for keys that this node owns go to their next owners, unless your program has freed their
@@ -94,6 +101,10 @@ struct selkie_news {
 SELKIE_API struct selkie_news *selkie_thread_next(selkie_thread *thread) SELKIE_CHECK;
 SELKIE_API void selkie_news_free(struct selkie_news *news);
 
+/* Like selkie_thread_next, but waits up to timeout_us (UINT64_MAX: no limit). Also returns NULL when a signal handler
+ * has run in the calling thread. */
+SELKIE_API struct selkie_news *selkie_thread_wait(selkie_thread *thread, uint64_t timeout_us) SELKIE_CHECK;
+
 /* Returns a file descriptor that is readable while notifications are queued. Poll it, but do not read or close it.
  * Alternatively, call selkie_thread_next periodically. */
 SELKIE_API int selkie_thread_fd(const selkie_thread *thread);
@@ -112,9 +123,17 @@ struct selkie_members {
 SELKIE_API const struct selkie_members *selkie_thread_members(selkie_thread *thread) SELKIE_CHECK;
 SELKIE_API void selkie_members_free(const struct selkie_members *members);
 
+/* Find a member of the list, or return NULL. The generation of `address` is ignored. Of several members with one name,
+ * a live member wins, and then the latest generation. */
+SELKIE_API const struct selkie_node_member *selkie_members_find(const struct selkie_members *members,
+                                                                const struct selkie_inet *address);
+SELKIE_API const struct selkie_node_member *selkie_members_find_name(const struct selkie_members *members,
+                                                                     const char *name);
+
 /* ---- Calls ------------------------------------------------------------------------------------------------------- */
 
 /* These are the functions of selkie/node.h with the same names. */
+SELKIE_API int selkie_thread_join(selkie_thread *thread, const char *seeds) SELKIE_CHECK;
 SELKIE_API int selkie_thread_set_tag(selkie_thread *thread, const char *key, const char *value) SELKIE_CHECK;
 SELKIE_API int selkie_thread_send_event(selkie_thread *thread, const char *name, const void *payload,
                                         size_t size) SELKIE_CHECK;
@@ -128,6 +147,10 @@ SELKIE_API int selkie_thread_send_to_owner(selkie_thread *thread, const void *ke
 SELKIE_API int selkie_thread_send_to_all(selkie_thread *thread, const struct selkie_node_message *message) SELKIE_CHECK;
 SELKIE_API size_t selkie_thread_owners(selkie_thread *thread, const void *key, size_t key_size, const char *among,
                                        struct selkie_inet *owners, size_t most);
+
+/* Copies the counters (selkie/node_stats.h). */
+#define selkie_thread_get_stats(thread, stats) selkie_thread_get_stats_((thread), (stats), sizeof *(stats))
+SELKIE_API int selkie_thread_get_stats_(selkie_thread *thread, struct selkie_node_stats *stats, size_t struct_size);
 
 /* Returns whether this node owns a key. */
 SELKIE_API bool selkie_thread_owns(selkie_thread *thread, const void *key, size_t key_size, const char *among);

@@ -3,11 +3,10 @@
  * The handle follows the conventions of libuv: init, start, close with a callback, and a `data` field that is yours. It
  * installs no signal handlers and never blocks the loop. A complete member:
  *
- *     struct selkie_uv_options options = {.struct_size = sizeof options, .bind = "127.0.0.1"};
+ *     struct selkie_uv_options options = {.struct_size = sizeof options, .key_file = path, .seeds = "host1,host2"};
  *     selkie_uv member;
  *     if (selkie_uv_init(uv_default_loop(), &member) != 0 || selkie_uv_start(&member, &options) != 0)
  *         errx(1, "%s", selkie_uv_complaint(&member));
- *     selkie_node_join(member.node, "127.0.0.1:7000");
  *     uv_run(uv_default_loop(), UV_RUN_DEFAULT);
  *
  * Functions that return int return 0 on success, or a negative error of libuv (UV_E...). */
@@ -68,12 +67,20 @@ struct selkie_uv_options {
     /* If no interface has an address that others can reach, start anyway, and join when there is one. Until then
      * the node has the address selkie_inet_placeholder. false: selkie_uv_start returns UV_EADDRNOTAVAIL. */
     bool wait_for_address;
+
+    /* A file from `selkie keygen`, instead of the keys in `node`. `selkie keys` updates it, unless the host has its own
+     * store_keys. NULL: none. */
+    const char *key_file;
+
+    /* As for selkie_node_join, which selkie_uv_start then calls. NULL: the program calls it, for example after it has
+     * set its tags; until then, other members can join this node. */
+    const char *seeds;
 };
 
 /* Prepares a handle. After success selkie_uv_close is required, even if selkie_uv_start fails. UV_ENOMEM, UV_EMFILE. */
 SELKIE_API int selkie_uv_init(uv_loop_t *loop, selkie_uv *handle) SELKIE_CHECK;
 
-/* Opens the socket and creates the node, which then waits for selkie_node_join. On failure nothing has changed, and the
+/* Opens the socket, creates the node and starts to join. On failure nothing has changed, and the
  * call can be repeated with other options. UV_EACCES: others can reach the address, and there is no key. */
 SELKIE_API int selkie_uv_start(selkie_uv *handle, const struct selkie_uv_options *options) SELKIE_CHECK;
 
@@ -86,7 +93,8 @@ SELKIE_API const char *selkie_uv_complaint(const selkie_uv *handle);
 enum selkie_uv_cause {
     SELKIE_UV_CAUSE_OTHER,    /* none of the following, or no failure */
     SELKIE_UV_CAUSE_INSECURE, /* the node would accept plaintext from a network that is not declared trusted */
-    SELKIE_UV_CAUSE_BIND      /* the operating system refused to open or bind the socket */
+    SELKIE_UV_CAUSE_BIND,     /* the operating system refused to open or bind the socket */
+    SELKIE_UV_CAUSE_KEY_FILE  /* the key file cannot be read, or is not valid */
 };
 
 /* Returns the cause of the failure of the last selkie_uv_start. */

@@ -8,7 +8,6 @@
 
 #include "thread/call.h"
 #include "thread/inner.h"
-#include "thread/key_store.h"
 
 enum { TEXT_SIZE = 1500 }; /* enough for the longest names */
 
@@ -206,9 +205,10 @@ static void on_left(void *ctx, bool heard) {
     thread_of(ctx)->has_left = true;
 }
 
-static const char *store_keys(void *ctx, const struct selkie_node_key_change *change) {
-    const char *path = thread_of(ctx)->key_file;
-    return path != NULL ? key_store_change(path, change) : "this member got its keys from its program";
+static const char *refuse_key_change(void *ctx, const struct selkie_node_key_change *change) {
+    (void)ctx;
+    (void)change;
+    return "this member got its keys from its program";
 }
 
 const struct selkie_host host_of_thread = {
@@ -219,7 +219,7 @@ const struct selkie_host host_of_thread = {
     .event = on_event,
     .asked = on_asked,
     .replied = on_replied,
-    .store_keys = store_keys,
+    .store_keys = refuse_key_change,
     .message = on_message,
     .lost = on_lost,
     .leader = on_leader,

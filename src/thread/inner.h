@@ -17,8 +17,8 @@ struct selkie_thread {
     uv_loop_t loop;
     uv_async_t wake;
     selkie_uv member;
-    int socket;     /* the member's UDP socket */
-    char *key_file; /* NULL: none */
+    int socket;                     /* the member's UDP socket */
+    selkie_thread *next_registered; /* see fork.h */
     bool has_left;
     uint64_t leave_us; /* deadline for starting to leave, on the node's clock; UINT64_MAX: none, or already leaving */
     uint64_t stop_us;  /* deadline for stopping; UINT64_MAX: selkie_thread_stop has not been called */

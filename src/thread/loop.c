@@ -3,6 +3,7 @@
 #include <limits.h>
 #include <poll.h>
 
+#include "thread/fork.h"
 #include "thread/host.h"
 #include "thread/inner.h"
 
@@ -73,6 +74,13 @@ void loop_close(selkie_thread *thread) {
     if (!uv_is_closing((uv_handle_t *)&thread->wake)) {
         uv_close((uv_handle_t *)&thread->wake, NULL);
         notifications_discard(&thread->queue);
+        bool is_blocked = fork_block() == 0; /* otherwise the node has never started */
+        if (is_blocked) {
+            fork_unregister(thread);
+        }
         selkie_uv_close(&thread->member, NULL);
+        if (is_blocked) {
+            fork_unblock();
+        }
     }
 }

@@ -2,6 +2,7 @@
 
 #include <stdatomic.h>
 #include <stdlib.h>
+#include <string.h>
 
 enum { IDLE_FACTOR = 9 }; /* wait this many times as long as a copy took, which limits copying to 10 % of the time */
 
@@ -60,6 +61,38 @@ void selkie_members_free(const struct selkie_members *members) {
 
 const struct selkie_members *member_cache_empty_list(void) {
     return &empty_list;
+}
+
+const struct selkie_node_member *selkie_members_find(const struct selkie_members *members,
+                                                     const struct selkie_inet *address) {
+    for (size_t i = 0; i < members->count; i++) {
+        if (selkie_inet_same_address(&members->list[i].address, address)) {
+            return &members->list[i];
+        }
+    }
+    return NULL;
+}
+
+static bool is_live(const struct selkie_node_member *member) {
+    return member->status == SELKIE_MEMBER_ALIVE || member->status == SELKIE_MEMBER_SUSPECT;
+}
+
+static bool supersedes(const struct selkie_node_member *member, const struct selkie_node_member *other) {
+    if (is_live(member) != is_live(other)) {
+        return is_live(member);
+    }
+    return selkie_inet_generation(&member->address) > selkie_inet_generation(&other->address);
+}
+
+const struct selkie_node_member *selkie_members_find_name(const struct selkie_members *members, const char *name) {
+    const struct selkie_node_member *found = NULL;
+    for (size_t i = 0; name[0] != '\0' && i < members->count; i++) {
+        const struct selkie_node_member *member = &members->list[i];
+        if (strcmp(member->name, name) == 0 && (found == NULL || supersedes(member, found))) {
+            found = member;
+        }
+    }
+    return found;
 }
 
 /* ---- The newest copy ---- */

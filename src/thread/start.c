@@ -9,20 +9,51 @@
 #include <unistd.h>
 
 #include "base/versioned.h"
+#include "thread/fork.h"
 #include "thread/host.h"
 #include "thread/inner.h"
-#include "thread/key_store.h"
 #include "thread/loop.h"
 
-/* Writes an error message, unless `message` is NULL. Returns false. */
-static bool fail_with(char *message, const char *format, ...) {
+/* Writes an error message, unless `message` is NULL. Returns `error`. */
+static int fail_with(char *message, int error, const char *format, ...) {
     va_list arguments;
     va_start(arguments, format);
     if (message != NULL) {
         vsnprintf(message, SELKIE_THREAD_COMPLAINT_SIZE, format, arguments);
     }
     va_end(arguments);
-    return false;
+    return error;
+}
+
+/* Translates a libuv error. */
+static int node_error_of(int uv_error, enum selkie_uv_cause cause) {
+    if (cause == SELKIE_UV_CAUSE_INSECURE) {
+        return SELKIE_NODE_E_INSECURE;
+    }
+    if (cause == SELKIE_UV_CAUSE_KEY_FILE) {
+        return SELKIE_NODE_E_BAD_KEY_FILE;
+    }
+    switch (uv_error) {
+    case UV_EINVAL:
+    case UV_EAFNOSUPPORT:
+        return SELKIE_NODE_E_INVALID;
+    case UV_ENOMEM:
+        return SELKIE_NODE_E_NO_MEMORY;
+    case UV_EADDRINUSE:
+        return SELKIE_NODE_E_ADDRESS_IN_USE;
+    default:
+        return SELKIE_NODE_E_SYSTEM;
+    }
+}
+
+static int fail_in_system(char *message, const char *action, int uv_error) {
+    return fail_with(message, node_error_of(uv_error, SELKIE_UV_CAUSE_OTHER), "cannot %s: %s", action,
+                     uv_strerror(uv_error));
+}
+
+static int fail_in_struct(char *message, const char *name) {
+    return fail_with(message, SELKIE_NODE_E_INVALID,
+                     "%s: struct_size is not set, or a field that this version does not know is set", name);
 }
 
 /* ---- The struct ---- */
@@ -52,17 +83,16 @@ static void free_thread(selkie_thread *thread) {
     member_cache_free(&thread->member_cache);
     notifications_free(&thread->queue);
     ticket_lock_free(&thread->lock);
-    free(thread->key_file);
     free(thread);
 }
 
-static selkie_thread *make_thread(char *message) {
+/* Returns 0 or a libuv error. */
+static int make_thread(selkie_thread **made) {
     selkie_thread *thread = (selkie_thread *)calloc(1, sizeof *thread);
     int error = thread != NULL ? -notifications_init(&thread->queue) : UV_ENOMEM;
     if (error != 0) {
         free(thread);
-        fail_with(message, "%s", uv_strerror(error));
-        return NULL;
+        return error;
     }
     thread->process = getpid();
     thread->stop_us = UINT64_MAX;
@@ -71,52 +101,51 @@ static selkie_thread *make_thread(char *message) {
     error = open_loop(thread);
     if (error != 0) {
         free_thread(thread);
-        fail_with(message, "%s", uv_strerror(error));
-        return NULL;
+        return error;
     }
-    return thread;
+    *made = thread;
+    return 0;
 }
 
 /* ---- The node ---- */
 
-static bool read_keys(selkie_thread *thread, const char *path, struct selkie_node_options *node,
-                      struct selkie_keys *keys, char *message) {
-    char text[SELKIE_THREAD_COMPLAINT_SIZE];
-    if (path == NULL) {
-        return true;
+static void find_socket(uv_handle_t *handle, void *socket) {
+    if (handle->type == UV_POLL) {
+        (void)uv_fileno(handle, (uv_os_fd_t *)socket);
     }
-    if (node->key_count > 0) {
-        return fail_with(message, "key_file: `node` has keys, too: give one of them");
-    }
-    if (!key_store_read(path, keys, text, sizeof text)) {
-        return fail_with(message, "%s", text);
-    }
-    node->keys = keys->bytes;
-    node->key_count = keys->count;
-    thread->key_file = strdup(path);
-    return thread->key_file != NULL || fail_with(message, "%s", uv_strerror(UV_ENOMEM));
 }
 
-static bool start_member(selkie_thread *thread, const struct selkie_thread_options *options, char *message) {
-    struct selkie_keys keys = {.count = 0};
+static int start_member(selkie_thread *thread, const struct selkie_thread_options *options, char *message) {
+    struct selkie_host host = host_of_thread;
     struct selkie_node_options node = {.struct_size = sizeof node};
     if (options->node != NULL && !versioned_take(&node, sizeof node, options->node, VERSIONED_ANY)) {
-        return fail_with(message, "node: struct_size is not set, or a field that this version does not know is set");
+        return fail_in_struct(message, "node");
     }
-    node.host = &host_of_thread;
+    if (options->key_file != NULL) {
+        host.store_keys = NULL; /* the handle then updates the file */
+    }
+    node.host = &host;
     node.name = options->name != NULL ? options->name : node.name;
     struct selkie_uv_options uv = {.struct_size = sizeof uv,
                                    .bind = options->bind,
                                    .advertise = options->advertise,
                                    .snapshot_path = options->snapshot_path,
                                    .node = &node,
-                                   .wait_for_address = true};
-    bool is_started = read_keys(thread, options->key_file, &node, &keys, message);
-    if (is_started && selkie_uv_start(&thread->member, &uv) != 0) {
-        is_started = fail_with(message, "%s", selkie_uv_complaint(&thread->member));
+                                   .wait_for_address = true,
+                                   .key_file = options->key_file};
+    int error = fork_block();
+    if (error != 0) {
+        return fail_in_system(message, "prepare for fork", -error);
     }
-    key_store_wipe(&keys);
-    return is_started;
+    error = selkie_uv_start(&thread->member, &uv);
+    if (error == 0) {
+        uv_walk(&thread->loop, find_socket, &thread->socket); /* before joining, it is the only socket */
+        fork_register(thread);
+    }
+    fork_unblock();
+    return error == 0 ? 0
+                      : fail_with(message, node_error_of(error, selkie_uv_start_cause(&thread->member)), "%s",
+                                  selkie_uv_complaint(&thread->member));
 }
 
 /* `tag` is key=value. */
@@ -131,30 +160,30 @@ static int set_tag(selkie_node *node, const char *tag) {
     return error;
 }
 
-static bool set_tags(selkie_node *node, const char *tags, char *message) {
-    for (const char *tag = tags; tag != NULL && *tag != '\0'; tag += strlen(tag) + 1) {
-        int error = set_tag(node, tag);
-        if (error != 0) {
-            return fail_with(message, "tags: \"%s\": %s", tag,
-                             error == SELKIE_NODE_E_INVALID ? "expected key=value, in UTF-8 without control characters"
-                                                            : selkie_node_strerror(error));
-        }
-    }
-    return true;
+static int set_tag_option(selkie_node *node, const char *option, const char *tag, char *message) {
+    int error = set_tag(node, tag);
+    const char *why = error == SELKIE_NODE_E_INVALID ? "expected key=value, in UTF-8 without control characters"
+                                                     : selkie_node_strerror(error);
+    return error == 0 ? 0 : fail_with(message, error, "%s: \"%s\": %s", option, tag, why);
 }
 
-static bool join(selkie_node *node, const char *seeds, char *message) {
+static int set_tags(selkie_node *node, const struct selkie_thread_options *options, char *message) {
+    int error = 0;
+    for (const char *tag = options->tags; error == 0 && tag != NULL && *tag != '\0'; tag += strlen(tag) + 1) {
+        error = set_tag_option(node, "tags", tag, message);
+    }
+    for (size_t i = 0; error == 0 && i < SELKIE_THREAD_TAG_LIST_MAX; i++) {
+        error = options->tag_list[i] != NULL ? set_tag_option(node, "tag_list", options->tag_list[i], message) : 0;
+    }
+    return error;
+}
+
+static int join_seeds(selkie_node *node, const char *seeds, char *message) {
     int error = selkie_node_join(node, seeds);
-    return error == 0 || fail_with(message, "seeds: \"%s\": %s", seeds, selkie_node_strerror(error));
+    return error == 0 ? 0 : fail_with(message, error, "seeds: \"%s\": %s", seeds, selkie_node_strerror(error));
 }
 
 /* ---- The thread ---- */
-
-static void find_socket(uv_handle_t *handle, void *socket) {
-    if (handle->type == UV_POLL) {
-        (void)uv_fileno(handle, (uv_os_fd_t *)socket);
-    }
-}
 
 /* Blocks signals, so that they go to the program's threads. Faults stay unblocked, so that the program's handlers can
  * report them. */
@@ -168,44 +197,63 @@ static void block_signals(sigset_t *before) {
     (void)pthread_sigmask(SIG_SETMASK, &others, before);
 }
 
-static bool start(selkie_thread *thread, const struct selkie_thread_options *options, char *message) {
-    if (!start_member(thread, options, message) || !set_tags(thread->member.node, options->tags, message) ||
-        !join(thread->member.node, options->seeds, message)) {
-        return false;
+static int start(selkie_thread *thread, const struct selkie_thread_options *options, char *message) {
+    int error = start_member(thread, options, message);
+    if (error == 0) {
+        error = set_tags(thread->member.node, options, message);
     }
-    thread->socket = -1;
-    uv_walk(&thread->loop, find_socket, &thread->socket);
+    if (error == 0) {
+        error = join_seeds(thread->member.node, options->seeds, message);
+    }
+    if (error != 0) {
+        return error;
+    }
     (void)member_cache_update(&thread->member_cache, thread->member.node);
-    int error = pthread_create(&thread->thread, NULL, loop_run, thread);
-    return error == 0 || fail_with(message, "cannot start a thread: %s", uv_strerror(-error));
+    error = pthread_create(&thread->thread, NULL, loop_run, thread);
+    return error == 0 ? 0 : fail_in_system(message, "start a thread", -error);
 }
 
-selkie_thread *selkie_thread_start(const struct selkie_thread_options *given,
-                                   char complaint[SELKIE_THREAD_COMPLAINT_SIZE]) {
-    struct selkie_thread_options options;
-    if (!versioned_take(&options, sizeof options, given, VERSIONED_ANY)) {
-        fail_with(message, "options: struct_size is not set, or a field that this version does not know is set");
-        return NULL;
+static int make_and_start(selkie_thread **started, const struct selkie_thread_options *options, char *message) {
+    selkie_thread *thread;
+    int error = make_thread(&thread);
+    if (error != 0) {
+        return fail_in_system(message, "create an event loop", error);
     }
-    sigset_t signals;
-    block_signals(&signals); /* new threads inherit the mask, including those of libuv */
-    selkie_thread *thread = make_thread(message);
-    if (thread != NULL && !start(thread, &options, message)) {
+    error = start(thread, options, message);
+    if (error != 0) {
         loop_close(thread);
         (void)uv_run(&thread->loop, UV_RUN_DEFAULT);
         (void)uv_loop_close(&thread->loop);
         free_thread(thread);
-        thread = NULL;
+        return error;
     }
-    (void)pthread_sigmask(SIG_SETMASK, &signals, NULL);
-    return thread;
+    *started = thread;
+    return 0;
 }
 
-/* The child of a fork cannot use the loop, and the memory may be in any state. Only the file descriptors are closed,
- * because they would keep the port in use. */
+int selkie_thread_new(selkie_thread **thread, const struct selkie_thread_options *given,
+                      char message[SELKIE_THREAD_COMPLAINT_SIZE]) {
+    struct selkie_thread_options options;
+    sigset_t signals;
+    *thread = NULL;
+    if (!versioned_take(&options, sizeof options, given, VERSIONED_ANY)) {
+        return fail_in_struct(message, "options");
+    }
+    block_signals(&signals); /* new threads inherit the mask, including those of libuv */
+    int error = make_and_start(thread, &options, message);
+    (void)pthread_sigmask(SIG_SETMASK, &signals, NULL);
+    return error;
+}
+
+selkie_thread *selkie_thread_start(const struct selkie_thread_options *options,
+                                   char complaint[SELKIE_THREAD_COMPLAINT_SIZE]) {
+    selkie_thread *thread;
+    return selkie_thread_new(&thread, options, complaint) == 0 ? thread : NULL;
+}
+
+/* The child of a fork cannot use the loop, and the memory may be in any state. The fork has closed the socket. */
 static void close_in_child(const selkie_thread *thread) {
     close(uv_backend_fd(&thread->loop));
-    close(thread->socket);
     close(thread->queue.fds[0]);
     close(thread->queue.fds[1]);
 }

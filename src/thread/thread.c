@@ -1,6 +1,9 @@
 /* The calls that a program can make from any thread. */
 #include "selkie/thread.h"
 
+#include <limits.h>
+#include <poll.h>
+
 #include "thread/call.h"
 #include "thread/host.h"
 #include "thread/inner.h"
@@ -15,6 +18,21 @@ int selkie_thread_call(selkie_thread *thread, int (*function)(selkie_node *node,
     int result = function(node, ctx);
     member_cache_invalidate(&thread->member_cache); /* the function may have changed this member */
     return call_end(thread, result);
+}
+
+int selkie_thread_join(selkie_thread *thread, const char *seeds) {
+    selkie_node *node = call_begin(thread);
+    return node != NULL ? call_end(thread, selkie_node_join(node, seeds)) : SELKIE_NODE_E_FORKED;
+}
+
+int selkie_thread_get_stats_(selkie_thread *thread, struct selkie_node_stats *stats, size_t struct_size) {
+    const selkie_node *node = call_begin(thread);
+    if (node == NULL) {
+        return SELKIE_NODE_E_FORKED;
+    }
+    selkie_node_get_stats_(node, stats, struct_size);
+    ticket_lock_release(&thread->lock);
+    return 0;
 }
 
 int selkie_thread_set_tag(selkie_thread *thread, const char *key, const char *value) {
@@ -111,6 +129,21 @@ bool selkie_thread_leader_(selkie_thread *thread, struct selkie_node_leader *lea
 struct selkie_news *selkie_thread_next(selkie_thread *thread) {
     struct notification *item = call_is_possible(thread) ? notifications_next(&thread->queue) : NULL;
     return item != NULL ? &item->news : NULL;
+}
+
+struct selkie_news *selkie_thread_wait(selkie_thread *thread, uint64_t timeout_us) {
+    struct pollfd readable = {selkie_thread_fd(thread), POLLIN, 0};
+    for (uint64_t start_us = selkie_clock_us();;) { /* another thread may take the notification that ended the poll */
+        struct selkie_news *news = selkie_thread_next(thread);
+        uint64_t waited_us = selkie_clock_us() - start_us;
+        if (news != NULL || readable.fd < 0 || waited_us >= timeout_us) {
+            return news;
+        }
+        uint64_t wait_ms = (timeout_us - waited_us - 1) / 1000 + 1;
+        if (poll(&readable, 1, wait_ms < INT_MAX ? (int)wait_ms : INT_MAX) < 0) {
+            return NULL;
+        }
+    }
 }
 
 void selkie_news_free(struct selkie_news *news) {

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "uv/inner.h"
+#include "uv/key_store.h"
 
 #define FIND "find:"
 
@@ -45,6 +46,10 @@ static void look_up(void *ctx, uint32_t number, const char *name) {
 
 static void store(void *ctx, const void *snapshot, size_t size) {
     snapshot_file_store(inner_of(ctx), snapshot, size);
+}
+
+static const char *store_keys(void *ctx, const struct selkie_node_key_change *change) {
+    return key_store_change(inner_of(ctx)->key_file, change);
 }
 
 /* ---- Events ---- */
@@ -118,8 +123,8 @@ static void wake_at(void *ctx, uint64_t time_us) {
 }
 
 void host_listen(struct selkie_uv_inner *inner) {
-    inner->poll.data = inner;
-    (void)uv_poll_start(&inner->poll, UV_READABLE, on_readable); /* cannot fail for a valid handle */
+    inner->poll->data = inner;
+    (void)uv_poll_start(inner->poll, UV_READABLE, on_readable); /* cannot fail for a valid handle */
     advertise_start_tracking(inner);
 }
 
@@ -136,6 +141,9 @@ void host_fill(struct selkie_uv_inner *inner, struct selkie_host *host) {
     if (host->store == NULL && inner->snapshot.path != NULL) {
         host->store = store;
         host->confirms_stores = true;
+    }
+    if (host->store_keys == NULL && inner->key_file != NULL) {
+        host->store_keys = store_keys;
     }
     inner->log = host->log;
 }

@@ -21,6 +21,8 @@ void inner_finish_close(struct selkie_uv_inner *inner) {
     }
     selkie_uv *handle = inner->handle;
     selkie_uv_close_cb closed = inner->closed;
+    free(inner->poll);
+    free(inner->key_file);
     free(inner->snapshot.path);
     free(inner->snapshot.next.bytes);
     free(inner);

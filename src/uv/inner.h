@@ -17,9 +17,9 @@ struct selkie_uv_inner {
     uv_timer_t address_timer; /* checks whether the advertised address has changed */
     uv_timer_t retry;         /* retries a failed snapshot write */
     uv_async_t found;         /* signals that a resolver thread has finished */
-    uv_poll_t poll;           /* watches the socket */
-    int socket;               /* -1: none */
-    int family;               /* the socket's address family */
+    uv_poll_t *poll; /* watches the socket. Allocated, because a start that fails closes it while the next one runs */
+    int socket;      /* -1: none */
+    int family;      /* the socket's address family */
     struct selkie_inet bound;
     struct advertised advertised;
     struct lan_listener lan;
@@ -27,11 +27,12 @@ struct selkie_uv_inner {
     struct lookups *lookups;
     void (*find)(void *ctx, uint32_t lookup, const char *name); /* the application's host.look_up, or NULL */
     struct snapshot_file snapshot;
+    char *key_file;                                                        /* NULL: none */
     void (*log)(void *ctx, enum selkie_log_level level, const char *line); /* may be NULL */
     bool closing;
     unsigned open_handles; /* libuv handles that are not closed yet */
     selkie_uv_close_cb closed;
-    char complaint[300];
+    char complaint[512];
     enum selkie_uv_cause start_cause;
 };
 

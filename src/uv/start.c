@@ -12,6 +12,7 @@
 #include "uv/address.h"
 #include "uv/host.h"
 #include "uv/inner.h"
+#include "uv/key_store.h"
 
 static int set_error(struct selkie_uv_inner *inner, int error, const char *format, ...) {
     va_list arguments;
@@ -158,10 +159,42 @@ static int make_node(struct selkie_uv_inner *inner, struct selkie_node_options *
     return set_error(inner, uv_error_of(error), "%s", complaint != NULL ? complaint : selkie_node_strerror(error));
 }
 
-static int keep_path(struct selkie_uv_inner *inner, const char *path) {
-    free(inner->snapshot.path);
-    inner->snapshot.path = path != NULL ? strdup(path) : NULL;
-    return path == NULL || inner->snapshot.path != NULL ? 0 : set_error(inner, UV_ENOMEM, "out of memory");
+static int copy_path(struct selkie_uv_inner *inner, char **copy, const char *path) {
+    free(*copy);
+    *copy = path != NULL ? strdup(path) : NULL;
+    return path == NULL || *copy != NULL ? 0 : set_error(inner, UV_ENOMEM, "out of memory");
+}
+
+static int read_key_file(struct selkie_uv_inner *inner, const char *path, struct selkie_keys *keys,
+                         struct selkie_node_options *node) {
+    if (node->key_count > 0) {
+        return set_error(inner, UV_EINVAL, "key_file: `node` has keys, too: give one of them");
+    }
+    int error = key_store_read(path, keys, inner->complaint, sizeof inner->complaint);
+    if (error != 0) {
+        inner->start_cause = SELKIE_UV_CAUSE_KEY_FILE;
+        return error;
+    }
+    node->keys = keys->bytes;
+    node->key_count = keys->count;
+    return 0;
+}
+
+static int watch_socket(struct selkie_uv_inner *inner) {
+    uv_poll_t *poll = malloc(sizeof *poll);
+    int error = poll != NULL ? uv_poll_init(inner->handle->loop, poll, inner->socket) : UV_ENOMEM;
+    if (error != 0) {
+        free(poll);
+        return set_error(inner, error, "%s", uv_strerror(error));
+    }
+    inner->poll = poll;
+    return 0;
+}
+
+static int join_seeds(struct selkie_uv_inner *inner, const char *seeds) {
+    int error = selkie_node_join(inner->handle->node, seeds);
+    return error == 0 ? 0
+                      : set_error(inner, uv_error_of(error), "seeds: \"%s\": %s", seeds, selkie_node_strerror(error));
 }
 
 /* Copies a versioned struct from the application, unless `from` is NULL. */
@@ -172,7 +205,7 @@ static int copy_struct(struct selkie_uv_inner *inner, void *to, size_t size, con
                            "%s: struct_size is not set, or a field that this version does not know is set", name);
 }
 
-static int start(struct selkie_uv_inner *inner, const struct selkie_uv_options *options) {
+static int start(struct selkie_uv_inner *inner, const struct selkie_uv_options *options, struct selkie_keys *keys) {
     struct selkie_node_options node = {.struct_size = sizeof node};
     struct selkie_host host = {.struct_size = sizeof host};
     int error = copy_struct(inner, &node, sizeof node, options->node, "node");
@@ -180,7 +213,13 @@ static int start(struct selkie_uv_inner *inner, const struct selkie_uv_options *
         error = copy_struct(inner, &host, sizeof host, node.host, "host");
     }
     if (error == 0) {
-        error = keep_path(inner, options->snapshot_path);
+        error = copy_path(inner, &inner->snapshot.path, options->snapshot_path);
+    }
+    if (error == 0) {
+        error = copy_path(inner, &inner->key_file, options->key_file);
+    }
+    if (error == 0 && options->key_file != NULL) {
+        error = read_key_file(inner, options->key_file, keys, &node);
     }
     if (error != 0) {
         return error;
@@ -194,33 +233,50 @@ static int start(struct selkie_uv_inner *inner, const struct selkie_uv_options *
     if (error == 0) {
         error = make_node(inner, &node, options->snapshot_path);
     }
-    if (error == 0 && (error = uv_poll_init(inner->handle->loop, &inner->poll, inner->socket)) != 0) {
-        set_error(inner, error, "%s", uv_strerror(error));
+    return error == 0 ? watch_socket(inner) : error;
+}
+
+static void free_handle(uv_handle_t *handle) {
+    free(handle);
+}
+
+static void undo_start(struct selkie_uv_inner *inner) {
+    selkie_node_free(inner->handle->node);
+    inner->handle->node = NULL;
+    inner->wake_at = NEVER;
+    (void)uv_timer_stop(&inner->timer);
+    (void)uv_timer_stop(&inner->address_timer);
+    if (inner->poll != NULL) {
+        uv_close((uv_handle_t *)inner->poll, free_handle);
+        inner->poll = NULL;
+        inner->open_handles--;
     }
-    return error;
+    if (inner->socket >= 0) {
+        close(inner->socket);
+    }
+    inner->socket = -1;
 }
 
 int selkie_uv_start(selkie_uv *handle, const struct selkie_uv_options *given) {
     struct selkie_uv_inner *inner = handle->inner;
     struct selkie_uv_options options = {.struct_size = sizeof options};
+    struct selkie_keys keys = {.count = 0};
     inner->start_cause = SELKIE_UV_CAUSE_OTHER;
     if (handle->node != NULL || inner->closing) {
         return set_error(inner, UV_EALREADY, "the node is started already, or closed");
     }
     int error = copy_struct(inner, &options, sizeof options, given, "options");
     if (error == 0) {
-        error = start(inner, &options);
+        error = start(inner, &options, &keys);
+    }
+    key_store_wipe(&keys);
+    if (error == 0) { /* joining comes last, because it runs callbacks, which may even close the handle */
+        inner->open_handles++;
+        host_listen(inner);
+        error = options.seeds != NULL ? join_seeds(inner, options.seeds) : 0;
     }
     if (error != 0) {
-        selkie_node_free(handle->node);
-        handle->node = NULL;
-        if (inner->socket >= 0) {
-            close(inner->socket);
-        }
-        inner->socket = -1;
-        return error;
+        undo_start(inner);
     }
-    inner->open_handles++;
-    host_listen(inner);
-    return 0;
+    return error;
 }

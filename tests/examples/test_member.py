@@ -35,9 +35,9 @@ class Member(unittest.TestCase):
         key = self.key_file("1")
         for arguments, complaint in (
             ([], "usage: member KEY_FILE ADDRESS"),
-            (["/dev/null", "127.0.0.1"], "usage: member KEY_FILE ADDRESS"),
+            (["/dev/null", "127.0.0.1"], "/dev/null: there is no key in it"),
             ([key, "nowhere"], "nowhere"),
-            ([key, "127.0.0.1:0", "a:b:c"], "a:b:c: not a list of hosts"),
+            ([key, "127.0.0.1:0", "a:b:c"], 'seeds: "a:b:c"'),
         ):
             with self.subTest(arguments=arguments):
                 done = subprocess.run([PROGRAM, *arguments], capture_output=True, text=True, timeout=SECONDS)

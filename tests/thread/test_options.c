@@ -91,6 +91,32 @@ static void errors_in_key_files_name_the_line(void **state) {
     assert_complains(&options, "key_file: `node` has keys, too: give one of them");
 }
 
+static void assert_fails(const struct selkie_thread_options *options, int error) {
+    selkie_thread *thread;
+    assert_int_equal(selkie_thread_new(&thread, options, NULL), error);
+    assert_null(thread);
+}
+
+#define OPTIONS(...) (&(struct selkie_thread_options){.struct_size = sizeof(struct selkie_thread_options), __VA_ARGS__})
+
+static void starting_returns_an_error_code(void **state) {
+    char taken[SELKIE_INET_TEXT_SIZE];
+    selkie_thread *thread;
+    (void)state;
+    assert_int_equal(selkie_thread_new(&thread, OPTIONS(.bind = "127.0.0.1:0"), NULL), 0);
+    const struct selkie_members *members = selkie_thread_members(thread);
+    selkie_inet_format(&members->list[0].address, taken);
+    selkie_members_free(members);
+    assert_fails(OPTIONS(.bind = taken), SELKIE_NODE_E_ADDRESS_IN_USE);
+    assert_fails(OPTIONS(.bind = "0.0.0.0:0"), SELKIE_NODE_E_INSECURE);
+    assert_fails(OPTIONS(.bind = "nowhere"), SELKIE_NODE_E_INVALID);
+    assert_fails(OPTIONS(.bind = "127.0.0.1:0", .key_file = folder), SELKIE_NODE_E_BAD_KEY_FILE);
+    assert_fails(OPTIONS(.bind = "127.0.0.1:0", .snapshot_path = folder), SELKIE_NODE_E_SYSTEM);
+    assert_fails(OPTIONS(.bind = "127.0.0.1:0", .seeds = "a:b"), SELKIE_NODE_E_BAD_SEED);
+    assert_fails(OPTIONS(.bind = "127.0.0.1:0", .tag_list = {"a=b", [15] = "c"}), SELKIE_NODE_E_INVALID);
+    selkie_thread_stop(thread, SELKIE_S(10));
+}
+
 static void nodes_with_the_same_key_file_meet(void **state) {
     char seed[SELKIE_INET_TEXT_SIZE];
     struct selkie_thread_options options = good();
@@ -140,6 +166,7 @@ int main(void) {
         cmocka_unit_test(errors_name_the_option),
         cmocka_unit_test(errors_in_key_files_name_the_line),
         cmocka_unit_test(nodes_with_the_same_key_file_meet),
+        cmocka_unit_test(starting_returns_an_error_code),
         cmocka_unit_test(nothing_is_required),
     };
     return cmocka_run_group_tests(tests, make_folder, remove_folder);

@@ -1,97 +1,17 @@
 /* Nodes in threads, on loopback. */
 #define _POSIX_C_SOURCE 200809L
-#include "selkie/thread.h"
+#include "nodes.h"
 #include "thread/inner.h"
 
 #include <fcntl.h>
 #include <poll.h>
 #include <pthread.h>
-#include <setjmp.h>
 #include <signal.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
-
-#include <cmocka.h>
-
-#define DEADLINE SELKIE_S(60)
-#define ENOUGH SELKIE_S(10) /* to leave */
-
-/* ---- Nodes ---- */
-
-static struct selkie_thread_options options_with(const char *seeds) {
-    return (struct selkie_thread_options){
-        .struct_size = sizeof(struct selkie_thread_options), .bind = "127.0.0.1:0", .seeds = seeds};
-}
-
-static selkie_thread *start_with(const struct selkie_thread_options *options) {
-    char complaint[SELKIE_THREAD_COMPLAINT_SIZE] = "";
-    selkie_thread *thread = selkie_thread_start(options, complaint);
-    assert_string_equal(complaint, "");
-    assert_non_null(thread);
-    return thread;
-}
-
-static selkie_thread *start(const char *seeds) {
-    struct selkie_thread_options options = options_with(seeds);
-    return start_with(&options);
-}
-
-/* Writes the address of a node. */
-static const char *address_of(selkie_thread *thread, char text[SELKIE_INET_TEXT_SIZE]) {
-    const struct selkie_members *members = selkie_thread_members(thread);
-    assert_true(members->count > 0 && members->list[0].is_self);
-    selkie_inet_format(&members->list[0].address, text);
-    selkie_members_free(members);
-    return text;
-}
-
-/* Returns the next notification of this kind, and frees all before it. */
-static struct selkie_news *await(selkie_thread *thread, enum selkie_news_kind kind) {
-    uint64_t begin = selkie_clock_us();
-    for (struct pollfd news = {selkie_thread_fd(thread), POLLIN, 0};;) {
-        struct selkie_news *item = selkie_thread_next(thread);
-        if (item != NULL && item->kind == kind) {
-            return item;
-        }
-        assert_true(selkie_clock_us() - begin < DEADLINE);
-        if (item == NULL) {
-            poll(&news, 1, 1000);
-        }
-        selkie_news_free(item);
-    }
-}
-
-static void await_change(selkie_thread *thread, enum selkie_node_change change) {
-    for (bool is_over = false; !is_over;) {
-        struct selkie_news *news = await(thread, SELKIE_NEWS_MEMBER);
-        is_over = news->change == change;
-        selkie_news_free(news);
-    }
-}
-
-struct pair {
-    selkie_thread *first, *second;
-};
-
-static struct pair start_pair(void) {
-    char seed[SELKIE_INET_TEXT_SIZE];
-    struct pair pair = {.first = start(NULL)};
-    pair.second = start(address_of(pair.first, seed));
-    await_change(pair.first, SELKIE_NODE_JOINED);
-    await_change(pair.second, SELKIE_NODE_JOINED);
-    return pair;
-}
-
-static void stop_pair(struct pair pair) {
-    selkie_thread_stop(pair.second, ENOUGH);
-    selkie_thread_stop(pair.first, ENOUGH);
-}
 
 /* ---- Members ---- */
 
@@ -101,7 +21,8 @@ static void members_find_each_other_and_leave(void **state) {
     selkie_thread *first = start(NULL);
     struct selkie_thread_options options = options_with(address_of(first, seed));
     options.name = "second";
-    options.tags = "role=cache\0port=80\0";
+    options.tags = "role=cache\0";
+    options.tag_list[0] = "port=80";
     selkie_thread *second = start_with(&options);
 
     struct selkie_news *news = await(first, SELKIE_NEWS_MEMBER);
@@ -139,6 +60,49 @@ static void a_tag_that_is_set_reaches_the_others(void **state) {
         selkie_news_free(news);
     }
     stop_pair(pair);
+}
+
+static void a_node_can_join_later_and_find_members(void **state) {
+    char seed[SELKIE_INET_TEXT_SIZE];
+    struct selkie_thread_options options = options_with(NULL);
+    struct selkie_node_stats stats;
+    (void)state;
+    options.name = "twin";
+    selkie_thread *older = start_with(&options), *newer = start_with(&options);
+    struct selkie_inet older_address = inet_of(older), unknown = older_address;
+    assert_int_equal(selkie_thread_join(older, "a:b"), SELKIE_NODE_E_BAD_SEED);
+    assert_int_equal(selkie_thread_join(older, address_of(newer, seed)), 0);
+    await_change(older, SELKIE_NODE_NAME_TAKEN);
+
+    const struct selkie_members *members = selkie_thread_members(older);
+    selkie_inet_set_port(&unknown, 1);
+    assert_ptr_equal(selkie_members_find(members, &older_address), &members->list[0]);
+    assert_null(selkie_members_find(members, &unknown));
+    assert_ptr_equal(selkie_members_find_name(members, "twin"), &members->list[1]);
+    assert_null(selkie_members_find_name(members, "twi"));
+    selkie_members_free(members);
+
+    selkie_thread_stop(newer, ENOUGH);
+    await_change(older, SELKIE_NODE_LEFT);
+    members = selkie_thread_members(older);
+    assert_ptr_equal(selkie_members_find_name(members, "twin"), &members->list[0]);
+    selkie_members_free(members);
+    assert_int_equal(selkie_thread_get_stats(older, &stats), 0);
+    assert_true(stats.datagrams_received > 0);
+    selkie_thread_stop(older, ENOUGH);
+}
+
+static void waiting_ends_at_the_timeout(void **state) {
+    selkie_thread *thread = start(NULL);
+    (void)state;
+    for (bool is_idle = false; !is_idle;) {
+        uint64_t begin = selkie_clock_us();
+        struct selkie_news *news = selkie_thread_wait(thread, SELKIE_MS(50));
+        is_idle = news == NULL;
+        assert_true(!is_idle || selkie_clock_us() - begin >= SELKIE_MS(50));
+        selkie_news_free(news);
+    }
+    selkie_thread_stop(thread, ENOUGH);
 }
 
 /* ---- Events and queries ---- */
@@ -198,30 +162,6 @@ static void queries_are_answered_or_end_soon(void **state) {
 }
 
 /* ---- Messages and owners ---- */
-
-static struct selkie_node_message message_with(const char *name, const char *text) {
-    return (struct selkie_node_message){
-        .struct_size = sizeof(struct selkie_node_message), .name = name, .payload = text, .payload_size = strlen(text)};
-}
-
-static struct selkie_inet inet_of(selkie_thread *thread) {
-    const struct selkie_members *members = selkie_thread_members(thread);
-    struct selkie_inet address = members->list[0].address;
-    selkie_members_free(members);
-    return address;
-}
-
-/* A member that has just joined may not have announced yet that it accepts messages. */
-static void send_to(selkie_thread *from, selkie_thread *to, const struct selkie_node_message *message) {
-    struct selkie_inet address = inet_of(to);
-    uint64_t begin = selkie_clock_us();
-    int error = selkie_thread_send(from, &address, message);
-    while (error == SELKIE_NODE_E_NO_MESSAGES && selkie_clock_us() - begin < DEADLINE) {
-        poll(NULL, 0, 1);
-        error = selkie_thread_send(from, &address, message);
-    }
-    assert_int_equal(error, 0);
-}
 
 static int count_handled(selkie_node *node, void *ctx) {
     struct selkie_node_stats stats = {.struct_size = sizeof stats};
@@ -592,7 +532,7 @@ static void nodes_can_start_and_stop_a_thousand_times(void **state) {
 
 /* ---- Processes and signals ---- */
 
-/* The port of the node is free for another program when the parent ends, because the child closes its copy. */
+/* The port of the node is free for another program when the parent ends, because the fork closes the child's copy. */
 static void in_the_child(selkie_thread *thread) {
     bool is_well = selkie_thread_set_tag(thread, "a", "b") == SELKIE_NODE_E_FORKED &&
                    selkie_thread_next(thread) == NULL && selkie_thread_fd(thread) == -1 &&
@@ -600,9 +540,10 @@ static void in_the_child(selkie_thread *thread) {
     const struct selkie_members *members = selkie_thread_members(thread);
     is_well &= members->count == 0;
     selkie_members_free(members);
-    int socket = thread->socket;
+    is_well &= selkie_thread_wait(thread, UINT64_MAX) == NULL && fcntl(thread->socket, F_GETFD) == -1;
+    int reused = dup2(STDIN_FILENO, thread->socket);
     selkie_thread_stop(thread, ENOUGH);
-    is_well &= fcntl(socket, F_GETFD) == -1;
+    is_well &= fcntl(reused, F_GETFD) != -1;
     _exit(is_well ? 0 : 1);
 }
 
@@ -664,6 +605,8 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(members_find_each_other_and_leave),
         cmocka_unit_test(a_tag_that_is_set_reaches_the_others),
+        cmocka_unit_test(a_node_can_join_later_and_find_members),
+        cmocka_unit_test(waiting_ends_at_the_timeout),
         cmocka_unit_test(events_reach_all),
         cmocka_unit_test(queries_are_answered_or_end_soon),
         cmocka_unit_test(freeing_a_notification_confirms_its_message),

@@ -442,6 +442,35 @@ static void a_snapshot_that_cannot_be_written_is_logged_and_counted(void **state
     end_loop(&loop);
 }
 
+static void the_options_take_a_key_file_and_seeds(void **state) {
+    char path[] = "/tmp/selkie_key_XXXXXX", digits[2 * SELKIE_KEY_SIZE];
+    struct member first, second;
+    uv_loop_t loop;
+    (void)state;
+    int file = mkstemp(path);
+    uv_loop_init(&loop);
+    prepare(&first, &loop);
+    prepare(&second, &loop);
+    expect_complaint(&first, OPTIONS(.bind = "127.0.0.1:0", .key_file = path), UV_EINVAL, "there is no key in it");
+    assert_int_equal(selkie_uv_start_cause(&first.handle), SELKIE_UV_CAUSE_KEY_FILE);
+    memset(digits, '1', sizeof digits);
+    assert_int_equal(write(file, digits, sizeof digits), sizeof digits);
+    close(file);
+    expect_complaint(&first, OPTIONS(.bind = "127.0.0.1:0", .key_file = path, .seeds = "a:b"), UV_EINVAL, "seeds: ");
+    assert_int_equal(selkie_uv_start(&first.handle, OPTIONS(.bind = "127.0.0.1:0", .key_file = path)), 0);
+    struct selkie_inet bound = selkie_uv_bound(&first.handle);
+    selkie_inet_format(&bound, seed);
+    assert_int_equal(selkie_uv_start(&second.handle, OPTIONS(.bind = "127.0.0.1:0", .key_file = path, .seeds = seed)),
+                     0);
+    until(knows_another, &first, &loop);
+    memset(digits, 0x11, SELKIE_KEY_SIZE);
+    assert_int_equal(selkie_node_remove_key(first.handle.node, (unsigned char *)digits), SELKIE_NODE_E_KEY_IN_USE);
+    end(&first, &loop);
+    end(&second, &loop);
+    end_loop(&loop);
+    unlink(path);
+}
+
 static void a_handle_closes_without_a_node(void **state) {
     struct member member;
     uv_loop_t loop;
@@ -464,6 +493,7 @@ int main(void) {
         cmocka_unit_test(a_restart_reads_the_snapshot_that_was_written),
         cmocka_unit_test(only_the_thread_of_the_loop_uses_the_allocator),
         cmocka_unit_test(a_snapshot_that_cannot_be_written_is_logged_and_counted),
+        cmocka_unit_test(the_options_take_a_key_file_and_seeds),
         cmocka_unit_test(a_handle_closes_without_a_node),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

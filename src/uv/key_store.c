@@ -1,4 +1,4 @@
-#include "thread/key_store.h"
+#include "uv/key_store.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -38,12 +38,12 @@ static ssize_t read_text(const char *path, char text[TEXT_MAX]) {
     return count < 0 ? -error : size < TEXT_MAX ? size : UV_EFBIG;
 }
 
-bool key_store_read(const char *path, struct selkie_keys *keys, char *error_text, size_t size) {
+int key_store_read(const char *path, struct selkie_keys *keys, char *error_text, size_t size) {
     char text[TEXT_MAX];
     ssize_t text_size = read_text(path, text);
     if (text_size < 0) {
         snprintf(error_text, size, "key_file: %s: %s", path, uv_strerror((int)text_size));
-        return false;
+        return (int)text_size;
     }
     int error = selkie_keys_read(keys, text, (size_t)text_size);
     wipe(text, sizeof text);
@@ -57,7 +57,7 @@ bool key_store_read(const char *path, struct selkie_keys *keys, char *error_text
     } else if (error != 0) {
         snprintf(error_text, size, "key_file: %s: there is no key in it: `selkie keygen` makes one", path);
     }
-    return error == 0;
+    return error == 0 ? 0 : UV_EINVAL;
 }
 
 const char *key_store_change(const char *path, const struct selkie_node_key_change *change) {

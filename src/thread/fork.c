@@ -1,0 +1,54 @@
+#include "thread/fork.h"
+
+#include <pthread.h>
+#include <unistd.h>
+
+#include "thread/inner.h"
+
+static pthread_mutex_t registry_lock = PTHREAD_MUTEX_INITIALIZER;
+static selkie_thread *registry; /* linked by next_registered */
+static int handlers_error;      /* of pthread_atfork */
+
+static void lock_registry(void) {
+    pthread_mutex_lock(&registry_lock);
+}
+
+void fork_unblock(void) {
+    pthread_mutex_unlock(&registry_lock);
+}
+
+static void close_sockets_in_child(void) {
+    for (; registry != NULL; registry = registry->next_registered) {
+        close(registry->socket);
+        registry->process = 0; /* in a new PID namespace, the child can have the ID of its parent */
+    }
+    fork_unblock();
+}
+
+static void install_handlers(void) {
+    handlers_error = pthread_atfork(lock_registry, fork_unblock, close_sockets_in_child);
+}
+
+int fork_block(void) {
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+    (void)pthread_once(&once, install_handlers);
+    if (handlers_error == 0) {
+        lock_registry();
+    }
+    return handlers_error;
+}
+
+void fork_register(selkie_thread *thread) {
+    thread->next_registered = registry;
+    registry = thread;
+}
+
+void fork_unregister(selkie_thread *thread) {
+    selkie_thread **link = &registry;
+    while (*link != NULL && *link != thread) {
+        link = &(*link)->next_registered;
+    }
+    if (*link != NULL) {
+        *link = thread->next_registered;
+    }
+}
