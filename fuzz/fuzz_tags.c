@@ -4,14 +4,14 @@
 
 #include "fuzz/host.h"
 #include "fuzz/input.h"
-#include "node/members/service_list.h"
+#include "node/members/instance_list.h"
 #include "node/members/tags.h"
 
-enum { KEYS = 4, SERVICES = 2, TEXT_ROOM = 1100, STEPS_MOST = 100 };
+enum { KEYS = 4, SERVICES = 2, TEXT_MAX = 1100, STEPS_MAX = 100 };
 
 struct world {
     struct host host;
-    char values[KEYS][TEXT_ROOM + 1];
+    char values[KEYS][TEXT_MAX + 1];
     bool is_set[KEYS];
     struct service services[SERVICES]; /* sorted; name NULL: there is none */
 };
@@ -24,17 +24,27 @@ static void must_lie_in(const char *text, const unsigned char *data, size_t size
     FUZZ_MUST(*text == '\0' || (at >= data && at < data + size && memchr(text, '\0', (size_t)(data + size - at))));
 }
 
-/* The list lies in the data as a whole. */
+/* The list lies in the data as a whole, and writing its entries again changes none of them. */
 static void read_services(const char *list, const unsigned char *data, size_t size) {
-    const char *at = list, *before = "";
-    struct service service;
-    while (service_list_next(&at, &service)) {
-        must_lie_in(service.name, data, size);
-        FUZZ_MUST(service_is_name(service.name) && service_compare(before, service.name) < 0);
-        before = service.name;
+    FUZZ_MUST(*list == '\0' || (const unsigned char *)list + instance_list_size(list) <= data + size);
+    struct instance_builder builder;
+    struct instance_cursor cursor = {0, 0}, copy_cursor = {0, 0};
+    struct instance instance, copy;
+    instance_builder_init(&builder, instance_list_maintenance(list));
+    while (instance_list_next(list, &cursor, &instance) && instance_builder_add(&builder, &instance)) {
+        must_lie_in(instance.name, data, size);
+        must_lie_in(instance.tags, data, size);
+        FUZZ_MUST(service_is_name(instance.name) && instance_tags_are_valid(instance.tags) && instance.weight > 0);
+        FUZZ_MUST(instance_list_next(instance_builder_finish(&builder), &copy_cursor, &copy));
+        FUZZ_MUST(instance_compare(&instance, &copy) == 0 && instance.flags == copy.flags);
+        FUZZ_MUST(instance.weight == copy.weight && strcmp(instance.tags, copy.tags) == 0);
     }
-    FUZZ_MUST(at == list || (const unsigned char *)at < data + size);
-    FUZZ_MUST(service_list_size(list) == (size_t)(at - list) + 1);
+    struct service service;
+    cursor = (struct instance_cursor){0, 0};
+    while (instance_list_next_service(list, &cursor, &service)) {
+        must_lie_in(service.name, data, size);
+    }
+    FUZZ_MUST(!instance_list_is_plain(list) || instance_list_maintenance(list) == NULL);
 }
 
 static void read_data(const unsigned char *data, size_t size) {
@@ -118,8 +128,8 @@ static void change_service(struct world *world, struct input *input, unsigned wh
 static void set_tag(struct world *world, struct input *input, unsigned what) {
     static const char *const names[] = {"a", "ab", "role", "\xc3\xa4", "", "a=b", "\n", "\xff"};
     unsigned which = what % (sizeof names / sizeof *names);
-    size_t size = what & 0x80 ? input_u16(input) % TEXT_ROOM : input_u8(input) % 32;
-    char value[TEXT_ROOM + 1];
+    size_t size = what & 0x80 ? input_u16(input) % TEXT_MAX : input_u8(input) % 32;
+    char value[TEXT_MAX + 1];
     const uint8_t *bytes = input_bytes(input, &size);
     memcpy(value, bytes, size);
     value[size] = '\0';
@@ -145,7 +155,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size) {
     options.trusted_network = true;
     options.name = "node";
     host_start(&world.host, &options);
-    for (unsigned i = 0; i < STEPS_MOST && input.left > 0; i++) {
+    for (unsigned i = 0; i < STEPS_MAX && input.left > 0; i++) {
         unsigned what = input_u8(&input);
         if (what & 0x20) {
             change_service(&world, &input, what);

@@ -35,6 +35,7 @@ WHOLE_FILES = {
     "src/node/receive.c": "the kind of a payload",
     "src/node/join/seed_text.c": "lists of seeds",
     "src/node/members/service_list.c": "the services in member data",
+    "src/node/members/instance_list.c": "the instances in member data",
     "src/node/snapshot/snapshot.c": "snapshots",
     "src/node/members/tags.c": "member data",
     "src/uv/hosts.c": "what exec: seeds print",

@@ -11,7 +11,6 @@
 #include "node/events/gossip.h"
 #include "node/join/absent.h"
 #include "node/leader/leader.h"
-#include "node/members/services.h"
 #include "node/messages/messages.h"
 #include "node/options.h"
 #include "node/runtime.h"
@@ -84,7 +83,7 @@ static int init_modules(selkie_node *node, const struct options *options) {
     events_init(node, node->snapshot.clock, given->replay_events);
     int error = created ? tags_init(node, given->name, given->runs_jobs) : SELKIE_NODE_E_NO_MEMORY;
     if (error == 0) {
-        error = services_init(node);
+        error = own_services_init(node);
     }
     for (size_t i = 0; i < given->key_count && error == 0; i++) {
         error = keys_add(&node->keys, given->keys + i * SELKIE_KEY_SIZE);

@@ -12,7 +12,6 @@
 #include "node/join/seeds.h"
 #include "node/keys/keys.h"
 #include "node/leader/leader.h"
-#include "node/members/services.h"
 #include "node/members/tags.h"
 #include "node/messages/inbox.h"
 #include "node/messages/messages.h"
@@ -47,15 +46,32 @@ int selkie_node_set_tag(selkie_node *node, const char *key, const char *value) {
 }
 
 int selkie_node_set_service(selkie_node *node, const char *name, uint16_t port, bool is_passing) {
-    return call_end(node, services_set(call_begin(node), name, port, is_passing));
+    return call_end(node, own_services_set(call_begin(node), name, port, is_passing));
 }
 
 int selkie_node_remove_service(selkie_node *node, const char *name) {
-    return call_end(node, services_remove(call_begin(node), name));
+    return call_end(node, own_services_remove(call_begin(node), name, NULL));
 }
 
 int selkie_node_drain_service(selkie_node *node, const char *name, bool is_draining) {
-    return call_end(node, services_drain(call_begin(node), name, is_draining));
+    return call_end(node, own_services_drain(call_begin(node), name, NULL, is_draining));
+}
+
+int selkie_node_set_instance(selkie_node *node, const struct selkie_node_instance *instance) {
+    return call_end(node, own_services_set_instance(call_begin(node), instance));
+}
+
+int selkie_node_remove_instance(selkie_node *node, const char *service, const struct selkie_inet *address) {
+    return call_end(node, own_services_remove(call_begin(node), service, address));
+}
+
+int selkie_node_drain_instance(selkie_node *node, const char *service, const struct selkie_inet *address,
+                               bool is_draining) {
+    return call_end(node, own_services_drain(call_begin(node), service, address, is_draining));
+}
+
+int selkie_node_set_maintenance(selkie_node *node, const char *reason) {
+    return call_end(node, own_services_set_maintenance(call_begin(node), reason));
 }
 
 int selkie_node_leave(selkie_node *node, uint64_t timeout_us) {

@@ -21,6 +21,7 @@
 #include "node/members/changes.h"
 #include "node/members/duplicate_names.h"
 #include "node/members/members.h"
+#include "node/members/own_services.h"
 #include "node/members/slots.h"
 #include "node/members/tags.h"
 #include "node/messages/peers.h"
@@ -93,6 +94,7 @@ struct selkie_node {
     struct name_index name_index;
     struct rtt_probe rtt_probe;
     struct tags tags; /* our member data */
+    struct own_services own_services;
     struct changes changes;
     struct events events;
     struct propagation propagation;

@@ -5,7 +5,7 @@
 #include "base/fnv.h"
 #include "base/panic.h"
 #include "node/core/state.h"
-#include "node/members/service_list.h"
+#include "node/members/instance_list.h"
 
 /* How long the report of a new member waits for its data. After a join the data of many members trickles in, so each
  * arrival restarts the wait, up to the maximum. */
@@ -104,7 +104,7 @@ static uint32_t hash_labels(const selkie_node *node, const struct selkie_member 
 
 static uint32_t hash_services(const selkie_node *node, const struct selkie_member *member) {
     const char *services = member_describe(node, member).services;
-    return fnv_add(FNV_INIT, services, service_list_size(services));
+    return fnv_add(FNV_INIT, services, instance_list_size(services));
 }
 
 /* A host tracks the status from the kinds of changes, so an update must not hide a suspicion that is still

@@ -4,7 +4,7 @@
 
 #include "base/versioned.h"
 #include "node/core/state.h"
-#include "node/members/service_list.h"
+#include "node/members/instance_list.h"
 
 static enum selkie_member_status status_of(const struct selkie_member *member) {
     if (member->state == SELKIE_DOWN) {
@@ -121,7 +121,7 @@ size_t selkie_node_copy_member(struct selkie_node_member *copy, const struct sel
                                size_t size) {
     size_t name = strlen(member->name) + 1, tags = string_list_size(member->tags);
     size_t former_tags = member->former_tags != NULL ? string_list_size(member->former_tags) : 0;
-    size_t services = member->services != NULL ? service_list_size(member->services) : 0;
+    size_t services = member->services != NULL ? instance_list_size(member->services) : 0;
     size_t needed = name + tags + former_tags + services;
     char *at = (char *)buffer;
     if (needed > size) {

@@ -16,10 +16,15 @@ int service_compare(const char *one, const char *other) {
     return lower(*one) - lower(*other);
 }
 
-bool service_is_name(const char *name) {
+size_t service_label_size(const char *text) {
     static const char allowed[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-";
-    size_t size = strspn(name, allowed);
-    return size > 0 && size <= SERVICE_NAME_MAX && name[size] == '\0' && name[0] != '-' && name[size - 1] != '-';
+    size_t size = strspn(text, allowed);
+    return size > 0 && size <= SERVICE_NAME_MAX && text[0] != '-' && text[size - 1] != '-' ? size : 0;
+}
+
+bool service_is_name(const char *name) {
+    size_t size = service_label_size(name);
+    return size > 0 && name[size] == '\0';
 }
 
 /* ---- Reading ---- */
@@ -52,17 +57,6 @@ const char *service_list_check(const void *bytes, size_t size) {
     return at < end ? list : "";
 }
 
-bool service_list_find(const char *list, const char *name, struct service *service) {
-    struct service found;
-    while (service_list_next(&list, &found)) {
-        if (service_compare(found.name, name) == 0) {
-            *service = found;
-            return true;
-        }
-    }
-    return false;
-}
-
 size_t service_list_size(const char *list) {
     const char *end = list;
     struct service service;
@@ -78,23 +72,4 @@ void service_list_put(struct selkie_writer *writer, const struct service *servic
     selkie_put_u8(writer, (uint8_t)service->flags);
     selkie_put_u8(writer, (uint8_t)(service->port >> 8));
     selkie_put_u8(writer, (uint8_t)service->port);
-}
-
-void service_list_change(const char *list, const struct service *changed, bool keeps, struct selkie_writer *writer) {
-    struct service service;
-    bool is_done = !keeps;
-    while (service_list_next(&list, &service)) {
-        int order = service_compare(service.name, changed->name);
-        if (order >= 0 && !is_done) {
-            service_list_put(writer, changed);
-            is_done = true;
-        }
-        if (order != 0) {
-            service_list_put(writer, &service);
-        }
-    }
-    if (!is_done) {
-        service_list_put(writer, changed);
-    }
-    selkie_put_u8(writer, 0);
 }

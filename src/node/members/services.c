@@ -1,10 +1,13 @@
 #include "node/members/services.h"
 
-#include "base/versioned.h"
-#include "node/core/state.h"
-#include "node/members/service_list.h"
+#include <string.h>
 
-/* ---- Of any member ---- */
+#include "base/versioned.h"
+
+/* A program may have built the struct. */
+static const char *instance_list_of(const struct selkie_node_member *member) {
+    return member->services != NULL ? member->services : "";
+}
 
 static uint16_t read_port(const char *text) {
     uint32_t port = 0;
@@ -14,124 +17,149 @@ static uint16_t read_port(const char *text) {
     return text != NULL && *text == '\0' && port <= UINT16_MAX ? (uint16_t)port : 0;
 }
 
-/* Reads the service that the tags `service` and `port` describe, unless the list has a full entry with that name. */
-static bool read_tags(const struct selkie_node_member *member, const char *list, struct service *service) {
+bool services_read_tags(const struct selkie_node_member *member, struct instance *instance) {
     const char *name = selkie_node_tag(member, "service");
-    struct service listed = {"", 0, 0};
-    if (name == NULL || !service_is_name(name) || (service_list_find(list, name, &listed) && listed.port != 0)) {
+    if (name == NULL || !service_is_name(name)) {
         return false;
     }
-    *service = (struct service){name, listed.flags, read_port(selkie_node_tag(member, "port"))};
-    return true;
-}
-
-static bool copy_out(struct selkie_node_service *to, size_t struct_size, const struct service *service) {
-    struct selkie_node_service given = {.struct_size = sizeof given, .name = service->name, .port = service->port};
-    given.is_passing = (service->flags & SERVICE_FAILING) == 0;
-    given.state = (service->flags & SERVICE_DRAINING) != 0 ? SELKIE_SERVICE_DRAINING
-                  : given.is_passing                       ? SELKIE_SERVICE_PASSING
-                                                           : SELKIE_SERVICE_FAILING;
-    versioned_give(to, struct_size, &given, sizeof given);
-    return true;
-}
-
-/* The cursor is 0 for the service in the tags, and then the offset in the list plus 1. */
-bool selkie_node_next_service_(const struct selkie_node_member *member, struct selkie_cursor *cursor,
-                               struct selkie_node_service *service, size_t struct_size) {
-    const char *list = member->services != NULL ? member->services : ""; /* the program may have built the struct */
-    struct service found;
-    if (cursor->next_slot == 0) {
-        cursor->next_slot = 1;
-        if (read_tags(member, list, &found)) {
-            return copy_out(service, struct_size, &found);
+    struct instance_cursor cursor = {0, 0};
+    struct instance listed;
+    *instance = (struct instance){.weight = INSTANCE_WEIGHT_DEFAULT, .tags = ""};
+    while (instance_list_next(instance_list_of(member), &cursor, &listed)) {
+        if (!listed.has_ip && service_compare(listed.name, name) == 0) {
+            if (listed.port != 0) {
+                return false;
+            }
+            *instance = listed;
         }
     }
-    const char *at = list + cursor->next_slot - 1;
-    while (service_list_next(&at, &found)) {
-        cursor->next_slot = (uint32_t)(at - list) + 1;
-        if (found.port != 0) {
-            return copy_out(service, struct_size, &found);
+    instance->name = name;
+    instance->port = read_port(selkie_node_tag(member, "port"));
+    return true;
+}
+
+static enum selkie_service_state service_state_of(const struct selkie_node_member *member, unsigned flags) {
+    if ((flags & SERVICE_DRAINING) != 0 || selkie_node_maintenance(member) != NULL) {
+        return SELKIE_SERVICE_DRAINING;
+    }
+    return (flags & SERVICE_FAILING) != 0 ? SELKIE_SERVICE_FAILING : SELKIE_SERVICE_PASSING;
+}
+
+/* ---- A public cursor is 0 at the service in the tags, and then holds a position in the list ---- */
+
+static struct instance_cursor unpack_cursor(const struct selkie_cursor *cursor) {
+    return (struct instance_cursor){(uint16_t)((cursor->next_slot - 1) >> 16), (uint16_t)(cursor->next_slot - 1)};
+}
+
+static void pack_cursor(struct selkie_cursor *cursor, struct instance_cursor at) {
+    cursor->next_slot = 1 + ((uint32_t)at.name << 16 | at.next);
+}
+
+static bool starts_with_tags(const struct selkie_node_member *member, struct selkie_cursor *cursor,
+                             struct instance *instance) {
+    if (cursor->next_slot != 0) {
+        return false;
+    }
+    cursor->next_slot = 1;
+    return services_read_tags(member, instance);
+}
+
+/* ---- Services, as in version 0.2 ---- */
+
+static bool next_member_service(const struct selkie_node_member *member, struct selkie_cursor *cursor,
+                                struct service *service) {
+    struct instance tagged;
+    if (starts_with_tags(member, cursor, &tagged)) {
+        *service = (struct service){tagged.name, tagged.flags, tagged.port};
+        return true;
+    }
+    struct instance_cursor at = unpack_cursor(cursor);
+    while (instance_list_next_service(instance_list_of(member), &at, service)) {
+        if (service->port != 0) {
+            pack_cursor(cursor, at);
+            return true;
         }
     }
     return false;
 }
 
+bool selkie_node_next_service_(const struct selkie_node_member *member, struct selkie_cursor *cursor,
+                               struct selkie_node_service *service, size_t struct_size) {
+    struct service found;
+    if (!next_member_service(member, cursor, &found)) {
+        return false;
+    }
+    struct selkie_node_service given = {.struct_size = sizeof given,
+                                        .name = found.name,
+                                        .state = service_state_of(member, found.flags),
+                                        .port = found.port,
+                                        .is_passing = (found.flags & SERVICE_FAILING) == 0};
+    versioned_give(service, struct_size, &given, sizeof given);
+    return true;
+}
+
 size_t selkie_node_services_size(const struct selkie_node_member *member) {
-    return member->services != NULL ? service_list_size(member->services) : 0;
+    return member->services != NULL ? instance_list_size(member->services) : 0;
 }
 
-/* ---- Our own ---- */
+/* ---- Instances ---- */
 
-static struct selkie_node_member self_of(const selkie_node *node) {
-    struct selkie_cursor cursor = {0};
-    struct selkie_node_member self;
-    (void)selkie_node_next(node, &cursor, &self);
-    return self;
-}
-
-/* Sets the service with this name, or removes it if `keeps` is false. */
-static int update_service(selkie_node *node, const struct service *service, bool keeps) {
-    unsigned char list[SELKIE_DATA_MAX];
-    struct selkie_writer writer = {list, sizeof list, false};
-    if (node_is_leaving(node)) {
-        return SELKIE_NODE_E_LEAVING;
+static bool next_member_instance(const struct selkie_node_member *member, struct selkie_cursor *cursor,
+                                 struct instance *instance) {
+    if (starts_with_tags(member, cursor, instance)) {
+        return true;
     }
-    service_list_change(self_of(node).services, service, keeps, &writer);
-    int error = writer.failed ? SELKIE_NODE_E_TOO_LARGE : tags_set_services(node, (const char *)list);
-    if (error == 0) {
-        node_check(node, selkie_gossip(node->engine));
-    }
-    return error;
-}
-
-int services_init(selkie_node *node) {
-    const struct snapshot *snapshot = &node->snapshot;
-    const char *draining = service_list_check(snapshot->draining, snapshot->draining_size);
-    if (*draining == '\0') {
-        return 0;
-    }
-    int error = tags_set_services(node, draining);
-    return error == SELKIE_NODE_E_NO_MEMORY ? error : 0;
-}
-
-int services_set(selkie_node *node, const char *name, uint16_t port, bool is_passing) {
-    if (!service_is_name(name)) {
-        return SELKIE_NODE_E_INVALID;
-    }
-    struct service before = {name, 0, 0};
-    (void)service_list_find(self_of(node).services, name, &before);
-    struct service service = {name, before.flags & SERVICE_DRAINING, port};
-    service.flags |= is_passing ? 0 : SERVICE_FAILING;
-    return update_service(node, &service, port != 0 || service.flags != 0);
-}
-
-int services_remove(selkie_node *node, const char *name) {
-    struct service service;
-    if (!service_list_find(self_of(node).services, name, &service)) {
-        return SELKIE_NODE_E_UNKNOWN_SERVICE;
-    }
-    bool was_draining = (service.flags & SERVICE_DRAINING) != 0;
-    int error = update_service(node, &service, false);
-    if (error == 0 && was_draining) {
-        snapshot_change(node, true);
-    }
-    return error;
-}
-
-int services_drain(selkie_node *node, const char *name, bool is_draining) {
-    struct selkie_node_member self = self_of(node);
-    struct service service;
-    if (!service_list_find(self.services, name, &service)) {
-        if (!read_tags(&self, self.services, &service) || service_compare(service.name, name) != 0) {
-            return SELKIE_NODE_E_UNKNOWN_SERVICE;
+    struct instance_cursor at = unpack_cursor(cursor);
+    while (instance_list_next(instance_list_of(member), &at, instance)) {
+        if (instance->port != 0) {
+            pack_cursor(cursor, at);
+            return true;
         }
-        service.port = 0;
     }
-    unsigned health = service.flags & ~(unsigned)SERVICE_DRAINING;
-    service.flags = health | (is_draining ? SERVICE_DRAINING : 0);
-    int error = update_service(node, &service, service.port != 0 || service.flags != 0);
-    if (error == 0) {
-        snapshot_change(node, true);
+    return false;
+}
+
+static enum selkie_health health_of(unsigned flags) {
+    if ((flags & SERVICE_FAILING) == 0) {
+        return SELKIE_HEALTH_PASSING;
     }
-    return error;
+    return (flags & SERVICE_UNCHECKED) != 0 ? SELKIE_HEALTH_UNCHECKED : SELKIE_HEALTH_FAILING;
+}
+
+bool selkie_node_next_instance_(const struct selkie_node_member *member, struct selkie_cursor *cursor,
+                                struct selkie_node_instance *instance, size_t struct_size) {
+    struct instance found;
+    if (!next_member_instance(member, cursor, &found)) {
+        return false;
+    }
+    struct selkie_node_instance given = {.struct_size = sizeof given,
+                                         .service = found.name,
+                                         .tags = found.tags,
+                                         .weight = found.weight,
+                                         .is_strict = (found.flags & SERVICE_STRICT) != 0,
+                                         .health = health_of(found.flags),
+                                         .has_own_address = found.has_ip,
+                                         .is_draining = (found.flags & SERVICE_DRAINING) != 0,
+                                         .state = service_state_of(member, found.flags)};
+    memcpy(given.address.ip, found.has_ip ? found.ip : member->address.ip, sizeof given.address.ip);
+    selkie_inet_set_port(&given.address, found.port);
+    versioned_give(instance, struct_size, &given, sizeof given);
+    return true;
+}
+
+bool selkie_node_instance_has_tag(const struct selkie_node_instance *instance, const char *tag) {
+    const char *at = instance->tags != NULL ? instance->tags : "";
+    for (size_t size; (size = service_label_size(at)) > 0; at += size + (at[size] == ',')) {
+        char label[SERVICE_NAME_MAX + 1];
+        memcpy(label, at, size);
+        label[size] = '\0';
+        if (service_compare(label, tag) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+const char *selkie_node_maintenance(const struct selkie_node_member *member) {
+    return instance_list_maintenance(instance_list_of(member));
 }

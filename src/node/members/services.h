@@ -1,14 +1,11 @@
-/* The services of this node: see selkie_node_set_service. They follow the name, tags and flags in its member data. */
+/* The services, instances and maintenance of any member: see selkie_node_next_instance. */
 #ifndef SELKIE_NODE_MEMBERS_SERVICES_H
 #define SELKIE_NODE_MEMBERS_SERVICES_H
 
-#include "selkie/node.h"
+#include "node/members/instance_list.h"
 
-/* Restores the draining services from the snapshot. Returns 0 or NO_MEMORY. */
-int services_init(selkie_node *node);
-
-int services_set(selkie_node *node, const char *name, uint16_t port, bool is_passing);
-int services_remove(selkie_node *node, const char *name);
-int services_drain(selkie_node *node, const char *name, bool is_draining);
+/* Reads the instance that the member's tags `service` and `port` describe. Returns false if there are no such tags, or
+ * if the member has an instance of that service at its own address. */
+bool services_read_tags(const struct selkie_node_member *member, struct instance *instance);
 
 #endif

@@ -2,9 +2,10 @@
 
 #include <string.h>
 
+#include "base/panic.h"
 #include "base/utf8.h"
 #include "node/core/state.h"
-#include "node/members/service_list.h"
+#include "node/members/services.h"
 
 enum {
     VERSION = 1,
@@ -47,51 +48,86 @@ static const char *next_string(const char *text) {
     return text + strlen(text) + 1;
 }
 
-struct labels tags_read(const void *data, size_t size) {
-    static const struct labels none = {"", "", 0, ""};
+/* Member data, taken apart. */
+struct data_layout {
+    struct labels labels; /* with the plain list of services */
+    uint64_t term;
+    struct selkie_reader sections;
+};
+
+/* Reads what follows the flags. Without a valid list of services, the place of the other parts is not known. */
+static void read_after_flags(struct data_layout *layout, const char *list, const char *end) {
+    layout->labels.services = service_list_check(list, (size_t)(end - list));
+    if (layout->labels.services != list) {
+        return;
+    }
+    const char *rest = list + service_list_size(list);
+    struct selkie_reader reader = {(const unsigned char *)rest, (size_t)(end - rest), false};
+    if ((layout->labels.flags & CAN_LEAD) == 0 || selkie_get_u64(&reader, &layout->term)) {
+        layout->sections = reader;
+    }
+}
+
+static struct data_layout read_layout(const void *data, size_t size) {
+    struct data_layout layout = {.labels = {"", "", 0, ""}};
     if (size < 3) { /* there may be no data at all */
-        return none;
+        return layout;
     }
     const char *name = (const char *)data + 1, *end = (const char *)data + size;
     if (*(const char *)data != VERSION || memchr(name, '\0', size - 1) == NULL || !tags_is_name(name)) {
-        return none;
+        return layout;
     }
     const char *tags = next_string(name), *tag = tags;
     while (tag < end && *tag != '\0' && memchr(tag, '\0', (size_t)(end - tag)) != NULL && is_tag(tag)) {
         tag = next_string(tag);
     }
     if (tag == end || *tag != '\0') {
-        return none;
+        return layout;
     }
     const char *flags = tag + 1;
-    if (flags >= end) {
-        return (struct labels){name, tags, 0, ""};
+    layout.labels.name = name;
+    layout.labels.tags = tags;
+    if (flags < end) {
+        layout.labels.flags = (unsigned char)*flags;
+        read_after_flags(&layout, flags + 1, end);
     }
-    const char *services = service_list_check(flags + 1, (size_t)(end - flags - 1));
-    return (struct labels){name, tags, (unsigned char)*flags, services};
+    return layout;
+}
+
+static struct selkie_reader find_section(struct selkie_reader sections, enum data_section wanted) {
+    uint8_t kind;
+    uint16_t size;
+    while (sections.left > 0 && selkie_get_u8(&sections, &kind) && selkie_get_u16(&sections, &size) &&
+           size <= sections.left) {
+        if (kind == wanted) {
+            return (struct selkie_reader){sections.next, size, false};
+        }
+        sections.next += size;
+        sections.left -= size;
+    }
+    return (struct selkie_reader){NULL, 0, false};
+}
+
+struct labels tags_read(const void *data, size_t size) {
+    struct data_layout layout = read_layout(data, size);
+    struct selkie_reader instances = find_section(layout.sections, SECTION_INSTANCES);
+    if (instances.left > 0) {
+        layout.labels.services =
+            instance_list_check(instances.next - SECTION_HEADER_SIZE, SECTION_HEADER_SIZE + instances.left);
+    }
+    return layout.labels;
 }
 
 struct candidacy tags_read_candidacy(const void *data, size_t size) {
-    const struct labels labels = tags_read(data, size);
-    struct candidacy found = {.can_lead = (labels.flags & CAN_LEAD) != 0};
-    if (!found.can_lead) {
-        return found;
-    }
-    found.is_legacy = (labels.flags & CASTS_VOTES) == 0;
-    const char *list = labels.tags;
-    while (*list != '\0') {
-        list = next_string(list);
-    }
-    list += 2;                     /* the end of the tags, and the flags */
-    if (labels.services != list) { /* the list is missing or not valid, so its end is not known */
-        return found;
-    }
-    const char *term = list + service_list_size(list);
-    struct selkie_reader reader = {(const unsigned char *)term, (size_t)((const char *)data + size - term), false};
-    if (!selkie_get_u64(&reader, &found.term) || found.term > SELKIE_NODE_TERM_MAX) {
-        found.term = 0;
-    }
-    return found;
+    const struct data_layout layout = read_layout(data, size);
+    bool can_lead = (layout.labels.flags & CAN_LEAD) != 0;
+    return (struct candidacy){.can_lead = can_lead,
+                              .is_legacy = can_lead && (layout.labels.flags & CASTS_VOTES) == 0,
+                              .term = layout.term <= SELKIE_NODE_TERM_MAX ? layout.term : 0};
+}
+
+struct selkie_reader tags_read_section(const void *data, size_t size, enum data_section kind) {
+    return find_section(read_layout(data, size).sections, kind);
 }
 
 bool tags_know_receivers(const void *data, size_t size) {
@@ -144,28 +180,91 @@ static bool append(struct tags *tags, const char *bytes, size_t size) {
     return true;
 }
 
-/* Appends the flags, the services and the term. Unneeded parts are omitted, so that the name and tags alone can fill
- * all bytes, as programs written for version 0.1 expect. */
-static bool append_rest(struct tags *tags, const char *services) {
-    bool can_lead = tags->candidacy.can_lead, has_list = can_lead || *services != '\0';
+/* What follows the tags in our data, apart from the candidacy. */
+struct data_tail {
+    const char *services;
+    struct selkie_reader sections[SECTION_LAST + 1]; /* by kind; `services` stands for SECTION_INSTANCES */
+    size_t reserve;                                  /* bytes that have to stay free */
+};
+
+static struct data_tail tail_of(const struct tags *tags) {
+    struct data_tail tail = {.services = tags_read(tags->data, tags->size).services};
+    for (unsigned kind = SECTION_INSTANCES + 1; kind <= SECTION_LAST; kind++) {
+        tail.sections[kind] = tags_read_section(tags->data, tags->size, (enum data_section)kind);
+    }
+    return tail;
+}
+
+/* Writes the services as version 0.2 is to see them, without the terminator. That version knows nothing of maintenance,
+ * so the service in the tags then needs an entry that says that it is draining. */
+static void put_plain_services(struct selkie_writer *writer, const struct tags *tags, const char *list) {
+    const struct selkie_node_member self = {.tags = next_string(tags->data + 1), .services = list};
+    struct instance tagged = {.name = ""};
+    bool needs_entry = instance_list_maintenance(list) != NULL && services_read_tags(&self, &tagged);
+    const struct service entry = {tagged.name, SERVICE_DRAINING, 0};
+    struct instance_cursor cursor = {0, 0};
+    struct service service;
+    while (instance_list_next_service(list, &cursor, &service)) {
+        int order = needs_entry ? service_compare(entry.name, service.name) : 1;
+        if (order < 0) {
+            service_list_put(writer, &entry);
+        }
+        needs_entry = needs_entry && order > 0;
+        service_list_put(writer, &service);
+    }
+    if (needs_entry) {
+        service_list_put(writer, &entry);
+    }
+}
+
+static void put_data_sections(struct selkie_writer *writer, const struct data_tail *tail) {
+    if (!instance_list_is_plain(tail->services)) {
+        selkie_put(writer, tail->services, instance_list_size(tail->services));
+    }
+    for (unsigned kind = SECTION_INSTANCES + 1; kind <= SECTION_LAST; kind++) {
+        const struct selkie_reader *contents = &tail->sections[kind];
+        if (contents->left > 0) {
+            selkie_put_u8(writer, (uint8_t)kind);
+            selkie_put_u16(writer, (uint16_t)contents->left);
+            selkie_put(writer, contents->next, contents->left);
+        }
+    }
+}
+
+static bool is_tail_empty(const struct data_tail *tail) {
+    struct instance first;
+    bool is_empty = instance_list_is_plain(tail->services) &&
+                    !instance_list_next(tail->services, &(struct instance_cursor){0, 0}, &first);
+    for (unsigned kind = SECTION_INSTANCES + 1; kind <= SECTION_LAST; kind++) {
+        is_empty = is_empty && tail->sections[kind].left == 0;
+    }
+    return is_empty;
+}
+
+/* Appends the flags, the services, the term and the sections. Unneeded parts are omitted, so that the name and tags
+ * alone can fill all bytes, as programs written for version 0.1 expect. */
+static bool append_tail(struct tags *tags, const struct data_tail *tail) {
+    bool can_lead = tags->candidacy.can_lead, has_list = can_lead || !is_tail_empty(tail);
     struct selkie_writer writer = {(unsigned char *)tags->data + tags->size, sizeof tags->data - tags->size, false};
     if (writer.left == 0 && !has_list && (tags->flags & KNOWS_MESSAGES) == 0) {
         return true;
     }
     selkie_put_u8(&writer, (uint8_t)(tags->flags | (can_lead ? CAN_LEAD | CASTS_VOTES : 0)));
     if (has_list) {
-        selkie_put(&writer, services, service_list_size(services));
+        put_plain_services(&writer, tags, tail->services);
+        selkie_put_u8(&writer, 0);
     }
     if (can_lead) {
         selkie_put_u64(&writer, tags->candidacy.term);
     }
+    put_data_sections(&writer, tail);
     tags->size = sizeof tags->data - writer.left;
-    return !writer.failed;
+    return !writer.failed && writer.left >= tail->reserve;
 }
 
 /* Completes the data, and passes it to the engine. */
-static int publish(selkie_node *node, struct tags *tags, const char *services) {
-    if (!append_rest(tags, services)) {
+static int publish(selkie_node *node, struct tags *tags, const struct data_tail *tail) {
+    if (!append_tail(tags, tail)) {
         return SELKIE_NODE_E_TOO_LARGE;
     }
     int error = selkie_set_data(node->engine, tags->data, tags->size);
@@ -181,7 +280,7 @@ int tags_init(selkie_node *node, const char *name, bool runs_jobs) {
     tags.flags = KNOWS_EVENTS | KNOWS_RECEIVERS | KNOWS_ANSWERS;
     tags.flags |= (node->host.message != NULL ? KNOWS_MESSAGES : 0) | (runs_jobs ? 0 : RUNS_NO_JOBS);
     memcpy(tags.data + 1, name, strlen(name));
-    return publish(node, &tags, "");
+    return publish(node, &tags, &(struct data_tail){.services = ""});
 }
 
 /* Copies the name and tags, and sets one tag. A NULL value removes it. */
@@ -211,18 +310,31 @@ int tags_set(selkie_node *node, const char *key, const char *value) {
     if (node_is_leaving(node)) {
         return SELKIE_NODE_E_LEAVING;
     }
-    const char *services = tags_read(node->tags.data, node->tags.size).services;
-    int error =
-        copy_with_tag(&node->tags, &tags, key, value) ? publish(node, &tags, services) : SELKIE_NODE_E_TOO_LARGE;
+    const struct data_tail tail = tail_of(&node->tags);
+    int error = copy_with_tag(&node->tags, &tags, key, value) ? publish(node, &tags, &tail) : SELKIE_NODE_E_TOO_LARGE;
     if (error == 0) {
         node_check(node, selkie_gossip(node->engine));
     }
     return error;
 }
 
-int tags_set_services(selkie_node *node, const char *list) {
+static int publish_tail(selkie_node *node, const struct data_tail *tail) {
     struct tags tags;
-    return copy_with_tag(&node->tags, &tags, "", NULL) ? publish(node, &tags, list) : SELKIE_NODE_E_TOO_LARGE;
+    return copy_with_tag(&node->tags, &tags, "", NULL) ? publish(node, &tags, tail) : SELKIE_NODE_E_TOO_LARGE;
+}
+
+int tags_set_services(selkie_node *node, const char *list, size_t reserve) {
+    struct data_tail tail = tail_of(&node->tags);
+    tail.services = list;
+    tail.reserve = reserve;
+    return publish_tail(node, &tail);
+}
+
+int tags_set_section(selkie_node *node, enum data_section kind, const void *bytes, size_t size) {
+    SELKIE_ASSERT(kind != SECTION_INSTANCES && kind <= SECTION_LAST);
+    struct data_tail tail = tail_of(&node->tags);
+    tail.sections[kind] = (struct selkie_reader){(const unsigned char *)bytes, size, false};
+    return publish_tail(node, &tail);
 }
 
 int tags_set_candidacy(selkie_node *node, bool can_lead, uint64_t term) {
@@ -231,5 +343,6 @@ int tags_set_candidacy(selkie_node *node, bool can_lead, uint64_t term) {
         return SELKIE_NODE_E_TOO_LARGE;
     }
     tags.candidacy = (struct candidacy){.can_lead = can_lead, .term = term};
-    return publish(node, &tags, tags_read(node->tags.data, node->tags.size).services);
+    const struct data_tail tail = tail_of(&node->tags);
+    return publish(node, &tags, &tail);
 }

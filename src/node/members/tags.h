@@ -1,12 +1,22 @@
 /* Member data. It holds a version byte, the name, each tag as `key=value`, and an empty string, all zero-terminated.
- * Then come a byte of capability flags, the services (service_list.h), and the term of a member that can lead. Anything
- * that later versions append is ignored.
+ * Then come a byte of capability flags, the services (service_list.h), the term of a member that can lead, and
+ * sections: each has a kind, a size of 2 bytes, and its contents. Version 0.2 ignores sections, and we ignore those that
+ * we do not know.
  *
  * Only this file writes the data of this node, so that other members never see a part of it missing. */
 #ifndef SELKIE_NODE_MEMBERS_TAGS_H
 #define SELKIE_NODE_MEMBERS_TAGS_H
 
+#include "selkie/bytes.h"
 #include "selkie/node.h"
+
+enum data_section {
+    SECTION_INSTANCES = 1, /* instance_list.h */
+    SECTION_ELECTIONS = 2,
+    SECTION_LAST = SECTION_ELECTIONS
+};
+
+enum { SECTION_HEADER_SIZE = 3 };
 
 /* What the data of a member says about leading. */
 struct candidacy {
@@ -27,11 +37,14 @@ struct labels {
     const char *name;
     const char *tags;
     unsigned flags;
-    const char *services; /* a list */
+    const char *services; /* a list of instance_list.h */
 };
 
 struct labels tags_read(const void *data, size_t size);
 struct candidacy tags_read_candidacy(const void *data, size_t size);
+
+/* Returns the contents of a section. They are empty if the data has no such section. */
+struct selkie_reader tags_read_section(const void *data, size_t size, enum data_section kind);
 
 /* Returns true if the member with this data understands datagrams that are bound to its address. Returns false if there
  * is no data, or it has no flags. */
@@ -62,8 +75,11 @@ int tags_init(selkie_node *node, const char *name, bool runs_jobs);
 /* See selkie_node_set_tag. */
 int tags_set(selkie_node *node, const char *key, const char *value);
 
-/* Replaces the list of services. Returns 0, TOO_LARGE or NO_MEMORY. */
-int tags_set_services(selkie_node *node, const char *list);
+/* Replaces the list of instances, if that leaves `reserve` bytes free. Returns 0, TOO_LARGE or NO_MEMORY. */
+int tags_set_services(selkie_node *node, const char *list, size_t reserve);
+
+/* Replaces a section other than SECTION_INSTANCES. Size 0 removes it. Returns 0, TOO_LARGE or NO_MEMORY. */
+int tags_set_section(selkie_node *node, enum data_section kind, const void *bytes, size_t size);
 
 /* Replaces the candidacy. Returns 0, TOO_LARGE or NO_MEMORY. */
 int tags_set_candidacy(selkie_node *node, bool can_lead, uint64_t term);

@@ -30,10 +30,10 @@ struct candidate {
 
 static bool has_passing_service(const struct selkie_node_member *member, const char *name) {
     struct selkie_cursor cursor = {0};
-    struct selkie_node_service service;
-    while (selkie_node_next_service(member, &cursor, &service)) {
-        if (service_compare(service.name, name) == 0) {
-            return service.state == SELKIE_SERVICE_PASSING;
+    struct selkie_node_instance instance;
+    while (selkie_node_next_instance(member, &cursor, &instance)) {
+        if (instance.state == SELKIE_SERVICE_PASSING && service_compare(instance.service, name) == 0) {
+            return true;
         }
     }
     return false;

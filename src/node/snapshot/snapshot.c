@@ -5,7 +5,6 @@
 
 #include "node/core/codec.h"
 #include "node/core/state.h"
-#include "node/members/service_list.h"
 #include "node/snapshot/remembered.h"
 
 #define STORE_INTERVAL SELKIE_S(10) /* minimum between two member lists */
@@ -20,14 +19,15 @@ enum {
     SECTION_CLOCK = 3,   /* of events */
     SECTION_KEYS = 4,    /* see keys/dates.h */
     SECTION_REMEMBERED = 5,
-    SECTION_DRAINING = 6, /* a list of services */
-    SECTION_TERMS = 7,    /* for each election: its number, the floor and the highest term of leader/terms.h */
+    SECTION_DRAINING = 6,          /* a list of services */
+    SECTION_TERMS = 7,             /* for each election: its number, the floor and the highest term of leader/terms.h */
+    SECTION_DRAINED_INSTANCES = 8, /* a list of instances, with the maintenance */
     TERMS_SIZE = 4 + 8 + 8,
     SECTION_HEAD = 5,
     IDENTITY_MIN = 13,
     IDENTITY_MAX = 25,
-    TOTAL_MAX = MAGIC_SIZE + 7 * SECTION_HEAD + 8 + TERMS_SIZE + (SNAPSHOT_MEMBERS_MAX + 1) * IDENTITY_MAX +
-                KEY_DATES_SIZE_MAX + SELKIE_DATA_MAX + CHECKSUM /* without SECTION_REMEMBERED */
+    TOTAL_MAX = MAGIC_SIZE + 8 * SECTION_HEAD + 8 + TERMS_SIZE + (SNAPSHOT_MEMBERS_MAX + 1) * IDENTITY_MAX +
+                KEY_DATES_SIZE_MAX + 2 * INSTANCE_LIST_MAX + CHECKSUM /* without SECTION_REMEMBERED */
 };
 
 static const unsigned char magic[MAGIC_SIZE] = {'s', 'e', 'l', 'k', 'i', 'e', 0, 1};
@@ -81,26 +81,15 @@ static void put_all_members(selkie_node *node, struct selkie_writer *writer) {
     }
 }
 
-/* Writes the draining services of this node, if there are any. Their ports do not matter. */
-static void put_draining(const selkie_node *node, struct selkie_writer *writer) {
-    const char *at = tags_read(node->tags.data, node->tags.size).services;
-    struct selkie_writer size_field;
-    struct service service;
-    bool has_begun = false;
-    while (service_list_next(&at, &service)) {
-        if ((service.flags & SERVICE_DRAINING) == 0) {
-            continue;
-        }
-        if (!has_begun) {
-            size_field = begin_section(writer, SECTION_DRAINING);
-            has_begun = true;
-        }
-        const struct service draining = {service.name, SERVICE_DRAINING, 0};
-        service_list_put(writer, &draining);
-    }
-    if (has_begun) {
-        selkie_put_u8(writer, 0);
-        end_section(writer, size_field);
+/* Writes a section, unless `put_contents` has nothing to write. */
+static void put_optional_section(const selkie_node *node, struct selkie_writer *writer, uint8_t kind,
+                                 void (*put_contents)(const selkie_node *, struct selkie_writer *)) {
+    struct selkie_writer section = *writer, size_field = begin_section(&section, kind);
+    const unsigned char *start = section.next;
+    put_contents(node, &section);
+    if (section.next != start) {
+        end_section(&section, size_field);
+        *writer = section;
     }
 }
 
@@ -135,7 +124,8 @@ static void put_sections(selkie_node *node, struct selkie_writer *writer) {
     size_field = begin_section(writer, SECTION_REMEMBERED);
     remembered_put(node, writer);
     end_section(writer, size_field);
-    put_draining(node, writer);
+    put_optional_section(node, writer, SECTION_DRAINING, own_services_put_draining);
+    put_optional_section(node, writer, SECTION_DRAINED_INSTANCES, own_services_put_drained_instances);
     put_terms(node, writer);
 }
 
@@ -244,6 +234,10 @@ static bool read_section(selkie_node *node, uint8_t kind, struct selkie_reader r
     if (kind == SECTION_DRAINING) {
         node->snapshot.draining = reader.next;
         node->snapshot.draining_size = reader.left;
+    }
+    if (kind == SECTION_DRAINED_INSTANCES) {
+        node->snapshot.instances = reader.next;
+        node->snapshot.instances_size = reader.left;
     }
     if (kind == SECTION_REMEMBERED) {
         return remembered_read(node, reader);

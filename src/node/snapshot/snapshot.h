@@ -1,7 +1,7 @@
 /* The snapshot: the state that survives a restart, as bytes that the host stores.
  *
  * It holds the node's generation, so that the next one is higher even if the wall clock was set back; members to use as
- * seeds; the Lamport clock of events; the times of keys; draining services; election terms; and the members of
+ * seeds; the Lamport clock of events; the times of keys; draining and maintenance; election terms; and the members of
  * remembered.h. Section 33 of docs/protocol.md has the format. snapshot_change in core/state.h schedules the next
  * one. */
 #ifndef SELKIE_NODE_SNAPSHOT_SNAPSHOT_H
@@ -21,8 +21,8 @@ struct snapshot {
     uint64_t pause_until;      /* only urgent changes are stored before this time */
     unsigned char *remembered; /* the members of the previous run: see remembered.h */
     size_t remembered_size;
-    const void *draining; /* points into the host's snapshot: valid only in selkie_node_new */
-    size_t draining_size;
+    const void *draining, *instances; /* point into the host's snapshot: valid only in selkie_node_new */
+    size_t draining_size, instances_size;
     uint64_t term_given, term_stored; /* the term floor that the host has been given, and has stored */
 };
 

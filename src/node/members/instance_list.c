@@ -1,0 +1,222 @@
+#include "node/members/instance_list.h"
+
+#include <string.h>
+
+#include "node/members/tags.h"
+
+/* Flags that say which optional fields an entry has. The lower four bits are the flags of service_list.h. */
+enum { HAS_IPV4 = 16, HAS_IPV6 = 32, HAS_WEIGHT = 64, HAS_TAGS = 128 };
+
+static const uint8_t ipv4_mapped[12] = {[10] = 0xff, [11] = 0xff};
+
+static bool is_full_form(const char *list) {
+    return *list == SECTION_INSTANCES;
+}
+
+const char *instance_list_check(const void *bytes, size_t size) {
+    const char *list = (const char *)bytes;
+    return size >= SECTION_HEADER_SIZE && is_full_form(list) && instance_list_size(list) <= size &&
+                   instance_list_size(list) <= INSTANCE_LIST_MAX
+               ? list
+               : "";
+}
+
+size_t instance_list_size(const char *list) {
+    const unsigned char *header = (const unsigned char *)list;
+    return is_full_form(list) ? SECTION_HEADER_SIZE + (size_t)(header[1] | header[2] << 8) : service_list_size(list);
+}
+
+int instance_compare(const struct instance *one, const struct instance *other) {
+    int order = service_compare(one->name, other->name);
+    order = order != 0 ? order : memcmp(one->ip, other->ip, sizeof one->ip);
+    return order != 0 ? order : one->port - other->port;
+}
+
+bool instance_tags_are_valid(const char *tags) {
+    if (*tags == '\0') {
+        return true;
+    }
+    size_t size;
+    while ((size = service_label_size(tags)) > 0 && tags[size] == ',') {
+        tags += size + 1;
+    }
+    return size > 0 && tags[size] == '\0';
+}
+
+/* ---- Reading ---- */
+
+static struct selkie_reader reader_at(const char *list, size_t offset) {
+    return (struct selkie_reader){(const unsigned char *)list + offset, instance_list_size(list) - offset, false};
+}
+
+static bool get_list_string(struct selkie_reader *reader, const char **string) {
+    const unsigned char *end = (const unsigned char *)memchr(reader->next, '\0', reader->left);
+    if (end == NULL) {
+        return false;
+    }
+    *string = (const char *)reader->next;
+    reader->left -= (size_t)(end + 1 - reader->next);
+    reader->next = end + 1;
+    return true;
+}
+
+/* Reads what precedes the entries. */
+static bool get_maintenance(struct selkie_reader *reader, const char **reason) {
+    uint8_t flags;
+    *reason = NULL;
+    return selkie_get_u8(reader, &flags) && ((flags & 1) == 0 || get_list_string(reader, reason));
+}
+
+const char *instance_list_maintenance(const char *list) {
+    if (!is_full_form(list)) {
+        return NULL;
+    }
+    struct selkie_reader reader = reader_at(list, SECTION_HEADER_SIZE);
+    const char *reason;
+    if (!get_maintenance(&reader, &reason) || reason == NULL) {
+        return NULL;
+    }
+    return strlen(reason) <= SELKIE_NODE_REASON_MAX && tags_is_text(reason) ? reason : "";
+}
+
+static bool get_instance_ip(struct selkie_reader *reader, unsigned flags, struct instance *instance) {
+    struct selkie_inet address = {{0}, {0}, {0}};
+    size_t prefix = (flags & HAS_IPV4) != 0 ? sizeof ipv4_mapped : 0;
+    memcpy(address.ip, ipv4_mapped, prefix);
+    if (!selkie_get(reader, address.ip + prefix, sizeof address.ip - prefix)) {
+        return false;
+    }
+    memcpy(instance->ip, address.ip, sizeof instance->ip);
+    instance->has_ip = true;
+    return instance->port != 0 && !selkie_inet_is_unspecified(&address);
+}
+
+static bool get_instance(struct selkie_reader *reader, const char *previous_name, struct instance *instance) {
+    uint8_t flags;
+    if (!get_list_string(reader, &instance->name) || !selkie_get_u8(reader, &flags) ||
+        !selkie_get_u16(reader, &instance->port)) {
+        return false;
+    }
+    instance->flags = flags & SERVICE_FLAGS;
+    if (*instance->name == '\0' && previous_name != NULL) {
+        instance->name = previous_name;
+    } else if (!service_is_name(instance->name)) {
+        return false;
+    }
+    return ((flags & (HAS_IPV4 | HAS_IPV6)) == 0 || get_instance_ip(reader, flags, instance)) &&
+           ((flags & HAS_WEIGHT) == 0 || (selkie_get_u16(reader, &instance->weight) && instance->weight > 0)) &&
+           ((flags & HAS_TAGS) == 0 ||
+            (get_list_string(reader, &instance->tags) && instance_tags_are_valid(instance->tags)));
+}
+
+static bool next_in_full_form(const char *list, struct instance_cursor *cursor, struct instance *instance) {
+    bool is_first = cursor->next == 0;
+    struct selkie_reader reader = reader_at(list, is_first ? SECTION_HEADER_SIZE : cursor->next);
+    const char *reason;
+    if ((is_first && !get_maintenance(&reader, &reason)) ||
+        !get_instance(&reader, is_first ? NULL : list + cursor->name, instance)) {
+        return false;
+    }
+    cursor->name = (uint16_t)(instance->name - list);
+    cursor->next = (uint16_t)((const char *)reader.next - list);
+    return true;
+}
+
+bool instance_list_next(const char *list, struct instance_cursor *cursor, struct instance *instance) {
+    *instance = (struct instance){.weight = INSTANCE_WEIGHT_DEFAULT, .tags = ""};
+    if (is_full_form(list)) {
+        return next_in_full_form(list, cursor, instance);
+    }
+    const char *at = list + cursor->next;
+    struct service service;
+    if (!service_list_next(&at, &service)) {
+        return false;
+    }
+    instance->name = service.name;
+    instance->flags = service.flags & SERVICE_FLAGS;
+    instance->port = service.port;
+    cursor->next = (uint16_t)(at - list);
+    return true;
+}
+
+/* Lower is better: passing, failing, draining, and last the entry that is no instance. */
+static unsigned unusability(unsigned flags, uint16_t port) {
+    return port == 0 ? SERVICE_FLAGS : flags & (SERVICE_FAILING | SERVICE_DRAINING);
+}
+
+bool instance_list_next_service(const char *list, struct instance_cursor *cursor, struct service *service) {
+    struct instance_cursor ahead = *cursor;
+    struct instance instance;
+    bool is_found = false;
+    while (instance_list_next(list, &ahead, &instance) &&
+           (!is_found || service_compare(instance.name, service->name) == 0)) {
+        *cursor = ahead;
+        if (!instance.has_ip &&
+            (!is_found || unusability(instance.flags, instance.port) < unusability(service->flags, service->port))) {
+            *service = (struct service){instance.name, instance.flags, instance.port};
+            is_found = true;
+        }
+    }
+    if (is_found && instance_list_maintenance(list) != NULL) {
+        service->flags |= SERVICE_DRAINING;
+    }
+    return is_found;
+}
+
+bool instance_list_is_plain(const char *list) {
+    struct instance_cursor cursor = {0, 0};
+    struct instance instance;
+    const char *previous = "";
+    while (instance_list_next(list, &cursor, &instance)) {
+        if (instance.has_ip || instance.weight != INSTANCE_WEIGHT_DEFAULT || *instance.tags != '\0' ||
+            service_compare(instance.name, previous) == 0) {
+            return false;
+        }
+        previous = instance.name;
+    }
+    return instance_list_maintenance(list) == NULL;
+}
+
+/* ---- Writing ---- */
+
+void instance_builder_init(struct instance_builder *builder, const char *maintenance) {
+    builder->writer = (struct selkie_writer){builder->bytes + SECTION_HEADER_SIZE,
+                                             sizeof builder->bytes - SECTION_HEADER_SIZE, false};
+    builder->name = "";
+    selkie_put_u8(&builder->writer, maintenance != NULL);
+    if (maintenance != NULL) {
+        selkie_put(&builder->writer, maintenance, strlen(maintenance) + 1);
+    }
+}
+
+bool instance_builder_add(struct instance_builder *builder, const struct instance *instance) {
+    struct selkie_writer writer = builder->writer;
+    const char *name = strcmp(instance->name, builder->name) == 0 ? "" : instance->name;
+    size_t prefix = memcmp(instance->ip, ipv4_mapped, sizeof ipv4_mapped) == 0 ? sizeof ipv4_mapped : 0;
+    unsigned flags = instance->flags | (!instance->has_ip ? 0 : prefix > 0 ? HAS_IPV4 : HAS_IPV6);
+    flags |= (instance->weight != INSTANCE_WEIGHT_DEFAULT ? HAS_WEIGHT : 0) | (*instance->tags != '\0' ? HAS_TAGS : 0);
+    selkie_put(&writer, name, strlen(name) + 1);
+    selkie_put_u8(&writer, (uint8_t)flags);
+    selkie_put_u16(&writer, instance->port);
+    if (instance->has_ip) {
+        selkie_put(&writer, instance->ip + prefix, sizeof instance->ip - prefix);
+    }
+    if ((flags & HAS_WEIGHT) != 0) {
+        selkie_put_u16(&writer, instance->weight);
+    }
+    if ((flags & HAS_TAGS) != 0) {
+        selkie_put(&writer, instance->tags, strlen(instance->tags) + 1);
+    }
+    if (!writer.failed) {
+        builder->name = *name != '\0' ? (const char *)builder->writer.next : builder->name;
+        builder->writer = writer;
+    }
+    return !writer.failed;
+}
+
+const char *instance_builder_finish(struct instance_builder *builder) {
+    struct selkie_writer header = {builder->bytes, SECTION_HEADER_SIZE, false};
+    selkie_put_u8(&header, SECTION_INSTANCES);
+    selkie_put_u16(&header, (uint16_t)(sizeof builder->bytes - SECTION_HEADER_SIZE - builder->writer.left));
+    return (const char *)builder->bytes;
+}

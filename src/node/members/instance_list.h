@@ -1,0 +1,71 @@
+/* The service instances of a member, and whether it is in maintenance, as they are encoded in member data.
+ *
+ * A list has one of two forms. The plain form (service_list.h) is all that version 0.2 reads: one instance per service,
+ * at the member's address. The full form is the section SECTION_INSTANCES, including its header, whose first byte
+ * cannot begin a name. Both forms know their own size, so one pointer is enough to read or copy a list.
+ *
+ * The full form is validated while it is read: an invalid entry ends it. */
+#ifndef SELKIE_NODE_MEMBERS_INSTANCE_LIST_H
+#define SELKIE_NODE_MEMBERS_INSTANCE_LIST_H
+
+#include "node/members/service_list.h"
+
+enum { INSTANCE_LIST_MAX = SELKIE_DATA_MAX, INSTANCE_WEIGHT_DEFAULT = 1 };
+
+/* An entry with port 0 only holds the properties of the service that the tags `service` and `port` describe. */
+struct instance {
+    const char *name;
+    unsigned flags; /* SERVICE_FAILING, ... */
+    uint16_t port, weight;
+    bool has_ip; /* false: it is at the member's address, and `ip` is zero */
+    uint8_t ip[16];
+    const char *tags; /* labels, separated by commas */
+};
+
+/* A position in a list. Zero is the start. */
+struct instance_cursor {
+    uint16_t name; /* offset of the name of the previous entry */
+    uint16_t next;
+};
+
+/* Returns the list in the full form that these bytes start with, or an empty list if they do not. */
+const char *instance_list_check(const void *bytes, size_t size);
+
+size_t instance_list_size(const char *list);
+
+/* Returns the reason for the member's maintenance, or NULL if it is not in maintenance. */
+const char *instance_list_maintenance(const char *list);
+
+/* Reads the next entry, whose strings point into the list. Returns false at the end. */
+bool instance_list_next(const char *list, struct instance_cursor *cursor, struct instance *instance);
+
+/* Reads the next service as version 0.2 is to see it: its most usable instance at the member's address. Services
+ * without such an instance are skipped. */
+bool instance_list_next_service(const char *list, struct instance_cursor *cursor, struct service *service);
+
+/* Returns true if the plain form says everything that this list says. */
+bool instance_list_is_plain(const char *list);
+
+/* Orders instances by service, address and port. Returns 0 if both are the same instance. */
+int instance_compare(const struct instance *one, const struct instance *other);
+
+/* Returns true if this is empty, or DNS labels that are separated by commas. */
+bool instance_tags_are_valid(const char *tags);
+
+/* Builds a list in the full form. */
+struct instance_builder {
+    unsigned char bytes[INSTANCE_LIST_MAX];
+    struct selkie_writer writer;
+    const char *name; /* of the previous entry */
+};
+
+/* `maintenance` is the reason, or NULL. */
+void instance_builder_init(struct instance_builder *builder, const char *maintenance);
+
+/* Returns false, and adds nothing, if the entry does not fit. */
+bool instance_builder_add(struct instance_builder *builder, const struct instance *instance);
+
+/* Returns the list, which lives in the builder. */
+const char *instance_builder_finish(struct instance_builder *builder);
+
+#endif
