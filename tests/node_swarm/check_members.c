@@ -19,14 +19,15 @@ static uint64_t hash_text(uint64_t hash, const char *text) {
 
 static uint64_t hash_data(const struct selkie_node_member *member) {
     struct selkie_cursor cursor = {0};
-    struct selkie_node_service service;
+    struct selkie_node_instance instance;
     uint64_t hash = hash_text(1, member->name);
     for (const char *tag = member->tags; *tag != '\0'; tag += strlen(tag) + 1) {
         hash = hash_text(hash, tag);
     }
-    while (selkie_node_next_service(member, &cursor, &service)) {
-        const uint64_t fields[] = {service.state, service.port, service.is_passing};
-        hash = hash_bytes(hash_text(hash, service.name), fields, sizeof fields);
+    while (selkie_node_next_instance(member, &cursor, &instance)) {
+        const uint64_t fields[] = {instance.state, instance.health, instance.weight};
+        hash = hash_bytes(hash_text(hash_text(hash, instance.service), instance.tags), fields, sizeof fields);
+        hash = hash_bytes(hash, &instance.address, SELKIE_INET_ADDR_SIZE);
     }
     return hash;
 }

@@ -165,6 +165,17 @@ bool workload_flood_events(struct process *sender) {
 
 enum tag_change { SET_VERSION, SET_WEIGHT, SET_ROLE, SET_HEALTH, SET_DRAINING, SET_OTHER_SERVICE, TAG_CHANGE_COUNT };
 
+/* Sets or removes one of a few instances with addresses of their own. */
+static int change_container(selkie_node *node, uint32_t value) {
+    struct selkie_node_instance instance = {.struct_size = sizeof instance,
+                                            .service = "db",
+                                            .tags = value % 2 ? "canary" : NULL,
+                                            .weight = (uint16_t)value};
+    instance.address = (struct selkie_inet){.ip = {0xfd, [15] = (uint8_t)(value % 3)}, .port = {0, 80}};
+    return value == 3 ? selkie_node_remove_instance(node, "db", &instance.address)
+                      : selkie_node_set_instance(node, &instance);
+}
+
 static int apply_tag_change(selkie_node *node, enum tag_change change, uint32_t value) {
     char text[12];
     snprintf(text, sizeof text, "%" PRIu32, value);
@@ -180,7 +191,7 @@ static int apply_tag_change(selkie_node *node, enum tag_change change, uint32_t 
     case SET_DRAINING:
         return selkie_node_drain_service(node, "web", value == 0);
     default:
-        return selkie_node_set_service(node, "db", (uint16_t)(5000 + value), true);
+        return value == 2 ? selkie_node_set_service(node, "db", 5432, true) : change_container(node, value);
     }
 }
 
