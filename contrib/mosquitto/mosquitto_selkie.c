@@ -68,9 +68,9 @@ static void publish(const struct selkie_node_message *message) {
         error = mosquitto_broker_publish_copy(NULL, topic, (int)message->payload_size, message->payload,
                                               (int)(message->number & QOS), (message->number & RETAIN) != 0, NULL);
     }
-    if (error != MOSQ_ERR_SUCCESS) {
-        mosquitto_log_printf(MOSQ_LOG_WARNING, "selkie: a message of another broker cannot be published: %s",
-                             mosquitto_strerror(error));
+    if (error != MOSQ_ERR_SUCCESS) { /* not all brokers export mosquitto_strerror to plugins */
+        mosquitto_log_printf(MOSQ_LOG_WARNING, "selkie: a message of another broker cannot be published: error %d",
+                             error);
     }
 }
 
@@ -87,7 +87,7 @@ static void finish_published(struct plugin *plugin) {
     }
 }
 
-/* The broker calls this at least every 100 ms. */
+/* Mosquitto 2.0 calls this at least every 100 ms. */
 static int on_tick(int event, void *data, void *ctx) {
     struct plugin *plugin = ctx;
     struct selkie_news *news;

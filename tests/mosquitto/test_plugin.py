@@ -3,6 +3,7 @@
 import collections
 import os
 import pathlib
+import re
 import shutil
 import signal
 import subprocess
@@ -165,6 +166,12 @@ class Plugin(unittest.TestCase):
 
     def test_workers_get_all_messages_although_a_broker_stops(self):
         self.assert_none_is_lost(signal.SIGTERM)
+
+    def test_it_needs_only_functions_that_all_brokers_export(self):
+        """Brokers that are built with make export fewer functions to plugins than Debian's broker does."""
+        exported = {"broker_publish_copy", "callback_register", "log_printf", "pub_topic_check"}
+        symbols = subprocess.check_output(["nm", "--dynamic", "--undefined-only", PLUGIN], text=True)
+        self.assertEqual(set(re.findall(r"mosquitto_(\w+)", symbols)), exported)
 
     def test_a_wrong_setting_is_named(self):
         for setting, complaint in (
