@@ -4,8 +4,11 @@ Name: selkie
 Version: %{version}
 Release: 1
 Summary: Gossip-based cluster membership and service discovery
-License: MIT
+License: MIT AND ISC AND BSD-2-Clause
 AutoReqProv: no
+Requires(post): systemd
+Requires(preun): systemd
+Requires(postun): systemd
 %define __os_install_post %{nil}
 %define debug_package %{nil}
 %define _build_id_links none

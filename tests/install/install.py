@@ -238,6 +238,10 @@ def installed_files_are_the_promised_ones(prefix, libdir, program):
     missing = [name for name in wanted if name not in files]
     if missing:
         raise Failed(f"not installed: {missing}")
+    for page in (prefix / "share/doc/selkie").rglob("*.md"):
+        for link in re.findall(r"\]\(([\w./-]+)[#)]", page.read_text()):
+            if not (page.parent / link).exists():
+                raise Failed(f"{page} links to {link}, which is not installed")
     if not program and (prefix / "bin").exists():
         raise Failed("the program is installed, and was not to be")
 

@@ -61,6 +61,11 @@ class Image(unittest.TestCase):
         for container in containers:
             self.assertEqual(container.start("selkie", "wait", "--members", "3", "--timeout", "120s").wait(), 0)
 
+    def test_it_has_the_notices_of_its_libraries(self):
+        notices = (Container(self.folder / "amd64", "amd64").root / "usr/share/doc/selkie/NOTICES.txt").read_text()
+        for holder in ("Rich Felker", "libuv project contributors", "Frank Denis", "Petri Lehtinen", "Joyent"):
+            self.assertIn(holder, notices)
+
     def test_the_other_processor_has_its_program(self):
         container = Container(self.folder / "arm64", "arm64")
         self.assertTrue((container.root / "usr/bin/selkie").read_bytes() == ARM64.read_bytes())

@@ -38,6 +38,8 @@ class Rpm(unittest.TestCase):
 
     def test_its_life(self):
         self.succeed(f"rpm --force-debian --nodeps --install {RPM}")
+        self.assertIn("systemd", self.succeed("rpm --query --requires selkie"))
+        self.succeed("grep -q libsodium /usr/share/doc/selkie/NOTICES.txt")
         self.assertNotEqual(self.debian.run("systemctl is-enabled selkie")[0], 0)
         self.debian.path(CONF).write_text(SETTINGS)
         self.succeed(f"selkie keygen >{_debian.KEY}")
