@@ -113,6 +113,8 @@ EXEMPT = {
     "src/node/leader/turn.c": "a hash that it has computed",
     "src/uv/advertise.c": "a constant address",
     "src/uv/lan.c": "a constant address",
+    "src/uv/srv.c:read_search_list": "the machine's /etc/resolv.conf",
+    "src/uv/srv.c:srv_look_up": "the search list of /etc/resolv.conf",
     "src/uv/lookup.c": "names that hosts.c has read",
     "agent/checks/checks.c": "targets that target.c has accepted",
     "agent/checks/connection.c:look_up": "a host and port that target.c has accepted",

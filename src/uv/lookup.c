@@ -10,6 +10,7 @@
 
 #include "uv/address.h"
 #include "uv/inner.h"
+#include "uv/interfaces.h"
 #include "uv/srv.h"
 
 #define SRV "srv:"
@@ -61,9 +62,7 @@ static void keep_addresses(struct lookup *lookup, const struct addrinfo *found, 
 }
 
 static void resolve_host(struct lookup *lookup, const struct host *host) {
-    /* A name may have addresses of families that this socket or machine cannot reach. */
-    struct addrinfo hints = {.ai_family = lookup->family, .ai_socktype = SOCK_DGRAM, .ai_flags = AI_ADDRCONFIG},
-                    *found = NULL;
+    struct addrinfo hints = {.ai_family = lookup->family, .ai_socktype = SOCK_DGRAM}, *found = NULL;
     bool is_number = host->name[strspn(host->name, "0123456789")] == '\0'; /* 500 would parse as 0.0.1.244 */
     int error = is_number ? EAI_NONAME : getaddrinfo(host->name, NULL, &hints, &found);
     if (error == 0) {
@@ -74,6 +73,21 @@ static void resolve_host(struct lookup *lookup, const struct host *host) {
                  lookup->is_list ? ": " : "", gai_strerror(error));
         lookup->error = lookup->reason;
     }
+}
+
+/* A name may have addresses of a family that this machine cannot reach. AI_ADDRCONFIG would remove those too, but it
+ * also removes `localhost` on a machine without a network. If no address has a route, all are kept: the network may be
+ * about to come up. */
+static void drop_unroutable(struct lookup *lookup) {
+    size_t kept = 0;
+    for (size_t i = 0; i < lookup->count; i++) {
+        struct selkie_inet to = lookup->addresses[i], source;
+        selkie_inet_set_port(&to, 1); /* the seed may have no port yet */
+        if (interfaces_source(&to, &source)) {
+            lookup->addresses[kept++] = lookup->addresses[i];
+        }
+    }
+    lookup->count = kept > 0 ? kept : lookup->count;
 }
 
 static void resolve_all(struct lookup *lookup) {
@@ -90,6 +104,7 @@ static void resolve_all(struct lookup *lookup) {
     for (uint32_t i = 0; i < hosts.count; i++) {
         resolve_host(lookup, &hosts.list[i]);
     }
+    drop_unroutable(lookup);
 }
 
 static void *run_resolver(void *argument) {

@@ -6,10 +6,13 @@
 #include <arpa/nameser.h>
 #include <netdb.h>
 #include <resolv.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-enum { ANSWER_SIZE = 65535, QUESTIONS_AT = 4, ANSWERS_AT = 6, PORT_AT = 4, TARGET_AT = 6 };
+enum { ANSWER_SIZE = 65535, QUESTIONS_AT = 4, ANSWERS_AT = 6, PORT_AT = 4, TARGET_AT = 6, LINE_SIZE = 2048 };
+
+#define BLANKS " \t\r\n"
 
 static uint16_t read_u16(const unsigned char *at) {
     return (uint16_t)(at[0] << 8 | at[1]);
@@ -76,7 +79,7 @@ const char *srv_read_answer(struct hosts *hosts, const unsigned char *answer, si
 }
 
 /* res_query is thread-safe: its state is thread-local in glibc, and musl has no state. */
-const char *srv_look_up(struct hosts *hosts, const char *name) {
+static const char *query_records(struct hosts *hosts, const char *name) {
     unsigned char *answer = malloc(ANSWER_SIZE);
     if (answer == NULL) {
         return "out of memory";
@@ -85,5 +88,40 @@ const char *srv_look_up(struct hosts *hosts, const char *name) {
     const char *error = size < 0 ? resolver_error_text(h_errno)
                                  : srv_read_answer(hosts, answer, size < ANSWER_SIZE ? (size_t)size : ANSWER_SIZE);
     free(answer);
+    return error;
+}
+
+/* Copies the search list: the rest of the last `search` or `domain` line. musl's res_search does not apply it. */
+static void read_search_list(char domains[LINE_SIZE]) {
+    char line[LINE_SIZE];
+    FILE *file = fopen(_PATH_RESCONF, "re");
+    domains[0] = '\0';
+    if (file == NULL) {
+        return;
+    }
+    while (fgets(line, sizeof line, file) != NULL) {
+        size_t length = strcspn(line, BLANKS);
+        if (length == strlen("search") &&
+            (memcmp(line, "search", length) == 0 || memcmp(line, "domain", length) == 0)) {
+            snprintf(domains, LINE_SIZE, "%.*s", (int)strcspn(line + length, "#;"), line + length);
+        }
+    }
+    (void)fclose(file);
+}
+
+/* The name itself comes first whatever `ndots` says, because an SRV name always has several labels. */
+const char *srv_look_up(struct hosts *hosts, const char *name) {
+    char domains[LINE_SIZE], full_name[NS_MAXDNAME], *rest = NULL;
+    const char *error = query_records(hosts, name);
+    if (error == NULL || name[0] == '\0' || name[strlen(name) - 1] == '.') {
+        return error;
+    }
+    read_search_list(domains);
+    for (char *domain = strtok_r(domains, BLANKS, &rest); domain != NULL; domain = strtok_r(NULL, BLANKS, &rest)) {
+        int length = snprintf(full_name, sizeof full_name, "%s.%s", name, domain);
+        if ((size_t)length < sizeof full_name && query_records(hosts, full_name) == NULL) {
+            return NULL;
+        }
+    }
     return error;
 }

@@ -5,7 +5,8 @@
 #include "uv/hosts.h"
 
 /* Queries the system's name servers, which can block for a long time, and adds all targets regardless of priority.
- * Returns NULL, or a static error message if no host was found. */
+ * Unless the name has records or ends with a dot, the domains of the resolver's search list are tried. Returns NULL, or
+ * a static error message if no host was found. */
 const char *srv_look_up(struct hosts *hosts, const char *name);
 
 /* Adds the hosts in a DNS response, up to the first malformed record. Returns the same as srv_look_up. */

@@ -87,6 +87,6 @@ def start(network):
     """A name server that all hosts of the network ask from now on. Only the namespace of the test sees the change."""
     run("ip", "address", "add", f"{ADDRESS}/24", "dev", network.prefix)
     settings = pathlib.Path(tempfile.mkstemp(dir="/run")[1])
-    settings.write_text(f"nameserver {ADDRESS}\noptions timeout:1\n")
+    settings.write_text(f"nameserver {ADDRESS}\nsearch other.test example # a comment\noptions timeout:1\n")
     run("mount", "--bind", settings, "/etc/resolv.conf")
     return Names()

@@ -1,4 +1,4 @@
-"""Members that find each other through SRV records."""
+"""Members that find each other through host names and SRV records."""
 
 import unittest
 
@@ -25,6 +25,18 @@ class Records(unittest.TestCase):
         for number in (1, 2, 3):
             self.start(number, port=7000 + number)
         self.network.agree("joined through SRV records")
+
+    def test_the_search_list_completes_a_name(self):
+        self.names.services["_short._udp.example"] = [(7946, "h1.example")]
+        self.start(1)
+        self.network.start_member(self.network.add_host("10.0.0.2/24"), "--join", "srv:_short._udp")
+        self.network.agree("joined through the search list")
+
+    def test_localhost_resolves_without_a_network(self):
+        host = self.network.add_host()
+        self.network.start_member(host, "--bind", "127.0.0.1:7946")
+        self.network.start_member(host, "--bind", "127.0.0.1:0", "--join", "localhost")
+        self.network.agree("joined through localhost")
 
     def test_records_that_come_later_are_found(self):
         first, second = (self.start(number) for number in (1, 2))
