@@ -1,5 +1,6 @@
 #include "agent/start.h"
 
+#include "agent/banner.h"
 #include "agent/member_keys.h"
 #include "agent/serve.h"
 #include "agent/settings/member.h"
@@ -31,10 +32,13 @@ static bool explain(const struct agent *agent, int failed, struct error *error) 
                          "this machine is reachable from the network, and --unencrypted lets anyone there control the "
                          "cluster: if that is acceptable, add --trusted-network until all members have the key");
     }
-    const char *advice = failed == UV_EADDRINUSE ? ": is another agent running? --bind 127.0.0.1:0 picks a free port"
-                         : failed == UV_EACCES && cause == SELKIE_UV_CAUSE_BIND ? ": only root may use ports below 1024"
-                                                                                : "";
-    return error_set(error, "%s%s", message, advice);
+    if (failed == UV_EADDRINUSE) {
+        char bind[ADDRESS_SIZE];
+        return error_set(error, "%s: is another agent running? --bind %s picks a free port", message,
+                         banner_free_port(options, bind));
+    }
+    bool is_privileged = failed == UV_EACCES && cause == SELKIE_UV_CAUSE_BIND;
+    return error_set(error, "%s%s", message, is_privileged ? ": only root may use ports below 1024" : "");
 }
 
 static bool start_node(struct agent *agent, const char *bind, struct error *error) {
