@@ -110,7 +110,7 @@ static json_t *apply_settings(struct agent *agent, struct agent_options *options
     char http_token[HTTP_TOKEN_SIZE];
     json_t *waiting = NULL;
     if (read_keys(agent, options, &keys, error) && http_token_read(options->http_token, &keys, http_token, error) &&
-        dns_open(agent, options->dns, error) && change_node(agent, options, &keys, error)) {
+        dns_open(agent, options, error) && change_node(agent, options, &keys, error)) {
         waiting = list_waiting(agent, options);
         agent_options_keep(options, &agent->options);
         agent->options = *options;

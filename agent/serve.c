@@ -59,7 +59,7 @@ bool serve(struct agent *agent, struct error *error) {
     agent->started_at = (uint64_t)time(NULL);
     history_init(&agent->history);
     log_listen(api_publish_log_line, agent);
-    return serve_http(agent, error) && dns_open(agent, agent->options.dns, error) && serve_commands(agent, error);
+    return serve_http(agent, error) && dns_open(agent, &agent->options, error) && serve_commands(agent, error);
 }
 
 void serve_stop(struct agent *agent) {

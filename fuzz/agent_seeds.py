@@ -18,6 +18,8 @@ GOOD_SETTINGS = (
     "join exec:./list -psecret",
     "http :9746",
     "dns 127.0.0.1:8600,::1",
+    "dns-domain .Consul.",
+    "dns-ttl 5s",
     "service web:80,db:5432",
     "tag service=cache",
     "tag role=db",
@@ -85,6 +87,7 @@ trusted-network no
     errors = ["--join\nexec:a\nword", "word", "--quorum\n2", "--check\nweb=true", "--check\nweb=https://a b"]
     errors += ["--on\nevent=a" + " b" * 64, "--serf-handlers\n--on\nuser=/bin/a b\n--on\nuser=a | b", "--tag\na=\xff"]
     errors += ["--tag\na=\t1\t2", "--tag\na=\x01", "--on\nevent='a b", "--dns\nx"]
+    errors += ["--dns-domain\na..b", "--dns-domain\n" + "a" * 101, "--dns-ttl\nx", "--dns-ttl\n1ms"]
     yield "flags-errors", b"f" + RESTART.join(errors).encode("latin-1")
     variables = "SELKIE_TAG=a=1,b=2,\nSELKIE_JOIN=a,b\nSELKIE_SERVICE=web:1, db:2\nSELKIE_ON=event=true\nPATH=/bin::/x"
     yield "environment", b"e" + RESTART.join((variables, "SELKIE_TAG=x", "SELKIE_KEY=")).encode()
@@ -222,6 +225,10 @@ def dns() -> Seeds:
     yield "crowd-srv-local", local + query("_crowd._tcp.service.selkie", 33)
     yield "crowd-srv-tcp", tcp + query("_crowd._tcp.service.selkie", 33)
     yield "name-server", local + query("ns.selkie", 1)
+    for name in ("v2.web.service", "_web._v2.service", "_v2.service", "80.0a000001.addr", "eu.1.node", "web.leader"):
+        yield name, local + query(f"{name}.selkie", 255)
+    for name in ("web.service", "other.node", "other.leader"):
+        yield f"joining-{name}", b"\x08" + query(f"{name}.selkie", 1)
 
 
 # ---- dns_tcp: a stream of queries, after a byte for the size of its pieces ----

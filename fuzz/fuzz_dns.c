@@ -1,12 +1,13 @@
 /* Fuzzes the questions of DNS clients. Whatever comes, an answer is a valid message, has at most the size that this
- * client may get, and repeats the question. The first byte of the input chooses the kind of client. */
+ * client may get, and repeats the question. The first byte of the input chooses the kind of client, and whether
+ * the agent is joining. */
 #include <string.h>
 
 #include "agent/dns/answer.h"
 #include "fuzz/input.h"
 #include "tests/agent/dns/dig.h"
 
-enum { LOCAL = 1, OVER_TCP = 2, CROWD_SIZE = 100 };
+enum { LOCAL = 1, OVER_TCP = 2, PRIVATE = 4, JOINING = 8, CROWD_SIZE = 100 };
 
 static const struct selkie_node_member members[] = {
     {.name = "web-1", .tags = "service=web\0port=8080\0", .address = {.ip = {[10] = 0xff, 0xff, 10, 0, 0, 1}}},
@@ -37,6 +38,11 @@ static bool find_member(const void *context, const struct selkie_inet *address, 
     return false;
 }
 
+/* The first member leads `web`. */
+static const struct listing *find_leader(const struct directory *directory, const char *election) {
+    return strcmp(election, "web") == 0 ? directory_find_listing(directory, &members[0].address, "web") : NULL;
+}
+
 static void must_be_valid(const struct dns_reply *reply, const uint8_t *question, size_t size) {
     static char text[DIG_TEXT_SIZE];
     FUZZ_MUST(dig_read(text, reply->bytes, reply->size));
@@ -61,12 +67,16 @@ static void add_members(struct directory *directory) {
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size) {
-    static struct dns_responder responder = {.directory = {.find = find_member}};
+    static const struct dns_settings settings = {.domain = DNS_DEFAULT_DOMAIN, .ttl_s = 5};
+    static struct dns_responder responder = {
+        .settings = &settings, .directory = {.find = find_member}, .find_leader = find_leader};
     static struct dns_reply reply;
     struct input input = {bytes, size};
     unsigned kind = input_u8(&input);
     struct dns_client client = {.is_local = (kind & LOCAL) != 0, .uses_tcp = (kind & OVER_TCP) != 0};
     static bool has_members;
+    client.from.ip[0] = (kind & PRIVATE) != 0 ? 0xfd : 0x20;
+    responder.is_joining = (kind & JOINING) != 0;
     if (!has_members) {
         add_members(&responder.directory);
         has_members = true;
@@ -76,7 +86,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size) {
     FUZZ_MUST(question);
     left = input_copy(&input, question, left);
     dns_answer(&responder, &client, question, left, &reply);
-    FUZZ_MUST(client.uses_tcp || reply.size <= (client.is_local ? 8192 : 4 * left));
+    FUZZ_MUST(client.uses_tcp || reply.size <= ((kind & (LOCAL | PRIVATE)) != 0 ? 8192 : 4 * left));
     if (reply.size > 0) {
         must_be_valid(&reply, question, left);
     }

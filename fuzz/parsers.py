@@ -49,6 +49,7 @@ WHOLE_FILES = {
     "agent/dns/answer.c": "DNS queries",
     "agent/dns/message.c": "DNS messages",
     "agent/dns/names.c": "names in DNS queries",
+    "agent/dns/settings.c": "--dns-domain and --dns-ttl",
     "agent/handlers/handler.c": "--on, and event filters in requests",
     "agent/http/parser.c": "HTTP requests and responses",
     "agent/join/seed_commands.c": "exec: seeds",

@@ -7,11 +7,12 @@
 #include <string.h>
 
 enum {
-    UDP_LOCAL_MAX = 8192, /* some clients, such as haproxy, do not retry over TCP */
-    UDP_MAX = 1232,       /* avoids IP fragmentation on any network */
-    UDP_TIMES = 4,        /* the highest amplification factor for a spoofed source address */
-    IPV4_AT = 12,         /* the offset in an IPv4-mapped IPv6 address */
-    SRV_SIZE = 6,         /* without the target */
+    UDP_NEAR_MAX = 8192,   /* some clients, such as haproxy, do not retry over TCP */
+    UDP_PUBLIC_MAX = 1232, /* avoids IP fragmentation on any network */
+    UDP_TIMES = 4,         /* the highest amplification factor for a spoofed source address */
+    IPV4_AT = 12,          /* the offset in an IPv4-mapped IPv6 address */
+    SRV_SIZE = 6,          /* without the target */
+    SRV_PORT_AT = 4,
     STRING_MAX = 255,
     TXT_CAPACITY = 2 * SELKIE_DATA_MAX,
     SEEN = 4096, /* a power of two, above the number of records that are compared */
@@ -20,17 +21,19 @@ enum {
     TRANSFERS_END = 254
 };
 
-const char *const dns_result_names[] = {"answered", "empty", "no-such-name", "refused", "invalid"};
+const char *const dns_result_names[] = {"answered", "empty", "no-such-name", "refused", "invalid", "not-ready"};
 
 /* The state of building one response. */
 struct task {
     struct dns_responder *responder;
     const struct dns_client *client;
     const struct dns_question *question;
+    struct name name;
     struct dns_answer answer;
+    size_t capacity;
     uint8_t *bytes;      /* of the response */
-    bool is_partial;     /* not all members fit */
-    uint64_t seen[SEEN]; /* hashes of records, because several members may share an address */
+    bool is_partial;     /* not all hosts fit */
+    uint64_t seen[SEEN]; /* hashes of records, because several hosts may share an address */
 };
 
 static bool asks_for(const struct task *task, enum dns_type type) {
@@ -51,14 +54,17 @@ static bool is_new(struct task *task, enum dns_type type, const void *data, size
 
 /* ---- Addresses ---- */
 
-/* Finds the address at which this client reaches a member. A loopback address is useless to a remote client. */
-static struct selkie_inet find_client_address(const struct task *task, const struct host *host) {
-    const struct dns_client *client = task->client;
-    bool is_unreachable = selkie_inet_is_loopback(&host->address) || selkie_inet_is_placeholder(&host->address);
-    if (client->is_local) {
-        return host->is_self ? task->responder->local_address : host->address;
+/* Finds the address at which this client reaches a host. A loopback address is useless to a remote client, and hosts.c
+ * has left out those that are not on this machine. */
+static struct selkie_inet find_client_address(const struct task *task, const struct listing *listing) {
+    const struct selkie_inet *address = &listing->address;
+    if (listing->has_own_address) {
+        return *address;
     }
-    return is_unreachable ? client->at : host->address;
+    if (task->client->is_local) {
+        return listing->member->is_self ? task->responder->local_address : *address;
+    }
+    return selkie_inet_is_loopback(address) || selkie_inet_is_placeholder(address) ? task->client->at : *address;
 }
 
 static void add_address(struct task *task, enum dns_section section, size_t owner, const struct selkie_inet *address) {
@@ -77,15 +83,32 @@ static void answer_address(struct task *task, const struct selkie_inet *address)
 
 /* ---- Names ---- */
 
-static size_t write_host(const struct host *host, uint8_t bytes[DNS_NAME_SIZE]) {
-    char name[DNS_NAME_SIZE + sizeof "." DNS_DOMAIN];
-    snprintf(name, sizeof name, "%s." DNS_DOMAIN, host->name);
+/* Returns the size, or 0 if the name is too long with our domain. */
+static size_t write_name(const struct task *task, const char *key, uint8_t bytes[DNS_NAME_SIZE]) {
+    char name[2 * DNS_NAME_SIZE];
+    snprintf(name, sizeof name, "%s.%s", key, task->responder->settings->domain);
     return dns_write_name(bytes, name);
 }
 
-static void answer_name(struct task *task, const struct host *host) {
+/* Writes a valid host name that resolves to this address only: the member's name if that qualifies, otherwise the name of
+ * the address. No two instances of a service get the same name, because haproxy by default uses the address of one name
+ * for one server only. */
+static size_t write_host(const struct task *task, const struct listing *listing, uint8_t bytes[DNS_NAME_SIZE]) {
+    char key[DNS_NAME_SIZE], with_port[sizeof "65535." + DNS_NAME_SIZE];
+    const struct directory_entry *host = listing->member->host;
+    bool uses_member_name = !listing->has_own_address && !listing->shares_address && host != NULL && host->count == 1;
+    size_t size = uses_member_name ? write_name(task, host->key, bytes) : 0;
+    if (size > 0) {
+        return size;
+    }
+    names_by_address(&listing->address, key);
+    snprintf(with_port, sizeof with_port, "%u.%s", selkie_inet_port(&listing->address), key);
+    return write_name(task, listing->shares_address ? with_port : key, bytes);
+}
+
+static void answer_name(struct task *task, const struct listing *listing) {
     uint8_t data[DNS_NAME_SIZE];
-    size_t size = write_host(host, data);
+    size_t size = write_host(task, listing, data);
     if (is_new(task, DNS_PTR, data, size)) {
         (void)dns_add(&task->answer, DNS_ANSWER, DNS_QUESTION_AT, DNS_PTR, data, size);
     }
@@ -93,34 +116,35 @@ static void answer_name(struct task *task, const struct host *host) {
 
 /* ---- Services ---- */
 
-/* The priority makes clients prefer nearby members. Returns the offset of the member's name, or 0 if no record was
- * added. */
+/* The priority makes clients prefer nearby instances. Returns the offset of the target, or 0 if no record was added. */
 static size_t answer_service(struct task *task, const struct host *host) {
-    uint8_t data[SRV_SIZE + DNS_NAME_SIZE] = {0, (uint8_t)(1 + host->distance), 0,
-                                              1, (uint8_t)(host->port >> 8),    (uint8_t)host->port};
-    size_t size = SRV_SIZE + write_host(host, data + SRV_SIZE);
-    if (host->port == 0 || !is_new(task, DNS_SRV, data + 2, size - 2)) {
+    const struct listing *listing = host->listing;
+    uint8_t data[SRV_SIZE + DNS_NAME_SIZE] = {0, (uint8_t)(1 + host->distance), (uint8_t)(listing->weight >> 8),
+                                              (uint8_t)listing->weight};
+    memcpy(data + SRV_PORT_AT, listing->address.port, sizeof listing->address.port);
+    size_t size = SRV_SIZE + write_host(task, listing, data + SRV_SIZE);
+    if (selkie_inet_port(&listing->address) == 0 || !is_new(task, DNS_SRV, data + SRV_PORT_AT, size - SRV_PORT_AT)) {
         return 0;
     }
     size_t at = dns_add(&task->answer, DNS_ANSWER, DNS_QUESTION_AT, DNS_SRV, data, size);
     return at != 0 ? at + SRV_SIZE : 0;
 }
 
-/* Additional address records save clients a query for each member. Returns how many members fit. */
+/* Additional address records save clients a query for each target. Returns how many hosts fit. */
 static size_t answer_services(struct task *task) {
     const struct host_list *list = &task->responder->hosts;
-    size_t names[HOSTS_MAX];
+    size_t targets[HOSTS_MAX];
     for (size_t i = 0; i < list->count; i++) {
-        names[i] = answer_service(task, &list->hosts[i]);
+        targets[i] = answer_service(task, &list->hosts[i]);
         if (task->answer.is_cut) {
             return i;
         }
     }
     for (size_t i = 0; i < list->count && !task->is_partial; i++) {
-        struct selkie_inet address = find_client_address(task, &list->hosts[i]);
-        const uint8_t *name = task->answer.bytes + names[i];
-        if (names[i] != 0 && is_new(task, DNS_A, name, strlen((const char *)name))) {
-            add_address(task, DNS_ADDITIONAL, names[i], &address);
+        struct selkie_inet address = find_client_address(task, list->hosts[i].listing);
+        const uint8_t *target = task->answer.bytes + targets[i];
+        if (targets[i] != 0 && is_new(task, DNS_A, target, strlen((const char *)target))) {
+            add_address(task, DNS_ADDITIONAL, targets[i], &address);
         }
     }
     return list->count;
@@ -148,17 +172,14 @@ static void answer_tags(struct task *task, const struct selkie_inet *address) {
 
 /* ---- The domain ---- */
 
-static size_t domain_at(const struct task *task) {
-    return task->question->end - 4 - sizeof "." DNS_DOMAIN;
-}
-
-/* The SOA record gives resolvers the negative caching TTL: 0 seconds. */
+/* The SOA record gives resolvers the negative caching TTL. It is always 0, so that a new name resolves at once. */
 static void add_authority(struct task *task, enum dns_section section, size_t owner) {
     static const uint8_t times[] = {0, 0, 0, 1, 0, 0, 14, 16, 0, 0, 2, 88, 0, 1, 81, 128, 0, 0, 0, 0};
     uint8_t data[2 * DNS_NAME_SIZE];
-    size_t size = dns_write_name(data, "ns." DNS_DOMAIN);
-    size += dns_write_name(data + size, "hostmaster." DNS_DOMAIN);
+    size_t size = write_name(task, "ns", data);
+    size += write_name(task, "hostmaster", data + size);
     memcpy(data + size, times, sizeof times);
+    task->answer.ttl_s = 0;
     (void)dns_add(&task->answer, section, owner, DNS_SOA, data, size + sizeof times);
 }
 
@@ -168,87 +189,116 @@ static void answer_domain(struct task *task) {
         add_authority(task, DNS_ANSWER, DNS_QUESTION_AT);
     }
     if (asks_for(task, DNS_NS)) {
-        size_t size = dns_write_name(data, "ns." DNS_DOMAIN);
+        size_t size = write_name(task, "ns", data);
         size_t at = dns_add(&task->answer, DNS_ANSWER, DNS_QUESTION_AT, DNS_NS, data, size);
         add_address(task, DNS_ADDITIONAL, at, &task->client->at);
     }
 }
 
-/* ---- Queries ---- */
+/* ---- Hosts ---- */
 
-static void answer_host(struct task *task, enum name_kind kind, const struct host *host) {
-    struct selkie_inet address = find_client_address(task, host);
-    if (kind == NAME_ADDRESS) {
+static void answer_host(struct task *task, const struct listing *listing) {
+    struct selkie_inet address = find_client_address(task, listing);
+    if (task->name.kind == NAME_ADDRESS) {
         if (asks_for(task, DNS_PTR)) {
-            answer_name(task, host);
+            answer_name(task, listing);
         }
         return;
     }
     answer_address(task, &address);
-    if (kind == NAME_MEMBER && asks_for(task, DNS_TXT)) {
-        answer_tags(task, &host->address);
+    if (task->name.kind == NAME_MEMBER && !listing->has_own_address && asks_for(task, DNS_TXT)) {
+        answer_tags(task, &listing->member->address);
     }
 }
 
-static size_t room_for(const struct dns_client *client, const struct dns_question *question) {
-    size_t max = client->is_local ? UDP_LOCAL_MAX : UDP_MAX;
-    if (client->uses_tcp) {
-        return DNS_ANSWER_MAX;
-    }
-    max = !client->is_local && max > UDP_TIMES * question->size ? UDP_TIMES * question->size : max;
-    return question->udp_size < max ? question->udp_size : max;
-}
-
-/* Returns how many members fit. */
-static size_t answer_hosts(struct task *task, enum name_kind kind) {
+/* Returns how many hosts fit. */
+static size_t add_hosts(struct task *task) {
     const struct host_list *list = &task->responder->hosts;
+    bool has_ports = task->name.kind == NAME_SERVICE || task->name.kind == NAME_LEADER;
     for (size_t i = 0; i < list->count; i++) {
-        answer_host(task, kind, &list->hosts[i]);
+        answer_host(task, list->hosts[i].listing);
         if (task->answer.is_cut) {
             return i;
         }
     }
-    return kind == NAME_SERVICE && asks_for(task, DNS_SRV) ? answer_services(task) : list->count;
+    return has_ports && asks_for(task, DNS_SRV) ? answer_services(task) : list->count;
 }
 
-static void begin(struct task *task) {
-    dns_begin(&task->answer, task->question, task->bytes, room_for(task->client, task->question));
+/* A cached record of a leader would send writes to its predecessor. */
+static void begin_response(struct task *task) {
+    dns_begin(&task->answer, task->question, task->bytes, task->capacity);
+    task->answer.ttl_s = task->name.kind != NAME_LEADER ? task->responder->settings->ttl_s : 0;
     memset(task->seen, 0, sizeof task->seen);
 }
 
-/* Not all members fit, so pick a stable subset. Some programs, such as haproxy, do not retry over TCP, and would
- * replace their servers whenever the subset changed. This does not help remote clients: see UDP_TIMES. */
-static void answer_some(struct task *task, enum name_kind kind) {
+/* If not all hosts fit, the response has a stable subset. Some programs, such as haproxy, do not retry over TCP, and
+ * would replace their servers whenever the subset changed. Returns false if the list is empty. */
+static bool answer_hosts(struct task *task) {
     struct host_list *list = &task->responder->hosts;
+    if (add_hosts(task) == list->count) {
+        return list->count > 0;
+    }
     hosts_order(list);
-    begin(task);
-    hosts_keep(list, answer_hosts(task, kind));
-    begin(task);
+    begin_response(task);
+    hosts_keep(list, add_hosts(task));
+    begin_response(task);
     task->is_partial = true;
-    (void)answer_hosts(task, kind);
+    (void)add_hosts(task);
     task->answer.is_cut = true;
+    return true;
 }
 
-/* Returns false if no member has this name. */
-static bool answer_members(struct task *task, enum name_kind kind, const char *key, struct dns_reply *reply) {
-    struct host_list *list = &task->responder->hosts;
-    struct directory_entry *entry = directory_find(&task->responder->directory, key);
+/* ---- Queries ----
+ *
+ * These functions return the result that applies if they have added no record. */
+
+/* Returns false if nothing has this name. */
+static bool answer_key(struct task *task) {
+    const struct directory_entry *entry = directory_find(&task->responder->directory, task->name.key);
     if (entry == NULL) {
         return false;
     }
-    hosts_list(list, &task->responder->directory, entry);
-    reply->failing = list->all_fail ? entry : NULL;
-    if (answer_hosts(task, kind) < list->count && task->client->is_local) {
-        answer_some(task, kind);
-    }
-    return list->count > 0;
+    hosts_list(&task->responder->hosts, &task->responder->directory, entry, "");
+    return answer_hosts(task);
 }
 
-/* Returns the result that applies if no record shows that the name exists. */
+/* NXDOMAIN is final, and says that no name below this one exists either (RFC 8020). */
+static enum dns_result answer_member(struct task *task) {
+    char below[DNS_NAME_SIZE];
+    if (answer_key(task)) {
+        return DNS_WAS_EMPTY;
+    }
+    if (task->responder->is_joining) {
+        return DNS_WAS_NOT_READY;
+    }
+    names_below(task->name.key, below);
+    return directory_find(&task->responder->directory, below) != NULL ? DNS_WAS_EMPTY : DNS_WAS_MISSING;
+}
+
+/* While joining, even the known instances are withheld: a load balancer would drop all the others. */
+static enum dns_result answer_instances(struct task *task, struct dns_reply *reply) {
+    struct dns_responder *responder = task->responder;
+    struct directory_entry *entry = directory_find(&responder->directory, task->name.key);
+    if (responder->is_joining || entry == NULL) {
+        return responder->is_joining ? DNS_WAS_NOT_READY : DNS_WAS_MISSING;
+    }
+    hosts_list(&responder->hosts, &responder->directory, entry, task->name.tag);
+    reply->failing = responder->hosts.all_fail ? entry : NULL;
+    return answer_hosts(task) ? DNS_WAS_EMPTY : responder->hosts.has_unchecked ? DNS_WAS_NOT_READY : DNS_WAS_MISSING;
+}
+
+static enum dns_result answer_leader(struct task *task) {
+    struct dns_responder *responder = task->responder;
+    const struct listing *leader = responder->find_leader(&responder->directory, task->name.key);
+    if (leader == NULL) {
+        return responder->is_joining ? DNS_WAS_NOT_READY : DNS_WAS_MISSING;
+    }
+    hosts_list_one(&responder->hosts, &responder->directory, leader);
+    return answer_hosts(task) ? DNS_WAS_EMPTY : DNS_WAS_MISSING;
+}
+
 static enum dns_result answer_question(struct task *task, struct dns_reply *reply) {
-    char key[DNS_NAME_SIZE];
-    enum name_kind kind = names_read(task->question->name, key);
-    switch (kind) {
+    switch (task->name.kind) {
     case NAME_DOMAIN:
         answer_domain(task);
         return DNS_WAS_EMPTY;
@@ -258,10 +308,13 @@ static enum dns_result answer_question(struct task *task, struct dns_reply *repl
     case NAME_EMPTY_NONTERMINAL:
         return DNS_WAS_EMPTY;
     case NAME_MEMBER:
+        return answer_member(task);
     case NAME_SERVICE:
-        return answer_members(task, kind, key, reply) ? DNS_WAS_EMPTY : DNS_WAS_MISSING;
+        return answer_instances(task, reply);
+    case NAME_LEADER:
+        return answer_leader(task);
     case NAME_ADDRESS:
-        return answer_members(task, kind, key, reply) ? DNS_WAS_EMPTY : DNS_WAS_REFUSED;
+        return answer_key(task) ? DNS_WAS_EMPTY : DNS_WAS_REFUSED;
     case NAME_MISSING:
         return DNS_WAS_MISSING;
     case NAME_FOREIGN:
@@ -270,24 +323,29 @@ static enum dns_result answer_question(struct task *task, struct dns_reply *repl
     }
 }
 
-static bool runs_here(const struct dns_question *question) {
+static bool is_supported(const struct dns_question *question) {
     bool is_transfer = question->type >= TRANSFERS && question->type <= TRANSFERS_END;
     return !is_transfer && (question->class == DNS_CLASS_IN || question->class == DNS_CLASS_ANY);
 }
 
-static enum dns_code conclude(struct task *task, struct dns_reply *reply) {
+static enum dns_code add_records(struct task *task, struct dns_reply *reply) {
     static const enum dns_code codes[] = {[DNS_WAS_ANSWERED] = DNS_NO_ERROR,
                                           [DNS_WAS_EMPTY] = DNS_NO_ERROR,
                                           [DNS_WAS_MISSING] = DNS_NO_SUCH_NAME,
-                                          [DNS_WAS_REFUSED] = DNS_REFUSED};
-    reply->result = runs_here(task->question) ? answer_question(task, reply) : DNS_WAS_REFUSED;
+                                          [DNS_WAS_REFUSED] = DNS_REFUSED,
+                                          [DNS_WAS_NOT_READY] = DNS_SERVER_FAILURE};
+    reply->result = is_supported(task->question) ? answer_question(task, reply) : DNS_WAS_REFUSED;
     if (task->answer.counts[DNS_ANSWER] > 0 || task->answer.is_cut) {
         reply->result = DNS_WAS_ANSWERED;
-    } else if (reply->result != DNS_WAS_REFUSED) {
-        bool is_reverse = strstr(task->question->name, ".arpa") != NULL;
-        add_authority(task, DNS_AUTHORITY, is_reverse ? DNS_QUESTION_AT : domain_at(task));
+    } else if (reply->result == DNS_WAS_EMPTY || reply->result == DNS_WAS_MISSING) {
+        const char *zone = task->name.kind == NAME_ADDRESS ? task->question->name : task->responder->settings->domain;
+        add_authority(task, DNS_AUTHORITY, dns_suffix_at(task->question, zone));
     }
     return codes[reply->result];
+}
+
+static size_t smaller(size_t a, size_t b) {
+    return a < b ? a : b;
 }
 
 bool dns_is_local(const struct selkie_inet *from, const struct selkie_inet *at) {
@@ -302,17 +360,24 @@ void dns_answer(struct dns_responder *responder, const struct dns_client *client
     reply->size = 0;
     reply->result = DNS_WAS_INVALID;
     reply->failing = NULL;
+    reply->is_capped = false;
     if (code == DNS_SILENCE) {
         return;
     }
+    bool is_public = !client->uses_tcp && !client->is_local && !networks_is_near(&responder->networks, &client->from);
+    size_t wanted = client->uses_tcp ? DNS_ANSWER_MAX : smaller(question.udp_size, UDP_NEAR_MAX);
     task.responder = responder;
     task.client = client;
     task.question = &question;
     task.bytes = reply->bytes;
+    task.capacity = is_public ? smaller(wanted, smaller(UDP_PUBLIC_MAX, UDP_TIMES * size)) : wanted;
     task.is_partial = false;
-    begin(&task);
+    responder->hosts.is_client_local = client->is_local;
+    names_read(&task.name, code == DNS_NO_ERROR ? question.name : "", responder->settings->domain);
+    begin_response(&task);
     if (code == DNS_NO_ERROR) {
-        code = conclude(&task, reply);
+        code = add_records(&task, reply);
     }
+    reply->is_capped = task.answer.is_cut && task.capacity < wanted;
     reply->size = dns_end(&task.answer, code);
 }

@@ -5,11 +5,15 @@
 #include "agent/dns/directory.h"
 #include "agent/dns/hosts.h"
 #include "agent/dns/message.h"
+#include "agent/dns/networks.h"
+#include "agent/dns/settings.h"
 
 /* The client of a query, and its transport. */
 struct dns_client {
-    bool is_local; /* it runs on this machine, so its address is not spoofed */
+    bool is_local; /* it runs on this machine */
     bool uses_tcp;
+    bool can_wait; /* see dns_asked */
+    struct selkie_inet from;
     struct selkie_inet at; /* the local address that the query was sent to */
 };
 
@@ -22,12 +26,20 @@ enum dns_result {
     DNS_WAS_MISSING, /* there is no such name */
     DNS_WAS_REFUSED, /* we are not authoritative for the name or class */
     DNS_WAS_INVALID,
+    DNS_WAS_NOT_READY, /* the answer is not known yet: SERVFAIL, so that clients keep what they have, or ask elsewhere */
     DNS_RESULTS
 };
 
+/* Returns the member that leads an election, or its instance if the election has a service. NULL: nobody leads. */
+typedef const struct listing *leader_finder(const struct directory *directory, const char *election);
+
 struct dns_responder {
+    const struct dns_settings *settings;
     struct directory directory;
+    leader_finder *find_leader;
+    bool is_joining;                  /* the directory may still lack members */
     struct selkie_inet local_address; /* where programs on this machine reach this member */
+    struct networks networks;
     struct host_list hosts;
 };
 
@@ -36,9 +48,11 @@ struct dns_reply {
     size_t size; /* 0: send no response */
     enum dns_result result;
     struct directory_entry *failing; /* a service whose instances are all failing; NULL: none */
+    bool is_capped;                  /* records were left out because the client has a public address */
 };
 
-/* The callback of the UDP and TCP servers for each message. The reply is valid until the next call. */
+/* The callback of the UDP and TCP servers for each message. The reply is valid until the next call. It may
+ * return NULL if the client can wait, and is then called again for this message. */
 typedef const struct dns_reply *dns_asked(void *context, const struct dns_client *client, const void *bytes,
                                           size_t size);
 

@@ -2,33 +2,31 @@
 
 #include "agent/dns/names.h"
 #include "base/fnv.h"
+#include "base/panic.h"
 #include "cli/memory.h"
 
 #include <search.h>
 #include <stdlib.h>
 #include <string.h>
 
-/* Enough for any member: its data holds at most 200 services, with one-letter names. */
-enum { LABELS_SIZE = 4096, STATE_SIZE = 3 };
-
 /* ---- Trees ---- */
 
 static int compare_entries(const void *a, const void *b) {
-    return strcmp(((const struct directory_entry *)a)->name, ((const struct directory_entry *)b)->name);
+    return strcmp(((const struct directory_entry *)a)->key, ((const struct directory_entry *)b)->key);
 }
 
-static int compare_registrations(const void *a, const void *b) {
+static int compare_members(const void *a, const void *b) {
     return memcmp(a, b, SELKIE_INET_ADDR_SIZE); /* the address comes first */
 }
 
 typedef int comparison(const void *a, const void *b);
 
-static void *find(void *const *tree, const void *like, comparison *compare) {
+static void *tree_find(void *const *tree, const void *like, comparison *compare) {
     void *const *node = tfind(like, tree, compare);
     return node != NULL ? *node : NULL;
 }
 
-static void add(void **tree, void *item, comparison *compare) {
+static void tree_add(void **tree, void *item, comparison *compare) {
     if (tsearch(item, tree, compare) == NULL) {
         memory_exhausted();
     }
@@ -36,130 +34,209 @@ static void add(void **tree, void *item, comparison *compare) {
 
 /* ---- Entries ---- */
 
-struct directory_entry *directory_find(const struct directory *directory, const char *name) {
-    const struct directory_entry like = {.name = (char *)name};
-    return find(&directory->entries, &like, compare_entries);
+struct directory_entry *directory_find(const struct directory *directory, const char *key) {
+    const struct directory_entry like = {.key = (char *)key};
+    return tree_find(&directory->entries, &like, compare_entries);
 }
 
-const char *directory_name(const struct registration *registration) {
-    bool is_unique = registration->host != NULL && registration->host->count == 1;
-    return is_unique ? registration->host->name : registration->labels; /* the first one is that of the address */
-}
-
-static void add_member(struct directory *directory, const char *name, const struct directory_member *member) {
-    struct directory_entry *entry = directory_find(directory, name);
+static struct directory_entry *find_or_add_entry(struct directory *directory, const char *key) {
+    struct directory_entry *entry = directory_find(directory, key);
     if (entry == NULL) {
         entry = memory_zeroed(1, sizeof *entry);
-        entry->name = memory_copy(name);
-        add(&directory->entries, entry, compare_entries);
+        entry->key = memory_copy(key);
+        tree_add(&directory->entries, entry, compare_entries);
     }
-    entry->members = memory_for_one_more(entry->members, entry->count, &entry->capacity, sizeof *entry->members);
-    entry->members[entry->count++] = *member;
+    return entry;
 }
 
-static void free_entry(struct directory *directory, struct directory_entry *entry) {
-    (void)tdelete(entry, &directory->entries, compare_entries);
-    free(entry->name);
-    free(entry->members);
-    free(entry);
+static void link_listing(struct listing *listing) {
+    struct directory_entry *entry = listing->entry;
+    entry->listings = memory_for_one_more(entry->listings, entry->count, &entry->capacity, sizeof(struct listing *));
+    listing->index = entry->count++;
+    entry->listings[listing->index] = listing;
 }
 
-static void remove_member(struct directory *directory, const char *name, const struct directory_member *member) {
-    struct directory_entry *entry = directory_find(directory, name);
-    const struct directory_member *at = entry->members;
-    while (at->registration != member->registration || at->port != member->port || at->state != member->state) {
-        at++;
-    }
-    entry->members[at - entry->members] = entry->members[--entry->count];
+static void unlink_listing(struct directory *directory, const struct listing *listing) {
+    struct directory_entry *entry = listing->entry;
+    SELKIE_ASSERT(entry->listings[listing->index] == listing);
+    struct listing *last = entry->listings[--entry->count];
+    last->index = listing->index;
+    entry->listings[last->index] = last;
     if (entry->count == 0) {
-        free_entry(directory, entry);
+        (void)tdelete(entry, &directory->entries, compare_entries);
+        free(entry->key);
+        free(entry->listings);
+        free(entry);
     }
 }
 
-/* ---- Labels ---- */
+/* ---- Listings ---- */
 
-/* A list of names. Each is followed by a NUL, the state and the port. An empty name ends the list. */
-struct labels {
-    char text[LABELS_SIZE];
-    size_t size; /* without the empty name */
-};
+/* The hash, and then its best bits. */
+static uint32_t rank_of(const struct directory *directory, const struct listing *listing) {
+    uint64_t hash = fnv64_add(FNV64_INIT ^ directory->seed, &listing->member->address, SELKIE_INET_ADDR_SIZE);
+    hash = fnv64_add(hash, &listing->address, SELKIE_INET_ADDR_SIZE);
+    return (uint32_t)((hash ^ hash >> 29) * UINT64_C(0xbf58476d1ce4e5b9) >> 32);
+}
 
-static void put(struct labels *labels, const char *name, enum selkie_service_state state, uint16_t port) {
-    size_t size = strlen(name) + 1;
-    if (size + STATE_SIZE < sizeof labels->text - labels->size) {
-        char *at = labels->text + labels->size;
-        memcpy(at, name, size);
-        at[size] = (char)state;
-        memcpy(at + size + 1, &port, sizeof port);
-        labels->size += size + STATE_SIZE;
+/* The listing is not linked into its entry yet, because the member's array may still move. */
+static struct listing *add_listing(struct directory *directory, const char *key, const struct listing *like) {
+    struct directory_member *member = like->member;
+    member->listings = memory_for_one_more(member->listings, member->count, &member->capacity, sizeof *like);
+    struct listing *listing = &member->listings[member->count++];
+    *listing = *like;
+    listing->entry = find_or_add_entry(directory, key);
+    listing->rank = rank_of(directory, listing);
+    return listing;
+}
+
+static void list_names(struct directory *directory, struct directory_member *member, const char *name) {
+    char key[DNS_NAME_SIZE], below[DNS_NAME_SIZE];
+    struct listing like = {.member = member, .address = member->address};
+    selkie_inet_set_port(&like.address, 0);
+    names_by_address(&member->address, key);
+    (void)add_listing(directory, key, &like);
+    names_reversed(&member->address, key);
+    (void)add_listing(directory, key, &like);
+    if (!names_by_name(name, key)) {
+        return;
+    }
+    struct directory_entry *entry = add_listing(directory, key, &like)->entry;
+    member->host = names_is_host(name) ? entry : NULL;
+    for (const char *dot = name; (dot = strchr(dot, '.')) != NULL;) {
+        names_below(key + (++dot - name), below);
+        (void)add_listing(directory, below, &like);
     }
 }
 
-/* Reads the state and port of the first label into *member, and returns the next label. */
-static const char *read_label(const char *label, struct directory_member *member) {
-    const char *state = label + strlen(label) + 1;
-    member->state = (uint8_t)state[0];
-    memcpy(&member->port, state + 1, sizeof member->port);
-    return state + STATE_SIZE;
+static enum listing_state state_of(const struct selkie_node_instance *instance) {
+    return instance->state == SELKIE_SERVICE_DRAINING    ? LISTING_DRAINING
+           : instance->state == SELKIE_SERVICE_PASSING   ? LISTING_PASSING
+           : instance->health == SELKIE_HEALTH_UNCHECKED ? LISTING_UNCHECKED
+                                                         : LISTING_FAILING;
 }
 
-static void list_labels(struct labels *labels, const struct selkie_node_member *member) {
-    char name[DNS_NAME_SIZE];
+/* Compares the member's last listing with those before it. */
+static void mark_shared_address(struct directory_member *member) {
+    struct listing *last = &member->listings[member->count - 1];
+    for (struct listing *other = member->listings; other < last; other++) {
+        if (other->entry == last->entry && memcmp(other->address.ip, last->address.ip, sizeof last->address.ip) == 0) {
+            bool is_last_higher = selkie_inet_port(&last->address) > selkie_inet_port(&other->address);
+            (is_last_higher ? last : other)->shares_address = true;
+        }
+    }
+}
+
+/* The name of an instance's own address resolves in every state, because a client may hold an older SRV record. */
+static void list_instance(struct directory *directory, struct directory_member *member,
+                          const struct selkie_node_instance *instance) {
+    char key[DNS_NAME_SIZE];
+    struct listing like = {
+        .member = member, .address = instance->address, .has_own_address = instance->has_own_address};
+    if (instance->has_own_address) {
+        names_by_address(&instance->address, key);
+        (void)add_listing(directory, key, &like);
+    }
+    like.state = state_of(instance);
+    like.weight = instance->weight;
+    like.is_strict = instance->is_strict;
+    like.tags = instance->tags[0] != '\0' ? memory_copy(instance->tags) : NULL;
+    names_by_service(instance->service, key);
+    (void)add_listing(directory, key, &like);
+    mark_shared_address(member);
+}
+
+static void free_listings(struct directory *directory, struct listing *listings, size_t count) {
+    for (size_t i = 0; i < count; i++) {
+        unlink_listing(directory, &listings[i]);
+        free(listings[i].tags);
+    }
+    free(listings);
+}
+
+/* The old listings are removed last, so that an entry that is still needed stays the same. */
+static void replace_listings(struct directory *directory, struct directory_member *member,
+                             const struct selkie_node_member *source) {
     struct selkie_cursor cursor = {0};
-    struct selkie_node_service service;
-    names_by_address(&member->address, name);
-    put(labels, name, SELKIE_SERVICE_PASSING, 0);
-    names_reversed(&member->address, name);
-    put(labels, name, SELKIE_SERVICE_PASSING, 0);
-    if (names_by_name(member->name, name)) {
-        put(labels, name, SELKIE_SERVICE_PASSING, 0);
+    struct selkie_node_instance instance;
+    struct listing *old_listings = member->listings;
+    size_t old_count = member->count;
+    member->listings = NULL;
+    member->count = member->capacity = 0;
+    member->host = NULL;
+    list_names(directory, member, source->name);
+    while (selkie_node_next_instance(source, &cursor, &instance)) {
+        list_instance(directory, member, &instance);
     }
-    while (selkie_node_next_service(member, &cursor, &service)) {
-        names_by_service(service.name, name);
-        put(labels, name, service.state, service.port);
+    member->listings = memory_resize(member->listings, member->count, sizeof *member->listings);
+    member->capacity = member->count;
+    for (size_t i = 0; i < member->count; i++) {
+        link_listing(&member->listings[i]);
     }
+    free_listings(directory, old_listings, old_count);
+}
+
+const struct listing *directory_find_listing(const struct directory *directory, const struct selkie_inet *address,
+                                             const char *service) {
+    char key[DNS_NAME_SIZE];
+    const struct directory_member *member = tree_find(&directory->members, address, compare_members);
+    if (member == NULL || service[0] == '\0') {
+        return member != NULL ? &member->listings[0] : NULL;
+    }
+    names_by_service(service, key);
+    const struct directory_entry *entry = directory_find(directory, key);
+    const struct listing *found = NULL;
+    size_t count = 0;
+    for (size_t i = 0; i < member->count; i++) {
+        if (member->listings[i].entry == entry) {
+            found = &member->listings[i];
+            count++;
+        }
+    }
+    return count == 1 ? found : NULL;
 }
 
 /* ---- Members ---- */
 
-/* Entries that stay are the same as before. */
-static void relabel(struct directory *directory, struct registration *registration, const struct labels *labels) {
-    struct directory_member member = {.registration = registration, .rank = registration->rank};
-    char *previous = registration->labels;
-    registration->size = labels->size;
-    registration->labels = memory_zeroed(labels->size + 1, 1);
-    memcpy(registration->labels, labels->text, labels->size);
-    for (const char *label = registration->labels, *next; *label != '\0'; label = next) {
-        next = read_label(label, &member);
-        add_member(directory, label, &member);
+static size_t size_of_tags(const char *tags) {
+    const char *end = tags;
+    while (*end != '\0') {
+        end += strlen(end) + 1;
     }
-    for (const char *label = previous, *next; label != NULL && *label != '\0'; label = next) {
-        next = read_label(label, &member);
-        remove_member(directory, label, &member);
+    return (size_t)(end - tags) + 1;
+}
+
+/* Keeps a copy of the member's name, tags and services. Returns false if they are the same as before. */
+static bool update_source(struct directory_member *member, const struct selkie_node_member *source) {
+    size_t name_size = strlen(source->name) + 1, tags_size = size_of_tags(source->tags);
+    size_t services_size = selkie_node_services_size(source), size = name_size + tags_size + services_size;
+    char *copy = memory_resize(NULL, size, 1);
+    memcpy(copy, source->name, name_size);
+    memcpy(copy + name_size, source->tags, tags_size);
+    if (services_size > 0) {
+        memcpy(copy + name_size + tags_size, source->services, services_size);
     }
-    free(previous);
+    bool has_changed = member->source == NULL || size != member->source_size || memcmp(copy, member->source, size) != 0;
+    free(member->source);
+    member->source = copy;
+    member->source_size = size;
+    return has_changed;
 }
 
-/* The hash, and then its best bits. */
-static uint32_t rank_of(const struct directory *directory, const struct selkie_inet *address) {
-    uint64_t hash = fnv64_add(FNV64_INIT ^ directory->seed, address, SELKIE_INET_ADDR_SIZE);
-    return (uint32_t)((hash ^ hash >> 29) * UINT64_C(0xbf58476d1ce4e5b9) >> 32);
+static struct directory_member *add_member(struct directory *directory, const struct selkie_inet *address) {
+    struct directory_member *member = memory_zeroed(1, sizeof *member);
+    member->address = *address;
+    tree_add(&directory->members, member, compare_members);
+    directory->routable_count += !selkie_inet_is_loopback(address);
+    return member;
 }
 
-static struct registration *register_member(struct directory *directory, const struct selkie_inet *address) {
-    struct registration *registration = memory_zeroed(1, sizeof *registration);
-    registration->address = *address;
-    registration->rank = rank_of(directory, address);
-    add(&directory->registered, registration, compare_registrations);
-    return registration;
-}
-
-static void unregister(struct directory *directory, struct registration *registration) {
-    static const struct labels none;
-    relabel(directory, registration, &none);
-    (void)tdelete(registration, &directory->registered, compare_registrations);
-    free(registration->labels);
-    free(registration);
+static void remove_member(struct directory *directory, struct directory_member *member) {
+    directory->routable_count -= !selkie_inet_is_loopback(&member->address);
+    free_listings(directory, member->listings, member->count);
+    (void)tdelete(member, &directory->members, compare_members);
+    free(member->source);
+    free(member);
 }
 
 bool directory_get_member(const struct directory *directory, const struct selkie_inet *address,
@@ -168,31 +245,26 @@ bool directory_get_member(const struct directory *directory, const struct selkie
            (member->status == SELKIE_MEMBER_ALIVE || member->status == SELKIE_MEMBER_SUSPECT);
 }
 
-void directory_follow(struct directory *directory, const struct selkie_inet *address) {
-    struct registration *known = find(&directory->registered, address, compare_registrations);
-    char host[DNS_NAME_SIZE];
-    struct labels labels;
-    struct selkie_node_member member;
-    if (!directory_get_member(directory, address, &member)) {
-        if (known != NULL) {
-            unregister(directory, known);
+bool directory_follow(struct directory *directory, const struct selkie_inet *address) {
+    struct directory_member *member = tree_find(&directory->members, address, compare_members);
+    struct selkie_node_member source;
+    if (!directory_get_member(directory, address, &source)) {
+        if (member != NULL) {
+            remove_member(directory, member);
         }
-        return;
+        return false;
     }
-    labels.size = 0;
-    list_labels(&labels, &member);
-    known = known != NULL ? known : register_member(directory, address);
-    known->is_self = member.is_self;
-    if (known->size == labels.size && memcmp(known->labels, labels.text, labels.size) == 0) {
-        return;
+    bool is_new = member == NULL;
+    member = is_new ? add_member(directory, address) : member;
+    member->is_self = source.is_self;
+    if (update_source(member, &source)) {
+        replace_listings(directory, member, &source);
     }
-    relabel(directory, known, &labels);
-    bool is_host = names_is_host(member.name) && names_by_name(member.name, host);
-    known->host = is_host ? directory_find(directory, host) : NULL;
+    return is_new;
 }
 
 void directory_clear(struct directory *directory) {
-    while (directory->registered != NULL) {
-        unregister(directory, *(struct registration **)directory->registered);
+    while (directory->members != NULL) {
+        remove_member(directory, *(struct directory_member **)directory->members);
     }
 }

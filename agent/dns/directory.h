@@ -1,4 +1,4 @@
-/* An index of the members by their DNS names (names.h), so that a query does not scan all members. */
+/* An index of the members and their instances by key (names.h), so that a query does not scan all members. */
 #ifndef SELKIE_AGENT_DNS_DIRECTORY_H
 #define SELKIE_AGENT_DNS_DIRECTORY_H
 
@@ -10,53 +10,65 @@ typedef bool member_finder(const void *context, const struct selkie_inet *addres
 struct directory {
     member_finder *find;
     const void *context;
-    uint64_t seed;    /* differs between agents, so that their ranks differ */
-    void *entries;    /* struct directory_entry, by name */
-    void *registered; /* struct registration, by address */
+    uint64_t seed;         /* differs between agents, so that their ranks differ */
+    void *entries;         /* struct directory_entry, by key */
+    void *members;         /* struct directory_member, by address */
+    size_t routable_count; /* of the members whose address is not a loopback address */
 };
 
-/* A member as of its last change. */
-struct registration {
+/* From best to worst. */
+enum listing_state { LISTING_PASSING, LISTING_UNCHECKED, LISTING_FAILING, LISTING_DRAINING };
+
+/* A member or one of its instances, under one key. A member counts as a passing instance without a port. */
+struct listing {
+    struct directory_member *member;
+    struct directory_entry *entry;
+    size_t index;               /* in the entry */
+    struct selkie_inet address; /* port 0: it has none */
+    uint32_t rank;              /* a stable random number; if not all fit into a response, low ranks are kept */
+    enum listing_state state;
+    uint16_t weight;
+    bool is_strict, has_own_address;
+    bool shares_address; /* the member has an instance of the same service at this IP address, with a lower port */
+    char *tags;          /* NULL: none */
+};
+
+/* A member that is alive or suspect, as of its last change. */
+struct directory_member {
     struct selkie_inet address;
-    uint32_t rank; /* see struct directory_member */
     bool is_self;
     struct directory_entry *host; /* the entry of its own name; NULL: that is not a valid host name */
-    char *labels;                 /* its names, with the states of services: see struct labels */
-    size_t size;
+    struct listing *listings;     /* the first is that of the member under the key of its address */
+    size_t count, capacity;
+    char *source; /* the name, tags and services from which the listings were made */
+    size_t source_size;
     uint8_t distance; /* for hosts.c, like the following fields */
     bool is_measured;
     uint64_t distance_expires_ms; /* when to recompute the distance */
 };
 
-/* One of the members that share a name. */
-struct directory_member {
-    struct registration *registration;
-    uint32_t rank; /* a stable random number; if not all members fit into a response, low ranks are kept */
-    uint16_t port; /* of the service with this name; 0: it has none, or this is another name */
-    uint8_t state; /* enum selkie_service_state of the service; passing for other names */
-};
-
-/* The members that share a name. */
+/* The listings that share a key. */
 struct directory_entry {
-    char *name;
-    struct directory_member *members;
+    char *key;
+    struct listing **listings;
     size_t count, capacity;
     uint64_t warned_at_ms; /* when the log last warned that all of them are failing; 0: never */
 };
 
-/* Finds a member that is alive or suspect. Returns false if there is none at this address. */
+/* Reads a member from the node. Returns false unless it is alive or suspect. */
 bool directory_get_member(const struct directory *directory, const struct selkie_inet *address,
                           struct selkie_node_member *member);
 
-/* Updates the index for the member at this address, which may have changed. */
-void directory_follow(struct directory *directory, const struct selkie_inet *address);
+/* Updates the index for the member at this address, which may have changed. Returns true if it is new. */
+bool directory_follow(struct directory *directory, const struct selkie_inet *address);
 
-/* Returns NULL if no member has this name. Valid until the next change. */
-struct directory_entry *directory_find(const struct directory *directory, const char *name);
+/* Returns NULL if nothing has this key. Valid until the next change. */
+struct directory_entry *directory_find(const struct directory *directory, const char *key);
 
-/* Returns a unique, valid host name for the member: its own name if that qualifies, otherwise the name made from its
- * address. Valid until the next change. */
-const char *directory_name(const struct registration *registration);
+/* Returns the member's only instance of a service, or the member itself if `service` is "". Returns NULL if there is no
+ * such member, or it has not exactly one instance. Valid until the next change. */
+const struct listing *directory_find_listing(const struct directory *directory, const struct selkie_inet *address,
+                                             const char *service);
 
 /* Removes all members. */
 void directory_clear(struct directory *directory);

@@ -12,8 +12,10 @@
 #include <string.h>
 
 enum {
-    WARNING_INTERVAL_MS = 60000, /* the interval between warnings that a service is failing everywhere */
-    LOCAL_ADDRESS_MS = 10000     /* how long the local address is cached */
+    WARNING_INTERVAL_MS = 60000, /* the interval between two warnings of one kind */
+    INTERFACES_MS = 10000,       /* how long the addresses of this machine are cached */
+    JOINING_MS = 15000,          /* how long the seeds may be silent before the agent answers as a cluster of one */
+    SETTLING_MS = 150            /* joining is over when no further member has appeared for this long */
 };
 
 struct dns {
@@ -21,7 +23,9 @@ struct dns {
     struct dns_responder responder;
     struct dns_reply reply;
     struct selkie_inet self; /* the address of this member when the cache was filled */
-    uint64_t found_local_at_ms;
+    uint64_t interfaces_read_at_ms;
+    uint64_t member_added_at_ms;  /* 0: no other member has appeared yet */
+    uint64_t warned_of_cap_at_ms; /* see is_warning_due */
     struct dns_listener *listeners;
     struct dns_tcp tcp;
     uint64_t queries[DNS_RESULTS];
@@ -31,6 +35,12 @@ struct dns {
 
 static bool find_member(const void *node, const struct selkie_inet *address, struct selkie_node_member *member) {
     return selkie_node_find((const selkie_node *)node, address, member);
+}
+
+/* The node has no named elections. */
+static const struct listing *find_leader(const struct directory *directory, const char *name) {
+    (void)directory, (void)name;
+    return NULL;
 }
 
 /* The node does not report changes of the local member. */
@@ -44,40 +54,100 @@ static void follow_self(struct dns *dns) {
         dns->self = self.address;
     }
     directory_follow(&responder->directory, &self.address);
-    if (has_moved || now - dns->found_local_at_ms >= LOCAL_ADDRESS_MS) {
+    if (has_moved || now - dns->interfaces_read_at_ms >= INTERFACES_MS) {
         responder->local_address = local_address_find(&self.address);
-        dns->found_local_at_ms = now;
+        networks_refresh(&responder->networks);
+        dns->interfaces_read_at_ms = now;
     }
 }
 
-void dns_follow(struct dns *dns, const struct selkie_node_member *member) {
-    if (dns != NULL) {
-        directory_follow(&dns->responder.directory, &member->address);
-        directory_follow(&dns->responder.directory, &member->former);
+/* The first machine of a cluster often has itself as its only seed. */
+static bool is_own_seed(const selkie_node *node) {
+    struct selkie_cursor cursor = {0};
+    struct selkie_node_seed seed;
+    size_t own = 0, others = 0;
+    while (selkie_node_next_seed(node, &cursor, &seed)) {
+        ++*(seed.is_self ? &own : &others);
     }
+    return own > 0 && others == 0;
+}
+
+/* One NXDOMAIN makes a load balancer drop all servers, so we are more careful than the node: that calls itself alone
+ * after a few seconds, and joined when it may have only the first part of a long member list. An agent that is cut off
+ * later has seen the others fail, so it never returns to this state. */
+static bool is_still_joining(const struct dns *dns) {
+    const selkie_node *node = dns->agent->member.node;
+    uint64_t now = uv_now(&dns->agent->loop);
+    if (!dns->responder.is_joining || now - dns->agent->start_ms >= JOINING_MS) {
+        return false;
+    }
+    if (dns->member_added_at_ms != 0 && selkie_node_get_state(node) != SELKIE_NODE_STATE_JOINING) {
+        return now - dns->member_added_at_ms < SETTLING_MS;
+    }
+    return selkie_node_get_state(node) != SELKIE_NODE_STATE_ALONE || !is_own_seed(node);
+}
+
+void dns_follow(struct dns *dns, const struct selkie_node_member *member) {
+    if (dns == NULL) {
+        return;
+    }
+    dns->responder.is_joining = is_still_joining(dns);
+    if (directory_follow(&dns->responder.directory, &member->address) && !member->is_self) {
+        dns->member_added_at_ms = uv_now(&dns->agent->loop);
+    }
+    directory_follow(&dns->responder.directory, &member->former);
 }
 
 /* ---- Queries ---- */
 
-static void warn_all_failing(struct dns *dns, struct directory_entry *service) {
+/* `*warned_at_ms` is 0 before the first warning. */
+static bool is_warning_due(const struct dns *dns, uint64_t *warned_at_ms) {
     uint64_t now = uv_now(&dns->agent->loop) + WARNING_INTERVAL_MS; /* so that it is never 0 */
-    if (now - service->warned_at_ms >= WARNING_INTERVAL_MS) {
-        service->warned_at_ms = now;
+    bool is_due = now - *warned_at_ms >= WARNING_INTERVAL_MS;
+    *warned_at_ms = is_due ? now : *warned_at_ms;
+    return is_due;
+}
+
+static void warn_all_failing(const struct dns *dns, struct directory_entry *service) {
+    if (is_warning_due(dns, &service->warned_at_ms)) {
         log_write(&dns->agent->options.log, SELKIE_LOG_WARNING,
                   "all instances of the service %.*s are failing their health checks, so DNS returns all of them",
-                  (int)strcspn(service->name, "."), service->name);
+                  (int)strcspn(service->key, "."), service->key);
     }
+}
+
+static void warn_of_cap(struct dns *dns, const struct dns_client *client) {
+    char text[SELKIE_INET_TEXT_SIZE];
+    if (is_warning_due(dns, &dns->warned_of_cap_at_ms)) {
+        log_write(&dns->agent->options.log, SELKIE_LOG_WARNING,
+                  "truncated a DNS response to %s: over UDP, a public address gets at most four times the size of its "
+                  "query. Have the client use TCP, or a private address",
+                  selkie_inet_format(&client->from, text));
+    }
+}
+
+/* Joining usually takes milliseconds. That is worth waiting for, because nginx fails a request at the first SERVFAIL. */
+static bool is_answer_imminent(const struct dns *dns) {
+    return dns->reply.result == DNS_WAS_NOT_READY && dns->responder.is_joining &&
+           selkie_node_get_state(dns->agent->member.node) != SELKIE_NODE_STATE_ALONE;
 }
 
 static const struct dns_reply *on_question(void *context, const struct dns_client *client, const void *bytes,
                                            size_t size) {
     struct dns *dns = context;
     follow_self(dns);
+    dns->responder.is_joining = is_still_joining(dns);
     dns->responder.hosts.now_ms = uv_now(&dns->agent->loop);
     dns_answer(&dns->responder, client, bytes, size, &dns->reply);
+    if (client->can_wait && is_answer_imminent(dns)) {
+        return NULL;
+    }
     dns->queries[dns->reply.result]++;
     if (dns->reply.failing != NULL) {
         warn_all_failing(dns, dns->reply.failing);
+    }
+    if (dns->reply.is_capped) {
+        warn_of_cap(dns, client);
     }
     return &dns->reply;
 }
@@ -148,7 +218,8 @@ static const struct dns_listener *find_overlap(const struct dns *dns, const stru
 }
 
 /* Appends the listener, to keep the order of the settings. */
-static bool open_one(struct dns *dns, const char *address, const struct selkie_inet *wanted, struct error *error) {
+static bool open_one(struct dns *dns, const char *domain, const char *address, const struct selkie_inet *wanted,
+                     struct error *error) {
     char text[SELKIE_INET_TEXT_SIZE];
     struct dns_listener **end = &dns->listeners, *listener = dns_listener_open(&dns->tcp, address, error);
     const struct dns_listener *overlap = listener == NULL ? find_overlap(dns, wanted) : NULL;
@@ -164,18 +235,21 @@ static bool open_one(struct dns *dns, const char *address, const struct selkie_i
         end = &(*end)->next;
     }
     *end = listener;
-    log_write(&dns->agent->options.log, SELKIE_LOG_INFO, "serving DNS for the domain selkie at %s",
+    log_write(&dns->agent->options.log, SELKIE_LOG_INFO, "serving DNS for the domain %s at %s", domain,
               selkie_inet_format(&listener->bound, text));
     return true;
 }
 
 /* ---- Life cycle ---- */
 
-static void begin(struct agent *agent) {
+static void start_server(struct agent *agent) {
     struct selkie_cursor cursor = {0};
     struct selkie_node_member member;
     struct dns *dns = agent->dns = memory_zeroed(1, sizeof *dns);
     dns->agent = agent;
+    dns->responder.settings = &agent->options.dns_settings;
+    dns->responder.find_leader = find_leader;
+    dns->responder.is_joining = selkie_node_get_state(agent->member.node) == SELKIE_NODE_STATE_JOINING;
     dns->responder.directory =
         (struct directory){.find = find_member, .context = agent->member.node, .seed = uv_hrtime()};
     dns->responder.hosts.random = uv_hrtime();
@@ -186,15 +260,20 @@ static void begin(struct agent *agent) {
     }
 }
 
-bool dns_open(struct agent *agent, const char *addresses, struct error *error) {
+bool dns_open(struct agent *agent, const struct agent_options *options, struct error *error) {
+    const struct dns_settings *settings = &options->dns_settings;
+    const char *addresses = options->dns;
     char text[ADDRESS_SIZE];
     struct selkie_inet wanted;
     bool good = true;
+    if (addresses[0] == '\0' && (settings->ttl_s != 0 || strcmp(settings->domain, DNS_DEFAULT_DOMAIN) != 0)) {
+        log_write(&options->log, SELKIE_LOG_WARNING, "--dns-domain and --dns-ttl have no effect without --dns");
+    }
     while (good && next_wanted(&addresses, text, &wanted)) {
         if (agent->dns == NULL) {
-            begin(agent);
+            start_server(agent);
         }
-        good = is_open(agent->dns, &wanted) || open_one(agent->dns, text, &wanted, error);
+        good = is_open(agent->dns, &wanted) || open_one(agent->dns, settings->domain, text, &wanted, error);
     }
     return good;
 }
@@ -222,5 +301,6 @@ void dns_stop(struct agent *agent) {
         close_all_but(agent->dns, "");
         dns_tcp_stop(&agent->dns->tcp);
         directory_clear(&agent->dns->responder.directory);
+        networks_free(&agent->dns->responder.networks);
     }
 }

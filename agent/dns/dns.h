@@ -6,10 +6,11 @@
 #include "cli/error.h"
 
 struct agent;
+struct agent_options;
 struct dns;
 
-/* Starts listening on each address of this comma-separated list, unless the agent already does. */
-bool dns_open(struct agent *agent, const char *addresses, struct error *error);
+/* Starts listening on each DNS address of these settings, unless the agent already does. */
+bool dns_open(struct agent *agent, const struct agent_options *options, struct error *error);
 
 /* Stops listening on addresses that are not in the agent's settings. */
 void dns_close_others(struct agent *agent);

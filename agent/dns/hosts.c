@@ -32,31 +32,53 @@ static uint8_t distance_of(uint64_t round_trip_us) {
 /* Looking up a member is the most expensive step, so distances are cached. They also have hysteresis: otherwise members
  * near a threshold would flap in and out of truncated responses. */
 static void update_distance(const struct host_list *list, const struct directory *directory,
-                            struct registration *registration) {
-    struct selkie_node_member member;
-    if (list->now_ms < registration->distance_expires_ms ||
-        !directory_get_member(directory, &registration->address, &member)) {
+                            struct directory_member *member) {
+    struct selkie_node_member source;
+    if (list->now_ms < member->distance_expires_ms || !directory_get_member(directory, &member->address, &source)) {
         return;
     }
-    uint64_t us = member.round_trip_us;
-    bool is_close = distance_of(us / 2) <= registration->distance && registration->distance <= distance_of(2 * us);
-    if (!is_close || !registration->is_measured) {
-        registration->distance = distance_of(us);
+    uint64_t us = source.round_trip_us;
+    bool is_close = distance_of(us / 2) <= member->distance && member->distance <= distance_of(2 * us);
+    if (!is_close || !member->is_measured) {
+        member->distance = distance_of(us);
     }
-    registration->is_measured = us > 0;
-    registration->distance_expires_ms = list->now_ms + (us > 0 ? DISTANCE_MS : FIRST_DISTANCE_MS);
+    member->is_measured = us > 0;
+    member->distance_expires_ms = list->now_ms + (us > 0 ? DISTANCE_MS : FIRST_DISTANCE_MS);
 }
 
-/* ---- Members ---- */
+/* ---- Loopback addresses ---- */
 
-static void begin(struct host_list *list, bool all_fail) {
+/* A member with a loopback address can be on another machine, where a second agent relays its gossip. It is on this
+ * machine if the whole cluster is, or if it has answered a direct probe: only those have a round-trip time. */
+static bool is_on_this_machine(const struct host_list *list, const struct directory *directory,
+                               struct directory_member *member) {
+    if (member->is_self || !selkie_inet_is_loopback(&member->address)) {
+        return member->is_self;
+    }
+    update_distance(list, directory, member);
+    return directory->routable_count == 0 || member->is_measured;
+}
+
+/* For a remote client, answer.c replaces the loopback address of a member by an address of this machine. That would not
+ * help for an instance that says itself that it listens on loopback. */
+static bool is_reachable(const struct host_list *list, const struct directory *directory,
+                         const struct listing *listing) {
+    if (!selkie_inet_is_loopback(&listing->address)) {
+        return true;
+    }
+    return (list->is_client_local || !listing->has_own_address) && is_on_this_machine(list, directory, listing->member);
+}
+
+/* ---- Selection ---- */
+
+static void clear_list(struct host_list *list) {
     list->count = 0;
     list->highest = UINT32_MAX;
-    list->all_fail = all_fail;
+    list->all_fail = list->has_unchecked = false;
 }
 
-/* Drops half of the members, always the same half. */
-static void make_room(struct host_list *list) {
+/* Drops half of the hosts, always the same half. */
+static void halve_list(struct host_list *list) {
     size_t kept = 0;
     list->highest /= 2;
     for (size_t i = 0; i < list->count; i++) {
@@ -67,31 +89,43 @@ static void make_room(struct host_list *list) {
     list->count = kept;
 }
 
-/* Passing instances replace failing ones. */
-static void add_host(struct host_list *list, const struct directory_member *member) {
-    bool passes = member->state == SELKIE_SERVICE_PASSING;
-    if (passes && list->all_fail) {
-        begin(list, false);
+static void add_host(struct host_list *list, const struct listing *listing) {
+    while (list->count == HOSTS_MAX && listing->rank <= list->highest && list->highest > 0) {
+        halve_list(list);
     }
-    if (passes == list->all_fail || member->rank > list->highest) {
-        return;
-    }
-    while (list->count == HOSTS_MAX) {
-        make_room(list);
-    }
-    if (member->rank <= list->highest) {
-        list->hosts[list->count++] =
-            (struct host){.registration = member->registration, .rank = member->rank, .port = member->port};
+    if (list->count < HOSTS_MAX && listing->rank <= list->highest) {
+        list->hosts[list->count++] = (struct host){.listing = listing, .rank = listing->rank};
     }
 }
 
-static void describe(const struct host_list *list, const struct directory *directory, struct host *host) {
-    struct registration *registration = host->registration;
-    update_distance(list, directory, registration);
-    host->address = registration->address;
-    host->name = directory_name(registration);
-    host->is_self = registration->is_self;
-    host->distance = registration->distance;
+static bool has_tag(const struct listing *listing, const char *tag) {
+    if (tag[0] == '\0' || listing->tags == NULL) {
+        return tag[0] == '\0';
+    }
+    const struct selkie_node_instance instance = {.struct_size = sizeof instance, .tags = listing->tags};
+    return selkie_node_instance_has_tag(&instance, tag);
+}
+
+static enum listing_state find_eligible_state(const struct host_list *list, const struct directory *directory,
+                                              const struct directory_entry *entry) {
+    enum listing_state best = LISTING_FAILING;
+    for (size_t i = 0; i < entry->count && best != LISTING_PASSING; i++) {
+        const struct listing *listing = entry->listings[i];
+        if (listing->is_strict) {
+            best = LISTING_PASSING;
+        } else if (listing->state < best && is_reachable(list, directory, listing)) {
+            best = listing->state;
+        }
+    }
+    return best;
+}
+
+static void set_distances(struct host_list *list, const struct directory *directory) {
+    for (size_t i = 0; i < list->count; i++) {
+        struct directory_member *member = list->hosts[i].listing->member;
+        update_distance(list, directory, member);
+        list->hosts[i].distance = member->distance;
+    }
 }
 
 /* ---- Order ---- */
@@ -132,16 +166,30 @@ void hosts_keep(struct host_list *list, size_t count) {
     sort(list);
 }
 
-void hosts_list(struct host_list *list, const struct directory *directory, const struct directory_entry *entry) {
-    begin(list, true);
+void hosts_list(struct host_list *list, const struct directory *directory, const struct directory_entry *entry,
+                const char *tag) {
+    enum listing_state eligible = find_eligible_state(list, directory, entry);
+    clear_list(list);
     for (size_t i = 0; i < entry->count; i++) {
-        if (entry->members[i].state != SELKIE_SERVICE_DRAINING) {
-            add_host(list, &entry->members[i]);
+        const struct listing *listing = entry->listings[i];
+        if (!has_tag(listing, tag) || !is_reachable(list, directory, listing)) {
+            continue;
+        }
+        if (listing->state == eligible) {
+            add_host(list, listing);
+        } else if (listing->state == LISTING_UNCHECKED) {
+            list->has_unchecked = true;
         }
     }
-    for (size_t i = 0; i < list->count; i++) {
-        describe(list, directory, &list->hosts[i]);
-    }
-    list->all_fail = list->all_fail && list->count > 0;
+    list->all_fail = eligible == LISTING_FAILING && list->count > 0;
+    set_distances(list, directory);
     sort(list);
+}
+
+void hosts_list_one(struct host_list *list, const struct directory *directory, const struct listing *listing) {
+    clear_list(list);
+    if (is_reachable(list, directory, listing)) {
+        add_host(list, listing);
+    }
+    set_distances(list, directory);
 }

@@ -6,6 +6,7 @@ enum {
     HEADER_SIZE = 12,
     LABEL_MAX = 63,
     POINTER = 0xc0,
+    TYPE_AND_CLASS_SIZE = 4,
     RECORD_SIZE = 10, /* of what lies between the name and the data of a record */
     OPT_SIZE = 1 + RECORD_SIZE,
     UDP_SIZE_MIN = 512,
@@ -66,51 +67,65 @@ static size_t skip_name(const struct dns_question *question, size_t at) {
     return at + 1;
 }
 
-static enum dns_code read_edns(struct dns_question *question, const uint8_t *record) {
-    if (question->has_edns) {
-        return DNS_FORMAT_ERROR;
-    }
+/* Even a malformed OPT record gets one in the response: that tells the client that we do know EDNS (RFC 6891, 7). */
+static enum dns_code read_edns(struct dns_question *question, const uint8_t *name, const uint8_t *record) {
+    bool is_valid = !question->has_edns && name[0] == 0;
     unsigned udp_size = get_u16(record + 2), version = record[5];
     question->has_edns = true;
     question->udp_size = (uint16_t)(udp_size > UDP_SIZE_MIN ? udp_size : UDP_SIZE_MIN);
     question->wants_dnssec = (record[6] & DNSSEC_OK) != 0;
-    return version == 0 ? DNS_NO_ERROR : DNS_BAD_VERSION;
+    return !is_valid ? DNS_FORMAT_ERROR : version == 0 ? DNS_NO_ERROR : DNS_BAD_VERSION;
 }
 
-/* Of the records after the question, only the EDNS record matters. */
+/* Of the records after the questions, only the OPT record matters. */
 static enum dns_code read_records(struct dns_question *question) {
     const uint8_t *bytes = question->bytes;
     unsigned count = get_u16(bytes + 6) + get_u16(bytes + 8) + get_u16(bytes + 10);
     enum dns_code code = DNS_NO_ERROR;
-    for (size_t at = question->end; count > 0 && code == DNS_NO_ERROR; count--) {
+    size_t at = DNS_QUESTION_AT;
+    for (unsigned questions = get_u16(bytes + 4); questions > 0 && at < question->size; questions--) {
+        at = skip_name(question, at) + TYPE_AND_CLASS_SIZE;
+    }
+    for (; count > 0 && code == DNS_NO_ERROR; count--) {
         size_t record = skip_name(question, at), data = record + RECORD_SIZE;
-        if (data > question->size || get_u16(bytes + data - 2) > question->size - data) {
+        if (data > question->size) {
             return DNS_FORMAT_ERROR;
         }
         if (get_u16(bytes + record) == DNS_OPT) {
-            code = bytes[at] == 0 ? read_edns(question, bytes + record) : DNS_FORMAT_ERROR;
+            code = read_edns(question, bytes + at, bytes + record);
         }
         at = data + get_u16(bytes + data - 2);
+        code = at > question->size ? DNS_FORMAT_ERROR : code;
     }
     return code;
 }
 
+/* Returns false unless the message has exactly one question, which is well formed. */
+static bool read_question(struct dns_question *question) {
+    const uint8_t *bytes = question->bytes;
+    size_t end = get_u16(bytes + 4) == 1 ? read_name(question, DNS_QUESTION_AT) : 0;
+    if (end == 0 || question->size - end < TYPE_AND_CLASS_SIZE) {
+        return false;
+    }
+    question->type = (uint16_t)get_u16(bytes + end);
+    question->class = (uint16_t)get_u16(bytes + end + 2);
+    question->end = end + TYPE_AND_CLASS_SIZE;
+    return true;
+}
+
+/* A message that we reject is read to its end too, because the response needs an OPT record if the query has one. */
 enum dns_code dns_read(struct dns_question *question, const uint8_t *bytes, size_t size) {
     *question = (struct dns_question){.bytes = bytes, .size = size, .end = DNS_QUESTION_AT, .udp_size = UDP_SIZE_MIN};
     if (size < HEADER_SIZE || (bytes[2] & IS_ANSWER) != 0) {
         return DNS_SILENCE;
     }
-    if ((bytes[2] & OPCODE) != 0) {
-        return DNS_NOT_IMPLEMENTED;
-    }
-    size_t end = get_u16(bytes + 4) == 1 ? read_name(question, DNS_QUESTION_AT) : 0;
-    if (end == 0 || size - end < 4) {
-        return DNS_FORMAT_ERROR;
-    }
-    question->type = (uint16_t)get_u16(bytes + end);
-    question->class = (uint16_t)get_u16(bytes + end + 2);
-    question->end = end + 4;
-    return read_records(question);
+    bool has_question = read_question(question);
+    enum dns_code code = read_records(question);
+    return (bytes[2] & OPCODE) != 0 ? DNS_NOT_IMPLEMENTED : has_question ? code : DNS_FORMAT_ERROR;
+}
+
+size_t dns_suffix_at(const struct dns_question *question, const char *suffix) {
+    return question->end - TYPE_AND_CLASS_SIZE - (strlen(suffix) + 2); /* the first length byte, and the root */
 }
 
 /* ---- Responses ---- */
@@ -131,10 +146,11 @@ size_t dns_add(struct dns_answer *answer, enum dns_section section, size_t owner
         return 0;
     }
     uint8_t *record = answer->bytes + start;
-    memset(record, 0, 2 + RECORD_SIZE);
     put_u16(record, (unsigned)POINTER << 8 | owner);
     put_u16(record + 2, type);
     put_u16(record + 4, DNS_CLASS_IN);
+    put_u16(record + 6, answer->ttl_s >> 16);
+    put_u16(record + 8, answer->ttl_s);
     put_u16(record + 10, size);
     memcpy(answer->bytes + at, data, size);
     answer->size = at + size;

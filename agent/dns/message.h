@@ -29,6 +29,7 @@ enum { DNS_CLASS_IN = 1, DNS_CLASS_ANY = 255 };
 enum dns_code {
     DNS_NO_ERROR = 0,
     DNS_FORMAT_ERROR = 1,
+    DNS_SERVER_FAILURE = 2,
     DNS_NO_SUCH_NAME = 3,
     DNS_NOT_IMPLEMENTED = 4,
     DNS_REFUSED = 5,
@@ -52,6 +53,9 @@ struct dns_question {
 /* Parses a message. `bytes` must stay valid until the response is written. */
 enum dns_code dns_read(struct dns_question *question, const uint8_t *bytes, size_t size);
 
+/* Returns the offset in the message of a domain that the question's name ends with. */
+size_t dns_suffix_at(const struct dns_question *question, const char *suffix);
+
 /* ---- Responses ---- */
 
 enum dns_section { DNS_ANSWER, DNS_AUTHORITY, DNS_ADDITIONAL };
@@ -66,15 +70,15 @@ struct dns_answer {
     uint8_t *bytes;
     size_t size, capacity;
     uint16_t counts[3]; /* of records, by section */
-    bool is_cut;
+    uint32_t ttl_s;     /* of the records that are added from now on; 0 after dns_begin */
+    bool is_cut;        /* truncated */
 };
 
 /* Starts a response of at most `capacity` bytes, which must hold the question and DNS_QUESTION_AT more. */
 void dns_begin(struct dns_answer *answer, const struct dns_question *question, uint8_t *bytes, size_t capacity);
 
-/* Adds a record. `owner` is the offset of its name in the response. The TTL is always 0, because members come and go.
- * Returns the offset of the data, or 0 if the record does not fit. In that case the response is marked as truncated,
- * unless the record belongs to the additional section. */
+/* Adds a record. `owner` is the offset of its name in the response. Returns the offset of the data, or 0 if the record
+ * does not fit. In that case the response is marked as truncated, unless the record belongs to the additional section. */
 size_t dns_add(struct dns_answer *answer, enum dns_section section, size_t owner, enum dns_type type, const void *data,
                size_t size);
 

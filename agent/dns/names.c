@@ -11,7 +11,7 @@ enum { LABEL_MAX = 63, IPV4_AT = 12 /* the offset in an IPv4-mapped IPv6 address
 
 /* Returns false, and writes an empty string, if the name is too long for a query. */
 static bool write_key(char key[DNS_NAME_SIZE], const char *name, const char *suffix) {
-    static const size_t capacity = DNS_NAME_SIZE - sizeof "." DNS_DOMAIN - 1; /* the wire format takes one more byte */
+    static const size_t capacity = DNS_NAME_SIZE - sizeof ".x" - 1; /* the shortest domain, and the root label */
     size_t length = strlen(name), suffix_size = strlen(suffix) + 1;
     key[0] = '\0';
     if (length + suffix_size > capacity) {
@@ -50,6 +50,10 @@ bool names_by_name(const char *name, char key[DNS_NAME_SIZE]) {
     return name[0] != '\0' && write_key(key, name, ".node");
 }
 
+void names_below(const char *parent, char key[DNS_NAME_SIZE]) {
+    (void)write_key(key, parent, "*");
+}
+
 void names_by_service(const char *service, char key[DNS_NAME_SIZE]) {
     (void)write_key(key, service, ".service");
 }
@@ -78,51 +82,90 @@ static bool strip_suffix(char *name, const char *end) {
     return true;
 }
 
-/* `web` or `_web._tcp`. Members do not say what protocol a service speaks. */
-static bool read_service(char *name, char key[DNS_NAME_SIZE]) {
-    bool has_protocol = name[0] == '_' && (strip_suffix(name, "._tcp") || strip_suffix(name, "._udp"));
-    const char *service = name + has_protocol;
-    if (service[strspn(service, LETTERS "-")] != '\0') {
-        return false;
+/* Services, tags and elections are named by one such label. */
+static bool is_label(const char *text) {
+    return text[0] != '\0' && text[strspn(text, LETTERS "-")] == '\0';
+}
+
+/* Members do not say what protocol a service speaks, so both mean all instances. */
+static bool is_protocol(const char *label) {
+    return strcmp(label, "tcp") == 0 || strcmp(label, "udp") == 0;
+}
+
+/* `web`, `canary.web`, `_web._tcp` or `_web._canary`. Sets the key to `web`, and returns `kind` if the text is valid. */
+static enum name_kind read_labels(struct name *name, char *text, enum name_kind kind) {
+    char *dot = strchr(text, '.');
+    const char *subject = text, *tag = "";
+    if (dot == NULL && text[0] == '_') { /* resolvers ask for each suffix of `_web._canary` in turn (RFC 9156) */
+        return is_label(text + 1) ? NAME_EMPTY_NONTERMINAL : NAME_MISSING;
     }
-    names_by_service(service, key);
-    return true;
+    if (dot != NULL) {
+        bool is_rfc_2782 = text[0] == '_' && dot[1] == '_';
+        *dot = '\0';
+        subject = is_rfc_2782 ? text + 1 : dot + 1;
+        tag = is_rfc_2782 ? dot + 2 : text;
+        if (!is_label(tag)) {
+            return NAME_MISSING;
+        }
+        tag = is_rfc_2782 && is_protocol(tag) ? "" : tag;
+    }
+    snprintf(name->tag, sizeof name->tag, "%s", tag);
+    return is_label(subject) && write_key(name->key, subject, kind == NAME_SERVICE ? ".service" : "") ? kind
+                                                                                                      : NAME_MISSING;
+}
+
+static enum name_kind read_leader(struct name *name, char *text) {
+    enum name_kind kind = read_labels(name, text, NAME_LEADER);
+    return name->tag[0] == '\0' ? kind : NAME_MISSING;
 }
 
 /* In a member name, a dot within a label is equivalent to a dot between labels. */
-static bool read_member(char *name, char key[DNS_NAME_SIZE]) {
-    for (char *dot = name; (dot = strchr(dot, '\1')) != NULL;) {
+static enum name_kind read_member(struct name *name, char *text) {
+    for (char *dot = text; (dot = strchr(dot, '\1')) != NULL;) {
         *dot = '.';
     }
-    return names_by_name(name, key);
+    return names_by_name(text, name->key) ? NAME_MEMBER : NAME_MISSING;
 }
 
-static enum name_kind read_ours(char *name, char key[DNS_NAME_SIZE]) {
-    if (strcmp(name, "node") == 0 || strcmp(name, "addr") == 0 || strcmp(name, "service") == 0 ||
-        strcmp(name, "_tcp.service") == 0 || strcmp(name, "_udp.service") == 0) {
+/* `0a000005` or `8081.0a000005`. */
+static enum name_kind read_address(struct name *name, const char *text) {
+    size_t digits = strspn(text, "0123456789");
+    const char *address = text[digits] == '.' ? text + digits + 1 : text;
+    return write_key(name->key, address, ".addr") ? NAME_MEMBER : NAME_MISSING;
+}
+
+static enum name_kind read_ours(struct name *name, char *text) {
+    if (strcmp(text, "node") == 0 || strcmp(text, "addr") == 0 || strcmp(text, "service") == 0 ||
+        strcmp(text, "leader") == 0) {
         return NAME_EMPTY_NONTERMINAL;
     }
-    if (strip_suffix(name, ".service")) {
-        return read_service(name, key) ? NAME_SERVICE : NAME_MISSING;
+    if (strip_suffix(text, ".node")) {
+        return read_member(name, text);
     }
-    if (strip_suffix(name, ".node")) {
-        return read_member(name, key) ? NAME_MEMBER : NAME_MISSING;
+    if (strip_suffix(text, ".addr")) {
+        return read_address(name, text);
     }
-    if (strip_suffix(name, ".addr")) {
-        return write_key(key, name, ".addr") ? NAME_MEMBER : NAME_MISSING;
+    if (strip_suffix(text, ".leader")) {
+        return read_leader(name, text);
     }
-    return strcmp(name, "ns") == 0 ? NAME_SERVER : NAME_MISSING;
+    if (strip_suffix(text, ".service") || text[0] == '_') {
+        return read_labels(name, text, NAME_SERVICE);
+    }
+    return strcmp(text, "ns") == 0 ? NAME_SERVER : NAME_MISSING;
 }
 
-enum name_kind names_read(const char *name, char key[DNS_NAME_SIZE]) {
-    char text[DNS_NAME_SIZE];
-    snprintf(key, DNS_NAME_SIZE, "%s", name);
-    snprintf(text, sizeof text, "%s", name);
-    if (strip_suffix(text, ".arpa")) {
-        return NAME_ADDRESS;
+/* Our domain comes first, because it may be below `arpa`, as home.arpa is. */
+void names_read(struct name *name, const char *text, const char *domain) {
+    char rest[DNS_NAME_SIZE];
+    snprintf(rest, sizeof rest, "%s", text);
+    name->key[0] = name->tag[0] = '\0';
+    if (strcmp(text, domain) == 0) {
+        name->kind = NAME_DOMAIN;
+    } else if (strip_suffix(rest, domain) && strip_suffix(rest, ".")) {
+        name->kind = read_ours(name, rest);
+    } else {
+        snprintf(name->key, sizeof name->key, "%s", text);
+        snprintf(rest, sizeof rest, "%s", text);
+        name->kind = strip_suffix(rest, ".arpa") ? NAME_ADDRESS : NAME_FOREIGN;
     }
-    if (strcmp(text, DNS_DOMAIN) == 0) {
-        return NAME_DOMAIN;
-    }
-    return strip_suffix(text, "." DNS_DOMAIN) ? read_ours(text, key) : NAME_FOREIGN;
 }

@@ -21,7 +21,6 @@ struct dns_connection {
     uv_write_t write;
     uint8_t *answer; /* the response being written; NULL: none */
     struct dns_client client;
-    struct selkie_inet from;
     size_t size; /* of the buffered input */
     uint8_t bytes[PREFIX_SIZE + DNS_QUESTION_MAX];
 };
@@ -79,7 +78,7 @@ static void make_room(struct dns_tcp *tcp, const struct dns_connection *newcomer
     for (struct dns_connection *connection = tcp->connections; connection != NULL; connection = connection->next) {
         last = connection;
         count++;
-        if (memcmp(connection->from.ip, newcomer->from.ip, sizeof newcomer->from.ip) == 0) {
+        if (memcmp(connection->client.from.ip, newcomer->client.from.ip, sizeof newcomer->client.from.ip) == 0) {
             last_of_client = connection;
             count_of_client++;
         }
@@ -192,7 +191,7 @@ static bool read_addresses(struct dns_connection *connection) {
     int from_size = sizeof from, at_size = sizeof at;
     return uv_tcp_getpeername(&connection->stream, (struct sockaddr *)&from, &from_size) == 0 &&
            uv_tcp_getsockname(&connection->stream, (struct sockaddr *)&at, &at_size) == 0 &&
-           selkie_inet_from_sockaddr(&connection->from, (const struct sockaddr *)&from, (socklen_t)from_size) &&
+           selkie_inet_from_sockaddr(&connection->client.from, (const struct sockaddr *)&from, (socklen_t)from_size) &&
            selkie_inet_from_sockaddr(&connection->client.at, (const struct sockaddr *)&at, (socklen_t)at_size);
 }
 
@@ -215,8 +214,9 @@ void dns_tcp_serve(struct dns_tcp *tcp, int socket) {
         disconnect(connection);
         return;
     }
+    (void)uv_tcp_nodelay(&connection->stream, 1); /* or a second pipelined response waits for a delayed ack */
     connection->client.uses_tcp = true;
-    connection->client.is_local = dns_is_local(&connection->from, &connection->client.at);
+    connection->client.is_local = dns_is_local(&connection->client.from, &connection->client.at);
     make_room(tcp, connection);
     put_first(connection);
     (void)uv_timer_start(&connection->silence, on_silence, SILENCE_MS, SILENCE_MS);

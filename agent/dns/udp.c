@@ -1,14 +1,23 @@
 #define _GNU_SOURCE /* the address that a datagram was sent to */
 #include "agent/dns/udp.h"
 
+#include "cli/memory.h"
+
 #include <errno.h>
 #include <netinet/in.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+
+/* A query that has no answer yet is held, and asked again at intervals. Clients retry after a second or more. */
+enum { HELD_MAX = 256, HELD_MS = 500, RETRY_MS = 20 };
 
 /* A datagram with its addresses. The response must come from the address that the query was sent to, which the system
  * does not know if the socket is bound to the wildcard address. */
 struct datagram {
+    struct datagram *next; /* among the held queries */
+    uint64_t held_until_ms;
+    struct dns_client client;
     uint8_t bytes[DNS_QUESTION_MAX];
     struct sockaddr_storage from;
     struct iovec part;
@@ -88,23 +97,68 @@ static bool receive(int socket, struct datagram *datagram) {
     return size > 0;
 }
 
-/* One datagram at a time, so that the loop is never blocked for long. Clients retry if a response is lost. */
+/* Returns false if the query has to wait. Clients retry if a response is lost. */
+static bool respond(struct dns_udp *udp, struct datagram *datagram) {
+    const struct dns_reply *reply =
+        udp->asked(udp->context, &datagram->client, datagram->bytes, datagram->part.iov_len);
+    if (reply == NULL) {
+        return false;
+    }
+    struct iovec response = {(void *)reply->bytes, reply->size};
+    struct msghdr message = datagram->message;
+    message.msg_name = &datagram->from; /* the datagram may have been copied */
+    message.msg_control = datagram->control;
+    message.msg_iov = &response;
+    if (reply->size > 0) {
+        (void)sendmsg(udp->socket, &message, MSG_DONTWAIT);
+    }
+    return true;
+}
+
+static void on_retry(uv_timer_t *timer) {
+    struct dns_udp *udp = timer->data;
+    for (struct datagram **at = &udp->held, *datagram; (datagram = *at) != NULL;) {
+        datagram->client.can_wait = uv_now(timer->loop) < datagram->held_until_ms;
+        if (respond(udp, datagram)) {
+            *at = datagram->next;
+            udp->held_count--;
+            free(datagram);
+        } else {
+            at = &datagram->next;
+        }
+    }
+    if (udp->held == NULL) {
+        (void)uv_timer_stop(timer);
+    }
+}
+
+static void hold_query(struct dns_udp *udp, const struct datagram *datagram) {
+    struct datagram *copy = memory_resize(NULL, 1, sizeof *copy);
+    *copy = *datagram;
+    copy->held_until_ms = uv_now(udp->retry.loop) + HELD_MS;
+    copy->next = udp->held;
+    udp->held = copy;
+    if (udp->held_count++ == 0) {
+        (void)uv_timer_start(&udp->retry, on_retry, RETRY_MS, RETRY_MS);
+    }
+}
+
+/* One datagram at a time, so that the loop is never blocked for long. */
 static void on_readable(uv_poll_t *poll, int status, int events) {
     struct dns_udp *udp = poll->data;
     struct datagram datagram;
-    struct selkie_inet from;
-    struct dns_client client = {.at = udp->at};
+    struct dns_client *client = &datagram.client;
     (void)status, (void)events;
+    *client = (struct dns_client){.at = udp->at, .can_wait = udp->held_count < HELD_MAX};
     if (!receive(udp->socket, &datagram) ||
-        !selkie_inet_from_sockaddr(&from, (const struct sockaddr *)&datagram.from, datagram.message.msg_namelen)) {
+        !selkie_inet_from_sockaddr(&client->from, (const struct sockaddr *)&datagram.from,
+                                   datagram.message.msg_namelen)) {
         return;
     }
-    read_asked(&datagram.message, &client.at);
-    client.is_local = dns_is_local(&from, &client.at);
-    const struct dns_reply *reply = udp->asked(udp->context, &client, datagram.bytes, datagram.part.iov_len);
-    datagram.part = (struct iovec){(void *)reply->bytes, reply->size};
-    if (reply->size > 0) {
-        (void)sendmsg(udp->socket, &datagram.message, MSG_DONTWAIT);
+    read_asked(&datagram.message, &client->at);
+    client->is_local = dns_is_local(&client->from, &client->at);
+    if (!respond(udp, &datagram)) {
+        hold_query(udp, &datagram);
     }
 }
 
@@ -120,11 +174,18 @@ int dns_udp_start(struct dns_udp *udp, uv_loop_t *loop, const struct selkie_inet
         close(udp->socket);
         return failed;
     }
-    udp->poll.data = udp;
+    (void)uv_timer_init(loop, &udp->retry);
+    udp->poll.data = udp->retry.data = udp;
     return uv_poll_start(&udp->poll, UV_READABLE, on_readable);
 }
 
 void dns_udp_stop(struct dns_udp *udp) {
+    while (udp->held != NULL) {
+        struct datagram *datagram = udp->held;
+        udp->held = datagram->next;
+        free(datagram);
+    }
+    uv_close((uv_handle_t *)&udp->retry, NULL);
     uv_close((uv_handle_t *)&udp->poll, NULL);
     close(udp->socket);
 }

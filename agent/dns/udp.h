@@ -6,12 +6,17 @@
 
 #include <uv.h>
 
+struct datagram;
+
 struct dns_udp {
     dns_asked *asked;
     void *context;
     uv_poll_t poll; /* private, like the following fields */
     int socket;
     struct selkie_inet at;
+    struct datagram *held; /* queries that wait for their answer */
+    size_t held_count;
+    uv_timer_t retry;
 };
 
 /* Serves queries on this address, whose port must not be 0. Returns 0 or a libuv error. */

@@ -254,6 +254,10 @@ static const struct setting member_settings[] = {
      "answer DNS queries for members and services on this address and port, such as 127.0.0.1:8600; can be repeated, "
      "or separated by commas (off)",
      SETTING_READ(SETTING_FUNCTION, read_dns, ON_RELOAD)},
+    {"dns-domain", "DOMAIN", "the domain of the names in DNS, such as consul (selkie)", SETTING_FUNCTION, 0, 0,
+     FIELD(dns_settings), NULL, dns_settings_read_domain, ON_RELOAD},
+    {"dns-ttl", "TIME", "how long clients may cache DNS records, except those of leaders (0)", SETTING_FUNCTION, 0, 0,
+     FIELD(dns_settings), NULL, dns_settings_read_ttl, ON_RELOAD},
     SETTING_END};
 
 static const struct setting service_settings[] = {
@@ -369,6 +373,7 @@ bool agent_options_read(struct agent_options *options, int argc, char **argv, st
         .log = {.level = SELKIE_LOG_INFO}, .check_every_us = SELKIE_S(10), .propagation_every_us = SELKIE_S(60)};
     size_t name_size = sizeof options->name;
     memcpy(options->cluster, "selkie", sizeof "selkie");
+    memcpy(options->dns_settings.domain, DNS_DEFAULT_DOMAIN, sizeof DNS_DEFAULT_DOMAIN);
     (void)uv_os_gethostname(options->name, &name_size);
     control_socket_default(options->socket);
     (void)systemd_path(options->snapshot, sizeof options->snapshot, "STATE_DIRECTORY", "snapshot");

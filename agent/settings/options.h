@@ -4,6 +4,7 @@
 
 #include "agent/base/log.h"
 #include "agent/checks/check_list.h"
+#include "agent/dns/settings.h"
 #include "agent/handlers/handler.h"
 #include "agent/http/control_socket.h"
 #include "agent/join/seed_commands.h"
@@ -33,6 +34,7 @@ struct agent_options {
     char socket[SOCKET_PATH_SIZE];
     char http[ADDRESS_SIZE], http_token[PATH_SIZE];
     char dns[DNS_SIZE]; /* addresses, separated by commas */
+    struct dns_settings dns_settings;
     enum agent_profile profile;
     uint64_t failed_after_us;      /* 0: the profile's default */
     uint64_t propagation_every_us; /* 0: never */

@@ -13,7 +13,8 @@
 
 enum { REPETITIONS = 9, QUESTIONS = 200, A = 1, SRV = 33, EDNS_SIZE = 11, UDP_MAX = 8192 };
 
-static struct dns_responder responder;
+static const struct dns_settings settings = {.domain = DNS_DEFAULT_DOMAIN};
+static struct dns_responder responder = {.settings = &settings};
 static struct dns_reply reply;
 
 static bool find_member(const void *node, const struct selkie_inet *address, struct selkie_node_member *member) {

@@ -1,30 +1,19 @@
 """`selkie agent --dns`: what clients get over UDP and TCP, and what they cannot do to the agent."""
 
 import random
-import re
 import signal
 import socket
 import struct
+import time
 import unittest
 
-import _agents
 import _dns
+import _dns_case
 from _agents import _selkie, until
+from _dns_case import WEB, response
 
-WEB = ("--tag", "service=web", "--tag", "port=8080")
 
-
-class Dns(unittest.TestCase):
-    def setUp(self):
-        self.agents = self.enterContext(_agents.Agents())
-
-    def start(self, *flags, at="127.0.0.1:0", **options):
-        agent = self.agents.start("--profile", "local", "--dns", at, *flags, **options)
-        return agent, agent.json("info")["dns"][0]
-
-    def metric(self, agent, name):
-        return int(re.search(rf"^selkie_dns_{name} (\d+)$", agent.run("stats", "--prometheus")[1], re.M)[1])
-
+class Dns(_dns_case.Case):
     def test_members_come_and_go(self):
         agent, address = self.start("--name", "one", *WEB)
         self.assertIn(f"serving DNS for the domain selkie at {address}\n", agent.text())
@@ -50,11 +39,47 @@ class Dns(unittest.TestCase):
         self.assertEqual(_dns.ask(address, "_web._tcp.service.selkie", _dns.SRV), ("NOERROR", 1))
 
     def test_all_members_are_named_if_their_checks_fail(self):
-        agent, address = self.start("--service", "web:8080", "--check", "web=false")
+        agent, address = self.start("--service", "web:8080", "--check", "web=false", "--check-every", "100ms")
+        until(lambda: _dns.ask(address, "web.service.selkie") and "DNS returns all" in agent.text(), agent)
         for _ in range(2):
             self.assertEqual(_dns.ask(address, "_web._tcp.service.selkie", _dns.SRV), ("NOERROR", 1))
         complaint = "all instances of the service web are failing their health checks, so DNS returns all of them\n"
         self.assertEqual(agent.text().count(complaint), 1)
+
+    def test_the_domain_and_the_ttl_change_with_a_reload(self):
+        config = self.agents.folder / "agent.conf"
+        config.write_text("dns-domain Consul.\ndns-ttl 5s\n")
+        agent, address = self.start("--config", config, *WEB)
+        self.assertIn(struct.pack(">IH4B", 5, 4, 127, 0, 0, 1), response(address, "web.service.consul"))
+        self.assertEqual(_dns.ask(address, "web.service.selkie"), ("REFUSED", 0))
+        for line, message in (
+            ("dns-domain a..b", '"a..b" is not a domain'),
+            ("dns-domain .", '"." is not a domain'),
+            (f"dns-domain {'a.' * 50}a", "at most 100 characters"),
+            ("dns-ttl 1500ms", "expected whole seconds"),
+            ("dns-ttl 25h", "from 0 to 24h"),
+        ):
+            config.write_text(line + "\n")
+            self.assertIn(message, agent.run("reload")[2])
+        self.assertEqual(_dns.ask(address, "web.service.consul"), ("NOERROR", 1))
+        config.write_text("# the defaults\n")
+        self.assertEqual(agent.run("reload")[0], 0)
+        self.assertIn(struct.pack(">IH4B", 0, 4, 127, 0, 0, 1), response(address, "web.service.selkie"))
+        self.assertIn("have no effect without --dns", self.agents.start("--dns-ttl", "1s").text())
+
+    def test_pipelined_responses_do_not_wait_for_an_ack(self):
+        _, address = self.start(*WEB)
+        with _dns.tcp(address) as client:
+
+            def seconds_for_two():
+                start = time.monotonic()
+                client.setsockopt(socket.IPPROTO_TCP, socket.TCP_QUICKACK, 0)
+                client.sendall(2 * _dns.framed(_dns.question("web.service.selkie")))
+                self.assertTrue(_dns.receive(client) and _dns.receive(client))
+                return time.monotonic() - start
+
+            seconds = [seconds_for_two() for _ in range(40)]
+        self.assertLess(min(seconds[20:]), 0.03)  # an ack is delayed by 40 ms, except on a new connection
 
     def test_answers_come_from_the_address_that_was_asked(self):
         port = self.start(*WEB, at=":0")[1].rpartition(":")[2]

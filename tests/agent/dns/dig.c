@@ -161,7 +161,11 @@ static void say_record(struct reader *reader, const char *section) {
         reader->failed = reader->failed || size != 0;
         return;
     }
-    reader->failed = reader->failed || class != 1 || ttl != 0;
+    reader->failed = reader->failed || class != 1;
+    if (ttl != 0) {
+        say(reader, " ttl");
+        say_number(reader, ttl);
+    }
     say_data(reader, type, size);
     say(reader, "\n");
 }

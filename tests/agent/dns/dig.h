@@ -19,7 +19,7 @@ size_t dig_ask(uint8_t question[DIG_QUESTION_SIZE], const char *name, unsigned t
  *     _web._tcp.service.selkie SRV 1 1 8080 web-1.node.selkie
  *     additional web-1.node.selkie A 10.0.0.1
  *
- * Returns false if the message is damaged. */
+ * A TTL other than 0 follows the name, as in "ttl 5". Returns false if the message is damaged. */
 bool dig_read(char text[DIG_TEXT_SIZE], const uint8_t *answer, size_t size);
 
 #endif

@@ -1,119 +1,8 @@
 /* What clients learn of members and services. */
-#include "agent/dns/answer.h"
-#include "dig.h"
+#include "responder.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
-
-#include <cmocka.h>
-
-enum { MEMBERS_MOST = 1500, A = 1, NS = 2, SOA = 6, PTR = 12, TXT = 16, AAAA = 28, SRV = 33, AXFR = 252, ANY = 255 };
-
-/* ---- A cluster ---- */
-
-static struct selkie_node_member members[MEMBERS_MOST];
-static size_t member_count;
-static struct dns_responder responder;
-static struct dns_reply reply;
-static char text[DIG_TEXT_SIZE];
-
-static bool find_member(const void *context, const struct selkie_inet *address, struct selkie_node_member *member) {
-    (void)context;
-    for (size_t i = 0; i < member_count; i++) {
-        if (selkie_inet_same_address(&members[i].address, address)) {
-            *member = members[i];
-            return true;
-        }
-    }
-    return false;
-}
-
-/* `tags`: each ended by a zero, and then an empty one. */
-static struct selkie_node_member *add(const char *name, const char *address, const char *tags) {
-    struct selkie_node_member *member = &members[member_count++];
-    *member = (struct selkie_node_member){.struct_size = sizeof *member, .name = name, .tags = tags};
-    assert_true(selkie_inet_parse(&member->address, address));
-    directory_follow(&responder.directory, &member->address);
-    return member;
-}
-
-static uint64_t now(void *context) {
-    (void)context;
-    return SELKIE_S(1);
-}
-
-static int send_nothing(void *context, const struct selkie_inet *to, const void *bytes, size_t size) {
-    (void)context, (void)to, (void)bytes, (void)size;
-    return 0;
-}
-
-/* Returns what makes a member offer the service `web` in this state. It stays until the end of the process. */
-static const char *web_service(enum selkie_service_state service_state) {
-    static selkie_node *nodes[SELKIE_SERVICE_DRAINING + 1];
-    static const struct selkie_host host = {.struct_size = sizeof host, .now = now, .send = send_nothing};
-    selkie_node **node = &nodes[service_state];
-    struct selkie_node_options options = {.struct_size = sizeof options, .host = &host};
-    struct selkie_cursor cursor = {0};
-    struct selkie_node_member self;
-    if (*node == NULL) {
-        assert_true(selkie_inet_parse(&options.address, "127.0.0.1:7946"));
-        assert_int_equal(selkie_node_new(node, &options), 0);
-        assert_int_equal(selkie_node_set_service(*node, "Web", 80, service_state != SELKIE_SERVICE_FAILING), 0);
-        assert_int_equal(selkie_node_drain_service(*node, "web", service_state == SELKIE_SERVICE_DRAINING), 0);
-    }
-    assert_true(selkie_node_next(*node, &cursor, &self));
-    return self.services;
-}
-
-static int begin(void **state) {
-    (void)state;
-    member_count = 0;
-    responder.directory = (struct directory){.find = find_member};
-    return selkie_inet_parse(&responder.local_address, "10.0.0.1:7946") ? 0 : -1;
-}
-
-static int end(void **state) {
-    (void)state;
-    directory_clear(&responder.directory);
-    return responder.directory.entries == NULL && responder.directory.registered == NULL ? 0 : -1;
-}
-
-/* ---- Clients ---- */
-
-enum { LOCAL = 1, OVER_TCP = 2 };
-
-/* Ask as such a client, and return the answer as text. */
-static const char *ask_as(unsigned kind, const char *name, unsigned type, unsigned udp_size) {
-    uint8_t question[DIG_QUESTION_SIZE];
-    struct dns_client client = {.is_local = (kind & LOCAL) != 0, .uses_tcp = (kind & OVER_TCP) != 0};
-    assert_true(selkie_inet_parse(&client.at, client.is_local ? "127.0.0.1:8600" : "10.0.0.99:8600"));
-    size_t size = dig_ask(question, name, type, udp_size);
-    dns_answer(&responder, &client, question, size, &reply);
-    assert_true(dig_read(text, reply.bytes, reply.size));
-    size_t most = client.uses_tcp ? 65535 : client.is_local ? 8192 : 4 * size;
-    assert_in_range(reply.size, 12, most);
-    return text;
-}
-
-static const char *ask(const char *name, unsigned type) {
-    return ask_as(LOCAL, name, type, 8192);
-}
-
-static size_t count(const char *what) {
-    size_t found = 0;
-    for (const char *at = text; (at = strstr(at, what)) != NULL; at++) {
-        found++;
-    }
-    return found;
-}
-
-/* ---- Tests ---- */
-
-#define AUTHORITY "authority selkie SOA ns.selkie hostmaster.selkie 1 3600 600 86400 0\n"
 
 static void each_query_has_its_answer(void **state) {
     static const struct {
@@ -149,6 +38,10 @@ static void each_query_has_its_answer(void **state) {
         {"selkie", 48, "NOERROR\n" AUTHORITY}, /* DNSKEY */
         {"ns.selkie", A, "NOERROR\nns.selkie A 127.0.0.1\n"},
         {"node.selkie", A, "NOERROR\n" AUTHORITY},
+        {"eu.1.node.selkie", A, "NOERROR\n" AUTHORITY}, /* RFC 8020 */
+        {"1.node.selkie", A, "NOERROR\n" AUTHORITY},
+        {"u.1.node.selkie", A, "NXDOMAIN\n" AUTHORITY},
+        {"x.arpa.node.selkie", A, "NXDOMAIN\n" AUTHORITY},
         {"nobody.node.selkie", A, "NXDOMAIN\n" AUTHORITY},
         {"nothing.service.selkie", A, "NXDOMAIN\n" AUTHORITY},
         {"selkie", AXFR, "REFUSED\n"},
@@ -260,8 +153,13 @@ static void answers_are_as_large_as_the_client_may_have_them(void **state) {
     (void)ask_as(0, "web.service.selkie", A, 8192); /* at most four times the question */
     assert_in_range(count(" A "), 4, 12);
     assert_non_null(strstr(text, "NOERROR cut\n"));
+    assert_true(reply.is_capped);
     (void)ask_as(OVER_TCP, "web.service.selkie", A, 0);
     assert_int_equal(count(" A "), 60);
+    (void)ask_as(PRIVATE, "_web._tcp.service.selkie", SRV, 8192);
+    assert_int_equal(count("\nadditional"), 60);
+    assert_non_null(strstr(ask_as(PRIVATE, "_web._tcp.service.selkie", SRV, 0), "NOERROR cut\n"));
+    assert_false(reply.is_capped); /* the client has set this limit */
 }
 
 static void members_come_and_go(void **state) {
@@ -282,38 +180,6 @@ static void members_come_and_go(void **state) {
     assert_non_null(strstr(ask("db.service.selkie", A), "10.0.0.5"));
     assert_string_equal(ask("web.service.selkie", A), "NXDOMAIN\n" AUTHORITY);
     assert_string_equal(ask("web-1.node.selkie", A), "NXDOMAIN\n" AUTHORITY);
-}
-
-static void services_that_fail_or_drain_are_left_out(void **state) {
-    struct selkie_node_member *one = add("one", "10.0.0.1:7946", ""), *two = add("two", "10.0.0.2:7946", "");
-    (void)state;
-    assert_string_equal(ask("web.service.selkie", A), "NXDOMAIN\n" AUTHORITY);
-    one->services = two->services = web_service(SELKIE_SERVICE_PASSING);
-    directory_follow(&responder.directory, &one->address);
-    directory_follow(&responder.directory, &two->address);
-    (void)ask("web.service.selkie", A);
-    assert_int_equal(count(" A "), 2);
-    assert_string_equal(ask("_WEB._tcp.service.selkie", AAAA), "NOERROR\n" AUTHORITY);
-
-    one->services = web_service(SELKIE_SERVICE_FAILING);
-    directory_follow(&responder.directory, &one->address);
-    assert_string_equal(ask("web.service.selkie", A), "NOERROR\nweb.service.selkie A 10.0.0.2\n");
-    assert_null(reply.failing);
-    assert_non_null(strstr(ask("one.node.selkie", A), "10.0.0.1"));
-
-    two->services = web_service(SELKIE_SERVICE_FAILING); /* all fail, so the checks may be wrong */
-    directory_follow(&responder.directory, &two->address);
-    (void)ask("_web._tcp.service.selkie", SRV);
-    assert_int_equal(count(" SRV 1 1 80 "), 2);
-    assert_string_equal(reply.failing->name, "web.service");
-
-    two->services = web_service(SELKIE_SERVICE_DRAINING); /* somebody wants it out of use */
-    directory_follow(&responder.directory, &two->address);
-    assert_string_equal(ask("web.service.selkie", A), "NOERROR\nweb.service.selkie A 10.0.0.1\n");
-    one->services = two->services;
-    directory_follow(&responder.directory, &one->address);
-    assert_string_equal(ask("web.service.selkie", A), "NXDOMAIN\n" AUTHORITY);
-    assert_null(reply.failing);
 }
 
 /* As agents on one machine do. */
@@ -337,12 +203,29 @@ static void each_client_gets_addresses_that_it_reaches(void **state) {
     (void)state;
     self->is_self = true;
     directory_follow(&responder.directory, &self->address);
-    add("local", "127.0.0.1:7946", "service=db\0port=80\0");
+    add("local", "127.0.0.1:7946", "service=db\0port=80\0")->round_trip_us = 100;
     assert_non_null(strstr(ask("web.service.selkie", A), " A 10.0.0.1\n"));
     assert_non_null(strstr(ask("_web._tcp.service.selkie", SRV), "additional self.node.selkie A 10.0.0.1\n"));
     assert_non_null(strstr(ask_as(0, "web.service.selkie", A, 0), " A 203.0.113.1\n"));
     assert_non_null(strstr(ask("db.service.selkie", A), " A 127.0.0.1\n"));
     assert_non_null(strstr(ask_as(0, "db.service.selkie", A, 0), " A 10.0.0.99\n"));
+}
+
+/* A second agent on its machine relays its gossip, so it is alive, but it never answers our own probes. */
+static void a_loopback_member_of_another_machine_is_left_out(void **state) {
+    struct selkie_node_member *second = add("second", "127.0.0.1:40000", "service=web\0port=81\0");
+    (void)state;
+    assert_non_null(strstr(ask("web.service.selkie", A), " A 127.0.0.1\n")); /* the cluster is on one machine */
+    add("first", "10.0.0.2:7946", "service=web\0port=80\0");
+    for (unsigned kind = 0; kind <= LOCAL; kind++) {
+        assert_string_equal(ask_as(kind, "web.service.selkie", A, 0), "NOERROR\nweb.service.selkie A 10.0.0.2\n");
+        assert_null(strstr(ask_as(kind, "web.service.selkie", SRV, 0), " 81 "));
+        assert_string_equal(ask_as(kind, "second.node.selkie", A, 0), "NXDOMAIN\n" AUTHORITY);
+        assert_string_equal(ask_as(kind, "7f000001.addr.selkie", A, 0), "NXDOMAIN\n" AUTHORITY);
+    }
+    second->round_trip_us = 100;
+    responder.hosts.now_ms += 1000;
+    assert_string_equal(ask("second.node.selkie", A), "NOERROR\nsecond.node.selkie A 127.0.0.1\n");
 }
 
 /* Returns the sum of what is behind each " A ", in any order. */
@@ -358,18 +241,18 @@ static unsigned long sum_of_addresses(void) {
 
 /* Otherwise haproxy replaces servers each time that it asks. */
 static void truncated_answers_have_a_stable_subset(void **state) {
-    static char addresses[MEMBERS_MOST][20];
+    static char addresses[MEMBERS_MAX][20];
     (void)state;
-    for (unsigned i = 0; i < MEMBERS_MOST; i++) {
+    for (unsigned i = 0; i < MEMBERS_MAX; i++) {
         snprintf(addresses[i], sizeof addresses[i], "10.0.%u.%u:7946", i / 256, i % 256);
         add("", addresses[i], "service=web\0port=80\0");
     }
-    for (unsigned kind = LOCAL; kind <= (LOCAL | OVER_TCP); kind += OVER_TCP) {
+    for (unsigned kind = 0; kind <= PRIVATE; kind++) {
         static char first[DIG_TEXT_SIZE];
         (void)ask_as(kind, "web.service.selkie", A, 8192);
         unsigned long sum = sum_of_addresses();
-        assert_in_range(count(" A "), 480, HOSTS_MAX);
-        assert_int_equal(strncmp(text, "NOERROR cut", 11) == 0, kind == LOCAL);
+        assert_in_range(count(" A "), kind == 0 ? 8 : 480, HOSTS_MAX);
+        assert_int_equal(strncmp(text, "NOERROR cut", 11) == 0, (kind & OVER_TCP) == 0);
         memcpy(first, text, sizeof first);
         assert_string_not_equal(ask_as(kind, "web.service.selkie", A, 8192), first);
         assert_int_equal(sum_of_addresses(), sum);
@@ -386,7 +269,45 @@ static void long_tags_are_whole(void **state) {
     assert_int_equal(strlen(ask("a.node.selkie", TXT)), strlen("NOERROR\na.node.selkie TXT\n") + 600 + 3);
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
+static void the_domain_and_the_ttl_are_settings(void **state) {
+    (void)state;
+    settings = (struct dns_settings){.domain = "home.arpa", .ttl_s = 86400};
+    add("db-1", "10.0.0.5:7946", "service=db\0port=5432\0");
+    assert_string_equal(ask("db.service.Home.arpa", SRV),
+                        "NOERROR\ndb.service.Home.arpa ttl 86400 SRV 1 1 5432 db-1.node.home.arpa\n"
+                        "additional db-1.node.home.arpa ttl 86400 A 10.0.0.5\n");
+    assert_string_equal(ask("5.0.0.10.in-addr.arpa", PTR),
+                        "NOERROR\n5.0.0.10.in-addr.arpa ttl 86400 PTR db-1.node.home.arpa\n");
+    assert_string_equal(ask("web.service.home.arpa", A),
+                        "NXDOMAIN\nauthority home.arpa SOA ns.home.arpa hostmaster.home.arpa 1 3600 600 86400 0\n");
+    assert_string_equal(ask("db.service.selkie", A), "REFUSED\n");
+}
+
+static void a_name_that_is_too_long_for_the_domain_is_no_target(void **state) {
+    static char name[241];
+    (void)state;
+    memset(name, 'a', sizeof name - 1);
+    name[60] = name[120] = name[180] = '.';
+    add(name, "10.0.0.5:7946", "service=db\0port=5432\0");
+    assert_non_null(strstr(ask("db.service.selkie", SRV), "aaa.node.selkie\n"));
+    settings = (struct dns_settings){.domain = "example.com"};
+    assert_non_null(strstr(ask("db.service.example.com", SRV), " 5432 0a000005.addr.example.com\n"));
+}
+
+static void a_joining_agent_denies_nothing(void **state) {
+    (void)state;
+    add("self", "10.0.0.1:7946", "service=web\0port=80\0");
+    responder.is_joining = true;
+    assert_string_equal(ask("self.node.selkie", A), "NOERROR\nself.node.selkie A 10.0.0.1\n");
+    assert_string_equal(ask("self.node.selkie", AAAA), "NOERROR\n" AUTHORITY);
+    assert_string_equal(ask("1.0.0.10.in-addr.arpa", PTR), "NOERROR\n1.0.0.10.in-addr.arpa PTR self.node.selkie\n");
+    assert_string_equal(ask("other.node.selkie", A), "SERVFAIL\n");
+    assert_string_equal(ask("0a000002.addr.selkie", A), "SERVFAIL\n");
+    assert_string_equal(ask("db.service.selkie", A), "SERVFAIL\n");
+    assert_string_equal(ask("_web._tcp.service.selkie", SRV), "SERVFAIL\n"); /* it knows only one of the instances */
+    assert_int_equal(reply.result, DNS_WAS_NOT_READY);
+    assert_string_equal(ask("nonsense.selkie", A), "NXDOMAIN\n" AUTHORITY);
+}
 
 int main(void) {
     const struct CMUnitTest tests[] = {
@@ -396,11 +317,14 @@ int main(void) {
         TEST(distances_are_measured_again),
         TEST(answers_are_as_large_as_the_client_may_have_them),
         TEST(members_come_and_go),
-        TEST(services_that_fail_or_drain_are_left_out),
         TEST(members_at_one_address_give_one_record),
         TEST(each_client_gets_addresses_that_it_reaches),
         TEST(truncated_answers_have_a_stable_subset),
         TEST(long_tags_are_whole),
+        TEST(a_loopback_member_of_another_machine_is_left_out),
+        TEST(the_domain_and_the_ttl_are_settings),
+        TEST(a_name_that_is_too_long_for_the_domain_is_no_target),
+        TEST(a_joining_agent_denies_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

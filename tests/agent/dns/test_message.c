@@ -93,6 +93,38 @@ static void a_second_edns_record_is_refused(void **state) {
     assert_int_equal(read_message(&question, bytes, size + 11), DNS_FORMAT_ERROR);
 }
 
+/* Without it, the client would conclude that the server does not know EDNS (RFC 6891, 6.1.1 and 7). */
+static void errors_have_an_opt_record_if_the_query_has_one(void **state) {
+    static const struct {
+        size_t questions;
+        uint8_t opcode, opt_size;
+        enum dns_code code;
+    } cases[] = {{1, 5, 0, DNS_NOT_IMPLEMENTED},
+                 {0, 2, 0, DNS_NOT_IMPLEMENTED},
+                 {0, 0, 0, DNS_FORMAT_ERROR},
+                 {2, 0, 0, DNS_FORMAT_ERROR},
+                 {1, 0, 9, DNS_FORMAT_ERROR}};
+    uint8_t good[DIG_QUESTION_SIZE], bytes[100], response[100];
+    struct dns_question question;
+    struct dns_answer answer;
+    (void)state;
+    (void)dig_ask(good, "ab", A, 1232);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        size_t opt_at = 12 + 8 * cases[i].questions;
+        memcpy(bytes, good, 20);
+        memcpy(bytes + 20, good + 12, 8);
+        memcpy(bytes + opt_at, good + 20, 11);
+        bytes[2] = (uint8_t)(cases[i].opcode << 3);
+        bytes[5] = (uint8_t)cases[i].questions;
+        bytes[opt_at + 10] = cases[i].opt_size;
+        assert_int_equal(dns_read(&question, bytes, opt_at + 11), cases[i].code);
+        dns_begin(&answer, &question, response, sizeof response);
+        size_t size = dns_end(&answer, cases[i].code);
+        assert_int_equal(response[11], 1);
+        assert_memory_equal(response + size - 11, "\0\0\x29", 3);
+    }
+}
+
 static void names_have_at_most_255_bytes(void **state) {
     char name[300];
     uint8_t bytes[DIG_QUESTION_SIZE], written[DNS_NAME_SIZE];
@@ -146,9 +178,12 @@ static void what_does_not_fit_is_left_out(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(names_are_read_in_lower_case),    cmocka_unit_test(damaged_messages_are_named),
-        cmocka_unit_test(a_second_edns_record_is_refused), cmocka_unit_test(names_have_at_most_255_bytes),
+        cmocka_unit_test(names_are_read_in_lower_case),
+        cmocka_unit_test(damaged_messages_are_named),
+        cmocka_unit_test(a_second_edns_record_is_refused),
+        cmocka_unit_test(names_have_at_most_255_bytes),
         cmocka_unit_test(what_does_not_fit_is_left_out),
+        cmocka_unit_test(errors_have_an_opt_record_if_the_query_has_one),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -14,7 +14,7 @@ static void each_name_has_its_meaning(void **state) {
     static const struct {
         const char *name;
         enum name_kind kind;
-        const char *key; /* NULL: there is none */
+        const char *meaning; /* the key, and a tag after a space; NULL: there is none */
     } cases[] = {
         {"selkie", NAME_DOMAIN, NULL},
         {"ns.selkie", NAME_SERVER, NULL},
@@ -28,10 +28,23 @@ static void each_name_has_its_meaning(void **state) {
         {"web.service.selkie", NAME_SERVICE, "web.service"},
         {"_web._tcp.service.selkie", NAME_SERVICE, "web.service"},
         {"_web._udp.service.selkie", NAME_SERVICE, "web.service"},
-        {"_web._sctp.service.selkie", NAME_MISSING, NULL},
-        {"_web.service.selkie", NAME_MISSING, NULL},
+        {"_web._tcp.selkie", NAME_SERVICE, "web.service"},
+        {"_web._v2.service.selkie", NAME_SERVICE, "web.service v2"},
+        {"v2.web.service.selkie", NAME_SERVICE, "web.service v2"},
+        {"_v2.service.selkie", NAME_EMPTY_NONTERMINAL, NULL},
+        {"_v2.selkie", NAME_EMPTY_NONTERMINAL, NULL},
+        {"_.service.selkie", NAME_MISSING, NULL},
+        {"_web._.service.selkie", NAME_MISSING, NULL},
+        {"_v2.web.service.selkie", NAME_MISSING, NULL},
+        {"v2\1web.service.selkie", NAME_MISSING, NULL},
+        {"8081.0a000005.addr.selkie", NAME_MEMBER, "0a000005.addr"},
+        {"10000005.addr.selkie", NAME_MEMBER, "10000005.addr"},
+        {"leader.selkie", NAME_EMPTY_NONTERMINAL, NULL},
+        {"db.leader.selkie", NAME_LEADER, "db"},
+        {"_db._tcp.leader.selkie", NAME_LEADER, "db"},
+        {"v2.db.leader.selkie", NAME_MISSING, NULL},
         {"web._tcp.service.selkie", NAME_MISSING, NULL},
-        {"eu.web.service.selkie", NAME_MISSING, NULL},
+        {"v2.eu.web.service.selkie", NAME_MISSING, NULL},
         {"web.selkie", NAME_MISSING, NULL},
         {"5.0.0.10.in-addr.arpa", NAME_ADDRESS, "5.0.0.10.in-addr.arpa"},
         {"", NAME_FOREIGN, NULL},
@@ -42,10 +55,12 @@ static void each_name_has_its_meaning(void **state) {
     };
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
-        char key[DNS_NAME_SIZE];
-        enum name_kind kind = names_read(cases[i].name, key);
-        if (kind != cases[i].kind || (cases[i].key != NULL && strcmp(key, cases[i].key) != 0)) {
-            fail_msg("%s: kind %d, key %s", cases[i].name, kind, key);
+        char meaning[2 * DNS_NAME_SIZE];
+        struct name name;
+        names_read(&name, cases[i].name, "selkie");
+        snprintf(meaning, sizeof meaning, "%s%s%s", name.key, name.tag[0] != '\0' ? " " : "", name.tag);
+        if (name.kind != cases[i].kind || (cases[i].meaning != NULL && strcmp(meaning, cases[i].meaning) != 0)) {
+            fail_msg("%s: kind %d, %s", cases[i].name, name.kind, meaning);
         }
     }
 }
@@ -88,19 +103,19 @@ static void hosts_have_letters_digits_and_hyphens(void **state) {
     assert_true(names_is_host(label + 1));
 }
 
-/* As bytes, a question has at most 255: a name of a member, ".node.selkie", and two more. */
+/* As bytes, a question has at most 255: a name of a member, ".node", a domain such as ".x", and two more. */
 static void names_that_are_too_long_are_refused(void **state) {
     char name[256], key[DNS_NAME_SIZE];
     (void)state;
     memset(name, 'A', sizeof name);
-    name[241] = '\0';
+    name[246] = '\0';
     assert_true(names_by_name(name, key));
-    assert_int_equal(strlen(key), 246);
-    assert_string_equal(key + 240, "a.node");
-    name[241] = 'A';
-    name[242] = '\0';
+    assert_int_equal(strlen(key), 251);
+    assert_string_equal(key + 245, "a.node");
+    name[246] = 'A';
+    name[247] = '\0';
     assert_false(names_by_name(name, key));
-    name[242] = 'A';
+    name[247] = 'A';
     name[255] = '\0';
     assert_false(names_by_name(name, key));
     assert_false(names_by_name("", key));

@@ -1,0 +1,183 @@
+/* Which instances of a service, and which leader, clients get. */
+#include "responder.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define WITH(...) ((struct selkie_node_instance){__VA_ARGS__})
+#define PASSING WITH(.health = SELKIE_HEALTH_PASSING)
+
+/* Returns the last digits of the addresses in ascending order, or the code of a response without records. */
+static const char *addresses(const char *name) {
+    static char summary[20];
+    size_t length = 0;
+    (void)ask(name, A);
+    for (char digit = '1'; digit <= '9'; digit++) {
+        const char end[] = {'.', digit, '\n', '\0'};
+        if (count(end) > 0) {
+            summary[length++] = digit;
+        }
+    }
+    summary[length] = '\0';
+    if (length == 0) {
+        assert_int_equal(sscanf(text, "%19s", summary), 1);
+    }
+    return summary;
+}
+
+static void each_instance_has_a_target_of_its_own_that_resolves(void **state) {
+    static const char *const expected[][3] = {{"1 8080", "one.node.selkie", "A 10.0.0.1"},
+                                              {"300 8081", "8081.0a000001.addr.selkie", "A 10.0.0.1"},
+                                              {"65535 80", "ac110002.addr.selkie", "A 172.17.0.2"},
+                                              {"1 81", "81.ac110002.addr.selkie", "A 172.17.0.2"},
+                                              {"1 80", "fd000000000000000000000000000003.addr.selkie", "AAAA fd00::3"}};
+    struct selkie_node_member *one = add("one", "10.0.0.1:7946", "role=web\0");
+    char line[200];
+    (void)state;
+    offer(one, "web", "0.0.0.0:8081", WITH(.weight = 300));
+    offer(one, "web", "0.0.0.0:8080", PASSING);
+    offer(one, "Web", "172.17.0.2:80", WITH(.weight = 65535));
+    offer(one, "web", "172.17.0.2:81", PASSING);
+    offer(one, "web", "[fd00::3]:80", PASSING);
+    offer(one, "db", "0.0.0.0:5432", PASSING);
+    for (size_t i = 0; i < 5; i++) {
+        (void)ask("_web._tcp.service.selkie", SRV);
+        assert_int_equal(count(" SRV "), 5);
+        snprintf(line, sizeof line, " SRV 1 %s %s\n", expected[i][0], expected[i][1]);
+        assert_int_equal(count(line), 1);
+        snprintf(line, sizeof line, "additional %s %s\n", expected[i][1], expected[i][2]);
+        assert_int_equal(count(line), 1);
+        snprintf(line, sizeof line, "NOERROR\n%s %s\n", expected[i][1], expected[i][2]);
+        assert_string_equal(ask(expected[i][1], expected[i][2][1] == 'A' ? AAAA : A), line);
+    }
+    assert_string_equal(addresses("web.service.selkie"), "12");
+    assert_int_equal(count(" A "), 2);
+    assert_string_equal(ask("web.service.selkie", AAAA), "NOERROR\nweb.service.selkie AAAA fd00::3\n");
+    assert_string_equal(ask("ac110002.addr.selkie", TXT), "NOERROR\n" AUTHORITY);
+    assert_string_equal(ask("one.node.selkie", A), "NOERROR\none.node.selkie A 10.0.0.1\n");
+}
+
+static void a_tag_selects_instances(void **state) {
+    struct selkie_node_member *one = add("one", "10.0.0.1:7946", "canary=yes\0");
+    (void)state;
+    offer(one, "web", "10.1.0.2:80", PASSING);
+    offer(one, "web", "10.1.0.3:80", WITH(.tags = "Canary,v2"));
+    offer(one, "web", "10.1.0.4:80", WITH(.tags = "v2,tcp"));
+    assert_string_equal(addresses("web.service.selkie"), "234");
+    assert_string_equal(addresses("canary.web.service.selkie"), "3");
+    assert_string_equal(addresses("V2.web.service.selkie"), "34");
+    assert_string_equal(addresses("_web._v2.service.selkie"), "34");
+    assert_string_equal(addresses("_web._v2.selkie"), "34");
+    assert_string_equal(addresses("_web._tcp.service.selkie"), "234");
+    assert_string_equal(addresses("tcp.web.service.selkie"), "4");
+    assert_string_equal(addresses("v.web.service.selkie"), "NXDOMAIN");
+    assert_string_equal(addresses("_v2.service.selkie"), "NOERROR");
+    assert_string_equal(ask("canary.web.service.selkie", SRV),
+                        "NOERROR\ncanary.web.service.selkie SRV 1 1 80 0a010003.addr.selkie\n"
+                        "additional 0a010003.addr.selkie A 10.1.0.3\n");
+    offer(one, "web", "10.1.0.3:80", WITH(.tags = "v2"));
+    assert_string_equal(addresses("canary.web.service.selkie"), "NXDOMAIN");
+}
+
+/* Two members have an instance each, and the second is the canary. In lower case, a state is that of a strict instance. */
+static void the_states_of_all_instances_decide(void **state) {
+    static const char *const cases[][3] = {
+        {"PP", "12", "2"},
+        {"PU", "1", "SERVFAIL"},
+        {"PF", "1", "NXDOMAIN"},
+        {"PD", "1", "NXDOMAIN"},
+        {"UU", "12", "2"},
+        {"UF", "1", "NXDOMAIN"},
+        {"FU", "2", "2"},
+        {"FF", "12", "2"},
+        {"FD", "1", "NXDOMAIN"},
+        {"DD", "NXDOMAIN", "NXDOMAIN"},
+        {"pF", "1", "NXDOMAIN"},
+        {"fP", "2", "2"},
+        {"fF", "NXDOMAIN", "NXDOMAIN"},
+        {"Ff", "NXDOMAIN", "NXDOMAIN"},
+        {"dF", "NXDOMAIN", "NXDOMAIN"},
+        {"Uf", "SERVFAIL", "NXDOMAIN"},
+        {"Fu", "SERVFAIL", "SERVFAIL"},
+    };
+    struct selkie_node_member *members[] = {add("one", "10.0.0.1:7946", ""), add("two", "10.0.0.2:7946", "")};
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        char got[100], expected[100];
+        for (size_t j = 0; j < 2; j++) {
+            char letter = cases[i][0][j];
+            enum selkie_health health = strchr("Uu", letter)   ? SELKIE_HEALTH_UNCHECKED
+                                        : strchr("Ff", letter) ? SELKIE_HEALTH_FAILING
+                                                               : SELKIE_HEALTH_PASSING;
+            offer(members[j], "web", "0.0.0.0:80",
+                  WITH(.health = health, .is_draining = strchr("Dd", letter) != NULL, .is_strict = letter >= 'a',
+                       .tags = j == 1 ? "canary" : ""));
+        }
+        int length = snprintf(got, sizeof got, "%s %s ", cases[i][0], addresses("web.service.selkie"));
+        assert_int_equal(reply.failing != NULL, strcmp(cases[i][0], "FF") == 0 || strcmp(cases[i][0], "FD") == 0);
+        snprintf(got + length, sizeof got - (size_t)length, "%s", addresses("canary.web.service.selkie"));
+        snprintf(expected, sizeof expected, "%s %s %s", cases[i][0], cases[i][1], cases[i][2]);
+        assert_string_equal(got, expected);
+        assert_string_equal(addresses("two.node.selkie"), "2");
+    }
+}
+
+static void a_loopback_instance_is_only_for_its_own_machine(void **state) {
+    struct selkie_node_member *self = add("self", "10.0.0.1:7946", ""), *other = add("other", "10.0.0.2:7946", "");
+    (void)state;
+    self->is_self = true;
+    offer(other, "web", "127.0.0.2:80", PASSING);
+    offer(other, "web", "10.1.0.3:80", WITH(.health = SELKIE_HEALTH_FAILING));
+    assert_string_equal(addresses("web.service.selkie"), "3");
+    offer(self, "web", "127.0.0.4:80", PASSING);
+    assert_string_equal(addresses("web.service.selkie"), "4");
+    assert_string_equal(ask_as(PRIVATE, "web.service.selkie", A, 0), "NOERROR\nweb.service.selkie A 10.1.0.3\n");
+    assert_string_equal(addresses("7f000002.addr.selkie"), "NXDOMAIN");
+}
+
+/* ---- Leaders ---- */
+
+static const struct selkie_node_member *leader;
+
+/* The election `db` has the service `redis`, and `cron` has none. */
+static const struct listing *find_leader(const struct directory *directory, const char *election) {
+    bool is_db = strcmp(election, "db") == 0;
+    bool has_leader = leader != NULL && (is_db || strcmp(election, "cron") == 0);
+    return has_leader ? directory_find_listing(directory, &leader->address, is_db ? "redis" : "") : NULL;
+}
+
+static void the_name_of_an_election_leads_to_the_leader_and_is_never_cached(void **state) {
+    struct selkie_node_member *one = add("one", "10.0.0.1:7946", ""), *two = add("two", "10.0.0.2:7946", "");
+    (void)state;
+    settings.ttl_s = 30;
+    responder.find_leader = find_leader;
+    offer(one, "redis", "0.0.0.0:6379", PASSING);
+    offer(two, "redis", "10.1.0.3:6380", PASSING);
+    leader = one;
+    assert_string_equal(ask("DB.leader.selkie", A), "NOERROR\nDB.leader.selkie A 10.0.0.1\n");
+    assert_string_equal(ask("db.leader.selkie", AAAA), "NOERROR\n" AUTHORITY);
+    leader = two;
+    assert_string_equal(ask("_db._tcp.leader.selkie", SRV),
+                        "NOERROR\n_db._tcp.leader.selkie SRV 1 1 6380 0a010003.addr.selkie\n"
+                        "additional 0a010003.addr.selkie A 10.1.0.3\n");
+    assert_string_equal(ask("cron.leader.selkie", ANY), "NOERROR\ncron.leader.selkie A 10.0.0.2\n");
+    assert_string_equal(addresses("other.leader.selkie"), "NXDOMAIN");
+    offer(two, "redis", "10.1.0.4:6380", PASSING); /* nobody knows which is meant */
+    assert_string_equal(addresses("db.leader.selkie"), "NXDOMAIN");
+    two->status = SELKIE_MEMBER_FAILED;
+    directory_follow(&responder.directory, &two->address);
+    assert_string_equal(ask("cron.leader.selkie", A), "NXDOMAIN\n" AUTHORITY);
+    responder.is_joining = true;
+    assert_string_equal(addresses("cron.leader.selkie"), "SERVFAIL");
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        TEST(each_instance_has_a_target_of_its_own_that_resolves),
+        TEST(a_tag_selects_instances),
+        TEST(the_states_of_all_instances_decide),
+        TEST(a_loopback_instance_is_only_for_its_own_machine),
+        TEST(the_name_of_an_election_leads_to_the_leader_and_is_never_cached),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
