@@ -29,14 +29,20 @@ static void on_line(void *context, const struct setting *setting, const char *va
     origins_add(file->origins, setting, value, (struct place){SOURCE_FILE, file->path, line});
 }
 
-/* A file in a directory may be empty, as a template is that has nothing to say for this machine. */
+/* A file in a directory may be empty, because a template may have no settings for this machine. */
 static bool read_file(struct agent_options *options, const struct config_path *path, struct origins *origins,
                       struct error *error) {
     struct file_being_read file = {origins, path->text};
     const struct config_observer observer = {on_line, &file};
     char *text = text_file_read(path->text, error);
-    bool good = text != NULL && ((path->is_in_directory && is_blank(text)) ||
-                                 config_file_observe(text, path->text, &agent_settings, options, &observer, error));
+    bool good = text != NULL;
+    if (good && path->is_in_directory && is_blank(text)) {
+        struct error message;
+        error_set(&message, "%s is empty", path->text);
+        origins_add_notice(origins, SELKIE_LOG_INFO, &message);
+    } else if (good) {
+        good = config_file_observe(text, path->text, &agent_settings, options, &observer, error);
+    }
     free(text);
     return good;
 }

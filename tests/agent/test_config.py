@@ -38,6 +38,7 @@ class Sources(Files):
         self.assertEqual((info["name"], len(info["tags"])), ("db", 7))
         self.assertEqual([info["tags"][key] for key in ("a", "b", "last")], ["main", "db", "a"])
         self.assertEqual(re.findall(r"tag last is overridden by \S+/(\w+).conf:1", agent.text()), ["9", "B", "a"])
+        self.assertIn("conf.d/empty.conf is empty", agent.text())
         self.assertRegex(agent.run("services")[1], r"(?s)db.*web")
 
     def test_a_reload_sees_added_and_removed_files(self):
