@@ -474,8 +474,8 @@ void http_connection_abort_pending(struct http_connection *connection) {
 }
 
 void http_connection_evict(struct http_connection *connection) {
-    close_connection(connection);
     release_slot(connection);
+    close_connection(connection);
 }
 
 struct http_connection *http_connection_next(const struct http_connection *connection) {
