@@ -223,16 +223,16 @@ class Handlers(Case):
 
     def test_a_new_handler_receives_the_present_members(self):
         keep, config = self.program("keep"), self.agents.folder / "agent.conf"
-        config.write_text("on event=/bin/true\n")
+        missing = "on member-left=/nosuch\non member-failed=/nosuch\n"
+        config.write_text(f"on event=/bin/true\n{missing}")
         agent = self.agents.start("--config", config)
         other = self.agents.start("--name", "other", join=agent)
         until(lambda: other.address in agent.text(), agent)
-        missing = "on member-left=/nosuch\non member-failed=/nosuch\n"
+        self.assertEqual(agent.text().count("the handler /nosuch will fail: no such file or directory"), 1)
         config.write_text(f"on event=/bin/true\non member-join={keep}\n{missing}")
         agent.signal(signal.SIGHUP)
         until(lambda: read(pathlib.Path(f"{keep}.runs")), agent)
         self.assertIn("SELKIE_MEMBER_NAME=other", read(pathlib.Path(f"{keep}.env")).splitlines())
-        self.assertEqual(agent.text().count("the handler /nosuch will fail: no such file or directory"), 1)
 
     def test_handlers_receive_changes_of_the_local_tags_once(self):
         keep = self.program("keep")
