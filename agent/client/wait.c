@@ -19,6 +19,7 @@ enum { ASKED_MAX = 16 /* members that are queried for their view */, PATTERN_SIZ
 struct wait_options {
     struct client_options common;
     uint64_t members;
+    bool joined;
     char service[PATTERN_SIZE], name[PATTERN_SIZE]; /* "": any */
     struct member_filter filter;
     uint64_t timeout_us;
@@ -32,6 +33,8 @@ static bool read_tag(void *values, const struct setting *setting, const char *te
 static const struct setting wait_settings[] = {
     {"members", "N", "the number of members to wait for, including this one (1)",
      SETTING_FIELD(struct wait_options, members, SETTING_COUNT, 1, 16384)},
+    {"joined", NULL, "wait for at least 2 members, unless all seeds resolve to this agent alone",
+     SETTING_FIELD(struct wait_options, joined, SETTING_SWITCH, 0, 1)},
     {"service", "NAME", "count only members where this service is passing",
      SETTING_FIELD(struct wait_options, service, SETTING_TEXT, 0, 0)},
     {"tag", "KEY=VALUE",
@@ -174,13 +177,36 @@ static bool poll_once(const struct wait_options *options, struct error *error) {
     return good;
 }
 
+/* Returns true if the agent has nobody to join. A seed that does not resolve or answer may be somebody. */
+static bool is_only_seed(const struct client_options *options) {
+    struct error ignored;
+    int code;
+    size_t i;
+    json_t *agent = client_request(options, "GET", "/v1/agent", NULL, &code, &ignored), *seed;
+    bool is_only = agent != NULL;
+    json_array_foreach(json_object_get(agent, "seeds"), i, seed) {
+        is_only = is_only && json_is_true(json_object_get(seed, "self"));
+    }
+    json_decref(agent);
+    return is_only;
+}
+
+/* Applies --joined anew each time, since the seeds resolve while the command waits. */
+static bool poll_with_seeds(const struct wait_options *options, struct error *error) {
+    struct wait_options now = *options;
+    if (options->joined && options->members < 2 && !is_only_seed(&options->common)) {
+        now.members = 2;
+    }
+    return poll_once(&now, error);
+}
+
 static int wait_for_members(void *values, const struct arguments *arguments, struct error *error) {
     static const struct timespec pause = {.tv_nsec = PAUSE_US * 1000L};
     struct wait_options *options = values;
     uint64_t begin = selkie_clock_us();
     (void)arguments;
     options->filter.name = options->name[0] != '\0' ? options->name : NULL;
-    while (!poll_once(options, error)) {
+    while (!poll_with_seeds(options, error)) {
         if (selkie_clock_us() - begin >= options->timeout_us) {
             return EXIT_FAILURE;
         }

@@ -40,7 +40,7 @@ spec:
         - name: selkie
           image: registry.example.com/selkie:latest
           securityContext:
-            runAsUser: 0 # root owns the key and the socket's directory
+            runAsUser: 0 # root owns the key and the host's directories
           command:
             - selkie
             - agent
@@ -52,9 +52,9 @@ spec:
           env:
             - name: SELKIE_SOCKET # for `kubectl exec`
               value: /run/selkie/agent.sock
-          startupProbe: # a rollout continues once the new agent has joined
+          startupProbe: # a rollout continues once the new agent has joined, or is the only one
             exec:
-              command: [selkie, wait, --members=2, --timeout=4s]
+              command: [selkie, wait, --joined, --timeout=4s]
             timeoutSeconds: 5
             failureThreshold: 30
           livenessProbe:
@@ -72,12 +72,18 @@ spec:
               readOnly: true
             - name: socket
               mountPath: /run/selkie
+            - name: state
+              mountPath: /var/lib/selkie
       volumes:
         - name: key
           secret:
             secretName: selkie
             defaultMode: 0400
-        - name: socket # gives host processes, and pods that mount this directory, access to the agent's API
+        - name: socket # pods that mount this directory can use the agent's API, as root or with the group 65532
           hostPath:
             path: /run/selkie
+            type: DirectoryOrCreate
+        - name: state # the snapshot, the registrations and maintenance survive a rollout
+          hostPath:
+            path: /var/lib/selkie
             type: DirectoryOrCreate

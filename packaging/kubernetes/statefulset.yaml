@@ -37,12 +37,15 @@ spec:
         app: web
     spec:
       securityContext:
-        fsGroup: 65534 # lets the agent read the key
+        fsGroup: 65532 # the group `selkie` of the image: it may read the key, and use the socket
       containers:
         - name: web
           image: registry.example.com/web:latest
           ports:
             - containerPort: 8080
+          volumeMounts:
+            - name: socket # only needed if your application uses the agent's API
+              mountPath: /run/selkie
           lifecycle:
             preStop:
               exec:
@@ -50,8 +53,8 @@ spec:
         - name: selkie
           securityContext:
             runAsNonRoot: true
-            runAsUser: 65534
-            runAsGroup: 65534
+            runAsUser: 65532
+            runAsGroup: 65532
           image: registry.example.com/selkie:latest
           command:
             - selkie
@@ -71,9 +74,9 @@ spec:
               protocol: UDP
             - name: metrics
               containerPort: 9746
-          startupProbe: # a rollout continues once the new agent has joined
+          startupProbe: # a rollout continues once the new agent has joined, or is the only one
             exec:
-              command: [selkie, wait, --members=2, --timeout=4s]
+              command: [selkie, wait, --joined, --timeout=4s]
             timeoutSeconds: 5
             failureThreshold: 30
           livenessProbe:
@@ -90,10 +93,14 @@ spec:
               readOnly: true
             - name: socket
               mountPath: /run/selkie
+            - name: state
+              mountPath: /var/lib/selkie
       volumes:
         - name: key
           secret:
             secretName: selkie
             defaultMode: 0440
-        - name: socket # also mount this in your container if your application uses the agent's API
+        - name: socket
+          emptyDir: {}
+        - name: state # the snapshot and the registrations survive a restart of the container
           emptyDir: {}

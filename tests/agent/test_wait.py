@@ -5,6 +5,7 @@ import subprocess
 import unittest
 
 import _agents
+import _loopback
 from _agents import _selkie
 
 
@@ -37,6 +38,15 @@ class Wait(unittest.TestCase):
         self.agents.start(join=first)
         self.assertEqual(self.finish(three), (0, "3 members are alive\n", ""))
         self.assertEqual(first.json("wait", "--members", "2"), {"alive": 3})
+
+    def test_joined_needs_another_member_unless_the_agent_is_its_only_seed(self):
+        own, other = _loopback.free_address(), _loopback.free_address()
+        first = self.agents.start("--join", own, bind=own)
+        self.assertEqual(first.run("wait", "--joined"), (0, "1 member is alive\n", ""))
+        second = self.agents.start("--join", other)
+        self.assertIn("1 of 2 members are alive", self.missing(second, "--joined"))
+        self.agents.start(bind=other)
+        self.assertEqual(second.run("wait", "--joined"), (0, "2 members are alive\n", ""))
 
     def test_without_an_agent(self):
         code, out, err = _selkie.run("wait", "--timeout", "0", "--socket", self.agents.folder / "missing.sock")

@@ -2,6 +2,7 @@
 
 import json
 import pathlib
+import re
 import shutil
 import subprocess
 import tempfile
@@ -14,6 +15,8 @@ from _command import call
 import _network
 
 KEY = "var/lib/selkie/cluster.key"
+POD_NETWORK = """ip link add eth0 type veth peer name eth1; ip address add 10.0.0.1/24 dev eth0
+for device in lo eth0 eth1; do ip link set $device up; done"""
 
 
 def setUpModule():
@@ -36,8 +39,9 @@ class Container:
         self.process = json.loads((folder / "config.json").read_text())["process"]
         self.user = self.process["user"]["uid"]
 
-    def start(self, *command):
-        enter = ["/usr/sbin/chroot", f"--userspec={self.user}:{self.process['user']['gid']}", self.root]
+    def start(self, *command, user=None, groups=""):
+        user = user or f"{self.user}:{self.process['user']['gid']}"
+        enter = ["/usr/sbin/chroot", f"--userspec={user}", f"--groups={groups}", self.root]
         environment = dict(variable.split("=", 1) for variable in self.process["env"])
         return subprocess.Popen([*enter, *command], env=environment)
 
@@ -65,6 +69,34 @@ class Image(unittest.TestCase):
         notices = (Container(self.folder / "amd64", "amd64").root / "usr/share/doc/selkie/NOTICES.txt").read_text()
         for holder in ("Rich Felker", "libuv project contributors", "Frank Denis", "Petri Lehtinen", "Joyent"):
             self.assertIn(holder, notices)
+
+    def test_the_only_pod_of_the_stateful_set_starts_and_shares_its_socket(self):
+        manifest = (_selkie.SOURCE / "packaging/kubernetes/statefulset.yaml").read_text()
+        user, group, shared = (re.search(rf"{key}: (\d+)", manifest)[1] for key in ("AsUser", "AsGroup", "fsGroup"))
+        flags = re.findall(r"^ +- (--.*)", manifest, re.M)
+        probe = re.search(r"\[(selkie, wait.*)\]", manifest)[1].split(", ")
+        _network.run("sh", "-ec", POD_NETWORK)
+        self.addCleanup(_network.run, "ip", "link", "delete", "eth0")
+        pod = Container(self.folder / "pod", "amd64")
+        (pod.root / "etc/selkie").mkdir(parents=True)
+        (pod.root / "etc/hosts").write_text("10.0.0.1 web\n")
+        (pod.root / "etc/selkie/cluster.key").write_text(_selkie.run("keygen")[1])
+        for volume, mode in (("etc/selkie/cluster.key", 0o440), ("run/selkie", 0o2777)):  # as the kubelet mounts them
+            shutil.chown(pod.root / volume, 0, int(shared))
+            (pod.root / volume).chmod(mode)
+
+        def start(*command):
+            return pod.start(*command, user=f"{user}:{group}", groups=shared)
+
+        agent = start("selkie", "agent", *flags)
+        self.addCleanup(agent.wait)
+        self.addCleanup(agent.terminate)
+        self.assertTrue(any(start(*probe).wait() == 0 for _ in range(30)))
+        self.assertEqual(pod.start("selkie", "members", user="1000:1000", groups=shared).wait(), 0)
+        self.assertEqual(pod.start("selkie", "members", user="1000:1000").wait(), 1)
+        self.assertEqual(start("selkie", "leave").wait(), 0)
+        self.assertEqual(agent.wait(), 0)
+        self.assertTrue((pod.root / "var/lib/selkie/snapshot").exists())
 
     def test_the_other_processor_has_its_program(self):
         container = Container(self.folder / "arm64", "arm64")
