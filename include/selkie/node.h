@@ -24,6 +24,7 @@
 #ifndef SELKIE_NODE_H
 #define SELKIE_NODE_H
 
+#include "selkie/election.h"
 #include "selkie/inet.h"
 #include "selkie/leader.h"
 #include "selkie/life_cycle.h"
@@ -70,7 +71,10 @@ typedef struct selkie_node selkie_node;
     X(DELIVERY_LIMIT, -22, "too many owners in a row left or failed before they had handled the message")              \
     X(TIMEOUT, -23, "the member did not acknowledge messages in time")                                                 \
     X(RESET, -24, "the channel to the member was reset")                                                               \
-    X(NO_KEY, -30, "the seed lan needs a key, which keeps clusters on one network apart")
+    X(NO_KEY, -30, "the seed lan needs a key, which keeps clusters on one network apart")                              \
+    X(UNKNOWN_ELECTION, -34, "there is no such election, or this node does not vote in it")                            \
+    X(NO_LEADER, -35, "the election has no leader")                                                                    \
+    X(NOT_CANDIDATE, -36, "there is no such candidate to hand over to")
 
 enum selkie_node_error {
     SELKIE_NODE_OK = 0,
@@ -321,7 +325,7 @@ enum selkie_log_level { SELKIE_LOG_ERROR, SELKIE_LOG_WARNING, SELKIE_LOG_INFO };
 
 /* What the node needs from your program. All but `now` and `send` may be NULL.
  *
- * The callbacks `changed`, `event`, `asked`, `replied`, `message`, `lost`, `leader`, `left`, `look_up`, `answered`,
+ * The callbacks `changed`, `event`, `asked`, `replied`, `message`, `lost`, `leader`, `election`, `left`, `look_up`, `answered`,
  * `store` and `state_changed` may call any function, including selkie_node_free. The other callbacks must not call this
  * node. */
 struct selkie_host {
@@ -430,6 +434,10 @@ struct selkie_host {
 
     /* The state of this node has changed (selkie/life_cycle.h). */
     void (*state_changed)(void *ctx, enum selkie_node_state state);
+
+    /* The leader of an election, its term or `must_stop` has changed (selkie/election.h). Also called for elections in
+     * which this node does not vote, and after `leader` for the unnamed election. *election is valid during the call. */
+    void (*election)(void *ctx, const struct selkie_node_election *election);
 };
 
 /* ---- 4 Life ------------------------------------------------------------------------------------------------------ */

@@ -9,7 +9,6 @@
 #include "node/events/repair.h"
 #include "node/join/absent.h"
 #include "node/leader/leader.h"
-#include "node/leader/voters.h"
 #include "node/messages/messages.h"
 
 #define PAUSE_MIN SELKIE_MS(200) /* shorter pauses are harmless */
@@ -88,11 +87,7 @@ static deadline_handler *handler_of(enum deadline deadline) {
     case DEADLINE_ORDER:
         return wake_only;
     case DEADLINE_LEADER:
-        return election_run;
-    case DEADLINE_STALE:
-        return known_depose_stale;
-    case DEADLINE_QUORUM:
-        return voters_check_quorum;
+        return leader_run;
     case DEADLINE_MESSAGES:
         return messages_run;
     case DEADLINE_STORE:

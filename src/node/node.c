@@ -18,6 +18,7 @@
 #include "node/queries/queries.h"
 #include "node/receive.h"
 #include "node/snapshot/snapshot.h"
+#include "node/snapshot/stored_terms.h"
 #include "node/transport/who.h"
 
 /* ---- The cluster ---- */
@@ -124,16 +125,6 @@ void selkie_node_confirm(selkie_node *node, uint64_t message) {
     call_end(node, 0);
 }
 
-/* ---- The leader ---- */
-
-int selkie_node_set_can_lead(selkie_node *node, bool can_lead, uint32_t quorum) {
-    return call_end(node, leader_set(call_begin(node), can_lead, quorum));
-}
-
-int selkie_node_raise_term(selkie_node *node, uint64_t term) {
-    return call_end(node, leader_raise_term(call_begin(node), term));
-}
-
 /* ---- Keys ---- */
 
 int selkie_node_add_key(selkie_node *node, const unsigned char *key) {
@@ -166,7 +157,7 @@ void selkie_node_wake(selkie_node *node) {
 }
 
 void selkie_node_stored(selkie_node *node) {
-    snapshot_stored(call_begin(node));
+    stored_terms_confirm(call_begin(node));
     call_end(node, 0);
 }
 

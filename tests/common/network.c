@@ -222,6 +222,13 @@ static void on_lost(void *ctx, const struct selkie_inet *receiver, int why, cons
     }
 }
 
+static void on_election(void *ctx, const struct selkie_node_election *election) {
+    struct member *member = ctx;
+    if (member->network->on_election != NULL) {
+        member->network->on_election(member, election);
+    }
+}
+
 static void on_leader(void *ctx, const struct selkie_node_leader *leader) {
     struct member *member = ctx;
     if (member->network->on_leader != NULL) {
@@ -324,6 +331,7 @@ int network_try(struct network *network, unsigned member_number, const char *see
                                .message = member->network->on_message != NULL ? on_message : NULL,
                                .lost = on_lost,
                                .confirms_messages = member->network->confirms_messages,
+                               .election = on_election,
                                .leader = on_leader};
     struct selkie_node_options options = network->options;
     demand(member->node == NULL, "the member runs already");

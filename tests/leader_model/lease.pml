@@ -2,9 +2,13 @@
  * test_lease.py checks it, and checks that it fails without each of its safety rules.
  *
  * It assumes nothing about membership: any voter may begin a campaign, end it or restart at any time, and may do nothing for
- * any time. Each request that was ever sent can arrive at any later time and any number of times, or never. Pre-votes, turns
- * and stale leaders only keep a member from acting, so they are left out. Time passes in ticks, equally for all; in the real
- * protocol, the vote is longer than the lease to pay for clocks that drift. */
+ * any time. Each request that was ever sent can arrive at any later time and any number of times, or never. Pre-votes, turns,
+ * priorities, health, handovers and stale leaders only decide when a campaign begins or ends, so they are left out. Elections
+ * share no votes, so there is one. Time passes in ticks, equally for all; in the real protocol, the vote is longer than the
+ * lease to pay for clocks that drift.
+ *
+ * With STOP_TIMEOUT, the host relies on its lease after the campaign has ended, even by a restart, until it confirms that it
+ * has stopped. */
 #define VOTERS 3
 #define LEASE 2
 #ifdef SHORT_VOTE
@@ -52,8 +56,10 @@ byte campaigns, restarts, latest_led_term, highest_used_term, k;
 
 #ifdef RELEASE_ANY
 #define IS_RELEASED_BY(v, c) (role[c] == ENDED)
+#elif defined(RELEASE_BEFORE_STOP)
+#define IS_RELEASED_BY(v, c) (role[c] == ENDED && bound_to[v] == c)
 #else
-#define IS_RELEASED_BY(v, c) (role[c] == ENDED && bound_to[v] == c) /* P36.9, P36.24 */
+#define IS_RELEASED_BY(v, c) (role[c] == ENDED && bound_to[v] == c && lease[c] == 0) /* P36.9, P36.24, P36.35 */
 #endif
 
 #define MAX(a, b) (a > b -> a : b)
@@ -78,8 +84,10 @@ inline end_campaign(c) {
     role[c] = ENDED;
     owner[c] = 0;
     round_left[c] = 0;
-    granted[c] = 0;
-    lease[c] = 0
+#ifndef STOP_TIMEOUT
+    lease[c] = 0;
+#endif
+    granted[c] = 0
 }
 
 inline begin_campaign(v, t) {
@@ -190,6 +198,7 @@ end:
     :: d_step { role[c] == LEADER && MAY_SUPPORT(owner[c], c) -> start_round(c) }
     :: d_step { granted[c] -> count_quorum(c) }
     :: d_step { IS_ACTIVE(c) -> end_campaign(c) }
+    :: d_step { role[c] == ENDED && lease[c] > 0 -> lease[c] = 0 } /* the host confirms */
     REQUESTS_TO(0)
     REQUESTS_TO(1)
     REQUESTS_TO(2)

@@ -47,6 +47,10 @@ class Lease(ModelTest):
     def test_without_both_leases_still_never_overlap(self):
         self.assert_safe("NO_SNAPSHOTS", "ONLY_LEASES")
 
+    def test_a_host_with_a_stop_timeout_can_rely_on_its_last_lease(self):
+        self.assert_safe("STOP_TIMEOUT")
+        self.assert_violates(OVERLAP, "STOP_TIMEOUT", "RELEASE_BEFORE_STOP", "ONLY_LEASES")
+
     def test_the_model_elects_one_leader_after_another(self):
         self.assert_violates(SECOND_LEADER, "NEVER_A_SECOND_LEADER")
 

@@ -111,6 +111,70 @@ unsigned election_settle(unsigned members, uint32_t quorum, uint64_t seed) {
     return leader;
 }
 
+/* ---- Named elections ---- */
+
+struct selkie_node_election named_at(unsigned member, const char *name) {
+    struct selkie_node_election election = {.term = 0};
+    if (election_node(member) != NULL) {
+        (void)selkie_node_election(election_node(member), name, &election);
+    }
+    return election;
+}
+
+int named_holder(const char *name) {
+    int holder = NOBODY;
+    for (unsigned i = 0; i < cluster.count; i++) {
+        if (named_at(i, name).is_self) {
+            assert_int_equal(holder, NOBODY);
+            holder = (int)i;
+        }
+    }
+    return holder;
+}
+
+static void check_election(struct member *member, const struct selkie_node_election *election) {
+    unsigned index = (unsigned)(member - cluster.members);
+    const struct selkie_node_election read = named_at(index, election->name);
+    assert_int_equal(election->term, read.term);
+    assert_int_equal(election->must_stop, read.must_stop);
+    assert_int_equal(election->is_self, named_holder(election->name) == (int)index);
+    elected.told[index]++;
+    elected.latest[index] = *election;
+    elected.terms += election->is_self && !election->must_stop;
+}
+
+void named_form(unsigned members, uint64_t seed) {
+    network_init(&cluster, members, seed);
+    cluster.on_election = check_election;
+    elected = (struct election_record){0};
+    network_start_all(&cluster, "10.0.0.1,10.0.0.2");
+}
+
+int named_join(unsigned member, struct selkie_node_election_options options) {
+    options.struct_size = sizeof options;
+    return selkie_node_join_election(election_node(member), &options);
+}
+
+static bool is_known_to_all(const char *name, int holder, uint64_t after) {
+    uint64_t term = holder != NOBODY ? named_at((unsigned)holder, name).term : 0;
+    for (unsigned i = 0; i < cluster.count && term > after; i++) {
+        const struct selkie_node_election election = named_at(i, name);
+        if (election_node(i) != NULL &&
+            (election.term != term || !selkie_inet_same_address(&election.leader, &cluster.members[holder].address))) {
+            return false;
+        }
+    }
+    return term > after;
+}
+
+unsigned named_wait(const char *name, uint64_t after, uint64_t within_us) {
+    for (uint64_t limit = cluster.now + within_us; !is_known_to_all(name, named_holder(name), after);) {
+        assert_true(cluster.now < limit);
+        network_run(&cluster, SELKIE_MS(20));
+    }
+    return (unsigned)named_holder(name);
+}
+
 /* ---- Payloads ---- */
 
 bool election_is_request(const struct datagram *datagram, unsigned type) {
@@ -130,7 +194,7 @@ struct datagram election_request(unsigned type, uint64_t campaign, uint64_t term
     selkie_cluster_prefix("selkie", request.bytes);
     selkie_put_u8(&writer, KIND_REQUEST);
     selkie_put_u8(&writer, (uint8_t)type);
-    selkie_put_u32(&writer, 0);
+    selkie_put_u8(&writer, 0);
     selkie_put_u64(&writer, 0x1122334455667788);
     selkie_put_u64(&writer, campaign);
     selkie_put_u64(&writer, term);

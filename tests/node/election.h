@@ -11,7 +11,8 @@ struct election_record {
     uint32_t quorum;
     uint64_t highest_term;               /* that has begun */
     unsigned terms;                      /* that have begun */
-    unsigned told[ELECTION_MEMBERS_MAX]; /* calls of host.leader */
+    unsigned told[ELECTION_MEMBERS_MAX]; /* calls of host.leader, or after named_form of host.election */
+    struct selkie_node_election latest[ELECTION_MEMBERS_MAX]; /* the argument of host.election */
 };
 
 extern struct network cluster;
@@ -38,18 +39,37 @@ int election_agreed(unsigned first, unsigned end);
 /* Runs until they agree on one, and returns it. Fails the test if that takes longer. */
 unsigned election_wait(unsigned first, unsigned end, uint64_t within_us);
 
+/* ---- Named elections ---- */
+
+/* Starts a cluster without any election. Every call of host.election is checked against selkie_node_election. */
+void named_form(unsigned members, uint64_t seed);
+
+/* Joins an election, with the options in the arguments after `member`. */
+#define NAMED_JOIN(member, ...) named_join((member), (struct selkie_node_election_options){__VA_ARGS__})
+int named_join(unsigned member, struct selkie_node_election_options options);
+
+/* Returns an election in the view of this member; zeros if it does not know it. */
+struct selkie_node_election named_at(unsigned member, const char *name);
+
+/* Returns the member that holds the lease, or NOBODY. Fails the test if there are two. */
+int named_holder(const char *name);
+
+/* Runs until a leader has a higher term than `after`, and all running members know it. Returns the leader. Fails the test if
+ * that takes longer. */
+unsigned named_wait(const char *name, uint64_t after, uint64_t within_us);
+
 /* ---- Payloads ---- */
 
 enum { KIND_LEGACY_REQUEST = 43, KIND_LEGACY_REPLY = 44, KIND_REQUEST = 46, KIND_REPLY = 47 };
-enum { PRE_VOTE, VOTE, RENEW, RELEASE };
+enum { PRE_VOTE, VOTE, RENEW, RELEASE, TRANSFER };
 enum { IS_GRANTED = 2, KNOWS_LEADER = 4 };
 
 /* Offsets in a datagram. */
 enum {
     AT_KIND = 5,
-    AT_TYPE = AT_KIND + 1, /* the flags of a reply */
-    AT_ELECTION = AT_TYPE + 1,
-    AT_TOKEN = AT_ELECTION + 4,
+    AT_TYPE = AT_KIND + 1,     /* the flags of a reply */
+    AT_ELECTION = AT_TYPE + 1, /* the size of its name; the offsets below are those of the unnamed election */
+    AT_TOKEN = AT_ELECTION + 1,
     AT_CAMPAIGN = AT_TOKEN + 8,
     AT_TERM = AT_CAMPAIGN + 8,
     AT_HIGHEST = AT_CAMPAIGN,

@@ -49,9 +49,7 @@ enum deadline {
     DEADLINE_QUERY,         /* retransmit an answer, or end a query */
     DEADLINE_REACH,         /* probe more members for selkie:reach */
     DEADLINE_ORDER,         /* publish queued events, or stop waiting for a missing one */
-    DEADLINE_LEADER,        /* stand for election, or renew the lease */
-    DEADLINE_STALE,         /* tell a stale leader that there is a higher term */
-    DEADLINE_QUORUM,        /* check that the quorum is a majority */
+    DEADLINE_LEADER,        /* run the timers of the elections */
     DEADLINE_MESSAGES,      /* send, retransmit and acknowledge segments */
     DEADLINE_STORE,         /* store the snapshot, when the call ends */
     DEADLINE_COUNT

@@ -3,6 +3,7 @@
 #include "base/panic.h"
 #include "node/core/state.h"
 #include "node/leader/voters.h"
+#include "node/snapshot/stored_terms.h"
 
 #define VACANCY_CHECK_US SELKIE_MS(250)
 #define OBJECTION_WAIT_US SELKIE_MS(500) /* without a quorum: how long a pre-candidate waits for objections */
@@ -14,293 +15,378 @@ enum { TIMEOUTS_MAX = 5 };
 
 _Static_assert(ROUND_US < LEASE_US && RENEW_AFTER_US < LEASE_US, "a lease is won and renewed while it runs");
 
-static void wake_at(selkie_node *node, uint64_t time) {
-    node_lower_deadline(node, DEADLINE_LEADER, time);
+static void wake_at(selkie_node *node, struct election *election, uint64_t time) {
+    timers_lower(node, election, ELECTION_TIMER_ROLE, time);
 }
 
-static bool has_quorum_setting(const selkie_node *node) {
-    return node->leader.quorum != 0;
+static bool has_quorum_setting(const struct election *election) {
+    return election->quorum != 0;
 }
 
 /* This node's own vote is always one of the quorum. */
-static bool is_quorum(const selkie_node *node, uint32_t other_votes) {
-    return other_votes + 1 >= node->leader.quorum;
+static bool is_quorum(const struct election *election, uint32_t other_votes) {
+    return other_votes + 1 >= election->quorum;
 }
 
-static bool is_round_over(const selkie_node *node) {
-    return node->now - node->leader.round.started_at >= ROUND_US;
+static bool is_round_over(const selkie_node *node, const struct election *election) {
+    return node->now - election->round.started_at >= ROUND_US;
 }
 
-static bool is_free_to_stand(const selkie_node *node) {
-    return !has_quorum_setting(node) || node->now >= vote_free_at(node);
+static bool is_free_to_stand(const selkie_node *node, const struct election *election) {
+    return !has_quorum_setting(election) || node->now >= vote_free_at(election);
 }
 
-static bool is_vacant_for_us(const selkie_node *node) {
-    return node->leader.can_lead && voters_is_member(node) && known_leader_term(node) == 0;
+/* A campaign cannot go on under such settings. */
+static bool changes_mode(const struct election *election) {
+    const struct election_settings *settings = &election->settings;
+    return settings->is_voter != election->is_voter || (settings->quorum == 0) != (election->quorum == 0);
 }
 
-uint64_t election_own_term(const selkie_node *node, uint64_t now) {
-    const struct election *election = &node->leader.election;
-    return election->role == ROLE_LEADER && now < election->lease_ends ? election->term : 0;
+static bool wants_to_lead(const selkie_node *node, const struct election *election) {
+    return eligibility_of(election, node->now) == SELKIE_CANDIDACY_CANDIDATE && !changes_mode(election) &&
+           election->handover.successor == 0;
+}
+
+static bool is_vacant_for_us(const selkie_node *node, const struct election *election) {
+    return wants_to_lead(node, election) && voters_is_member(node) && known_leader_term(election) == 0;
 }
 
 /* ---- Transitions ---- */
 
-void election_step_down(selkie_node *node) {
-    struct election *election = &node->leader.election;
-    if (election->campaign != 0) {
-        election->unreleased = election->campaign;
+/* A host with a stop timeout may rely on the lease that it read last, until it confirms that it has stopped. */
+static void end_term(selkie_node *node, struct election *election) {
+    if ((election->settings.stop_timeout_us != 0 || election->campaign.is_stopping) && has_quorum_setting(election)) {
+        election->campaign.release_at = election->campaign.lease_ends;
     }
-    election->role = ROLE_FOLLOWER;
-    election->campaign = 0;
-    round_close(node);
-    turn_cancel(node);
-    wake_at(node, node->now);
+    eligibility_start_backoff(node, election);
 }
 
-static void become_pre_candidate(selkie_node *node) {
-    struct election *election = &node->leader.election;
-    SELKIE_ASSERT(election->role == ROLE_FOLLOWER && election->campaign == 0);
-    election->role = ROLE_PRE_CANDIDATE;
-    round_start(node, REQUEST_PRE_VOTE, 0, 0);
+void election_step_down(selkie_node *node, struct election *election) {
+    struct campaign *campaign = &election->campaign;
+    if (campaign->role == ROLE_CANDIDATE || campaign->role == ROLE_LEADER) {
+        campaign->must_release = true;
+        campaign->release_at = 0;
+    }
+    if (campaign->role == ROLE_LEADER) {
+        end_term(node, election);
+    }
+    campaign->role = ROLE_FOLLOWER;
+    campaign->is_stopping = false;
+    round_close(&election->round);
+    turn_cancel(election);
+    wake_at(node, election, node->now);
 }
 
-static void become_leader(selkie_node *node, uint64_t lease_ends) {
-    struct election *election = &node->leader.election;
-    SELKIE_ASSERT(election->role == (has_quorum_setting(node) ? ROLE_CANDIDATE : ROLE_PRE_CANDIDATE));
-    SELKIE_ASSERT(election->term > node->leader.terms.highest && lease_ends > node->now);
-    election->role = ROLE_LEADER;
-    election->lease_ends = lease_ends;
-    election->timeouts = 0;
-    terms_note_leader(node, election->term);
-    round_close(node);
+static void resign(selkie_node *node, struct election *election) {
+    struct campaign *campaign = &election->campaign;
+    uint64_t timeout_us = election->settings.stop_timeout_us;
+    SELKIE_ASSERT(campaign->role == ROLE_LEADER && !campaign->is_stopping);
+    if (eligibility_of(election, node->now) == SELKIE_CANDIDACY_FAILING) {
+        eligibility_note_failure(node, election);
+    }
+    if (timeout_us == 0) {
+        election_step_down(node, election);
+        return;
+    }
+    campaign->is_stopping = true;
+    campaign->gives_up_at = timeout_us < NEVER - node->now ? node->now + timeout_us : NEVER;
+    wake_at(node, election, campaign->gives_up_at);
+}
+
+void election_confirm_stop(selkie_node *node, struct election *election, uint64_t term) {
+    struct campaign *campaign = &election->campaign;
+    if (term != campaign->led_term) {
+        return;
+    }
+    if (campaign->is_stopping) {
+        election_step_down(node, election);
+    }
+    campaign->release_at = 0;
+}
+
+static void become_pre_candidate(selkie_node *node, struct election *election) {
+    struct campaign *campaign = &election->campaign;
+    SELKIE_ASSERT(campaign->role == ROLE_FOLLOWER && !campaign->must_release);
+    campaign->role = ROLE_PRE_CANDIDATE;
+    campaign->number = 0;
+    round_start(node, election, REQUEST_PRE_VOTE, 0, 0);
+}
+
+static void become_leader(selkie_node *node, struct election *election, uint64_t lease_ends) {
+    struct campaign *campaign = &election->campaign;
+    SELKIE_ASSERT(campaign->role == (has_quorum_setting(election) ? ROLE_CANDIDATE : ROLE_PRE_CANDIDATE));
+    SELKIE_ASSERT(campaign->term > election->terms.highest && lease_ends > node->now);
+    campaign->role = ROLE_LEADER;
+    campaign->led_term = campaign->term;
+    campaign->lease_ends = lease_ends;
+    campaign->timeouts = 0;
+    terms_note_leader(node, election, campaign->term);
+    round_close(&election->round);
 }
 
 /* The random pause keeps two candidates that split the votes from doing so again. */
-static void abandon_campaign(selkie_node *node) {
+static void abandon_campaign(selkie_node *node, struct election *election) {
     uint32_t random;
     node_random(node, &random, sizeof random);
-    node->leader.election.retry_at = node->now + 1 + random % BACKOFF_US;
-    election_step_down(node);
+    election->campaign.retry_at = node->now + 1 + random % BACKOFF_US;
+    election_step_down(node, election);
 }
 
-static void start_vote_round(selkie_node *node) {
-    const struct election *election = &node->leader.election;
-    if (vote_cast(node, election->campaign, election->term)) {
-        round_start(node, REQUEST_VOTE, election->campaign, election->term);
+static void start_vote_round(selkie_node *node, struct election *election) {
+    const struct campaign *campaign = &election->campaign;
+    if (vote_cast(node, election, campaign->number, campaign->term)) {
+        round_start(node, election, REQUEST_VOTE, campaign->number, campaign->term);
     } else {
-        abandon_campaign(node);
+        abandon_campaign(node, election);
     }
 }
 
 /* After each timeout the next campaign lasts twice as long, because the voters may be waiting for slow disks. */
-static void become_candidate(selkie_node *node) {
-    struct election *election = &node->leader.election;
-    SELKIE_ASSERT(election->role == ROLE_PRE_CANDIDATE && has_quorum_setting(node));
-    election->role = ROLE_CANDIDATE;
-    node_random(node, &election->campaign, sizeof election->campaign);
-    election->campaign |= 1; /* 0 stands for none */
-    election->gives_up_at = node->now + (ROUND_US << election->timeouts);
-    start_vote_round(node);
+static void become_candidate(selkie_node *node, struct election *election) {
+    struct campaign *campaign = &election->campaign;
+    SELKIE_ASSERT(campaign->role == ROLE_PRE_CANDIDATE && has_quorum_setting(election));
+    campaign->role = ROLE_CANDIDATE;
+    node_random(node, &campaign->number, sizeof campaign->number);
+    campaign->number |= 1; /* 0 stands for none */
+    campaign->gives_up_at = node->now + (ROUND_US << campaign->timeouts);
+    start_vote_round(node, election);
 }
 
-static void finish_pre_vote(selkie_node *node) {
-    uint64_t term = terms_next(node);
+static void finish_pre_vote(selkie_node *node, struct election *election) {
+    uint64_t term = terms_next(node, election);
     if (term == 0) {
-        abandon_campaign(node);
+        abandon_campaign(node, election);
         return;
     }
-    node->leader.election.term = term;
-    if (has_quorum_setting(node)) {
-        become_candidate(node);
+    election->campaign.term = term;
+    if (has_quorum_setting(election)) {
+        become_candidate(node, election);
     } else {
-        become_leader(node, NEVER);
+        become_leader(node, election, NEVER);
     }
 }
 
-static bool is_role_justified(const selkie_node *node) {
-    const struct leader *leader = &node->leader;
-    const struct election *election = &leader->election;
-    switch (election->role) {
+static bool is_role_justified(const selkie_node *node, const struct election *election) {
+    const struct campaign *campaign = &election->campaign;
+    switch (campaign->role) {
     case ROLE_PRE_CANDIDATE:
-        return is_vacant_for_us(node) && is_free_to_stand(node);
+        return is_vacant_for_us(node, election) && is_free_to_stand(node, election) &&
+               !turn_is_yielding(node, election);
     case ROLE_CANDIDATE:
-        return is_vacant_for_us(node) && election->term > leader->terms.highest;
+        return is_vacant_for_us(node, election) && campaign->term > election->terms.highest;
     case ROLE_LEADER:
-        return leader->can_lead && voters_is_member(node) && node->now < election->lease_ends &&
-               election->term >= leader->terms.highest && election->term > leader->known.candidacy.term;
+        return voters_is_member(node) && node->now < campaign->lease_ends &&
+               campaign->term >= election->terms.highest && campaign->term > election->known.term &&
+               (!campaign->is_stopping || node->now < campaign->gives_up_at);
     case ROLE_FOLLOWER:
         break;
     }
     return true;
 }
 
-static void check_role(selkie_node *node) {
-    if (!is_role_justified(node)) {
-        election_step_down(node);
+static void apply_settings(selkie_node *node, struct election *election) {
+    const struct election_settings *settings = &election->settings;
+    if (changes_mode(election) && election->campaign.role != ROLE_FOLLOWER) {
+        return; /* until the host has stopped */
+    }
+    if (settings->is_voter && !election->is_voter) {
+        vote_quarantine(node, election);
+        turn_restart(node, election);
+    }
+    if (settings->is_voter != election->is_voter || settings->quorum != election->quorum) {
+        election->is_voter = settings->is_voter;
+        election->quorum = settings->quorum;
+        voters_changed(node, election);
     }
 }
 
-void election_review(selkie_node *node) {
-    check_role(node);
-    if (node->leader.election.role != ROLE_FOLLOWER) {
+static void check_role(selkie_node *node, struct election *election) {
+    const struct campaign *campaign = &election->campaign;
+    if (campaign->role == ROLE_LEADER && !campaign->is_stopping && !wants_to_lead(node, election)) {
+        resign(node, election);
+    }
+    if (!is_role_justified(node, election)) {
+        election_step_down(node, election);
+    }
+    apply_settings(node, election);
+}
+
+void election_review(selkie_node *node, struct election *election) {
+    check_role(node, election);
+    if (election->campaign.role != ROLE_FOLLOWER) {
         return;
     }
-    if (!is_vacant_for_us(node)) {
-        turn_cancel(node);
-        node->leader.election.timeouts = 0;
-    } else if (node->deadlines[DEADLINE_LEADER] == NEVER) {
-        wake_at(node, node->now);
+    if (node->now < election->eligibility.backoff_until) {
+        wake_at(node, election, election->eligibility.backoff_until);
+    }
+    if (!is_vacant_for_us(node, election)) {
+        turn_cancel(election);
+        election->campaign.timeouts = 0;
+    } else if (election->timers[ELECTION_TIMER_ROLE] > node->now + VACANCY_CHECK_US) {
+        wake_at(node, election, node->now);
     }
 }
 
-void election_release_votes(selkie_node *node) {
-    struct election *election = &node->leader.election;
-    if (election->unreleased != 0) {
-        vote_release(node, election->unreleased);
-        round_release_all(node, election->unreleased);
-        election->unreleased = 0;
-        wake_at(node, node->now);
+void election_release_votes(selkie_node *node, struct election *election) {
+    struct campaign *campaign = &election->campaign;
+    if (!campaign->must_release) {
+        return;
     }
+    if (node->now < campaign->release_at) {
+        wake_at(node, election, campaign->release_at);
+        return;
+    }
+    campaign->must_release = false;
+    if (campaign->number != 0) {
+        vote_release(node, election, campaign->number);
+    }
+    handover_release(node, election, campaign->number);
+    wake_at(node, election, node->now);
 }
 
 /* ---- What each role does. These functions may be called at any time ---- */
 
-static void run_follower(selkie_node *node) {
-    const struct election *election = &node->leader.election;
-    if (!is_vacant_for_us(node)) {
+static void run_follower(selkie_node *node, struct election *election) {
+    const struct campaign *campaign = &election->campaign;
+    if (!is_vacant_for_us(node, election)) {
         return;
     }
-    wake_at(node, node->now + VACANCY_CHECK_US);
-    if (!is_free_to_stand(node)) {
-        turn_cancel(node);
-        wake_at(node, vote_free_at(node));
-    } else if (node->now < election->retry_at) {
-        wake_at(node, election->retry_at);
-    } else if (has_quorum_setting(node) && !snapshot_has_term(node, election->term)) {
-        snapshot_store_term(node, election->term); /* it could not win, and would only tie up votes */
-    } else if (turn_has_come(node)) {
-        become_pre_candidate(node);
+    wake_at(node, election, node->now + VACANCY_CHECK_US);
+    if (campaign->must_release) {
+        return; /* so the host always learns that a term has ended before the next one begins */
+    }
+    if (!is_free_to_stand(node, election)) {
+        turn_cancel(election);
+        wake_at(node, election, vote_free_at(election));
+    } else if (node->now < campaign->retry_at) {
+        wake_at(node, election, campaign->retry_at);
+    } else if (has_quorum_setting(election) && !stored_terms_has(node, election, campaign->term)) {
+        stored_terms_request(node, election, campaign->term); /* it could not win, and would only tie up votes */
+    } else if (turn_has_come(node, election)) {
+        become_pre_candidate(node, election);
     }
 }
 
-static void run_pre_candidate_without_quorum(selkie_node *node) {
-    const struct round *round = &node->leader.round;
+static void run_pre_candidate_without_quorum(selkie_node *node, struct election *election) {
+    const struct round *round = &election->round;
     if (node->now - round->started_at >= OBJECTION_WAIT_US) {
         if (round->refused == 0) {
-            finish_pre_vote(node);
+            finish_pre_vote(node, election);
             return;
         }
-        round_start(node, REQUEST_PRE_VOTE, 0, 0);
+        round_start(node, election, REQUEST_PRE_VOTE, 0, 0);
     }
-    wake_at(node, round_send(node));
-    wake_at(node, round->started_at + OBJECTION_WAIT_US);
+    wake_at(node, election, round_send(node, election));
+    wake_at(node, election, round->started_at + OBJECTION_WAIT_US);
 }
 
-static void run_pre_candidate(selkie_node *node) {
-    if (is_round_over(node)) {
-        round_start(node, REQUEST_PRE_VOTE, 0, 0);
+static void run_pre_candidate(selkie_node *node, struct election *election) {
+    if (is_round_over(node, election)) {
+        round_start(node, election, REQUEST_PRE_VOTE, 0, 0);
     }
-    if (is_quorum(node, node->leader.round.granted)) {
-        finish_pre_vote(node);
+    if (is_quorum(election, election->round.granted)) {
+        finish_pre_vote(node, election);
     } else {
-        wake_at(node, round_send(node));
+        wake_at(node, election, round_send(node, election));
     }
 }
 
-static void run_candidate(selkie_node *node) {
-    struct election *election = &node->leader.election;
-    const struct round *round = &node->leader.round;
-    if (node->now >= election->gives_up_at) {
-        problem_report(node, PROBLEM_ELECTION, NULL, "voters may be unreachable, or slow to write their snapshots");
-        election->timeouts += election->timeouts < TIMEOUTS_MAX;
-        abandon_campaign(node);
-    } else if (is_round_over(node)) {
-        start_vote_round(node);
-        wake_at(node, node->now);
-    } else if (is_quorum(node, round->granted) && snapshot_has_term(node, election->term)) {
-        become_leader(node, round->started_at + LEASE_US);
+static void run_candidate(selkie_node *node, struct election *election) {
+    struct campaign *campaign = &election->campaign;
+    const struct round *round = &election->round;
+    if (node->now >= campaign->gives_up_at) {
+        voters_warn(node, election, PROBLEM_ELECTION, "voters may be unreachable, or slow to write their snapshots");
+        campaign->timeouts += campaign->timeouts < TIMEOUTS_MAX;
+        abandon_campaign(node, election);
+    } else if (is_round_over(node, election)) {
+        start_vote_round(node, election);
+        wake_at(node, election, node->now);
+    } else if (is_quorum(election, round->granted) && stored_terms_has(node, election, campaign->term)) {
+        become_leader(node, election, round->started_at + LEASE_US);
     } else if (round->refused > 0 &&
-               !is_quorum(node, round->voters > round->refused ? round->voters - round->refused : 0)) {
-        abandon_campaign(node);
+               !is_quorum(election, round->voters > round->refused ? round->voters - round->refused : 0)) {
+        abandon_campaign(node, election);
     } else {
-        wake_at(node, round_send(node));
+        wake_at(node, election, round_send(node, election));
     }
 }
 
-static void run_leader(selkie_node *node) {
-    struct election *election = &node->leader.election;
-    const struct round *round = &node->leader.round;
-    if (!has_quorum_setting(node)) {
+static void run_leader(selkie_node *node, struct election *election) {
+    struct campaign *campaign = &election->campaign;
+    struct round *round = &election->round;
+    if (campaign->is_stopping) {
+        wake_at(node, election, campaign->gives_up_at);
+    }
+    if (!has_quorum_setting(election)) {
         return;
     }
-    SELKIE_ASSERT(node->now < election->lease_ends);
+    SELKIE_ASSERT(node->now < campaign->lease_ends);
     if (!round->is_open && node->now >= round->started_at + RENEW_AFTER_US) {
-        if (!vote_renew(node, election->campaign, election->term)) {
-            election_step_down(node);
+        if (!vote_renew(node, election, campaign->number, campaign->term)) {
+            election_step_down(node, election);
             return;
         }
-        round_start(node, REQUEST_RENEW, election->campaign, election->term);
-        (void)round_send(node); /* also with a quorum of 1, so that the other voters know the leader */
+        round_start(node, election, REQUEST_RENEW, campaign->number, campaign->term);
+        (void)round_send(node, election); /* also with a quorum of 1, so that the other voters know the leader */
     }
-    if (round->is_open && is_quorum(node, round->granted)) {
-        election->lease_ends = round->started_at + LEASE_US;
-        round_close(node);
+    if (round->is_open && is_quorum(election, round->granted)) {
+        campaign->lease_ends = round->started_at + LEASE_US;
+        round_close(round);
     }
-    wake_at(node, round->is_open ? round_send(node) : round->started_at + RENEW_AFTER_US);
-    wake_at(node, election->lease_ends);
+    wake_at(node, election, round->is_open ? round_send(node, election) : round->started_at + RENEW_AFTER_US);
+    wake_at(node, election, campaign->lease_ends);
 }
 
-static void run_role(selkie_node *node) {
-    switch (node->leader.election.role) {
+static void run_role(selkie_node *node, struct election *election) {
+    switch (election->campaign.role) {
     case ROLE_FOLLOWER:
-        run_follower(node);
+        run_follower(node, election);
         break;
     case ROLE_PRE_CANDIDATE:
-        (has_quorum_setting(node) ? run_pre_candidate : run_pre_candidate_without_quorum)(node);
+        (has_quorum_setting(election) ? run_pre_candidate : run_pre_candidate_without_quorum)(node, election);
         break;
     case ROLE_CANDIDATE:
-        run_candidate(node);
+        run_candidate(node, election);
         break;
     case ROLE_LEADER:
-        run_leader(node);
+        run_leader(node, election);
         break;
     }
 }
 
 /* A new role starts its work at once. A new follower waits until its votes are released, when the call ends. */
-void election_run(selkie_node *node) {
-    const struct election *election = &node->leader.election;
+void election_run(selkie_node *node, struct election *election) {
+    const struct campaign *campaign = &election->campaign;
     enum role before;
-    check_role(node);
+    check_role(node, election);
     do {
-        before = election->role;
-        run_role(node);
-    } while (election->role != before && election->role != ROLE_FOLLOWER);
+        before = campaign->role;
+        run_role(node, election);
+    } while (campaign->role != before && campaign->role != ROLE_FOLLOWER);
 }
 
 /* ---- Replies ---- */
 
 /* Without a quorum a pre-vote only looks for a leader that this node does not know yet. A voter of version 0.2 cannot
  * bind itself, so its reply counts as it did in that version. */
-static bool counts_as_granted(const selkie_node *node, const struct leader_reply *reply, bool is_legacy) {
-    if (!has_quorum_setting(node)) {
+static bool counts_as_granted(const struct election *election, const struct leader_reply *reply, bool is_legacy) {
+    if (!has_quorum_setting(election)) {
         return !reply->knows_leader;
     }
     if (is_legacy) {
-        return node->leader.election.role == ROLE_LEADER || !reply->knows_leader;
+        return election->campaign.role == ROLE_LEADER || !reply->knows_leader;
     }
     return reply->is_granted;
 }
 
-void election_receive_reply(selkie_node *node, struct leader_reply reply, bool is_legacy) {
-    reply.is_granted = counts_as_granted(node, &reply, is_legacy);
-    if (!round_count(node, &reply)) {
+void election_receive_reply(selkie_node *node, struct election *election, struct leader_reply reply, bool is_legacy) {
+    reply.is_granted = counts_as_granted(election, &reply, is_legacy);
+    if (!round_count(node, &election->round, &reply)) {
         return;
     }
-    terms_note_leader(node, reply.highest_term);
-    if (node->leader.election.role != ROLE_LEADER) {
-        terms_raise_floor(node, reply.term_floor);
+    terms_note_leader(node, election, reply.highest_term);
+    if (election->campaign.role != ROLE_LEADER) {
+        terms_raise_floor(node, election, reply.term_floor);
     }
-    election_run(node);
+    election_run(node, election);
 }

@@ -1,4 +1,4 @@
-/* The role of this node in the election, and its transitions. Section 36 of docs/protocol.md has the rules and the safety
+/* The role of this node in an election, and its transitions. Section 36 of docs/protocol.md has the rules and the safety
  * argument, and tests/leader_model checks them exhaustively.
  *
  *                   its turn has come                 a quorum would vote                a quorum has voted
@@ -12,40 +12,51 @@
  *
  * A *campaign* is one attempt to lead, from CANDIDATE until the node is a FOLLOWER again. It has a random number and one
  * term, and never resumes. The pre-vote, as in section 9.6 of the Raft dissertation, keeps a member that cannot win from
- * tying up votes and using up terms. */
+ * tying up votes and using up terms.
+ *
+ * A leader that no longer wants to lead *resigns*. If its host needs time to stop, it remains the LEADER and renews its lease
+ * until the host confirms. However the term of such a host ends, the votes are kept until it confirms or the lease is over. */
 #ifndef SELKIE_NODE_LEADER_ELECTION_H
 #define SELKIE_NODE_LEADER_ELECTION_H
 
 #include "node/leader/wire.h"
 
+struct election;
+
 enum role { ROLE_FOLLOWER, ROLE_PRE_CANDIDATE, ROLE_CANDIDATE, ROLE_LEADER };
 
-struct election {
+/* The current campaign of this node, or the latest one. */
+struct campaign {
     enum role role;
-    uint64_t campaign;    /* CANDIDATE, LEADER */
-    uint64_t term;        /* of the campaign, or of the latest one */
+    uint64_t number; /* 0: this node has no quorum, and so needs no votes */
+    uint64_t term;
+    uint64_t led_term;    /* the latest term in which this node has led */
     uint64_t lease_ends;  /* LEADER; NEVER without a quorum */
-    uint64_t gives_up_at; /* CANDIDATE */
+    bool is_stopping;     /* LEADER: it has resigned, and waits for its host */
+    uint64_t gives_up_at; /* CANDIDATE, and a LEADER that is stopping */
     uint64_t retry_at;    /* FOLLOWER: does not stand before */
     unsigned timeouts;    /* of the latest campaigns, in a row */
-    uint64_t unreleased;  /* a campaign that has ended, and whose votes are still to be released; 0: none */
+    bool must_release;    /* FOLLOWER: the campaign has ended, and its votes are still to be released */
+    uint64_t release_at;  /* and not before this time */
 };
 
-/* Returns the term in which this node leads at this time, or 0. */
-uint64_t election_own_term(const selkie_node *node, uint64_t now);
-
 /* Becomes a follower, from any role. Sends nothing, so it may be called while the engine runs. */
-void election_step_down(selkie_node *node);
+void election_step_down(selkie_node *node, struct election *election);
 
-/* Steps down if the role is no longer justified, and sets the deadline if there is a vacancy. Sends nothing. */
-void election_review(selkie_node *node);
+/* See selkie_node_confirm_stop. */
+void election_confirm_stop(selkie_node *node, struct election *election, uint64_t term);
 
-/* Releases the votes of a campaign that has ended. The host must know by then that this node does not lead. */
-void election_release_votes(selkie_node *node);
+/* Resigns or steps down if the role is no longer wanted or justified, applies new settings, and sets the timer if there is
+ * a vacancy. Sends nothing. */
+void election_review(selkie_node *node, struct election *election);
 
-void election_receive_reply(selkie_node *node, struct leader_reply reply, bool is_legacy);
+/* Releases the votes of a campaign that has ended, if that is due. The host must know by then that this node does not
+ * lead. */
+void election_release_votes(selkie_node *node, struct election *election);
 
-/* The deadline: does what the role has to do next. */
-void election_run(selkie_node *node);
+void election_receive_reply(selkie_node *node, struct election *election, struct leader_reply reply, bool is_legacy);
+
+/* The timer: does what the role has to do next. */
+void election_run(selkie_node *node, struct election *election);
 
 #endif

@@ -1,76 +1,126 @@
 #include "node/leader/known.h"
 
-#include <string.h>
-
 #include "node/core/state.h"
 #include "node/leader/voters.h"
-#include "node/leader/wire.h"
 
 #define REPEAT_US SELKIE_S(1)
 #define SPREAD_US SELKIE_MS(1) /* per member, so that a large cluster does not flood the stale leader */
+#define RESCAN_US SELKIE_S(10)
+
+/* ---- Leaders ---- */
 
 /* Of two members with the same term, every node chooses the same one. */
-static void consider(selkie_node *node, const struct selkie_member *member) {
-    struct known_leader *known = &node->leader.known;
-    const struct candidacy candidacy = voters_candidacy_of(node, member);
-    terms_note_leader(node, candidacy.term);
-    if (candidacy.term > known->candidacy.term ||
-        (candidacy.term != 0 && candidacy.term == known->candidacy.term &&
-         memcmp(member->identity, &known->member, sizeof known->member) > 0)) {
-        known->candidacy = candidacy;
-        known->member = node_identity_of(member);
+static void consider(selkie_node *node, struct election *election, const struct selkie_member *member) {
+    struct known_leader *known = &election->known;
+    const struct voter_entry entry = voters_entry_of(node, election, member);
+    terms_note_leader(node, election, entry.term);
+    if (entry.term > known->term || (entry.term != 0 && entry.term == known->term &&
+                                     memcmp(member->identity, &known->member, sizeof known->member) > 0)) {
+        *known = (struct known_leader){node_identity_of(member), entry.term, entry.is_legacy};
     }
 }
 
-static void search_leader(selkie_node *node) {
+static void search_leader(selkie_node *node, struct election *election) {
     struct selkie_cursor cursor = {0};
     struct selkie_member member;
-    node->leader.known.candidacy.term = 0;
-    while (voters_next(node, &cursor, &member)) {
-        consider(node, &member);
+    election->known.term = 0;
+    while (selkie_next(node->engine, &cursor, &member)) {
+        consider(node, election, &member);
     }
 }
 
-void known_notify(selkie_node *node, const struct selkie_notification *notification) {
-    const struct known_leader *known = &node->leader.known;
+void known_notify(selkie_node *node, struct election *election, const struct selkie_notification *notification) {
+    const struct known_leader *known = &election->known;
     const struct selkie_member *member = &notification->member;
     bool is_data = notification->kind == SELKIE_NOTIFY_MEMBER_DATA;
     if (!is_data && notification->kind != SELKIE_NOTIFY_MEMBER_DOWN && notification->kind != SELKIE_NOTIFY_RENAME) {
         return;
     }
-    if (known->candidacy.term != 0 && selkie_inet_same_address(member->identity, &known->member)) {
-        search_leader(node);
+    if (known->term != 0 && selkie_inet_same_address(member->identity, &known->member)) {
+        search_leader(node, election);
     } else if (is_data) {
-        consider(node, member);
+        consider(node, election, member);
     }
 }
+
+/* ---- Elections ---- */
+
+struct election *known_add_election(selkie_node *node, const char *name) {
+    struct election *election = table_add(node, name);
+    if (election != NULL) {
+        search_leader(node, election);
+    }
+    return election;
+}
+
+static void note_missing_election(selkie_node *node, const char *details) {
+    problem_report(node, PROBLEM_MEMORY, NULL, details);
+    if (node->leader.rescan_at == NEVER) {
+        node->leader.rescan_at = node->now + RESCAN_US;
+        node_lower_deadline(node, DEADLINE_LEADER, node->leader.rescan_at);
+    }
+}
+
+/* While elections are missing, only the rescan adds any: looking for room takes long in a list that is full. */
+void known_add_elections_of(selkie_node *node, const struct selkie_member *member) {
+    size_t size = 0;
+    const void *data = member->state != SELKIE_DOWN ? selkie_member_data(node->engine, member->identity, &size) : NULL;
+    struct selkie_reader section = tags_read_section(data, data != NULL ? size : 0, SECTION_ELECTIONS);
+    struct voter_entry entry;
+    while (node->leader.rescan_at == NEVER && entry_next(&section, &entry)) {
+        if (table_find(node, entry.name) != NULL) {
+            continue;
+        }
+        if (!table_make_room(node)) {
+            note_missing_election(node, "the cluster has more than 256 elections, and this member ignores the rest");
+        } else if (known_add_election(node, entry.name) == NULL) {
+            note_missing_election(node, "this member learns late of an election");
+        }
+    }
+}
+
+void known_add_missing_elections(selkie_node *node) {
+    struct selkie_cursor cursor = {0};
+    struct selkie_member member;
+    if (node->now < node->leader.rescan_at) {
+        node_lower_deadline(node, DEADLINE_LEADER, node->leader.rescan_at);
+        return;
+    }
+    node->leader.rescan_at = NEVER;
+    while (selkie_next(node->engine, &cursor, &member)) {
+        known_add_elections_of(node, &member);
+    }
+}
+
+/* ---- Stale leaders ---- */
 
 /* A leader of version 0.2 cannot be told. It goes on leading, so the host has to see it. */
-static bool is_stale(const selkie_node *node) {
-    const struct candidacy *candidacy = &node->leader.known.candidacy;
-    return candidacy->term != 0 && candidacy->term < node->leader.terms.highest && !candidacy->is_legacy;
+static bool is_stale(const struct election *election) {
+    const struct known_leader *known = &election->known;
+    return known->term != 0 && known->term < election->terms.highest && !known->is_legacy;
 }
 
-uint64_t known_leader_term(const selkie_node *node) {
-    return is_stale(node) ? 0 : node->leader.known.candidacy.term;
+uint64_t known_leader_term(const struct election *election) {
+    return is_stale(election) ? 0 : election->known.term;
 }
 
-static void schedule_notice(selkie_node *node, uint64_t delay_us) {
+static void schedule_notice(selkie_node *node, struct election *election, uint64_t delay_us) {
     uint32_t random;
     node_random(node, &random, sizeof random);
-    node_set_deadline(node, DEADLINE_STALE, delay_us + random % ((selkie_active_count(node->engine) + 1) * SPREAD_US));
+    uint64_t spread_us = random % ((selkie_active_count(node->engine) + 1) * SPREAD_US);
+    timers_lower(node, election, ELECTION_TIMER_STALE, node->now + delay_us + spread_us);
 }
 
-void known_check_stale(selkie_node *node) {
-    if (is_stale(node) && voters_is_member(node) && node->deadlines[DEADLINE_STALE] == NEVER) {
-        schedule_notice(node, 0);
+void known_check_stale(selkie_node *node, struct election *election) {
+    if (is_stale(election) && voters_is_member(node) && election->timers[ELECTION_TIMER_STALE] == NEVER) {
+        schedule_notice(node, election, 0);
     }
 }
 
-void known_depose_stale(selkie_node *node) {
-    if (is_stale(node) && voters_is_member(node)) {
-        const struct leader_request request = {.type = REQUEST_RELEASE, .term = node->leader.terms.highest};
-        leader_wire_send_request(node, &node->leader.known.member, &request);
-        schedule_notice(node, REPEAT_US);
+void known_depose_stale(selkie_node *node, struct election *election) {
+    if (is_stale(election) && voters_is_member(node)) {
+        const struct leader_request request = {.type = REQUEST_RELEASE, .term = election->terms.highest};
+        leader_wire_send_request(node, &election->known.member, election->name, &request);
+        schedule_notice(node, election, REPEAT_US);
     }
 }

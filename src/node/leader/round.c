@@ -22,8 +22,7 @@ static enum verdict verdict_of(const struct round *round, uint32_t slot) {
     return slot < round->capacity ? (enum verdict)round->verdicts[slot] : VERDICT_NONE;
 }
 
-static bool reserve_slot(selkie_node *node, uint32_t slot) {
-    struct round *round = &node->leader.round;
+static bool reserve_slot(selkie_node *node, struct round *round, uint32_t slot) {
     if (slot < round->capacity) {
         return true;
     }
@@ -36,7 +35,7 @@ static bool reserve_slot(selkie_node *node, uint32_t slot) {
     if (round->capacity > 0) {
         memcpy(verdicts, round->verdicts, round->capacity);
     }
-    round_free(node);
+    round_free(node, round);
     memset(verdicts + round->capacity, VERDICT_NONE, capacity - round->capacity);
     round->verdicts = verdicts;
     round->capacity = capacity;
@@ -53,15 +52,14 @@ static void set_verdict(struct round *round, uint32_t slot, enum verdict verdict
 }
 
 /* A member that is removed may come back in another slot, and would then count twice. */
-void round_notify(selkie_node *node, const struct selkie_notification *notification) {
-    struct round *round = &node->leader.round;
+void round_notify(struct round *round, const struct selkie_notification *notification) {
     if (notification->kind == SELKIE_NOTIFY_MEMBER_REMOVED && notification->member.slot < round->capacity) {
         set_verdict(round, notification->member.slot, VERDICT_NONE);
     }
 }
 
-void round_free(selkie_node *node) {
-    node_release(node, node->leader.round.verdicts, node->leader.round.capacity);
+void round_free(selkie_node *node, struct round *round) {
+    node_release(node, round->verdicts, round->capacity);
 }
 
 /* ---- Requests ---- */
@@ -72,8 +70,9 @@ static uint64_t token_for(const struct round *round, const struct selkie_inet *v
     return token;
 }
 
-void round_start(selkie_node *node, enum request_type type, uint64_t campaign, uint64_t term) {
-    struct round *round = &node->leader.round;
+void round_start(selkie_node *node, struct election *election, enum request_type type, uint64_t campaign,
+                 uint64_t term) {
+    struct round *round = &election->round;
     *round = (struct round){.is_open = true,
                             .request = {.type = type, .campaign = campaign, .term = term},
                             .started_at = node->now,
@@ -85,67 +84,62 @@ void round_start(selkie_node *node, enum request_type type, uint64_t campaign, u
     }
     node_random(node, round->secret, sizeof round->secret);
     struct selkie_cursor cursor = {0};
-    struct selkie_member member;
-    while (voters_next(node, &cursor, &member)) {
+    struct voter voter;
+    while (voters_next(node, election, &cursor, &voter)) {
         round->voters++;
     }
 }
 
-void round_close(selkie_node *node) {
-    node->leader.round.is_open = false;
+void round_close(struct round *round) {
+    round->is_open = false;
 }
 
-static void send_request(selkie_node *node, const struct selkie_member *member) {
-    const struct selkie_inet to = node_identity_of(member);
-    struct leader_request request = node->leader.round.request;
-    request.token = token_for(&node->leader.round, &to);
-    if (voters_candidacy_of(node, member).is_legacy) {
-        leader_wire_send_legacy_request(node, &to, request.token);
+static void send_request(selkie_node *node, const struct election *election, const struct voter *voter) {
+    struct leader_request request = election->round.request;
+    request.token = token_for(&election->round, &voter->address);
+    if (voter->entry.is_legacy) {
+        leader_wire_send_legacy_request(node, &voter->address, request.token);
     } else {
-        leader_wire_send_request(node, &to, &request);
+        leader_wire_send_request(node, &voter->address, election->name, &request);
     }
 }
 
-uint64_t round_send(selkie_node *node) {
-    struct round *round = &node->leader.round;
-    struct selkie_member member;
+uint64_t round_send(selkie_node *node, struct election *election) {
+    struct round *round = &election->round;
+    struct voter voter;
     SELKIE_ASSERT(round->is_open);
     if (node->now < round->next_send_at) {
         return round->next_send_at;
     }
     for (unsigned sent = 0; sent < BATCH_SIZE;) {
-        if (!voters_next(node, &round->next, &member)) {
+        if (!voters_next(node, election, &round->next, &voter)) {
             round->next = (struct selkie_cursor){0};
             return round->next_send_at = node->now + RETRANSMIT_US;
         }
-        if (verdict_of(round, member.slot) != VERDICT_GRANTED) {
-            send_request(node, &member);
+        if (verdict_of(round, voter.member.slot) != VERDICT_GRANTED) {
+            send_request(node, election, &voter);
             sent++;
         }
     }
     return round->next_send_at = node->now + BATCH_PAUSE_US;
 }
 
-void round_release_all(selkie_node *node, uint64_t campaign) {
-    const struct leader_request request = {
-        .type = REQUEST_RELEASE, .campaign = campaign, .term = node->leader.terms.highest};
+void round_release_all(selkie_node *node, const struct election *election, const struct leader_request *release) {
     struct selkie_cursor cursor = {0};
-    struct selkie_member member;
-    while (voters_next(node, &cursor, &member)) {
-        const struct selkie_inet to = node_identity_of(&member);
-        if (!voters_candidacy_of(node, &member).is_legacy) {
-            leader_wire_send_request(node, &to, &request);
+    struct voter voter;
+    while (voters_next(node, election, &cursor, &voter)) {
+        if (!voter.entry.is_legacy) {
+            leader_wire_send_request(node, &voter.address, election->name, release);
         }
     }
 }
 
 /* ---- Replies ---- */
 
-bool round_count(selkie_node *node, const struct leader_reply *reply) {
-    struct round *round = &node->leader.round;
+bool round_count(selkie_node *node, struct round *round, const struct leader_reply *reply) {
     struct selkie_member member;
     if (!round->is_open || reply->token != token_for(round, &reply->voter) ||
-        !selkie_find(node->engine, &reply->voter, &member) || !reserve_slot(node, member.slot)) {
+        !selkie_find(node->engine, &reply->voter, &member) || !reserve_slot(node, round, member.slot)) {
         return false;
     }
     if (verdict_of(round, member.slot) != VERDICT_GRANTED) {

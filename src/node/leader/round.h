@@ -7,6 +7,8 @@
 
 #include "node/leader/wire.h"
 
+struct election;
+
 struct round {
     bool is_open;
     struct leader_request request; /* without its token, which differs by voter */
@@ -21,23 +23,24 @@ struct round {
 };
 
 /* Replaces the current round. Nothing is sent before round_send. */
-void round_start(selkie_node *node, enum request_type type, uint64_t campaign, uint64_t term);
+void round_start(selkie_node *node, struct election *election, enum request_type type, uint64_t campaign,
+                 uint64_t term);
 
 /* Further replies are ignored. */
-void round_close(selkie_node *node);
+void round_close(struct round *round);
 
 /* Asks voters that have not granted the request, if that is due. Returns when to call it again. */
-uint64_t round_send(selkie_node *node);
+uint64_t round_send(selkie_node *node, struct election *election);
 
 /* Counts a reply. Returns false if it does not belong to the open round. */
-bool round_count(selkie_node *node, const struct leader_reply *reply);
+bool round_count(selkie_node *node, struct round *round, const struct leader_reply *reply);
 
 /* Follows the engine. */
-void round_notify(selkie_node *node, const struct selkie_notification *notification);
+void round_notify(struct round *round, const struct selkie_notification *notification);
 
-/* Tells all voters that a campaign has ended. A voter that misses this waits until its vote expires. */
-void round_release_all(selkie_node *node, uint64_t campaign);
+/* Sends all voters a Release. A voter that misses this waits until its vote expires. */
+void round_release_all(selkie_node *node, const struct election *election, const struct leader_request *release);
 
-void round_free(selkie_node *node);
+void round_free(selkie_node *node, struct round *round);
 
 #endif

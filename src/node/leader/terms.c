@@ -9,37 +9,41 @@ static uint64_t term_of_date(uint64_t date_ms) {
 }
 
 void terms_init(selkie_node *node) {
-    node->leader.terms.clock_floor = term_of_date(selkie_inet_generation(node_self(node)));
+    node->leader.clock_floor = term_of_date(selkie_inet_generation(node_self(node)));
 }
 
-void terms_raise_floor(selkie_node *node, uint64_t term) {
-    struct terms *terms = &node->leader.terms;
-    SELKIE_ASSERT(term <= SELKIE_NODE_TERM_MAX);
-    if (term > terms->floor) {
-        terms->floor = term;
-        snapshot_change(node, node->leader.can_lead);
+void terms_forget(selkie_node *node, uint64_t floor) {
+    if (floor > node->leader.forgotten_floor) {
+        node->leader.forgotten_floor = floor;
     }
 }
 
-void terms_note_leader(selkie_node *node, uint64_t term) {
-    struct terms *terms = &node->leader.terms;
-    terms_raise_floor(node, term);
-    if (term > terms->highest) {
-        terms->highest = term;
+void terms_raise_floor(selkie_node *node, struct election *election, uint64_t term) {
+    SELKIE_ASSERT(term <= SELKIE_NODE_TERM_MAX);
+    if (term > election->terms.floor) {
+        election->terms.floor = term;
+        snapshot_change(node, election->is_voter);
+    }
+}
+
+void terms_note_leader(selkie_node *node, struct election *election, uint64_t term) {
+    terms_raise_floor(node, election, term);
+    if (term > election->terms.highest) {
+        election->terms.highest = term;
         snapshot_change(node, false);
     }
 }
 
-uint64_t terms_floor(const selkie_node *node) {
-    const struct terms *terms = &node->leader.terms;
-    return terms->floor > terms->clock_floor ? terms->floor : terms->clock_floor;
+uint64_t terms_floor(const selkie_node *node, const struct election *election) {
+    uint64_t floor = election->terms.floor, clock_floor = node->leader.clock_floor;
+    return floor > clock_floor ? floor : clock_floor;
 }
 
 /* Without a quorum nothing keeps two members from choosing the same term, so the current time sets them apart. With a
  * quorum the current time is avoided: the node derives it from a clock that may run fast, and a term from the future
  * would be above the clock floor of a voter that restarts without its snapshot. */
-uint64_t terms_next(const selkie_node *node) {
-    uint64_t next = terms_floor(node) + 1;
-    uint64_t now = node->leader.quorum == 0 ? term_of_date(node_date(node, node->now)) : 0;
+uint64_t terms_next(const selkie_node *node, const struct election *election) {
+    uint64_t next = terms_floor(node, election) + 1;
+    uint64_t now = election->quorum == 0 ? term_of_date(node_date(node, node->now)) : 0;
     return next > SELKIE_NODE_TERM_MAX ? 0 : now > next ? now : next;
 }

@@ -1,4 +1,4 @@
-/* What a node remembers about terms, so that they only rise. The snapshot keeps `highest` and `floor`.
+/* What a node remembers about the terms of an election, so that they only rise. The snapshot keeps `highest` and `floor`.
  *
  * The two differ because a campaign can fail. Its term is used up and raises the floor, but nobody led in it, so it must
  * not depose the leader. */
@@ -7,26 +7,30 @@
 
 #include "selkie/node.h"
 
-/* Payloads and the snapshot carry the number of an election. This version has only one. */
-enum { UNNAMED_ELECTION = 0 };
+struct election;
 
 struct terms {
-    uint64_t highest;     /* the highest term in which a member has led. A leader with a lower term is stale */
-    uint64_t floor;       /* a new campaign needs a term above this. At least `highest` */
-    uint64_t clock_floor; /* the wall-clock time of the start in microseconds: replaces a floor that was lost */
+    uint64_t highest;       /* the highest term in which a member has led. A leader with a lower term is stale */
+    uint64_t floor;         /* a new campaign needs a term above this. At least `highest` */
+    uint64_t given, stored; /* the floor in the latest snapshot that the host has been given, and has stored */
 };
 
+/* Sets the floor of the wall clock. */
 void terms_init(selkie_node *node);
 
-/* A member leads or has led in this term. */
-void terms_note_leader(selkie_node *node, uint64_t term);
+/* An election with this floor is dropped. Every election that is added later starts with that floor, in case it is the
+ * same. */
+void terms_forget(selkie_node *node, uint64_t floor);
 
-void terms_raise_floor(selkie_node *node, uint64_t term);
+/* A member leads or has led in this term. */
+void terms_note_leader(selkie_node *node, struct election *election, uint64_t term);
+
+void terms_raise_floor(selkie_node *node, struct election *election, uint64_t term);
 
 /* Returns the floor, including the one that the wall clock sets. */
-uint64_t terms_floor(const selkie_node *node);
+uint64_t terms_floor(const selkie_node *node, const struct election *election);
 
 /* Returns the term for a new campaign of this node, or 0 if the terms are used up. */
-uint64_t terms_next(const selkie_node *node);
+uint64_t terms_next(const selkie_node *node, const struct election *election);
 
 #endif

@@ -15,6 +15,8 @@
 #define LEASE_US SELKIE_S(3)
 #define VOTE_US SELKIE_MS(3200)
 
+struct election;
+
 struct vote {
     uint64_t campaign; /* that got the latest vote; 0: none did */
     uint64_t term;     /* of that campaign */
@@ -25,24 +27,24 @@ struct vote {
 
 /* Casts no vote until every earlier vote has expired. Called when the node becomes a voter or gets another address: it may
  * have forgotten the vote of a former process, or be counted at two addresses. */
-void vote_quarantine(selkie_node *node);
+void vote_quarantine(selkie_node *node, struct election *election);
 
-bool vote_is_quarantined(const selkie_node *node);
+bool vote_is_quarantined(const selkie_node *node, const struct election *election);
 
 /* Returns the time from which this node could vote for a new campaign. */
-uint64_t vote_free_at(const selkie_node *node);
+uint64_t vote_free_at(const struct election *election);
 
 /* Returns the term of the campaign to which this node is bound, or 0. */
-uint64_t vote_bound_term(const selkie_node *node);
+uint64_t vote_bound_term(const selkie_node *node, const struct election *election);
 
 /* Votes in an election. Returns false if the rules forbid it. The vote must not be counted or sent before
- * snapshot_has_term is true for the term. */
-bool vote_cast(selkie_node *node, uint64_t campaign, uint64_t term);
+ * stored_terms_has is true for the term. */
+bool vote_cast(selkie_node *node, struct election *election, uint64_t campaign, uint64_t term);
 
 /* Votes for the lease of a campaign that has won. Returns false if the rules forbid it. */
-bool vote_renew(selkie_node *node, uint64_t campaign, uint64_t term);
+bool vote_renew(selkie_node *node, struct election *election, uint64_t campaign, uint64_t term);
 
 /* The campaign has ended, and will never lead again. */
-void vote_release(selkie_node *node, uint64_t campaign);
+void vote_release(selkie_node *node, struct election *election, uint64_t campaign);
 
 #endif

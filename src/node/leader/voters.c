@@ -13,72 +13,80 @@ bool voters_is_member(const selkie_node *node) {
            !selkie_inet_is_placeholder(node_self(node));
 }
 
-struct candidacy voters_candidacy_of(const selkie_node *node, const struct selkie_member *member) {
+struct voter_entry voters_entry_of(const selkie_node *node, const struct election *election,
+                                   const struct selkie_member *member) {
     size_t size = 0;
     const void *data = member->state != SELKIE_DOWN ? selkie_member_data(node->engine, member->identity, &size) : NULL;
-    return tags_read_candidacy(data, data != NULL ? size : 0);
+    return entry_find(data, size, election->name);
 }
 
-bool voters_next(const selkie_node *node, struct selkie_cursor *cursor, struct selkie_member *member) {
-    while (selkie_next(node->engine, cursor, member)) {
-        if (voters_candidacy_of(node, member).can_lead) {
+bool voters_next(const selkie_node *node, const struct election *election, struct selkie_cursor *cursor,
+                 struct voter *voter) {
+    while (selkie_next(node->engine, cursor, &voter->member)) {
+        voter->entry = voters_entry_of(node, election, &voter->member);
+        if (voter->entry.is_voter) {
+            voter->address = node_identity_of(&voter->member);
+            voter->can_stand = voter->entry.is_candidate && voter->member.state == SELKIE_ALIVE;
             return true;
         }
     }
     return false;
 }
 
-uint32_t selkie_node_leader_candidates(const selkie_node *node) {
-    struct selkie_cursor cursor = {0};
-    struct selkie_member member;
-    uint32_t count = node->leader.can_lead && voters_is_member(node);
-    while (voters_next(node, &cursor, &member)) {
-        count += member.state == SELKIE_ALIVE;
-    }
-    return count;
-}
+/* ---- Counting ---- */
 
 /* A failed member counts, because it may be running on the other side of a partition. */
-static bool is_known_voter(const selkie_node *node, const struct selkie_member *member) {
+static bool may_be_running(const selkie_node *node, const struct selkie_member *member) {
     bool has_left = member->state == SELKIE_DOWN && (member->flags & SELKIE_LEFT) != 0;
-    if (has_left || duplicate_names_is_replaced(node, member->slot) ||
-        selkie_inet_same_address(member->identity, node_self(node))) {
-        return false;
-    }
-    size_t size = 0;
-    const void *data = history_data(node, member, &size);
-    return tags_read_candidacy(data, data != NULL ? size : 0).can_lead;
+    return !has_left && !duplicate_names_is_replaced(node, member->slot) &&
+           !selkie_inet_same_address(member->identity, node_self(node));
 }
 
-uint32_t selkie_node_leader_voters(const selkie_node *node) {
+struct voter_count voters_count(const selkie_node *node, const struct election *election) {
+    bool is_candidate = eligibility_of(election, node->now) == SELKIE_CANDIDACY_CANDIDATE;
+    struct voter_count count = {.voters = election->is_voter && !node_is_leaving(node),
+                                .candidates = is_candidate && voters_is_member(node)};
     struct selkie_cursor cursor = {0};
     struct selkie_member member;
-    uint32_t count = node->leader.can_lead && !node_is_leaving(node);
     while (selkie_next(node->engine, &cursor, &member)) {
-        count += is_known_voter(node, &member);
+        size_t size = 0;
+        const void *data = may_be_running(node, &member) ? history_data(node, &member, &size) : NULL;
+        const struct voter_entry entry = entry_find(data, size, election->name);
+        count.voters += entry.is_voter;
+        count.candidates += entry.is_candidate && member.state == SELKIE_ALIVE;
+        if (entry.quorum != 0 && (count.lowest_quorum == 0 || entry.quorum < count.lowest_quorum)) {
+            count.lowest_quorum = entry.quorum;
+        }
     }
     return count;
 }
 
-void voters_changed(selkie_node *node) {
-    if (node->leader.can_lead && node->leader.quorum != 0 && node->deadlines[DEADLINE_QUORUM] == NEVER) {
-        node_set_deadline(node, DEADLINE_QUORUM, SELKIE_S(1));
+/* ---- Warnings ---- */
+
+void voters_warn(selkie_node *node, const struct election *election, enum problem problem, const char *details) {
+    char text[300];
+    snprintf(text, sizeof text, "in the election %s, %s", election->name, details);
+    problem_report(node, problem, NULL, election->name[0] != '\0' ? text : details);
+}
+
+void voters_changed(selkie_node *node, struct election *election) {
+    if (election->is_voter && election->quorum != 0 && election->timers[ELECTION_TIMER_QUORUM] == NEVER) {
+        timers_lower(node, election, ELECTION_TIMER_QUORUM, node->now + SELKIE_S(1));
     }
 }
 
-void voters_note_quorum_of_other(selkie_node *node) {
-    if (node->leader.can_lead && node->leader.quorum == 0) {
-        problem_report(node, PROBLEM_QUORUM, NULL,
-                       "other voters have a quorum, and this voter has none; set the same on all");
+void voters_note_quorum_of_other(selkie_node *node, const struct election *election) {
+    if (election->is_voter && election->quorum == 0) {
+        voters_warn(node, election, PROBLEM_QUORUM,
+                    "other voters have a quorum, and this voter has none; set the same on all");
     }
 }
 
-void voters_check_quorum(selkie_node *node) {
-    struct leader *leader = &node->leader;
-    uint32_t voters = selkie_node_leader_voters(node), majority = voters / 2 + 1;
-    bool was_too_small = leader->is_quorum_too_small;
-    leader->is_quorum_too_small = leader->can_lead && leader->quorum != 0 && leader->quorum < majority;
-    if (!leader->is_quorum_too_small) {
+void voters_check_quorum(selkie_node *node, struct election *election) {
+    uint32_t voters = voters_count(node, election).voters, majority = voters / 2 + 1;
+    bool was_too_small = election->is_quorum_too_small;
+    election->is_quorum_too_small = election->is_voter && election->quorum != 0 && election->quorum < majority;
+    if (!election->is_quorum_too_small) {
         return;
     }
     if (was_too_small) {
@@ -86,8 +94,8 @@ void voters_check_quorum(selkie_node *node) {
         snprintf(details, sizeof details,
                  "the quorum is %" PRIu32 " and there are %" PRIu32 " voters; set it to %" PRIu32
                  " on all of them, or mark failed voters that are gone for good as left",
-                 leader->quorum, voters, majority);
-        problem_report(node, PROBLEM_QUORUM, NULL, details);
+                 election->quorum, voters, majority);
+        voters_warn(node, election, PROBLEM_QUORUM, details);
     }
-    node_set_deadline(node, DEADLINE_QUORUM, CONFIRM_AFTER_US);
+    timers_lower(node, election, ELECTION_TIMER_QUORUM, node->now + CONFIRM_AFTER_US);
 }

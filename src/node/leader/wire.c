@@ -8,18 +8,20 @@ enum {
     REPLY_IS_V6 = 1,
     REPLY_IS_GRANTED = 2,
     REPLY_KNOWS_LEADER = 4,
-    REQUEST_SIZE = 2 + 4 + 3 * 8,
-    REPLY_SIZE_V4 = 2 + 4 + 3 * 8 + 12,
-    REPLY_SIZE_V6 = 2 + 4 + 3 * 8 + 24,
+    REQUEST_SIZE = 2 + 1 + 3 * 8, /* this and the next two without the name */
+    REPLY_SIZE_V4 = 2 + 1 + 3 * 8 + 12,
+    REPLY_SIZE_V6 = 2 + 1 + 3 * 8 + 24,
     LEGACY_SIZE = 2 + 3 * 8 + 24 /* of a request, and the maximum of a reply */
 };
 
+static bool has_reply(enum request_type type) {
+    return type != REQUEST_RELEASE && type != REQUEST_TRANSFER;
+}
+
 /* A request is padded to the size of its reply, so that a forged source address cannot amplify traffic. */
-static size_t request_size(enum request_type type, const struct selkie_inet *voter) {
-    if (type == REQUEST_RELEASE) {
-        return REQUEST_SIZE;
-    }
-    return selkie_inet_is_v4(voter) ? REPLY_SIZE_V4 : REPLY_SIZE_V6;
+static size_t request_size(enum request_type type, const char *election, const struct selkie_inet *voter) {
+    size_t reply_size = selkie_inet_is_v4(voter) ? REPLY_SIZE_V4 : REPLY_SIZE_V6;
+    return strlen(election) + (has_reply(type) ? reply_size : REQUEST_SIZE);
 }
 
 static uint8_t family_flag(const struct selkie_inet *identity) {
@@ -31,49 +33,60 @@ static bool read_head(struct selkie_reader *reader, uint8_t *second_byte) {
     return selkie_get_u8(reader, &kind) && selkie_get_u8(reader, second_byte);
 }
 
-static bool read_election(struct selkie_reader *reader) {
-    uint32_t election;
-    return selkie_get_u32(reader, &election) && election == UNNAMED_ELECTION;
+/* The whole name is sent, because two names could have the same hash. */
+static void put_election(struct selkie_writer *writer, const char *election) {
+    selkie_put_u8(writer, (uint8_t)strlen(election));
+    selkie_put(writer, election, strlen(election));
+}
+
+static bool read_election(struct selkie_reader *reader, char election[ELECTION_NAME_SIZE]) {
+    uint8_t size;
+    memset(election, 0, ELECTION_NAME_SIZE);
+    return selkie_get_u8(reader, &size) && size < ELECTION_NAME_SIZE && selkie_get(reader, election, size) &&
+           strlen(election) == size && entry_is_name(election);
 }
 
 static bool read_term(struct selkie_reader *reader, uint64_t *term) {
     return selkie_get_u64(reader, term) && *term <= SELKIE_NODE_TERM_MAX;
 }
 
-void leader_wire_send_request(selkie_node *node, const struct selkie_inet *to, const struct leader_request *request) {
-    unsigned char bytes[REPLY_SIZE_V6] = {0};
+void leader_wire_send_request(selkie_node *node, const struct selkie_inet *to, const char *election,
+                              const struct leader_request *request) {
+    unsigned char bytes[REPLY_SIZE_V6 + SELKIE_NODE_ELECTION_NAME_MAX] = {0};
     struct selkie_writer writer = {bytes, sizeof bytes, false};
     selkie_put_u8(&writer, PAYLOAD_VOTE_REQUEST);
     selkie_put_u8(&writer, (uint8_t)request->type);
-    selkie_put_u32(&writer, UNNAMED_ELECTION);
-    selkie_put_u64(&writer, request->token);
+    put_election(&writer, election);
+    selkie_put_u64(&writer, has_reply(request->type) ? request->token : request->successor);
     selkie_put_u64(&writer, request->campaign);
     selkie_put_u64(&writer, request->term);
-    envelope_send(node, to, bytes, request_size(request->type, to));
+    envelope_send(node, to, bytes, request_size(request->type, election, to));
 }
 
-bool leader_wire_read_request(const selkie_node *node, struct leader_request *request, const void *payload,
-                              size_t size) {
+bool leader_wire_read_request(const selkie_node *node, char election[ELECTION_NAME_SIZE],
+                              struct leader_request *request, const void *payload, size_t size) {
     struct selkie_reader reader = {payload, size, false};
     uint8_t type;
-    if (!read_head(&reader, &type) || type >= REQUEST_TYPE_COUNT || !read_election(&reader) ||
+    if (!read_head(&reader, &type) || type >= REQUEST_TYPE_COUNT || !read_election(&reader, election) ||
         !selkie_get_u64(&reader, &request->token) || !selkie_get_u64(&reader, &request->campaign) ||
         !read_term(&reader, &request->term)) {
         return false;
     }
     request->type = (enum request_type)type;
+    request->successor = has_reply(request->type) ? 0 : request->token;
     bool binds = type == REQUEST_VOTE || type == REQUEST_RENEW;
-    return size >= request_size(request->type, node_self(node)) &&
+    return size >= request_size(request->type, election, node_self(node)) &&
            (!binds || (request->campaign != 0 && request->term != 0));
 }
 
-void leader_wire_send_reply(selkie_node *node, const struct selkie_inet *to, const struct leader_reply *reply) {
-    unsigned char bytes[REPLY_SIZE_V6];
+void leader_wire_send_reply(selkie_node *node, const struct selkie_inet *to, const char *election,
+                            const struct leader_reply *reply) {
+    unsigned char bytes[REPLY_SIZE_V6 + SELKIE_NODE_ELECTION_NAME_MAX];
     struct selkie_writer writer = {bytes, sizeof bytes, false};
     selkie_put_u8(&writer, PAYLOAD_VOTE_REPLY);
     selkie_put_u8(&writer, (uint8_t)(family_flag(&reply->voter) | (reply->is_granted ? REPLY_IS_GRANTED : 0) |
                                      (reply->knows_leader ? REPLY_KNOWS_LEADER : 0)));
-    selkie_put_u32(&writer, UNNAMED_ELECTION);
+    put_election(&writer, election);
     selkie_put_u64(&writer, reply->token);
     selkie_put_u64(&writer, reply->highest_term);
     selkie_put_u64(&writer, reply->term_floor);
@@ -81,10 +94,11 @@ void leader_wire_send_reply(selkie_node *node, const struct selkie_inet *to, con
     envelope_send(node, to, bytes, sizeof bytes - writer.left);
 }
 
-bool leader_wire_read_reply(struct leader_reply *reply, const void *payload, size_t size) {
+bool leader_wire_read_reply(char election[ELECTION_NAME_SIZE], struct leader_reply *reply, const void *payload,
+                            size_t size) {
     struct selkie_reader reader = {payload, size, false};
     uint8_t flags;
-    if (!read_head(&reader, &flags) || !read_election(&reader) || !selkie_get_u64(&reader, &reply->token) ||
+    if (!read_head(&reader, &flags) || !read_election(&reader, election) || !selkie_get_u64(&reader, &reply->token) ||
         !read_term(&reader, &reply->highest_term) || !read_term(&reader, &reply->term_floor)) {
         return false;
     }

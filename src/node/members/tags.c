@@ -271,6 +271,7 @@ static int publish(selkie_node *node, struct tags *tags, const struct data_tail 
     if (error != 0) {
         return error == SELKIE_E_NO_MEMORY ? SELKIE_NODE_E_NO_MEMORY : SELKIE_NODE_E_TOO_LARGE;
     }
+    tags->revision = node->tags.revision + 1;
     node->tags = *tags;
     return 0;
 }

@@ -30,6 +30,7 @@ struct tags {
     size_t size;
     unsigned flags; /* what this node can do; fixed when it is created */
     struct candidacy candidacy;
+    uint64_t revision; /* counts the changes of the data */
 };
 
 /* Parsed member data. The pointers are never NULL: they point into the data, or to an empty string if it is invalid. */

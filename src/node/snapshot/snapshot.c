@@ -6,6 +6,7 @@
 #include "node/core/codec.h"
 #include "node/core/state.h"
 #include "node/snapshot/remembered.h"
+#include "node/snapshot/stored_terms.h"
 
 #define STORE_INTERVAL SELKIE_S(10) /* minimum between two member lists */
 
@@ -20,14 +21,13 @@ enum {
     SECTION_KEYS = 4,    /* see keys/dates.h */
     SECTION_REMEMBERED = 5,
     SECTION_DRAINING = 6,          /* a list of services */
-    SECTION_TERMS = 7,             /* for each election: its number, the floor and the highest term of leader/terms.h */
+    SECTION_TERMS = 7,             /* see stored_terms.h */
     SECTION_DRAINED_INSTANCES = 8, /* a list of instances, with the maintenance */
-    TERMS_SIZE = 4 + 8 + 8,
     SECTION_HEAD = 5,
     IDENTITY_MIN = 13,
     IDENTITY_MAX = 25,
-    TOTAL_MAX = MAGIC_SIZE + 8 * SECTION_HEAD + 8 + TERMS_SIZE + (SNAPSHOT_MEMBERS_MAX + 1) * IDENTITY_MAX +
-                KEY_DATES_SIZE_MAX + 2 * INSTANCE_LIST_MAX + CHECKSUM /* without SECTION_REMEMBERED */
+    TOTAL_MAX = MAGIC_SIZE + 8 * SECTION_HEAD + 8 + (SNAPSHOT_MEMBERS_MAX + 1) * IDENTITY_MAX + KEY_DATES_SIZE_MAX +
+                2 * INSTANCE_LIST_MAX + CHECKSUM /* without SECTION_REMEMBERED and SECTION_TERMS */
 };
 
 static const unsigned char magic[MAGIC_SIZE] = {'s', 'e', 'l', 'k', 'i', 'e', 0, 1};
@@ -93,13 +93,10 @@ static void put_optional_section(const selkie_node *node, struct selkie_writer *
     }
 }
 
-static void put_terms(const selkie_node *node, struct selkie_writer *writer) {
-    const struct terms *terms = &node->leader.terms;
-    if (terms->floor != 0) {
+static void put_terms(selkie_node *node, struct selkie_writer *writer) {
+    if (stored_terms_size(node) != 0) {
         struct selkie_writer size_field = begin_section(writer, SECTION_TERMS);
-        selkie_put_u32(writer, UNNAMED_ELECTION);
-        selkie_put_u64(writer, terms->floor);
-        selkie_put_u64(writer, terms->highest);
+        stored_terms_put(node, writer);
         end_section(writer, size_field);
     }
 }
@@ -130,7 +127,7 @@ static void put_sections(selkie_node *node, struct selkie_writer *writer) {
 }
 
 static void store(selkie_node *node) {
-    size_t size = TOTAL_MAX + remembered_size(node);
+    size_t size = TOTAL_MAX + remembered_size(node) + stored_terms_size(node);
     unsigned char *bytes = node_allocate(node, size), checksum[CHECKSUM];
     if (bytes == NULL) {
         problem_report(node, PROBLEM_MEMORY, NULL, "the snapshot is not stored");
@@ -142,10 +139,9 @@ static void store(selkie_node *node) {
     put_sections(node, &writer);
     compute_checksum(bytes, size - writer.left, checksum);
     selkie_put(&writer, checksum, sizeof checksum);
-    node->snapshot.term_given = node->leader.terms.floor;
     node->host.store(node->host.ctx, bytes, size - writer.left);
     if (!node->host.confirms_stores) {
-        snapshot_stored(node);
+        stored_terms_confirm(node);
     }
     node_release(node, bytes, size);
 }
@@ -170,38 +166,7 @@ void snapshot_init(selkie_node *node) {
     snapshot_change(node, true);
 }
 
-/* ---- Terms, which have to be on disk before a vote counts ---- */
-
-void snapshot_store_term(selkie_node *node, uint64_t term) {
-    if (term > node->snapshot.term_given) {
-        snapshot_change(node, true);
-    }
-}
-
-void snapshot_stored(selkie_node *node) {
-    struct snapshot *snapshot = &node->snapshot;
-    if (snapshot->term_stored != snapshot->term_given) {
-        snapshot->term_stored = snapshot->term_given;
-        node_lower_deadline(node, DEADLINE_LEADER, node->now);
-    }
-}
-
-bool snapshot_has_term(const selkie_node *node, uint64_t term) {
-    return node->host.store == NULL || term <= node->snapshot.term_stored;
-}
-
 /* ---- Reading ---- */
-
-static void read_terms(selkie_node *node, struct selkie_reader reader) {
-    uint32_t election;
-    uint64_t floor, highest;
-    while (selkie_get_u32(&reader, &election) && selkie_get_u64(&reader, &floor) && selkie_get_u64(&reader, &highest)) {
-        if (election == UNNAMED_ELECTION && highest <= floor && floor <= SELKIE_NODE_TERM_MAX) {
-            node->leader.terms.floor = floor;
-            node->leader.terms.highest = highest;
-        }
-    }
-}
 
 static bool read_members(selkie_node *node, struct selkie_reader reader) {
     struct snapshot *snapshot = &node->snapshot;
@@ -229,7 +194,7 @@ static bool read_section(selkie_node *node, uint8_t kind, struct selkie_reader r
         key_dates_read(node, reader);
     }
     if (kind == SECTION_TERMS) {
-        read_terms(node, reader);
+        node->snapshot.terms = reader;
     }
     if (kind == SECTION_DRAINING) {
         node->snapshot.draining = reader.next;

@@ -7,6 +7,7 @@
 #ifndef SELKIE_NODE_SNAPSHOT_SNAPSHOT_H
 #define SELKIE_NODE_SNAPSHOT_SNAPSHOT_H
 
+#include "selkie/bytes.h"
 #include "selkie/node.h"
 
 enum { SNAPSHOT_MEMBERS_MAX = 1024 };
@@ -23,7 +24,7 @@ struct snapshot {
     size_t remembered_size;
     const void *draining, *instances; /* point into the host's snapshot: valid only in selkie_node_new */
     size_t draining_size, instances_size;
-    uint64_t term_given, term_stored; /* the term floor that the host has been given, and has stored */
+    struct selkie_reader terms; /* likewise: see stored_terms.h */
 };
 
 /* Reads the snapshot of the previous run. A damaged snapshot is logged and ignored. Returns false if there is no
@@ -33,15 +34,6 @@ bool snapshot_read(selkie_node *node, const void *bytes, size_t size);
 /* Call once the node has its identity and keys. Sets the wall clock and the keys' times, and stores the new
  * generation. */
 void snapshot_init(selkie_node *node);
-
-/* Makes sure that a snapshot with a term floor of at least this term is being stored. */
-void snapshot_store_term(selkie_node *node, uint64_t term);
-
-/* Returns true once such a snapshot is stored, or if the host keeps no snapshots. */
-bool snapshot_has_term(const selkie_node *node, uint64_t term);
-
-/* See selkie_node_stored. */
-void snapshot_stored(selkie_node *node);
 
 /* Handles DEADLINE_STORE. The host is called only at the end of a call, by snapshot_deliver. */
 void snapshot_mark_due(selkie_node *node);

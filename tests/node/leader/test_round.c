@@ -144,7 +144,7 @@ static void a_voter_that_was_forgotten_no_longer_counts(void **state) {
     hold_next_renewal();
     deliver(leader, &held[0]);
     assert_true(selkie_find(election_node(leader)->engine, &held[0].from, &removed.member));
-    round_notify(election_node(leader), &removed);
+    round_notify(&election_node(leader)->leader.unnamed.round, &removed);
     deliver(leader, &held[1]);
     assert_lease_was_renewed(leader, false);
     network_free(&cluster);
@@ -237,7 +237,7 @@ static void a_candidate_and_a_leader_are_bound_by_their_own_vote(void **state) {
 static void votes_that_come_after_a_pause_elect_nobody(void **state) {
     (void)state;
     start_campaign(3, 2, 11);
-    election_node(0)->leader.election.gives_up_at = NEVER; /* as after many timeouts */
+    election_node(0)->leader.unnamed.campaign.gives_up_at = NEVER; /* as after many timeouts */
     cluster.members[0].paused_until = cluster.now + SELKIE_S(10);
     network_run(&cluster, SELKIE_S(4));
     deliver(0, &held[0]);

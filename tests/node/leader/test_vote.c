@@ -77,7 +77,7 @@ static void check_quarantine(uint64_t term) {
 /* Rules: P36.3 */
 static void a_reply_has_the_format_of_the_protocol(void **state) {
     (void)state;
-    static const unsigned char expected[] = "\x2f\x02\0\0\0\0\x88\x77\x66\x55\x44\x33\x22\x11"
+    static const unsigned char expected[] = "\x2f\x02\0\x88\x77\x66\x55\x44\x33\x22\x11"
                                             "\x00\x00\x1a\x93\xfa\x35\x0e\x00\x00\x00\x1a\x93\xfa\x35\x0e\x00"
                                             "\x0a\0\0\x01\x1f\x0a";
     assert_int_equal(ask(RENEW, FIRST, TERM), GRANTED);
@@ -92,9 +92,11 @@ static void requests_that_are_not_valid_get_no_reply(void **state) {
     for (request.size = AT_TYPE; request.size < ELECTION_DATAGRAM_SIZE; request.size++) {
         assert_int_equal(deliver(&request), SILENT);
     }
-    request.bytes[AT_ELECTION] = 1;
-    assert_int_equal(deliver(&request), SILENT);
-    assert_int_equal(ask(RELEASE + 1, FIRST, TERM), SILENT);
+    for (unsigned size = 1; size <= UINT8_MAX; size++) { /* of a name that is not valid */
+        request.bytes[AT_ELECTION] = (unsigned char)size;
+        assert_int_equal(deliver(&request), SILENT);
+    }
+    assert_int_equal(ask(TRANSFER + 1, FIRST, TERM), SILENT);
     assert_int_equal(ask(VOTE, 0, TERM), SILENT);
     assert_int_equal(ask(RENEW, FIRST, 0), SILENT);
     assert_int_equal(ask(VOTE, FIRST, SELKIE_NODE_TERM_MAX + 1), SILENT);

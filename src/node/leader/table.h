@@ -1,0 +1,84 @@
+/* The elections that this node knows, whether it votes in them or not: a list by name, which starts with the unnamed
+ * election. Elections share nothing but the member data, the snapshot and one deadline.
+ *
+ * An election without voters stays in the list, with its terms, until its place is needed. */
+#ifndef SELKIE_NODE_LEADER_TABLE_H
+#define SELKIE_NODE_LEADER_TABLE_H
+
+#include "node/leader/election.h"
+#include "node/leader/eligibility.h"
+#include "node/leader/handover.h"
+#include "node/leader/known.h"
+#include "node/leader/publish.h"
+#include "node/leader/replies.h"
+#include "node/leader/round.h"
+#include "node/leader/terms.h"
+#include "node/leader/timers.h"
+#include "node/leader/turn.h"
+#include "node/leader/view.h"
+#include "node/leader/vote.h"
+
+/* What the program has set. */
+struct election_settings {
+    bool is_voter;
+    bool is_suspended;
+    bool is_implicit; /* set by selkie_node_set_can_lead, whose member data has no entry */
+    uint8_t priority;
+    uint32_t quorum;
+    uint64_t stop_timeout_us;
+    char service[ELECTION_NAME_SIZE];
+};
+
+struct election {
+    struct election *next;
+    char name[ELECTION_NAME_SIZE];
+    struct election_settings settings;
+    bool is_voter;   /* these two follow the settings, but wait for the end of a term that they would cut short */
+    uint32_t quorum; /* 0: none is set */
+    bool is_quorum_too_small;
+    struct eligibility eligibility;
+    struct campaign campaign;
+    struct round round;
+    struct turn turn;
+    struct vote vote;
+    struct deferred_reply deferred;
+    struct terms terms;
+    struct known_leader known;
+    struct handover handover;
+    struct published_entry published;
+    struct leadership told; /* to host.election */
+    uint64_t timers[ELECTION_TIMER_COUNT];
+};
+
+struct leader {
+    struct election unnamed;
+    uint32_t named_count;
+    uint64_t joined_at;       /* when this node first met another member; NEVER: it has not */
+    uint64_t clock_floor;     /* the wall-clock time of the start in microseconds: replaces a floor that was lost */
+    uint64_t forgotten_floor; /* the highest floor of the elections that were dropped from the list */
+    uint64_t rescan_at;       /* after an election could not be added: when to try again; NEVER: none is missing */
+    uint64_t data_revision;   /* of our member data, when the instances were last read */
+    struct publisher publisher;
+    struct leadership told; /* to host.leader */
+};
+
+#define FOR_EACH_ELECTION(node, election)                                                                              \
+    for (struct election *election = &(node)->leader.unnamed; election != NULL; election = election->next)
+
+void table_init(selkie_node *node);
+void table_free(selkie_node *node);
+
+/* Copies a name that a program has given, in lower case. Returns false if it is not valid. */
+bool table_copy_name(char name[ELECTION_NAME_SIZE], const char *given);
+
+/* Return NULL if there is no such election. The name may be any that a program gives. */
+struct election *table_find(selkie_node *node, const char *name);
+const struct election *table_look_up(const selkie_node *node, const char *name);
+
+/* Drops an election that is not in use if the list is full. Returns false if it is still full. */
+bool table_make_room(selkie_node *node);
+
+/* Adds an election that is not in the list, even if that is full. Returns NULL if there is no memory. */
+struct election *table_add(selkie_node *node, const char *name);
+
+#endif

@@ -1,0 +1,167 @@
+#include "node/leader/view.h"
+
+#include "base/versioned.h"
+#include "node/core/state.h"
+#include "node/leader/voters.h"
+
+uint64_t view_own_term(const struct election *election, uint64_t now) {
+    const struct campaign *campaign = &election->campaign;
+    return campaign->role == ROLE_LEADER && now < campaign->lease_ends ? campaign->term : 0;
+}
+
+struct leadership view_leadership(const selkie_node *node, const struct election *election, uint64_t now) {
+    uint64_t own_term = view_own_term(election, now), other_term = known_leader_term(election);
+    if ((own_term == 0 && other_term == 0) || !voters_is_member(node)) {
+        return (struct leadership){0};
+    }
+    if (own_term != 0) {
+        return (struct leadership){own_term, *node_self(node), true, election->campaign.is_stopping};
+    }
+    return (struct leadership){.term = other_term, .address = election->known.member};
+}
+
+static uint64_t read_clock(const selkie_node *node) {
+    return node->host.now(node->host.ctx);
+}
+
+/* Returns the leader as a member, and its service. */
+static const char *find_leading_member(const selkie_node *node, const struct election *election,
+                                       const struct leadership *leader, struct selkie_member *member) {
+    *member = (struct selkie_member){.slot = SELKIE_NO_SLOT};
+    if (leader->is_self) {
+        return election->settings.service;
+    }
+    bool is_known = leader->term != 0 && selkie_find(node->engine, &leader->address, member);
+    return is_known ? voters_entry_of(node, election, member).service : "";
+}
+
+static struct selkie_node_election describe_election(const selkie_node *node, const struct election *election,
+                                                     uint64_t now) {
+    const struct leadership leader = view_leadership(node, election, now);
+    const struct voter_count count = voters_count(node, election);
+    struct selkie_node_election described = {.struct_size = sizeof described,
+                                             .term = leader.term,
+                                             .leader = leader.address,
+                                             .is_self = leader.is_self,
+                                             .must_stop = leader.must_stop,
+                                             .quorum = election->is_voter ? election->quorum : count.lowest_quorum,
+                                             .voters = count.voters,
+                                             .candidates = count.candidates,
+                                             .candidacy = eligibility_of(election, now),
+                                             .priority = election->is_voter ? election->settings.priority : 0,
+                                             .backoff_us = eligibility_backoff_left(election, now)};
+    if (leader.is_self) {
+        described.lease_us = election->quorum != 0 ? election->campaign.lease_ends - now : UINT64_MAX;
+    }
+    struct selkie_member member;
+    const char *service = find_leading_member(node, election, &leader, &member);
+    memcpy(described.service, service, strlen(service) + 1);
+    memcpy(described.name, election->name, sizeof described.name);
+    return described;
+}
+
+static struct selkie_node_leader describe_unnamed_leader(const struct leadership *leader) {
+    return (struct selkie_node_leader){.struct_size = sizeof(struct selkie_node_leader),
+                                       .address = leader->address,
+                                       .is_self = leader->is_self,
+                                       .term = leader->term};
+}
+
+/* ---- Reading ---- */
+
+bool selkie_node_leader_(const selkie_node *node, struct selkie_node_leader *leader, size_t struct_size) {
+    const struct leadership found = view_leadership(node, &node->leader.unnamed, read_clock(node));
+    if (found.term != 0) {
+        const struct selkie_node_leader described = describe_unnamed_leader(&found);
+        versioned_give(leader, struct_size, &described, sizeof described);
+    }
+    return found.term != 0;
+}
+
+uint32_t selkie_node_leader_candidates(const selkie_node *node) {
+    return voters_count(node, &node->leader.unnamed).candidates;
+}
+
+uint32_t selkie_node_leader_voters(const selkie_node *node) {
+    return voters_count(node, &node->leader.unnamed).voters;
+}
+
+static bool give_election(const selkie_node *node, const struct election *election, struct selkie_node_election *to,
+                          size_t struct_size) {
+    const struct selkie_node_election described = describe_election(node, election, read_clock(node));
+    if (described.voters == 0 && described.term == 0) {
+        return false;
+    }
+    versioned_give(to, struct_size, &described, sizeof described);
+    return true;
+}
+
+bool selkie_node_election_(const selkie_node *node, const char *name, struct selkie_node_election *election,
+                           size_t struct_size) {
+    const struct election *found = table_look_up(node, name);
+    return found != NULL && give_election(node, found, election, struct_size);
+}
+
+/* The cursor is the number of elections that have been passed. */
+bool selkie_node_next_election_(const selkie_node *node, struct selkie_cursor *cursor,
+                                struct selkie_node_election *election, size_t struct_size) {
+    uint32_t passed = 0;
+    for (const struct election *next = &node->leader.unnamed; next != NULL; next = next->next) {
+        if (++passed > cursor->next_slot && give_election(node, next, election, struct_size)) {
+            cursor->next_slot = passed;
+            return true;
+        }
+    }
+    return false;
+}
+
+bool selkie_node_leader_instance_(const selkie_node *node, const char *name, struct selkie_node_instance *instance,
+                                  size_t struct_size) {
+    const struct election *election = table_look_up(node, name);
+    if (election == NULL) {
+        return false;
+    }
+    const struct leadership leader = view_leadership(node, election, read_clock(node));
+    struct selkie_member member;
+    const char *service = find_leading_member(node, election, &leader, &member);
+    if (service[0] == '\0') {
+        return false;
+    }
+    const struct selkie_node_member described = member_describe(node, &member);
+    struct selkie_node_instance found;
+    if (eligibility_find_instance(&described, service, &found) != 1) {
+        return false;
+    }
+    versioned_give(instance, struct_size, &found, sizeof found);
+    return true;
+}
+
+/* ---- Notifications ---- */
+
+static bool is_same_leader(const struct leadership *one, const struct leadership *other) {
+    return one->term == other->term && one->is_self == other->is_self &&
+           memcmp(&one->address, &other->address, sizeof one->address) == 0;
+}
+
+bool view_deliver(selkie_node *node, struct election *election) {
+    /* Earlier callbacks of this call may have taken long, so a leader reads the clock again. */
+    uint64_t now = election->campaign.role == ROLE_LEADER ? read_clock(node) : node->now;
+    const struct leadership leader = view_leadership(node, election, now);
+    if (election == &node->leader.unnamed && !is_same_leader(&leader, &node->leader.told)) {
+        node->leader.told = leader;
+        if (node->host.leader != NULL) {
+            const struct selkie_node_leader described = describe_unnamed_leader(&leader);
+            node->host.leader(node->host.ctx, leader.term != 0 ? &described : NULL);
+        }
+        return true;
+    }
+    if (is_same_leader(&leader, &election->told) && leader.must_stop == election->told.must_stop) {
+        return false;
+    }
+    election->told = leader;
+    if (node->host.election != NULL) {
+        const struct selkie_node_election described = describe_election(node, election, now);
+        node->host.election(node->host.ctx, &described);
+    }
+    return true;
+}

@@ -1,0 +1,421 @@
+/* Named elections: their independence, their limits, and which candidate wins. */
+#include "node/election.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "node/leader/entry.h"
+
+#define FAR_TERM UINT64_C(4000000000000000)
+#define LONGEST_NAME "a-name-of-sixty-three-characters-which-is-the-most-a-label-has0"
+
+enum { OBSERVER = 3 };
+
+/* Three voters, of which a higher member has a higher priority, and an observer. */
+static void join_by_priority(const char *name, const char *service) {
+    for (unsigned i = 0; i < OBSERVER; i++) {
+        assert_int_equal(NAMED_JOIN(i, .name = name, .quorum = 2, .priority = i, .service = service), 0);
+    }
+}
+
+static void assert_quiet(uint64_t duration_us) {
+    const struct election_record before = elected;
+    network_run(&cluster, duration_us);
+    assert_memory_equal(elected.told, before.told, sizeof before.told);
+}
+
+static void restart(unsigned member) {
+    network_crash(&cluster, member);
+    network_start(&cluster, member, "10.0.0.1,10.0.0.2");
+}
+
+/* ---- Several elections ---- */
+
+/* Rules: P36.28, P36.29 */
+static void each_election_has_its_own_voters_leader_and_terms(void **state) {
+    (void)state;
+    named_form(4, 1);
+    join_by_priority("DB", NULL);
+    assert_int_equal(NAMED_JOIN(0, .name = "d", .quorum = 1), 0);
+    assert_int_equal(NAMED_JOIN(1, .name = LONGEST_NAME, .quorum = 2, .priority = 255), 0);
+    assert_int_equal(NAMED_JOIN(2, .name = LONGEST_NAME, .quorum = 2), 0);
+    assert_int_equal(selkie_node_set_can_lead(election_node(OBSERVER), true, 0), 0);
+    assert_int_equal(named_wait("db", 0, SELKIE_S(6)), 2);
+    assert_int_equal(named_wait("D", 0, SELKIE_S(1)), 0);
+    assert_int_equal(named_wait(LONGEST_NAME, 0, SELKIE_S(1)), 1);
+    assert_int_equal(named_wait(NULL, 0, SELKIE_S(1)), OBSERVER);
+    assert_quiet(SELKIE_S(10));
+
+    static const struct {
+        const char *name;
+        uint32_t voters, quorum;
+    } expected[] = {{"", 1, 0}, {LONGEST_NAME, 2, 2}, {"d", 1, 1}, {"db", 3, 2}};
+    struct selkie_cursor cursor = {0};
+    struct selkie_node_election election;
+    for (unsigned i = 0; i < 4; i++) {
+        assert_true(selkie_node_next_election(election_node(OBSERVER), &cursor, &election));
+        assert_string_equal(election.name, expected[i].name);
+        assert_int_equal(election.voters, expected[i].voters);
+        assert_int_equal(election.candidates, expected[i].voters);
+        assert_int_equal(election.quorum, expected[i].quorum);
+        assert_string_equal(selkie_candidacy_name(election.candidacy), i == 0 ? "candidate" : "not-voter");
+    }
+    assert_false(selkie_node_next_election(election_node(OBSERVER), &cursor, &election));
+
+    assert_int_equal(selkie_node_raise_election_term(election_node(OBSERVER), "db", FAR_TERM), 0);
+    (void)named_wait("db", FAR_TERM, SELKIE_S(2));
+    assert_int_equal(selkie_node_raise_election_term(election_node(1), "d", named_at(1, "d").term), 0);
+    (void)named_wait("d", 0, SELKIE_S(2));
+    assert_true(named_at(0, "d").term < FAR_TERM);
+    assert_int_equal(elected.terms, 6);
+    network_free(&cluster);
+}
+
+/* Rules: P36.29 */
+static void a_voter_of_one_election_is_no_voter_of_another(void **state) {
+    (void)state;
+    named_form(3, 2);
+    join_by_priority("web", NULL);
+    assert_int_equal(NAMED_JOIN(0, .name = "db", .quorum = 2), 0);
+    network_run(&cluster, SELKIE_S(10));
+    assert_int_equal(named_holder("db"), NOBODY);
+    assert_int_equal(NAMED_JOIN(1, .name = "db", .quorum = 2), 0);
+    network_run(&cluster, SELKIE_S(3)); /* it may have forgotten a vote in this election too */
+    assert_int_equal(named_holder("db"), NOBODY);
+    (void)named_wait("db", 0, SELKIE_S(2));
+    network_free(&cluster);
+}
+
+static void an_election_is_listed_while_it_has_voters(void **state) {
+    (void)state;
+    struct selkie_node_election election;
+    named_form(2, 3);
+    assert_false(selkie_node_next_election(election_node(0), &(struct selkie_cursor){0}, &election));
+    assert_int_equal(NAMED_JOIN(0, .name = "db", .quorum = 1), 0);
+    assert_int_equal(NAMED_JOIN(0, .name = "web", .quorum = 1), 0);
+    (void)named_wait("db", 0, SELKIE_S(6));
+    assert_int_equal(selkie_node_leave_election(election_node(0), "db"), 0);
+    network_run(&cluster, SELKIE_S(1));
+    assert_false(selkie_node_election(election_node(1), "db", &election));
+    assert_string_equal(elected.latest[1].name, "db");
+    assert_int_equal(elected.latest[1].term, 0);
+    assert_int_equal(selkie_node_raise_election_term(election_node(1), "db", 1), SELKIE_NODE_E_UNKNOWN_ELECTION);
+    network_crash(&cluster, 0);
+    network_run(&cluster, SELKIE_S(30));
+    assert_true(selkie_node_election(election_node(1), "web", &election));
+    assert_true(election.term == 0 && election.voters == 1 && election.candidates == 0);
+    network_free(&cluster);
+}
+
+static void invalid_calls_are_refused(void **state) {
+    (void)state;
+    static const char *const invalid[] = {"a.b", "a b", "*", LONGEST_NAME "x"};
+    named_form(1, 4);
+    selkie_node *node = election_node(0);
+    for (unsigned i = 0; i < 4; i++) {
+        assert_int_equal(NAMED_JOIN(0, .name = invalid[i]), SELKIE_NODE_E_INVALID);
+        assert_int_equal(NAMED_JOIN(0, .name = "db", .service = invalid[i]), SELKIE_NODE_E_INVALID);
+        assert_int_equal(selkie_node_leave_election(node, invalid[i]), SELKIE_NODE_E_UNKNOWN_ELECTION);
+    }
+    assert_int_equal(NAMED_JOIN(0, .name = "db", .priority = SELKIE_NODE_PRIORITY_MAX + 1), SELKIE_NODE_E_INVALID);
+    assert_int_equal(selkie_node_join_election(node, &(struct selkie_node_election_options){0}), SELKIE_NODE_E_INVALID);
+    assert_int_equal(selkie_node_set_candidate(node, NULL, false), SELKIE_NODE_E_UNKNOWN_ELECTION);
+    assert_int_equal(selkie_node_step_down(node, "db", 1), SELKIE_NODE_E_UNKNOWN_ELECTION);
+    assert_int_equal(selkie_node_transfer_leader(node, "db", NULL), SELKIE_NODE_E_UNKNOWN_ELECTION);
+    selkie_node_confirm_stop(node, "db", 1);
+    for (char name[] = "a"; name[0] < 'i'; name[0]++) {
+        assert_int_equal(NAMED_JOIN(0, .name = name), 0);
+    }
+    assert_int_equal(NAMED_JOIN(0, .name = "i"), SELKIE_NODE_E_TOO_MANY);
+    assert_int_equal(NAMED_JOIN(0, .name = "a", .priority = 1), 0);
+    assert_int_equal(NAMED_JOIN(0, .name = ""), 0);
+    assert_int_equal(selkie_node_leave_election(node, "a"), 0);
+    assert_int_equal(NAMED_JOIN(0, .name = "i"), 0);
+    assert_int_equal(selkie_node_leave(node, SELKIE_S(1)), 0);
+    assert_int_equal(NAMED_JOIN(0, .name = "b"), SELKIE_NODE_E_LEAVING);
+    assert_int_equal(selkie_node_transfer_leader(node, "b", NULL), SELKIE_NODE_E_LEAVING);
+    network_free(&cluster);
+}
+
+static void fill_member_data(unsigned member) {
+    char value[SELKIE_DATA_MAX] = "";
+    memset(value, 'x', sizeof value - 1);
+    for (const char *rest = value; selkie_node_set_tag(election_node(member), "k", rest) != 0; rest++) {
+    }
+}
+
+/* Rules: P36.28 */
+static void a_voter_with_full_member_data_leads_and_steps_down(void **state) {
+    (void)state;
+    named_form(2, 5);
+    assert_int_equal(NAMED_JOIN(0, .name = "db", .quorum = 1), 0);
+    assert_int_equal(selkie_node_set_can_lead(election_node(0), true, 1), 0);
+    fill_member_data(0);
+    fill_member_data(1);
+    assert_int_equal(NAMED_JOIN(0, .name = "web"), SELKIE_NODE_E_TOO_LARGE);
+    assert_int_equal(NAMED_JOIN(0, .name = "db", .service = "db"), SELKIE_NODE_E_TOO_LARGE);
+    assert_int_equal(NAMED_JOIN(1, .name = ""), SELKIE_NODE_E_TOO_LARGE);
+    assert_int_equal(selkie_node_set_candidate(election_node(0), "", false), 0);
+    assert_int_equal(named_wait("db", 0, SELKIE_S(6)), 0);
+    assert_int_equal(named_at(1, "web").voters, 0);
+    assert_int_equal(named_at(0, "").voters, 1);
+    assert_int_equal(named_holder(""), NOBODY);
+    assert_int_equal(network_logged(&cluster, 0, "out of memory"), 0);
+    network_free(&cluster);
+}
+
+/* Rules: P36.28 */
+static void an_invalid_entry_ends_the_section(void **state) {
+    (void)state;
+    static const unsigned char valid[] = {'d', 'b', 0, 'S', 0, 0xff, 9, 2, 0, 0, 0, 7, 0, 0, 0, 0, 0, 0, 0};
+    static const unsigned char damage[][2] = {{0, 'D'}, {1, '.'}, {3, ' '}, {18, 1}};
+    unsigned char bytes[sizeof valid];
+    struct voter_entry entry;
+    assert_true(entry_next(&(struct selkie_reader){valid, sizeof valid, false}, &entry));
+    assert_string_equal(entry.name, "db");
+    assert_string_equal(entry.service, "S");
+    assert_true(entry.is_candidate && entry.priority == 9 && entry.quorum == 2 && entry.term == 7);
+    for (size_t size = 0; size < sizeof valid; size++) {
+        assert_false(entry_next(&(struct selkie_reader){valid, size, false}, &entry));
+    }
+    for (unsigned i = 0; i < 4; i++) {
+        memcpy(bytes, valid, sizeof valid);
+        bytes[damage[i][0]] = damage[i][1];
+        assert_false(entry_next(&(struct selkie_reader){bytes, sizeof bytes, false}, &entry));
+    }
+}
+
+/* ---- Terms ---- */
+
+static void pass_through_elections(unsigned member, unsigned count) {
+    for (unsigned i = 0; i < count; i++) {
+        char name[16];
+        snprintf(name, sizeof name, "e%u", i);
+        assert_int_equal(NAMED_JOIN(member, .name = name), 0);
+        assert_int_equal(selkie_node_leave_election(election_node(member), name), 0);
+    }
+}
+
+/* Rules: P36.30 */
+static void terms_rise_after_an_election_was_left_or_dropped(void **state) {
+    (void)state;
+    for (unsigned others = 0; others <= SELKIE_NODE_CLUSTER_ELECTIONS_MAX;
+         others += SELKIE_NODE_CLUSTER_ELECTIONS_MAX) {
+        named_form(1, 6);
+        assert_int_equal(NAMED_JOIN(0, .name = "db", .quorum = 1), 0);
+        assert_int_equal(selkie_node_raise_election_term(election_node(0), "db", FAR_TERM), 0);
+        uint64_t term = named_at(named_wait("db", FAR_TERM, SELKIE_S(20)), "db").term;
+        assert_int_equal(selkie_node_leave_election(election_node(0), "db"), 0);
+        pass_through_elections(0, others);
+        restart(0);
+        restart(0);
+        assert_int_equal(NAMED_JOIN(0, .name = "db", .quorum = 1), 0);
+        (void)named_wait("db", term, SELKIE_S(20));
+        network_free(&cluster);
+    }
+}
+
+static unsigned count_elections(unsigned member) {
+    struct selkie_cursor cursor = {0};
+    struct selkie_node_election election;
+    unsigned count = 0;
+    while (selkie_node_next_election(election_node(member), &cursor, &election)) {
+        count++;
+    }
+    return count;
+}
+
+/* The other members are stopped, so that they need not keep track of so many elections too. */
+static void add_elections_of(unsigned member) {
+    char name[16];
+    network_start(&cluster, member, "10.0.0.1");
+    for (unsigned i = 0; i < SELKIE_NODE_ELECTIONS_MAX; i++) {
+        snprintf(name, sizeof name, "e%u-%u", member, i);
+        assert_int_equal(NAMED_JOIN(member, .name = name, .quorum = 9), 0);
+    }
+    for (unsigned i = 0; i < 2000 && named_at(0, name).voters + network_logged(&cluster, 0, "more than") == 0; i++) {
+        network_run(&cluster, SELKIE_MS(20));
+    }
+    network_crash(&cluster, member);
+}
+
+/* Rules: P36.30 */
+static void too_many_elections_are_logged_and_do_not_crowd_out_our_own(void **state) {
+    (void)state;
+    enum { MEMBERS = SELKIE_NODE_CLUSTER_ELECTIONS_MAX / SELKIE_NODE_ELECTIONS_MAX + 2 };
+    network_init(&cluster, MEMBERS, 7);
+    network_start(&cluster, 0, NULL);
+    for (unsigned member = 1; member < MEMBERS; member++) {
+        add_elections_of(member);
+    }
+    assert_int_equal(count_elections(0), SELKIE_NODE_CLUSTER_ELECTIONS_MAX);
+    assert_int_equal(network_logged(&cluster, 0, "more than 256 elections"), 1);
+    assert_int_equal(NAMED_JOIN(0, .name = "db", .quorum = 1), 0);
+    for (unsigned member = 1; member <= 2; member++) {
+        assert_int_equal(selkie_node_force_leave(election_node(0), &cluster.members[member].address), 0);
+    }
+    network_run(&cluster, SELKIE_S(11));
+    assert_true(named_at(0, "db").is_self);
+    assert_int_equal(named_at(0, "e33-7").voters, 1);
+    network_free(&cluster);
+}
+
+/* ---- Priorities ---- */
+
+/* Rules: P36.32 */
+static void priority_fills_a_vacancy_and_unseats_nobody(void **state) {
+    (void)state;
+    for (uint64_t seed = 1; seed <= 4; seed++) {
+        unsigned best = (unsigned)seed, second = (best + 1) % 5;
+        named_form(5, seed);
+        for (unsigned i = 0; i < 5; i++) {
+            assert_int_equal(NAMED_JOIN(i, .name = "db", .quorum = 3, .priority = i == best ? 9 : i == second), 0);
+        }
+        assert_int_equal(named_wait("db", 0, SELKIE_S(5)), best);
+        network_crash(&cluster, best);
+        assert_true(network_until_agreed(&cluster, SELKIE_S(60)) <= SELKIE_S(60));
+        assert_int_equal(named_wait("db", 0, SELKIE_MS(700)), second); /* nobody waits for the failed member */
+        network_start(&cluster, best, "10.0.0.1,10.0.0.2");
+        assert_int_equal(NAMED_JOIN(best, .name = "db", .quorum = 3, .priority = 9), 0);
+        assert_int_equal(NAMED_JOIN(second, .name = "db", .quorum = 3, .priority = 0), 0);
+        network_run(&cluster, SELKIE_S(10));
+        assert_int_equal(named_wait("db", 0, 0), second);
+        assert_int_equal(elected.terms, 2);
+        network_free(&cluster);
+    }
+}
+
+/* ---- Candidates ---- */
+
+/* Rules: P36.31, P36.32 */
+static void a_suspended_candidate_still_votes(void **state) {
+    (void)state;
+    for (unsigned run = 0; run < 2; run++) {
+        const char *name = run == 0 ? "db" : "";
+        named_form(4, 8);
+        join_by_priority(name, NULL);
+        uint64_t term = named_at(named_wait(name, 0, SELKIE_S(5)), name).term;
+        assert_int_equal(selkie_node_set_candidate(election_node(1), name, false), 0);
+        assert_int_equal(selkie_node_set_candidate(election_node(2), name, false), 0);
+        assert_int_equal(named_wait(name, term, SELKIE_MS(900)), 0);
+        assert_true(named_at(OBSERVER, name).voters == 3 && named_at(OBSERVER, name).candidates == 1);
+        join_by_priority(name, NULL);
+        assert_int_equal(named_at(2, name).candidacy, SELKIE_CANDIDACY_SUSPENDED);
+        assert_int_equal(selkie_node_set_candidate(election_node(0), name, false), 0);
+        network_run(&cluster, SELKIE_S(10));
+        assert_int_equal(named_holder(name), NOBODY);
+        assert_int_equal(selkie_node_set_candidate(election_node(1), name, true), 0);
+        assert_int_equal(named_wait(name, term, SELKIE_MS(900)), 1);
+        network_free(&cluster);
+    }
+}
+
+static void set_instance(unsigned member, uint16_t port, enum selkie_health health) {
+    struct selkie_node_instance instance = {.struct_size = sizeof instance, .service = "Redis", .health = health};
+    instance.address = network_address("0.0.0.0:1");
+    selkie_inet_set_port(&instance.address, port);
+    assert_int_equal(selkie_node_set_instance(election_node(member), &instance), 0);
+}
+
+static void assert_candidacy(unsigned member, const char *expected) {
+    assert_string_equal(selkie_candidacy_name(named_at(member, "db").candidacy), expected);
+    network_run(&cluster, SELKIE_S(4));
+    assert_int_equal(named_holder("db") == (int)member, strcmp(expected, "candidate") == 0);
+}
+
+/* Rules: P36.31 */
+static void a_candidate_needs_exactly_one_healthy_instance(void **state) {
+    (void)state;
+    struct selkie_node_instance instance;
+    named_form(4, 9);
+    join_by_priority("db", "redis");
+    assert_candidacy(0, "no-instance");
+    assert_false(selkie_node_leader_instance(election_node(OBSERVER), "db", &instance));
+    set_instance(0, 6379, SELKIE_HEALTH_UNCHECKED);
+    assert_candidacy(0, "failing");
+    set_instance(0, 6379, SELKIE_HEALTH_PASSING);
+    assert_candidacy(0, "candidate");
+    for (unsigned i = 0; i <= OBSERVER; i++) {
+        assert_string_equal(named_at(i, "db").service, "redis");
+        assert_true(selkie_node_leader_instance(election_node(i), "db", &instance));
+        const struct selkie_inet expected = network_address("10.0.0.1:6379");
+        assert_true(selkie_inet_same_address(&instance.address, &expected));
+    }
+    assert_int_equal(selkie_node_drain_service(election_node(0), "redis", true), 0);
+    assert_candidacy(0, "draining");
+    assert_int_equal(selkie_node_drain_service(election_node(0), "redis", false), 0);
+    assert_candidacy(0, "candidate");
+    assert_int_equal(selkie_node_set_maintenance(election_node(0), ""), 0);
+    assert_candidacy(0, "draining");
+    assert_int_equal(selkie_node_set_maintenance(election_node(0), NULL), 0);
+    assert_candidacy(0, "candidate");
+    set_instance(0, 6379, SELKIE_HEALTH_FAILING);
+    set_instance(0, 6379, SELKIE_HEALTH_PASSING);
+    assert_candidacy(0, "backing-off");
+    assert_int_equal(named_wait("db", 0, SELKIE_S(2)), 0);
+    set_instance(0, 6380, SELKIE_HEALTH_PASSING);
+    assert_candidacy(0, "several-instances");
+    network_free(&cluster);
+}
+
+static void assert_backoff_after_failure(uint64_t expected_us) {
+    uint64_t term = named_at(named_wait("db", 0, SELKIE_S(20)), "db").term;
+    assert_int_equal(selkie_node_step_down(election_node(0), "db", term - 1), 0);
+    assert_int_equal(named_holder("db"), 0);
+    assert_int_equal(selkie_node_step_down(election_node(0), "db", term), 0);
+    assert_int_equal(selkie_node_step_down(election_node(0), "db", term), 0);
+    assert_int_equal(named_at(0, "db").backoff_us, expected_us);
+    network_run(&cluster, expected_us - 1);
+    assert_int_equal(named_holder("db"), NOBODY);
+    (void)named_wait("db", term, SELKIE_MS(100));
+}
+
+/* Rules: P36.33 */
+static void the_backoff_grows_with_each_failure(void **state) {
+    (void)state;
+    static const unsigned seconds[] = {5, 10, 20, 40, 80, 160, 300, 300, 300};
+    named_form(1, 10);
+    assert_int_equal(NAMED_JOIN(0, .name = "db", .quorum = 1), 0);
+    for (unsigned i = 0; i < sizeof seconds / sizeof *seconds; i++) {
+        assert_backoff_after_failure(SELKIE_S(seconds[i]));
+    }
+    network_run(&cluster, SELKIE_S(300));
+    assert_backoff_after_failure(SELKIE_S(5));
+    network_free(&cluster);
+}
+
+static void the_warning_about_a_quorum_names_the_election(void **state) {
+    (void)state;
+    named_form(2, 11);
+    cluster.on_election = NULL; /* both may lead */
+    assert_int_equal(NAMED_JOIN(0, .name = "db", .quorum = 1), 0);
+    assert_int_equal(NAMED_JOIN(1, .name = "db", .quorum = 1), 0);
+    network_run(&cluster, SELKIE_S(20));
+    assert_int_equal(network_logged(&cluster, 0, "in the election db, the quorum is 1 and there are 2 voters"), 1);
+    network_free(&cluster);
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(each_election_has_its_own_voters_leader_and_terms),
+        cmocka_unit_test(a_voter_of_one_election_is_no_voter_of_another),
+        cmocka_unit_test(an_election_is_listed_while_it_has_voters),
+        cmocka_unit_test(invalid_calls_are_refused),
+        cmocka_unit_test(a_voter_with_full_member_data_leads_and_steps_down),
+        cmocka_unit_test(an_invalid_entry_ends_the_section),
+        cmocka_unit_test(terms_rise_after_an_election_was_left_or_dropped),
+        cmocka_unit_test(too_many_elections_are_logged_and_do_not_crowd_out_our_own),
+        cmocka_unit_test(priority_fills_a_vacancy_and_unseats_nobody),
+        cmocka_unit_test(a_suspended_candidate_still_votes),
+        cmocka_unit_test(a_candidate_needs_exactly_one_healthy_instance),
+        cmocka_unit_test(the_backoff_grows_with_each_failure),
+        cmocka_unit_test(the_warning_about_a_quorum_names_the_election),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
