@@ -3,7 +3,6 @@
 #include "agent/banner.h"
 #include "agent/base/systemd.h"
 #include "agent/base/watchdog.h"
-#include "agent/checks/settings.h"
 #include "agent/commands.h"
 #include "agent/leave.h"
 #include "agent/reload.h"
@@ -66,7 +65,7 @@ static int run(struct agent *agent, struct origins *origins, struct error *error
     watch_signals(agent);
     banner_print(agent);
     handlers_use_settings(agent);
-    checks_use_settings(agent);
+    services_use_settings(agent);
     agent->watchdog = watchdog_start(&agent->loop);
     systemd_notify("READY=1");
     (void)uv_run(&agent->loop, UV_RUN_DEFAULT);

@@ -3,13 +3,12 @@
 #define SELKIE_AGENT_AGENT_STATE_H
 
 #include "agent/api/history.h"
-#include "agent/checks/checks.h"
 #include "agent/events/accusers.h"
 #include "agent/events/custom_events.h"
 #include "agent/handlers/handlers.h"
 #include "agent/http/server.h"
 #include "agent/leader.h"
-#include "agent/services.h"
+#include "agent/services/services.h"
 #include "agent/settings/key_file.h"
 #include "agent/settings/options.h"
 #include "agent/settings/token.h"
@@ -24,7 +23,6 @@ struct views;
 struct monitor;
 struct dns;
 struct seed_search;
-struct service_reason;
 struct watchdog;
 
 struct agent {
@@ -44,8 +42,7 @@ struct agent {
     char http_token[HTTP_TOKEN_SIZE];         /* required for the API over TCP; "": none */
     struct dns *dns;                          /* NULL: off */
     struct seed_search *searches;             /* the programs that list hosts to join */
-    struct service_reason *service_reasons;
-    struct watchdog *watchdog; /* NULL: systemd does not watch the agent */
+    struct watchdog *watchdog;                /* NULL: systemd does not watch the agent */
     uv_signal_t signals[SIGNAL_COUNT];
     bool is_leaving;
     struct http_request *leave_requests[LEAVE_REQUESTS_MAX]; /* answered when the agent has left */
@@ -58,7 +55,7 @@ struct agent {
     struct custom_events custom_events;
     struct handlers handlers;
     struct lead lead;
-    struct checks checks;
+    struct services services;
     struct monitor *monitors; /* clients that stream events */
     uv_timer_t *heartbeat;    /* for server-sent event streams; NULL: there are none */
     struct history history;   /* recent events and log lines */

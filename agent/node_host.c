@@ -55,7 +55,7 @@ static void on_answered(void *ctx, const struct selkie_inet *address, uint64_t r
 }
 
 static const char *on_explain_service(void *ctx, const char *service) {
-    return services_reason(agent_of(ctx), service);
+    return services_explain(agent_of(ctx), service);
 }
 
 static void on_leader(void *ctx, const struct selkie_node_leader *leader) {
@@ -69,7 +69,7 @@ static void on_left(void *ctx, bool heard) {
     custom_events_flush(agent);
     api_notify_left(agent, heard);
     handlers_stop(agent);
-    checks_stop(&agent->checks);
+    services_stop(agent);
     seed_search_stop(agent);
     accusers_clear(&agent->accused);
     serve_stop(agent);

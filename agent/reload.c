@@ -1,6 +1,5 @@
 #include "agent/reload.h"
 
-#include "agent/checks/settings.h"
 #include "agent/dns/dns.h"
 #include "agent/member_keys.h"
 #include "agent/settings/member.h"
@@ -54,11 +53,11 @@ struct previous {
     char seeds[SEEDS_SIZE];
 };
 
-static void roll_back(struct agent *agent, const struct agent_options *options, const struct previous *previous) {
+static void roll_back(struct agent *agent, const struct previous *previous) {
     struct tag_list tags;
     struct error ignored;
     member_get_tags(agent, &tags);
-    (void)services_change(agent, options, &agent->options, &ignored);
+    (void)services_change(agent, &agent->options, &ignored);
     (void)member_set_tags(agent, &tags, &previous->tags, &ignored);
     (void)set_seeds(agent, previous->seeds, &ignored);
     (void)set_clear(agent, agent->options.clear, &ignored);
@@ -72,11 +71,11 @@ static bool change_node(struct agent *agent, const struct agent_options *options
     member_get_tags(agent, &previous.tags);
     memcpy(previous.seeds, agent->seeds, sizeof previous.seeds);
     bool good = set_clear(agent, options->clear, error) && set_seeds(agent, options->seeds, error) &&
-                services_change(agent, &agent->options, options, error) &&
+                services_change(agent, options, error) &&
                 member_set_tags(agent, &agent->options.tags, &options->tags, error) &&
                 lead_use_settings(agent, options, error) && (keys->count == 0 || member_set_keys(agent, keys, error));
     if (!good) {
-        roll_back(agent, options, &previous);
+        roll_back(agent, &previous);
     }
     return good;
 }
@@ -120,7 +119,7 @@ static json_t *apply_settings(struct agent *agent, struct agent_options *options
         origins_locate(origins, error);
     }
     dns_close_others(agent);
-    checks_use_settings(agent); /* also after an error, because the rollback may have registered the services again */
+    services_use_settings(agent); /* also after an error, to complete the rollback */
     cluster_keys_wipe(&keys);
     return waiting;
 }

@@ -80,8 +80,7 @@ static bool start_joining(struct agent *agent, struct error *error) {
 }
 
 static bool offer_services(struct agent *agent, struct error *error) {
-    static const struct agent_options none;
-    return services_change(agent, &none, &agent->options, error);
+    return services_change(agent, &agent->options, error);
 }
 
 bool start_member(struct agent *agent, const struct selkie_host *host, const char *bind, struct error *error) {

@@ -16,7 +16,8 @@ struct result {
     bool has_passed;
 };
 
-static void on_ended(void *context, const char *error) {
+static void on_ended(void *context, enum health_result outcome, const char *error) {
+    FUZZ_MUST((outcome == RESULT_PASSED) == (error == NULL));
     struct result *result = context;
     result->count++;
     result->has_passed = error == NULL;

@@ -18,7 +18,8 @@ static void on_log(void *context, enum selkie_log_level level, const char *time,
     }
 }
 
-static void on_check_ended(void *context, const char *error) {
+static void on_check_ended(void *context, enum health_result outcome, const char *error) {
+    FUZZ_MUST((outcome == RESULT_PASSED) == (error == NULL));
     (void)context;
     FUZZ_MUST(error != NULL && strstr(error, SECRET) == NULL && strpbrk(error, "\r\n") == NULL);
 }

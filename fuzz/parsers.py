@@ -55,7 +55,7 @@ WHOLE_FILES = {
     "agent/join/seed_commands.c": "exec: seeds",
     "agent/member_filter.c": "filters of /v1/members",
     "agent/base/redact.c": "commands, URLs, and what programs print",
-    "agent/service_filter.c": "filters of /v1/services",
+    "agent/services/filter.c": "filters of /v1/services",
     "agent/settings/services.c": "--service",
     "agent/settings/tag_list.c": "tags in settings and requests",
 }
@@ -117,7 +117,6 @@ EXEMPT = {
     "src/uv/srv.c:read_search_list": "the machine's /etc/resolv.conf",
     "src/uv/srv.c:srv_look_up": "the search list of /etc/resolv.conf",
     "src/uv/lookup.c": "names that hosts.c has read",
-    "agent/checks/checks.c": "targets that target.c has accepted",
     "agent/checks/connection.c:look_up": "a host and port that target.c has accepted",
     "agent/client/client.c": "responses of the local agent",
     "agent/client/member_list.c": "responses of the local agent",

@@ -158,7 +158,7 @@ static bool change_tags(struct agent *agent, json_t *changes, struct error *erro
             return false;
         }
     }
-    return member_set_tags(agent, &before, &after, error);
+    return services_check_tags(agent, &before, &after, error) && member_set_tags(agent, &before, &after, error);
 }
 
 void patch_tags(struct agent *agent, struct http_request *request) {

@@ -1,6 +1,7 @@
 /* Routes for Prometheus and load balancers: metrics, and the health of the agent. */
 #include "agent/api/requests.h"
 #include "agent/dns/dns.h"
+#include "agent/events/describe.h"
 #include "agent/own_member.h"
 #include "cli/memory.h"
 #include "cli/printable.h"
@@ -9,6 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 /* ---- Metrics ---- */
 
@@ -59,15 +61,47 @@ static void print_seeds(FILE *out, const struct agent *agent) {
     }
 }
 
+/* Returns the state of a service on this member: the most useful one among its instances. */
+static const char *service_state(const struct selkie_node_member *self, const char *service) {
+    static const char *const states[] = {"passing", "failing", "starting"};
+    for (size_t i = 0; i < sizeof states / sizeof *states; i++) {
+        struct selkie_node_instance instance;
+        for (struct selkie_cursor cursor = {0}; selkie_node_next_instance(self, &cursor, &instance);) {
+            if (strcasecmp(instance.service, service) == 0 && strcmp(instance_shown_state(&instance), states[i]) == 0) {
+                return states[i];
+            }
+        }
+    }
+    return "draining";
+}
+
+static bool is_first_of_service(const struct selkie_node_member *self, const struct selkie_node_instance *instance) {
+    struct selkie_cursor cursor = {0};
+    struct selkie_node_instance first;
+    while (selkie_node_next_instance(self, &cursor, &first) && strcasecmp(first.service, instance->service) != 0) {
+    }
+    return instance_is_same(&first, instance);
+}
+
 /* Each agent reports only its own services. */
 static void print_services(FILE *out, const selkie_node *node) {
     struct selkie_node_member self = own_member(node);
-    struct selkie_cursor cursor = {0};
-    struct selkie_node_service service;
-    print_header(out, "service_state", "gauge", "1 for each service of this member, labelled with its state");
-    while (selkie_node_next_service(&self, &cursor, &service)) {
-        print_label(out, "selkie_service_state{service", service.name);
-        print_label(out, ",state", selkie_service_state_name(service.state));
+    struct selkie_node_instance instance;
+    char text[INSTANCE_ID_SIZE];
+    print_header(out, "service_state", "gauge", "1 for each service of this member, labelled with its best state");
+    for (struct selkie_cursor cursor = {0}; selkie_node_next_instance(&self, &cursor, &instance);) {
+        if (is_first_of_service(&self, &instance)) {
+            print_label(out, "selkie_service_state{service", instance.service);
+            print_label(out, ",state", service_state(&self, instance.service));
+            fputs("} 1\n", out);
+        }
+    }
+    print_header(out, "instance_state", "gauge", "1 for each service instance of this member, labelled with its state");
+    for (struct selkie_cursor cursor = {0}; selkie_node_next_instance(&self, &cursor, &instance);) {
+        const struct instance_id id = instance_id_of(&instance);
+        print_label(out, "selkie_instance_state{service", instance.service);
+        print_label(out, ",id", instance_id_format(&id, text));
+        print_label(out, ",state", instance_shown_state(&instance));
         fputs("} 1\n", out);
     }
 }
@@ -107,7 +141,8 @@ static void print_agent(FILE *out, const struct agent *agent) {
                  "handler runs that failed, could not start or timed out");
     print_number(out, "handler_events_dropped_total", "counter", agent->handlers.counts.dropped,
                  "events and queries that were dropped because a handler's queue was full");
-    print_number(out, "checks_failed_total", "counter", agent->checks.failed, "health checks that failed or timed out");
+    print_number(out, "checks_failed_total", "counter", agent->services.check_host.failed_runs,
+                 "health checks that failed or timed out");
     print_number(out, "snapshot_errors_total", "counter", selkie_uv_snapshot_errors(&agent->member),
                  "failed writes of the snapshot");
     print_dns(out, agent->dns);

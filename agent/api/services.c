@@ -2,7 +2,7 @@
 #include "agent/api/requests.h"
 #include "agent/events/describe.h"
 #include "agent/http/target.h"
-#include "agent/service_filter.h"
+#include "agent/services/filter.h"
 #include "cli/memory.h"
 #include "cli/suggestion.h"
 
@@ -31,22 +31,24 @@ static bool read_filter(struct service_filter *filter, char *query, struct error
 }
 
 static json_t *describe(const struct agent *agent, const struct selkie_node_member *member,
-                        const struct selkie_node_service *service) {
-    json_t *object = describe_service(member, service);
-    const char *reason = member->is_self ? services_reason(agent, service->name) : NULL;
+                        const struct selkie_node_instance *instance) {
+    json_t *object = describe_instance(instance);
+    const char *reason = member->is_self ? services_reason(agent, instance) : NULL;
     json_put(object, "reason", reason != NULL ? json_text(reason) : json_null());
     json_put(object, "member", json_text(member->name));
     json_put(object, "member_address", describe_address(&member->address));
     json_put(object, "self", json_boolean(member->is_self));
+    json_put(object, "maintenance", describe_maintenance(member));
+    json_put(object, "origin", member->is_self ? json_string(services_origin(agent, instance)) : json_null());
     return object;
 }
 
 static void add_services(json_t *list, const struct agent *agent, const struct selkie_node_member *member,
                          const struct service_filter *filter) {
     struct selkie_cursor cursor = {0};
-    struct selkie_node_service service;
-    while (selkie_node_next_service(member, &cursor, &service)) {
-        json_t *object = describe(agent, member, &service);
+    struct selkie_node_instance instance;
+    while (selkie_node_next_instance(member, &cursor, &instance)) {
+        json_t *object = describe(agent, member, &instance);
         if (service_filter_matches(filter, object)) {
             json_append(list, object);
         } else {
@@ -92,7 +94,8 @@ static void drain(struct agent *agent, struct http_request *request, bool is_dra
     }
     const char *name = json_string_value(json_object_get(body, "service"));
     if (name == NULL) {
-        respond_error(request, 400, "\"service\" is expected: the name of a service of this member");
+        respond_error(request, 400,
+                      "\"service\" is expected: a service of this member, as NAME, NAME:PORT or NAME:ADDRESS:PORT");
     } else if (services_drain(agent, name, is_draining, &error)) {
         respond(request, 200, json_object());
     } else {

@@ -20,9 +20,9 @@ struct attempt {
     struct environment environment;
 };
 
-static void on_connection_ended(void *context, const char *failure) {
+static void on_connection_ended(void *context, enum health_result result, const char *failure) {
     struct attempt *attempt = context;
-    attempt->ended(attempt->context, failure);
+    attempt->ended(attempt->context, result, failure);
     free(attempt);
 }
 
@@ -56,7 +56,7 @@ static void on_program_ended(void *context, const struct program_end *end) {
     char failure[FAILURE_SIZE];
     bool is_good = end->error == 0 && end->signal == 0 && end->exit_code == 0;
     explain(failure, &attempt->invocation, end);
-    attempt->ended(attempt->context, is_good ? NULL : failure);
+    attempt->ended(attempt->context, is_good ? RESULT_PASSED : result_of_error(end->error), is_good ? NULL : failure);
     invocation_free(&attempt->invocation);
     environment_free(&attempt->environment);
     free(attempt);
@@ -91,6 +91,10 @@ struct attempt *attempt_run(uv_loop_t *loop, const char *program, struct environ
                                 .context = attempt};
     attempt->run = program_start(loop, &all);
     return attempt;
+}
+
+bool attempt_conclude(struct attempt *attempt) {
+    return attempt->connection != NULL && connection_conclude(attempt->connection);
 }
 
 void attempt_stop(struct attempt *attempt) {

@@ -14,6 +14,9 @@ struct attempt *attempt_connect(uv_loop_t *loop, const struct target *target, ch
 struct attempt *attempt_run(uv_loop_t *loop, const char *program, struct environment environment, check_ended *ended,
                             void *context);
 
+/* Ends an attempt whose result is already known, so that `ended` gets that result. Returns false if it is not. */
+bool attempt_conclude(struct attempt *attempt);
+
 /* Aborts an attempt that timed out, with all processes that it started. `ended` is still called afterwards. */
 void attempt_stop(struct attempt *attempt);
 

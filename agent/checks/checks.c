@@ -1,189 +1,293 @@
 #include "agent/checks/checks.h"
 
 #include "agent/checks/attempt.h"
-#include "agent/checks/health.h"
 #include "agent/programs/invocation.h"
+#include "agent/programs/program.h"
 #include "cli/memory.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 enum {
-    LATE_MS = 500,          /* a result this long after the timeout says nothing about the service */
-    FIRST_WITHIN_MS = 1000, /* all new checks have started within this time */
+    LATE_MS = 500, /* a result this long after the timeout says nothing about the service */
     REASON_SIZE = 400
+};
+
+/* What a check is doing, and so what its timer waits for. */
+enum check_phase {
+    CHECK_NEW,      /* the first run */
+    CHECK_WAITING,  /* the next run */
+    CHECK_RUNNING,  /* the timeout of the run */
+    CHECK_ABORTING, /* the run timed out and has not ended yet: the time at which the next run would be due */
+    CHECK_OUTDATED  /* the same for a run that began before checks_restart. The next run follows at once */
 };
 
 struct check {
     struct check *next;
-    struct checks *checks; /* NULL: the check was removed, and is closing */
-    char *text;            /* the value of --check */
-    char *service;
-    struct target target; /* points into the text */
+    struct checks *checks;  /* NULL: the check was removed, and is closing */
+    char *text;             /* the target */
+    struct target target;   /* points into the text. Its options include the defaults */
+    struct target resolved; /* the target of the last run */
+    enum check_phase phase;
     struct health health;
-    uv_timer_t timer;        /* until the next run starts, or the current run times out */
+    uv_timer_t timer;
     struct attempt *attempt; /* the current run; NULL: there is none */
-    uint64_t began_ms;       /* when the last run started; 0: never */
-    bool is_decided;         /* the result of the current run is known, although it has not exited yet */
+    uint64_t began_ms;       /* when the last run started */
+    uint64_t starting_ms;    /* when the grace period started */
+    bool is_hindered;        /* the agent could not carry out the last run */
     bool is_closed;          /* the timer */
     char reason[REASON_SIZE];
 };
 
-/* ---- Reports ---- */
+/* ---- Results ---- */
 
-/* Returns the first check of a service that has this state, or NULL. */
-static const struct check *find_check(const struct checks *checks, const char *service, enum health_state state) {
+/* Returns the first check that has this state, or NULL. */
+static const struct check *find_check(const struct checks *checks, enum health_state state) {
     const struct check *check = checks->first;
-    while (check != NULL && (check->health.state != state || !check_is_for(check->text, service))) {
+    while (check != NULL && check->health.state != state) {
         check = check->next;
     }
     return check;
 }
 
-/* A service keeps its state while some of its checks pass and the others have not run yet. */
-static void report(const struct checks *checks, const char *service) {
-    const struct check *failing = find_check(checks, service, HEALTH_FAILING);
-    if (failing != NULL) {
-        checks->report(checks->context, service, false, failing->reason);
-    } else if (find_check(checks, service, HEALTH_UNKNOWN) == NULL) {
-        checks->report(checks->context, service, true, NULL);
+enum health_state checks_state(const struct checks *checks) {
+    return find_check(checks, HEALTH_FAILING) != NULL   ? HEALTH_FAILING
+           : find_check(checks, HEALTH_UNKNOWN) != NULL ? HEALTH_UNKNOWN
+                                                        : HEALTH_PASSING;
+}
+
+const char *checks_reason(const struct checks *checks) {
+    enum health_state state = checks_state(checks);
+    for (const struct check *check = checks->first; check != NULL; check = check->next) {
+        if (check->health.state == state && state != HEALTH_PASSING && check->reason[0] != '\0') {
+            return check->reason;
+        }
     }
+    return "not checked yet";
 }
 
 static void log_change(const struct check *check) {
     const struct checks *checks = check->checks;
-    const struct check *failing = find_check(checks, check->service, HEALTH_FAILING);
-    if (check->health.state == HEALTH_FAILING) {
-        log_write(checks->log, SELKIE_LOG_WARNING, "the service %s is failing: %s", check->service, check->reason);
-    } else if (failing != NULL) {
-        log_write(checks->log, SELKIE_LOG_WARNING, "the service %s is still failing: %s", check->service,
-                  failing->reason);
+    bool is_cause = check->health.state == HEALTH_FAILING;
+    char label[INSTANCE_ID_SIZE];
+    if (checks_state(checks) == HEALTH_FAILING) {
+        checks->host->label(checks->context, label);
+        log_write(checks->host->log, SELKIE_LOG_WARNING, "the service %s is %sfailing: %s", label,
+                  is_cause ? "" : "still ", is_cause ? check->reason : checks_reason(checks));
     }
 }
 
-/* Returns the target of the check, without the arguments of a program or the query of a URL. The caller frees it. */
-static char *public_name(const struct check *check) {
-    const char *text = check_target(check->text);
-    if (check->target.kind != TARGET_PROGRAM) {
-        return memory_copy_part(text, strcspn(text, "?#")); /* target_read refuses a password */
-    }
-    struct invocation invocation = invocation_make(text, false);
-    char *name = memory_copy(invocation.name);
-    invocation_free(&invocation);
-    return name;
+static void log_hindrance(const struct check *check, const char *failure) {
+    const struct checks *checks = check->checks;
+    char label[INSTANCE_ID_SIZE];
+    checks->host->label(checks->context, label);
+    log_write(checks->host->log, SELKIE_LOG_ERROR, "cannot check the service %s, which keeps its state for now: %s",
+              label, failure);
 }
 
-/* "tcp:8080: connection refused". The log, clients over TCP and other members see it. */
-static void explain(const struct check *check, const char *failure, char reason[REASON_SIZE]) {
-    char *name = public_name(check);
-    snprintf(reason, REASON_SIZE, "%.*s: %s", REASON_SIZE / 2, name, failure);
+/* "tcp:10.0.0.5:8080: connection refused". The log, clients over TCP and other members see it. */
+static void set_reason(struct check *check, const char *failure) {
+    char *name = target_public_name(&check->resolved);
+    snprintf(check->reason, sizeof check->reason, "%.*s: %s", REASON_SIZE / 2, name, failure);
     free(name);
 }
 
-static void decide(struct check *check, enum health_result result, const char *failure) {
+static bool is_in_grace_period(const struct check *check) {
+    return check->health.state == HEALTH_UNKNOWN &&
+           uv_now(check->checks->host->loop) - check->starting_ms < check->target.options.grace_ms;
+}
+
+static void record_result(struct check *check, enum health_result result, const char *failure) {
     struct checks *checks = check->checks;
-    char reason[REASON_SIZE] = "";
-    check->is_decided = true;
-    checks->failed += result != RESULT_PASSED;
-    bool has_changed = health_add(&check->health, result);
-    if (failure != NULL) {
-        explain(check, failure, reason);
+    if (result == RESULT_NONE && !check->is_hindered) {
+        log_hindrance(check, failure);
     }
-    bool is_other_reason = check->health.state == HEALTH_FAILING && strcmp(reason, check->reason) != 0;
-    memcpy(check->reason, reason, sizeof reason);
-    if (has_changed) {
+    check->is_hindered = result == RESULT_NONE;
+    if (result == RESULT_FAILED || result == RESULT_LATE) {
+        checks->host->failed_runs++;
+        set_reason(check, failure);
+        result = is_in_grace_period(check) ? RESULT_NONE : result;
+    }
+    if (health_add(&check->health, result, check->target.options.failures)) {
         log_change(check);
     }
-    if (has_changed || is_other_reason) {
-        report(checks, check->service);
-    }
+    checks->host->checked(checks->context);
 }
 
 /* ---- Runs ---- */
 
-static void on_time(uv_timer_t *timer);
+static void on_timer(uv_timer_t *timer);
+
+static void enter_phase(struct check *check, enum check_phase phase, uint64_t timer_ms) {
+    assert((check->attempt == NULL) == (phase == CHECK_NEW || phase == CHECK_WAITING));
+    check->phase = phase;
+    (void)uv_timer_start(&check->timer, on_timer, timer_ms, 0);
+}
 
 static void free_if_done(struct check *check) {
     if (check->is_closed && check->attempt == NULL) {
         free(check->text);
-        free(check->service);
         free(check);
     }
 }
 
-/* Returns true if a failure came so late that the machine or this process must have been paused. */
-static bool is_late(const struct check *check) {
-    uint64_t taken_ms = uv_now(check->checks->loop) - check->began_ms;
-    return taken_ms > health_timeout_ms(check->checks->every_ms) + LATE_MS;
+static uint64_t timeout_ms(const struct check *check) {
+    const struct check_options *options = &check->target.options;
+    return options->timeout_ms != 0 ? options->timeout_ms : health_timeout_ms(options->every_ms);
 }
 
-static void wait_for_next(struct check *check) {
-    uint64_t now_ms = uv_now(check->checks->loop);
-    uint64_t next_ms = check->began_ms + health_pause_ms(&check->health, check->checks->every_ms);
-    (void)uv_timer_start(&check->timer, on_time, next_ms > now_ms ? next_ms - now_ms : 0, 0);
+static uint64_t pause_ms(const struct check *check) {
+    return health_pause_ms(&check->health, check->target.options.every_ms);
 }
 
-static void on_ended(void *context, const char *failure) {
+/* A failure can come so late that the machine or this process must have been paused. */
+static enum health_result classify_failure(const struct check *check) {
+    uint64_t taken_ms = uv_now(check->checks->host->loop) - check->began_ms;
+    return taken_ms > timeout_ms(check) + LATE_MS ? RESULT_LATE : RESULT_FAILED;
+}
+
+static void schedule_next_run(struct check *check) {
+    uint64_t now_ms = uv_now(check->checks->host->loop), next_ms = check->began_ms + pause_ms(check);
+    enter_phase(check, CHECK_WAITING, next_ms > now_ms ? next_ms - now_ms : 0);
+}
+
+static void on_run_ended(void *context, enum health_result result, const char *failure) {
     struct check *check = context;
     check->attempt = NULL;
     if (check->checks == NULL) {
         free_if_done(check);
         return;
     }
-    if (!check->is_decided) {
-        decide(check, failure == NULL ? RESULT_PASSED : is_late(check) ? RESULT_LATE : RESULT_FAILED, failure);
-    }
-    wait_for_next(check);
-}
-
-static void begin(struct check *check) {
-    const struct checks *checks = check->checks;
-    check->began_ms = uv_now(checks->loop);
-    check->is_decided = false;
-    (void)uv_timer_start(&check->timer, on_time, health_timeout_ms(checks->every_ms), 0);
-    if (check->target.kind == TARGET_PROGRAM) {
-        struct environment environment = checks->environment(checks->context, check->service);
-        check->attempt = attempt_run(checks->loop, check->target.program, environment, on_ended, check);
-    } else {
-        check->attempt = attempt_connect(checks->loop, &check->target, on_ended, check);
-    }
-}
-
-/* A run that cannot be stopped counts as another failure each time that the next run is due. */
-static void on_time(uv_timer_t *timer) {
-    struct check *check = timer->data;
-    const struct checks *checks = check->checks;
-    char failure[60];
-    if (check->attempt == NULL) {
-        begin(check);
+    if (check->phase == CHECK_OUTDATED) {
+        enter_phase(check, CHECK_NEW, 0);
         return;
     }
-    bool is_first = !check->is_decided;
-    snprintf(failure, sizeof failure, "timed out after %g s", (double)health_timeout_ms(checks->every_ms) / 1000);
-    decide(check, is_first && is_late(check) ? RESULT_LATE : RESULT_FAILED, failure);
-    (void)uv_timer_start(timer, on_time, health_pause_ms(&check->health, checks->every_ms), 0);
-    if (is_first) {
+    if (check->phase == CHECK_RUNNING) {
+        record_result(check, result == RESULT_FAILED ? classify_failure(check) : result, failure);
+    }
+    schedule_next_run(check);
+}
+
+static void start_run(struct check *check) {
+    const struct checks *checks = check->checks;
+    const struct check_host *host = checks->host;
+    const char *mistake = target_mistake(&check->target);
+    check->began_ms = uv_now(host->loop);
+    check->resolved = check->target;
+    if (check->target.kind != TARGET_PROGRAM) {
+        const struct target_instance instance = host->locate(checks->context);
+        target_resolve(&check->resolved, &instance);
+        mistake = check->resolved.port == 0 ? "the service has no port: add the tag `port`" : NULL;
+    }
+    if (mistake != NULL) {
+        record_result(check, RESULT_FAILED, mistake);
+        schedule_next_run(check);
+        return;
+    }
+    check->attempt =
+        check->target.kind == TARGET_PROGRAM
+            ? attempt_run(host->loop, check->target.program, host->environment(checks->context), on_run_ended, check)
+            : attempt_connect(host->loop, &check->resolved, on_run_ended, check);
+    enter_phase(check, CHECK_RUNNING, timeout_ms(check));
+}
+
+static void record_timeout(struct check *check, enum health_result result) {
+    char failure[60];
+    snprintf(failure, sizeof failure, "timed out after %g s", (double)timeout_ms(check) / 1000);
+    record_result(check, result, failure);
+    enter_phase(check, CHECK_ABORTING, pause_ms(check));
+}
+
+static void on_timer(uv_timer_t *timer) {
+    struct check *check = timer->data;
+    switch (check->phase) {
+    case CHECK_NEW:
+    case CHECK_WAITING:
+        start_run(check);
+        break;
+    case CHECK_RUNNING:
+        if (!attempt_conclude(check->attempt)) {
+            record_timeout(check, classify_failure(check));
+            attempt_stop(check->attempt);
+        }
+        break;
+    case CHECK_ABORTING: /* a run that cannot be stopped counts as another failure each time that a run is due */
+    case CHECK_OUTDATED:
+        record_timeout(check, RESULT_FAILED);
+        break;
+    }
+}
+
+static void abort_run(const struct check *check) {
+    if (check->phase == CHECK_RUNNING) {
         attempt_stop(check->attempt);
     }
 }
 
-/* ---- Settings ---- */
+void checks_restart(struct checks *checks) {
+    for (struct check *check = checks->first; check != NULL; check = check->next) {
+        check->health = (struct health){.state = HEALTH_UNKNOWN};
+        check->reason[0] = '\0';
+        check->starting_ms = uv_now(checks->host->loop);
+        abort_run(check);
+        if (check->attempt != NULL) {
+            enter_phase(check, CHECK_OUTDATED, PROGRAM_GRACE_MS + timeout_ms(check));
+        } else {
+            enter_phase(check, CHECK_NEW, 0);
+        }
+    }
+}
 
-static struct check *new_check(struct checks *checks, const char *text) {
-    struct error ignored; /* the settings were checked */
+/* ---- The set of checks ---- */
+
+static void warn_of_program(const struct check *check) {
+    const struct checks *checks = check->checks;
+    struct invocation invocation = invocation_make(check->target.program, false);
+    const char *mistake = target_mistake(&check->target);
+    const char *failure = mistake != NULL ? mistake : invocation_check(&invocation);
+    char label[INSTANCE_ID_SIZE];
+    if (failure != NULL) {
+        checks->host->label(checks->context, label);
+        log_write(checks->host->log, SELKIE_LOG_ERROR, "the check %s of the service %s will fail: %s", invocation.name,
+                  label, failure);
+    }
+    invocation_free(&invocation);
+}
+
+static void read_target(struct check *check, const struct check_options *defaults) {
+    struct error ignored; /* the text was validated */
+    (void)target_read(&check->target, check->text, &ignored);
+    check_options_inherit(&check->target.options, defaults);
+}
+
+static struct check *new_check(struct checks *checks, const char *text, const struct check_options *defaults,
+                               uint64_t delay_ms) {
     struct check *check = memory_zeroed(1, sizeof *check);
     check->checks = checks;
     check->text = memory_copy(text);
-    check->service = memory_copy_part(text, strcspn(text, "="));
-    (void)target_read(&check->target, check_target(check->text), &ignored);
-    (void)uv_timer_init(checks->loop, &check->timer);
+    check->starting_ms = uv_now(checks->host->loop);
+    read_target(check, defaults);
+    (void)uv_timer_init(checks->host->loop, &check->timer);
     check->timer.data = check;
+    enter_phase(check, CHECK_NEW, delay_ms);
+    if (check->target.kind == TARGET_PROGRAM) {
+        warn_of_program(check);
+    }
     return check;
 }
 
-/* Remove the check with this text from a list. NULL: there is none. */
-static struct check *remove_check(struct check **list, const char *text) {
+/* The interval may have changed. */
+static void update_check(struct check *check, const struct check_options *defaults) {
+    read_target(check, defaults);
+    if (check->phase == CHECK_WAITING) {
+        schedule_next_run(check);
+    }
+}
+
+/* Removes the check with this text from a list. NULL: there is none. */
+static struct check *unlink_check(struct check **list, const char *text) {
     while (*list != NULL && strcmp((*list)->text, text) != 0) {
         list = &(*list)->next;
     }
@@ -201,74 +305,31 @@ static void on_closed(uv_handle_t *timer) {
     free_if_done(check);
 }
 
-static void end(struct check *check) {
-    check->checks = NULL;
-    if (check->attempt != NULL && !check->is_decided) {
-        attempt_stop(check->attempt);
+static void close_checks(struct check *first) {
+    for (struct check *check = first; check != NULL; check = check->next) {
+        check->checks = NULL;
+        abort_run(check);
+        uv_close((uv_handle_t *)&check->timer, on_closed);
     }
-    uv_close((uv_handle_t *)&check->timer, on_closed);
 }
 
-static void warn_missing_programs(const struct check *check) {
-    if (check->target.kind != TARGET_PROGRAM) {
-        return;
-    }
-    struct invocation invocation = invocation_make(check->target.program, false);
-    const char *failure = invocation_check(&invocation);
-    if (failure != NULL) {
-        log_write(check->checks->log, SELKIE_LOG_ERROR, "the check %s of the service %s will fail: %s", invocation.name,
-                  check->service, failure);
-    }
-    invocation_free(&invocation);
-}
-
-/* Returns the delay between the starts of new checks, so that they do not all start at once. */
-static uint64_t pause_between_new_ms(const struct checks *checks) {
-    uint64_t count = 0, within_ms = checks->every_ms < FIRST_WITHIN_MS ? checks->every_ms : FIRST_WITHIN_MS;
-    for (const struct check *check = checks->first; check != NULL; check = check->next) {
-        count += check->began_ms == 0;
-    }
-    return count > 0 ? within_ms / count : 0;
-}
-
-/* Starts the new checks, and reschedules the others with the new interval. */
-static void start_all(struct checks *checks) {
-    uint64_t pause_ms = pause_between_new_ms(checks), next_ms = 0;
-    for (struct check *check = checks->first; check != NULL; check = check->next) {
-        if (check->began_ms == 0) {
-            warn_missing_programs(check);
-            (void)uv_timer_start(&check->timer, on_time, next_ms, 0);
-            next_ms += pause_ms;
-        } else if (check->attempt == NULL) {
-            wait_for_next(check);
+void checks_use(struct checks *checks, const char *const *targets, const struct check_options *defaults,
+                uint64_t delay_ms) {
+    struct check *before = checks->first, **last = &checks->first;
+    assert(defaults->every_ms > 0);
+    checks->first = NULL;
+    for (; *targets != NULL; targets++, last = &(*last)->next) {
+        *last = unlink_check(&before, *targets);
+        if (*last != NULL) {
+            update_check(*last, defaults);
+        } else {
+            *last = new_check(checks, *targets, defaults, delay_ms);
         }
     }
-}
-
-void checks_use(struct checks *checks, const struct check_list *list, uint64_t every_ms) {
-    struct check *before = checks->first, **last = &checks->first;
-    checks->first = NULL;
-    checks->every_ms = every_ms;
-    for (const char *text = list->texts; *text != '\0'; text += strlen(text) + 1) {
-        struct check *check = remove_check(&before, text);
-        *last = check != NULL ? check : new_check(checks, text);
-        last = &(*last)->next;
-    }
-    start_all(checks);
-    for (struct check *next; before != NULL; before = next) {
-        next = before->next;
-        report(checks, before->service);
-        end(before);
-    }
-    for (const struct check *check = checks->first; check != NULL; check = check->next) {
-        report(checks, check->service);
-    }
+    close_checks(before);
 }
 
 void checks_stop(struct checks *checks) {
-    for (struct check *check = checks->first, *next; check != NULL; check = next) {
-        next = check->next;
-        end(check);
-    }
+    close_checks(checks->first);
     checks->first = NULL;
 }

@@ -1,34 +1,51 @@
-/* Runs the health checks of services (--check), and reports the results. A service passes if all of its checks pass. */
+/* Runs the health checks of one instance. The instance passes if all of its checks pass. */
 #ifndef SELKIE_AGENT_CHECKS_CHECKS_H
 #define SELKIE_AGENT_CHECKS_CHECKS_H
 
 #include "agent/base/log.h"
-#include "agent/checks/check_list.h"
+#include "agent/checks/health.h"
 #include "agent/programs/environment.h"
+#include "agent/services/instance.h"
 
 #include <uv.h>
+
+struct target_instance;
+
+/* What the checks of all instances share. Each callback gets the context of the instance's checks. */
+struct check_host {
+    uv_loop_t *loop;
+    const struct log *log;
+    void (*checked)(void *context); /* a check has a new result */
+    struct target_instance (*locate)(void *context);
+    struct environment (*environment)(void *context);           /* for a program */
+    void (*label)(void *context, char label[INSTANCE_ID_SIZE]); /* names the instance in the log */
+    uint64_t failed_runs;                                       /* for metrics */
+};
 
 struct check;
 
 struct checks {
-    uv_loop_t *loop;
-    const struct log *log;
-    /* Called when a service starts passing or failing, when the reason for its failure changes, and for every service
-     * in checks_use. `reason` may contain output of programs and services; NULL means passing. */
-    void (*report)(void *context, const char *service, bool is_passing, const char *reason);
-    struct environment (*environment)(void *context, const char *service); /* for a program that checks the service */
+    struct check_host *host;
     void *context;
-    /* The remaining fields are private. */
-    struct check *first; /* in the order of the settings */
-    uint64_t every_ms;
-    uint64_t failed; /* failed runs, for metrics */
+    struct check *first; /* private; in the order of the settings */
 };
 
-/* Replaces the set of checks. Checks that already existed keep their state. A service whose last check is removed
- * passes. */
-void checks_use(struct checks *checks, const struct check_list *list, uint64_t every_ms);
+/* Replaces the set of checks. `targets` are valid for target_read, and end with NULL. Checks that already existed keep
+ * their state, and new checks first run after `delay_ms`. `defaults` must have an interval. */
+void checks_use(struct checks *checks, const char *const *targets, const struct check_options *defaults,
+                uint64_t delay_ms);
 
-/* Stops scheduling checks, and aborts those that are running. */
+/* Forgets all results, including those of runs in progress, and runs the checks again at once. */
+void checks_restart(struct checks *checks);
+
+/* Returns FAILING if a check fails, or else UNKNOWN if a check has no verdict yet. Without checks, an instance passes. */
+enum health_state checks_state(const struct checks *checks);
+
+/* Returns why the instance does not pass. The text may contain output of programs and services, and is valid until the
+ * event loop continues. */
+const char *checks_reason(const struct checks *checks);
+
+/* Removes all checks, and aborts those that are running. No callback follows. */
 void checks_stop(struct checks *checks);
 
 #endif

@@ -6,6 +6,7 @@
 #include "cli/memory.h"
 #include "selkie/selkie.h"
 
+#include <errno.h>
 #include <netdb.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,10 +14,12 @@
 #include <strings.h>
 
 enum { ADDRESSES_MAX = 8, BODY_MAX = 1 << 20, FAILURE_SIZE = 300, LINE_SIZE_MAX = 100 };
+enum { BODY_WAIT_MS = 250 /* how long the body can take after the status */ };
 
 /* The addresses of a host, as the resolver thread returns them. */
 struct found {
-    int failed; /* an error of getaddrinfo */
+    int failed;   /* an error of getaddrinfo */
+    int shortage; /* the libuv error if the agent lacked resources for it; otherwise 0 */
     unsigned count;
     struct sockaddr_storage addresses[ADDRESSES_MAX];
 };
@@ -30,11 +33,13 @@ struct connection {
     struct found found;
     unsigned next; /* of the addresses */
     uv_tcp_t tcp;
+    uv_timer_t body_timer;
     uv_connect_t connect;
     uv_write_t write;
     char *request;
     struct http_message *response;
-    bool has_passed, is_stopped;
+    enum health_result result;
+    bool is_stopped;
     char failure[FAILURE_SIZE];
     char bytes[4096];
 };
@@ -43,22 +48,34 @@ struct connection {
 
 static void try_next(struct connection *connection);
 
+enum health_result result_of_error(int error) {
+    bool is_shortage =
+        error == UV_EMFILE || error == UV_ENFILE || error == UV_ENOMEM || error == UV_ENOBUFS || error == UV_EAGAIN;
+    return is_shortage ? RESULT_NONE : RESULT_FAILED;
+}
+
+static void on_timer_closed(uv_handle_t *timer) {
+    free(timer->data);
+}
+
 static void on_closed(uv_handle_t *handle) {
     struct connection *connection = handle->data;
-    bool is_over = connection->has_passed || connection->is_stopped || connection->response != NULL;
+    bool is_over = connection->result != RESULT_FAILED || connection->is_stopped || connection->response != NULL;
     if (!is_over && connection->next < connection->found.count) {
         (void)uv_tcp_init(handle->loop, &connection->tcp);
         try_next(connection);
         return;
     }
-    connection->ended(connection->context, connection->has_passed ? NULL : connection->failure);
+    uv_close((uv_handle_t *)&connection->body_timer, on_timer_closed);
+    connection->ended(connection->context, connection->result,
+                      connection->result == RESULT_PASSED ? NULL : connection->failure);
     http_message_free(connection->response);
     free(connection->request);
-    free(connection);
 }
 
 static void finish(struct connection *connection) {
     if (!uv_is_closing((uv_handle_t *)&connection->tcp)) {
+        (void)uv_timer_stop(&connection->body_timer);
         uv_close((uv_handle_t *)&connection->tcp, on_closed);
     }
 }
@@ -71,12 +88,17 @@ static void fail(struct connection *connection, const char *failure) {
     finish(connection);
 }
 
+static void fail_with_error(struct connection *connection, int error) {
+    connection->result = result_of_error(error);
+    fail(connection, uv_strerror(error));
+}
+
 /* ---- HTTP ---- */
 
 /* Returns the first line of the body, unless that is a page for browsers. Servers repeat the URL in their errors, so
  * its query is masked. The caller frees the line. */
 static char *reason_in_body(const struct target *target, const char *body) {
-    size_t length = body[0] == '<' ? 0 : strcspn(body, "\r\n"), query_at = strcspn(target->path, "?#");
+    size_t length = body[0] == '<' ? 0 : strcspn(body, "\r\n"), query_at = target_query_offset(target);
     char *line = memory_copy_part(body, length < LINE_SIZE_MAX ? length : LINE_SIZE_MAX);
     char *query[] = {memory_copy_part(target->path + query_at, target->path_length - query_at), NULL};
     char *reason = redact_output(line, query);
@@ -89,14 +111,24 @@ static void evaluate_response(struct connection *connection) {
     size_t size;
     unsigned status = http_message_status(connection->response);
     char *reason = reason_in_body(connection->target, http_message_body(connection->response, &size));
-    connection->has_passed = status >= 200 && status < 300;
+    connection->result = check_options_accept(&connection->target->options, status) ? RESULT_PASSED : RESULT_FAILED;
     snprintf(connection->failure, sizeof connection->failure, "HTTP %u%s%s", status, *reason != '\0' ? ": " : "",
              reason);
     free(reason);
     finish(connection);
 }
 
-/* The whole response is read, because some servers log errors about clients that disconnect early. */
+/* An interim response, such as 103, decides nothing. */
+static bool has_status(const struct connection *connection) {
+    return connection->response != NULL && http_message_status(connection->response) >= 200;
+}
+
+static void on_body_timeout(uv_timer_t *timer) {
+    evaluate_response(timer->data);
+}
+
+/* The status decides. A short body is still read: it explains a failure, and some servers log errors about clients that
+ * disconnect early. */
 static void on_response(uv_stream_t *stream, ssize_t size, const uv_buf_t *buffer) {
     struct connection *connection = stream->data;
     enum http_progress progress = HTTP_INCOMPLETE;
@@ -104,6 +136,9 @@ static void on_response(uv_stream_t *stream, ssize_t size, const uv_buf_t *buffe
         progress = http_message_read(connection->response, buffer->base, (size_t)size);
     }
     if (size >= 0 && progress == HTTP_INCOMPLETE) {
+        if (has_status(connection) && !uv_is_active((uv_handle_t *)&connection->body_timer)) {
+            (void)uv_timer_start(&connection->body_timer, on_body_timeout, BODY_WAIT_MS, 0);
+        }
         return;
     }
     if (http_message_status(connection->response) != 0) {
@@ -127,16 +162,16 @@ static void on_written(uv_write_t *write, int status) {
     (void)status;
 }
 
-static void ask(struct connection *connection) {
-    static const char format[] = "GET %s%.*s HTTP/1.1\r\nHost: %s%s%s:%u\r\nUser-Agent: selkie/%s\r\nAccept: */*\r\n"
-                                 "Connection: close\r\n\r\n";
+static void send_request(struct connection *connection) {
+    static const char format[] =
+        "GET %s%.*s HTTP/1.1\r\nHost: %s\r\nUser-Agent: selkie/%s\r\nAccept: */*\r\nConnection: close\r\n\r\n";
     const struct target *target = connection->target;
-    bool is_ipv6 = strchr(target->host, ':') != NULL;
-    size_t size = sizeof format + target->path_length + TARGET_HOST_SIZE + 50;
+    char authority[TARGET_AUTHORITY_SIZE];
+    const char *host = target->options.host[0] != '\0' ? target->options.host : target_authority(target, authority);
+    size_t size = sizeof format + target->path_length + strlen(host) + strlen(selkie_version());
     connection->request = memory_resize(NULL, size, 1);
-    int length =
-        snprintf(connection->request, size, format, target->path[0] == '/' ? "" : "/", (int)target->path_length,
-                 target->path, is_ipv6 ? "[" : "", target->host, is_ipv6 ? "]" : "", target->port, selkie_version());
+    int length = snprintf(connection->request, size, format, target->path[0] == '/' ? "" : "/",
+                          (int)target->path_length, target->path, host, selkie_version());
     uv_buf_t request = uv_buf_init(connection->request, (unsigned)length);
     uv_stream_t *stream = (uv_stream_t *)&connection->tcp;
     connection->response = http_message_new(HTTP_IS_RESPONSE, BODY_MAX);
@@ -145,7 +180,7 @@ static void ask(struct connection *connection) {
         failed = uv_write(&connection->write, stream, &request, 1, on_written);
     }
     if (failed != 0) {
-        fail(connection, uv_strerror(failed));
+        fail_with_error(connection, failed);
     }
 }
 
@@ -168,11 +203,11 @@ static void on_connected(uv_connect_t *connect, int status) {
         status = UV_ECONNREFUSED;
     }
     if (status != 0) {
-        fail(connection, uv_strerror(status));
+        fail_with_error(connection, status);
     } else if (connection->target->kind == TARGET_HTTP) {
-        ask(connection);
+        send_request(connection);
     } else {
-        connection->has_passed = true;
+        connection->result = RESULT_PASSED;
         finish(connection);
     }
 }
@@ -182,7 +217,7 @@ static void try_next(struct connection *connection) {
     connection->tcp.data = connection->connect.data = connection;
     int failed = uv_tcp_connect(&connection->connect, &connection->tcp, address, on_connected);
     if (failed != 0) {
-        fail(connection, uv_strerror(failed));
+        fail_with_error(connection, failed);
     }
 }
 
@@ -197,7 +232,13 @@ static size_t look_up(const char *text, void *result) {
     size_t length = strcspn(text, " ");
     memcpy(host, text, length);
     host[length] = '\0';
+    errno = 0;
     found.failed = getaddrinfo(host, text + length + 1, &hints, &all);
+    if (found.failed == EAI_MEMORY) {
+        found.shortage = UV_ENOMEM;
+    } else if (found.failed != 0 && (errno == EMFILE || errno == ENFILE)) { /* glibc may call that an unknown name */
+        found.shortage = uv_translate_sys_error(errno);
+    }
     for (const struct addrinfo *one = found.failed == 0 ? all : NULL; one != NULL && found.count < ADDRESSES_MAX;
          one = one->ai_next) {
         memcpy(&found.addresses[found.count++], one->ai_addr, one->ai_addrlen);
@@ -218,6 +259,8 @@ static void on_found(void *context, const void *result, size_t size) {
         finish(connection);
     } else if (connection->found.count > 0) {
         try_next(connection);
+    } else if (connection->found.shortage != 0) {
+        fail_with_error(connection, connection->found.shortage);
     } else {
         fail(connection, connection->found.failed != 0 ? gai_strerror(connection->found.failed) : "not found");
     }
@@ -243,7 +286,9 @@ struct connection *connection_start(uv_loop_t *loop, const struct target *target
     connection->ended = ended;
     connection->context = context;
     (void)uv_tcp_init(loop, &connection->tcp);
-    connection->tcp.data = connection;
+    (void)uv_timer_init(loop, &connection->body_timer);
+    connection->tcp.data = connection->body_timer.data = connection;
+    connection->result = RESULT_FAILED;
     if (is_known(&connection->found, target)) {
         try_next(connection);
         return connection;
@@ -252,9 +297,16 @@ struct connection *connection_start(uv_loop_t *loop, const struct target *target
     snprintf(text, sizeof text, "%s %u", target->host, target->port);
     int failed = background_start(loop, look_up, text, on_found, connection);
     if (failed != 0) {
-        fail(connection, uv_strerror(failed));
+        fail_with_error(connection, failed);
     }
     return connection;
+}
+
+bool connection_conclude(struct connection *connection) {
+    if (has_status(connection)) {
+        evaluate_response(connection);
+    }
+    return has_status(connection);
 }
 
 void connection_stop(struct connection *connection) {

@@ -2,18 +2,24 @@
 #ifndef SELKIE_AGENT_CHECKS_CONNECTION_H
 #define SELKIE_AGENT_CHECKS_CONNECTION_H
 
+#include "agent/checks/health.h"
 #include "agent/checks/target.h"
 
 #include <uv.h>
 
-/* Called once, later. `failure` is NULL if the service passes. Otherwise it is the reason, and may quote the
- * service. */
-typedef void check_ended(void *context, const char *failure);
+/* Called once, later. Unless the result is RESULT_PASSED, `failure` is the reason, and may quote the service. */
+typedef void check_ended(void *context, enum health_result result, const char *failure);
+
+/* Returns RESULT_NONE for a libuv error that means that the agent lacks resources, and otherwise RESULT_FAILED. */
+enum health_result result_of_error(int error);
 
 struct connection;
 
-/* Starts a check. The target must stay valid until `ended` is called. */
+/* Starts a check. The target must be resolved, and stay valid until `ended` is called. */
 struct connection *connection_start(uv_loop_t *loop, const struct target *target, check_ended *ended, void *context);
+
+/* Stops waiting for the body of a response. Returns false if there is no result yet. */
+bool connection_conclude(struct connection *connection);
 
 /* Aborts the check. Only a name resolution in progress delays `ended`. */
 void connection_stop(struct connection *connection);

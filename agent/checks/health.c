@@ -1,6 +1,6 @@
 #include "agent/checks/health.h"
 
-enum { FAILURES = 2, PAUSE_AFTER_FAILURE_MS = 2000, TIMEOUT_MIN_MS = 1000, TIMEOUT_MAX_MS = 5000 };
+enum { FAILURES_DEFAULT = 2, PAUSE_AFTER_FAILURE_MS = 2000, TIMEOUT_MIN_MS = 1000, TIMEOUT_MAX_MS = 5000 };
 
 /* The first result after a pause is ignored. If all results are late, the machine is too slow to wait for a better
  * one. */
@@ -10,12 +10,13 @@ static bool counts_as_failure(struct health *health, enum health_result result) 
     return !is_excused;
 }
 
-bool health_add(struct health *health, enum health_result result) {
+bool health_add(struct health *health, enum health_result result, unsigned failures) {
     enum health_state before = health->state;
     health->is_urgent = result != RESULT_PASSED;
     if (result == RESULT_PASSED) {
         *health = (struct health){.state = HEALTH_PASSING};
-    } else if (counts_as_failure(health, result) && health->failures < FAILURES && ++health->failures == FAILURES) {
+    } else if (result != RESULT_NONE && before != HEALTH_FAILING && counts_as_failure(health, result) &&
+               ++health->failures >= (failures != 0 ? failures : FAILURES_DEFAULT)) {
         health->state = HEALTH_FAILING;
     }
     return health->state != before;

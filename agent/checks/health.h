@@ -8,7 +8,8 @@
 enum health_result {
     RESULT_PASSED,
     RESULT_FAILED,
-    RESULT_LATE /* it failed, but long after its timeout: the machine or this process was paused */
+    RESULT_LATE, /* it failed, but long after its timeout: the machine or this process was paused */
+    RESULT_NONE  /* the run says nothing about the service, for example because the agent has no file descriptors */
 };
 
 enum health_state { HEALTH_UNKNOWN, HEALTH_PASSING, HEALTH_FAILING };
@@ -21,14 +22,15 @@ struct health {
     bool is_urgent; /* the last result was not a pass */
 };
 
-/* Records a result. It takes two consecutive failures to fail. Returns true if the state changed. */
-bool health_add(struct health *health, enum health_result result);
+/* Records a result. It takes `failures` consecutive failures to fail; 0 means the default. Returns true if the state
+ * changed. */
+bool health_add(struct health *health, enum health_result result, unsigned failures);
 
 /* Returns the time from the start of the last check to the start of the next. It is shorter after a failure, so that
  * both the failure and the recovery of a service are detected quickly. */
 uint64_t health_pause_ms(const struct health *health, uint64_t every_ms);
 
-/* Returns the timeout of a check. */
+/* Returns the default timeout of a check. */
 uint64_t health_timeout_ms(uint64_t every_ms);
 
 #endif

@@ -5,10 +5,12 @@
 #include "agent/settings/address_text.h"
 #include "cli/memory.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
+#define BLANKS " \t"
 #define DIGITS "0123456789"
 #define LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
 
@@ -36,11 +38,15 @@ static bool read_host(const char *text, char host[TARGET_HOST_SIZE], struct erro
     return true;
 }
 
-/* Parses `localhost:8080`. A `default_port` of 0 means that the port is required. */
+/* Parses `localhost:8080`. A `default_port` of 0 means that the port is required. `:8080` and the empty text
+ * leave what they lack to the instance. */
 static bool read_host_port(struct target *target, const char *text, size_t length, uint16_t default_port,
                            struct error *error) {
     if (strcspn(text, " \t?#=") < length) { /* not quoted, because the rest may be a secret */
         return error_set(error, "unexpected text after \"%.*s\": HOST:PORT is expected", redact_length(text), text);
+    }
+    if (length == 0) {
+        return true;
     }
     char *host = memory_copy_part(text, length);
     const char *port = address_text_port(host);
@@ -52,30 +58,94 @@ static bool read_host_port(struct target *target, const char *text, size_t lengt
     } else if (default_port == 0) {
         good = error_set(error, "\"%s\" has no port: tcp:PORT or tcp:HOST:PORT is expected", host);
     }
-    good = good && read_host(host, target->host, error);
+    good = good && (host[0] == '\0' || read_host(host, target->host, error));
     free(host);
     return good;
+}
+
+/* ---- Options ---- */
+
+/* Returns the length of NAME if the text begins with NAME=, and otherwise 0. */
+static size_t option_name_length(const char *text) {
+    size_t length = strspn(text, LETTERS "-");
+    return text[length] == '=' ? length : 0;
+}
+
+static bool begins_with_known_option(const char *text) {
+    size_t length = option_name_length(text);
+    for (const char *const *name = check_option_names; *name != NULL; name++) {
+        if (strlen(*name) == length && strncmp(text, *name, length) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Parses NAME=VALUE, and advances *rest to the next word. */
+static bool read_option(struct check_options *options, const char **rest, struct error *error) {
+    size_t name_length = option_name_length(*rest), length = strcspn(*rest, BLANKS);
+    if (name_length == 0) {
+        return error_set(error, "unexpected text after an option: NAME=VALUE is expected, as in timeout=2s");
+    }
+    char *name = memory_copy_part(*rest, length);
+    name[name_length] = '\0';
+    bool good = check_options_set(options, name, name + name_length + 1, error);
+    if (!good && begins_with_known_option(*rest)) {
+        error_prefix(error, "%s: ", name);
+    }
+    free(name);
+    *rest += length + strspn(*rest + length, BLANKS);
+    return good;
+}
+
+/* Parses the options after a TCP or HTTP target, and sets *length to that of the target. Text that is no option stays
+ * part of the target, whose parser explains the mistake. */
+static bool read_last_options(struct check_options *options, const char *text, size_t *length, struct error *error) {
+    *length = strcspn(text, BLANKS);
+    const char *rest = text + *length + strspn(text + *length, BLANKS);
+    if (*rest != '\0' && option_name_length(rest) == 0) {
+        *length = strlen(text);
+        return true;
+    }
+    while (*rest != '\0') {
+        if (!read_option(options, &rest, error)) {
+            return false;
+        }
+    }
+    return true;
 }
 
 /* ---- Kinds ---- */
 
 static bool read_tcp(struct target *target, const char *authority, struct error *error) {
+    size_t length;
     target->kind = TARGET_TCP;
-    if (is_text(authority, DIGITS)) {
-        memcpy(target->host, "localhost", sizeof "localhost");
-        return address_text_read_port(authority, &target->port, error);
+    if (!read_last_options(&target->options, authority, &length, error)) {
+        return false;
     }
-    if (strchr(authority, '@') != NULL) {
+    if (memchr(authority, '@', length) != NULL) {
         return error_set(error, "a TCP check takes no user name: tcp:PORT or tcp:HOST:PORT is expected");
     }
-    return read_host_port(target, authority, strlen(authority), 0, error);
+    target->is_port_only = length > 0 && strspn(authority, DIGITS) == length;
+    if (!target->is_port_only) {
+        return read_host_port(target, authority, length, 0, error);
+    }
+    char *port = memory_copy_part(authority, length);
+    bool good = address_text_read_port(port, &target->port, error);
+    free(port);
+    return good;
 }
 
 static bool read_http(struct target *target, const char *authority, struct error *error) {
-    size_t length = strcspn(authority, "/?#");
+    size_t url_length;
     target->kind = TARGET_HTTP;
+    if (!read_last_options(&target->options, authority, &url_length, error)) {
+        return false;
+    }
+    size_t path_at = strcspn(authority, "/?#"), fragment_at = strcspn(authority, "#");
+    size_t length = path_at < url_length ? path_at : url_length;
     target->path = authority + length;
-    target->path_length = strcspn(target->path, "#");
+    target->path_length = (fragment_at < url_length ? fragment_at : url_length) - length;
     for (size_t i = 0; i < target->path_length; i++) {
         unsigned char c = (unsigned char)target->path[i];
         if (c <= ' ' || c > '~') {
@@ -109,9 +179,8 @@ static const char *skip_prefix(const char *text, const char *beginning) {
     return strncasecmp(text, beginning, length) == 0 ? text + length : NULL;
 }
 
-bool target_read(struct target *target, const char *text, struct error *error) {
-    const char *authority;
-    *target = (struct target){.path = ""};
+static bool read_kind(struct target *target, const char *text, struct error *error) {
+    const char *rest;
     if (text[strspn(text, " ")] == '\0') {
         return error_set(error, "a program, tcp:PORT or http://HOST:PORT/PATH is expected");
     }
@@ -119,11 +188,102 @@ bool target_read(struct target *target, const char *text, struct error *error) {
         return error_set(error, "HTTP checks do not support TLS: use a program, such as curl -fsS %.*s",
                          redact_length(text), text);
     }
-    if ((authority = skip_prefix(text, "http://")) != NULL) {
-        return read_http(target, authority, error);
+    if ((rest = skip_prefix(text, "http://")) != NULL) {
+        return read_http(target, rest, error);
     }
-    if ((authority = skip_prefix(text, "tcp://")) != NULL || (authority = skip_prefix(text, "tcp:")) != NULL) {
-        return read_tcp(target, authority, error);
+    if (skip_prefix(text, "http:/") != NULL) {
+        return read_http(target, text + strlen("http:"), error);
+    }
+    if ((rest = skip_prefix(text, "tcp://")) != NULL || (rest = skip_prefix(text, "tcp:")) != NULL) {
+        /* `tcp:$PORT` with an empty variable must not check another port. */
+        return strcspn(rest, BLANKS) > 0
+                   ? read_tcp(target, rest, error)
+                   : error_set(error, "\"\" has no port: tcp, tcp:PORT or tcp:HOST:PORT is expected");
+    }
+    if ((rest = skip_prefix(text, "tcp")) != NULL && strcspn(rest, BLANKS) == 0) {
+        return read_tcp(target, rest, error);
     }
     return read_program(target, text, error);
+}
+
+bool target_read(struct target *target, const char *text, struct error *error) {
+    *target = (struct target){.path = ""};
+    while (begins_with_known_option(text)) {
+        if (!read_option(&target->options, &text, error)) {
+            return false;
+        }
+    }
+    return read_kind(target, text, error) &&
+           (target->kind == TARGET_HTTP || !check_options_need_http(&target->options) ||
+            error_set(error, "the options host and status only apply to HTTP checks"));
+}
+
+/* ---- Using ---- */
+
+/* A check connects to what clients connect to. Another port of the machine, such as that of a management interface,
+ * often listens only on loopback. */
+void target_resolve(struct target *target, const struct target_instance *instance) {
+    uint16_t port = selkie_inet_port(&instance->address);
+    bool is_other_port = target->is_port_only && target->port != port;
+    target->port = target->port != 0 ? target->port : port;
+    if (target->host[0] != '\0') {
+        return;
+    }
+    if (instance->has_own_address || !(instance->is_behind_nat || is_other_port)) {
+        (void)address_text_format_ip(&instance->address, target->host);
+    } else {
+        memcpy(target->host, "localhost", sizeof "localhost");
+    }
+}
+
+const char *target_authority(const struct target *target, char text[TARGET_AUTHORITY_SIZE]) {
+    bool is_ipv6 = strchr(target->host, ':') != NULL;
+    snprintf(text, TARGET_AUTHORITY_SIZE, "%s%s%s:%u", is_ipv6 ? "[" : "", target->host, is_ipv6 ? "]" : "",
+             target->port);
+    return text;
+}
+
+size_t target_query_offset(const struct target *target) {
+    const char *query = memchr(target->path, '?', target->path_length);
+    return query != NULL ? (size_t)(query - target->path) : target->path_length;
+}
+
+char *target_public_name(const struct target *target) {
+    if (target->kind == TARGET_PROGRAM) {
+        struct invocation invocation = invocation_make(target->program, false);
+        char *name = memory_copy(invocation.name);
+        invocation_free(&invocation);
+        return name;
+    }
+    char authority[TARGET_AUTHORITY_SIZE];
+    size_t length = target_query_offset(target);
+    size_t size = sizeof "http://" + sizeof authority + length;
+    char *name = memory_resize(NULL, size, 1);
+    snprintf(name, size, "%s%s%.*s", target->kind == TARGET_TCP ? "tcp:" : "http://",
+             target_authority(target, authority), (int)length, target->path);
+    return name;
+}
+
+/* Returns true for `localhost:8080` and `10.0.0.5:8080/health`. */
+static bool looks_like_address(const char *word) {
+    char *authority = memory_copy_part(word, strcspn(word, "/"));
+    const char *port = address_text_port(authority);
+    bool does = port != NULL && is_text(port, DIGITS);
+    free(authority);
+    return does;
+}
+
+const char *target_mistake(const struct target *target) {
+    if (target->kind != TARGET_PROGRAM) {
+        return NULL;
+    }
+    struct invocation invocation = invocation_make(target->program, false);
+    const char *mistake = NULL;
+    if (invocation.has_shell_syntax) {
+        mistake = SHELL_SYNTAX_ADVICE;
+    } else if (looks_like_address(invocation.words[0]) && invocation_check(&invocation) != NULL) {
+        mistake = "there is no such program: to check an address, put tcp: or http:// before it";
+    }
+    invocation_free(&invocation);
+    return mistake;
 }

@@ -1,27 +1,54 @@
-/* The target of a health check, as written after `web=`: a program, `tcp:8080` or `http://localhost:8080/health`. */
+/* The target of a health check with its options, as written after `web=`: a program, `tcp:8080` or
+ * `http:/health every=2s`. */
 #ifndef SELKIE_AGENT_CHECKS_TARGET_H
 #define SELKIE_AGENT_CHECKS_TARGET_H
 
-#include "cli/error.h"
+#include "agent/checks/check_options.h"
+#include "selkie/inet.h"
 
 #include <stddef.h>
-#include <stdint.h>
 
 enum target_kind { TARGET_PROGRAM, TARGET_TCP, TARGET_HTTP };
 
-enum { TARGET_HOST_SIZE = 254 };
+enum { TARGET_HOST_SIZE = 254, TARGET_AUTHORITY_SIZE = TARGET_HOST_SIZE + sizeof "[]:65535" };
 
 struct target {
     enum target_kind kind;
     const char *program; /* with its arguments */
     /* For TCP and HTTP: */
-    char host[TARGET_HOST_SIZE]; /* a name, or an address without brackets */
-    uint16_t port;
-    const char *path; /* with the query of the URL, `path_length` bytes long; "": / */
+    char host[TARGET_HOST_SIZE]; /* a name, or an address without brackets; "": that of the instance */
+    uint16_t port;               /* 0: that of the instance */
+    bool is_port_only;           /* `tcp:PORT`, whose host depends on the instance; see target_resolve */
+    const char *path;            /* with the query of the URL, `path_length` bytes long; "": / */
     size_t path_length;
+    struct check_options options;
 };
 
-/* Parses a target. Its program and path point into `text`. */
+/* Parses a target. Its program and path point into `text`. Options precede the target, or follow a target that is not
+ * a program. */
 bool target_read(struct target *target, const char *text, struct error *error);
+
+/* Where the checked instance listens. */
+struct target_instance {
+    struct selkie_inet address; /* as DNS hands it out. The port is 0 if the instance has none */
+    bool has_own_address;
+    bool is_behind_nat; /* the address belongs to a router, which may not forward connections from this side */
+};
+
+/* Fills in the host and port that a TCP or HTTP target takes from the instance. */
+void target_resolve(struct target *target, const struct target_instance *instance);
+
+/* Writes HOST:PORT of a resolved target. Returns `text`. */
+const char *target_authority(const struct target *target, char text[TARGET_AUTHORITY_SIZE]);
+
+/* Returns where the query begins in the path, or the length of the path. */
+size_t target_query_offset(const struct target *target);
+
+/* Returns a resolved target as others may see it: without the arguments of a program or the query of a URL. The caller
+ * frees the text. */
+char *target_public_name(const struct target *target);
+
+/* Returns why a program can never pass, as a static string, or NULL. Such a program must not run. */
+const char *target_mistake(const struct target *target);
 
 #endif

@@ -2,6 +2,7 @@
 #include "agent/client/member_list.h"
 #include "agent/commands.h"
 #include "agent/member_filter.h"
+#include "agent/services/filter.h"
 #include "cli/memory.h"
 #include "cli/table.h"
 
@@ -85,8 +86,8 @@ static char *format_services(const json_t *member) {
     const json_t *service;
     char *text = memory_copy("");
     json_array_foreach(json_object_get(member, "services"), i, service) {
-        const char *name = member_text(service, "name"), *state = member_text(service, "state"),
-                   *port = strrchr(member_text(service, "address"), ':');
+        const char *name = service_id(service), *state = service_shown_state(service);
+        const char *port = strchr(name, ':') == NULL ? strrchr(member_text(service, "address"), ':') : NULL;
         bool is_passing = strcmp(state, "passing") == 0;
         size_t length = strlen(text), more = strlen(name) + strlen(state) + sizeof ", :65535 ";
         text = memory_resize(text, length + more, 1);

@@ -2,6 +2,7 @@
 #include "agent/client/client.h"
 #include "agent/client/member_list.h"
 #include "agent/commands.h"
+#include "agent/services/filter.h"
 #include "cli/printable.h"
 
 #include <stdlib.h>
@@ -45,7 +46,7 @@ static void print_line(const json_t *line) {
     } else {
         print_text(" ", member_text(line, "name"));
         print_text(": ", member_text(line, "payload"));
-        print_text(" ", member_text(service, "name"));
+        print_text(" ", service_id(service));
         printf("%s", has_name ? ", from" : service != NULL ? ", of" : "");
         print_text(" ", member_text(member, "name"));
         print_text(" ", member_text(member, "address"));

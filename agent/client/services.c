@@ -2,9 +2,10 @@
 #include "agent/client/member_list.h"
 #include "agent/client/member_query.h"
 #include "agent/commands.h"
-#include "agent/service_filter.h"
+#include "agent/services/filter.h"
 #include "cli/memory.h"
 #include "cli/table.h"
+#include "cli/value.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -26,7 +27,8 @@ static bool read_state(void *values, const struct setting *setting, const char *
 static const struct setting filters[] = {
     {"name", "NAME", "only services with this name, which can contain * and ?",
      SETTING_FIELD(struct services_options, name, SETTING_TEXT, 0, 0)},
-    {"state", "STATE", "only services in this state: passing, failing or draining; can be repeated",
+    {"state", "STATE",
+     "only services in this state: passing, failing (includes starting), starting or draining; can be repeated",
      SETTING_READ(SETTING_FUNCTION, read_state, 0)},
     {"member", "NAME", "only services of members with this name, which can contain * and ?",
      SETTING_FIELD(struct services_options, member, SETTING_TEXT, 0, 0)},
@@ -39,7 +41,8 @@ static bool lacks_reason(const json_t *service) {
            json_is_false(json_object_get(service, "self"));
 }
 
-/* Find the line "web: connection refused" of a service. NULL: there is none. */
+/* Finds the line "web: connection refused", or "web:8081: ..." if the member has several instances of the service.
+ * NULL: there is none. */
 static json_t *find_reason(const char *answer, const char *name) {
     size_t length = strlen(name);
     for (const char *line = answer; *line != '\0'; line += strcspn(line, "\n"), line += *line == '\n') {
@@ -88,8 +91,9 @@ static void ask_for_reasons(const struct client_options *options, json_t *servic
     const struct member_query query = {.name = "selkie:services", .names = names};
     json_t *answers = member_query_send(options, &query, &code, &ignored);
     json_array_foreach(services, i, service) {
-        json_t *reason =
-            find_reason(member_text(answers, member_text(service, "member_address")), member_text(service, "name"));
+        const char *answer = member_text(answers, member_text(service, "member_address"));
+        json_t *reason = find_reason(answer, service_id(service));
+        reason = reason != NULL ? reason : find_reason(answer, member_text(service, "name"));
         if (reason != NULL && lacks_reason(service)) {
             json_put(service, "reason", reason);
         } else {
@@ -128,10 +132,70 @@ static int compare(const void *a, const void *b) {
                          : strcmp(member_text(first, "address"), member_text(second, "address"));
 }
 
+/* Appends a part that is not empty to an allocated text. */
+static void append(char **text, const char *separator, const char *part) {
+    size_t length = strlen(*text), more = strlen(separator) + strlen(part) + 1;
+    if (*part != '\0') {
+        *text = memory_resize(*text, length + more, 1);
+        snprintf(*text + length, more, "%s%s", length > 0 ? separator : "", part);
+    }
+}
+
+/* "canary, v2, weight=5, strict". The caller frees the text. */
+static char *format_options(const json_t *service) {
+    char *text = memory_copy(""), weight[sizeof "weight=" + VALUE_TEXT_SIZE];
+    json_int_t number = json_integer_value(json_object_get(service, "weight"));
+    const json_t *tag;
+    size_t i;
+    json_array_foreach(json_object_get(service, "tags"), i, tag) {
+        append(&text, ", ", json_is_string(tag) ? json_string_value(tag) : "");
+    }
+    snprintf(weight, sizeof weight, "weight=%" JSON_INTEGER_FORMAT, number);
+    append(&text, ", ", number > 1 ? weight : "");
+    append(&text, ", ", json_is_true(json_object_get(service, "strict")) ? "strict" : "");
+    return text;
+}
+
+/* "maintenance: kernel update; tcp:10.0.0.5:80: connection refused". The caller frees the text. */
+static char *format_reason(const json_t *service) {
+    const json_t *maintenance = json_object_get(service, "maintenance");
+    char *text = memory_copy(json_is_object(maintenance) ? "maintenance" : "");
+    append(&text, ": ", member_text(maintenance, "reason"));
+    append(&text, "; ", member_text(service, "reason"));
+    return text;
+}
+
+static bool have_options(const json_t *services) {
+    const json_t *service;
+    size_t i;
+    bool have = false;
+    json_array_foreach(services, i, service) {
+        char *options = format_options(service);
+        have = have || *options != '\0';
+        free(options);
+    }
+    return have;
+}
+
+static void add_row(struct table *table, const json_t *service, bool with_options) {
+    char *options = format_options(service), *reason = format_reason(service);
+    table_add(table, member_text(service, "name"));
+    table_add(table, service_shown_state(service));
+    table_add(table, member_text(service, "member"));
+    table_add(table, member_text(service, "address"));
+    if (with_options) {
+        table_add(table, options);
+    }
+    table_add(table, reason);
+    free(reason);
+    free(options);
+}
+
 static void print_table(const json_t *services) {
-    enum { COLUMNS = 5 };
-    static const char *const titles[COLUMNS] = {"SERVICE", "STATE", "MEMBER", "ADDRESS", "REASON"},
-                             *const fields[COLUMNS] = {"name", "state", "member", "address", "reason"};
+    enum { COLUMNS = 6, OPTIONS_COLUMN = 4 };
+    static const char *const titles[COLUMNS] = {"SERVICE", "STATE", "MEMBER", "ADDRESS", "TAGS", "REASON"};
+    bool with_options = have_options(services);
+    unsigned columns = with_options ? COLUMNS : COLUMNS - 1;
     struct table table;
     size_t count = json_array_size(services);
     json_t **sorted = memory_zeroed(count + 1, sizeof *sorted);
@@ -139,12 +203,14 @@ static void print_table(const json_t *services) {
         sorted[i] = json_array_get(services, i);
     }
     qsort(sorted, count, sizeof *sorted, compare);
-    table_begin(&table, COLUMNS, COLUMNS);
+    table_begin(&table, columns, columns);
     for (size_t i = 0; i < COLUMNS; i++) {
-        table_add(&table, titles[i]);
+        if (i != OPTIONS_COLUMN || with_options) {
+            table_add(&table, titles[i]);
+        }
     }
-    for (size_t i = 0; i < count * COLUMNS; i++) {
-        table_add(&table, member_text(sorted[i / COLUMNS], fields[i % COLUMNS]));
+    for (size_t i = 0; i < count; i++) {
+        add_row(&table, sorted[i], with_options);
     }
     table_end(&table, stdout);
     free(sorted);
@@ -176,8 +242,8 @@ const struct command services_command = {
     .summary = "list the services of all members",
     .main = client_main,
     .description =
-        "Lists the services of all members that are alive or suspect, with their health and the reason for any\n"
-        "failing health check.\n",
+        "Lists the service instances of all members that are alive or suspect, with their health and the reason for\n"
+        "any failing health check or maintenance.\n",
     .flags = {.title = "Filters", .settings = filters},
     .options = &(struct services_options){.name = ""},
     .run = list_services};

@@ -3,13 +3,13 @@
 #include "agent/client/member_query.h"
 #include "agent/commands.h"
 #include "agent/member_filter.h"
+#include "agent/services/filter.h"
 #include "cli/memory.h"
 #include "selkie/schedule.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 #include <time.h>
 
 #define PAUSE_US 200000
@@ -23,6 +23,7 @@ struct wait_options {
     char service[PATTERN_SIZE], name[PATTERN_SIZE]; /* "": any */
     struct member_filter filter;
     uint64_t timeout_us;
+    uint64_t instances; /* 0: not given */
 };
 
 static bool read_tag(void *values, const struct setting *setting, const char *text, struct error *error) {
@@ -35,8 +36,11 @@ static const struct setting wait_settings[] = {
      SETTING_FIELD(struct wait_options, members, SETTING_COUNT, 1, 16384)},
     {"joined", NULL, "wait for at least 2 members, unless all seeds resolve to this agent alone",
      SETTING_FIELD(struct wait_options, joined, SETTING_SWITCH, 0, 1)},
-    {"service", "NAME", "count only members where this service is passing",
+    {"service", "NAME",
+     "count only members where an instance of this service is passing; can have :PORT or :ADDRESS:PORT",
      SETTING_FIELD(struct wait_options, service, SETTING_TEXT, 0, 0)},
+    {"instances", "N", "the number of passing instances of --service to wait for (1)",
+     SETTING_FIELD(struct wait_options, instances, SETTING_COUNT, 1, UINT32_MAX)},
     {"tag", "KEY=VALUE",
      "count only members with this tag; VALUE can contain * and ?; if repeated, all tags must match",
      SETTING_READ(SETTING_TEXT_FUNCTION, read_tag, 0)},
@@ -65,15 +69,37 @@ static json_t *list_alive(const struct wait_options *options, struct error *erro
     return alive;
 }
 
-static bool has_service(const json_t *member, const char *name) {
-    size_t i;
-    const json_t *service;
-    json_array_foreach(json_object_get(member, "services"), i, service) {
-        if (strcasecmp(member_text(service, "name"), name) == 0) {
-            return strcmp(member_text(service, "state"), "passing") == 0;
-        }
+static size_t count_passing(const json_t *member, const char *instances) {
+    struct instance_id selector;
+    struct error ignored; /* check_service has reported it */
+    size_t i, count = 0;
+    if (!instance_id_read(&selector, instances, &ignored)) {
+        return 0;
     }
-    return false;
+    json_t *selected = service_select(json_object_get(member, "services"), &selector), *service;
+    json_array_foreach(selected, i, service) {
+        count += strcmp(member_text(service, "state"), "passing") == 0;
+    }
+    json_decref(selected);
+    return count;
+}
+
+static bool check_instances(const struct wait_options *options, const json_t *alive, struct error *error) {
+    size_t i, count = 0;
+    const json_t *member;
+    json_array_foreach(alive, i, member) {
+        count += member_filter_matches(&options->filter, member) ? count_passing(member, options->service) : 0;
+    }
+    return count >= options->instances || error_set(error, "%zu of %" PRIu64 " instances of %s are passing", count,
+                                                    options->instances, options->service);
+}
+
+static bool check_service(const struct wait_options *options, struct error *error) {
+    struct instance_id selector;
+    if (options->service[0] == '\0') {
+        return options->instances == 0 || error_set(error, "--instances needs --service");
+    }
+    return instance_id_read(&selector, options->service, error);
 }
 
 /* Returns how many of the members count. */
@@ -82,7 +108,7 @@ static size_t count_chosen(const struct wait_options *options, const json_t *ali
     const json_t *member;
     json_array_foreach(alive, i, member) {
         count += member_filter_matches(&options->filter, member) &&
-                 (options->service[0] == '\0' || has_service(member, options->service));
+                 (options->service[0] == '\0' || count_passing(member, options->service) > 0);
     }
     return count;
 }
@@ -169,7 +195,8 @@ static bool poll_once(const struct wait_options *options, struct error *error) {
         return false;
     }
     size_t count = count_chosen(options, alive);
-    bool good = check_count(options, count, error) && check_agreement(options, alive, error);
+    bool good = check_count(options, count, error) && check_instances(options, alive, error) &&
+                check_agreement(options, alive, error);
     if (good) {
         print_count(options, count);
     }
@@ -205,6 +232,9 @@ static int wait_for_members(void *values, const struct arguments *arguments, str
     struct wait_options *options = values;
     uint64_t begin = selkie_clock_us();
     (void)arguments;
+    if (!check_service(options, error)) {
+        return EXIT_USAGE;
+    }
     options->filter.name = options->name[0] != '\0' ? options->name : NULL;
     while (!poll_with_seeds(options, error)) {
         if (selkie_clock_us() - begin >= options->timeout_us) {

@@ -1,5 +1,6 @@
 #include "agent/events/describe.h"
 
+#include "agent/services/instance.h"
 #include "cli/memory.h"
 
 #include <stdlib.h>
@@ -21,31 +22,61 @@ json_t *describe_tags(const char *tags) {
     return object;
 }
 
-/* "10.0.0.5:8080", or null if the port is not known. */
-static json_t *describe_service_address(const struct selkie_node_member *member, uint16_t port) {
-    struct selkie_inet address = member->address;
-    selkie_inet_set_port(&address, port);
-    return port != 0 ? describe_address(&address) : json_null();
+const char *instance_shown_state(const struct selkie_node_instance *instance) {
+    bool is_starting = instance->state == SELKIE_SERVICE_FAILING && instance->health == SELKIE_HEALTH_UNCHECKED;
+    return is_starting ? "starting" : selkie_service_state_name(instance->state);
 }
 
-json_t *describe_service(const struct selkie_node_member *member, const struct selkie_node_service *service) {
+static json_t *describe_instance_tags(const char *tags) {
+    json_t *list = json_array();
+    for (size_t length; *tags != '\0'; tags += length + (tags[length] == ',')) {
+        length = strcspn(tags, ",");
+        json_append(list, json_bytes(tags, length));
+    }
+    return list;
+}
+
+/* "state" has only the values of version 0.2, for which a starting instance is failing. */
+json_t *describe_instance(const struct selkie_node_instance *instance) {
+    static const char *const health_names[] = {[SELKIE_HEALTH_PASSING] = "passing",
+                                               [SELKIE_HEALTH_FAILING] = "failing",
+                                               [SELKIE_HEALTH_UNCHECKED] = "starting"};
+    const struct instance_id id = instance_id_of(instance);
+    uint16_t port = selkie_inet_port(&instance->address);
+    char text[INSTANCE_ID_SIZE];
     json_t *object = json_object();
-    json_put(object, "name", json_text(service->name));
-    json_put(object, "port", service->port != 0 ? json_count(service->port) : json_null());
-    json_put(object, "address", describe_service_address(member, service->port));
-    json_put(object, "state", json_string(selkie_service_state_name(service->state)));
-    json_put(object, "passing", json_boolean(service->is_passing));
+    json_put(object, "name", json_text(instance->service));
+    json_put(object, "id", json_text(instance_id_format(&id, text)));
+    json_put(object, "port", port != 0 ? json_count(port) : json_null());
+    json_put(object, "address", port != 0 ? describe_address(&instance->address) : json_null());
+    json_put(object, "state", json_string(selkie_service_state_name(instance->state)));
+    json_put(object, "passing", json_boolean(instance->health == SELKIE_HEALTH_PASSING));
+    json_put(object, "health", json_string(health_names[instance->health]));
+    json_put(object, "drained", json_boolean(instance->is_draining));
+    json_put(object, "tags", describe_instance_tags(instance->tags));
+    json_put(object, "weight", json_count(instance->weight));
+    json_put(object, "strict", json_boolean(instance->is_strict));
     return object;
 }
 
 json_t *describe_services(const struct selkie_node_member *member) {
     struct selkie_cursor cursor = {0};
-    struct selkie_node_service service;
+    struct selkie_node_instance instance;
     json_t *services = json_array();
-    while (selkie_node_next_service(member, &cursor, &service)) {
-        json_append(services, describe_service(member, &service));
+    while (selkie_node_next_instance(member, &cursor, &instance)) {
+        json_append(services, describe_instance(&instance));
     }
     return services;
+}
+
+json_t *describe_maintenance(const struct selkie_node_member *member) {
+    const char *reason = selkie_node_maintenance(member);
+    if (reason == NULL) {
+        return json_null();
+    }
+    json_t *object = json_object();
+    json_put(object, "reason", json_text(reason));
+    return object;
 }
 
 json_t *describe_member(const struct selkie_node_member *member) {
@@ -55,6 +86,7 @@ json_t *describe_member(const struct selkie_node_member *member) {
     json_put(object, "status", json_string(selkie_member_status_name(member->status)));
     json_put(object, "tags", describe_tags(member->tags));
     json_put(object, "services", describe_services(member));
+    json_put(object, "maintenance", describe_maintenance(member));
     json_put(object, "self", json_boolean(member->is_self));
     json_put(object, "rtt_s", member->round_trip_us > 0 ? json_seconds(member->round_trip_us) : json_null());
     json_put(object, "suspected_by", member->has_accuser ? describe_address(&member->accuser) : json_null());

@@ -3,9 +3,10 @@
 #include "agent/base/log.h"
 #include "agent/base/tag_text.h"
 #include "agent/events/describe.h"
+#include "agent/services/instance.h"
 
+#include <assert.h>
 #include <string.h>
-#include <strings.h>
 
 static const struct {
     const char *kind, *serf_kind;
@@ -31,10 +32,13 @@ struct agent_event agent_event_from_service(const struct selkie_node_member *mem
 #define X(kind) kind,
         SERVICE_EVENT_TYPES(X)
 #undef X
-    }; /* in the order of enum selkie_service_state, and then gone */
-    size_t kind = service_change->is_gone ? SELKIE_SERVICE_DRAINING + 1 : service_change->service.state;
-    struct agent_event event = {.kind = kinds[kind], .member = *member, .service = service_change->service};
-    event.service.is_passing = !service_change->is_gone && service_change->service.is_passing;
+    };
+    const char *state = service_change->is_gone ? "removed" : instance_shown_state(&service_change->instance);
+    struct agent_event event = {.member = *member, .instance = service_change->instance};
+    for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
+        event.kind = strcmp(kinds[i] + strlen("service-"), state) == 0 ? kinds[i] : event.kind;
+    }
+    assert(event.kind != NULL);
     return event;
 }
 
@@ -43,8 +47,10 @@ const char *agent_event_service_state(const struct agent_event *event) {
 }
 
 bool agent_event_same_service(const struct agent_event *one, const struct agent_event *other) {
-    const char *name = one->service.name, *other_name = other->service.name;
-    return name == NULL || other_name == NULL ? name == other_name : strcasecmp(name, other_name) == 0;
+    if (one->instance.service == NULL || other->instance.service == NULL) {
+        return one->instance.service == other->instance.service;
+    }
+    return instance_is_same(&one->instance, &other->instance);
 }
 
 /* The member may not be known yet, or may have been forgotten. */
@@ -97,7 +103,8 @@ struct agent_event agent_event_from_query(const selkie_node *node, const struct 
 size_t agent_event_copy_size(const struct agent_event *event) {
     const struct selkie_node_member *member = &event->member;
     size_t event_size = event->name != NULL ? strlen(event->name) + 1 + event->payload_size + 1 : 0;
-    size_t service_size = event->service.name != NULL ? strlen(event->service.name) + 1 : 0;
+    const struct selkie_node_instance *instance = &event->instance;
+    size_t service_size = instance->service != NULL ? strlen(instance->service) + 1 + strlen(instance->tags) + 1 : 0;
     return strlen(member->name) + 1 + tag_text_size(member->tags) + selkie_node_services_size(member) + service_size +
            event_size + (event->accusers != NULL ? sizeof *event->accusers : 0);
 }
@@ -116,8 +123,9 @@ struct agent_event agent_event_copy(const struct agent_event *event, char *buffe
     if (event->member.services != NULL) {
         copy.member.services = put(&buffer, event->member.services, selkie_node_services_size(&event->member));
     }
-    if (event->service.name != NULL) {
-        copy.service.name = put(&buffer, event->service.name, strlen(event->service.name) + 1);
+    if (event->instance.service != NULL) {
+        copy.instance.service = put(&buffer, event->instance.service, strlen(event->instance.service) + 1);
+        copy.instance.tags = put(&buffer, event->instance.tags, strlen(event->instance.tags) + 1);
     }
     if (event->name != NULL) {
         copy.name = put(&buffer, event->name, strlen(event->name) + 1);
@@ -132,6 +140,15 @@ struct agent_event agent_event_copy(const struct agent_event *event, char *buffe
 
 /* ---- JSON ---- */
 
+static json_t *describe_event_instance(const struct agent_event *event) {
+    json_t *instance = describe_instance(&event->instance);
+    if (strcmp(event->kind, "service-removed") == 0) {
+        json_put(instance, "state", json_string("removed"));
+        json_put(instance, "passing", json_false());
+    }
+    return instance;
+}
+
 json_t *agent_event_describe(const struct agent_event *event) {
     char time[LOG_TIME_SIZE];
     json_t *object = json_object();
@@ -141,10 +158,8 @@ json_t *agent_event_describe(const struct agent_event *event) {
         json_put(object, "name", json_text(event->name));
         json_put(object, "payload", json_bytes(event->payload, event->payload_size));
     }
-    if (event->service.name != NULL) {
-        json_t *service = describe_service(&event->member, &event->service);
-        json_put(service, "state", json_string(agent_event_service_state(event)));
-        json_put(object, "service", service);
+    if (event->instance.service != NULL) {
+        json_put(object, "service", describe_event_instance(event));
     }
     if (event->is_about_leader) {
         json_put(object, "term", json_count(event->term));

@@ -22,18 +22,19 @@
 /* Service event types. */
 #define SERVICE_EVENT_TYPES(X)                                                                                         \
     X("service-passing")                                                                                               \
+    X("service-starting")                                                                                              \
     X("service-failing")                                                                                               \
     X("service-draining")                                                                                              \
     X("service-removed")
 
 struct agent_event {
-    const char *kind;                   /* "member-join", "service-failing", "leader", "event" or "query" */
-    const char *serf_kind;              /* "member-join", "user" or "query"; NULL: Serf does not have it */
-    struct selkie_node_member member;   /* that joined, leads, or sent the event; see agent_event_has_member */
-    const struct accusers *accusers;    /* of a failed member; NULL: none */
-    struct selkie_node_service service; /* of that member; its name is NULL unless this is a service event */
-    const char *name;                   /* of a custom event or query; otherwise NULL */
-    const void *payload;                /* any bytes, followed by a NUL */
+    const char *kind;                     /* "member-join", "service-failing", "leader", "event" or "query" */
+    const char *serf_kind;                /* "member-join", "user" or "query"; NULL: Serf does not have it */
+    struct selkie_node_member member;     /* that joined, leads, or sent the event; see agent_event_has_member */
+    const struct accusers *accusers;      /* of a failed member; NULL: none */
+    struct selkie_node_instance instance; /* of that member; its service is NULL unless this is a service event */
+    const char *name;                     /* of a custom event or query; otherwise NULL */
+    const void *payload;                  /* any bytes, followed by a NUL */
     size_t payload_size;
     uint64_t time;  /* the Lamport time of a custom event or query */
     uint64_t query; /* the number of a query */
@@ -54,10 +55,10 @@ struct agent_event agent_event_from_leader(const selkie_node *node, const struct
 /* Returns false for the event that there is no leader any more. */
 bool agent_event_has_member(const struct agent_event *event);
 
-/* Returns "passing", "failing", "draining" or "removed". */
+/* Returns "passing", "starting", "failing", "draining" or "removed". */
 const char *agent_event_service_state(const struct agent_event *event);
 
-/* Returns true if both events are about services with the same name, or neither is about a service. */
+/* Returns true if both events are about the same instance of a member, or neither is about a service. */
 bool agent_event_same_service(const struct agent_event *one, const struct agent_event *other);
 
 struct agent_event agent_event_from_custom(const selkie_node *node, const struct selkie_node_event *event);

@@ -20,10 +20,11 @@ static void log_change(const struct agent *agent, enum selkie_node_change change
 
 static void log_service(const struct agent *agent, const struct agent_event *event) {
     const struct selkie_node_member *member = &event->member;
-    char address[SELKIE_INET_TEXT_SIZE];
+    const struct instance_id id = instance_id_of(&event->instance);
+    char address[SELKIE_INET_TEXT_SIZE], instance[INSTANCE_ID_SIZE];
     log_write_event(&agent->options.log, SELKIE_LOG_INFO, "%s%s%s service %s %s", member->name,
                     member->name[0] != '\0' ? " " : "", selkie_inet_format(&member->address, address),
-                    event->service.name, agent_event_service_state(event));
+                    instance_id_format(&id, instance), agent_event_service_state(event));
 }
 
 static void log_and_deliver(void *context, enum selkie_node_change change, const struct selkie_node_member *member,

@@ -1,11 +1,12 @@
 #include "agent/events/roster.h"
 
 #include "agent/base/tag_text.h"
+#include "agent/events/describe.h"
+#include "agent/services/instance.h"
 #include "cli/memory.h"
 
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 /* A roster, and the callback for its changes. */
 struct change_context {
@@ -88,36 +89,41 @@ static void deliver(const struct change_context *to, enum selkie_node_change cha
     to->deliver(to->context, change, member, NULL);
 }
 
-static bool find_service(const struct selkie_node_member *member, const char *name,
-                         struct selkie_node_service *service) {
+static bool find_instance(const struct selkie_node_member *member, const struct selkie_node_instance *wanted,
+                          struct selkie_node_instance *found) {
     struct selkie_cursor cursor = {0};
-    while (selkie_node_next_service(member, &cursor, service)) {
-        if (strcasecmp(service->name, name) == 0) {
+    while (selkie_node_next_instance(member, &cursor, found)) {
+        if (instance_is_same(found, wanted)) {
             return true;
         }
     }
     return false;
 }
 
+static bool has_changed(const struct selkie_node_instance *before, const struct selkie_node_instance *after) {
+    return strcmp(instance_shown_state(before), instance_shown_state(after)) != 0 || before->weight != after->weight ||
+           before->is_strict != after->is_strict || strcmp(before->tags, after->tags) != 0;
+}
+
 static const struct selkie_node_member no_services = {.tags = ""};
 
-/* Delivers the differences between two service lists of `member`. */
+/* Delivers the differences between two lists of instances of `member`. Removals come first: when a port changes, a
+ * consumer that keys by the name of the service must end up with the new instance. */
 static void compare_services(const struct change_context *to, const struct selkie_node_member *before,
                              const struct selkie_node_member *after, const struct selkie_node_member *member) {
-    struct service_change service_change = {.is_gone = false};
-    struct selkie_node_service other;
+    struct service_change change = {.is_gone = true};
+    struct selkie_node_instance other;
     struct selkie_cursor cursor = {0};
-    while (selkie_node_next_service(after, &cursor, &service_change.service)) {
-        if (!find_service(before, service_change.service.name, &other) || other.state != service_change.service.state ||
-            other.port != service_change.service.port) {
-            to->deliver(to->context, SELKIE_NODE_SERVICES, member, &service_change);
+    while (selkie_node_next_instance(before, &cursor, &change.instance)) {
+        if (!find_instance(after, &change.instance, &other)) {
+            to->deliver(to->context, SELKIE_NODE_SERVICES, member, &change);
         }
     }
-    service_change.is_gone = true;
+    change.is_gone = false;
     cursor = (struct selkie_cursor){0};
-    while (selkie_node_next_service(before, &cursor, &service_change.service)) {
-        if (!find_service(after, service_change.service.name, &other)) {
-            to->deliver(to->context, SELKIE_NODE_SERVICES, member, &service_change);
+    while (selkie_node_next_instance(after, &cursor, &change.instance)) {
+        if (!find_instance(before, &change.instance, &other) || has_changed(&other, &change.instance)) {
+            to->deliver(to->context, SELKIE_NODE_SERVICES, member, &change);
         }
     }
 }
@@ -176,6 +182,12 @@ static void join(const struct change_context *to, enum selkie_node_change change
     free_texts(&previous);
 }
 
+static bool has_same_maintenance(const struct known_member *known, const struct selkie_node_member *member) {
+    const struct selkie_node_member described = roster_describe(known);
+    const char *before = selkie_node_maintenance(&described), *after = selkie_node_maintenance(member);
+    return before == NULL || after == NULL ? before == after : strcmp(before, after) == 0;
+}
+
 static void update(const struct change_context *to, const struct selkie_node_member *member) {
     const struct known_member *before = find(to->roster, &member->address, member->is_self);
     if (before == NULL && member->is_self) {
@@ -187,7 +199,7 @@ static void update(const struct change_context *to, const struct selkie_node_mem
         return;
     }
     const struct known_member previous = record_member(to->roster, member, false);
-    if (!tag_text_equal(previous.tags, member->tags)) {
+    if (!tag_text_equal(previous.tags, member->tags) || !has_same_maintenance(&previous, member)) {
         deliver(to, SELKIE_NODE_UPDATED, member);
     }
     deliver_services(to, &previous, member, false);

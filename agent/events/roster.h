@@ -4,7 +4,7 @@
  * - When a member starts with a new name at an address that was in use, the previous member is gone from there.
  * - A member whose name has not arrived inherits the name of the previous member at its address. If a different name
  *   arrives later, it is a different member.
- * - An update that changes nothing is not delivered.
+ * - An update that changes nothing is not delivered. The start and end of maintenance are updates.
  * - Service events follow the event of their member. When a member is gone, so are its services. */
 #ifndef SELKIE_AGENT_EVENTS_ROSTER_H
 #define SELKIE_AGENT_EVENTS_ROSTER_H
@@ -24,10 +24,10 @@ struct roster {
     size_t count, capacity;
 };
 
-/* A change to one service of a member. */
+/* A change to one service instance of a member. */
 struct service_change {
-    struct selkie_node_service service;
-    bool is_gone; /* the member no longer offers the service */
+    struct selkie_node_instance instance;
+    bool is_gone; /* the member no longer offers the instance */
 };
 
 /* `service_change` is NULL unless the change is SERVICES. */

@@ -3,12 +3,12 @@
 #include "agent/base/redact.h"
 #include "agent/base/text_list.h"
 #include "agent/programs/invocation.h"
+#include "agent/services/instance.h"
 #include "cli/memory.h"
 #include "cli/suggestion.h"
 
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 /* One of the events in a handler's text: `event:deploy`. */
 struct item {
@@ -168,18 +168,30 @@ bool handler_list_check(const struct handler_list *list, bool for_serf, struct e
 /* ---- Matching ---- */
 
 /* `*` excludes service and leader events, so that handlers and monitors written for version 0.1 get no unknown
- * types. */
+ * types. For the same reason, `service` excludes service-starting. */
 static bool has_kind(const struct item *item, const struct agent_event *event) {
-    const char *all = event->service.name != NULL ? "service" : event->is_about_leader ? "leader" : "*";
+    if (strcmp(event->kind, "service-starting") == 0) {
+        return is_text(item->kind, item->kind_length, event->kind);
+    }
+    const char *all = event->instance.service != NULL ? "service" : event->is_about_leader ? "leader" : "*";
     return is_text(item->kind, item->kind_length, event->kind) ||
            is_text(item->kind, item->kind_length, event->serf_kind) || is_text(item->kind, item->kind_length, all);
 }
 
+/* The filter of a service event is NAME, NAME:PORT or NAME:ADDRESS:PORT. */
+static bool selects_instance(const struct item *item, const struct selkie_node_instance *instance) {
+    char *text = memory_copy_part(item->filter, item->filter_length);
+    struct instance_id selector, id = instance_id_of(instance);
+    struct error ignored;
+    id.address = instance->address;
+    bool selects = instance_id_read(&selector, text, &ignored) && instance_id_selects(&selector, &id);
+    free(text);
+    return selects;
+}
+
 static bool is_named(const struct item *item, const struct agent_event *event) {
-    const char *service = event->service.name;
-    return service != NULL
-               ? strlen(service) == item->filter_length && strncasecmp(service, item->filter, item->filter_length) == 0
-               : is_text(item->filter, item->filter_length, event->name);
+    return event->instance.service != NULL ? selects_instance(item, &event->instance)
+                                           : is_text(item->filter, item->filter_length, event->name);
 }
 
 static bool has_tag(const struct selkie_node_member *member, const struct item *item) {

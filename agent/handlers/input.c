@@ -50,15 +50,6 @@ static void put_for_serf(struct handler_input *input, const struct selkie_node_m
     }
 }
 
-/* The address is that of the member with the port of the service. */
-static void put_service(struct handler_input *input, const struct agent_event *event) {
-    struct selkie_inet address = event->member.address;
-    char text[SELKIE_INET_TEXT_SIZE];
-    selkie_inet_set_port(&address, event->service.port);
-    put(input, "SELKIE_SERVICE_NAME", event->service.name);
-    put(input, "SELKIE_SERVICE_ADDRESS", event->service.port != 0 ? selkie_inet_format(&address, text) : "");
-}
-
 /* The term is 0 if there is no leader. */
 static void put_leader(struct handler_input *input, const struct agent_event *event) {
     put(input, "SELKIE_IS_LEADER", event->member.is_self ? "yes" : "no");
@@ -78,8 +69,8 @@ static void put_own(struct handler_input *input, const struct selkie_node_member
     if (event->is_about_leader) {
         put_leader(input, event);
     }
-    if (event->service.name != NULL) {
-        put_service(input, event);
+    if (event->instance.service != NULL) {
+        environment_put_instance(&input->environment, &event->instance);
     }
     if (event->name != NULL) {
         put(input, "SELKIE_EVENT_NAME", event->name);

@@ -11,7 +11,7 @@ enum { RUNNING_MAX = 16 }; /* running programs, above which queries wait */
 /* Returns 1 if the event says that the member is present or its service is usable, and -1 for the opposite. */
 static int presence(const struct agent_event *event) {
     static const char *const ends[] = {"member-left", "member-failed", "member-forgotten"};
-    if (event->service.name != NULL) {
+    if (event->instance.service != NULL) {
         return strcmp(event->kind, "service-passing") == 0 ? 1 : -1;
     }
     for (size_t i = 0; i < sizeof ends / sizeof *ends; i++) {

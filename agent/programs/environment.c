@@ -1,5 +1,7 @@
 #include "agent/programs/environment.h"
 
+#include "agent/services/instance.h"
+#include "agent/settings/address_text.h"
 #include "cli/memory.h"
 
 #include <stdbool.h>
@@ -19,7 +21,8 @@ static void add(struct environment *environment, char *variable) {
 
 /* The agent's settings are not for its children, and only the agent reports to systemd. */
 static bool is_inherited(const char *variable) {
-    static const char *const prefixes[] = {"SELKIE_", "NOTIFY_SOCKET=", "WATCHDOG_USEC=", "WATCHDOG_PID="};
+    static const char *const prefixes[] = {"SELKIE_",     "NOTIFY_SOCKET=", "WATCHDOG_USEC=", "WATCHDOG_PID=",
+                                           "LISTEN_PID=", "LISTEN_FDS=",    "LISTEN_FDNAMES="};
     for (size_t i = 0; i < sizeof prefixes / sizeof *prefixes; i++) {
         if (strncmp(variable, prefixes[i], strlen(prefixes[i])) == 0) {
             return false;
@@ -44,6 +47,22 @@ void environment_put(struct environment *environment, const char *name, const ch
     char *variable = memory_resize(NULL, size, 1);
     snprintf(variable, size, "%s=%s", name, value);
     add(environment, variable);
+}
+
+void environment_put_instance(struct environment *environment, const struct selkie_node_instance *instance) {
+    const struct instance_id id = instance_id_of(instance);
+    unsigned port = selkie_inet_port(&instance->address);
+    char text[INSTANCE_ID_SIZE];
+    environment_put(environment, "SELKIE_SERVICE_NAME", instance->service);
+    environment_put(environment, "SELKIE_SERVICE_ID", instance_id_format(&id, text));
+    environment_put(environment, "SELKIE_SERVICE_ADDRESS",
+                    port != 0 ? selkie_inet_format(&instance->address, text) : "");
+    environment_put(environment, "SELKIE_SERVICE_IP", address_text_format_ip(&instance->address, text));
+    snprintf(text, sizeof text, "%u", port);
+    environment_put(environment, "SELKIE_SERVICE_PORT", port != 0 ? text : "");
+    environment_put(environment, "SELKIE_SERVICE_TAGS", instance->tags);
+    snprintf(text, sizeof text, "%u", instance->weight);
+    environment_put(environment, "SELKIE_SERVICE_WEIGHT", text);
 }
 
 void environment_free(struct environment *environment) {

@@ -2,6 +2,8 @@
 #ifndef SELKIE_AGENT_PROGRAMS_ENVIRONMENT_H
 #define SELKIE_AGENT_PROGRAMS_ENVIRONMENT_H
 
+#include "selkie/node.h"
+
 #include <stddef.h>
 
 struct environment {
@@ -15,6 +17,9 @@ struct environment environment_make(const char *socket);
 
 /* The value is passed verbatim. */
 void environment_put(struct environment *environment, const char *name, const char *value);
+
+/* Adds the variables SELKIE_SERVICE_*, which health checks and service handlers get. */
+void environment_put_instance(struct environment *environment, const struct selkie_node_instance *instance);
 
 void environment_free(struct environment *environment);
 

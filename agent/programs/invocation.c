@@ -32,6 +32,18 @@ static char *next_word(char **rest) {
     return word;
 }
 
+/* Operators within a word do not count: `pgrep nginx|apache` and `check -w >5` work as they are. */
+static bool is_shell_syntax(const char *word) {
+    static const char *const redirections[] = {">/", ">>", ">&", "1>", "2>", "&>", "</"};
+    size_t length = strlen(word);
+    for (size_t i = 0; i < sizeof redirections / sizeof *redirections; i++) {
+        if (strncmp(word, redirections[i], strlen(redirections[i])) == 0) {
+            return true;
+        }
+    }
+    return length > 0 && (strspn(word, "|&<>") == length || word[length - 1] == ';');
+}
+
 size_t invocation_argument_count(const char *program) {
     char *text = memory_copy(program), *rest = text;
     size_t words = 0;
@@ -52,7 +64,11 @@ struct invocation invocation_make(const char *program, bool for_serf) {
     } else {
         size_t count = 0;
         do {
-            invocation.words[count++] = next_word(&rest);
+            const char *start = rest + strspn(rest, " ");
+            char *word = next_word(&rest);
+            bool is_quoted = word != start;
+            invocation.has_shell_syntax = invocation.has_shell_syntax || (!is_quoted && is_shell_syntax(word));
+            invocation.words[count++] = word;
         } while (count <= ARGUMENTS_MAX && rest[strspn(rest, " ")] != '\0');
     }
     const char *name = for_serf ? invocation.text : invocation.words[0];

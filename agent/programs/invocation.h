@@ -5,6 +5,10 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+/* What to tell the author of a command line that has_shell_syntax. */
+#define SHELL_SYNTAX_ADVICE                                                                                            \
+    "it runs without a shell, so |, &&, ; and > are only arguments: write sh -c '...', or put the argument in quotes"
+
 enum { ARGUMENTS_MAX = 63 };
 
 struct invocation {
@@ -12,6 +16,7 @@ struct invocation {
     char *words[ARGUMENTS_MAX + 2]; /* the program and its arguments; end with NULL */
     char *text;                     /* the storage of `words` */
     bool uses_shell;
+    bool has_shell_syntax; /* an unquoted operator such as | or >, which without a shell is only another argument */
 };
 
 /* Programs written for Serf run in a shell, as in Serf. The shell only parses what the operator wrote, never data from

@@ -8,8 +8,6 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
-#define TIMEOUT_MS 2000 /* the grace period before the program is killed */
-
 enum { INPUT, OUTPUT, ERRORS, PIPES };
 
 struct program_run {
@@ -149,7 +147,7 @@ static void on_timeout(uv_timer_t *timer) {
     struct program_run *run = timer->data;
     run->end.was_stopped = true;
     (void)kill(-run->process.pid, SIGTERM);
-    (void)uv_timer_start(timer, on_grace_period_over, TIMEOUT_MS, 0);
+    (void)uv_timer_start(timer, on_grace_period_over, PROGRAM_GRACE_MS, 0);
 }
 
 /* ---- Pipes ---- */

@@ -8,7 +8,7 @@
 #include <stdint.h>
 #include <uv.h>
 
-enum { OUTPUT_MAX = 1024, ERROR_SIZE = 200 };
+enum { OUTPUT_MAX = 1024, ERROR_SIZE = 200, PROGRAM_GRACE_MS = 2000 /* between SIGTERM and SIGKILL */ };
 
 /* What a program printed. */
 struct output {

@@ -57,6 +57,16 @@ bool instance_id_read(struct instance_id *id, const char *text, struct error *er
     return text[length] == '\0' || read_address(&id->address, text + length + 1, error);
 }
 
+struct instance_id instance_id_of(const struct selkie_node_instance *instance) {
+    struct instance_id id = {.service = ""};
+    snprintf(id.service, sizeof id.service, "%s", instance->service);
+    if (instance->has_own_address) {
+        memcpy(id.address.ip, instance->address.ip, sizeof id.address.ip);
+    }
+    selkie_inet_set_port(&id.address, selkie_inet_port(&instance->address));
+    return id;
+}
+
 const char *instance_id_format(const struct instance_id *id, char text[INSTANCE_ID_SIZE]) {
     char address[SELKIE_INET_TEXT_SIZE];
     unsigned port = selkie_inet_port(&id->address);
@@ -72,6 +82,21 @@ const char *instance_id_format(const struct instance_id *id, char text[INSTANCE_
 
 bool instance_id_equal(const struct instance_id *a, const struct instance_id *b) {
     return selkie_inet_same_address(&a->address, &b->address) && strcasecmp(a->service, b->service) == 0;
+}
+
+bool instance_is_same(const struct selkie_node_instance *a, const struct selkie_node_instance *b) {
+    return selkie_inet_port(&a->address) == selkie_inet_port(&b->address) && a->has_own_address == b->has_own_address &&
+           (!a->has_own_address || selkie_inet_same_address(&a->address, &b->address)) &&
+           strcasecmp(a->service, b->service) == 0;
+}
+
+bool instance_id_selects(const struct instance_id *selector, const struct instance_id *instance) {
+    uint16_t port = selkie_inet_port(&selector->address);
+    if (!selkie_inet_is_unspecified(&selector->address)) {
+        return instance_id_equal(selector, instance);
+    }
+    return strcasecmp(selector->service, instance->service) == 0 &&
+           (port == 0 || port == selkie_inet_port(&instance->address));
 }
 
 /* ---- Options ---- */
@@ -220,10 +245,14 @@ bool instance_spec_init(struct instance_spec *spec, const char *id, struct error
     return instance_id_read(&spec->id, id, error);
 }
 
+bool instance_spec_has_check(const struct instance_spec *spec) {
+    return spec->has_tcp_check || spec->check_path[0] != '\0';
+}
+
 bool instance_spec_validate_with(const struct instance_spec *spec, bool has_check, bool has_http_check,
                                  struct error *error) {
     const struct check_options *options = &spec->check_options;
-    bool has_path = spec->check_path[0] != '\0', has_own_check = has_path || spec->has_tcp_check;
+    bool has_path = spec->check_path[0] != '\0';
     bool has_timing =
         options->every_ms != 0 || options->timeout_ms != 0 || options->failures != 0 || options->grace_ms != 0;
     if (has_path && spec->has_tcp_check) {
@@ -232,7 +261,7 @@ bool instance_spec_validate_with(const struct instance_spec *spec, bool has_chec
     if (check_options_need_http(options) && !has_path && !has_http_check) {
         return error_set(error, "check-host and check-status need an HTTP check: add check-path=/PATH");
     }
-    if (!has_own_check && (spec->check_port != 0 || (has_timing && !has_check))) {
+    if (!instance_spec_has_check(spec) && (spec->check_port != 0 || (has_timing && !has_check))) {
         return error_set(error, "there are options for a check, but no check: add check=tcp or check-path=/PATH");
     }
     return true;

@@ -3,7 +3,7 @@
 #define SELKIE_AGENT_SERVICES_INSTANCE_H
 
 #include "agent/checks/check_options.h"
-#include "selkie/inet.h"
+#include "selkie/node.h"
 
 enum {
     SERVICE_NAME_SIZE = 64,
@@ -26,10 +26,19 @@ struct instance_id {
 /* Parses NAME, NAME:PORT or NAME:ADDRESS:PORT. */
 bool instance_id_read(struct instance_id *id, const char *text, struct error *error);
 
+/* Returns the identity of an instance that the node has described. */
+struct instance_id instance_id_of(const struct selkie_node_instance *instance);
+
 /* Writes the form that instance_id_read parses. Returns `text`. */
 const char *instance_id_format(const struct instance_id *id, char text[INSTANCE_ID_SIZE]);
 
 bool instance_id_equal(const struct instance_id *a, const struct instance_id *b);
+
+/* Returns true if two instances that the node has described have the same identity. */
+bool instance_is_same(const struct selkie_node_instance *a, const struct selkie_node_instance *b);
+
+/* Returns true if the instance has the name of the selector, and its port and IP address as far as they are given. */
+bool instance_id_selects(const struct instance_id *selector, const struct instance_id *instance);
 
 /* ---- Description ---- */
 
@@ -54,6 +63,8 @@ bool instance_spec_read_setting(struct instance_spec *spec, const char *words, s
 /* Builds a description piece by piece, for flags and JSON. `value` is NULL for a word without one: "strict". */
 bool instance_spec_init(struct instance_spec *spec, const char *id, struct error *error);
 bool instance_spec_set(struct instance_spec *spec, const char *key, const char *value, struct error *error);
+
+bool instance_spec_has_check(const struct instance_spec *spec);
 
 /* Refuses options that would have no effect. */
 bool instance_spec_validate(const struct instance_spec *spec, struct error *error);

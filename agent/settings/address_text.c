@@ -47,6 +47,14 @@ bool address_text_read(const char *given, unsigned port, struct selkie_inet *add
                      given, port, port);
 }
 
+const char *address_text_format_ip(const struct selkie_inet *address, char text[SELKIE_INET_TEXT_SIZE]) {
+    size_t brackets = selkie_inet_format(address, text)[0] == '[';
+    size_t length = (size_t)(strrchr(text, ':') - text) - 2 * brackets;
+    memmove(text, text + brackets, length);
+    text[length] = '\0';
+    return text;
+}
+
 /* ---- Seeds ---- */
 
 static bool check_host(const char *seed, struct error *error) {

@@ -1,6 +1,5 @@
 #include "agent/settings/member.h"
 
-#include "agent/base/tag_text.h"
 #include "agent/events/notify.h"
 #include "agent/own_member.h"
 #include "agent/settings/address_text.h"
@@ -70,12 +69,10 @@ static bool merge(struct tag_list *tags, const struct tag_list *before, const st
 }
 
 /* Section 31 of docs/protocol.md has the format. */
-bool member_check_size(const struct agent *agent, const struct tag_list *tags, size_t service_name_size,
-                       struct error *error) {
-    enum { SERVICE_REST = 4 };
+static bool check_size(const struct agent *agent, const struct tag_list *tags, struct error *error) {
     struct selkie_node_member self = own_member(agent->member.node);
-    size_t tags_size = tags != NULL ? tag_list_size(tags) + 1 : tag_text_size(self.tags);
-    size_t services = selkie_node_services_size(&self) + (service_name_size > 0 ? service_name_size + SERVICE_REST : 0);
+    size_t tags_size = tag_list_size(tags) + 1;
+    size_t services = selkie_node_services_size(&self);
     size_t size = 1 + strlen(self.name) + 1 + tags_size;
     if (services <= 1) { /* there are none: the end of their list, and the flags before it, can be missing */
         return size <= SELKIE_DATA_MAX ||
@@ -93,7 +90,7 @@ bool member_set_tags(struct agent *agent, const struct tag_list *before, const s
     struct error ignored;
     member_get_tags(agent, &old);
     new = old;
-    if (!merge(&new, before, after, error) || !member_check_size(agent, &new, 0, error)) {
+    if (!merge(&new, before, after, error) || !check_size(agent, &new, error)) {
         return false;
     }
     void *spare = memory_try_malloc(SPARE);

@@ -11,11 +11,6 @@ void member_get_tags(const struct agent *agent, struct tag_list *tags);
 bool member_set_tags(struct agent *agent, const struct tag_list *before, const struct tag_list *after,
                      struct error *error);
 
-/* Checks that these tags and one more service fit into the member data. NULL means the current tags, and 0 no extra
- * service. */
-bool member_check_size(const struct agent *agent, const struct tag_list *tags, size_t service_name_size,
-                       struct error *error);
-
 /* Replaces the seeds with this comma-separated list. */
 bool member_set_seeds(struct agent *agent, const char *seeds, struct error *error);
 

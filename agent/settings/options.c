@@ -5,6 +5,7 @@
 #include "agent/settings/profile.h"
 #include "agent/settings/seed_list.h"
 #include "agent/settings/sources.h"
+#include "agent/settings/warnings.h"
 #include "cli/config_value.h"
 #include "cli/memory.h"
 #include "cli/plain_text.h"
@@ -127,19 +128,10 @@ static bool read_tag(void *values, const struct setting *setting, const char *te
     return good;
 }
 
-/* The value can list several services, separated by commas. */
 static bool read_services(void *values, const struct setting *setting, const char *text, struct error *error) {
     struct agent_options *options = values;
-    bool good = true;
     (void)setting;
-    while (*text != '\0' && good) {
-        size_t length = strcspn(text, ",");
-        char *service = plain_trimmed(text, length);
-        good = *service == '\0' || service_settings_add(&options->services, service, options->source, error);
-        free(service);
-        text += length + (text[length] == ',');
-    }
-    return good;
+    return service_settings_add(&options->services, text, options->source, error);
 }
 
 static const char *const clear_names[] = {"refuse", "accept", "send", NULL}; /* in the order of enum selkie_clear */
@@ -261,14 +253,17 @@ static const struct setting member_settings[] = {
     SETTING_END};
 
 static const struct setting service_settings[] = {
-    {"service", "NAME:PORT",
-     "register a service of this machine, such as web:8080; can be repeated, or separated by commas",
+    {"service", "INSTANCE",
+     "offer an instance of a service: NAME:[ADDRESS:]PORT, such as web:8080, followed by options: tag=TAG, weight=N, "
+     "strict, check=tcp or check-path=/PATH, check-port=PORT, and those of --check with the prefix check-. Can be "
+     "repeated, or separated by commas",
      SETTING_READ(SETTING_FUNCTION, read_services, ON_RELOAD)},
     {"check", "NAME=CHECK",
-     "the health check of a service: tcp:PORT, http://HOST:PORT/PATH, or a program that exits with status 0 if the "
-     "service is healthy; can be repeated",
+     "a health check for the instances of a service: tcp, http:/PATH, tcp:[HOST:]PORT, http://HOST:PORT/PATH, or a "
+     "program that exits with status 0 if the instance is healthy. Options can precede it: every=TIME, timeout=TIME, "
+     "failures=N, grace=TIME, host=HOST and status=200-299,404. Can be repeated",
      SETTING_READ(SETTING_COMMAND_FUNCTION, read_check, ON_RELOAD)},
-    {"check-every", "TIME", "the interval between health checks (10s)",
+    {"check-every", "TIME", "the default interval between health checks (10s)",
      DURATION(check_every_us, SELKIE_MS(100), DURATION_MAX_US, ON_RELOAD)},
     SETTING_END};
 
@@ -284,7 +279,8 @@ static const struct setting handler_settings[] = {
     {"on", "EVENT=PROGRAM",
      "run a handler on an event. Event types: member-join, member-update, member-left, member-failed, member-suspect, "
      "member-recover, member-forgotten, event and query, or * for all of these; service-passing, service-failing, "
-     "service-draining and service-removed, or service for all four; and leader. Filter by name with event:NAME, "
+     "service-draining and service-removed, or service for all four; service-starting; and leader. Filter by name with "
+     "event:NAME, "
      "query:NAME or service-failing:NAME, and by tag with member-join:KEY=VALUE. Can be repeated",
      SETTING_READ(SETTING_COMMAND_FUNCTION, read_handler, ON_RELOAD)},
     {"handler-timeout", "TIME", "stop a handler that runs for longer than this (1m; no limit with --serf-handlers)",
@@ -328,19 +324,8 @@ static bool check_key(const struct agent_options *options, struct error *error) 
            error_set(error, "SELKIE_KEY is empty: a file with a key is expected. Unset it to run without a key");
 }
 
-/* A typo in the name would leave the service without a health check. */
 static bool check_checks(const struct agent_options *options, struct error *error) {
-    for (const char *text = options->checks.texts; *text != '\0' && !options->help; text += strlen(text) + 1) {
-        int length = (int)strcspn(text, "=");
-        const char *service = NULL;
-        while ((service = service_settings_next(options, service)) != NULL && !check_is_for(text, service)) {
-        }
-        if (service == NULL) {
-            return error_set(error, "--check %.*s: this member has no such service: add --service %.*s:PORT", length,
-                             text, length, text);
-        }
-    }
-    return true;
+    return options->help || service_settings_check(options, error);
 }
 
 static bool check_quorum(const struct agent_options *options, struct error *error) {
@@ -356,11 +341,13 @@ static bool check_propagation(const struct agent_options *options, struct error 
                      format_duration(given, us), format_duration(min, SELKIE_PROPAGATION_EVERY_MIN));
 }
 
-static bool check_all(const struct agent_options *options, const struct origins *origins, struct error *error) {
+static bool check_all(const struct agent_options *options, struct origins *origins, struct error *error) {
     bool good = check_key(options, error) && profile_check(options, error) &&
                 handler_list_check(&options->handlers, options->serf_handlers, error) && check_checks(options, error) &&
                 check_quorum(options, error) && check_propagation(options, error);
-    if (!good) {
+    if (good) {
+        settings_warn(options, origins);
+    } else {
         origins_locate(origins, error);
     }
     return good;

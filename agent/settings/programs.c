@@ -33,7 +33,9 @@ static bool contains(const char *texts, const char *text) {
 static bool can_run(const struct program_list *list, const char *program, const struct origins *origins,
                     struct error *error) {
     struct invocation invocation = invocation_make(program, list->uses_shell);
-    const char *problem = invocation_check(&invocation);
+    const struct target target = {.kind = TARGET_PROGRAM, .program = program};
+    const char *mistake = list->program_of == program_of_check ? target_mistake(&target) : NULL;
+    const char *problem = mistake != NULL ? mistake : invocation_check(&invocation);
     if (problem != NULL) {
         error_set(error, "the %s %s cannot run: %s", list->noun, invocation.name, problem);
         origins_locate_value(origins, list->setting, program, error);

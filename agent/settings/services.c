@@ -1,71 +1,191 @@
 #include "agent/settings/services.h"
 
-#include "agent/settings/address_text.h"
+#include "agent/base/text_list.h"
+#include "agent/checks/target.h"
 #include "agent/settings/options.h"
+#include "cli/memory.h"
+#include "cli/plain_text.h"
 
+#include <assert.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
-const struct service_setting *service_settings_find(const struct service_settings *settings, const char *name) {
-    for (size_t i = 0; i < settings->count; i++) {
-        if (strcasecmp(settings->items[i].name, name) == 0) {
-            return &settings->items[i];
+#define BLANKS " \t\r\n"
+
+/* ---- Stored texts ---- */
+
+static const char *next_text(const char *text) {
+    return text + strlen(text) + 1;
+}
+
+static struct instance_id stored_id(const char *text) {
+    char word[INSTANCE_ID_SIZE];
+    struct instance_id id;
+    struct error ignored; /* the text is canonical */
+    snprintf(word, sizeof word, "%.*s", (int)strcspn(text + 1, " "), text + 1);
+    (void)instance_id_read(&id, word, &ignored);
+    return id;
+}
+
+/* Returns NULL if there is none. */
+static const char *find_text(const struct service_settings *settings, const struct instance_id *id) {
+    for (const char *text = settings->texts; *text != '\0'; text = next_text(text)) {
+        const struct instance_id other = stored_id(text);
+        if (instance_id_equal(&other, id)) {
+            return text;
         }
     }
     return NULL;
 }
 
-static bool read_service(const char *text, struct service_setting *service, struct error *error) {
-    const char *colon = strrchr(text, ':');
-    if (colon == NULL) {
-        return error_set(error, "\"%s\" has no port: NAME:PORT is expected, as in web:8080", text);
+static void remove_overridden(struct service_settings *settings, const char *service, char source) {
+    char *end = settings->texts;
+    for (const char *text = settings->texts, *next; *text != '\0'; text = next) {
+        next = next_text(text);
+        if (text[0] == source || strcasecmp(stored_id(text).service, service) != 0) {
+            memmove(end, text, (size_t)(next - text));
+            end += next - text;
+        }
     }
-    int length = colon - text < SERVICE_NAME_SIZE ? (int)(colon - text) : SERVICE_NAME_SIZE;
-    char name[SERVICE_NAME_SIZE + 1];
-    snprintf(name, sizeof name, "%.*s", length, text);
-    if (!service_name_is_valid(name)) {
-        return error_set(
-            error, "\"%.*s\" is not a service name: a DNS label of up to 63 letters, digits and hyphens is expected",
-            (int)(colon - text), text);
+    *end = '\0';
+}
+
+/* ---- Reading ---- */
+
+static bool store_instance(struct service_settings *settings, const struct instance_spec *spec, char source,
+                           struct error *error) {
+    char *words = instance_spec_format(spec), id[INSTANCE_ID_SIZE];
+    size_t size = strlen(words) + 2;
+    char *text = memory_resize(NULL, size, 1);
+    snprintf(text, size, "%c%s", source, words);
+    remove_overridden(settings, spec->id.service, source);
+    const char *known = find_text(settings, &spec->id);
+    bool good;
+    if (known != NULL) {
+        good = strcmp(known + strcspn(known, " "), text + strcspn(text, " ")) == 0 ||
+               error_set(error, "the instance %s is given twice, with different options",
+                         instance_id_format(&spec->id, id));
+    } else {
+        good = text_list_append(settings->texts, sizeof settings->texts, text) ||
+               error_set(error, "the services exceed the limit of %d characters in total", SERVICES_SIZE - 2);
     }
-    memcpy(service->name, name, sizeof service->name);
-    return address_text_read_port(colon + 1, &service->port, error);
+    free(text);
+    free(words);
+    return good;
+}
+
+/* A comma within the value of an option, as in `tag=a,b`, separates instances only if NAME: or a space follows. */
+static size_t instance_length(const char *text) {
+    bool is_in_value = false;
+    size_t at = 0;
+    for (; text[at] != '\0'; at++) {
+        if (text[at] == ',') {
+            const char *next = text + at + 1;
+            size_t word = strcspn(next, BLANKS ",:/=");
+            if (!is_in_value || next[word] == ':' || strcspn(next, BLANKS) == 0) {
+                break;
+            }
+        }
+        is_in_value = text[at] == '=' || (is_in_value && strchr(BLANKS, text[at]) == NULL);
+    }
+    return at;
 }
 
 bool service_settings_add(struct service_settings *settings, const char *text, unsigned source, struct error *error) {
-    struct service_setting service = {.source = source};
-    if (!read_service(text, &service, error)) {
+    struct instance_spec spec;
+    bool good = true;
+    assert(source <= 9);
+    while (*text != '\0' && good) {
+        size_t length = instance_length(text);
+        char *words = plain_trimmed(text, length);
+        good = *words == '\0' || (instance_spec_read_setting(&spec, words, error) &&
+                                  store_instance(settings, &spec, (char)('0' + source), error));
+        free(words);
+        text += length + (text[length] == ',');
+    }
+    return good;
+}
+
+/* ---- Using ---- */
+
+/* An instance of the same name at the member's address takes precedence. */
+static bool read_tags(const struct agent_options *options, struct instance_spec *spec) {
+    const char *name = tag_list_find(&options->tags, "service", strlen("service"));
+    if (name == NULL || !service_name_is_valid(name)) {
         return false;
     }
-    const struct service_setting *known = service_settings_find(settings, service.name);
-    if (known != NULL && known->source == source && known->port != service.port) {
-        return error_set(error, "the service %s already has port %u, and a service has one port per member",
-                         known->name, known->port);
+    for (const char *text = options->services.texts; *text != '\0'; text = next_text(text)) {
+        const struct instance_id id = stored_id(text);
+        if (strcasecmp(id.service, name) == 0 && selkie_inet_is_unspecified(&id.address)) {
+            return false;
+        }
     }
-    if (known == NULL && settings->count == SERVICES_MAX) {
-        return error_set(error, "at most %d services are expected", SERVICES_MAX);
-    }
-    settings->items[known != NULL ? (size_t)(known - settings->items) : settings->count++] = service;
+    memset(spec, 0, sizeof *spec);
+    memcpy(spec->id.service, name, strlen(name) + 1);
     return true;
 }
 
-/* A --service with the same name takes precedence. */
-static const char *name_in_tags(const struct agent_options *options) {
-    const char *name = tag_list_find(&options->tags, "service", strlen("service"));
-    bool is_new = name != NULL && service_settings_find(&options->services, name) == NULL;
-    return is_new && service_name_is_valid(name) ? name : NULL;
+bool service_settings_next(const struct agent_options *options, size_t *cursor, struct instance_spec *spec) {
+    struct error ignored; /* the text is canonical */
+    if (*cursor == SERVICES_SIZE) {
+        return false;
+    }
+    const char *text = options->services.texts + *cursor;
+    if (*text == '\0') {
+        *cursor = SERVICES_SIZE;
+        return read_tags(options, spec);
+    }
+    *cursor += strlen(text) + 1;
+    return instance_spec_read_setting(spec, text + 1, &ignored);
 }
 
-const char *service_settings_next(const struct agent_options *options, const char *last) {
-    const struct service_settings *services = &options->services;
-    size_t i = 0;
-    while (i < services->count && last != NULL && services->items[i].name != last) {
-        i++;
+bool service_settings_have(const struct agent_options *options, const struct instance_id *id) {
+    struct instance_spec tagged;
+    return find_text(&options->services, id) != NULL ||
+           (read_tags(options, &tagged) && instance_id_equal(&tagged.id, id));
+}
+
+/* A typo in the name would leave the service without a health check. */
+static bool check_has_instance(const struct agent_options *options, const char *check, struct error *error) {
+    struct instance_spec spec;
+    int length = (int)strcspn(check, "=");
+    for (size_t cursor = 0; service_settings_next(options, &cursor, &spec);) {
+        if (check_is_for(check, &spec.id)) {
+            return true;
+        }
     }
-    i += last != NULL;
-    if (i < services->count) {
-        return services->items[i].name;
+    bool has_port = memchr(check, ':', (size_t)length) != NULL;
+    return error_set(error, "--check %.*s: this member has no such service: add --service %.*s%s", length, check,
+                     length, check, has_port ? "" : ":PORT");
+}
+
+static bool check_options_have_checks(const struct agent_options *options, const struct instance_spec *spec,
+                                      struct error *error) {
+    bool has_check = false, has_http_check = false;
+    char id[INSTANCE_ID_SIZE];
+    struct target target;
+    for (const char *check = NULL; (check = check_list_next(&options->checks, &spec->id, check)) != NULL;) {
+        has_check = true;
+        has_http_check =
+            has_http_check || (target_read(&target, check_target(check), error) && target.kind == TARGET_HTTP);
     }
-    return i == services->count ? name_in_tags(options) : NULL;
+    if (!instance_spec_validate_with(spec, has_check, has_http_check, error)) {
+        error_prefix(error, "--service %s: ", instance_id_format(&spec->id, id));
+        return false;
+    }
+    return true;
+}
+
+bool service_settings_check(const struct agent_options *options, struct error *error) {
+    struct instance_spec spec;
+    bool good = true;
+    for (const char *check = options->checks.texts; good && *check != '\0'; check = next_text(check)) {
+        good = check_has_instance(options, check, error);
+    }
+    for (size_t cursor = 0; good && service_settings_next(options, &cursor, &spec);) {
+        good = check_options_have_checks(options, &spec, error);
+    }
+    return good;
 }

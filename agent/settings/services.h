@@ -1,35 +1,32 @@
-/* The services of this member, as --service gives them: `web:8080`. Names are case-insensitive. */
+/* The instances of this member, as --service gives them: `web:8080 tag=canary`. */
 #ifndef SELKIE_AGENT_SETTINGS_SERVICES_H
 #define SELKIE_AGENT_SETTINGS_SERVICES_H
 
 #include "agent/services/instance.h"
 
 #include <stddef.h>
-#include <stdint.h>
 
-enum { SERVICES_MAX = 100 /* the member data cannot hold more */ };
+enum { SERVICES_SIZE = 32768 };
 
 struct agent_options;
 
-struct service_setting {
-    char name[SERVICE_NAME_SIZE];
-    uint16_t port;
-    unsigned source; /* where it was set: flags, environment or file */
-};
-
+/* A text list (base/text_list.h). Each text is a digit for the source, and the canonical words of an instance. */
 struct service_settings {
-    struct service_setting items[SERVICES_MAX];
-    size_t count;
+    char texts[SERVICES_SIZE];
 };
 
-/* Add `web:8080`, or change the port that another source gave to the service. */
+/* Adds instances, which are separated by commas. They replace the instances of the same services from other sources.
+ * `source` is at most 9. */
 bool service_settings_add(struct service_settings *settings, const char *text, unsigned source, struct error *error);
 
-/* Returns NULL if there is none with this name. */
-const struct service_setting *service_settings_find(const struct service_settings *settings, const char *name);
+/* Iterates over the instances of --service, and then the service that the tags describe, whose port is 0. The cursor
+ * starts as 0. */
+bool service_settings_next(const struct agent_options *options, size_t *cursor, struct instance_spec *spec);
 
-/* Iterates over the service names of this member: those of --service, and then the one that its tags describe. Pass
- * NULL as `last` to start. */
-const char *service_settings_next(const struct agent_options *options, const char *last);
+/* Returns true if service_settings_next yields this instance. */
+bool service_settings_have(const struct agent_options *options, const struct instance_id *id);
+
+/* Validates --service and --check against each other. */
+bool service_settings_check(const struct agent_options *options, struct error *error);
 
 #endif

@@ -145,7 +145,8 @@ static bool read_flags(struct agent_options *options, const struct arguments *ar
         const struct setting *setting = flag->found.setting;
         const char *value = flag->value != NULL ? flag->value : "";
         if (!found_setting_read(&flag->found, options, value, error)) {
-            bool is_secret = setting->kind == SETTING_COMMAND_FUNCTION && value[redact_length(value)] != '\0';
+            bool is_command = setting->kind == SETTING_COMMAND_FUNCTION;
+            bool is_secret = is_command ? value[redact_length(value)] != '\0' : strchr(value, '?') != NULL;
             const char *shown = is_secret ? "" : value;
             error_prefix(error, "--%s%s%s: ", setting->name, *shown != '\0' ? " " : "", shown);
             return false;

@@ -418,7 +418,8 @@ struct selkie_host {
                                returns: for programs that hand messages to another thread */
 
     /* Returns why a service of this node fails its health check, for operators who ask through another member, or NULL
-     * if the reason is unknown. */
+     * if the reason is unknown. If the service has several instances, `service` names one of them: "web:8081", or
+     * "web:172.17.0.2:80" if it has its own address. */
     const char *(*explain_service)(void *ctx, const char *service);
 
     /* The leader has changed: to another member, to this node, to another term, or to none (NULL). *leader is valid

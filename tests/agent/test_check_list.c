@@ -7,6 +7,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include <cmocka.h>
@@ -19,7 +20,12 @@ static void hosts_and_ports_are_parsed(void **state) {
         unsigned port;
         const char *path;
     } cases[] = {
-        {"tcp:8080", TARGET_TCP, "localhost", 8080, ""},
+        {"tcp:8080", TARGET_TCP, "", 8080, ""},
+        {"tcp", TARGET_TCP, "", 0, ""},
+        {"tcp every=1s", TARGET_TCP, "", 0, ""},
+        {"every=1s tcp:80 timeout=1s", TARGET_TCP, "", 80, ""},
+        {"http:/health?a=b status=404", TARGET_HTTP, "", 0, "/health?a=b"},
+        {"http://:81 host=a", TARGET_HTTP, "", 81, ""},
         {"tcp://db-1:5432", TARGET_TCP, "db-1", 5432, ""},
         {"TCP:[::1]:80", TARGET_TCP, "::1", 80, ""},
         {"tcp:[fe80::1%eth0]:80", TARGET_TCP, "fe80::1%eth0", 80, ""},
@@ -70,13 +76,16 @@ static void mistakes_are_explained(void **state) {
         {"web=tcp:65536", "\"65536\" is not a port"},
         {"web=tcp:db-1:5432x", "\"5432x\" is not a port"},
         {"web=tcp:99999999999999999999", "is not a port"},
-        {"web=tcp::80", "\"\" is not a host"},
+        {"web=tcp evry=1s", "did you mean every?"},
+        {"web=tcp every=1s now", "unexpected text after an option"},
+        {"web=every=1s tcp every=2s", "every: it is given twice"},
+        {"web=every=1s", "a program, tcp:PORT"},
+        {"web=status=404 ./check", "only apply to HTTP checks"},
+        {"web:http=tcp", "SERVICE=CHECK is expected"},
         {"web=tcp:a b:80", "unexpected text after \"a\""},
         {"web=tcp:[]:80", "\"[]\" is not a host"},
         {long_host, "at most 253 bytes"},
         {"web=https://localhost", "use a program, such as curl -fsS https://localhost"},
-        {"web=http://", "\"\" is not a host"},
-        {"web=http://:80/", "\"\" is not a host"},
         {"web=http://a:/", "\"\" is not a port"},
         {"web=http://a/b c", "%20 for a space"},
         {"web=http://a/\r\nHost:", "must be percent-encoded"},
@@ -97,17 +106,93 @@ static void mistakes_are_explained(void **state) {
     assert_int_equal(list.texts[0], '\0');
 }
 
-static void a_list_knows_which_services_have_checks(void **state) {
+static unsigned count_checks(const struct check_list *list, const char *instance) {
+    struct instance_id id;
+    struct error error;
+    unsigned count = 0;
+    assert_true(instance_id_read(&id, instance, &error));
+    for (const char *check = NULL; (check = check_list_next(list, &id, check)) != NULL;) {
+        count++;
+    }
+    return count;
+}
+
+static void a_list_knows_which_instances_have_checks(void **state) {
     static struct check_list list;
     struct error error;
     (void)state;
-    assert_true(check_list_add(&list, "web=tcp:1", &error));
-    assert_true(check_list_add(&list, "Db=tcp:2", &error));
-    assert_true(check_list_has(&list, "WEB"));
-    assert_true(check_list_has(&list, "db"));
-    assert_false(check_list_has(&list, "we"));
-    assert_false(check_list_has(&list, "web=tcp:1"));
-    assert_false(check_list_has(&list, ""));
+    assert_true(check_list_add(&list, "web=tcp", &error));
+    assert_true(check_list_add(&list, "Web:81=tcp", &error));
+    assert_true(check_list_add(&list, "web:[fd00::2]:81=tcp", &error));
+    assert_int_equal(count_checks(&list, "WEB:80"), 1);
+    assert_int_equal(count_checks(&list, "web:81"), 2);
+    assert_int_equal(count_checks(&list, "web:[fd00::1]:81"), 2);
+    assert_int_equal(count_checks(&list, "web:[fd00::2]:81"), 3);
+    assert_int_equal(count_checks(&list, "we:81"), 0);
+}
+
+static void a_check_connects_to_the_address_that_clients_use(void **state) {
+    static const struct {
+        const char *text;
+        bool has_own_address, is_behind_nat;
+        const char *resolved;
+    } cases[] = {
+        {"tcp", false, false, "tcp:[fd00::5]:80"},
+        {"tcp:80", false, false, "tcp:[fd00::5]:80"},
+        {"tcp:80", false, true, "tcp:localhost:80"},
+        {"tcp:81", false, false, "tcp:localhost:81"},
+        {"tcp:81", true, false, "tcp:[fd00::5]:81"},
+        {"tcp://:81", false, false, "tcp:[fd00::5]:81"},
+        {"tcp:localhost:80", true, false, "tcp:localhost:80"},
+        {"http:/a?secret", false, false, "http://[fd00::5]:80/a"},
+        {"http://:81/a", false, true, "http://localhost:81/a"},
+        {"http://b/a every=1s", true, false, "http://b:80/a"},
+    };
+    struct target target;
+    struct error error;
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct target_instance instance = {.has_own_address = cases[i].has_own_address,
+                                           .is_behind_nat = cases[i].is_behind_nat};
+        assert_true(selkie_inet_parse(&instance.address, "[fd00::5]:80"));
+        assert_true(target_read(&target, cases[i].text, &error));
+        target_resolve(&target, &instance);
+        char *name = target_public_name(&target);
+        assert_string_equal(name, cases[i].resolved);
+        free(name);
+    }
+}
+
+static void shell_syntax_and_bare_addresses_are_mistakes(void **state) {
+    static const char *const cases[][2] = {
+        {"a | b", "sh -c"},
+        {"a && b", "sh -c"},
+        {"a || b", "sh -c"},
+        {"a ; b", "sh -c"},
+        {"a x; b", "sh -c"},
+        {"a > b", "sh -c"},
+        {"a 2>&1", "sh -c"},
+        {"a >/dev/null", "sh -c"},
+        {"sh -c 'a' | b", "sh -c"},
+        {"localhost:8080", "tcp:"},
+        {"10.0.0.5:80/health", "http://"},
+        {"sh -c 'a | b; c'", NULL},
+        {"a '|' \";\"", NULL},
+        {"pgrep a|b", NULL},
+        {"a -w >5", NULL},
+        {"./a:80", NULL},
+        {"tcp:80", NULL},
+    };
+    struct target target;
+    struct error error;
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        assert_true(target_read(&target, cases[i][0], &error));
+        const char *mistake = target_mistake(&target), *expected = cases[i][1];
+        if (expected != NULL ? mistake == NULL || strstr(mistake, expected) == NULL : mistake != NULL) {
+            fail_msg("%s: %s", cases[i][0], mistake != NULL ? mistake : "no mistake");
+        }
+    }
 }
 
 static void a_list_has_a_limit(void **state) {
@@ -126,8 +211,12 @@ static void a_list_has_a_limit(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(hosts_and_ports_are_parsed), cmocka_unit_test(all_else_is_a_program),
-        cmocka_unit_test(mistakes_are_explained),     cmocka_unit_test(a_list_knows_which_services_have_checks),
+        cmocka_unit_test(hosts_and_ports_are_parsed),
+        cmocka_unit_test(all_else_is_a_program),
+        cmocka_unit_test(mistakes_are_explained),
+        cmocka_unit_test(a_list_knows_which_instances_have_checks),
+        cmocka_unit_test(a_check_connects_to_the_address_that_clients_use),
+        cmocka_unit_test(shell_syntax_and_bare_addresses_are_mistakes),
         cmocka_unit_test(a_list_has_a_limit),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

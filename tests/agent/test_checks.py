@@ -73,7 +73,7 @@ class Checks(unittest.TestCase):
         second = self.agents.start(join=first)
         until(lambda: states(second) == {"web": "failing", "db": "passing"}, first, second)
         until(lambda: reasons(first) == {"web": f"{check}: exit code 3: no file", "db": None}, first)
-        self.wait_for_log(first, f"the service WEB is failing: {check}: ")
+        self.wait_for_log(first, f"the service web is failing: {check}: ")
         good.touch()
         until(lambda: states(second)["web"] == "passing", first, second)
         good.unlink()

@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 
 #include <cmocka.h>
 
@@ -19,7 +20,9 @@ struct service {
     const char *answer; /* NULL: none, and the connection stays open */
     char request[1000];
     uint16_t port;
+    bool stays_open; /* after the answer */
     unsigned ended;
+    enum health_result result;
     char complaint[400];
 };
 
@@ -38,7 +41,9 @@ static void on_closed(uv_handle_t *handle) {
 static void on_written(uv_write_t *write, int status) {
     struct client *client = write->data;
     assert_int_equal(status, 0);
-    uv_close((uv_handle_t *)&client->tcp, on_closed);
+    if (!client->service->stays_open) {
+        uv_close((uv_handle_t *)&client->tcp, on_closed);
+    }
 }
 
 static void provide_buffer(uv_handle_t *handle, size_t size, uv_buf_t *buffer) {
@@ -56,7 +61,9 @@ static void on_request(uv_stream_t *stream, ssize_t size, const uv_buf_t *buffer
         uv_close((uv_handle_t *)stream, on_closed);
     } else if (service->answer != NULL && strstr(service->request, "\r\n\r\n") != NULL) {
         uv_buf_t answer = uv_buf_init((char *)service->answer, (unsigned)strlen(service->answer));
-        (void)uv_read_stop(stream);
+        if (!service->stays_open) {
+            (void)uv_read_stop(stream);
+        }
         assert_int_equal(uv_write(&client->write, stream, &answer, 1, on_written), 0);
     }
 }
@@ -101,8 +108,10 @@ static void end_service(struct service *service) {
 
 /* ---- Checks ---- */
 
-static void on_ended(void *context, const char *complaint) {
+static void on_ended(void *context, enum health_result result, const char *complaint) {
     struct service *service = context;
+    assert_int_equal(result == RESULT_PASSED, complaint == NULL);
+    service->result = result;
     service->ended++;
     snprintf(service->complaint, sizeof service->complaint, "%s", complaint != NULL ? complaint : "passed");
 }
@@ -149,6 +158,40 @@ static void the_status_decides(void **state) {
     end_service(service);
 }
 
+static void a_body_need_not_end(void **state) {
+    struct service *service = start_service();
+    (void)state;
+    service->stays_open = true;
+    service->answer = "HTTP/1.1 200 OK\r\n\r\ndata: 1\n";
+    assert_string_equal(check(service, "http://127.0.0.1:%u/"), "passed");
+    service->answer = "HTTP/1.1 503 No\r\n\r\nbusy\n";
+    assert_string_equal(check(service, "http://127.0.0.1:%u/"), "HTTP 503: busy");
+    end_service(service);
+}
+
+static void options_set_the_host_and_the_accepted_statuses(void **state) {
+    struct service *service = start_service();
+    (void)state;
+    service->answer = "HTTP/1.1 401 No\r\nContent-Length: 0\r\n\r\n";
+    assert_string_equal(check(service, "http://127.0.0.1:%u/a host=shop.example status=401"), "passed");
+    assert_non_null(strstr(service->request, "GET /a HTTP/1.1\r\nHost: shop.example\r\n"));
+    service->answer = "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n";
+    assert_string_equal(check(service, "http://127.0.0.1:%u/a status=401"), "HTTP 200");
+    end_service(service);
+}
+
+static void a_lack_of_descriptors_is_no_result(void **state) {
+    struct service *service = start_service();
+    struct rlimit usual;
+    (void)state;
+    assert_int_equal(getrlimit(RLIMIT_NOFILE, &usual), 0);
+    assert_int_equal(setrlimit(RLIMIT_NOFILE, &(struct rlimit){3, usual.rlim_max}), 0);
+    (void)check(service, "tcp:localhost:%u");
+    assert_int_equal(setrlimit(RLIMIT_NOFILE, &usual), 0);
+    assert_int_equal(service->result, RESULT_NONE);
+    end_service(service);
+}
+
 static void requests_name_path_and_host(void **state) {
     struct service *service = start_service();
     char expected[100];
@@ -165,11 +208,11 @@ static void requests_name_path_and_host(void **state) {
 static void a_port_passes_if_somebody_listens(void **state) {
     struct service *service = start_service();
     (void)state;
-    assert_string_equal(check(service, "tcp:%u"), "passed");
+    assert_string_equal(check(service, "tcp:localhost:%u"), "passed");
     assert_string_equal(check(service, "tcp:127.0.0.1:%u"), "passed");
     uv_close((uv_handle_t *)&service->listener, NULL);
     (void)uv_run(&service->loop, UV_RUN_DEFAULT);
-    assert_string_equal(check(service, "tcp:%u"), "connection refused");
+    assert_string_equal(check(service, "tcp:localhost:%u"), "connection refused");
     assert_string_equal(check(service, "http://localhost:%u/"), "connection refused");
     end_service(service);
 }
@@ -201,6 +244,9 @@ static void a_connection_can_be_stopped(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_status_decides),
+        cmocka_unit_test(a_body_need_not_end),
+        cmocka_unit_test(options_set_the_host_and_the_accepted_statuses),
+        cmocka_unit_test(a_lack_of_descriptors_is_no_result),
         cmocka_unit_test(requests_name_path_and_host),
         cmocka_unit_test(a_port_passes_if_somebody_listens),
         cmocka_unit_test(a_connection_can_be_stopped),

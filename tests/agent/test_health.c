@@ -5,18 +5,18 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdio.h>
+#include <string.h>
 
 #include <cmocka.h>
 
-/* Add results: p passed, f failed, l late. Returns the states after each of them: u unknown, P passing, F failing. */
-static const char *states_after(const char *results, char states[20]) {
+/* Add results: p passed, f failed, l late, n none. Returns the states after each: u unknown, P passing, F failing. */
+static const char *states_after(const char *results, unsigned failures, char states[20]) {
     struct health health = {.state = HEALTH_UNKNOWN};
     size_t i = 0;
     for (; results[i] != '\0'; i++) {
         enum health_state before = health.state;
-        bool has_changed = health_add(&health, results[i] == 'p'   ? RESULT_PASSED
-                                               : results[i] == 'f' ? RESULT_FAILED
-                                                                   : RESULT_LATE);
+        const char *letters = "pfln"; /* in the order of enum health_result */
+        bool has_changed = health_add(&health, (enum health_result)(strchr(letters, results[i]) - letters), failures);
         assert_int_equal(has_changed, health.state != before);
         states[i] = "uPF"[health.state];
     }
@@ -32,14 +32,22 @@ static void two_failures_in_a_row_make_a_service_fail(void **state) {
         {"fp", "uP"},         {"p", "P"},
         {"plfp", "PPPP"}, /* after a pause of the machine, the late result and one more */
         {"pflp", "PPPP"},     {"plpl", "PPPP"},
-        {"pllll", "PPPPF"}, /* a machine that is always slow must not hide a failure */
-        {"pfflf", "PPFFF"},
+        {"pllll", "PPPPF"},                           /* a machine that is always slow must not hide a failure */
+        {"pfflf", "PPFFF"},   {"pnnnfnf", "PPPPPPF"}, /* the agent's own trouble is no result */
+        {"nnffn", "uuuFF"},
     };
     char states[20];
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
-        assert_string_equal(states_after(cases[i][0], states), cases[i][1]);
+        assert_string_equal(states_after(cases[i][0], 0, states), cases[i][1]);
     }
+}
+
+static void a_check_has_its_own_number_of_failures(void **state) {
+    char states[20];
+    (void)state;
+    assert_string_equal(states_after("pfp", 1, states), "PFP");
+    assert_string_equal(states_after("pfffpffff", 4, states), "PPPPPPPPF");
 }
 
 static void after_a_failure_the_next_check_comes_soon(void **state) {
@@ -53,7 +61,7 @@ static void after_a_failure_the_next_check_comes_soon(void **state) {
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         struct health health = {.state = HEALTH_UNKNOWN};
-        (void)health_add(&health, cases[i].result);
+        (void)health_add(&health, cases[i].result, 0);
         assert_int_equal(health_pause_ms(&health, cases[i].every_ms), cases[i].pause_ms);
     }
 }
@@ -68,6 +76,7 @@ static void a_check_takes_no_longer_than_makes_sense(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(two_failures_in_a_row_make_a_service_fail),
+        cmocka_unit_test(a_check_has_its_own_number_of_failures),
         cmocka_unit_test(after_a_failure_the_next_check_comes_soon),
         cmocka_unit_test(a_check_takes_no_longer_than_makes_sense),
     };

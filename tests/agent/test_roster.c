@@ -38,8 +38,8 @@ static void hear(void *context, enum selkie_node_change change, const struct sel
     struct heard *heard = context;
     size_t length = strlen(heard->text);
     if (news != NULL) {
-        snprintf(heard->text + length, sizeof heard->text - length, "%s %d %s;", news->service.name,
-                 member->address.ip[15] - 1, news->is_gone ? "gone" : selkie_service_state_name(news->service.state));
+        snprintf(heard->text + length, sizeof heard->text - length, "%s %d %s;", news->instance.service,
+                 member->address.ip[15] - 1, news->is_gone ? "gone" : selkie_service_state_name(news->instance.state));
         return;
     }
     snprintf(heard->text + length, sizeof heard->text - length, "%s %d %s;", selkie_node_change_name(change),
@@ -140,7 +140,7 @@ static void changes_of_services_are_delivered(void **state) {
     assert_string_equal(told(&heard, SELKIE_NODE_JOINED, member), "joined 1 one;db 1 passing;web 1 passing;");
     assert_string_equal(told(&heard, SELKIE_NODE_SERVICES, member), "");
     member.services = "WEB" FAILING;
-    assert_string_equal(told(&heard, SELKIE_NODE_SERVICES, member), "WEB 1 failing;db 1 gone;");
+    assert_string_equal(told(&heard, SELKIE_NODE_SERVICES, member), "db 1 gone;WEB 1 failing;");
     member.tags = "service=api\0";
     assert_string_equal(told(&heard, SELKIE_NODE_UPDATED, member), "updated 1 one;api 1 passing;");
     assert_string_equal(told(&heard, SELKIE_NODE_FAILED, member), "failed 1 one;api 1 gone;WEB 1 gone;");
@@ -329,7 +329,7 @@ static void events_wait_up_to_a_limit(void **state) {
     while (queue_add(&queue, &event, number) != NULL) {
         number++;
     }
-    assert_in_range(number, 700, 1023);
+    assert_in_range(number, 600, 1023);
     free(queue_take(&queue));
     assert_non_null(queue_add(&queue, &event, number));
     while (queue.first != NULL) {

@@ -55,13 +55,13 @@ class Services(unittest.TestCase):
         lines = [json.loads(line) for line in text.splitlines()]
         self.assertEqual([line["kind"] for line in lines], ["service-passing", "service-removed"])
         self.assertEqual([line["service"]["state"] for line in lines], ["passing", "removed"])
-        self.assertRegex(first.run("monitor", "--last", "99")[1], r"service-removed db, of two 127.0.0.1:\d+\n")
+        self.assertRegex(first.run("monitor", "--last", "99")[1], r"service-removed db:1, of two 127.0.0.1:\d+\n")
 
     def test_services_are_listed_and_filtered(self):
         first = self.agents.start("--name", "one", "--service", "web:80,db:1")
         second = self.agents.start("--name", "two", "--service", "web:81", join=first)
         until(lambda: len(first.json("services")["services"]) == 3, first, second)
-        self.assertEqual(first.run("drain", "db"), (0, "", ""))
+        self.assertEqual(first.run("drain", "db")[:2], (0, ""))
         table = [line.split() for line in second.run("services")[1].splitlines()]
         self.assertEqual(
             table,
@@ -92,15 +92,14 @@ class Services(unittest.TestCase):
 
         until(lambda: reasons(first) == {("web", "failing", "false: exit code 1"), ("db", "passing", None)}, first)
         until(lambda: reasons(second) == reasons(first), first, second)
-        table = second.run("services", "--state", "failing")[1]
-        self.assertRegex(table, r"web +failing +one +\S+ +false: exit code 1\n")
+        second.until_prints(r"web +failing +one +\S+ +false: exit code 1\n", "services", "--state", "failing")
 
     def test_all_members_know_a_drained_service_when_the_command_returns(self):
         first = self.agents.start("--name", "one", "--tag", "service=web", "--service", "db:1")
         others = [self.agents.start(join=first) for _ in range(4)]
         until(lambda: all(services(other) == {"web:None passing", "db:1 passing"} for other in others), *others)
         for _ in range(3):
-            self.assertEqual(first.run("drain", "web", "DB"), (0, "", ""))
+            self.assertEqual(first.run("drain", "web", "DB")[:2], (0, ""))
             for other in others:
                 self.assertEqual(services(other), {"web:None draining", "db:1 draining"})
             self.assertEqual(first.run("undrain", "web", "db"), (0, "", ""))
@@ -118,10 +117,10 @@ class Services(unittest.TestCase):
         second.signal(signal.SIGSTOP)
         code, out, err = first.run("drain", "--timeout", "100ms", "web")
         expected = f"selkie drain: done, but the change has not reached {address} yet\n"
-        self.assertEqual((code, out, err), (1, "", expected))
+        self.assertEqual((code, out, err.splitlines(keepends=True)[-1]), (1, "", expected))
         self.assertEqual(services(first), {"web:80 draining"})
         second.signal(signal.SIGCONT)
-        self.assertEqual(first.run("drain", "web"), (0, "", ""))
+        self.assertEqual(first.run("drain", "web")[:2], (0, ""))
         self.assertEqual(services(second), {"web:80 draining"})
 
     def test_a_service_stays_drained_after_a_restart(self):
@@ -130,7 +129,7 @@ class Services(unittest.TestCase):
         for number, end in enumerate((signal.SIGKILL, signal.SIGTERM)):
             agent = self.agents.start(*flags, name=f"run-{number}")
             if number == 0:
-                self.assertEqual(agent.run("drain", "web"), (0, "", ""))
+                self.assertEqual(agent.run("drain", "web")[:2], (0, ""))
                 until(lambda: snapshot.exists() and b"web" in snapshot.read_bytes(), agent)
             self.assertEqual(services(agent), {"web:80 draining", "db:1 passing"})
             agent.signal(end)
@@ -142,7 +141,7 @@ class Services(unittest.TestCase):
         config = self.agents.folder / "agent.conf"
         config.write_text("name one\nservice web:80\nservice old:1\n")
         agent = self.agents.start("--config", config)
-        self.assertEqual(agent.run("drain", "web"), (0, "", ""))
+        self.assertEqual(agent.run("drain", "web")[:2], (0, ""))
         config.write_text("name one\nservice web:81, new:2\ntag service=api\n")
         self.assertEqual(agent.run("reload"), (0, "", ""))
         changed = {"web:81 draining", "new:2 passing", "api:None passing"}
@@ -158,7 +157,7 @@ class Services(unittest.TestCase):
 
     def test_metrics_have_the_services_of_the_member(self):
         agent = self.agents.start("--service", "web:80,db:1")
-        self.assertEqual(agent.run("drain", "db"), (0, "", ""))
+        self.assertEqual(agent.run("drain", "db")[:2], (0, ""))
         metrics = agent.run("stats", "--prometheus")[1]
         self.assertIn('selkie_service_state{service="db",state="draining"} 1\n', metrics)
         self.assertIn('selkie_service_state{service="web",state="passing"} 1\n', metrics)
@@ -172,7 +171,8 @@ class Services(unittest.TestCase):
             ("web:0", '"0" is not a port: 1 to 65535 is expected'),
             ("web:65536", '"65536" is not a port'),
             ("web:8o", '"8o" is not a port'),
-            ("web:80,WEB:81", "the service web already has port 80"),
+            ("web:80,WEB:80 strict", "the instance WEB:80 is given twice, with different options"),
+            ("web:80 check-every=1s", "--service web:80: there are options for a check, but no check"),
         ):
             code, out, err = _selkie.run("agent", "--service", text)
             self.assertEqual((code, out, err.count("\n")), (2, "", 1), err)

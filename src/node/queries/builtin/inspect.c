@@ -6,6 +6,7 @@
 
 #include "base/fnv.h"
 #include "node/core/state.h"
+#include "node/members/service_list.h"
 #include "node/members/tags.h"
 
 /* ---- selkie:rtt ---- */
@@ -83,16 +84,47 @@ static size_t put_line(char *line, size_t capacity, const char *service, const c
     return size;
 }
 
+static bool has_other_instances(const struct selkie_node_member *self, const char *service) {
+    struct selkie_cursor cursor = {0};
+    struct selkie_node_instance instance;
+    unsigned count = 0;
+    while (selkie_node_next_instance(self, &cursor, &instance)) {
+        count += service_compare(instance.service, service) == 0;
+    }
+    return count > 1;
+}
+
+enum { INSTANCE_LABEL_SIZE = SERVICE_NAME_MAX + 1 + SELKIE_INET_TEXT_SIZE };
+
+/* Hosts and clients of version 0.2 know only services with one instance, and those by their name. */
+static void write_instance_label(const struct selkie_node_member *self, const struct selkie_node_instance *instance,
+                                 char label[INSTANCE_LABEL_SIZE]) {
+    char address[SELKIE_INET_TEXT_SIZE];
+    unsigned port = selkie_inet_port(&instance->address);
+    if (port == 0 || !has_other_instances(self, instance->service)) {
+        snprintf(label, INSTANCE_LABEL_SIZE, "%s", instance->service);
+    } else if (instance->has_own_address) {
+        snprintf(label, INSTANCE_LABEL_SIZE, "%s:%s", instance->service,
+                 selkie_inet_format(&instance->address, address));
+    } else {
+        snprintf(label, INSTANCE_LABEL_SIZE, "%s:%u", instance->service, port);
+    }
+}
+
 size_t service_query_answer(const selkie_node *node, char *answer, size_t capacity) {
-    struct selkie_cursor members = {0}, services = {0};
+    struct selkie_cursor members = {0}, instances = {0};
     struct selkie_node_member self;
-    struct selkie_node_service service;
+    struct selkie_node_instance instance;
+    char label[INSTANCE_LABEL_SIZE];
     size_t size = 0;
     (void)selkie_node_next(node, &members, &self);
-    while (node->host.explain_service != NULL && selkie_node_next_service(&self, &services, &service)) {
-        const char *reason = service.is_passing ? NULL : node->host.explain_service(node->host.ctx, service.name);
-        size += reason != NULL ? put_line(answer + size, capacity - size, service.name, reason, capacity / REASON_SHARE)
-                               : 0;
+    while (node->host.explain_service != NULL && selkie_node_next_instance(&self, &instances, &instance)) {
+        if (instance.health != SELKIE_HEALTH_PASSING) {
+            write_instance_label(&self, &instance, label);
+            const char *reason = node->host.explain_service(node->host.ctx, label);
+            size +=
+                reason != NULL ? put_line(answer + size, capacity - size, label, reason, capacity / REASON_SHARE) : 0;
+        }
     }
     return size;
 }

@@ -18,8 +18,9 @@ size_t rtt_query_answer(const selkie_node *node, const struct selkie_node_questi
 size_t view_query_answer(const selkie_node *node, const struct selkie_node_question *question, char *answer,
                          size_t capacity);
 
-/* Why services fail, for `selkie services`. The answer has one line per failing service, as many as fit:
- * "web: connection refused". */
+/* Why services fail, for `selkie services`. The answer has one line per instance that does not pass, as many as fit:
+ * "web: connection refused". If the service has several instances, the line begins with "web:8081: " or
+ * "web:172.17.0.2:80: ". */
 #define SERVICE_QUERY "selkie:services"
 size_t service_query_answer(const selkie_node *node, char *answer, size_t capacity);
 

@@ -1,0 +1,165 @@
+#include "agent/client/rotation.h"
+
+#include "agent/client/member_list.h"
+#include "agent/client/member_query.h"
+#include "agent/services/filter.h"
+#include "selkie/schedule.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <time.h>
+
+#define PAUSE_US 100000
+
+/* Returns false if the deadline has passed. */
+static bool pause_before(uint64_t deadline_us) {
+    static const struct timespec pause = {.tv_nsec = PAUSE_US * 1000L};
+    if (selkie_clock_us() >= deadline_us) {
+        return false;
+    }
+    (void)nanosleep(&pause, NULL);
+    return true;
+}
+
+json_t *rotation_list(const struct client_options *options, int *code, struct error *error) {
+    json_t *answer = client_request(options, "GET", "/v1/services", NULL, code, error);
+    if (answer == NULL) {
+        return NULL;
+    }
+    json_t *list = json_array();
+    (void)json_array_extend(list, json_object_get(answer, "services"));
+    json_decref(answer);
+    return list;
+}
+
+/* ---- The last instance ---- */
+
+static bool is_own(const json_t *service) {
+    return json_is_true(json_object_get(service, "self"));
+}
+
+/* Returns the first passing instance of a service, or NULL. */
+static const json_t *find_passing(const json_t *list, const char *name) {
+    const json_t *service;
+    size_t i;
+    json_array_foreach(list, i, service) {
+        if (strcmp(member_text(service, "state"), "passing") == 0 &&
+            strcasecmp(member_text(service, "name"), name) == 0) {
+            return service;
+        }
+    }
+    return NULL;
+}
+
+/* The agent lists its own instances first, so each service is named once. */
+void rotation_warn_of_last(const struct client_options *options, const json_t *before) {
+    struct error ignored;
+    const json_t *service;
+    size_t i;
+    int code;
+    json_t *after = rotation_list(options, &code, &ignored);
+    json_array_foreach(before, i, service) {
+        const char *name = member_text(service, "name");
+        if (after != NULL && is_own(service) && find_passing(before, name) == service &&
+            find_passing(after, name) == NULL) {
+            fprintf(stderr, "selkie: warning: %s has no passing instance left in the cluster\n", name);
+        }
+    }
+    json_decref(after);
+}
+
+/* ---- Waiting for health checks ---- */
+
+/* Returns the own instances that the selector chooses. NULL chooses those that are not drained. */
+static json_t *select_own(const json_t *list, const struct instance_id *selector) {
+    json_t *own = json_array(), *service;
+    size_t i;
+    json_array_foreach(list, i, service) {
+        if (is_own(service) && (selector != NULL || !json_is_true(json_object_get(service, "drained")))) {
+            json_append(own, json_incref(service));
+        }
+    }
+    json_t *selected = selector != NULL ? service_select(own, selector) : json_incref(own);
+    json_decref(own);
+    return selected;
+}
+
+static bool are_healthy(const json_t *instances, struct error *error) {
+    const json_t *service;
+    size_t i;
+    json_array_foreach(instances, i, service) {
+        if (!json_is_true(json_object_get(service, "passing"))) {
+            return error_set(error, "done, but %s does not pass its health checks yet: %s", service_id(service),
+                             member_text(service, "reason"));
+        }
+    }
+    return true;
+}
+
+int rotation_wait_until_healthy(const struct client_options *options, const char *instances, uint64_t deadline_us,
+                                struct error *error) {
+    struct instance_id selector;
+    if (instances != NULL && !instance_id_read(&selector, instances, error)) {
+        return EXIT_USAGE;
+    }
+    do {
+        int code;
+        json_t *list = rotation_list(options, &code, error);
+        if (list == NULL) {
+            return code;
+        }
+        json_t *selected = select_own(list, instances != NULL ? &selector : NULL);
+        bool is_done = are_healthy(selected, error);
+        json_decref(selected);
+        json_decref(list);
+        if (is_done) {
+            error->text[0] = '\0'; /* from an earlier poll */
+            return EXIT_SUCCESS;
+        }
+    } while (pause_before(deadline_us));
+    return EXIT_FAILURE;
+}
+
+/* ---- Waiting for propagation ---- */
+
+/* Members that have the latest data of this member give the same answer as its own agent. */
+static bool all_know(json_t *answers, const char *own_address, struct error *error) {
+    const char *own = member_text(answers, own_address), *address;
+    json_t *answer;
+    json_object_foreach(answers, address, answer) {
+        if (strcmp(json_string_value(answer), own) != 0 || *own == '\0') {
+            return error_set(error, "done, but the change has not reached %s yet", address);
+        }
+    }
+    return true;
+}
+
+static int wait_for_views(const struct client_options *options, const char *address, uint64_t deadline_us,
+                          struct error *error) {
+    const struct member_query query = {.name = "selkie:view", .payload = address};
+    do {
+        int code;
+        json_t *answers = member_query_send(options, &query, &code, error);
+        if (answers == NULL) {
+            return code;
+        }
+        bool is_known = all_know(answers, address, error);
+        json_decref(answers);
+        if (is_known) {
+            error->text[0] = '\0'; /* from an earlier poll */
+            return EXIT_SUCCESS;
+        }
+    } while (pause_before(deadline_us));
+    return EXIT_FAILURE;
+}
+
+int rotation_wait_until_known(const struct client_options *options, uint64_t deadline_us, struct error *error) {
+    int code;
+    json_t *agent = client_request(options, "GET", "/v1/agent", NULL, &code, error);
+    if (agent != NULL) {
+        code = wait_for_views(options, member_text(agent, "address"), deadline_us, error);
+        json_decref(agent);
+    }
+    return code;
+}

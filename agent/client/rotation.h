@@ -1,0 +1,23 @@
+/* What commands share that take instances of this machine out of rotation, or put them back. Deadlines are times of
+ * selkie_clock_us, and the functions that wait return an exit status. */
+#ifndef SELKIE_AGENT_CLIENT_ROTATION_H
+#define SELKIE_AGENT_CLIENT_ROTATION_H
+
+#include "agent/client/client.h"
+
+/* Returns the instances of all members, which the caller frees. On error, it returns NULL and sets *code. */
+json_t *rotation_list(const struct client_options *options, int *code, struct error *error);
+
+/* Warns on standard error of each service that had a passing instance on this machine in `before`, a result of
+ * rotation_list, and now has none anywhere. */
+void rotation_warn_of_last(const struct client_options *options, const json_t *before);
+
+/* Waits until the instances that NAME[:[ADDRESS:]PORT] selects pass their health checks. NULL selects all instances
+ * that are not drained. */
+int rotation_wait_until_healthy(const struct client_options *options, const char *instances, uint64_t deadline_us,
+                                struct error *error);
+
+/* Waits until all members have the latest state of this member. */
+int rotation_wait_until_known(const struct client_options *options, uint64_t deadline_us, struct error *error);
+
+#endif

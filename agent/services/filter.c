@@ -1,0 +1,86 @@
+#define _GNU_SOURCE /* FNM_CASEFOLD */
+#include "agent/services/filter.h"
+
+#include "cli/json.h"
+#include "cli/suggestion.h"
+
+#include <fnmatch.h>
+#include <stdio.h>
+#include <string.h>
+
+static const char *const state_names[FILTER_STATE_COUNT + 1] = {"passing", "failing", "draining", "starting", NULL};
+
+bool service_filter_add_state(struct service_filter *filter, const char *state, struct error *error) {
+    size_t i = 0;
+    while (i < FILTER_STATE_COUNT && strcmp(state_names[i], state) != 0) {
+        i++;
+    }
+    if (i == FILTER_STATE_COUNT) {
+        return suggestion_refuse("state", state, state_names, error);
+    }
+    filter->has_state[i] = filter->has_any_state = true;
+    return true;
+}
+
+static const char *text_of(const json_t *service, const char *field) {
+    const char *text = json_string_value(json_object_get(service, field));
+    return text != NULL ? text : "";
+}
+
+const char *service_shown_state(const json_t *service) {
+    const char *state = text_of(service, "state");
+    return strcmp(state, "failing") == 0 && strcmp(text_of(service, "health"), "starting") == 0 ? "starting" : state;
+}
+
+const char *service_id(const json_t *service) {
+    return text_of(service, json_object_get(service, "id") != NULL ? "id" : "name");
+}
+
+static bool has_state(const struct service_filter *filter, const json_t *service) {
+    for (size_t i = 0; i < FILTER_STATE_COUNT; i++) {
+        if (filter->has_state[i] && (strcmp(text_of(service, "state"), state_names[i]) == 0 ||
+                                     strcmp(service_shown_state(service), state_names[i]) == 0)) {
+            return true;
+        }
+    }
+    return !filter->has_any_state;
+}
+
+bool service_filter_matches(const struct service_filter *filter, const json_t *service) {
+    return has_state(filter, service) &&
+           (filter->name == NULL || fnmatch(filter->name, text_of(service, "name"), FNM_CASEFOLD) == 0) &&
+           (filter->member == NULL || fnmatch(filter->member, text_of(service, "member"), 0) == 0);
+}
+
+/* ---- Selecting ---- */
+
+static bool has_id(const json_t *service, const struct instance_id *selector) {
+    struct instance_id id;
+    struct error ignored;
+    return selkie_inet_port(&selector->address) != 0 && instance_id_read(&id, service_id(service), &ignored) &&
+           instance_id_equal(&id, selector);
+}
+
+/* Compares with the address that clients use, so that NAME:ADDRESS:PORT also works with the member's address. */
+static bool has_name_and_address(const json_t *service, const struct instance_id *selector) {
+    struct instance_id id = {.service = ""};
+    snprintf(id.service, sizeof id.service, "%s", text_of(service, "name"));
+    bool has_port = selkie_inet_parse(&id.address, text_of(service, "address"));
+    return (has_port || selkie_inet_port(&selector->address) == 0) && instance_id_selects(selector, &id);
+}
+
+json_t *service_select(const json_t *services, const struct instance_id *selector) {
+    json_t *selected = json_array(), *service;
+    size_t i;
+    json_array_foreach(services, i, service) {
+        if (has_id(service, selector)) {
+            (void)json_array_clear(selected);
+            json_append(selected, json_incref(service));
+            break;
+        }
+        if (has_name_and_address(service, selector)) {
+            json_append(selected, json_incref(service));
+        }
+    }
+    return selected;
+}

@@ -1,0 +1,34 @@
+/* Filters and selects instances in the JSON format of docs/api.md, for the agent and its clients. The clients may talk
+ * to an agent of version 0.2, whose instances lack some fields. */
+#ifndef SELKIE_AGENT_SERVICES_FILTER_H
+#define SELKIE_AGENT_SERVICES_FILTER_H
+
+#include "agent/services/instance.h"
+
+#include <jansson.h>
+
+enum { FILTER_STATE_COUNT = 4 };
+
+/* Names can contain * and ?. NULL: any. */
+struct service_filter {
+    const char *name, *member;
+    bool has_state[FILTER_STATE_COUNT], has_any_state;
+};
+
+bool service_filter_add_state(struct service_filter *filter, const char *state, struct error *error);
+
+/* A starting instance matches both "starting" and, as in version 0.2, "failing". */
+bool service_filter_matches(const struct service_filter *filter, const json_t *service);
+
+/* Returns the state as people see it: "passing", "starting", "failing" or "draining". */
+const char *service_shown_state(const json_t *service);
+
+/* Returns the text that identifies an instance within its member. */
+const char *service_id(const json_t *service);
+
+/* Returns those instances of one member that the selector chooses, as a list that the caller frees. A name chooses all
+ * instances of a service. NAME:PORT chooses the instance at the member's address, or if there is none, all instances
+ * with that port. */
+json_t *service_select(const json_t *services, const struct instance_id *selector);
+
+#endif

@@ -1,0 +1,324 @@
+#include "agent/services/services.h"
+
+#include "agent/agent_state.h"
+#include "agent/events/describe.h"
+#include "agent/events/notify.h"
+#include "agent/own_member.h"
+#include "agent/services/filter.h"
+#include "agent/settings/address_text.h"
+#include "cli/suggestion.h"
+
+#include <string.h>
+#include <strings.h>
+
+/* New checks start one after another, so that many programs do not start at once. */
+enum { FIRST_CHECKS_WITHIN_MS = 1000, FIRST_CHECKS_STEP_MAX_MS = 20 };
+
+/* ---- The list ---- */
+
+static struct own_instance *find_by_id(const struct agent *agent, const struct instance_id *id) {
+    struct own_instance *instance = agent->services.first;
+    while (instance != NULL && !instance_id_equal(&instance->spec.id, id)) {
+        instance = instance->next;
+    }
+    return instance;
+}
+
+/* Returns NULL for a service that `selkie tags` has added. */
+static struct own_instance *find_by_view(const struct agent *agent, const struct selkie_node_instance *in_node) {
+    struct own_instance *instance = agent->services.first;
+    while (instance != NULL && !own_instance_matches(instance, in_node)) {
+        instance = instance->next;
+    }
+    return instance;
+}
+
+static struct own_instance *add_instance(struct agent *agent, enum instance_origin origin, bool has_checks) {
+    struct own_instance **end = &agent->services.first;
+    while (*end != NULL) {
+        end = &(*end)->next;
+    }
+    *end = own_instance_new(agent, origin, has_checks);
+    return *end;
+}
+
+static void free_withdrawn(struct agent *agent) {
+    for (struct own_instance **at = &agent->services.first, *instance; (instance = *at) != NULL;) {
+        if (instance->is_offered) {
+            at = &instance->next;
+        } else {
+            *at = instance->next;
+            own_instance_free(instance);
+        }
+    }
+}
+
+static void notify_if_running(struct agent *agent) {
+    if (agent->services.is_running) {
+        notify_own_data(agent);
+    }
+}
+
+/* ---- The service in the tags, which any instance of that name at the member's address hides ---- */
+
+static bool hides_tags(const struct instance_id *id, const char *service_tag) {
+    return service_tag != NULL && strcasecmp(id->service, service_tag) == 0 &&
+           selkie_inet_is_unspecified(&id->address) && selkie_inet_port(&id->address) != 0;
+}
+
+static const char *tag_value(const struct tag_list *tags, const char *key) {
+    const char *value = tag_list_find(tags, key, strlen(key));
+    return value != NULL ? value : "";
+}
+
+bool services_check_tags(const struct agent *agent, const struct tag_list *before, const struct tag_list *after,
+                         struct error *error) {
+    const char *service = tag_value(after, "service"), *port = tag_value(after, "port");
+    const struct own_instance *hiding = NULL;
+    char id[INSTANCE_ID_SIZE];
+    struct error ignored;
+    uint16_t number;
+    if (!address_text_read_port(port, &number, &ignored) ||
+        (strcmp(service, tag_value(before, "service")) == 0 && strcmp(port, tag_value(before, "port")) == 0)) {
+        return true;
+    }
+    for (const struct own_instance *instance = agent->services.first; instance != NULL; instance = instance->next) {
+        if (hides_tags(&instance->spec.id, service)) {
+            if (selkie_inet_port(&instance->spec.id.address) == number) {
+                return true;
+            }
+            hiding = instance;
+        }
+    }
+    return hiding == NULL ||
+           error_set(error,
+                     "the tags service and port would have no effect, because this member has the instance %s: add "
+                     "another instance with `selkie register %s:%s`",
+                     instance_id_format(&hiding->spec.id, id), service, port);
+}
+
+/* ---- The settings ---- */
+
+static bool withdraw_removed(struct agent *agent, const struct agent_options *options, struct error *error) {
+    for (struct own_instance *instance = agent->services.first; instance != NULL; instance = instance->next) {
+        if (instance->origin == ORIGIN_SETTINGS && instance->is_offered &&
+            !service_settings_have(options, &instance->spec.id) && !own_instance_withdraw(instance, error)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* A new port must not put a drained service back into rotation. Returns true if this change has removed instances of
+ * the service, and all of them were drained. */
+static bool replaces_drained(const struct agent *agent, const char *service) {
+    unsigned removed = 0, drained = 0;
+    for (const struct own_instance *instance = agent->services.first; instance != NULL; instance = instance->next) {
+        if (!instance->is_offered && strcasecmp(instance->spec.id.service, service) == 0) {
+            removed++;
+            drained += instance->is_drained;
+        }
+    }
+    return removed > 0 && drained == removed;
+}
+
+static bool offer_setting(struct agent *agent, const struct agent_options *options, const struct instance_spec *spec,
+                          struct error *error) {
+    struct own_instance *instance = find_by_id(agent, &spec->id);
+    char id[INSTANCE_ID_SIZE];
+    if (instance != NULL && instance->origin != ORIGIN_SETTINGS) {
+        return error_set(error, "--service %s: this instance is registered: run `selkie deregister %s` first",
+                         instance_id_format(&spec->id, id), id);
+    }
+    if (instance == NULL) {
+        bool has_checks = instance_spec_has_check(spec) || check_list_next(&options->checks, &spec->id, NULL) != NULL;
+        bool is_drained = replaces_drained(agent, spec->id.service);
+        instance = add_instance(agent, ORIGIN_SETTINGS, has_checks);
+        instance->is_drained = is_drained;
+    }
+    return own_instance_offer(instance, spec, error);
+}
+
+bool services_change(struct agent *agent, const struct agent_options *options, struct error *error) {
+    struct instance_spec spec;
+    bool good = withdraw_removed(agent, options, error);
+    for (size_t cursor = 0; good && service_settings_next(options, &cursor, &spec);) {
+        good = offer_setting(agent, options, &spec, error);
+    }
+    return good;
+}
+
+void services_use_settings(struct agent *agent) {
+    struct services *services = &agent->services;
+    uint64_t count = 1, delay_ms = 0;
+    if (!services->is_running) {
+        own_instance_init_host(&services->check_host, agent);
+        services->is_running = true;
+    }
+    free_withdrawn(agent);
+    for (const struct own_instance *instance = services->first; instance != NULL; instance = instance->next) {
+        count++;
+    }
+    uint64_t step_ms = FIRST_CHECKS_WITHIN_MS / count;
+    for (struct own_instance *instance = services->first; instance != NULL; instance = instance->next) {
+        own_instance_use_checks(instance, delay_ms);
+        delay_ms += step_ms < FIRST_CHECKS_STEP_MAX_MS ? step_ms : FIRST_CHECKS_STEP_MAX_MS;
+    }
+    notify_own_data(agent);
+}
+
+void services_stop(struct agent *agent) {
+    for (struct own_instance *instance = agent->services.first, *next; instance != NULL; instance = next) {
+        next = instance->next;
+        own_instance_free(instance);
+    }
+    agent->services.first = NULL;
+}
+
+/* ---- Registrations ---- */
+
+bool services_is_registered(const struct agent *agent, const struct instance_id *id) {
+    const struct own_instance *instance = find_by_id(agent, id);
+    return instance != NULL && instance->origin == ORIGIN_REGISTRATION;
+}
+
+static bool would_hide_tags(const struct agent *agent, const struct instance_id *id) {
+    const struct selkie_node_member self = own_member(agent->member.node);
+    const char *service_tag = selkie_node_tag(&self, "service");
+    const struct own_instance *instance = agent->services.first;
+    while (instance != NULL && !hides_tags(&instance->spec.id, service_tag)) {
+        instance = instance->next;
+    }
+    return instance == NULL && hides_tags(id, service_tag);
+}
+
+bool services_register(struct agent *agent, const struct instance_spec *spec, struct error *error) {
+    struct own_instance *instance = find_by_id(agent, &spec->id);
+    char id[INSTANCE_ID_SIZE];
+    if (instance != NULL && instance->origin != ORIGIN_REGISTRATION) {
+        return error_set(error, "the instance %s is in the settings of the agent: change it there",
+                         instance_id_format(&spec->id, id));
+    }
+    if (would_hide_tags(agent, &spec->id)) {
+        return error_set(error,
+                         "the instance %s would replace the service in this member's tags: give that service a "
+                         "`service` line in the settings",
+                         instance_id_format(&spec->id, id));
+    }
+    if (instance == NULL) {
+        instance = add_instance(agent, ORIGIN_REGISTRATION, instance_spec_has_check(spec));
+    }
+    if (!own_instance_offer(instance, spec, error)) {
+        free_withdrawn(agent);
+        return false;
+    }
+    if (agent->services.is_running) {
+        own_instance_use_checks(instance, 0);
+    }
+    notify_if_running(agent);
+    return true;
+}
+
+bool services_deregister(struct agent *agent, const struct instance_id *id, struct error *error) {
+    struct own_instance *instance = find_by_id(agent, id);
+    char text[INSTANCE_ID_SIZE];
+    if (instance == NULL || instance->origin != ORIGIN_REGISTRATION) {
+        return error_set(error, "the instance %s %s", instance_id_format(id, text),
+                         instance == NULL ? "is not registered" : "is in the settings of the agent: remove it there");
+    }
+    if (!own_instance_withdraw(instance, error)) {
+        return false;
+    }
+    free_withdrawn(agent);
+    notify_if_running(agent);
+    return true;
+}
+
+/* ---- Draining ---- */
+
+/* A name alone finds the first instance, which is the service in the tags if there is one. */
+static bool find_in_node(const struct agent *agent, const struct instance_id *selector,
+                         struct selkie_node_instance *found) {
+    const struct selkie_node_member self = own_member(agent->member.node);
+    struct selkie_cursor cursor = {0};
+    bool is_name = selkie_inet_port(&selector->address) == 0;
+    while (selkie_node_next_instance(&self, &cursor, found)) {
+        const struct instance_id id = instance_id_of(found);
+        if (is_name ? instance_id_selects(selector, &id) : instance_id_equal(selector, &id)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool refuse_unknown(const json_t *own, const char *instances, struct error *error) {
+    struct suggestion suggestion = suggestion_for(instances);
+    bool is_name = strchr(instances, ':') == NULL;
+    const json_t *service;
+    size_t i;
+    json_array_foreach(own, i, service) {
+        suggestion_add(&suggestion, json_string_value(json_object_get(service, is_name ? "name" : "id")));
+    }
+    error_set(error, "this member has no %s \"%s\"", is_name ? "service" : "instance", instances);
+    return suggestion_complete(&suggestion, "", "`selkie services` lists the services of all members", error);
+}
+
+static bool drain_one(struct agent *agent, const struct instance_id *id, bool is_draining, struct error *error) {
+    struct selkie_node_instance in_node;
+    bool is_returning = !is_draining && find_in_node(agent, id, &in_node) && in_node.is_draining;
+    struct own_instance *returning = is_returning ? find_by_view(agent, &in_node) : NULL;
+    if (returning != NULL && !own_instance_recheck(returning, error)) {
+        return false;
+    }
+    int failed = selkie_node_drain_instance(agent->member.node, id->service, &id->address, is_draining);
+    return failed == 0 || error_set(error, "the service %s: %s", id->service, selkie_node_strerror(failed));
+}
+
+bool services_drain(struct agent *agent, const char *instances, bool is_draining, struct error *error) {
+    const struct selkie_node_member self = own_member(agent->member.node);
+    struct instance_id id;
+    if (!instance_id_read(&id, instances, error)) {
+        return false;
+    }
+    json_t *own = describe_services(&self), *selected = service_select(own, &id), *service;
+    bool good = json_array_size(selected) > 0 || refuse_unknown(own, instances, error);
+    size_t i;
+    json_array_foreach(selected, i, service) {
+        good = good && instance_id_read(&id, service_id(service), error) && drain_one(agent, &id, is_draining, error);
+    }
+    json_decref(selected);
+    json_decref(own);
+    notify_if_running(agent);
+    return good;
+}
+
+void services_recheck_all(struct agent *agent) {
+    struct error error;
+    for (struct own_instance *instance = agent->services.first; instance != NULL; instance = instance->next) {
+        if (!own_instance_recheck(instance, &error)) {
+            log_write(&agent->options.log, SELKIE_LOG_ERROR, "%s", error.text);
+        }
+    }
+    notify_if_running(agent);
+}
+
+/* ---- Details that the node does not have ---- */
+
+const char *services_reason(const struct agent *agent, const struct selkie_node_instance *instance) {
+    const struct own_instance *own = find_by_view(agent, instance);
+    return own != NULL && own->health != SELKIE_HEALTH_PASSING ? checks_reason(&own->checks) : NULL;
+}
+
+const char *services_explain(const struct agent *agent, const char *instance) {
+    struct instance_id id;
+    struct selkie_node_instance in_node;
+    struct error ignored;
+    return instance_id_read(&id, instance, &ignored) && find_in_node(agent, &id, &in_node)
+               ? services_reason(agent, &in_node)
+               : NULL;
+}
+
+const char *services_origin(const struct agent *agent, const struct selkie_node_instance *instance) {
+    const struct own_instance *own = find_by_view(agent, instance);
+    return own == NULL ? "tags" : own->origin == ORIGIN_SETTINGS ? "settings" : "registration";
+}

@@ -1,0 +1,59 @@
+/* The service instances of this member: those of the settings, including the service in the tags, and those registered
+ * at run time. The functions notify handlers and monitors of their changes. */
+#ifndef SELKIE_AGENT_SERVICES_SERVICES_H
+#define SELKIE_AGENT_SERVICES_SERVICES_H
+
+#include "agent/services/own_instance.h"
+#include "agent/settings/options.h"
+
+struct services {
+    struct own_instance *first;
+    struct check_host check_host;
+    bool is_running; /* the agent has started, so checks run and changes are delivered */
+};
+
+/* ---- The settings. Registrations are left alone ---- */
+
+/* Makes the node offer the instances of these settings. Set the tags afterwards, which notifies handlers. An error can
+ * leave a partial change: undo it by calling again with the previous settings. */
+bool services_change(struct agent *agent, const struct agent_options *options, struct error *error);
+
+/* Completes services_change or its rollback, and runs the checks of the agent's current settings. */
+void services_use_settings(struct agent *agent);
+
+/* Stops all checks, and frees the instances. The node keeps them. */
+void services_stop(struct agent *agent);
+
+/* ---- Registrations ---- */
+
+/* Adds or replaces a registered instance. An unchanged check keeps its state. On error, nothing changes. */
+bool services_register(struct agent *agent, const struct instance_spec *spec, struct error *error);
+
+/* Removes the registered instance that has exactly this identity. */
+bool services_deregister(struct agent *agent, const struct instance_id *id, struct error *error);
+
+bool services_is_registered(const struct agent *agent, const struct instance_id *id);
+
+/* ---- Any instance ---- */
+
+/* Drains or undrains the instances that NAME[:[ADDRESS:]PORT] selects (services/filter.h). An instance with checks
+ * returns as starting, because its server has probably been restarted since the last check. */
+bool services_drain(struct agent *agent, const char *instances, bool is_draining, struct error *error);
+
+/* Makes all instances with checks start again. Call it before maintenance ends. */
+void services_recheck_all(struct agent *agent);
+
+/* Returns why an instance of this member does not pass, or NULL. */
+const char *services_reason(const struct agent *agent, const struct selkie_node_instance *instance);
+
+/* The same for selkie_host.explain_service. */
+const char *services_explain(const struct agent *agent, const char *instance);
+
+/* Returns "settings", "registration", or "tags" for a service that `selkie tags` has added. */
+const char *services_origin(const struct agent *agent, const struct selkie_node_instance *instance);
+
+/* Refuses a change of the tags `service` and `port` that would have no effect, because an instance hides it. */
+bool services_check_tags(const struct agent *agent, const struct tag_list *before, const struct tag_list *after,
+                         struct error *error);
+
+#endif
