@@ -37,10 +37,12 @@ static bool find_member(const void *node, const struct selkie_inet *address, str
     return selkie_node_find((const selkie_node *)node, address, member);
 }
 
-/* The node has no named elections. */
+/* The node is asked each time, because a lease can end without any change of a member. */
 static const struct listing *find_leader(const struct directory *directory, const char *name) {
-    (void)directory, (void)name;
-    return NULL;
+    const selkie_node *node = directory->context;
+    struct selkie_node_election election;
+    bool has_leader = selkie_node_election(node, name, &election) && election.term != 0;
+    return has_leader ? directory_find_listing(directory, &election.leader, election.service) : NULL;
 }
 
 /* The node does not report changes of the local member. */
