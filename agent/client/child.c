@@ -98,6 +98,7 @@ struct launch {
     char *const *environment;
     pid_t wrapper;
     sigset_t mask; /* the wrapper's usual signal mask */
+    int gate[2];   /* a pipe with one byte once the guard runs, so the command never has unguarded descendants */
     int report[2]; /* a pipe that carries the errno of a failed exec */
 };
 
@@ -119,7 +120,9 @@ static _Noreturn void become_command(const struct child *child, const struct lau
 #ifdef __linux__
     (void)prctl(PR_SET_PDEATHSIG, SIGKILL); /* in case the guard is killed together with the wrapper */
 #endif
-    if (getppid() != launch->wrapper) {
+    char byte;
+    close(launch->gate[1]);
+    if (getppid() != launch->wrapper || read(launch->gate[0], &byte, 1) != 1) {
         _exit(EXIT_CANNOT_RUN);
     }
     for (char *const *variable = launch->environment; variable != NULL && *variable != NULL; variable++) {
@@ -205,25 +208,7 @@ static bool is_in_foreground(void) {
     return is_foreground;
 }
 
-/* The three functions that start something return 0 or an errno. */
-static int start_command(struct child *child, struct launch *launch) {
-    if (!open_pipe(launch->report)) {
-        return errno;
-    }
-    pid_t process = fork();
-    if (process == 0) {
-        become_command(child, launch);
-    }
-    int why = process < 0 ? errno : 0;
-    close(launch->report[1]);
-    if (process > 0) {
-        child->pid = process;
-        (void)!read(launch->report[0], &why, sizeof why); /* a successful exec closes the pipe */
-    }
-    close(launch->report[0]);
-    return why;
-}
-
+/* The functions that start something return 0 or an errno. */
 static int start_guard(struct child *child) {
     int lifeline[2];
     if (!open_pipe(lifeline)) {
@@ -245,12 +230,43 @@ static int start_guard(struct child *child) {
     return 0;
 }
 
+static int start_command(struct child *child, struct launch *launch) {
+    pid_t process = fork();
+    if (process == 0) {
+        become_command(child, launch);
+    }
+    if (process < 0) {
+        return errno;
+    }
+    child->pid = process;
+    if (child->has_own_group) {
+        (void)setpgid(process, process); /* the guard may need the group before the command has created it */
+    }
+    int why = start_guard(child);
+    if (why == 0) {
+        close(launch->report[1]);
+        launch->report[1] = -1;
+        (void)!write(launch->gate[1], "", 1);
+        (void)!read(launch->report[0], &why, sizeof why); /* a successful exec closes the pipe */
+    }
+    return why;
+}
+
+static void close_pipe(const int ends[2]) {
+    for (size_t i = 0; i < 2; i++) {
+        if (ends[i] >= 0) {
+            close(ends[i]);
+        }
+    }
+}
+
 static int start_both(struct child *child, struct launch *launch) {
     sigset_t all;
     sigfillset(&all);
     (void)sigprocmask(SIG_SETMASK, &all, &launch->mask);
-    int why = start_command(child, launch);
-    why = why != 0 ? why : start_guard(child);
+    int why = open_pipe(launch->gate) && open_pipe(launch->report) ? start_command(child, launch) : errno;
+    close_pipe(launch->gate);
+    close_pipe(launch->report);
     (void)sigprocmask(SIG_SETMASK, &launch->mask, NULL);
     if (why != 0 && child->pid != 0) {
         clean_up(child);
@@ -261,8 +277,11 @@ static int start_both(struct child *child, struct launch *launch) {
 bool child_start(struct child *child, const struct arguments *arguments, size_t first, char *const *environment,
                  struct error *error) {
     size_t count = arguments->word_count - first;
-    struct launch launch = {
-        .words = memory_zeroed(count + 1, sizeof *launch.words), .environment = environment, .wrapper = getpid()};
+    struct launch launch = {.words = memory_zeroed(count + 1, sizeof *launch.words),
+                            .environment = environment,
+                            .wrapper = getpid(),
+                            .gate = {-1, -1},
+                            .report = {-1, -1}};
     for (size_t i = 0; i < count; i++) {
         launch.words[i] = (char *)arguments->words[first + i].text;
     }
