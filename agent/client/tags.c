@@ -1,6 +1,7 @@
 /* `selkie tags`: show or change the tags of the agent. */
 #include "agent/client/member_list.h"
 #include "agent/commands.h"
+#include "agent/settings/tag_list.h"
 #include "cli/memory.h"
 #include "cli/suggestion.h"
 #include "cli/table.h"
@@ -112,6 +113,10 @@ static int set_tags(const struct client_options *options, struct words words, st
         if (!add_new_tag(changes, words.items[i].text, error)) {
             json_decref(changes);
             return EXIT_USAGE;
+        }
+        struct error warning;
+        if (!tag_list_check_weight(words.items[i].text, &warning)) {
+            fprintf(stderr, "selkie tags: warning: %s\n", warning.text);
         }
     }
     return change_tags(options, changes, error);

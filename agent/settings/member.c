@@ -29,6 +29,10 @@ static bool set_tag(struct agent *agent, const char *tag, const char *value, str
     if (failed != 0) {
         error_set(error, "the tag %s: %s", key, selkie_node_strerror(failed));
     }
+    struct error warning;
+    if (failed == 0 && value != NULL && !tag_list_check_weight(tag, &warning)) {
+        log_write(&agent->options.log, SELKIE_LOG_WARNING, "%s", warning.text);
+    }
     free(key);
     return failed == 0;
 }

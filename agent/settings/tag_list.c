@@ -3,6 +3,7 @@
 #include "cli/utf8.h"
 #include "selkie/selkie.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 const char *tag_list_next(const struct tag_list *list, const char *tag) {
@@ -74,4 +75,19 @@ bool tag_list_set(struct tag_list *list, const char *tag, struct error *error) {
 
 void tag_list_remove(struct tag_list *list, const char *key) {
     drop(list, key, strcspn(key, "="));
+}
+
+/* The rule is P35.3 of docs/protocol.md. */
+bool tag_list_check_weight(const char *tag, struct error *warning) {
+    enum { WEIGHT_MAX = 100, WEIGHT_DIGITS = 3 };
+    static const char key[] = "weight=";
+    if (strncmp(tag, key, strlen(key)) != 0) {
+        return true;
+    }
+    const char *value = tag + strlen(key);
+    size_t digits = strspn(value, "0123456789");
+    bool is_number = digits > 0 && digits <= WEIGHT_DIGITS && value[digits] == '\0';
+    return (is_number && strtoul(value, NULL, 10) <= WEIGHT_MAX) ||
+           error_set(warning, "the tag %s counts as weight=%d for jobs and owners: a number from 0 to %d is expected",
+                     tag, is_number ? WEIGHT_MAX : 1, WEIGHT_MAX);
 }

@@ -29,4 +29,8 @@ const char *tag_list_next(const struct tag_list *list, const char *tag);
 /* Returns the value of a key. NULL: there is none. */
 const char *tag_list_find(const struct tag_list *list, const char *key, size_t key_length);
 
+/* Returns false if this is the tag `weight` with a value that does not count as written. That is only worth a warning,
+ * since the tag may be meant for other programs. */
+bool tag_list_check_weight(const char *tag, struct error *warning);
+
 #endif
