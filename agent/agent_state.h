@@ -3,11 +3,11 @@
 #define SELKIE_AGENT_AGENT_STATE_H
 
 #include "agent/api/history.h"
+#include "agent/elections/elections.h"
 #include "agent/events/accusers.h"
 #include "agent/events/custom_events.h"
 #include "agent/handlers/handlers.h"
 #include "agent/http/server.h"
-#include "agent/leader.h"
 #include "agent/services/services.h"
 #include "agent/settings/key_file.h"
 #include "agent/settings/options.h"
@@ -54,7 +54,7 @@ struct agent {
     struct accused_list accused;
     struct custom_events custom_events;
     struct handlers handlers;
-    struct lead lead;
+    struct elections elections;
     struct services services;
     struct monitor *monitors; /* clients that stream events */
     uv_timer_t *heartbeat;    /* for server-sent event streams; NULL: there are none */

@@ -2,7 +2,7 @@
 
 #include "agent/agent_state.h"
 #include "agent/base/systemd.h"
-#include "agent/leader.h"
+#include "agent/elections/elections.h"
 
 #define LEAVE_TIMEOUT SELKIE_S(5)
 
@@ -16,6 +16,6 @@ void agent_leave(struct agent *agent) {
     if (!agent->is_leaving) {
         agent->is_leaving = true;
         systemd_notify("STOPPING=1");
-        lead_end(agent, leave);
+        elections_end(agent, leave);
     }
 }

@@ -58,8 +58,8 @@ static const char *on_explain_service(void *ctx, const char *service) {
     return services_explain(agent_of(ctx), service);
 }
 
-static void on_leader(void *ctx, const struct selkie_node_leader *leader) {
-    lead_notify(agent_of(ctx), leader);
+static void on_election(void *ctx, const struct selkie_node_election *election) {
+    elections_notify(agent_of(ctx), election);
 }
 
 static void on_left(void *ctx, bool heard) {
@@ -69,6 +69,7 @@ static void on_left(void *ctx, bool heard) {
     custom_events_flush(agent);
     api_notify_left(agent, heard);
     handlers_stop(agent);
+    elections_stop(&agent->elections);
     services_stop(agent);
     seed_search_stop(agent);
     accusers_clear(&agent->accused);
@@ -91,5 +92,5 @@ const struct selkie_host agent_host = {.struct_size = sizeof agent_host,
                                        .replied = on_replied,
                                        .store_keys = member_store_keys,
                                        .explain_service = on_explain_service,
-                                       .leader = on_leader,
+                                       .election = on_election,
                                        .wants_moves = true};

@@ -61,7 +61,7 @@ static void roll_back(struct agent *agent, const struct previous *previous) {
     (void)member_set_tags(agent, &tags, &previous->tags, &ignored);
     (void)set_seeds(agent, previous->seeds, &ignored);
     (void)set_clear(agent, agent->options.clear, &ignored);
-    (void)lead_use_settings(agent, &agent->options, &ignored);
+    (void)elections_use_settings(agent, &agent->options, &ignored);
 }
 
 /* Applies all changes or none. Changes that other members see at once come last. */
@@ -70,10 +70,10 @@ static bool change_node(struct agent *agent, const struct agent_options *options
     struct previous previous;
     member_get_tags(agent, &previous.tags);
     memcpy(previous.seeds, agent->seeds, sizeof previous.seeds);
-    bool good = set_clear(agent, options->clear, error) && set_seeds(agent, options->seeds, error) &&
-                services_change(agent, options, error) &&
-                member_set_tags(agent, &agent->options.tags, &options->tags, error) &&
-                lead_use_settings(agent, options, error) && (keys->count == 0 || member_set_keys(agent, keys, error));
+    bool good =
+        set_clear(agent, options->clear, error) && set_seeds(agent, options->seeds, error) &&
+        services_change(agent, options, error) && member_set_tags(agent, &agent->options.tags, &options->tags, error) &&
+        elections_use_settings(agent, options, error) && (keys->count == 0 || member_set_keys(agent, keys, error));
     if (!good) {
         roll_back(agent, &previous);
     }

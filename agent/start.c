@@ -89,7 +89,7 @@ bool start_member(struct agent *agent, const struct selkie_host *host, const cha
     (void)mlock(&agent->keys, sizeof agent->keys); /* the node logs if that is not possible */
     return member_read_keys(&agent->options, &agent->keys, error) && start_node(agent, bind, error) &&
            offer_services(agent, error) && member_set_tags(agent, &none, &agent->options.tags, error) &&
-           lead_use_settings(agent, &agent->options, error);
+           elections_use_settings(agent, &agent->options, error);
 }
 
 bool start_agent(struct agent *agent, const struct selkie_host *host, struct error *error) {

@@ -79,7 +79,9 @@ void post_leave(struct agent *agent, struct http_request *request) {
 void api_notify_left(struct agent *agent, bool heard) {
     for (size_t i = 0; i < agent->leave_request_count; i++) {
         json_t *object = json_object();
+        const char *stop_error = agent->elections.stop_error.text;
         json_put(object, "heard", json_boolean(heard));
+        json_put(object, "stop_error", stop_error[0] != '\0' ? json_text(stop_error) : json_null());
         respond(agent->leave_requests[i], 200, object);
     }
     agent->leave_request_count = 0;

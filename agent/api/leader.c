@@ -1,47 +1,233 @@
-/* Leader election: who leads, and raising the term. */
+/* Leader election: who leads, handovers, raising the term, and the requests of supervisors. */
 #include "agent/api/requests.h"
 #include "agent/events/describe.h"
+#include "agent/http/target.h"
+#include "cli/memory.h"
+#include "cli/suggestion.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
 
-static json_t *describe_leader(const selkie_node *node, const struct selkie_node_leader *leader) {
-    const struct agent_event event = agent_event_from_leader(node, leader);
+/* The unnamed election exists even without voters. Returns an HTTP status. */
+static unsigned find_election(const selkie_node *node, const char *name, struct selkie_node_election *state,
+                              struct error *error) {
+    *state = (struct selkie_node_election){.struct_size = sizeof *state};
+    if (name[0] != '\0' && !election_name_check(name, strlen(name), error)) {
+        return 400;
+    }
+    if (!selkie_node_election(node, name, state) && name[0] != '\0') {
+        error_set(error, "no member votes in an election \"%s\": `selkie leader --all` lists the elections", name);
+        return 404;
+    }
+    return 200;
+}
+
+/* ---- Reading ---- */
+
+static json_t *describe_leader(const selkie_node *node, const struct selkie_node_election *state) {
+    const struct selkie_node_leader leader = {
+        .struct_size = sizeof leader, .address = state->leader, .is_self = state->is_self, .term = state->term};
+    const struct agent_event event = agent_event_from_leader(node, state->name, &leader);
     json_t *object = describe_member(&event.member);
-    json_put(object, "term", json_count(leader->term));
+    json_put(object, "term", json_count(state->term));
     return object;
 }
 
-void get_leader(struct agent *agent, struct http_request *request) {
-    const selkie_node *node = agent->member.node;
-    const struct agent_options *options = &agent->options;
-    struct selkie_node_leader leader;
+static json_t *describe_election(const struct agent *agent, const struct selkie_node_election *state) {
+    bool has_quorum = state->candidacy != SELKIE_CANDIDACY_NOT_VOTER && state->quorum > 0;
     json_t *object = json_object();
-    json_put(object, "leader", selkie_node_leader(node, &leader) ? describe_leader(node, &leader) : json_null());
-    json_put(object, "can_lead", json_count(selkie_node_leader_candidates(node)));
-    json_put(object, "voters", json_count(selkie_node_leader_voters(node)));
-    json_put(object, "quorum", options->lead && options->quorum > 0 ? json_count(options->quorum) : json_null());
+    json_put(object, "name", json_text(state->name));
+    json_put(object, "leader", state->term != 0 ? describe_leader(agent->member.node, state) : json_null());
+    json_put(object, "can_lead", json_count(state->candidates));
+    json_put(object, "voters", json_count(state->voters));
+    json_put(object, "quorum", has_quorum ? json_count(state->quorum) : json_null());
+    json_put(object, "state", json_string(elections_state_name(agent, state)));
+    return object;
+}
+
+static bool read_query(char *query, const char **election, struct error *error) {
+    static const char *const names[] = {"election", NULL};
+    const char *name;
+    while (http_target_next(&query, &name, election)) {
+        if (strcmp(name, "election") != 0) {
+            return suggestion_refuse("parameter", name, names, error);
+        }
+    }
+    return true;
+}
+
+void get_leader(struct agent *agent, struct http_request *request) {
+    struct selkie_node_election state;
+    struct error error;
+    char *query = memory_copy(request->query);
+    const char *name = "";
+    unsigned status = read_query(query, &name, &error) ? find_election(agent->member.node, name, &state, &error) : 400;
+    if (status == 200) {
+        respond(request, 200, describe_election(agent, &state));
+    } else {
+        respond_error(request, status, error.text);
+    }
+    free(query);
+}
+
+void get_elections(struct agent *agent, struct http_request *request) {
+    struct selkie_cursor cursor = {0};
+    struct selkie_node_election state;
+    json_t *object = json_object(), *list = json_array();
+    while (selkie_node_next_election(agent->member.node, &cursor, &state)) {
+        json_append(list, describe_election(agent, &state));
+    }
+    json_put(object, "elections", list);
     respond(request, 200, object);
 }
 
-void post_raise_term(struct agent *agent, struct http_request *request) {
-    static const char *const fields[] = {"term", NULL};
-    json_t *body = read_object(request, fields);
-    if (body == NULL) {
+/* ---- Changing ---- */
+
+/* A request about one election. */
+struct change {
+    struct agent *agent;
+    json_t *body, *answer;
+    struct selkie_node_election state;
+    struct error error;
+};
+
+/* `apply` returns the status of the response. */
+static void handle_change(struct agent *agent, struct http_request *request, const char *const *fields,
+                          unsigned (*apply)(struct change *change)) {
+    struct change change = {.agent = agent, .body = read_object(request, fields)};
+    if (change.body == NULL) {
         return;
     }
-    json_int_t term = json_integer_value(json_object_get(body, "term"));
-    json_decref(body);
-    if (term < 1 || (uint64_t)term > SELKIE_NODE_RAISED_TERM_MAX) {
-        struct error error;
-        error_set(&error, "\"term\" is expected: an integer from 1 to %" PRIu64, SELKIE_NODE_RAISED_TERM_MAX);
-        respond_error(request, 400, error.text);
-        return;
+    const json_t *name = json_object_get(change.body, "election");
+    unsigned status = 400;
+    if (name != NULL && !json_is_string(name)) {
+        error_set(&change.error, "\"election\" is not a string");
+    } else {
+        status = find_election(agent->member.node, name != NULL ? json_string_value(name) : "", &change.state,
+                               &change.error);
     }
-    int failed = selkie_node_raise_term(agent->member.node, (uint64_t)term);
+    change.answer = json_object();
+    status = status == 200 ? apply(&change) : status;
+    if (status == 200) {
+        respond(request, 200, change.answer);
+    } else {
+        json_decref(change.answer);
+        respond_error(request, status, change.error.text);
+    }
+    json_decref(change.body);
+}
+
+/* A missing field counts as 0. */
+static bool read_count(struct change *change, const char *field, uint64_t min, uint64_t max, uint64_t *count) {
+    const json_t *value = json_object_get(change->body, field);
+    *count = (uint64_t)json_integer_value(value);
+    return ((value == NULL || json_is_integer(value)) && *count >= min && *count <= max) ||
+           error_set(&change->error, "\"%s\" is expected: an integer from %" PRIu64 " to %" PRIu64, field, min, max);
+}
+
+static unsigned raise_term(struct change *change) {
+    const char *name = change->state.name;
+    uint64_t term;
+    if (!read_count(change, "term", 1, SELKIE_NODE_RAISED_TERM_MAX, &term)) {
+        return 400;
+    }
+    selkie_node *node = change->agent->member.node;
+    int failed =
+        name[0] != '\0' ? selkie_node_raise_election_term(node, name, term) : selkie_node_raise_term(node, term);
     if (failed != 0) {
-        respond_error(request, status_of(failed), selkie_node_strerror(failed));
-        return;
+        error_set(&change->error, "%s", selkie_node_strerror(failed));
+        return status_of(failed);
     }
-    log_write(&agent->options.log, SELKIE_LOG_INFO, "asked to raise the term above %" JSON_INTEGER_FORMAT, term);
-    respond(request, 200, json_object());
+    log_write(&change->agent->options.log, SELKIE_LOG_INFO, "asked to raise the term%s%s above %" PRIu64,
+              name[0] != '\0' ? " of " : "", name, term);
+    return 200;
+}
+
+void post_raise_term(struct agent *agent, struct http_request *request) {
+    static const char *const fields[] = {"election", "term", NULL};
+    handle_change(agent, request, fields, raise_term);
+}
+
+static unsigned refuse_transfer(int failed, const char *successor, struct error *error) {
+    if (failed == SELKIE_NODE_E_NOT_CANDIDATE && successor != NULL) {
+        error_set(error, "%s is not a live candidate: `selkie leader --all` on that member shows why", successor);
+    } else if (failed == SELKIE_NODE_E_NOT_CANDIDATE) {
+        error_set(error, "there is no other candidate to hand over to");
+    } else if (failed == SELKIE_NODE_E_NO_LEADER || failed == SELKIE_NODE_E_UNKNOWN_ELECTION) {
+        error_set(error, "there is no leader that could hand over");
+    } else if (failed == SELKIE_NODE_E_INVALID) {
+        error_set(error, "the leader has version 0.2, which cannot hand over");
+    } else {
+        error_set(error, "%s", selkie_node_strerror(failed));
+        return status_of(failed);
+    }
+    return 409;
+}
+
+static unsigned transfer(struct change *change) {
+    const json_t *address = json_object_get(change->body, "address");
+    const char *text = json_string_value(address), *name = change->state.name;
+    struct selkie_inet successor;
+    if (address != NULL && (text == NULL || !selkie_inet_parse(&successor, text))) {
+        error_set(&change->error, "\"address\" is not the address of a member, such as \"10.0.0.5:7946\"");
+        return 400;
+    }
+    int failed = selkie_node_transfer_leader(change->agent->member.node, name, text != NULL ? &successor : NULL);
+    if (failed != 0) {
+        return refuse_transfer(failed, text, &change->error);
+    }
+    log_write(&change->agent->options.log, SELKIE_LOG_INFO, "asked the leader%s%s to hand over to %s",
+              name[0] != '\0' ? " of " : "", name, text != NULL ? text : "another candidate");
+    json_put(change->answer, "term", json_count(change->state.term));
+    return 200;
+}
+
+void post_transfer(struct agent *agent, struct http_request *request) {
+    static const char *const fields[] = {"election", "address", NULL};
+    handle_change(agent, request, fields, transfer);
+}
+
+/* ---- Supervisors ---- */
+
+static bool read_report(struct change *change, struct supervisor_report *report, uint64_t *failed_term) {
+    const json_t *exiting = json_object_get(change->body, "exiting");
+    report->is_exiting = json_is_true(exiting);
+    return read_count(change, "supervisor", 1, INT64_MAX, &report->supervisor) &&
+           read_count(change, "term", 0, INT64_MAX, &report->term) &&
+           read_count(change, "failed_term", 0, INT64_MAX, failed_term) &&
+           (exiting == NULL || json_is_boolean(exiting) || error_set(&change->error, "\"exiting\" is not a boolean"));
+}
+
+/* After a reload has removed the election, its command may still be stopping under the lease. */
+static unsigned supervise(struct change *change) {
+    const struct selkie_node_election *state = &change->state;
+    struct election *election = elections_find(&change->agent->elections, state->name);
+    struct supervisor_report report;
+    uint64_t failed_term, now = selkie_clock_with_sleep_us(NULL);
+    if (!read_report(change, &report, &failed_term)) {
+        return 400;
+    }
+    if (election == NULL || (!election->is_supervised && !supervision_has_grant(&election->supervision, now))) {
+        error_set(&change->error, "this agent has no supervised election \"%s\": add `election %s quorum=N supervised`",
+                  state->name, state->name[0] != '\0' ? state->name : "NAME");
+        return 409;
+    }
+    bool is_accepted = supervision_receive(&election->supervision, &report, now);
+    bool is_granted = is_accepted && failed_term == 0 && (election->is_supervised || report.term != 0) &&
+                      supervision_grant(&election->supervision, &report, state, now);
+    json_put(change->answer, "term", json_count(is_granted ? state->term : 0));
+    json_put(change->answer, "lease_us", json_count(is_granted ? state->lease_us : 0));
+    json_put(change->answer, "stop", json_boolean(!is_granted || state->must_stop || !election->is_supervised));
+    json_put(change->answer, "standby", json_boolean(!is_accepted));
+    if (is_accepted && failed_term != 0) {
+        elections_fail(change->agent, election, failed_term, "the command of `selkie run` has exited");
+    }
+    elections_review(change->agent);
+    return 200;
+}
+
+void post_supervise(struct agent *agent, struct http_request *request) {
+    static const char *const fields[] = {"election", "supervisor", "term", "failed_term", "exiting", NULL};
+    handle_change(agent, request, fields, supervise);
 }

@@ -56,6 +56,19 @@ static json_t *list(const selkie_node *node, const struct selkie_inet *owners, s
     return list;
 }
 
+/* Returns true if the node is alone although it has seeds, which may have a cluster of their own. */
+static bool is_isolated(const selkie_node *node) {
+    struct selkie_cursor cursor = {0};
+    struct selkie_node_seed seed;
+    bool is_alone = selkie_node_get_state(node) == SELKIE_NODE_STATE_ALONE;
+    while (is_alone && selkie_node_next_seed(node, &cursor, &seed)) {
+        if (!seed.is_self && (seed.silent_for_us > 0 || seed.address_count == 0)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static json_t *find_owners(const selkie_node *node, const struct asked *asked) {
     struct selkie_inet owners[SELKIE_NODE_OWNERS_MAX];
     const char *key = asked->key;
@@ -65,10 +78,12 @@ static json_t *find_owners(const selkie_node *node, const struct asked *asked) {
         size_t count = selkie_node_job_owners(node, key, size, asked->among, owners, asked->count, &alive);
         json_put(object, "owners", list(node, owners, count));
         json_put(object, "alive", json_count(alive));
+        json_put(object, "isolated", json_boolean(is_isolated(node)));
     } else {
         size_t count = selkie_node_owners(node, key, size, asked->among, owners, asked->count);
         json_put(object, "owners", list(node, owners, count));
     }
+    json_put(object, "joining", json_boolean(selkie_node_get_state(node) == SELKIE_NODE_STATE_JOINING));
     return object;
 }
 

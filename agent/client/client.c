@@ -194,16 +194,10 @@ static bool set_refusal_error(const json_t *answer, struct error *error) {
     return error_set(error, "%s", refusal != NULL ? refusal : "the agent refused the request");
 }
 
-json_t *client_request(const struct client_options *options, const char *method, const char *target, json_t *body,
-                       int *code, struct error *error) {
+/* Frees the message. */
+static json_t *parse_response(struct http_message *message, struct error *error) {
     json_error_t invalid;
     size_t size;
-    bool is_there = !options->takes_long || is_responsive(options, code, error);
-    struct http_message *message = is_there ? exchange(options, method, target, body, code, error) : NULL;
-    json_decref(body);
-    if (message == NULL) {
-        return NULL;
-    }
     const char *text = http_message_body(message, &size);
     json_t *object = json_loadb(text, size, 0, &invalid);
     if (object == NULL) {
@@ -215,6 +209,40 @@ json_t *client_request(const struct client_options *options, const char *method,
     }
     http_message_free(message);
     return object;
+}
+
+json_t *client_request(const struct client_options *options, const char *method, const char *target, json_t *body,
+                       int *code, struct error *error) {
+    bool is_there = !options->takes_long || is_responsive(options, code, error);
+    struct http_message *message = is_there ? exchange(options, method, target, body, code, error) : NULL;
+    json_decref(body);
+    return message != NULL ? parse_response(message, error) : NULL;
+}
+
+int client_request_send(const struct client_options *options, const char *method, const char *target, json_t *body,
+                        int *code, struct error *error) {
+    int file = connect_to_agent(options, code, error);
+    if (file >= 0 && !send_request(file, method, target, body)) {
+        set_no_response_error(errno, error);
+        close(file);
+        file = -1;
+    }
+    json_decref(body);
+    return file;
+}
+
+json_t *client_request_receive(int file, struct error *error) {
+    struct http_message *message = http_message_new(HTTP_IS_RESPONSE, RESPONSE_MAX);
+    if (message == NULL) {
+        memory_exhausted();
+    }
+    bool good = read_response(file, message, error);
+    close(file);
+    if (!good) {
+        http_message_free(message);
+        return NULL;
+    }
+    return parse_response(message, error);
 }
 
 /* ---- Streaming responses ---- */

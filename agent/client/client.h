@@ -24,6 +24,12 @@ int client_main(const struct command *command, int argc, char **argv);
 json_t *client_request(const struct client_options *options, const char *method, const char *target, json_t *body,
                        int *code, struct error *error);
 
+/* The same in two steps, for a caller that must not block. The first returns a file, or -1 after an error. Call the
+ * second when that file is readable: it closes the file. */
+int client_request_send(const struct client_options *options, const char *method, const char *target, json_t *body,
+                        int *code, struct error *error);
+json_t *client_request_receive(int file, struct error *error);
+
 /* Sends a request whose response consists of JSON lines. Each line is passed to `on_line` as it arrives, and then
  * freed; returning false stops reading. On error, it returns false and sets *code to the exit status. */
 typedef bool client_on_line(void *context, const json_t *line);

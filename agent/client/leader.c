@@ -1,117 +1,292 @@
-/* `selkie leader`: the member that leads the cluster. */
+/* `selkie leader`: shows the leaders of elections, hands over, and raises terms. */
 #include "agent/client/member_list.h"
 #include "agent/commands.h"
+#include "agent/http/target.h"
+#include "agent/settings/elections.h"
+#include "cli/memory.h"
 #include "cli/table.h"
-#include "selkie/node.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
+#include <string.h>
 #include <time.h>
 
-enum { ELECTION_WAIT_S = 15, POLL_NS = 100000000 };
+enum { WAIT_S = 45 /* 30 for the old leader's work to stop, and then an election */, POLL_NS = 50000000 };
 
 struct leader_options {
     struct client_options common;
-    uint64_t raise_term; /* 0: not asked for */
+    bool all;
+    const char *successor; /* of --transfer; "": any candidate. NULL: not asked for */
+    uint64_t raise_term;   /* 0: not asked for */
+    const char *election;  /* "": the unnamed election */
 };
 
+static bool read_successor(void *values, const struct setting *setting, const char *text, struct error *error) {
+    (void)setting, (void)error;
+    ((struct leader_options *)values)->successor = text;
+    return true;
+}
+
 static const struct setting leader_settings[] = {
+    {"all", NULL, "list all elections, with the state of this member in each",
+     SETTING_FIELD(struct leader_options, all, SETTING_SWITCH, 0, 1)},
+    {"transfer", "[MEMBER]", "hand over to this member, or to the best other candidate, and wait until it leads",
+     SETTING_READ(SETTING_TEXT_FUNCTION, read_successor, 0)},
     {"raise-term", "TERM", "make all future terms higher than this one, and wait for a leader with such a term",
      SETTING_FIELD(struct leader_options, raise_term, SETTING_COUNT, 1, SELKIE_NODE_RAISED_TERM_MAX)},
     SETTING_END};
 
+static uint64_t count_of(const json_t *object, const char *field) {
+    return (uint64_t)json_integer_value(json_object_get(object, field));
+}
+
+static const json_t *leader_of(const json_t *election) {
+    const json_t *leader = json_object_get(election, "leader");
+    return json_is_object(leader) ? leader : NULL;
+}
+
+/* ---- Output ---- */
+
+/* Adds "-" for a missing number. */
+static void add_count(struct table *table, const json_t *object, const char *field) {
+    char text[24];
+    snprintf(text, sizeof text, "%" PRIu64, count_of(object, field));
+    table_add(table, json_is_integer(json_object_get(object, field)) ? text : "-");
+}
+
+static void add_leader(struct table *table, const json_t *leader) {
+    table_add(table, leader != NULL ? member_text(leader, "name") : "-");
+    table_add(table, leader != NULL ? member_text(leader, "address") : "-");
+    add_count(table, leader, "term");
+}
+
 static void print_leader(const json_t *leader) {
     struct table table;
-    char term[24];
-    snprintf(term, sizeof term, "%" JSON_INTEGER_FORMAT, json_integer_value(json_object_get(leader, "term")));
     table_begin(&table, 3, 3);
-    table_add(&table, member_text(leader, "name"));
-    table_add(&table, member_text(leader, "address"));
-    table_add(&table, term);
+    add_leader(&table, leader);
     table_end(&table, stdout);
 }
 
-/* Only members with a quorum of their own know it. */
-static void explain(const json_t *answer, struct error *error) {
-    uint64_t can_lead = (uint64_t)json_integer_value(json_object_get(answer, "can_lead")),
-             quorum = (uint64_t)json_integer_value(json_object_get(answer, "quorum"));
-    uint64_t voters = (uint64_t)json_integer_value(json_object_get(answer, "voters"));
-    if (can_lead == 0 && voters > 0) {
-        error_set(error, "there is no leader: no voter is reachable (%" PRIu64 " failed or suspect)", voters);
-    } else if (can_lead == 0) {
-        error_set(error, "there is no leader, and no candidate is alive: start agents with --lead");
-    } else if (can_lead < quorum) {
-        error_set(error, "there is no leader: %" PRIu64 " %s alive, and the quorum is %" PRIu64, can_lead,
-                  can_lead == 1 ? "candidate is" : "candidates are", quorum);
+static void print_elections(const json_t *elections) {
+    static const char *const titles[] = {"ELECTION",   "LEADER", "ADDRESS", "TERM",
+                                         "CANDIDATES", "VOTERS", "QUORUM",  "THIS MEMBER"};
+    enum { COLUMNS = sizeof titles / sizeof *titles };
+    struct table table;
+    size_t i;
+    const json_t *election;
+    table_begin(&table, COLUMNS, COLUMNS);
+    for (i = 0; i < COLUMNS; i++) {
+        table_add(&table, titles[i]);
+    }
+    json_array_foreach(elections, i, election) {
+        const char *name = member_text(election, "name");
+        table_add(&table, name[0] != '\0' ? name : "(unnamed)");
+        add_leader(&table, leader_of(election));
+        add_count(&table, election, "can_lead");
+        add_count(&table, election, "voters");
+        add_count(&table, election, "quorum");
+        table_add(&table, member_text(election, "state"));
+    }
+    table_end(&table, stdout);
+}
+
+/* Only voters report a quorum. */
+static void explain(const json_t *election, struct error *error) {
+    uint64_t candidates = count_of(election, "can_lead"), quorum = count_of(election, "quorum");
+    uint64_t voters = count_of(election, "voters");
+    const char *are = candidates == 1 ? "candidate is" : "candidates are";
+    if (candidates == 0 && voters > 0) {
+        error_set(error,
+                  "there is no leader: no voter is a live candidate; `selkie leader --all` on a voter shows its state");
+    } else if (candidates == 0) {
+        error_set(error, "there is no leader, and no candidate is alive: start agents with --lead, or list named "
+                         "elections with --all");
+    } else if (candidates < quorum) {
+        error_set(error, "there is no leader: %" PRIu64 " %s alive, and the quorum is %" PRIu64, candidates, are,
+                  quorum);
     } else {
-        error_set(error, "there is no leader yet: %" PRIu64 " %s alive%s", can_lead,
-                  can_lead == 1 ? "candidate is" : "candidates are",
-                  quorum == 0 ? ", which may be fewer than the candidates' --quorum" : "");
+        error_set(error, "there is no leader yet: %" PRIu64 " %s alive%s", candidates, are,
+                  quorum == 0 ? ", which may be fewer than the candidates' quorum" : "");
     }
 }
 
-static uint64_t term_of(const json_t *answer) {
-    return (uint64_t)json_integer_value(json_object_get(json_object_get(answer, "leader"), "term"));
+/* ---- Requests. They return the election, or NULL after an error ---- */
+
+static json_t *get_election(const struct leader_options *options, int *code, struct error *error) {
+    char *target = memory_copy("/v1/leader");
+    if (options->election[0] != '\0') {
+        target = http_target_add(target, "election", options->election);
+    }
+    json_t *election = client_request(&options->common, "GET", target, NULL, code, error);
+    free(target);
+    return election;
 }
 
-/* Returns the first answer with a leader in a higher term, or NULL after an error. */
-static json_t *raise_term(const struct leader_options *options, int *code, struct error *error) {
+/* `advice` completes the error after a timeout. */
+static json_t *wait_for_higher_term(const struct leader_options *options, uint64_t term, const char *advice, int *code,
+                                    struct error *error) {
     static const struct timespec pause = {.tv_nsec = POLL_NS};
-    uint64_t deadline = selkie_clock_us() + SELKIE_S(ELECTION_WAIT_S);
-    json_t *body = json_object();
-    json_put(body, "term", json_count(options->raise_term));
-    json_t *answer = client_request(&options->common, "POST", "/v1/raise-term", body, code, error);
-    while (answer != NULL && term_of(answer) <= options->raise_term) {
-        json_decref(answer);
+    uint64_t deadline = selkie_clock_us() + SELKIE_S(WAIT_S);
+    json_t *election;
+    while ((election = get_election(options, code, error)) != NULL && count_of(leader_of(election), "term") <= term) {
+        json_decref(election);
         if (selkie_clock_us() >= deadline) {
             *code = EXIT_FAILURE;
-            error_set(
-                error,
-                "the term was raised on this agent, but there is no leader with a higher term after %d s: a quorum "
-                "may be missing, or the leader has version 0.2",
-                ELECTION_WAIT_S);
+            error_set(error, "there is no leader with a higher term after %d s: %s", WAIT_S, advice);
             return NULL;
         }
         (void)nanosleep(&pause, NULL);
-        answer = client_request(&options->common, "GET", "/v1/leader", NULL, code, error);
     }
-    return answer;
+    return election;
 }
 
-static int show_leader(void *values, const struct arguments *arguments, struct error *error) {
-    const struct leader_options *all = values;
-    const struct client_options *options = &all->common;
-    int code;
-    (void)arguments;
-    json_t *answer = all->raise_term != 0 ? raise_term(all, &code, error)
-                                          : client_request(options, "GET", "/v1/leader", NULL, &code, error);
+static json_t *new_body(const struct leader_options *options) {
+    json_t *body = json_object();
+    if (options->election[0] != '\0') {
+        json_put(body, "election", json_string(options->election));
+    }
+    return body;
+}
+
+static json_t *raise_term(const struct leader_options *options, int *code, struct error *error) {
+    json_t *body = new_body(options);
+    json_put(body, "term", json_count(options->raise_term));
+    json_t *answer = client_request(&options->common, "POST", "/v1/raise-term", body, code, error);
     if (answer == NULL) {
-        return code;
+        return NULL;
     }
-    const json_t *leader = json_object_get(answer, "leader");
-    bool is_there = json_is_object(leader);
-    if (!is_there) {
-        explain(answer, error);
-    } else if (!options->json) {
-        print_leader(leader);
+    json_decref(answer);
+    return wait_for_higher_term(
+        options, options->raise_term,
+        "the term was raised on this agent, but a quorum may be missing, or the leader has version 0.2", code, error);
+}
+
+static bool add_successor(const struct leader_options *options, json_t *body, int *code, struct error *error) {
+    json_t *members = member_list_get(&options->common, code, error), *member;
+    size_t i, count = 0;
+    if (members == NULL) {
+        return false;
     }
-    if (options->json) {
-        json_print(stdout, answer);
-    } else {
-        json_decref(answer);
+    json_array_foreach(members, i, member) {
+        if (member_is(member, options->successor) && strcmp(member_text(member, "status"), "alive") == 0) {
+            json_put(body, "address", json_incref(json_object_get(member, "address")));
+            count++;
+        }
     }
-    return is_there ? EXIT_SUCCESS : EXIT_FAILURE;
+    json_decref(members);
+    *code = EXIT_FAILURE;
+    return count == 1 || error_set(error,
+                                   count == 0 ? "there is no live member \"%s\": `selkie members` lists them"
+                                              : "several members match \"%s\": give an address with its port",
+                                   options->successor);
+}
+
+static bool has_successor(const struct leader_options *options, const json_t *election) {
+    return leader_of(election) != NULL && member_is(leader_of(election), options->successor);
+}
+
+static json_t *request_transfer(const struct leader_options *options, int *code, struct error *error) {
+    json_t *body = new_body(options);
+    if (options->successor[0] != '\0' && !add_successor(options, body, code, error)) {
+        json_decref(body);
+        return NULL;
+    }
+    json_t *answer = client_request(&options->common, "POST", "/v1/transfer", body, code, error);
+    if (answer == NULL) {
+        return NULL;
+    }
+    uint64_t term = count_of(answer, "term");
+    json_decref(answer);
+    json_t *election = get_election(options, code, error);
+    if (election == NULL || (options->successor[0] != '\0' && has_successor(options, election))) {
+        return election; /* it may have been the leader already */
+    }
+    json_decref(election);
+    return wait_for_higher_term(options, term, "the leader may be unreachable, or a quorum may be missing", code,
+                                error);
+}
+
+/* If the successor cannot take over, any candidate wins, including the old leader. */
+static json_t *transfer(const struct leader_options *options, int *code, struct error *error) {
+    json_t *before = get_election(options, code, error);
+    json_t *after = before != NULL ? request_transfer(options, code, error) : NULL;
+    const json_t *leader = leader_of(after);
+    if (after != NULL &&
+        (options->successor[0] != '\0' ? !has_successor(options, after)
+                                       : member_is(leader, member_text(leader_of(before), "address")))) {
+        error_set(error, "the handover failed: %s %s leads", member_text(leader, "name"),
+                  member_text(leader, "address"));
+        *code = EXIT_FAILURE;
+        json_decref(after);
+        after = NULL;
+    }
+    json_decref(before);
+    return after;
 }
 
 /* ---- The command ---- */
 
+static int list_elections(const struct client_options *options, struct error *error) {
+    int code;
+    json_t *answer = client_request(options, "GET", "/v1/elections", NULL, &code, error);
+    if (answer == NULL) {
+        return code;
+    }
+    if (options->json) {
+        json_print(stdout, answer);
+    } else {
+        print_elections(json_object_get(answer, "elections"));
+        json_decref(answer);
+    }
+    return EXIT_SUCCESS;
+}
+
+static int show_leader(const struct leader_options *options, struct error *error) {
+    int code;
+    json_t *election = options->raise_term != 0     ? raise_term(options, &code, error)
+                       : options->successor != NULL ? transfer(options, &code, error)
+                                                    : get_election(options, &code, error);
+    if (election == NULL) {
+        return code;
+    }
+    code = leader_of(election) != NULL ? EXIT_SUCCESS : EXIT_FAILURE;
+    if (code != EXIT_SUCCESS) {
+        explain(election, error);
+    } else if (!options->common.json) {
+        print_leader(leader_of(election));
+    }
+    if (options->common.json) {
+        json_print(stdout, election);
+    } else {
+        json_decref(election);
+    }
+    return code;
+}
+
+static int run(void *values, const struct arguments *arguments, struct error *error) {
+    struct leader_options *options = values;
+    bool has_name = arguments->word_count > 0;
+    options->election = has_name ? arguments->words[0].text : "";
+    if (options->all + (options->successor != NULL) + (options->raise_term != 0) > 1 || (options->all && has_name)) {
+        error_set(error, "use only one of --all, --transfer and --raise-term, and --all without a name");
+        return EXIT_USAGE;
+    }
+    if (has_name && !election_name_check(options->election, strlen(options->election), error)) {
+        return EXIT_USAGE;
+    }
+    return options->all ? list_elections(&options->common, error) : show_leader(options, error);
+}
+
 const struct command leader_command = {
     .name = "leader",
-    .summary = "print the leader of the cluster",
+    .summary = "print the leader of an election, or hand over to another member",
     .main = client_main,
+    .words = "[ELECTION]",
     .description =
-        "Prints the name, the address and the term of the leader. The agents with --lead elect the leader. With a\n"
-        "quorum, each new leader has a higher term, which serves as a fencing token.\n",
-    .flags = {.title = "Repairing terms", .settings = leader_settings},
+        "Prints the name, the address and the term of the leader of a named election or, without a name, of the\n"
+        "election among the agents with --lead. With a quorum, each new leader has a higher term, which serves as a\n"
+        "fencing token.\n",
+    .flags = {.title = "Actions", .settings = leader_settings},
+    .most_words = 1,
     .options = &(struct leader_options){.raise_term = 0},
-    .run = show_leader};
+    .run = run};

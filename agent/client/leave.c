@@ -11,16 +11,19 @@ static int leave(void *options, const struct arguments *arguments, struct error 
     if (answer == NULL) {
         return code;
     }
-    bool heard = json_is_true(json_object_get(answer, "heard"));
+    const char *stop_error = json_string_value(json_object_get(answer, "stop_error"));
+    bool good =
+        json_is_true(json_object_get(answer, "heard")) ||
+        error_set(error, "the agent left and exited, but no other member confirmed it: they may report a failure");
+    if (stop_error != NULL) {
+        good = error_set(error, "the agent left and exited, but its service may still run: %s", stop_error);
+    }
     if (((struct client_options *)options)->json) {
         json_print(stdout, answer);
     } else {
         json_decref(answer);
     }
-    if (!heard) {
-        error_set(error, "the agent left and exited, but no other member confirmed it: they may report a failure");
-    }
-    return heard ? EXIT_SUCCESS : EXIT_FAILURE;
+    return good ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 
 const struct command leave_command = {
@@ -28,6 +31,7 @@ const struct command leave_command = {
     .summary = "leave the cluster gracefully and stop the agent",
     .main = client_main,
     .description =
-        "Makes the local agent leave the cluster gracefully and exit. Waits until other members have confirmed it.\n",
+        "Makes the local agent leave the cluster gracefully and exit. Waits until other members have confirmed it.\n"
+        "A leader first stops its work, and the command fails if a handler could not do that.\n",
     .options = &(struct client_options){.takes_long = true},
     .run = leave};

@@ -38,6 +38,7 @@ static void print_line(const json_t *line) {
     const json_t *member = json_object_get(line, "member"), *service = json_object_get(line, "service");
     bool has_name = json_object_get(line, "name") != NULL;
     printf("%s %s", member_text(line, "time"), member_text(line, "kind"));
+    print_text(":", member_text(line, "election"));
     if (json_is_null(member)) {
         printf(" none");
     } else if (member == NULL) {

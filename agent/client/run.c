@@ -1,6 +1,7 @@
-/* `selkie run --one`: a job in the crontab of all machines runs on one of them. */
+/* `selkie run`: with --one, a job in the crontab of all machines runs on one of them. supervisor.h describes --leader. */
 #include "agent/client/member_list.h"
 #include "agent/client/owner_request.h"
+#include "agent/client/supervisor.h"
 #include "agent/commands.h"
 #include "cli/memory.h"
 
@@ -9,21 +10,26 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 
+enum { POLL_NS = 50000000 };
 enum { JOB_SIZE = 1024, QUORUM_MAX = 16384, EXIT_CANNOT_RUN = 126, EXIT_NO_PROGRAM = 127 /* as in shells */ };
 
 struct run_options {
     struct client_options common;
     struct owner_request request;
     char job[JOB_SIZE];
-    uint64_t quorum;
+    char election[JOB_SIZE];
+    uint64_t quorum; /* 0: not given */
     bool verbose;
 };
 
 static const struct setting run_settings[] = {
     {"one", "JOB", "the name of the job; different jobs are spread across the machines",
      SETTING_FIELD(struct run_options, job, SETTING_TEXT, 0, 0)},
+    {"leader", "ELECTION", "instead of a job: keep the command running while this member leads the election",
+     SETTING_FIELD(struct run_options, election, SETTING_TEXT, 0, 0)},
     {"service", "NAME", "only on machines where this service is passing and not draining",
      SETTING_FIELD(struct run_options, request.service, SETTING_TEXT, 0, 0)},
     {"tag", "KEY=VALUE", "only on machines with this tag; KEY alone matches any value",
@@ -43,9 +49,32 @@ static bool check_quorum(const struct run_options *options, const json_t *answer
                      options->quorum, alive, alive == 1 ? "eligible machine is alive" : "eligible machines are alive");
 }
 
+/* A member that is still joining knows no other, and so would own every job. */
+static json_t *find_owner(const struct run_options *options, int *code, struct error *error) {
+    static const struct timespec pause = {.tv_nsec = POLL_NS};
+    for (;;) {
+        json_t *answer = owner_request_send(&options->request, options->job, &options->common, code, error);
+        if (!json_is_true(json_object_get(answer, "joining"))) {
+            return answer;
+        }
+        json_decref(answer);
+        (void)nanosleep(&pause, NULL);
+    }
+}
+
+static void warn_if_isolated(const struct run_options *options, const json_t *answer) {
+    if (options->quorum == 0 && json_is_true(json_object_get(answer, "isolated"))) {
+        fprintf(
+            stderr,
+            "selkie run: warning: no seed answers this agent, so it runs %s although another machine may run it too: "
+            "--quorum 2 would prevent that\n",
+            options->job);
+    }
+}
+
 /* Returns true if the job runs here. Otherwise *code becomes the exit code. */
 static bool runs_here(const struct run_options *options, int *code, struct error *error) {
-    json_t *answer = owner_request_send(&options->request, options->job, &options->common, code, error);
+    json_t *answer = find_owner(options, code, error);
     if (answer == NULL) {
         return false;
     }
@@ -55,6 +84,7 @@ static bool runs_here(const struct run_options *options, int *code, struct error
         owner != NULL || error_set(error, "no machine can run %s: `selkie members` lists their tags", options->job);
     if (is_possible && is_self) {
         is_possible = check_quorum(options, answer, error);
+        warn_if_isolated(options, answer);
     } else if (is_possible && options->verbose) {
         error_set(error, "%s runs on %s %s", options->job, member_text(owner, "name"), member_text(owner, "address"));
     }
@@ -79,11 +109,24 @@ static int exec_job(const struct arguments *arguments, struct error *error) {
     return is_missing ? EXIT_NO_PROGRAM : EXIT_CANNOT_RUN;
 }
 
-static int run_one(void *values, const struct arguments *arguments, struct error *error) {
+static bool has_job_flags(const struct run_options *options) {
+    return options->job[0] != '\0' || options->request.service[0] != '\0' || options->request.tag[0] != '\0' ||
+           options->quorum != 0 || options->verbose;
+}
+
+static int run(void *values, const struct arguments *arguments, struct error *error) {
     const struct run_options *options = values;
     int code;
+    if (options->election[0] != '\0' && has_job_flags(options)) {
+        error_set(error,
+                  "--leader takes none of the flags for jobs: the agent's --election has the quorum and the service");
+        return EXIT_USAGE;
+    }
+    if (options->election[0] != '\0') {
+        return supervisor_run(&options->common, options->election, arguments, error);
+    }
     if (options->job[0] == '\0') {
-        error_set(error, "--one JOB is expected before the command");
+        error_set(error, "--one JOB is expected before the command, or --leader ELECTION");
         return EXIT_USAGE;
     }
     return runs_here(options, &code, error) ? exec_job(arguments, error) : code;
@@ -95,14 +138,17 @@ const struct command run_command = {
     .name = "run",
     .summary = "run a command on one machine of the cluster",
     .main = client_main,
-    .words = "--one JOB COMMAND...",
+    .words = "COMMAND...",
     .description =
         "Runs a job on only one machine, even though it is in the crontab of every machine. The same machine runs\n"
         "it each time, until that machine leaves or fails. On the other machines, this command prints nothing and\n"
-        "exits with status 0.\n",
+        "exits with status 0.\n\n"
+        "With --leader, it supervises a long-running command, which runs only while this member leads the election.\n"
+        "The command gets its term in SELKIE_LEADER_TERM. When the term ends, it gets SIGTERM, and SIGKILL before the\n"
+        "lease expires. If it exits by itself, the member steps down and `selkie run` exits with the same status.\n",
     .flags = {.title = "Placement", .settings = run_settings},
     .least_words = 1,
     .most_words = SIZE_MAX,
     .runs_program = true,
-    .options = &(struct run_options){.request = {.count = 1, .is_job = true}, .quorum = 1},
-    .run = run_one};
+    .options = &(struct run_options){.request = {.count = 1, .is_job = true}},
+    .run = run};

@@ -60,11 +60,13 @@ static struct selkie_node_member find_member(const selkie_node *node, const stru
     return member;
 }
 
-struct agent_event agent_event_from_leader(const selkie_node *node, const struct selkie_node_leader *leader) {
+struct agent_event agent_event_from_leader(const selkie_node *node, const char *election,
+                                           const struct selkie_node_leader *leader) {
     struct agent_event event = {.kind = "leader",
                                 .member = {.struct_size = sizeof event.member, .name = "", .tags = ""},
                                 .is_about_leader = true,
                                 .term = leader->term};
+    snprintf(event.election, sizeof event.election, "%s", election);
     if (leader->term != 0) {
         event.member = find_member(node, &leader->address);
         event.member.is_self = leader->is_self;
@@ -160,6 +162,9 @@ json_t *agent_event_describe(const struct agent_event *event) {
     }
     if (event->instance.service != NULL) {
         json_put(object, "service", describe_event_instance(event));
+    }
+    if (event->election[0] != '\0') {
+        json_put(object, "election", json_text(event->election));
     }
     if (event->is_about_leader) {
         json_put(object, "term", json_count(event->term));

@@ -27,6 +27,8 @@
     X("service-draining")                                                                                              \
     X("service-removed")
 
+enum { ELECTION_NAME_SIZE = 64 };
+
 struct agent_event {
     const char *kind;                     /* "member-join", "service-failing", "leader", "event" or "query" */
     const char *serf_kind;                /* "member-join", "user" or "query"; NULL: Serf does not have it */
@@ -40,7 +42,8 @@ struct agent_event {
     uint64_t query; /* the number of a query */
     uint64_t timeout_us;
     bool is_about_leader;
-    uint64_t term; /* of the leader; 0: there is none */
+    uint64_t term;                     /* of the leader; 0: there is none */
+    char election[ELECTION_NAME_SIZE]; /* in lower case; "": the unnamed election */
 };
 
 /* Returns false if this change has no event type. */
@@ -50,7 +53,8 @@ struct agent_event agent_event_from_service(const struct selkie_node_member *mem
                                             const struct service_change *service_change);
 
 /* A `leader` with term 0 means that there is no leader. */
-struct agent_event agent_event_from_leader(const selkie_node *node, const struct selkie_node_leader *leader);
+struct agent_event agent_event_from_leader(const selkie_node *node, const char *election,
+                                           const struct selkie_node_leader *leader);
 
 /* Returns false for the event that there is no leader any more. */
 bool agent_event_has_member(const struct agent_event *event);

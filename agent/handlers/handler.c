@@ -4,11 +4,13 @@
 #include "agent/base/text_list.h"
 #include "agent/programs/invocation.h"
 #include "agent/services/instance.h"
+#include "agent/settings/elections.h"
 #include "cli/memory.h"
 #include "cli/suggestion.h"
 
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 /* One of the events in a handler's text: `event:deploy`. */
 struct item {
@@ -42,10 +44,14 @@ static bool is_of_services(const struct item *item) {
     return strncmp(item->kind, "service", strlen("service")) == 0;
 }
 
-/* Returns true for custom events, queries and services, whose filter is a name. */
+static bool is_of_leader(const struct item *item) {
+    return is_text(item->kind, item->kind_length, "leader");
+}
+
+/* Returns true for custom events, queries, services and leaders, whose filter is a name. */
 static bool has_name(const struct item *item) {
     return is_text(item->kind, item->kind_length, "event") || is_text(item->kind, item->kind_length, "user") ||
-           is_text(item->kind, item->kind_length, "query") || is_of_services(item);
+           is_text(item->kind, item->kind_length, "query") || is_of_services(item) || is_of_leader(item);
 }
 
 /* Parses an item, and returns what follows it: a comma or an = if the text is valid. */
@@ -104,6 +110,16 @@ char *handler_tidy(const char *text) {
     return tidy;
 }
 
+/* `leader:role=db=./program` would otherwise run the program `db=./program` for the election `role`. */
+static bool check_election(const struct item *item, struct error *error) {
+    const char *rest = item->filter + item->filter_length;
+    if (*rest == '=' && rest[1 + strcspn(rest + 1, " /=")] == '=') {
+        return error_set(error, "leader takes no tag filter: its handlers must see every change of leader");
+    }
+    return is_text(item->filter, item->filter_length, "*") ||
+           election_name_check(item->filter, item->filter_length, error);
+}
+
 static bool check_kind(const struct item *item, struct error *error) {
     char *name = memory_copy_part(item->kind, item->kind_length);
     struct suggestion suggestion = suggestion_for(name);
@@ -117,8 +133,8 @@ static bool check_kind(const struct item *item, struct error *error) {
     if (!is_known) {
         error_set(error, "unknown event \"%.*s\"", redact_length(name), name);
         suggestion_complete(&suggestion, "", "see `selkie help agent`", error);
-    } else if (strcmp(name, "leader") == 0 && item->filter != NULL) {
-        is_known = error_set(error, "leader takes no tag filter: its handlers must see every change of leader");
+    } else if (is_of_leader(item) && item->filter != NULL) {
+        is_known = check_election(item, error);
     }
     free(name);
     return is_known;
@@ -194,6 +210,13 @@ static bool is_named(const struct item *item, const struct agent_event *event) {
                                            : is_text(item->filter, item->filter_length, event->name);
 }
 
+/* Without a filter, `leader` means only the unnamed election. */
+static bool has_election(const struct item *item, const struct agent_event *event) {
+    return is_text(item->filter, item->filter_length, "*") ||
+           (strlen(event->election) == item->filter_length &&
+            (item->filter == NULL || strncasecmp(event->election, item->filter, item->filter_length) == 0));
+}
+
 static bool has_tag(const struct selkie_node_member *member, const struct item *item) {
     const char *tag = member->tags;
     while (*tag != '\0' && !is_text(item->filter, item->filter_length, tag)) {
@@ -210,7 +233,9 @@ const char *handler_match(const char *text, const struct agent_event *event) {
     for (;; text++) {
         text = read_item(text, &item);
         bool needs_name = has_name(&item) && item.filter != NULL;
-        matches = matches || (has_kind(&item, event) && (!needs_name || is_named(&item, event)));
+        matches =
+            matches || (has_kind(&item, event) &&
+                        (event->is_about_leader ? has_election(&item, event) : !needs_name || is_named(&item, event)));
         if (*text != ',') {
             break;
         }

@@ -120,8 +120,24 @@ static void free_unused(struct handlers *handlers) {
             continue;
         }
         *at = handler->next;
+        duties_free(handler->duties);
         free(handler->text);
         free(handler);
+    }
+}
+
+/* The work of a handler that was removed from the settings is being stopped anyway. */
+static void report_failure(const struct run *run, const struct program_end *end) {
+    struct handlers *handlers = &run->agent->handlers;
+    const struct agent_event *event = &run->events->event;
+    bool is_start = event->is_about_leader && event->member.is_self && run->handler->is_active;
+    run_log_failure(run, end);
+    if (run->is_aborted) {
+        return;
+    }
+    handlers->counts.failed++;
+    if (is_start || run->is_stop) {
+        handlers->duty_failed(run->agent, event, run->invocation.name);
     }
 }
 
@@ -139,10 +155,13 @@ static void on_ended(struct run *run, const struct program_end *end) {
     if (run->handler->run == run) {
         run->handler->run = NULL;
     }
+    if (run->is_stop) {
+        run->handler->stops--;
+        duties_remove(&run->handler->duties, run->events->event.election);
+    }
     if (!handlers->has_stopped) {
         if (!is_good) {
-            handlers->counts.failed++;
-            run_log_failure(run, end);
+            report_failure(run, end);
         }
         if (run->events->event.query != 0 && uv_now(&agent->loop) < run->events->ends_ms) {
             answer(run, end, is_good);
@@ -170,29 +189,43 @@ static uint64_t timeout_ms(const struct agent *agent, const struct waiting *even
     return chosen_ms > 0 ? chosen_ms : TIMEOUT_MS;
 }
 
-static void start(struct agent *agent, struct handler *handler, const struct queue *queue, struct waiting *events) {
+static struct run *start(struct agent *agent, struct handler *handler, struct waiting *events) {
     struct handlers *handlers = &agent->handlers;
     struct run *run = memory_zeroed(1, sizeof *run);
     *run = (struct run){.next = handlers->runs, .agent = agent, .handler = handler, .events = events};
     handlers->runs = run;
     handlers->running++;
     handler->runs++;
-    handler->run = queue == &handler->queue ? run : handler->run;
-    handler->leads = events->event.is_about_leader ? events->event.member.is_self : handler->leads;
+    if (events->event.is_about_leader && events->event.member.is_self) {
+        duties_add(&handler->duties, events->event.election);
+    }
     run_start(run, handler->text, timeout_ms(agent, events), on_ended);
+    return run;
+}
+
+static void start_stops(struct agent *agent) {
+    for (struct handler *handler = agent->handlers.first; handler != NULL; handler = handler->next) {
+        for (struct waiting *stop; (stop = order_take_stop(agent, handler)) != NULL;) {
+            start(agent, handler, stop)->is_stop = true;
+            handler->stops++;
+        }
+    }
 }
 
 static void on_time_to_start(uv_timer_t *timer) {
     struct agent *agent = timer->data;
     struct handler *handler;
     struct queue *queue;
+    start_stops(agent);
     while ((queue = order_next(agent, &handler)) != NULL) {
         struct waiting *events = order_take(agent, queue);
         if (is_late(agent, events)) {
             agent->handlers.counts.dropped++;
             free(events);
+        } else if (queue == &handler->queue) {
+            handler->run = start(agent, handler, events);
         } else {
-            start(agent, handler, queue, events);
+            (void)start(agent, handler, events);
         }
         if (queue->first == NULL) {
             warn_dropped(agent, handler);
@@ -210,7 +243,6 @@ static bool add(struct agent *agent, struct handler *handler, const struct agent
         drop(agent, handler);
         return false;
     }
-    handler->leads = handler->leads || (event->is_about_leader && event->member.is_self);
     waiting->ends_ms = uv_now(&agent->loop) + event->timeout_us / 1000;
     warn_slow_handler(agent);
     start_soon(agent);
@@ -233,12 +265,21 @@ unsigned handlers_run(struct agent *agent, const struct agent_event *event) {
     return count;
 }
 
-bool handlers_have_leader_event(const struct handlers *handlers) {
+bool handlers_have_duty(const struct handlers *handlers, const char *election) {
     const struct handler *handler = handlers->first;
-    while (handler != NULL && !order_has_leader_event(handler)) {
+    while (handler != NULL && !duties_have(handler->duties, election)) {
         handler = handler->next;
     }
     return handler != NULL;
+}
+
+void handlers_abort_start(const struct handlers *handlers, const char *election) {
+    for (struct run *run = handlers->runs; run != NULL; run = run->next) {
+        if (waiting_is_about_election(run->events, election) && run->events->event.member.is_self && !run->is_aborted) {
+            run->is_aborted = true;
+            program_abort(run->program);
+        }
+    }
 }
 
 /* ---- Settings ---- */
@@ -292,15 +333,16 @@ static void deliver_to_new_handler(void *context, enum selkie_node_change change
     }
 }
 
-static void deliver_leader(struct agent *agent, struct handler *handler, const struct selkie_node_leader *leader) {
-    const struct agent_event event = agent_event_from_leader(agent->member.node, leader);
+static void deliver_leader(struct agent *agent, struct handler *handler, const char *election,
+                           const struct selkie_node_leader *leader) {
+    const struct agent_event event = agent_event_from_leader(agent->member.node, election, leader);
     agent->handlers.event_count++;
     if (is_for(agent, handler, &event)) {
         (void)add(agent, handler, &event);
     }
 }
 
-/* A new handler receives the present members, all services, and the leader or its absence: what a leader handler
+/* A new handler receives the present members, all services, and each leader or its absence: what a leader handler
  * started may have survived a crash of the agent. */
 static void deliver_current_state(struct agent *agent, struct handler *handler) {
     struct new_handler new_handler = {agent, handler};
@@ -315,7 +357,9 @@ static void deliver_current_state(struct agent *agent, struct handler *handler) 
         }
         roster_deliver_services(&member, deliver_to_new_handler, &new_handler);
     }
-    deliver_leader(agent, handler, &agent->lead.notified);
+    for (const struct election *election = agent->elections.first; election != NULL; election = election->next) {
+        deliver_leader(agent, handler, election->name, &election->notified);
+    }
 }
 
 /* The handler was removed from the settings. What it started as the leader must stop. */
@@ -324,8 +368,8 @@ static void retire_handler(struct agent *agent, struct handler *handler) {
     handler->is_active = false;
     clear(agent, &handler->queue);
     clear(agent, &handler->queries);
-    if (handler->leads) {
-        deliver_leader(agent, handler, &none);
+    for (const struct duty *duty = handler->duties; duty != NULL; duty = duty->next) {
+        deliver_leader(agent, handler, duty->election, &none);
     }
 }
 

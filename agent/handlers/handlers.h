@@ -30,6 +30,8 @@ struct handlers {
     uv_timer_t starter;   /* defers starting programs until simultaneous events are queued */
     uv_timer_t reaper;
     bool has_begun, has_stopped;
+    /* A run that starts or stops the leader's work has failed. */
+    void (*duty_failed)(struct agent *agent, const struct agent_event *event, const char *program);
 };
 
 /* Applies the configured handlers, at startup and after each reload. New handlers receive the present members. Missing
@@ -39,8 +41,12 @@ void handlers_use_settings(struct agent *agent);
 /* Queues the event for the matching handlers. Returns their number. */
 unsigned handlers_run(struct agent *agent, const struct agent_event *event);
 
-/* Returns true while a leader event is queued or running for any handler. */
-bool handlers_have_leader_event(const struct handlers *handlers);
+/* Returns true while the leader's work of this election may be running: a handler has started it, and has not finished
+ * stopping it. */
+bool handlers_have_duty(const struct handlers *handlers, const char *election);
+
+/* The lease has ended: aborts the runs that are still starting the leader's work. */
+void handlers_abort_start(const struct handlers *handlers, const char *election);
 
 /* The agent is stopping: starts no more programs, and stops those that are running. */
 void handlers_stop(struct agent *agent);

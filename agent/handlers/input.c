@@ -52,6 +52,7 @@ static void put_for_serf(struct handler_input *input, const struct selkie_node_m
 
 /* The term is 0 if there is no leader. */
 static void put_leader(struct handler_input *input, const struct agent_event *event) {
+    put(input, "SELKIE_ELECTION", event->election);
     put(input, "SELKIE_IS_LEADER", event->member.is_self ? "yes" : "no");
     put_number(input, "SELKIE_LEADER_TERM", event->term);
 }

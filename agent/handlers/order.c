@@ -30,21 +30,14 @@ static bool must_follow(const struct handler *handler, const struct waiting *wai
 }
 
 /* What a removed handler started as the leader has to stop before another handler starts it. */
-static bool waits_for_removed_handler(const struct handlers *handlers, const struct handler *handler) {
+static bool waits_for_removed_handler(const struct handlers *handlers, const struct handler *handler,
+                                      const char *election) {
     for (const struct handler *other = handlers->first; other != NULL && handler->is_active; other = other->next) {
-        if (!other->is_active && order_has_leader_event(other)) {
+        if (!other->is_active && duties_have(other->duties, election)) {
             return true;
         }
     }
     return false;
-}
-
-bool order_has_leader_event(const struct handler *handler) {
-    const struct waiting *waiting = handler->queue.first;
-    while (waiting != NULL && !waiting->event.is_about_leader) {
-        waiting = waiting->next;
-    }
-    return waiting != NULL || (handler->run != NULL && handler->run->events->event.is_about_leader);
 }
 
 /* If one handler adds members somewhere and another removes them, they have to run in event order: for a member that
@@ -53,7 +46,7 @@ static bool waits_for_others(const struct handlers *handlers, const struct handl
                              const struct waiting *waiting) {
     const char *name = waiting->event.member.name;
     if (waiting->event.is_about_leader) {
-        return waits_for_removed_handler(handlers, handler);
+        return waits_for_removed_handler(handlers, handler, waiting->event.election);
     }
     if (waiting->event.name != NULL || presence(&waiting->event) == 0 || name[0] == '\0') {
         return false;
@@ -76,6 +69,26 @@ static bool waits_for_others(const struct handlers *handlers, const struct handl
 
 /* ---- Selection ---- */
 
+static bool is_running_for(const struct handlers *handlers, const struct handler *handler, const char *election) {
+    const struct run *run = handlers->runs;
+    while (run != NULL && !(run->handler == handler && waiting_is_about_election(run->events, election))) {
+        run = run->next;
+    }
+    return run != NULL;
+}
+
+struct waiting *order_take_stop(const struct agent *agent, struct handler *handler) {
+    for (struct waiting *waiting = handler->queue.first; waiting != NULL && handler->duties != NULL;
+         waiting = waiting->next) {
+        const struct agent_event *event = &waiting->event;
+        if (event->is_about_leader && !event->member.is_self && duties_have(handler->duties, event->election) &&
+            !is_running_for(&agent->handlers, handler, event->election)) {
+            return queue_remove(&handler->queue, waiting);
+        }
+    }
+    return NULL;
+}
+
 /* Queries can be slow and numerous. They must not delay events. */
 static bool may_start(const struct agent *agent, const struct handler *handler, const struct queue *queue) {
     const struct handlers *handlers = &agent->handlers;
@@ -88,7 +101,7 @@ static bool may_start(const struct agent *agent, const struct handler *handler, 
     if (queue == &handler->queries) {
         return handlers->running < RUNNING_MAX;
     }
-    return handler->run == NULL && !waits_for_others(handlers, handler, queue->first);
+    return handler->run == NULL && handler->stops == 0 && !waits_for_others(handlers, handler, queue->first);
 }
 
 struct queue *order_next(struct agent *agent, struct handler **its_handler) {

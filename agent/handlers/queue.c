@@ -16,6 +16,10 @@ static struct waiting *copy(const struct agent_event *event, uint64_t number) {
     return waiting;
 }
 
+bool waiting_is_about_election(const struct waiting *waiting, const char *election) {
+    return waiting->event.is_about_leader && strcmp(waiting->event.election, election) == 0;
+}
+
 /* ---- Index by name ---- */
 
 static struct waiting **bucket_of(const struct queue *queue, const char *name) {
@@ -82,10 +86,11 @@ static void discard(struct queue *queue, struct waiting *old) {
 
 /* Earlier leaders no longer matter. But a service has to stop between two terms of this member, or it would keep the old
  * term as its fencing token. */
-static void discard_earlier_leaders(struct queue *queue, bool keeps_stop) {
+static void discard_earlier_leaders(struct queue *queue, const struct agent_event *event) {
+    bool keeps_stop = event->member.is_self;
     for (struct waiting *old = queue->first, *next; old != NULL; old = next) {
         next = old->next;
-        if (old->event.is_about_leader && (!keeps_stop || old->event.member.is_self)) {
+        if (waiting_is_about_election(old, event->election) && (!keeps_stop || old->event.member.is_self)) {
             discard(queue, old);
         }
     }
@@ -93,7 +98,7 @@ static void discard_earlier_leaders(struct queue *queue, bool keeps_stop) {
 
 static void replace(struct queue *queue, const struct agent_event *event) {
     if (event->is_about_leader) {
-        discard_earlier_leaders(queue, event->member.is_self);
+        discard_earlier_leaders(queue, event);
     } else {
         discard(queue, find_same(queue, event));
     }
@@ -116,9 +121,12 @@ struct waiting *queue_add(struct queue *queue, const struct agent_event *event, 
     return waiting;
 }
 
-struct waiting *queue_take(struct queue *queue) {
-    struct waiting *waiting = queue->first;
+struct waiting *queue_remove(struct queue *queue, struct waiting *waiting) {
     remove_from(queue, waiting);
     waiting->next = waiting->previous = NULL;
     return waiting;
+}
+
+struct waiting *queue_take(struct queue *queue) {
+    return queue_remove(queue, queue->first);
 }

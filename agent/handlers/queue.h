@@ -17,6 +17,8 @@ struct waiting {
     size_t size;
 };
 
+bool waiting_is_about_election(const struct waiting *waiting, const char *election);
+
 struct queue {
     struct waiting *first, *last;
     struct waiting **buckets; /* member events, hashed by member name */
@@ -26,7 +28,8 @@ struct queue {
 /* Adds an event. Returns NULL if the queue is full. */
 struct waiting *queue_add(struct queue *queue, const struct agent_event *event, uint64_t number);
 
-/* Removes the first entry. The caller frees it. */
+/* Remove an entry, or the first entry, and return it. The caller frees it. */
+struct waiting *queue_remove(struct queue *queue, struct waiting *waiting);
 struct waiting *queue_take(struct queue *queue);
 
 /* Iterates over the entries for members with this name, in any order. Pass NULL as `last` to start. */

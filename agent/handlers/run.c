@@ -39,6 +39,8 @@ void run_log_failure(const struct run *run, const struct program_end *end) {
     if (end->error != 0) {
         log_write(log, SELKIE_LOG_ERROR, "cannot run the handler %s: %s", name,
                   invocation_error(&run->invocation, end->error));
+    } else if (run->is_aborted) {
+        log_write(log, SELKIE_LOG_WARNING, "stopped the handler %s: this member no longer leads", name);
     } else if (end->was_stopped) {
         log_write(log, SELKIE_LOG_WARNING, "stopped the handler %s: it timed out", name);
     } else if (end->signal != 0) {

@@ -8,6 +8,8 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
+#define ABORT_MS 100
+
 enum { INPUT, OUTPUT, ERRORS, PIPES };
 
 struct program_run {
@@ -267,5 +269,13 @@ struct program_run *program_start(uv_loop_t *loop, const struct program *program
 void program_stop(struct program_run *run) {
     if (run->is_running) {
         on_timeout(&run->timer);
+    }
+}
+
+void program_abort(struct program_run *run) {
+    if (run->is_running) {
+        run->program.ends_children = true;
+        on_timeout(&run->timer);
+        (void)uv_timer_start(&run->timer, on_grace_period_over, ABORT_MS, 0);
     }
 }

@@ -51,4 +51,7 @@ struct program_run *program_start(uv_loop_t *loop, const struct program *program
 /* Asks the program to exit, and kills it after 2 seconds. */
 void program_stop(struct program_run *run);
 
+/* The same with a grace period of 0.1 seconds. The program's children are killed when it exits. */
+void program_abort(struct program_run *run);
+
 #endif

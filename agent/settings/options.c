@@ -17,8 +17,6 @@
 #include <string.h>
 #include <uv.h>
 
-enum { QUORUM_MAX = 16384 };
-
 /* ---- Settings ---- */
 
 /* A seed that is given twice counts once. */
@@ -132,6 +130,12 @@ static bool read_services(void *values, const struct setting *setting, const cha
     struct agent_options *options = values;
     (void)setting;
     return service_settings_add(&options->services, text, options->source, error);
+}
+
+static bool read_election(void *values, const struct setting *setting, const char *text, struct error *error) {
+    struct agent_options *options = values;
+    (void)setting;
+    return election_settings_add(&options->elections, text, options->source, error);
 }
 
 static const char *const clear_names[] = {"refuse", "accept", "send", NULL}; /* in the order of enum selkie_clear */
@@ -268,11 +272,16 @@ static const struct setting service_settings[] = {
     SETTING_END};
 
 static const struct setting leader_settings[] = {
-    {"lead", NULL, "make this member a candidate and a voter in leader elections", SWITCH(lead, ON_RELOAD)},
+    {"lead", NULL, "make this member a candidate and a voter in the unnamed election", SWITCH(lead, ON_RELOAD)},
     {"quorum", "N",
      "the votes that a leader needs, including its own; use more than half of the members with --lead, and the same "
      "number on all of them",
-     NUMBER(quorum, SETTING_COUNT, 1, QUORUM_MAX, ON_RELOAD)},
+     NUMBER(quorum, SETTING_COUNT, 1, ELECTION_QUORUM_MAX, ON_RELOAD)},
+    {"election", "ELECTION",
+     "vote and be a candidate in a named election: 'NAME quorum=N priority=N service=NAME supervised', where all words "
+     "after the name are optional. The highest priority wins a vacancy. With service=, this member is a candidate only "
+     "while that service is healthy; with supervised, only while `selkie run --leader NAME` runs. Can be repeated",
+     SETTING_READ(SETTING_TEXT_FUNCTION, read_election, ON_RELOAD)},
     SETTING_END};
 
 static const struct setting handler_settings[] = {
@@ -280,8 +289,8 @@ static const struct setting handler_settings[] = {
      "run a handler on an event. Event types: member-join, member-update, member-left, member-failed, member-suspect, "
      "member-recover, member-forgotten, event and query, or * for all of these; service-passing, service-failing, "
      "service-draining and service-removed, or service for all four; service-starting; and leader. Filter by name with "
-     "event:NAME, "
-     "query:NAME or service-failing:NAME, and by tag with member-join:KEY=VALUE. Can be repeated",
+     "event:NAME, query:NAME, leader:NAME or service-failing:NAME, and by tag with member-join:KEY=VALUE. Can be "
+     "repeated",
      SETTING_READ(SETTING_COMMAND_FUNCTION, read_handler, ON_RELOAD)},
     {"handler-timeout", "TIME", "stop a handler that runs for longer than this (1m; no limit with --serf-handlers)",
      DURATION(handler_timeout_us, 1000, DURATION_MAX_US, ON_RELOAD)},
@@ -344,7 +353,8 @@ static bool check_propagation(const struct agent_options *options, struct error 
 static bool check_all(const struct agent_options *options, struct origins *origins, struct error *error) {
     bool good = check_key(options, error) && profile_check(options, error) &&
                 handler_list_check(&options->handlers, options->serf_handlers, error) && check_checks(options, error) &&
-                check_quorum(options, error) && check_propagation(options, error);
+                check_quorum(options, error) && election_settings_check(options, error) &&
+                check_propagation(options, error);
     if (good) {
         settings_warn(options, origins);
     } else {

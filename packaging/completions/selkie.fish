@@ -14,7 +14,7 @@ end
 
 function __selkie_flags
     set -l words (commandline -opc)
-    selkie help $words[2] 2>/dev/null | sed -nE 's/^  (--[a-z-]+)( [A-Z@a-z][^ ]*)?( +(.*))?$/\1\t\4/p'
+    selkie help $words[2] 2>/dev/null | sed -nE 's/^  (--[a-z-]+)( [[A-Z@a-z][^ ]*)?( +(.*))?$/\1\t\4/p'
 end
 
 complete -c selkie -n __fish_is_first_arg -f -a '(__selkie_commands)'

@@ -85,11 +85,11 @@ static bool take_flag(struct arguments *arguments, const struct setting_groups *
     if (expected != NULL) {
         flag.value = take_value(groups, equals, argc, argv, at);
     }
-    if (expected != NULL && flag.value == NULL) {
+    if (expected != NULL && flag.value == NULL && expected[0] != '[') {
         return error_set(error, "--%s needs a value: %s%s%s", flag.found.setting->name, expected,
                          *at + 1 < argc ? ", not " : "", *at + 1 < argc ? argv[*at + 1] : "");
     }
-    if (expected != NULL && flag.value[plain_blanks(flag.value)] == '\0') { /* often an unset variable of a shell */
+    if (flag.value != NULL && flag.value[plain_blanks(flag.value)] == '\0') { /* often an unset variable of a shell */
         return error_set(error, "--%s needs a value: %s, not an empty string", flag.found.setting->name, expected);
     }
     arguments->flags =

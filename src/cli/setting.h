@@ -27,7 +27,7 @@ enum setting_kind {
 
 struct setting {
     const char *name;
-    const char *argument; /* what the help calls its value; NULL: none is needed */
+    const char *argument; /* what the help calls its value; in [brackets]: optional; NULL: none is needed */
     const char *text;     /* for the help */
     enum setting_kind kind;
     uint64_t least, most;       /* of durations, counts, percent and bytes */

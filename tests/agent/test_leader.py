@@ -104,8 +104,16 @@ class Leader(Case):
         member.json("leader", "--raise-term", Terms.FAR)
         gate.touch()
         self.leader([member])
-        done = [line.split()[-1] for line in self.read("runs").splitlines() if "has done" in line]
-        self.assertEqual(done[-3:], ["start", "stop", "start"])
+        begun = [line.split()[-1] for line in self.read("runs").splitlines() if "begins" in line]
+        self.assertEqual(begun[-3:], ["start", "stop", "start"])
+
+    def test_leave_reports_a_handler_that_failed_to_stop(self):
+        (self.folder / "service").write_text(SERVICE + "[ $do = start ]\n")
+        member = self.start("m1", "--lead")
+        self.leader([member])
+        code, out, err = member.run("leave")
+        self.assertEqual((code, out, member.exit_code()), (1, "", 0))
+        self.assertIn(f"its service may still run: the handler {self.folder}/service failed to stop", err)
 
     def test_handlers_are_told_as_others_are(self):
         member = self.start("m1", "--lead", "--tag", "role=db")
@@ -196,6 +204,20 @@ class Settings(Case):
         self.reload(member, handler, "lead no")
         until(lambda: self.read("m1.state") == "stop 0 \n", member)
 
+    def test_the_next_leader_waits_for_the_handler_after_a_reload_removes_lead(self):
+        wait = '! rm "$1/slow-$SELKIE_SELF_NAME" || sleep 4'
+        (self.folder / "service").write_text(SERVICE.replace('sleep "$2"', wait))
+        handler = f"on {self.handler()}"
+        first = self.start_with_file("lead", handler)
+        self.leader([first])
+        second = self.start("m2", "--lead", join=first)
+        self.assertEqual(self.leader([first, second])[0], first)
+        (self.folder / "slow-m1").touch()
+        self.reload(first, handler)
+        until(lambda: "m2 begins to start" in self.read("runs"), first, second)
+        runs = self.read("runs")
+        self.assertIn("m1 has done stop", runs[runs.index("m1 has done start") : runs.index("m2 begins to start")])
+
     def test_a_handler_that_is_replaced_stops_first(self):
         member = self.start_with_file("lead", f"on {self.handler(seconds=1)}")
         until(lambda: "begins to start" in self.read("runs"), member)
@@ -211,6 +233,17 @@ class Settings(Case):
             (("--quorum", "2"), "--quorum only applies to leader candidates: add --lead"),
             (("--lead", "--quorum", "0"), "--quorum 0: "),
             (("--on", "leader:role=db=./program"), "leader takes no tag"),
+            (("--on", "leader:d_b=./program"), '"d_b" is not the name of an election'),
+            (("--election", "quorum=2"), '"quorum=2" is not the name of an election'),
+            (("--election", "db quorum=0"), "quorum: "),
+            (("--election", "db priority=256"), "priority: "),
+            (("--election", "db quorum"), "a value is expected, as in quorum=2"),
+            (("--election", "db quorum=2 quorum=3"), "quorum is given twice"),
+            (("--election", "db priorty=1"), "did you mean priority?"),
+            (("--election", "db supervised"), "supervised needs a quorum"),
+            (("--election", "db", "--election", "DB"), "the election db is given twice"),
+            (("--election", "db service=db", "--service", "db:1,db:2"), "exactly one instance, and matches 2"),
+            ([f"--election=e{number}" for number in range(9)], "at most 8 named elections"),
             (("--on", "leade=./program"), "did you mean leader?"),
         ):
             code, out, err = _agents._selkie.run("agent", *flags)

@@ -95,6 +95,7 @@ class Run(unittest.TestCase):
         owner = self.owner("backup")
         for words, complaint in (
             (("echo", "--one", "backup"), "--one JOB is expected"),
+            (("--leader", "db", "--quorum", "2", "echo"), "--leader takes none of the flags for jobs"),
             (("--one", "backup"), "COMMAND... is expected"),
             (("--one", "backup", "--tag", "a", "--service", "b", "echo"), "cannot be used together"),
             (("--one", "backup", "--json", "echo"), "unknown flag"),
@@ -128,6 +129,33 @@ class Takeover(unittest.TestCase):
     @staticmethod
     def alive(agent):
         return agent.json("info")["members"]["alive"]
+
+
+class Weights(unittest.TestCase):
+    def test_a_weight_that_does_not_count_as_written_is_warned_about(self):
+        agent = self.enterContext(_agents.Agents()).start("--tag", "weight=1024")
+        self.assertIn("the tag weight=1024 counts as weight=1 ", agent.text())
+        for value, counted in (("101", 100), ("heavy", 1), ("-1", 1), ("0.5", 1)):
+            code, _, err = agent.run("tags", "set", f"weight={value}")
+            self.assertEqual(code, 0)
+            for text in (err, agent.text()):
+                self.assertIn(f"the tag weight={value} counts as weight={counted} ", text)
+        self.assertEqual(agent.run("tags", "set", "weight=100", "weights=x"), (0, "", ""))
+
+
+class Joining(unittest.TestCase):
+    def setUp(self):
+        self.agents = self.enterContext(_agents.Agents())
+        self.seed = self.agents.start("--profile", "local")
+
+    def test_a_machine_whose_seeds_are_silent_waits_until_it_stops_joining_and_warns(self):
+        self.assertEqual(self.seed.run("run", "--one", "backup", "echo", "done"), (0, "done\n", ""))
+        other = self.agents.start("--profile", "local", "--cluster", "other", join=self.seed)
+        code, out, err = other.run("run", "--one", "backup", "echo", "done")
+        self.assertEqual((code, out), (0, "done\n"))
+        self.assertRegex(err, "warning: no seed answers this agent.*--quorum 2 would prevent that")
+        self.assertIs(other.json("owner", "backup")["joining"], False)
+        self.assertEqual(other.run("run", "--one", "backup", "--quorum", "2", "echo", "done")[:2], (1, ""))
 
 
 PROGRAM = os.path.join(os.environ["SELKIE_BUILD_DIR"], "examples", "member")

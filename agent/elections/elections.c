@@ -1,0 +1,359 @@
+#include "agent/elections/elections.h"
+
+#include "agent/agent_state.h"
+#include "agent/base/systemd.h"
+#include "agent/events/notify.h"
+#include "agent/own_member.h"
+#include "cli/memory.h"
+
+#include <assert.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+enum {
+    STOP_TIMEOUT_S = 30, /* for the leader's work, in a voluntary end of a term */
+    STOPPING_TICK_MS = 20,
+    IDLE_TICK_MS = 500,
+    LABEL_SIZE = sizeof "election : " + ELECTION_NAME_SIZE
+};
+
+static_assert(ELECTION_NAME_SIZE == SELKIE_NODE_ELECTION_NAME_MAX + 1, "an entry holds any name of the node");
+
+static const struct selkie_node_leader nobody = {.struct_size = sizeof nobody};
+
+static void on_tick(uv_timer_t *timer);
+
+/* ---- Entries ---- */
+
+struct election *elections_find(const struct elections *elections, const char *name) {
+    struct election *election = elections->first;
+    while (election != NULL && strcasecmp(election->name, name) != 0) {
+        election = election->next;
+    }
+    return election;
+}
+
+static struct election *find_or_add(struct elections *elections, const char *name) {
+    struct election **at = &elections->first;
+    while (*at != NULL && strcmp((*at)->name, name) != 0) {
+        at = &(*at)->next;
+    }
+    if (*at == NULL) {
+        *at = memory_zeroed(1, sizeof **at);
+        snprintf((*at)->name, sizeof(*at)->name, "%s", name);
+        (*at)->notified = nobody;
+    }
+    return *at;
+}
+
+/* Only the timer frees entries, since the node calls back while other functions hold one. */
+static void free_unused(struct elections *elections) {
+    for (struct election **at = &elections->first; *at != NULL;) {
+        struct election *election = *at;
+        if (election->name[0] == '\0' || election->is_voter || election->notified.term != 0 ||
+            election->stopping_term != 0) {
+            at = &election->next;
+        } else {
+            *at = election->next;
+            free(election);
+        }
+    }
+}
+
+/* Returns "election db: " for the start of a message, or "" for the unnamed election. */
+static const char *label_of(const char *name, char text[LABEL_SIZE]) {
+    snprintf(text, LABEL_SIZE, "election %s: ", name);
+    return name[0] != '\0' ? text : "";
+}
+
+static void tick_in(struct agent *agent, uint64_t ms) {
+    struct elections *elections = &agent->elections;
+    if (!elections->has_timer) {
+        (void)uv_timer_init(&agent->loop, &elections->timer);
+        elections->timer.data = agent;
+        elections->has_timer = true;
+    }
+    (void)uv_timer_start(&elections->timer, on_tick, ms, 0);
+}
+
+/* ---- Notification ---- */
+
+static bool is_same_leader(const struct selkie_node_leader *notified, const struct selkie_node_leader *leader) {
+    return notified->term == leader->term && notified->is_self == leader->is_self &&
+           memcmp(&notified->address, &leader->address, sizeof notified->address) == 0;
+}
+
+static void log_leader(const struct agent *agent, const struct agent_event *event) {
+    const struct selkie_node_member *member = &event->member;
+    char address[SELKIE_INET_TEXT_SIZE], text[LABEL_SIZE];
+    const char *label = label_of(event->election, text);
+    if (event->term == 0) {
+        log_write_event(&agent->options.log, SELKIE_LOG_INFO, "%snobody leads", label);
+        return;
+    }
+    log_write_event(&agent->options.log, SELKIE_LOG_INFO, "%s%s%s%s leads, term %" PRIu64, label, member->name,
+                    member->name[0] != '\0' ? " " : "", selkie_inet_format(&member->address, address), event->term);
+}
+
+static void deliver(struct agent *agent, struct election *election, const struct selkie_node_leader *leader) {
+    if (!is_same_leader(&election->notified, leader)) {
+        election->notified = *leader;
+        struct agent_event event = agent_event_from_leader(agent->member.node, election->name, leader);
+        log_leader(agent, &event);
+        (void)notify_event(agent, &event);
+    }
+}
+
+void elections_notify(struct agent *agent, const struct selkie_node_election *state) {
+    struct election *election = find_or_add(&agent->elections, state->name);
+    const struct selkie_node_leader leader = {
+        .struct_size = sizeof leader, .address = state->leader, .is_self = state->is_self, .term = state->term};
+    if (state->is_self) {
+        election->stopping_term = state->must_stop ? state->term : 0;
+    } else if (election->notified.is_self) {
+        election->stopping_term = election->notified.term;
+    }
+    if (!state->is_self) {
+        handlers_abort_start(&agent->handlers, election->name);
+    }
+    deliver(agent, election, state->term == 0 || state->must_stop ? &nobody : &leader);
+    tick_in(agent, 0);
+}
+
+/* ---- Candidacy ---- */
+
+static bool is_in_maintenance(const struct agent *agent) {
+    const struct selkie_node_member self = own_member(agent->member.node);
+    return selkie_node_maintenance(&self) != NULL;
+}
+
+/* Returns why the agent suspends its candidacy, or NULL. */
+static const char *suspension_of(const struct agent *agent, const struct election *election) {
+    if (agent->is_leaving) {
+        return "leaving";
+    }
+    if (is_in_maintenance(agent)) {
+        return "maintenance";
+    }
+    bool is_connected = supervision_is_connected(&election->supervision, selkie_clock_with_sleep_us(NULL));
+    return election->is_supervised && !is_connected ? "unsupervised" : NULL;
+}
+
+static void review_candidacy(struct agent *agent, struct election *election) {
+    bool suspends = suspension_of(agent, election) != NULL;
+    if (election->is_voter && suspends != election->is_suspended &&
+        selkie_node_set_candidate(agent->member.node, election->name, !suspends) == 0) {
+        election->is_suspended = suspends;
+    }
+}
+
+const char *elections_state_name(const struct agent *agent, const struct selkie_node_election *state) {
+    const struct election *election = elections_find(&agent->elections, state->name);
+    const char *suspension = election != NULL ? suspension_of(agent, election) : NULL;
+    if (state->is_self) {
+        return state->must_stop ? "stopping" : "leader";
+    }
+    switch (state->candidacy) {
+    case SELKIE_CANDIDACY_NOT_VOTER:
+        return "observer";
+    case SELKIE_CANDIDACY_NO_INSTANCE:
+    case SELKIE_CANDIDACY_SEVERAL_INSTANCES:
+    case SELKIE_CANDIDACY_FAILING:
+        return "unhealthy";
+    case SELKIE_CANDIDACY_DRAINING:
+        return "draining";
+    case SELKIE_CANDIDACY_BACKING_OFF:
+        return "backoff";
+    case SELKIE_CANDIDACY_SUSPENDED:
+    case SELKIE_CANDIDACY_CANDIDATE:
+        break;
+    }
+    return suspension != NULL ? suspension : "candidate";
+}
+
+/* Instances can also be registered at run time, so the settings alone cannot tell whether service= is right. */
+static void warn_of_instances(const struct agent *agent, struct election *election) {
+    const struct election_setting *setting = election_settings_find(&agent->options.elections, election->name);
+    struct selkie_node_election state;
+    if (setting == NULL || setting->service[0] == '\0' ||
+        !selkie_node_election(agent->member.node, election->name, &state) || state.candidacy == election->candidacy) {
+        return;
+    }
+    election->candidacy = state.candidacy;
+    if (state.candidacy == SELKIE_CANDIDACY_NO_INSTANCE || state.candidacy == SELKIE_CANDIDACY_SEVERAL_INSTANCES) {
+        log_write(
+            &agent->options.log, SELKIE_LOG_WARNING,
+            "election %s: this member is not a candidate: service=%s must match exactly one of its instances, and "
+            "matches %s",
+            election->name, setting->service, state.candidacy == SELKIE_CANDIDACY_NO_INSTANCE ? "none" : "several");
+    }
+}
+
+/* ---- The leader's work ---- */
+
+void elections_fail(struct agent *agent, struct election *election, uint64_t term, const char *work) {
+    if (election->is_voter && term != election->failed_term &&
+        selkie_node_step_down(agent->member.node, election->name, term) == 0) {
+        election->failed_term = term;
+        election->failures++;
+        log_write(&agent->options.log, SELKIE_LOG_WARNING, "election %s: stepping down and backing off, because %s",
+                  election->name, work);
+    }
+}
+
+/* The unnamed election keeps its leader after a failed start, as in version 0.2. */
+static void on_duty_failed(struct agent *agent, const struct agent_event *event, const char *program) {
+    struct election *election = elections_find(&agent->elections, event->election);
+    char label[LABEL_SIZE];
+    if (!event->member.is_self && agent->is_leaving) {
+        error_set(&agent->elections.stop_error, "%sthe handler %s failed to stop the leader's work",
+                  label_of(event->election, label), program);
+    } else if (event->member.is_self && election != NULL && election->name[0] != '\0') {
+        elections_fail(agent, election, event->term, "a handler failed to start the leader's work");
+    }
+}
+
+static void confirm_stop(struct agent *agent, struct election *election) {
+    uint64_t term = election->stopping_term;
+    if (term != 0 && !handlers_have_duty(&agent->handlers, election->name) &&
+        !supervision_has_grant(&election->supervision, selkie_clock_with_sleep_us(NULL))) {
+        election->stopping_term = 0;
+        selkie_node_confirm_stop(agent->member.node, election->name, term);
+    }
+}
+
+void elections_review(struct agent *agent) {
+    for (struct election *election = agent->elections.first; election != NULL; election = election->next) {
+        review_candidacy(agent, election);
+        confirm_stop(agent, election);
+    }
+}
+
+/* Returns an election in which this member's work may be running although it should stop, or NULL. */
+static const struct election *find_stopping(const struct agent *agent) {
+    const struct election *election = agent->elections.first;
+    while (election != NULL && election->stopping_term == 0 && !(agent->is_leaving && election->notified.is_self)) {
+        election = election->next;
+    }
+    return election;
+}
+
+/* ---- Leaving ---- */
+
+static void finish_leaving(struct agent *agent, const struct election *unfinished) {
+    struct elections *elections = &agent->elections;
+    void (*ended)(struct agent * agent) = elections->ended;
+    char label[LABEL_SIZE];
+    if (unfinished != NULL) {
+        error_set(&elections->stop_error, "%sthe leader's work has not stopped after %d s",
+                  label_of(unfinished->name, label), STOP_TIMEOUT_S);
+        log_write(&agent->options.log, SELKIE_LOG_WARNING, "%s: leaving anyway", elections->stop_error.text);
+    }
+    elections->ended = NULL;
+    ended(agent);
+}
+
+void elections_end(struct agent *agent, void (*ended)(struct agent *agent)) {
+    assert(agent->is_leaving);
+    elections_review(agent);
+    if (find_stopping(agent) == NULL) {
+        ended(agent);
+        return;
+    }
+    systemd_notify("EXTEND_TIMEOUT_USEC=45000000"); /* for the leader's work, and for leaving */
+    agent->elections.ended = ended;
+    agent->elections.ends_ms = uv_now(&agent->loop) + SELKIE_S(STOP_TIMEOUT_S) / 1000;
+    tick_in(agent, 0);
+}
+
+void elections_stop(struct elections *elections) {
+    for (struct election *next; elections->first != NULL; elections->first = next) {
+        next = elections->first->next;
+        free(elections->first);
+    }
+    if (elections->has_timer) {
+        uv_close((uv_handle_t *)&elections->timer, NULL);
+    }
+}
+
+/* ---- The timer ---- */
+
+static void on_tick(uv_timer_t *timer) {
+    struct agent *agent = timer->data;
+    struct elections *elections = &agent->elections;
+    bool is_voter = false;
+    elections_review(agent);
+    free_unused(elections);
+    for (struct election *election = elections->first; election != NULL; election = election->next) {
+        warn_of_instances(agent, election);
+        is_voter = is_voter || election->is_voter;
+    }
+    const struct election *stopping = find_stopping(agent);
+    if (elections->ended != NULL && (stopping == NULL || uv_now(&agent->loop) >= elections->ends_ms)) {
+        finish_leaving(agent, stopping);
+    } else if (stopping != NULL || is_voter) {
+        tick_in(agent, stopping != NULL ? STOPPING_TICK_MS : IDLE_TICK_MS);
+    }
+}
+
+/* ---- Settings ---- */
+
+static int join_election(struct agent *agent, const struct election_setting *setting) {
+    const struct selkie_node_election_options options = {.struct_size = sizeof options,
+                                                         .name = setting->name,
+                                                         .quorum = setting->quorum,
+                                                         .priority = setting->priority,
+                                                         .service = setting->service,
+                                                         .stop_timeout_us = SELKIE_S(STOP_TIMEOUT_S)};
+    int failed = selkie_node_join_election(agent->member.node, &options);
+    if (failed == 0) {
+        struct election *election = find_or_add(&agent->elections, setting->name);
+        election->is_voter = true;
+        election->is_supervised = setting->is_supervised;
+    }
+    return failed;
+}
+
+static void leave_removed_elections(struct agent *agent, const struct agent_options *options) {
+    for (struct election *election = agent->elections.first; election != NULL; election = election->next) {
+        bool stays = election->name[0] == '\0' ? options->lead
+                                               : election_settings_find(&options->elections, election->name) != NULL;
+        if (election->is_voter && !stays && selkie_node_leave_election(agent->member.node, election->name) == 0) {
+            election->is_voter = election->is_supervised = election->is_suspended = false;
+        }
+    }
+}
+
+/* A term that has ended cannot be rolled back, so elections are left early only to make room. */
+static bool use_setting(struct agent *agent, const struct agent_options *options,
+                        const struct election_setting *setting, struct error *error) {
+    int failed = join_election(agent, setting);
+    if (failed == SELKIE_NODE_E_TOO_MANY) {
+        leave_removed_elections(agent, options);
+        failed = join_election(agent, setting);
+    }
+    const char *why =
+        failed == SELKIE_NODE_E_TOO_MANY
+            ? "this member still leads an election that was removed: reload again when that term has ended"
+            : selkie_node_strerror(failed);
+    return failed == 0 ||
+           error_set(error, "%s%s: %s", setting->name[0] != '\0' ? "--election " : "--lead", setting->name, why);
+}
+
+bool elections_use_settings(struct agent *agent, const struct agent_options *options, struct error *error) {
+    const struct election_setting unnamed = {.quorum = options->quorum};
+    agent->handlers.duty_failed = on_duty_failed;
+    (void)find_or_add(&agent->elections, "");
+    bool good = !options->lead || use_setting(agent, options, &unnamed, error);
+    for (size_t i = 0; i < options->elections.count && good; i++) {
+        good = use_setting(agent, options, &options->elections.items[i], error);
+    }
+    if (good) {
+        leave_removed_elections(agent, options);
+    }
+    elections_review(agent);
+    tick_in(agent, 0);
+    return good;
+}

@@ -1,0 +1,64 @@
+/* Leader election in the agent. The node runs the elections. This module applies the settings, notifies handlers and
+ * monitors, suspends candidacies, and tells the node when the leader's work has stopped.
+ *
+ * Handlers hear that this member no longer leads as soon as the node says `must_stop`. The node keeps the lease until
+ * they have finished and the supervisor's command has exited, so the next leader's work starts afterwards. */
+#ifndef SELKIE_AGENT_ELECTIONS_ELECTIONS_H
+#define SELKIE_AGENT_ELECTIONS_ELECTIONS_H
+
+#include "agent/elections/supervision.h"
+#include "agent/events/event.h"
+#include "cli/error.h"
+
+#include <uv.h>
+
+struct agent;
+struct agent_options;
+
+/* An election that has a leader, or in which this member has a part. The unnamed election always has an entry. */
+struct election {
+    struct election *next;
+    char name[ELECTION_NAME_SIZE];
+    struct selkie_node_leader notified; /* the last leader that was delivered; term 0: none */
+    bool is_voter, is_supervised;
+    bool is_suspended;               /* what the node was told */
+    enum selkie_candidacy candidacy; /* when it was last logged */
+    uint64_t stopping_term;          /* this member's work of that term is being stopped; 0: none */
+    uint64_t failures;               /* terms that ended because the leader's work failed */
+    uint64_t failed_term;            /* the latest of them */
+    struct supervision supervision;
+};
+
+struct elections {
+    struct election *first;
+    uv_timer_t timer;
+    bool has_timer;
+    void (*ended)(struct agent *agent); /* set while the agent waits to leave */
+    uint64_t ends_ms;                   /* the deadline of that wait */
+    struct error stop_error;            /* why the leader's work may outlive the agent; "": it has stopped */
+};
+
+/* Applies --lead, --quorum and --election. After an error, call it again with the previous options. */
+bool elections_use_settings(struct agent *agent, const struct agent_options *options, struct error *error);
+
+/* The node's callback. */
+void elections_notify(struct agent *agent, const struct selkie_node_election *state);
+
+/* Brings the node up to date: call it when maintenance has changed. It is idempotent. */
+void elections_review(struct agent *agent);
+
+/* Ignores case. Returns NULL if there is no entry. */
+struct election *elections_find(const struct elections *elections, const char *name);
+
+/* The leader's work has failed in this term: steps down, and backs off. `work` is for the log. */
+void elections_fail(struct agent *agent, struct election *election, uint64_t term, const char *work);
+
+/* Returns this member's part in an election, as docs/api.md lists them: "candidate", "leader" and so on. */
+const char *elections_state_name(const struct agent *agent, const struct selkie_node_election *state);
+
+/* The agent is leaving: ends its terms, and calls `ended` when the leader's work has stopped. */
+void elections_end(struct agent *agent, void (*ended)(struct agent *agent));
+
+void elections_stop(struct elections *elections);
+
+#endif

@@ -1,0 +1,142 @@
+#include "agent/settings/elections.h"
+
+#include "agent/settings/options.h"
+#include "cli/memory.h"
+#include "cli/suggestion.h"
+#include "cli/value.h"
+
+#include <ctype.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+enum word { WORD_QUORUM, WORD_PRIORITY, WORD_SERVICE, WORD_SUPERVISED, WORD_COUNT };
+
+static const char *const word_names[] = {"quorum", "priority", "service", "supervised", NULL};
+
+static bool check_label(const char *text, size_t length, const char *what, struct error *error) {
+    bool is_label = length > 0 && length <= SELKIE_NODE_ELECTION_NAME_MAX && text[0] != '-' && text[length - 1] != '-';
+    for (size_t i = 0; i < length && is_label; i++) {
+        is_label = isalnum((unsigned char)text[i]) || text[i] == '-';
+    }
+    return is_label ||
+           error_set(error,
+                     "\"%.*s\" is not the name of %s: a DNS label of up to 63 letters, digits and hyphens is expected",
+                     (int)length, text, what);
+}
+
+bool election_name_check(const char *name, size_t length, struct error *error) {
+    return check_label(name, length, "an election", error);
+}
+
+static bool read_label(char *label, const char *text, const char *what, struct error *error) {
+    if (!check_label(text, strlen(text), what, error)) {
+        return false;
+    }
+    for (size_t i = 0; text[i] != '\0'; i++) {
+        label[i] = (char)tolower((unsigned char)text[i]);
+    }
+    return true;
+}
+
+static bool read_number(uint32_t *number, const char *text, uint64_t min, uint64_t max, struct error *error) {
+    uint64_t count = 0;
+    bool good = parse_count(text, min, max, &count, error);
+    *number = (uint32_t)count;
+    return good;
+}
+
+/* `value`: NULL if the word has no =. */
+static bool read_value(struct election_setting *setting, enum word word, const char *value, struct error *error) {
+    if (word == WORD_SUPERVISED) {
+        return parse_yes_or_no(value != NULL ? value : "yes", &setting->is_supervised, error);
+    }
+    if (value == NULL) {
+        return error_set(error, "a value is expected, as in %s=%s", word_names[word],
+                         word == WORD_SERVICE ? "db" : "2");
+    }
+    if (word == WORD_SERVICE) {
+        return read_label(setting->service, value, "a service", error);
+    }
+    return word == WORD_QUORUM ? read_number(&setting->quorum, value, 1, ELECTION_QUORUM_MAX, error)
+                               : read_number(&setting->priority, value, 0, SELKIE_NODE_PRIORITY_MAX, error);
+}
+
+static bool read_word(struct election_setting *setting, char *text, bool is_given[WORD_COUNT], struct error *error) {
+    char *value = strchr(text, '=');
+    if (value != NULL) {
+        *value++ = '\0';
+    }
+    unsigned word = 0;
+    while (word < WORD_COUNT && strcmp(word_names[word], text) != 0) {
+        word++;
+    }
+    if (word == WORD_COUNT) {
+        return suggestion_refuse("word", text, word_names, error);
+    }
+    if (is_given[word]) {
+        return error_set(error, "%s is given twice", text);
+    }
+    is_given[word] = true;
+    if (!read_value(setting, (enum word)word, value, error)) {
+        error_prefix(error, "%s: ", text);
+        return false;
+    }
+    return true;
+}
+
+static bool read_election(struct election_setting *setting, const char *text, struct error *error) {
+    static const char blanks[] = " \t";
+    bool is_given[WORD_COUNT] = {false};
+    char *words = memory_copy(text), *rest = NULL, *word = strtok_r(words, blanks, &rest);
+    bool good = read_label(setting->name, word != NULL ? word : "", "an election", error);
+    while (good && (word = strtok_r(NULL, blanks, &rest)) != NULL) {
+        good = read_word(setting, word, is_given, error);
+    }
+    free(words);
+    return good && (!setting->is_supervised || setting->quorum > 0 ||
+                    error_set(error, "supervised needs a quorum: add quorum=N, more than half of the voters"));
+}
+
+const struct election_setting *election_settings_find(const struct election_settings *settings, const char *name) {
+    for (size_t i = 0; i < settings->count; i++) {
+        if (strcasecmp(settings->items[i].name, name) == 0) {
+            return &settings->items[i];
+        }
+    }
+    return NULL;
+}
+
+bool election_settings_add(struct election_settings *settings, const char *text, unsigned source, struct error *error) {
+    struct election_setting setting = {.quorum = 0};
+    if (settings->source != source) {
+        *settings = (struct election_settings){.source = source};
+    }
+    if (!read_election(&setting, text, error)) {
+        return false;
+    }
+    if (election_settings_find(settings, setting.name) != NULL) {
+        return error_set(error, "the election %s is given twice", setting.name);
+    }
+    if (settings->count == SELKIE_NODE_ELECTIONS_MAX) {
+        return error_set(error, "a member takes part in at most %u named elections", SELKIE_NODE_ELECTIONS_MAX);
+    }
+    settings->items[settings->count++] = setting;
+    return true;
+}
+
+bool election_settings_check(const struct agent_options *options, struct error *error) {
+    for (size_t i = 0; i < options->elections.count; i++) {
+        const struct election_setting *setting = &options->elections.items[i];
+        struct instance_spec spec;
+        unsigned count = 0;
+        for (size_t cursor = 0; service_settings_next(options, &cursor, &spec);) {
+            count += strcasecmp(spec.id.service, setting->service) == 0;
+        }
+        if (count > 1) {
+            return error_set(error, "--election %s: service=%s must match exactly one instance, and matches %u",
+                             setting->name, setting->service, count);
+        }
+    }
+    return true;
+}

@@ -1,0 +1,38 @@
+/* Named elections, as settings give them: `db quorum=2 priority=9 service=db supervised`. */
+#ifndef SELKIE_AGENT_SETTINGS_ELECTIONS_H
+#define SELKIE_AGENT_SETTINGS_ELECTIONS_H
+
+#include "cli/error.h"
+#include "selkie/node.h"
+
+struct agent_options;
+
+enum { ELECTION_QUORUM_MAX = 16384 };
+
+struct election_setting {
+    char name[SELKIE_NODE_ELECTION_NAME_MAX + 1];    /* in lower case */
+    char service[SELKIE_NODE_ELECTION_NAME_MAX + 1]; /* "": none */
+    uint32_t quorum;                                 /* 0: none */
+    uint32_t priority;
+    bool is_supervised;
+};
+
+struct election_settings {
+    struct election_setting items[SELKIE_NODE_ELECTIONS_MAX];
+    size_t count;
+    unsigned source; /* of the items */
+};
+
+/* Parses an election and adds it. Elections from the same source accumulate, and replace those from other sources. */
+bool election_settings_add(struct election_settings *settings, const char *text, unsigned source, struct error *error);
+
+/* Validates service= against --service. No instance is valid too, since an instance can be registered later. */
+bool election_settings_check(const struct agent_options *options, struct error *error);
+
+/* Ignores case. Returns NULL if there is no such election. */
+const struct election_setting *election_settings_find(const struct election_settings *settings, const char *name);
+
+/* Validates the first `length` bytes as the name of an election. */
+bool election_name_check(const char *name, size_t length, struct error *error);
+
+#endif

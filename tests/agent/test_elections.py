@@ -1,0 +1,163 @@
+"""Named elections: their settings, handlers, health, handovers, and how they are shown."""
+
+import json
+import signal
+import unittest
+
+import _agents
+from _agents import until
+
+# `runs` lists what all members do, in order. The files `fail-NAME`, `hang-NAME` and `slow-NAME` change a member.
+HANDLER = """#!/bin/sh
+cd "$1"
+note() { echo "$SELKIE_SELF_NAME $SELKIE_ELECTION $*" >>runs; }
+case $SELKIE_IS_LEADER in
+yes) note start; touch "$SELKIE_SELF_NAME.$SELKIE_ELECTION"
+    if [ -e "hang-$SELKIE_SELF_NAME" ]; then trap '' TERM; flock start.lock sleep 100; fi
+    [ ! -e "fail-$SELKIE_SELF_NAME" ] ;;
+no) [ -e "$SELKIE_SELF_NAME.$SELKIE_ELECTION" ] || exit 0
+    if [ -e "slow-$SELKIE_SELF_NAME" ]; then sleep 1; fi
+    flock start.lock rm "$SELKIE_SELF_NAME.$SELKIE_ELECTION"; note stop ;;
+*) note busy; until [ ! -e runs ] || [ -e release ]; do sleep 0.2; done ;;
+esac
+"""
+
+
+class Case(unittest.TestCase):
+    def setUp(self):
+        self.agents = self.enterContext(_agents.Agents())
+        self.folder = self.agents.folder
+        (self.folder / "handler").write_text(HANDLER)
+        (self.folder / "handler").chmod(0o755)
+        (self.folder / "runs").touch()
+
+    def configure(self, name, *lines, on="leader:db"):
+        path = self.folder / f"{name}.conf"
+        path.write_text("\n".join((f"on {on}={self.folder}/handler {self.folder}", *lines)))
+        return path
+
+    def start(self, name, *lines, on="leader:db"):
+        flags = ("--name", name, "--profile", "local", "--config", self.configure(name, *lines, on=on))
+        return self.agents.start(*flags, name=name, join=self.agents.all[0] if self.agents.all else None)
+
+    def runs(self):
+        return (self.folder / "runs").read_text().splitlines()
+
+    def wait_for(self, *runs):
+        """Wait until the last runs of the handlers are these."""
+        until(lambda: tuple(self.runs()[-len(runs) :]) == runs)
+
+    @staticmethod
+    def election(member, name="db"):
+        return next((one for one in member.json("leader", "--all")["elections"] if one["name"] == name), {})
+
+    def wait_for_candidates(self, count, *members):
+        until(lambda: all(self.election(member).get("can_lead") == count for member in members), *members)
+
+    def refused(self, member, words, complaint, status=1):
+        code, out, err = member.run("leader", *words)
+        self.assertEqual((code, out, err.count("\n")), (status, "", 1), err)
+        self.assertIn(complaint, err)
+
+
+class Names(Case):
+    def test_each_election_has_its_own_leader_and_handlers(self):
+        first = self.start("m1", "election DB", "election cache", "lead")
+        self.wait_for("m1 db start")
+        second = self.start("m2", "election jobs", on="leader")
+        table = r"\(unnamed\) +m1 .*\ncache +m1 .* observer\ndb +m1 .*\njobs +m2 .* leader\n"
+        second.until_prints(table, "leader", "--all")
+        self.assertEqual(self.runs(), ["m1 db start"])
+        term = second.json("leader", "db")["leader"]["term"]
+        self.assertEqual(second.run("leader", "Db")[1], f"m1  {first.address}  {term}\n")
+
+        events = map(json.loads, second.run("monitor", "--json", "--last", 99, "leader:db")[1].splitlines())
+        self.assertEqual([(event["election"], event["term"]) for event in events], [("db", term)])
+        self.assertIn(" leader:jobs m2 ", second.run("monitor", "--last", 99)[1])
+        self.assertNotIn("leader:", second.run("monitor", "--last", 99, "leader")[1])
+        metrics = second.run("stats", "--prometheus")[1].splitlines()
+        for line in ('leader{election="jobs"} 1', 'leader{election="db"} 0', f'term{{election="db"}} {term}'):
+            self.assertIn(f"selkie_election_{line}", metrics)
+
+        far = 4_000_000_000_000_000
+        self.assertGreater(second.json("leader", "db", "--raise-term", far)["leader"]["term"], far)
+        self.assertLess(second.json("leader", "cache")["leader"]["term"], far)
+        self.wait_for("m1 db start", "m1 db stop", "m1 db start")
+        self.refused(second, ["nosuch"], 'no member votes in an election "nosuch"')
+        self.refused(second, ["db", "--transfer"], "there is no other candidate")
+        self.refused(second, ["db", "--transfer", "m2"], "is not a live candidate")
+        self.refused(second, ["db", "--transfer", "m9"], 'there is no live member "m9"')
+        self.refused(second, ["db", "--all"], "use only one of", status=2)
+
+
+class Handover(Case):
+    def test_the_old_handler_finishes_first_whatever_ends_the_term(self):
+        first = self.start("m1", "election db service=db", "service db:1")
+        self.wait_for("m1 db start")
+        second = self.start("m2", "election db priority=9")
+        third = self.start("m3", "election db priority=1")
+        self.wait_for_candidates(3, first, second, third)
+        self.assertEqual(self.runs(), ["m1 db start"])  # priority unseats nobody
+        for name in ("m1", "m2", "m3"):
+            (self.folder / f"slow-{name}").touch()
+
+        self.assertEqual(first.run("drain", "db")[0], 0)
+        self.wait_for("m1 db stop", "m2 db start")
+        self.assertEqual(self.election(first)["state"], "draining")
+        self.assertEqual(first.run("undrain", "db")[0], 0)
+        self.wait_for_candidates(3, first, second, third)
+
+        third.until_prints("^m2 ", "leader", "db")
+        self.assertEqual(third.json("leader", "db", "--transfer", "m1")["leader"]["name"], "m1")
+        self.assertIn("m2 db stop", self.runs())
+        self.wait_for("m2 db stop", "m1 db start")
+        self.assertEqual(third.json("leader", "db", "--transfer", "m1")["leader"]["name"], "m1")
+        self.assertEqual(first.json("leader", "db", "--transfer")["leader"]["name"], "m2")
+        self.wait_for("m2 db stop", "m1 db start", "m1 db stop", "m2 db start")
+
+        self.configure("m2")
+        self.assertEqual(second.run("reload")[0], 0)
+        self.wait_for("m2 db stop", "m3 db start")
+        self.assertEqual(self.election(second)["state"], "observer")
+
+
+class Failures(Case):
+    def test_a_leader_whose_start_handler_fails_steps_down_and_backs_off(self):
+        (self.folder / "fail-m1").touch()
+        first = self.start("m1", "election db priority=9", "lead", on="leader:*")
+        until(lambda: self.runs().count("m1 db start") == 2, first)  # it tries again
+        self.assertRegex(first.text(), "election db: stepping down and backing off")
+        self.start("m2", "election db")
+        self.wait_for("m2 db start")
+        self.assertEqual([run for run in self.runs() if run.startswith("m1  ")], ["m1  start"])  # the unnamed one stays
+        self.assertRegex(first.run("stats", "--prometheus")[1], r'selkie_election_failures_total{election="db"} [23]')
+
+    def test_a_service_that_matches_no_instance_is_reported(self):
+        member = self.start("m1", "election db service=bd", "service db:1")
+        until(lambda: "service=bd must match exactly one of its instances, and matches none" in member.text(), member)
+        self.assertEqual(self.election(member)["state"], "unhealthy")
+        self.refused(member, ["db"], "no voter is a live candidate")
+
+    def test_losing_the_lease_does_not_wait_for_a_busy_handler(self):
+        """First the handler is still starting and ignores SIGTERM. Then it is busy with another event."""
+        first = self.start("m1", "election db quorum=2", on="leader:db,event")
+        (self.folder / "hang-m1").touch()
+        second = self.start("m2", "election db quorum=2 service=none")
+        self.wait_for("m1 db start")
+        second.signal(signal.SIGSTOP)
+        until(lambda: "stopped the handler" in first.text() or "m1 db stop" in self.runs(), first)
+        self.assertIn("this member no longer leads", first.text())
+        self.wait_for("m1 db start", "m1 db stop")
+
+        (self.folder / "hang-m1").unlink()
+        second.signal(signal.SIGCONT)
+        self.wait_for("m1 db start")
+        first.run("event", "deploy")
+        self.wait_for("m1  busy")
+        second.signal(signal.SIGSTOP)
+        self.wait_for("m1  busy", "m1 db stop")
+        self.assertNotIn("timed out", first.text())
+
+
+if __name__ == "__main__":
+    unittest.main()

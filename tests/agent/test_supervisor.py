@@ -1,0 +1,84 @@
+"""`selkie run --leader`: a command runs only while its member leads."""
+
+import signal
+import unittest
+
+import _agents
+from _agents import _selkie, until
+from _supervised import POLITE, STUBBORN, Election
+
+
+class OneMember(unittest.TestCase):
+    """Each test has an election of its own, so that the agent starts only once."""
+
+    NAMES = ("exit", "missing", "signal", "kill", "freeze", "standby")
+
+    @classmethod
+    def setUpClass(cls):
+        cls.agents = cls.enterClassContext(_agents.Agents())
+        flags = [f"--election={name} quorum=1 supervised" for name in cls.NAMES]
+        cls.agent = cls.agents.start("--election", "plain quorum=1", *flags, name="m1")
+
+    def begin(self, name, setup=POLITE):
+        self.election = Election(self, self.agents.folder, name)
+        supervisor = self.election.supervise(self.agent, setup)
+        until(self.election.runs, self.agent)
+        return supervisor
+
+    def wait_for_state(self, name, state):
+        self.agent.until_prints(f'"state": "{state}"', "leader", name, "--json")
+
+    def test_a_command_that_exits_ends_the_term_and_its_descendants(self):
+        self.wait_for_state("exit", "unsupervised")
+        supervisor = self.begin("exit", "setsid sh -c 'setsid sleep 1000 & wait' & sleep 0.2; note start; exit 42")
+        self.assertEqual(supervisor.wait(_agents.DEADLINE), 42)
+        self.assertFalse(self.election.is_running())
+        self.wait_for_state("exit", "unsupervised")
+        self.assertIn("election exit: stepping down and backing off, because the command", self.agent.text())
+
+    def test_mistakes_are_reported(self):
+        for name, status, complaint in (
+            ("missing", 127, "nosuch-program: No such file or directory"),
+            ("plain", 1, "add `election plain quorum=N supervised`"),
+            ("nosuch", 1, 'no member votes in an election "nosuch"'),
+            ("no such", 2, "is not the name of an election"),
+        ):
+            code, out, err = self.agent.run("run", "--leader", name, "--", "nosuch-program")
+            self.assertEqual((code, out, err.count("\n")), (status, "", 1), err)
+            self.assertIn(complaint, err)
+        self.assertEqual(_selkie.run("run", "--socket", self.agents.folder / "nosuch", "--leader", "db", "true")[0], 4)
+
+    def test_signals_reach_the_command_and_a_second_sigterm_kills_it(self):
+        supervisor = self.begin("signal", STUBBORN + "; trap 'note sighup' HUP")
+        self.assertEqual(self.election.runs()[0][2], self.agent.json("leader", "signal")["leader"]["term"])
+        for number, action in ((signal.SIGHUP, "sighup m1"), (signal.SIGTERM, "sigterm m1")):
+            supervisor.send_signal(number)
+            until(lambda: action in self.election.actions(), self.agent)
+        supervisor.terminate()
+        self.assertEqual(supervisor.wait(_agents.DEADLINE), 128 + signal.SIGKILL)
+        self.wait_for_state("signal", "unsupervised")
+
+    def test_the_command_dies_with_its_supervisor(self):
+        self.begin("kill", STUBBORN).kill()
+        until(lambda: not self.election.is_running(), self.agent)
+        self.wait_for_state("kill", "unsupervised")
+
+    def test_the_command_of_a_frozen_supervisor_is_gone_when_the_term_ends(self):
+        supervisor = self.begin("freeze", STUBBORN)
+        supervisor.send_signal(signal.SIGSTOP)
+        self.wait_for_state("freeze", "unsupervised")
+        self.assertEqual(supervisor.poll(), -signal.SIGKILL)
+        until(lambda: not self.election.is_running(), self.agent)
+
+    def test_a_second_supervisor_on_a_member_is_a_standby(self):
+        first = self.begin("standby")
+        self.election.supervise(self.agent, name="second")
+        until(lambda: "another supervisor of standby is connected" in self.election.log(), self.agent)
+        first.terminate()
+        self.assertEqual(first.wait(_agents.DEADLINE), 0)
+        until(lambda: "start second" in self.election.actions(), self.agent)
+        self.assertEqual(self.election.actions()[-2:], ["stop m1", "start second"])
+
+
+if __name__ == "__main__":
+    unittest.main()
