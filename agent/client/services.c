@@ -158,9 +158,8 @@ static char *format_options(const json_t *service) {
 
 /* "maintenance: kernel update; tcp:10.0.0.5:80: connection refused". The caller frees the text. */
 static char *format_reason(const json_t *service) {
-    const json_t *maintenance = json_object_get(service, "maintenance");
-    char *text = memory_copy(json_is_object(maintenance) ? "maintenance" : "");
-    append(&text, ": ", member_text(maintenance, "reason"));
+    char *text = memory_copy(json_is_string(json_object_get(service, "maintenance")) ? "maintenance" : "");
+    append(&text, ": ", member_text(service, "maintenance"));
     append(&text, "; ", member_text(service, "reason"));
     return text;
 }

@@ -71,12 +71,7 @@ json_t *describe_services(const struct selkie_node_member *member) {
 
 json_t *describe_maintenance(const struct selkie_node_member *member) {
     const char *reason = selkie_node_maintenance(member);
-    if (reason == NULL) {
-        return json_null();
-    }
-    json_t *object = json_object();
-    json_put(object, "reason", json_text(reason));
-    return object;
+    return reason != NULL ? json_text(reason) : json_null();
 }
 
 json_t *describe_member(const struct selkie_node_member *member) {
