@@ -1,6 +1,7 @@
 #include "agent/dns/settings.h"
 
 #include "agent/dns/names.h"
+#include "cli/setting.h"
 
 #include <ctype.h>
 #include <string.h>

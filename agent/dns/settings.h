@@ -2,7 +2,11 @@
 #ifndef SELKIE_AGENT_DNS_SETTINGS_H
 #define SELKIE_AGENT_DNS_SETTINGS_H
 
-#include "cli/setting.h"
+#include <stdbool.h>
+#include <stdint.h>
+
+struct error;
+struct setting;
 
 #define DNS_DEFAULT_DOMAIN "selkie"
 
