@@ -8,7 +8,12 @@
 enum { ENTRY_IS_CANDIDATE = 1 };
 
 bool entry_is_name(const char *name) {
-    return name[0] == '\0' || (service_is_name(name) && strpbrk(name, "ABCDEFGHIJKLMNOPQRSTUVWXYZ") == NULL);
+    for (const char *at = name; *at != '\0'; at++) {
+        if (*at >= 'A' && *at <= 'Z') {
+            return false;
+        }
+    }
+    return name[0] == '\0' || service_is_name(name);
 }
 
 static bool read_entry_string(struct selkie_reader *section, const char **string) {

@@ -138,9 +138,16 @@ bool selkie_node_leader_instance_(const selkie_node *node, const char *name, str
 
 /* ---- Notifications ---- */
 
+/* For host.leader, which also reports a new generation of the leader. */
 static bool is_same_leader(const struct leadership *one, const struct leadership *other) {
     return one->term == other->term && one->is_self == other->is_self &&
            memcmp(&one->address, &other->address, sizeof one->address) == 0;
+}
+
+/* A leader that rejoins with a new generation keeps its term, and must not start its work again. */
+static bool is_same_term(const struct leadership *one, const struct leadership *other) {
+    return one->term == other->term && one->is_self == other->is_self && one->must_stop == other->must_stop &&
+           selkie_inet_same_address(&one->address, &other->address);
 }
 
 bool view_deliver(selkie_node *node, struct election *election) {
@@ -155,7 +162,7 @@ bool view_deliver(selkie_node *node, struct election *election) {
         }
         return true;
     }
-    if (is_same_leader(&leader, &election->told) && leader.must_stop == election->told.must_stop) {
+    if (is_same_term(&leader, &election->told)) {
         return false;
     }
     election->told = leader;

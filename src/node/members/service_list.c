@@ -16,9 +16,17 @@ int service_compare(const char *one, const char *other) {
     return lower(*one) - lower(*other);
 }
 
+/* Every reading of member data comes here, and strspn is slow with so many characters. */
+static bool is_label_character(char character) {
+    return (lower(character) >= 'a' && lower(character) <= 'z') || (character >= '0' && character <= '9') ||
+           character == '-';
+}
+
 size_t service_label_size(const char *text) {
-    static const char allowed[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-";
-    size_t size = strspn(text, allowed);
+    size_t size = 0;
+    while (is_label_character(text[size])) {
+        size++;
+    }
     return size > 0 && size <= SERVICE_NAME_MAX && text[0] != '-' && text[size - 1] != '-' ? size : 0;
 }
 

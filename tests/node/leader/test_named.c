@@ -266,6 +266,21 @@ static void too_many_elections_are_logged_and_do_not_crowd_out_our_own(void **st
     network_free(&cluster);
 }
 
+static void a_leader_that_rejoins_is_not_told_to_start_again(void **state) {
+    (void)state;
+    named_form(4, 12);
+    join_by_priority("db", NULL);
+    assert_int_equal(named_wait("db", 0, SELKIE_S(5)), 2);
+    const struct selkie_node_election before = named_at(2, "db");
+    assert_int_equal(selkie_node_force_leave(election_node(OBSERVER), &cluster.members[2].address), 0);
+    network_run(&cluster, SELKIE_S(5));
+    const struct selkie_node_election after = named_at(2, "db");
+    assert_true(selkie_inet_generation(&after.leader) > selkie_inet_generation(&before.leader));
+    assert_true(after.is_self && after.term == before.term);
+    assert_int_equal(elected.terms, 1);
+    network_free(&cluster);
+}
+
 /* ---- Priorities ---- */
 
 /* Rules: P36.32 */
@@ -411,6 +426,7 @@ int main(void) {
         cmocka_unit_test(an_invalid_entry_ends_the_section),
         cmocka_unit_test(terms_rise_after_an_election_was_left_or_dropped),
         cmocka_unit_test(too_many_elections_are_logged_and_do_not_crowd_out_our_own),
+        cmocka_unit_test(a_leader_that_rejoins_is_not_told_to_start_again),
         cmocka_unit_test(priority_fills_a_vacancy_and_unseats_nobody),
         cmocka_unit_test(a_suspended_candidate_still_votes),
         cmocka_unit_test(a_candidate_needs_exactly_one_healthy_instance),
