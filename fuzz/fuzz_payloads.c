@@ -10,7 +10,7 @@
 #include "node/transport/envelope.h"
 
 enum { STEPS_MAX = 60, WAIT_TICKS_MAX = 40, TEXT_MAX = 255 };
-enum { ENCRYPTED = 1, CANDIDATES = 2, QUORUM = 4, PLAINTEXT_TOO = 8 };
+enum { ENCRYPTED = 1, CANDIDATES = 2, QUORUM = 4, PLAINTEXT_TOO = 8, NAMED_ELECTION = 16 };
 enum action { TRUNCATE, TRUNCATE_EVERYWHERE, FLIP_BITS, REPLACE_TAIL, INVENT, REPLAY, RUN, QUERY, USE, ACTION_COUNT };
 
 #define TICK SELKIE_MS(50)
@@ -145,6 +145,32 @@ static void forge_data(selkie_node *node, struct input *input) {
     (void)!selkie_set_data(node->engine, data, size);
 }
 
+static void join_named_election(selkie_node *node, uint32_t quorum) {
+    const struct selkie_node_election_options options = {
+        .struct_size = sizeof options, .name = "db", .quorum = quorum, .stop_timeout_us = SELKIE_S(1)};
+    (void)!selkie_node_join_election(node, &options);
+}
+
+static void use_elections(selkie_node *node, unsigned call) {
+    struct selkie_node_election election = {.term = 0};
+    (void)selkie_node_election(node, "db", &election);
+    if (call < 4) {
+        (void)!selkie_node_set_can_lead(node, call < 3, call % 3);
+    } else if (call < 7) {
+        join_named_election(node, call - 4);
+    } else if (call == 7) {
+        (void)!selkie_node_leave_election(node, "db");
+    } else if (call == 8) {
+        (void)!selkie_node_transfer_leader(node, "db", NULL);
+    } else if (call == 9) {
+        selkie_node_confirm_stop(node, "db", election.term);
+    } else if (call == 10) {
+        (void)!selkie_node_step_down(node, "db", election.term);
+    } else {
+        (void)!selkie_node_set_candidate(node, "db", call % 2 == 0);
+    }
+}
+
 static void use(unsigned index, struct input *input) {
     selkie_node *node = wire.hosts[index].node;
     struct selkie_inet other = host_address(2 - index);
@@ -160,8 +186,7 @@ static void use(unsigned index, struct input *input) {
     } else if (feature == 4) {
         (void)!selkie_node_set_service(node, "web", 80, input_u8(input) % 2 == 0);
     } else if (feature == 5) {
-        unsigned quorum = input_u8(input) % 4;
-        (void)!selkie_node_set_can_lead(node, quorum < 3, quorum % 3);
+        use_elections(node, input_u8(input) % 13);
     } else if (feature == 6) {
         selkie_node_unreachable(node, &other);
     } else if (feature == 7) {
@@ -209,6 +234,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size) {
     wire_begin(&wire, &options);
     for (unsigned i = 0; i < WIRE_NODES && (flags & CANDIDATES) != 0; i++) {
         FUZZ_MUST(selkie_node_set_can_lead(wire.hosts[i].node, true, flags & QUORUM ? WIRE_NODES : 0) == 0);
+    }
+    for (unsigned i = 0; i < WIRE_NODES && (flags & NAMED_ELECTION) != 0; i++) {
+        join_named_election(wire.hosts[i].node, flags & QUORUM ? WIRE_NODES : 0);
     }
     for (unsigned i = 0; i < STEPS_MAX && input.left > 0; i++) {
         step(&input);

@@ -179,6 +179,17 @@ void host_start(struct host *host, struct selkie_node_options *options) {
     FUZZ_MUST(selkie_node_new(&host->node, options) == 0);
 }
 
+static void look_at_elections(const selkie_node *node) {
+    struct selkie_cursor cursor = {0};
+    struct selkie_node_election election;
+    struct selkie_node_instance instance;
+    while (selkie_node_next_election(node, &cursor, &election)) {
+        FUZZ_MUST(election.name[strspn(election.name, "abcdefghijklmnopqrstuvwxyz0123456789-")] == '\0');
+        FUZZ_MUST(election.term <= SELKIE_NODE_TERM_MAX && election.candidates <= election.voters);
+        FUZZ_MUST(!selkie_node_leader_instance(node, election.name, &instance) || election.service[0] != '\0');
+    }
+}
+
 void host_look(const struct host *host) {
     struct selkie_cursor cursor = {0};
     struct selkie_node_member member;
@@ -188,6 +199,7 @@ void host_look(const struct host *host) {
         FUZZ_MUST(member.is_self == (count++ == 0));
     }
     FUZZ_MUST(count <= 51);
+    look_at_elections(host->node);
     FUZZ_MUST(selkie_node_wait_ms(host->node) >= -1);
     FUZZ_MUST(selkie_node_metrics(host->node, NULL, 0) > 1000);
 }

@@ -30,7 +30,8 @@ WHOLE_FILES = {
     "src/node/transport/handshake.c": "handshakes",
     "src/node/keys/file.c": "key files",
     "src/node/queries/builtin/key_request.c": "requests to change keys",
-    "src/node/leader/wire.c": "votes, and the leader's part of member data and snapshots",
+    "src/node/leader/wire.c": "requests for votes, and their replies",
+    "src/node/leader/entry.c": "the elections in member data",
     "src/node/messages/wire.c": "segments and acks",
     "src/node/receive.c": "the kind of a payload",
     "src/node/join/seed_text.c": "lists of seeds",
@@ -97,6 +98,8 @@ PARTLY = {
     "agent/checks/connection.c": "evaluate_response",
     "agent/client/key_members.c": "keys_of keep_common add_away add_all_away",
     "agent/client/query.c": "",
+    "src/node/leader/known.c": "known_add_elections_of",
+    "src/node/snapshot/stored_terms.c": "stored_terms_next",
     "agent/client/remote_rtt.c": "",
     "agent/client/services.c": "",
     "agent/dns/tcp.c": "first_message read_on proceed on_bytes",
@@ -112,6 +115,7 @@ PARTLY = {
 # What PARSING finds, but reads no untrusted input: a file, or "file:function".
 EXEMPT = {
     "src/node/leader/turn.c": "a hash that it has computed",
+    "src/node/leader/publish.c": "our own member data",
     "src/uv/advertise.c": "a constant address",
     "src/uv/lan.c": "a constant address",
     "src/uv/srv.c:read_search_list": "the machine's /etc/resolv.conf",

@@ -727,9 +727,9 @@ def snapshot() -> Seeds:
     yield "highest-generation", b"\1" + head + section(1, b"\0" + SELF[:6] + b"\xff" * 6) + section(3, b"\xff" * 8)
     yield "cut-off", b"\1" + head + own + section(2, v4)[:-3]
     yield "twice", b"\1" + head + own * 2 + section(2, v4) + section(2, v6)
-    terms = struct.pack("<IQQIQQ", 0, 9, 7, 1, 1, 1)  # of the unnamed election, and of another one
+    terms = b"".join(bytes([len(name)]) + name + struct.pack("<QQ", 9, 7) for name in (b"", b"db", b"*"))
     yield "terms", b"\1" + head + own + section(7, terms)
-    yield "terms-too-high", b"\1" + head + own + section(7, bytes(4) + b"\xff" * 16)
+    yield "terms-too-high", b"\1" + head + own + section(7, bytes(1) + b"\xff" * 16)
     yield "empty", b"\0"
 
 
@@ -758,7 +758,7 @@ def tags() -> Seeds:
 
 # ---- payloads: two members whose payloads are changed on their way; first a byte with options ----
 
-ENCRYPTED, CANDIDATES, QUORUM, PLAINTEXT_TOO = 1, 2, 4, 8
+ENCRYPTED, CANDIDATES, QUORUM, PLAINTEXT_TOO, NAMED_ELECTION = 1, 2, 4, 8, 16
 TRUNCATE, TRUNCATE_EVERYWHERE, FLIP_BITS, REPLACE_TAIL, INVENT, REPLAY, RUN, QUERY, USE = range(9)
 SECOND = 16  # added to an action: the second node does it
 GREETING, SEGMENT = 34, 41
@@ -807,6 +807,14 @@ def payloads() -> Seeds:
     yield "handshakes", bytes([ENCRYPTED]) + greetings + long_run * 3 + replays
     step_down = bytes([USE, 5, 3, USE + SECOND, 5, 3])
     yield "leader", bytes([CANDIDATES | QUORUM]) + long_run * 3 + step_down + long_run + bytes([USE, 5, 1])
+    handover = bytes([USE, 5, 8, USE + SECOND, 5, 8, TRUNCATE_EVERYWHERE, 46, 0, 0, USE, 5, 9, USE + SECOND, 5, 9])
+    endings = b"".join(bytes([USE, 5, call, USE + SECOND, 5, call]) + long_run for call in (10, 11, 12, 7))
+    yield "named-election", bytes([NAMED_ELECTION | QUORUM]) + long_run * 3 + handover + long_run + endings
+    entry = b"db\0web\0" + struct.pack("<BBIQ", 1, 9, 2, 7)
+    entries = (b"\0\0" + entry[7:] + entry, entry[:-1], entry[:5], entry.upper(), entry[:-1] + b"\xff")
+    voter = b"\1\0\0" + bytes([CAN_LEAD | 35]) + b"web\0\0\x50\0" + bytes(9) + b"\2"
+    sections = (voter + struct.pack("<H", len(section)) + section for section in entries)
+    yield "entries", b"\0" + b"".join(bytes([USE + SECOND, 8, len(data)]) + data + long_run for data in sections)
     old_candidate = b"\1\0\0" + bytes([CAN_LEAD | 3]) + bytes(9)  # the data of version 0.2
     legacy = b"".join(bytes([TRUNCATE_EVERYWHERE, kind, 0, 0]) for kind in (43, 44) * 3)
     forged = bytes([USE + SECOND, 8, len(old_candidate)]) + old_candidate
