@@ -6,119 +6,215 @@
 
 #include "world.h"
 
-/* Returns the leader that a process would name now, with term 0 if there is none. */
-static struct selkie_node_leader current_leader(const struct process *process) {
-    struct selkie_node_leader leader = {0};
-    (void)selkie_node_leader(process->node, &leader);
+#define HANDOVER_LATENCY_MAX_US SELKIE_MS(40)
+
+static struct leadership from_leader(const struct selkie_node_leader *leader) {
+    return (struct leadership){.term = leader->term, .address = leader->address, .is_self = leader->is_self};
+}
+
+/* host.election does not report a new generation. */
+static struct leadership from_election(const struct selkie_node_election *election) {
+    struct leadership leader = {election->term, election->leader, election->is_self, election->must_stop,
+                                election->lease_us};
+    selkie_inet_set_generation(&leader.address, 0);
     return leader;
 }
 
-static bool is_same_leader(const struct selkie_node_leader *a, const struct selkie_node_leader *b) {
-    return a->term == b->term && a->is_self == b->is_self && memcmp(&a->address, &b->address, sizeof a->address) == 0;
+/* Returns the leader that a process would name now. */
+static struct leadership current_leader(const struct process *process, unsigned election) {
+    if (election == UNNAMED) {
+        struct selkie_node_leader leader = {0};
+        (void)selkie_node_leader(process->node, &leader);
+        return from_leader(&leader);
+    }
+    struct selkie_node_election named = {0};
+    (void)selkie_node_election(process->node, elections_name(election), &named);
+    return from_election(&named);
 }
 
-static const char *name_of(const struct world *world, const struct selkie_node_leader *leader) {
+static bool is_same_leader(const struct leadership *a, const struct leadership *b) {
+    return a->term == b->term && a->is_self == b->is_self && a->must_stop == b->must_stop &&
+           memcmp(&a->address, &b->address, sizeof a->address) == 0;
+}
+
+static const char *name_of(const struct world *world, const struct leadership *leader) {
     return leader->term != 0 ? network_name(world, network_address(&leader->address)) : "nobody";
 }
 
 /* ---- Safety ---- */
 
-static void check_lease(struct process *leader) {
+static void check_lease(struct process *leader, unsigned election) {
     struct world *world = leader->world;
     count_check(world, LEADER_LEASE);
     FOR_EACH_PROCESS(world, other) {
-        if (other != leader && current_leader(other).is_self) {
-            violate(world, LEADER_LEASE, NO_SUBJECTS, "%s and %s%s lead at the same time", leader->name, other->name,
+        if (other != leader && current_leader(other, election).is_self) {
+            violate(world, LEADER_LEASE, NO_SUBJECTS, "[%s] %s and %s%s lead at the same time",
+                    elections_name(election), leader->name, other->name,
                     process_is_responsive(other) ? "" : " (paused)");
         }
     }
 }
 
-static bool terms_must_rise(const struct world *world) {
-    const struct leader_history *history = &world->leaders;
-    return plan_has_majority_quorum(world->plan) && (!history->snapshot_was_wrong || !history->wall_clock_was_wrong);
+static bool is_working(const struct process *process, unsigned election) {
+    const struct participation *part = &process->leader.part[election];
+    uint64_t now_us = process->world->now_us;
+    if (part->work_term == 0 || process->node == NULL) {
+        return part->work_term != 0 && now_us < part->work_until_us;
+    }
+    return clock_local_time(&process->machine->clock, now_us) < part->work_until_local_us;
 }
 
-static void check_term(struct process *leader, uint64_t term) {
+static void check_work(struct process *leader, unsigned election) {
     struct world *world = leader->world;
+    count_check(world, LEADER_WORK);
+    for (const struct process *other = world->processes; other < world->processes + world->process_count; other++) {
+        if (other != leader && is_working(other, election)) {
+            violate(world, LEADER_WORK, NO_SUBJECTS, "[%s] %s leads while the work of %s runs",
+                    elections_name(election), leader->name, other->name);
+        }
+    }
+}
+
+/* The supervisor reads the lease after every call, and so gets as much of it as any program could. Returns false if the
+ * lease is the one that it knew. */
+static bool follow_lease(struct process *process, unsigned election, const struct leadership *leader) {
+    struct participation *part = &process->leader.part[election];
+    const struct clock *clock = &process->machine->clock;
+    uint64_t until_local_us = clock_local_time(clock, process->world->now_us) + leader->lease_us;
+    bool is_new = until_local_us != part->work_until_local_us;
+    part->work_until_local_us = until_local_us;
+    part->work_until_us = clock_real_time(clock, until_local_us);
+    return is_new;
+}
+
+static bool terms_must_rise(const struct world *world, unsigned election) {
     const struct leader_history *history = &world->leaders;
+    return elections_have_majority_quorum(world->plan, election) &&
+           (!history->snapshot_was_wrong || !history->wall_clock_was_wrong);
+}
+
+static void check_term(struct process *leader, unsigned election, uint64_t term) {
+    struct world *world = leader->world;
+    const struct election_history *history = &world->leaders.of[election];
     count_check(world, LEADER_TERMS);
-    if (history->snapshot_was_wrong || history->wall_clock_was_wrong) {
-        count_situation(world, history->snapshot_was_wrong ? TERMS_RELY_ON_CLOCKS : TERMS_RELY_ON_SNAPSHOTS);
+    if (world->leaders.snapshot_was_wrong || world->leaders.wall_clock_was_wrong) {
+        count_situation(world, world->leaders.snapshot_was_wrong ? TERMS_RELY_ON_CLOCKS : TERMS_RELY_ON_SNAPSHOTS);
     }
     if (term < history->highest_term || (term == history->highest_term && leader != history->latest)) {
-        violate(world, LEADER_TERMS, NO_SUBJECTS, "%s leads in term %" PRIu64 " after %s led in term %" PRIu64,
-                leader->name, term, history->latest->name, history->highest_term);
+        violate(world, LEADER_TERMS, NO_SUBJECTS, "[%s] %s leads in term %" PRIu64 " after %s led in term %" PRIu64,
+                elections_name(election), leader->name, term, history->latest->name, history->highest_term);
     }
 }
 
-static void begin_leadership(struct process *leader, uint64_t term) {
+static void begin_leadership(struct process *leader, unsigned election, uint64_t term) {
     struct world *world = leader->world;
-    struct leader_history *history = &world->leaders;
+    struct election_history *history = &world->leaders.of[election];
     const struct process *former = history->latest;
-    if (former != NULL && terms_must_rise(world)) {
-        check_term(leader, term);
+    if (former != NULL && terms_must_rise(world, election)) {
+        check_term(leader, election, term);
     }
     if (former != NULL && former != leader) {
         bool is_paused = former->node != NULL && !process_is_responsive(former);
         count_situation(world, is_paused ? LEADER_REPLACED_WHILE_PAUSED : LEADER_CHANGED);
     }
-    history->latest = leader;
+    world->leaders.latest = history->latest = leader;
     history->highest_term = term > history->highest_term ? term : history->highest_term;
 }
 
-static void check_leadership(struct process *process, const struct selkie_node_leader *leader) {
+/* The faults make voters leave the unnamed election without telling elections.c. */
+static void check_eligible(struct process *process, unsigned election, const struct leadership *leader) {
+    if (election != UNNAMED && process->leader.part[election].hindrances != 0) {
+        count_check(process->world, LEADER_ELIGIBLE);
+        if (leader->is_self && !leader->must_stop) {
+            violate(process->world, LEADER_ELIGIBLE, NO_SUBJECTS, "[%s] %s leads although it is no candidate",
+                    elections_name(election), process->name);
+        }
+    }
+}
+
+static void check_leadership(struct process *process, unsigned election, const struct leadership *leader) {
+    struct election_view *view = &process->leader.of[election];
     uint64_t term = leader->is_self ? leader->term : 0;
-    if (term != 0 && plan_has_majority_quorum(process->world->plan)) {
-        check_lease(process);
+    if (term != 0 && elections_have_majority_quorum(process->world->plan, election)) {
+        if (election == UNNAMED) {
+            check_lease(process, election);
+        } else if (follow_lease(process, election, leader)) {
+            check_lease(process, election);
+            check_work(process, election);
+        }
     }
-    if (term != 0 && (term != process->leader.leading_term || process != process->world->leaders.latest)) {
-        begin_leadership(process, term);
+    if (term != 0 && (term != view->leading_term || process != process->world->leaders.of[election].latest)) {
+        begin_leadership(process, election, term);
     }
-    process->leader.leading_term = term;
+    view->leading_term = term;
+    check_eligible(process, election, leader);
 }
 
 /* ---- Notifications ---- */
 
-static void check_notified(struct process *process, const struct selkie_node_leader *actual) {
+static void check_election(struct process *process, unsigned election) {
     struct world *world = process->world;
-    const struct selkie_node_leader *notified = &process->leader.notified;
+    const struct leadership actual = current_leader(process, election);
+    const struct leadership *notified = &process->leader.of[election].notified;
     count_check(world, LEADER_NOTIFIED);
-    if (!is_same_leader(notified, actual)) {
+    if (!is_same_leader(notified, &actual)) {
         violate(world, LEADER_NOTIFIED, NO_SUBJECTS,
-                "%s was told of %s in term %" PRIu64 ", but selkie_node_leader names %s in term %" PRIu64,
-                process->name, name_of(world, notified), notified->term, name_of(world, actual), actual->term);
+                "[%s] %s was told of %s in term %" PRIu64 ", but its node names %s in term %" PRIu64,
+                elections_name(election), process->name, name_of(world, notified), notified->term,
+                name_of(world, &actual), actual.term);
     }
+    check_leadership(process, election, &actual);
+}
+
+static void record_notification(struct process *process, unsigned election, const struct leadership *leader) {
+    struct world *world = process->world;
+    struct election_view *view = &process->leader.of[election];
+    const char *name = elections_name(election);
+    trace(world, TOPIC_LEADER, process, "[%s] %s %s, term %" PRIu64, name,
+          leader->must_stop ? "MUST STOP as"
+          : leader->is_self ? "LEADS as"
+                            : "follows",
+          name_of(world, leader), leader->term);
+    if (is_same_leader(leader, &view->notified)) {
+        violate(world, LEADER_NOTIFIED, NO_SUBJECTS, "[%s] %s is notified although nothing changed", name,
+                process->name);
+    }
+    if (leader->is_self && view->notified.is_self && leader->term != view->notified.term) {
+        violate(world, LEADER_NOTIFIED, NO_SUBJECTS, "[%s] %s was not told that its term ended", name, process->name);
+    }
+    if (world->phase == PHASE_CALM && world->leaders.of[election].successor == NULL) {
+        violate(world, LEADER_STABLE, NO_SUBJECTS, "[%s] %s is told that %s leads, without any fault", name,
+                process->name, name_of(world, leader));
+    }
+    if (leader->must_stop) {
+        count_situation(world, LEADER_TOLD_TO_STOP);
+    }
+    view->notified = *leader;
+    view->highest_term = leader->term > view->highest_term ? leader->term : view->highest_term;
+    check_election(process, election);
 }
 
 void leader_on_notification(struct process *process, const struct selkie_node_leader *given) {
-    struct world *world = process->world;
-    struct leader_view *view = &process->leader;
-    const struct selkie_node_leader leader = given != NULL ? *given : (struct selkie_node_leader){0};
-    trace(world, TOPIC_LEADER, process, "%s %s, term %" PRIu64, leader.is_self ? "LEADS as" : "follows",
-          name_of(world, &leader), leader.term);
-    if (is_same_leader(&leader, &view->notified)) {
-        violate(world, LEADER_NOTIFIED, NO_SUBJECTS, "%s is notified although nothing changed", process->name);
-    }
-    if (world->phase == PHASE_CALM) {
-        violate(world, LEADER_STABLE, NO_SUBJECTS, "%s is told that %s leads, without any fault", process->name,
-                name_of(world, &leader));
-    }
-    view->notified = leader;
-    view->highest_term = leader.term > view->highest_term ? leader.term : view->highest_term;
-    leader_check_process(process);
+    const struct leadership leader = given != NULL ? from_leader(given) : (struct leadership){0};
+    record_notification(process, UNNAMED, &leader);
 }
 
-void leader_on_raised_term(struct process *process, uint64_t term) {
-    if (term >= process->leader.highest_term) {
-        process->leader.highest_term = term + 1;
+void leader_on_election(struct process *process, unsigned election, const struct selkie_node_election *given) {
+    const struct leadership leader = from_election(given);
+    record_notification(process, election, &leader);
+}
+
+void leader_on_raised_term(struct process *process, unsigned election, uint64_t term) {
+    struct election_view *view = &process->leader.of[election];
+    if (term >= view->highest_term) {
+        view->highest_term = term + 1;
     }
 }
 
 void leader_check_process(struct process *process) {
-    const struct selkie_node_leader leader = current_leader(process);
-    check_notified(process, &leader);
-    check_leadership(process, &leader);
+    for (unsigned election = 0; election < process->world->plan->elections.count; election++) {
+        check_election(process, election);
+    }
 }
 
 void leader_check_idle_process(struct process *process) {
@@ -130,44 +226,76 @@ void leader_check_idle_process(struct process *process) {
 /* ---- Liveness ---- */
 
 /* Without the precondition of leader-terms, a term is forgotten when all processes that knew it have ended. */
-static uint64_t highest_known_term(struct world *world) {
-    uint64_t highest = terms_must_rise(world) ? world->leaders.highest_term : 0;
+static uint64_t highest_known_term(struct world *world, unsigned election) {
+    uint64_t highest = terms_must_rise(world, election) ? world->leaders.of[election].highest_term : 0;
     FOR_EACH_PROCESS(world, process) {
-        highest = process->leader.highest_term > highest ? process->leader.highest_term : highest;
+        uint64_t term = process->leader.of[election].highest_term;
+        highest = term > highest ? term : highest;
     }
     return highest;
 }
 
-static const struct process *find_leader(struct world *world) {
+static const struct process *find_leader(struct world *world, unsigned election) {
     FOR_EACH_PROCESS(world, process) {
-        if (current_leader(process).is_self) {
+        const struct leadership leader = current_leader(process, election);
+        if (leader.is_self && !leader.must_stop) {
             return process;
         }
     }
     return NULL;
 }
 
-void leader_check_settled(struct world *world) {
-    const struct process *leader = find_leader(world);
+static bool has_quorum_left(const struct world *world, unsigned election) {
+    const struct election_plan *plan = &world->plan->elections.of[election];
+    unsigned voters = 0;
+    for (unsigned i = 0; i < world->plan->machine_count; i++) {
+        voters += (plan->voters & bit(i)) != 0 && !world->machines[i].is_lost;
+    }
+    return voters != 0 && voters >= plan->quorum;
+}
+
+static void check_successor(struct world *world, unsigned election, const struct process *leader) {
+    const struct process *successor = world->leaders.of[election].successor;
+    if (successor != NULL && world->plan->latency_us <= HANDOVER_LATENCY_MAX_US) {
+        count_check(world, LEADER_HANDOVER);
+        if (leader != successor) {
+            report_unsettled(world, LEADER_HANDOVER, NO_SUBJECTS, "[%s] %s leads instead of %s",
+                             elections_name(election), leader->name, successor->name);
+        }
+    }
+}
+
+static void check_elected(struct world *world, unsigned election) {
+    const struct process *leader = find_leader(world, election);
+    const char *name = elections_name(election);
     count_check(world, LEADER_ELECTED);
     if (leader == NULL) {
-        report_unsettled(world, LEADER_ELECTED, NO_SUBJECTS, "nobody leads");
+        report_unsettled(world, LEADER_ELECTED, NO_SUBJECTS, "[%s] nobody leads", name);
         return;
     }
-    struct selkie_node_leader expected = current_leader(leader);
+    struct leadership expected = current_leader(leader, election);
     FOR_EACH_PROCESS(world, process) {
-        const struct selkie_node_leader actual = current_leader(process);
+        const struct leadership actual = current_leader(process, election);
         expected.is_self = process == leader;
         if (!is_same_leader(&actual, &expected)) {
             report_unsettled(world, LEADER_ELECTED, NO_SUBJECTS,
-                             "%s leads in term %" PRIu64 ", but %s names %s in term %" PRIu64, leader->name,
+                             "[%s] %s leads in term %" PRIu64 ", but %s names %s in term %" PRIu64, name, leader->name,
                              expected.term, process->name, name_of(world, &actual), actual.term);
         }
     }
     count_check(world, LEADER_HIGHEST);
-    if (expected.term < highest_known_term(world)) {
+    if (expected.term < highest_known_term(world, election)) {
         report_unsettled(world, LEADER_HIGHEST, NO_SUBJECTS,
-                         "%s leads in term %" PRIu64 ", but there was term %" PRIu64, leader->name, expected.term,
-                         highest_known_term(world));
+                         "[%s] %s leads in term %" PRIu64 ", but there was term %" PRIu64, name, leader->name,
+                         expected.term, highest_known_term(world, election));
+    }
+    check_successor(world, election, leader);
+}
+
+void leader_check_settled(struct world *world) {
+    for (unsigned election = 0; election < world->plan->elections.count; election++) {
+        if (has_quorum_left(world, election)) {
+            check_elected(world, election);
+        }
     }
 }

@@ -1,35 +1,55 @@
-/* The invariants of leader election.
+/* The invariants of leader election. Each holds for every election on its own.
  *
  *   leader-lease         With a majority quorum, two processes never lead at the same moment of real time. A process
  *                        leads whenever selkie_node_leader would say so, also while it is paused.
  *   leader-terms         With a majority quorum, each leadership has a higher term than all before it, as long as all
  *                        snapshots or all wall clocks were right. A leader may regain its term if nobody led since.
- *   leader-notified      host.leader reports every change of selkie_node_leader, and nothing else.
- *   leader-elected       After the faults, exactly one process leads, and all know it and its term.
+ *   leader-work          With a majority quorum, no process leads while the work of another still runs (elections.h).
+ *   leader-eligible      A process that its program has hindered leads only while it is told to stop.
+ *   leader-notified      host.leader and host.election report every change of the leader, and nothing else.
+ *   leader-elected       After the faults, if a quorum is left, exactly one process leads, and all know it and its term.
  *   leader-highest-term  That term is the highest.
- *   leader-stable        In a settled cluster, messages and changes of tags and services cause no notification. */
+ *   leader-stable        In a settled cluster, messages and changes of tags, services, priorities and other elections cause
+ *                        no notification.
+ *   leader-handover      In a settled cluster with a latency of up to 40 ms, the successor of a handover leads next. */
 #ifndef NODE_SWARM_CHECK_LEADER_H
 #define NODE_SWARM_CHECK_LEADER_H
 
-#include "basics.h"
+#include "elections.h"
+
+struct leadership {
+    uint64_t term; /* 0: nobody leads */
+    struct selkie_inet address;
+    bool is_self, must_stop;
+    uint64_t lease_us; /* only in named elections */
+};
 
 /* What one process knows. */
 struct leader_view {
-    struct selkie_node_leader notified; /* term 0: nobody leads */
-    uint64_t highest_term;              /* that it was told of, or asked for */
-    uint64_t leading_term;              /* when it was last checked; 0: it did not lead */
+    struct election_view {
+        struct leadership notified;
+        uint64_t highest_term; /* that it was told of, or asked for */
+        uint64_t leading_term; /* when it was last checked; 0: it did not lead */
+    } of[ELECTIONS_MAX];
+    struct participation part[ELECTIONS_MAX];
 };
 
 struct leader_history {
-    const struct process *latest; /* the last process that began to lead */
-    uint64_t highest_term;
+    struct election_history {
+        const struct process *latest; /* the last process that began to lead */
+        uint64_t highest_term;
+        const struct process *successor; /* of the handover in the settled cluster */
+    } of[ELECTIONS_MAX];
+    const struct process *latest; /* in any election */
     bool snapshot_was_wrong, wall_clock_was_wrong;
+    struct draw draw; /* of elections.c */
 };
 
 void leader_on_notification(struct process *process, const struct selkie_node_leader *given);
+void leader_on_election(struct process *process, unsigned election, const struct selkie_node_election *given);
 
-/* selkie_node_raise_term has succeeded. */
-void leader_on_raised_term(struct process *process, uint64_t term);
+/* Raising the term has succeeded. */
+void leader_on_raised_term(struct process *process, unsigned election, uint64_t term);
 
 /* Checks a process after a call. A lease can only begin in a call, so this finds every overlap. */
 void leader_check_process(struct process *process);

@@ -242,7 +242,7 @@ static bool inject_raise_term(const struct fault *fault) {
     if (selkie_node_raise_term(process->node, term) != 0) {
         return false;
     }
-    leader_on_raised_term(process, term);
+    leader_on_raised_term(process, UNNAMED, term);
     process_after_call(process);
     return true;
 }

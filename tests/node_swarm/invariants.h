@@ -13,6 +13,9 @@
 #define INVARIANTS(X)                                                                                                  \
     X(LEADER_LEASE, "leader-lease", TOPIC_LEADER)                                                                      \
     X(LEADER_TERMS, "leader-terms", TOPIC_LEADER)                                                                      \
+    X(LEADER_WORK, "leader-work", TOPIC_LEADER)                                                                        \
+    X(LEADER_ELIGIBLE, "leader-eligible", TOPIC_LEADER)                                                                \
+    X(LEADER_HANDOVER, "leader-handover", TOPIC_LEADER)                                                                \
     X(LEADER_NOTIFIED, "leader-notified", TOPIC_LEADER)                                                                \
     X(LEADER_ELECTED, "leader-elected", TOPIC_LEADER | TOPIC_MEMBERS)                                                  \
     X(LEADER_HIGHEST, "leader-highest-term", TOPIC_LEADER)                                                             \
@@ -52,6 +55,8 @@ enum invariant {
 #define SITUATIONS(X)                                                                                                  \
     X(LEADER_CHANGED, "leader-changed")                                                                                \
     X(LEADER_REPLACED_WHILE_PAUSED, "leader-replaced-while-paused")                                                    \
+    X(LEADER_TOLD_TO_STOP, "leader-told-to-stop")                                                                      \
+    X(LEADER_BACKED_OFF, "leader-backed-off")                                                                          \
     X(TERMS_RELY_ON_SNAPSHOTS, "terms-rely-on-snapshots")                                                              \
     X(TERMS_RELY_ON_CLOCKS, "terms-rely-on-clocks")                                                                    \
     X(QUEUE_FULL, "queue-full")                                                                                        \

@@ -10,10 +10,6 @@
 #define DRAW_ONE_OF(draw, ...)                                                                                         \
     ((const uint32_t[]){__VA_ARGS__})[draw_below(draw, COUNT_OF(((const uint32_t[]){__VA_ARGS__})))]
 
-bool plan_has_majority_quorum(const struct plan *plan) {
-    return 2 * plan->quorum > plan->candidate_count;
-}
-
 static void draw_machines(struct plan *plan, struct draw *draw) {
     plan->machine_count = DRAW_ONE_OF(draw, 2, 3, 3, 3, 3, 4, 4, 5, 5, MACHINES_MAX);
     plan->candidate_count = draw_chance(draw, 60) ? plan->machine_count : 1 + draw_below(draw, plan->machine_count);
@@ -104,6 +100,7 @@ void plan_draw(struct plan *plan, uint64_t seed) {
     if (plan->stresses_elections) {
         stress_elections(plan, &draw);
     }
+    elections_draw(plan);
 }
 
 static void print_machine(const struct machine_plan *machine, unsigned index) {
@@ -126,6 +123,7 @@ void plan_print(const struct plan *plan) {
     for (unsigned i = 0; i < plan->machine_count; i++) {
         print_machine(&plan->machines[i], i);
     }
+    elections_print(plan);
     printf("  options: max_datagram_size %" PRIu32 ", max_outgoing_bytes %" PRIu64 ", max_incoming_bytes %" PRIu64
            ", failed_after %.0f s\n",
            plan->max_datagram_size, plan->max_outgoing_bytes, plan->max_incoming_bytes, seconds(plan->failed_after_us));

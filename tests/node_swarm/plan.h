@@ -4,10 +4,18 @@
 #ifndef NODE_SWARM_PLAN_H
 #define NODE_SWARM_PLAN_H
 
-#include "basics.h"
+#include "elections.h"
 
 /* The independent streams of random numbers of a seed. */
-enum stream { STREAM_PLAN = 1, STREAM_FAULTS, STREAM_WORKLOAD, STREAM_NETWORK, STREAM_HOSTS };
+enum stream {
+    STREAM_PLAN = 1,
+    STREAM_FAULTS,
+    STREAM_WORKLOAD,
+    STREAM_NETWORK,
+    STREAM_HOSTS,
+    STREAM_ELECTIONS,
+    STREAM_OPERATORS
+};
 
 enum role {
     ROLE_RECEIVER, /* a program that takes messages */
@@ -30,6 +38,7 @@ struct plan {
     unsigned machine_count, candidate_count;
     struct machine_plan machines[MACHINES_MAX];
     uint32_t quorum;
+    struct elections_plan elections;
     bool is_encrypted, is_ipv6;
     uint32_t max_datagram_size;
     uint64_t max_outgoing_bytes, max_incoming_bytes;
@@ -50,8 +59,5 @@ struct plan {
 
 void plan_draw(struct plan *plan, uint64_t seed);
 void plan_print(const struct plan *plan);
-
-/* The precondition of the leader's safety. A machine is one voter, whatever addresses its processes have. */
-bool plan_has_majority_quorum(const struct plan *plan);
 
 #endif

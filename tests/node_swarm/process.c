@@ -111,6 +111,12 @@ static void on_leader(void *ctx, const struct selkie_node_leader *leader) {
     leader_on_notification(process, leader);
 }
 
+static void on_election(void *ctx, const struct selkie_node_election *election) {
+    struct process *process = ctx;
+    process->notifications++;
+    elections_on_notification(process, election);
+}
+
 static void on_event(void *ctx, const struct selkie_node_event *event) {
     struct process *process = ctx;
     process->notifications++;
@@ -155,6 +161,7 @@ static struct selkie_host host_of(struct process *process) {
                                 .changed = on_changed,
                                 .wants_moves = plan->wants_moves,
                                 .leader = on_leader,
+                                .election = on_election,
                                 .event = on_event,
                                 .message = plan->role == ROLE_RECEIVER ? on_message : NULL,
                                 .confirms_messages = plan->confirm_within_us != 0,
@@ -226,6 +233,7 @@ static void join_cluster(struct process *process) {
     if (process->machine->plan->is_candidate) {
         UNTIL_MEMORY_SUFFICES(process, selkie_node_set_can_lead(node, true, process->world->plan->quorum));
     }
+    elections_join(process);
     UNTIL_MEMORY_SUFFICES(process, selkie_node_join(node, SEED_NAME));
     process_after_call(process);
 }

@@ -81,6 +81,7 @@ static void run_phases(struct world *world) {
     world_schedule(world, SAMPLE_EVERY_US, (struct action){.run = sample_nodes});
     workload_start(world, plan->faults_until_us);
     faults_start(world);
+    elections_start(world);
     world_run_until(world, plan->faults_until_us);
 
     world->phase = PHASE_RECOVERY;
@@ -93,6 +94,7 @@ static void run_phases(struct world *world) {
     trace(world, TOPIC_FAULTS, NULL, "the cluster has settled; every member sends and changes its tags");
     count_check(world, LEADER_STABLE);
     workload_call_everything(world);
+    elections_call_calmly(world);
     (void)settle(world, CALM_HOLD_US, CALM_LIMIT_US);
 }
 
