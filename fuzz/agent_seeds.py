@@ -101,7 +101,7 @@ trusted-network no
 
 QUERIES = {
     "members": ("status=gone", "x", "&".join(["tag=a"] * 65), "name=a+b%20c&&"),
-    "services": ("state=gone", "x"),
+    "services": ("state=gone", "x", "self=true"),
     "why": ("member=node", "member=10.0.0.1", "member=nobody", "x", ""),
     "owners": ("key=a&among=role&count=2", "key=a&job=true", "job=maybe", "count=0", "x", ""),
     "reachability": ("from=me", "x"),

@@ -19,6 +19,7 @@ from typing import Any
 sys.dont_write_bytecode = True  # keeps the source tree clean
 
 import agent_seeds  # noqa: E402
+import instance_seeds  # noqa: E402
 
 Seeds = Iterator[tuple[str, bytes]]  # names, and what is in the files
 Update = tuple[int, int, int]  # who, incarnation, bits
@@ -867,6 +868,7 @@ def all_seeds() -> Iterator[tuple[pathlib.Path, bytes]]:
         ("tags", tags),
         ("payloads", payloads),
         ("seed_sources", seed_sources),
+        ("instances", instance_seeds.instances),
         *agent_seeds.CORPORA,
     ):
         for name, data in seeds():

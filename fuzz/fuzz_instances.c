@@ -1,0 +1,101 @@
+/* Fuzzes the words of instances and checks. Each line of the input is read as a registration, as a `service` line, as a
+ * `check` line and as a selector. The canonical words of an instance are read as the same instance, and nothing that is
+ * accepted can add a line to an HTTP request. */
+#include <stdbool.h>
+#include <string.h>
+#include <strings.h>
+
+#include "agent/checks/target.h"
+#include "agent/services/filter.h"
+#include "agent/settings/options.h"
+#include "fuzz/input.h"
+
+static void try_registration(const char *line) {
+    struct instance_spec spec, again;
+    struct error error = {""};
+    if (!instance_spec_read(&spec, line, &error)) {
+        FUZZ_MUST(error.text[0] != '\0');
+        return;
+    }
+    char *words = instance_spec_format(&spec);
+    FUZZ_MUST(instance_spec_read(&again, words, &error) && instance_id_equal(&spec.id, &again.id));
+    char *words_again = instance_spec_format(&again);
+    FUZZ_MUST(strcmp(words, words_again) == 0 && strpbrk(words, "\r\n") == NULL);
+    free(words_again);
+    free(words);
+}
+
+static void use_target(const char *text, const struct instance_spec *spec) {
+    const struct target_instance instance = {.address = spec->id.address, .is_behind_nat = spec->is_strict};
+    struct target target;
+    struct error error;
+    FUZZ_MUST(target_read(&target, text, &error));
+    check_options_inherit(&target.options, &spec->check_options);
+    FUZZ_MUST(!check_options_accept(&target.options, 199));
+    (void)check_options_accept(&target.options, 200);
+    if (target_mistake(&target) == NULL && target.kind != TARGET_PROGRAM) {
+        target_resolve(&target, &instance);
+        FUZZ_MUST(target.host[0] != '\0' && strpbrk(target.host, " \r\n") == NULL);
+        FUZZ_MUST(strcspn(target.path, " \r\n") >= target.path_length && strpbrk(target.options.host, " \r\n") == NULL);
+    }
+    char *name = target_public_name(&target);
+    FUZZ_MUST(strchr(name, '?') == NULL);
+    free(name);
+}
+
+static void use_settings(const struct agent_options *options) {
+    struct instance_spec spec;
+    struct error error;
+    (void)service_settings_check(options, &error);
+    for (size_t cursor = 0; service_settings_next(options, &cursor, &spec);) {
+        const struct selkie_node_instance in_node = {.service = spec.id.service,
+                                                     .address = spec.id.address,
+                                                     .has_own_address = !selkie_inet_is_unspecified(&spec.id.address)};
+        const struct instance_id id = instance_id_of(&in_node);
+        FUZZ_MUST(service_settings_have(options, &id) && instance_is_same(&in_node, &in_node));
+        for (const char *check = NULL; (check = check_list_next(&options->checks, &id, check)) != NULL;) {
+            use_target(check_target(check), &spec);
+        }
+    }
+}
+
+static void try_selector(const char *line, const json_t *services) {
+    struct service_filter filter = {.name = line, .member = "*"};
+    struct instance_id selector;
+    struct error error;
+    if (service_filter_add_state(&filter, line, &error)) {
+        filter.name = NULL;
+    }
+    (void)service_filter_matches(&filter, json_array_get(services, 0));
+    if (instance_id_read(&selector, line, &error)) {
+        json_t *selected = service_select(services, &selector);
+        FUZZ_MUST(json_array_size(selected) == 0 || strncasecmp(line, "web", 3) == 0);
+        json_decref(selected);
+    }
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size) {
+    static struct agent_options options;
+    json_t *services = json_pack("[{ssssssssss}{ssssss}{ss}]", "name", "web", "id", "web:80", "address", "10.0.0.1:80",
+                                 "state", "failing", "health", "starting", "name", "web", "id", "web:10.0.0.2:81",
+                                 "address", "10.0.0.2:81", "name", "web");
+    char *text = size > 0 ? strndup((const char *)bytes, size) : strdup(""), *rest;
+    struct error error;
+    unsigned source = SOURCE_FILE;
+    FUZZ_MUST(text != NULL && services != NULL);
+    options.services.texts[0] = options.checks.texts[0] = options.tags.text[0] = '\0';
+    for (char *line = strtok_r(text, "\n", &rest); line != NULL; line = strtok_r(NULL, "\n", &rest)) {
+        source = strcmp(line, "---") == 0 ? SOURCE_FLAGS : source;
+        try_registration(line);
+        try_selector(line, services);
+        (void)service_settings_add(&options.services, line, source, &error);
+        (void)check_list_add(&options.checks, line, &error);
+        if (strncmp(line, "service=", strlen("service=")) == 0) {
+            (void)tag_list_set(&options.tags, line, &error);
+        }
+    }
+    use_settings(&options);
+    json_decref(services);
+    free(text);
+    return 0;
+}

@@ -1,0 +1,45 @@
+"""The seed corpus of fuzz_instances.c, which fuzz/seeds.py writes."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+GOOD = (
+    "web:80 tag=a,b,A weight=2 strict check=tcp check-port=81, web:10.0.0.2:81,db:[fd00::2]:1",
+    "web:82 tag=a,b,A weight=2 check-path=/a?b check-port=1 check-host=a check-status=200-299,404 check-every=1s"
+    " check-timeout=1s check-failures=3 check-grace=1s",
+    "web=every=1s tcp timeout=1s",
+    "web:80=tcp:81",
+    "web:10.0.0.2:81=tcp://db:1",
+    "web=http:/a?b#c host=a status=404",
+    "db=http://[::1]/",
+    "db=a | b",
+    "db=localhost:80/a",
+    "db=true",
+    "old:1",
+    "---",
+    "old:2",
+    "old:2",
+)
+WRONG_OPTIONS = (
+    *("x=1", "tag", "tag=-", "tag=" + ",".join(f"{'t' * 60}{i}" for i in range(5)), "weight=0", "weight=1 weight=1"),
+    *("check=x", "check-path=a", "check-path=/#", "check-path=/ check-path=/", "check-path=/" + "a" * 512),
+    *("check-path=/ check=tcp", "check-port=1", "check-port=1 check-port=1", "check-host=a", "check-host=/"),
+    *("check-host=a check-host=a", "check-host=" + "a" * 262, "check-status=300-200", "check-every=1ms"),
+    *("check-every=x", "check-every=1s check-every=1s", "check-failures=0", "check-failures=1 check-failures=1"),
+)
+WRONG_CHECKS = ("tcp x=1", "tcp every=1s x", "tcp host=a", "tcp:", "tcp:a b", "every=x tcp", "http://a@b", "https://a")
+
+
+def instances() -> Iterator[tuple[str, bytes]]:
+    for name, lines in (
+        ("good", GOOD),
+        ("wrong-options", tuple(f"web:80 {words}" for words in WRONG_OPTIONS)),
+        ("wrong-checks", (*(f"web={words}" for words in WRONG_CHECKS), "db=true")),
+        ("wrong-identities", ("-:1", "web:x:1", "web:0.0.0.0:1", "web:0", "web:1", "web:1 strict")),
+        ("selectors", ("web", "web:80", "web:81", "web:10.0.0.1:80", "starting", "passing")),
+        ("tags", ("service=api", "api=tcp")),
+        ("hidden-tags", ("service=web", "web:80")),
+        ("too-many", tuple(f"s:{port} check-path=/{'a' * 500}" for port in range(1, 70))),
+    ):
+        yield name, "\n".join(lines).encode()
