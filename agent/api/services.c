@@ -5,6 +5,7 @@
 #include "agent/services/filter.h"
 #include "cli/memory.h"
 #include "cli/suggestion.h"
+#include "cli/value.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -13,7 +14,7 @@
 
 /* Read "name=web&state=failing&member=web-*". The texts of the filter are in the query. */
 static bool read_filter(struct service_filter *filter, char *query, struct error *error) {
-    static const char *const names[] = {"name", "state", "member", NULL};
+    static const char *const names[] = {"name", "state", "member", "self", NULL};
     const char *name, *value;
     bool good = true;
     while (good && http_target_next(&query, &name, &value)) {
@@ -23,6 +24,8 @@ static bool read_filter(struct service_filter *filter, char *query, struct error
             good = service_filter_add_state(filter, value, error);
         } else if (strcmp(name, "member") == 0) {
             filter->member = value;
+        } else if (strcmp(name, "self") == 0) {
+            good = parse_yes_or_no(value, &filter->is_only_self, error);
         } else {
             good = suggestion_refuse("parameter", name, names, error);
         }
@@ -62,7 +65,8 @@ static json_t *list_services(const struct agent *agent, const struct service_fil
     struct selkie_node_member member;
     json_t *list = json_array();
     while (selkie_node_next(agent->member.node, &cursor, &member)) {
-        if (member.status == SELKIE_MEMBER_ALIVE || member.status == SELKIE_MEMBER_SUSPECT) {
+        bool is_live = member.status == SELKIE_MEMBER_ALIVE || member.status == SELKIE_MEMBER_SUSPECT;
+        if (is_live && (member.is_self || !filter->is_only_self)) {
             add_services(list, agent, &member, filter);
         }
     }

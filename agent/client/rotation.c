@@ -22,8 +22,8 @@ static bool pause_before(uint64_t deadline_us) {
     return true;
 }
 
-json_t *rotation_list(const struct client_options *options, int *code, struct error *error) {
-    json_t *answer = client_request(options, "GET", "/v1/services", NULL, code, error);
+static json_t *get_list(const struct client_options *options, const char *target, int *code, struct error *error) {
+    json_t *answer = client_request(options, "GET", target, NULL, code, error);
     if (answer == NULL) {
         return NULL;
     }
@@ -31,6 +31,16 @@ json_t *rotation_list(const struct client_options *options, int *code, struct er
     (void)json_array_extend(list, json_object_get(answer, "services"));
     json_decref(answer);
     return list;
+}
+
+json_t *rotation_list(const struct client_options *options, int *code, struct error *error) {
+    return get_list(options, "/v1/services", code, error);
+}
+
+/* Polling must not describe a large cluster each time. An agent of version 0.2 refuses the filter. */
+static json_t *list_for_polling(const struct client_options *options, int *code, struct error *error) {
+    json_t *list = get_list(options, "/v1/services?self=true", code, error);
+    return list != NULL ? list : rotation_list(options, code, error);
 }
 
 /* ---- The last instance ---- */
@@ -105,7 +115,7 @@ int rotation_wait_until_healthy(const struct client_options *options, const char
     }
     do {
         int code;
-        json_t *list = rotation_list(options, &code, error);
+        json_t *list = list_for_polling(options, &code, error);
         if (list == NULL) {
             return code;
         }

@@ -13,6 +13,7 @@ enum { FILTER_STATE_COUNT = 4 };
 struct service_filter {
     const char *name, *member;
     bool has_state[FILTER_STATE_COUNT], has_any_state;
+    bool is_only_self; /* only the agent applies this, before it describes the instances of a member */
 };
 
 bool service_filter_add_state(struct service_filter *filter, const char *state, struct error *error);
