@@ -52,7 +52,7 @@ struct selkie_node_election_options {
 /* Whether this node is a candidate, or else the first reason why it is not. */
 enum selkie_candidacy {
     SELKIE_CANDIDACY_NOT_VOTER,
-    SELKIE_CANDIDACY_SUSPENDED, /* by selkie_node_set_candidate */
+    SELKIE_CANDIDACY_SUSPENDED, /* by selkie_node_set_candidate or selkie_node_set_available */
     SELKIE_CANDIDACY_NO_INSTANCE,
     SELKIE_CANDIDACY_SEVERAL_INSTANCES,
     SELKIE_CANDIDACY_DRAINING,

@@ -37,7 +37,13 @@ SELKIE_API enum selkie_node_state selkie_node_get_state(const selkie_node *node)
 /* Returns the name of a state ("joining"): static, never NULL. */
 SELKIE_API const char *selkie_node_state_name(enum selkie_node_state state);
 
-/* Returns how many messages, responses and events of this node are still on their way, plus those that were lost since
+/* Gives up this node's keys and its leadership, or takes them again. Call it when your program has stopped reading what
+ * the node delivers, and when it reads again. Senders pass its unconfirmed messages and open requests on to the next
+ * owners, though it may still handle them later. It keeps the keys that no available member can own. LEAVING,
+ * TOO_LARGE (it needs up to 5 bytes of member data), NO_MEMORY. */
+SELKIE_API int selkie_node_set_available(selkie_node *node, bool is_available) SELKIE_CHECK;
+
+/* Returns how many messages, requests, responses and events of this node are still on their way, plus those that were lost since
  * selkie_node_leave. If it is 0 in host.left, everything was delivered. */
 SELKIE_API uint64_t selkie_node_undelivered(const selkie_node *node);
 

@@ -32,6 +32,7 @@
 #include "selkie/node_stats.h"
 #include "selkie/owners.h"
 #include "selkie/propagation.h"
+#include "selkie/requests.h"
 #include "selkie/schedule.h" /* selkie_clock_us */
 #include "selkie/selkie.h"
 
@@ -71,6 +72,12 @@ typedef struct selkie_node selkie_node;
     X(DELIVERY_LIMIT, -22, "too many owners in a row left or failed before they had handled the message")              \
     X(TIMEOUT, -23, "the member did not acknowledge messages in time")                                                 \
     X(RESET, -24, "the channel to the member was reset")                                                               \
+    X(REJECTED, -25, "the receiver rejected the message, or its handler failed")                                       \
+    X(NO_REQUESTS, -26, "this member has no handler for the request, or runs version 0.2")                             \
+    X(DEADLINE, -27, "there was no response before the deadline")                                                      \
+    X(CANCELLED, -28, "the request was cancelled")                                                                     \
+    X(UNKNOWN_REQUEST, -29, "this request was already answered")                                                       \
+    X(UNDELIVERED, -31, "some messages were not delivered before the member stopped")                                  \
     X(NO_KEY, -30, "the seed lan needs a key, which keeps clusters on one network apart")                              \
     X(UNKNOWN_ELECTION, -34, "there is no such election, or this node does not vote in it")                            \
     X(NO_LEADER, -35, "the election has no leader")                                                                    \
@@ -408,6 +415,7 @@ struct selkie_host {
      *   TIMEOUT         it acknowledged nothing for message_timeout_us. The log names the likely cause
      *   RESET           this node moved, or the member dropped the channel, for example while it considered us failed
      *   DELIVERY_LIMIT  max_deliveries owners left or failed before they had handled it. It may crash their handlers
+     *   REJECTED        the member called selkie_node_reject
      *   NO_MESSAGES     the member accepts no messages
      *   BUSY            it was slow, and missed this message to all and every later one up to this call
      *   NO_OWNER        no remaining member can own the key
@@ -439,6 +447,19 @@ struct selkie_host {
     /* The leader of an election, its term or `must_stop` has changed (selkie/election.h). Also called for elections in
      * which this node does not vote, and after `leader` for the unnamed election. *election is valid during the call. */
     void (*election)(void *ctx, const struct selkie_node_election *election);
+
+    /* The callbacks of selkie/requests.h. Like `message`, they may call any function.
+     *   request    delivers a request, which is valid until selkie_node_respond. NULL: requesters get NO_REQUESTS. A
+     *              host with `request` but without `message` owns keys, and rejects messages
+     *   response   ends a request of this node. *response is valid during the call
+     *   cancelled  the requester has cancelled this request, or its deadline has passed. Respond all the same */
+    void (*request)(void *ctx, const struct selkie_node_message *request);
+    void (*response)(void *ctx, const struct selkie_node_response *response);
+    void (*cancelled)(void *ctx, uint64_t request);
+
+    /* Keys may have other owners now (selkie/owners.h). While this node is joining, it is called only at the end. It may
+     * call any function. */
+    void (*owners_changed)(void *ctx);
 };
 
 /* ---- 4 Life ------------------------------------------------------------------------------------------------------ */
@@ -702,6 +723,12 @@ SELKIE_API bool selkie_node_next_(const selkie_node *node, struct selkie_cursor 
 #define selkie_node_find(node, address, member) selkie_node_find_((node), (address), (member), sizeof *(member))
 SELKIE_API bool selkie_node_find_(const selkie_node *node, const struct selkie_inet *address,
                                   struct selkie_node_member *member, size_t struct_size);
+
+/* Like selkie_node_find, by name. Of several members with this name it prefers a live one, and then the latest
+ * generation. */
+#define selkie_node_find_name(node, name, member) selkie_node_find_name_((node), (name), (member), sizeof *(member))
+SELKIE_API bool selkie_node_find_name_(const selkie_node *node, const char *name, struct selkie_node_member *member,
+                                       size_t struct_size);
 
 /* Makes a deep copy of a member, using the buffer `room` for its strings. Returns the buffer size needed; if that
  * exceeds `size`, nothing was copied. */

@@ -39,13 +39,18 @@
     X(seeds_in_vain, "times that a seed answered for a while, but did not become a member: others may not reach us")   \
     X(messages_sent, "messages that this node sent, one for each receiver")                                            \
     X(messages_handled, "sent messages that the receiver has handled")                                                 \
-    X(messages_lost, "unconfirmed messages whose receiver left, failed or timed out; a next owner may get them")       \
+    X(messages_lost, "unconfirmed messages whose receiver rejected them, was gone or timed out")                       \
     X(messages_received, "messages delivered to the program")                                                          \
     X(message_parts_repeated, "message segments that were retransmitted")                                              \
     X(messages_redelivered, "messages sent to the next owner of a key that an earlier owner may have received")        \
     X(message_stalls, "times that a member acknowledged no messages for 10 s: the log names the likely cause")         \
     X(quorum_warnings, "checks that found that the quorum is not a majority of the voters")                            \
-    X(elections_timed_out, "campaigns of this node that did not get a quorum of votes in time")
+    X(elections_timed_out, "campaigns of this node that did not get a quorum of votes in time")                        \
+    X(messages_rejected, "messages that this node's program rejected")                                                 \
+    X(requests_sent, "requests that this node made")                                                                   \
+    X(requests_failed, "requests of this node that ended with an error")                                               \
+    X(requests_received, "requests delivered to the program")                                                          \
+    X(owner_id_warnings, "checks that found a member of version 0.2, which ignores this node's tag owner-id")
 
 struct selkie_node_stats {
     size_t struct_size;

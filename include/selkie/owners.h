@@ -31,7 +31,13 @@ typedef struct selkie_node selkie_node;
  *   NULL          all members
  *
  * Members that accept messages rank before members that do not, such as agents. A member's tag `weight`, 0 to 100,
- * sets its relative share of the keys. The default is 1. */
+ * sets its relative share of the keys. The default is 1.
+ *
+ * Keys stay with an address, or with the tag `owner-id` if the member has it. Of two candidates with the same ID, the
+ * later generation counts. Members of version 0.2 ignore this tag, so set it only when all are upgraded.
+ *
+ * The result follows from the members that this node knows now, which are few while it is joining. host.owners_changed
+ * tells when it may have changed. */
 SELKIE_API size_t selkie_node_owners(const selkie_node *node, const void *key, size_t key_size, const char *among,
                                      struct selkie_inet *owners, size_t most);
 

@@ -5,6 +5,8 @@
 #include "node/deadlines.h"
 #include "node/leader/leader.h"
 #include "node/messages/messages.h"
+#include "node/messages/owner_changes.h"
+#include "node/requests/requests.h"
 
 selkie_node *call_begin(selkie_node *node) {
     if (node->depth++ == 0) {
@@ -30,8 +32,10 @@ static bool deliver_event(selkie_node *node) {
 /* Delivers one queued item. Returns false if there is none. */
 static bool deliver_next(selkie_node *node) {
     messages_reroute(node);
+    requests_reroute(node);
     return snapshot_deliver(node) || leader_deliver(node) || changes_deliver(node) || life_cycle_deliver(node) ||
-           deliver_event(node) || queries_deliver(node) || messages_deliver(node) || leave_deliver(node);
+           owner_changes_deliver(node) || deliver_event(node) || queries_deliver(node) || messages_deliver(node) ||
+           requests_deliver(node) || leave_deliver(node);
 }
 
 int call_end(selkie_node *node, int result) {

@@ -13,6 +13,7 @@
 #include "node/leader/leader.h"
 #include "node/messages/messages.h"
 #include "node/options.h"
+#include "node/requests/requests.h"
 #include "node/runtime.h"
 #include "node/transport/handshake.h"
 
@@ -27,6 +28,7 @@ void node_destroy(selkie_node *node) {
     seeds_free(node);
     events_free(node);
     queries_free(node);
+    requests_free(node);
     messages_free(node);
     leader_free(node);
     member_slots_free(node);

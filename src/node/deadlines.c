@@ -85,6 +85,7 @@ static deadline_handler *handler_of(enum deadline deadline) {
         return queries_reach;
     case DEADLINE_JOINING:
     case DEADLINE_ORDER:
+    case DEADLINE_REQUESTS:
         return wake_only;
     case DEADLINE_LEADER:
         return leader_run;

@@ -17,6 +17,9 @@
 #include "node/messages/messages.h"
 #include "node/queries/queries.h"
 #include "node/receive.h"
+#include "node/requests/requester.h"
+#include "node/requests/requests.h"
+#include "node/requests/responder.h"
 #include "node/snapshot/snapshot.h"
 #include "node/snapshot/stored_terms.h"
 #include "node/transport/who.h"
@@ -32,6 +35,7 @@ static int change_address(selkie_node *node, const struct selkie_inet *address) 
     int error = move_to(node, *address);
     if (error == 0 && is_new) {
         messages_moved(node);
+        requests_review_soon(node);
         leader_moved(node);
         seeds_reset_backoff(node);
     }
@@ -79,6 +83,11 @@ int selkie_node_leave(selkie_node *node, uint64_t timeout_us) {
     return call_end(node, leave_start(call_begin(node), timeout_us));
 }
 
+int selkie_node_set_available(selkie_node *node, bool is_available) {
+    requests_review_soon(call_begin(node));
+    return call_end(node, messages_set_available(node, is_available));
+}
+
 int selkie_node_force_leave(selkie_node *node, const struct selkie_inet *address) {
     return call_end(node, leave_force(call_begin(node), address));
 }
@@ -117,12 +126,44 @@ int selkie_node_send_to_owner(selkie_node *node, const void *key, size_t key_siz
 }
 
 int selkie_node_send_to_all(selkie_node *node, const struct selkie_node_message *message) {
-    return call_end(node, messages_send_to_all(call_begin(node), message));
+    return call_end(node, messages_send_to_all(call_begin(node), NULL, message));
+}
+
+int selkie_node_send_to_all_among(selkie_node *node, const char *among, const struct selkie_node_message *message) {
+    return call_end(node, messages_send_to_all(call_begin(node), among, message));
 }
 
 void selkie_node_confirm(selkie_node *node, uint64_t message) {
-    inbox_confirm(call_begin(node), CHANNEL_MESSAGES, message);
+    inbox_confirm(call_begin(node), message, false);
     call_end(node, 0);
+}
+
+void selkie_node_reject(selkie_node *node, uint64_t message) {
+    inbox_confirm(call_begin(node), message, true);
+    call_end(node, 0);
+}
+
+/* ---- Requests ---- */
+
+int selkie_node_request(selkie_node *node, const struct selkie_inet *to, const struct selkie_node_message *request,
+                        uint64_t timeout_us, uint64_t *id) {
+    const struct request_target target = {.address = to};
+    return call_end(node, requester_send(call_begin(node), &target, request, timeout_us, id));
+}
+
+int selkie_node_request_owner(selkie_node *node, const void *key, size_t key_size, const char *among,
+                              const struct selkie_node_message *request, uint64_t timeout_us, uint64_t *id) {
+    const struct request_target target = {.key = key, .key_size = key_size, .among = among};
+    return call_end(node, requester_send(call_begin(node), &target, request, timeout_us, id));
+}
+
+void selkie_node_cancel(selkie_node *node, uint64_t id) {
+    requester_cancel(call_begin(node), id);
+    call_end(node, 0);
+}
+
+int selkie_node_respond(selkie_node *node, uint64_t request, int error, const void *payload, size_t size) {
+    return call_end(node, responder_respond(call_begin(node), request, error, payload, size));
 }
 
 /* ---- Keys ---- */

@@ -94,8 +94,9 @@ static const char *validate(struct options *options) {
     if (options->host.now == NULL || options->host.send == NULL) {
         return "host: now and send are required";
     }
-    if (options->given.runs_jobs && options->host.message != NULL) {
-        return "runs_jobs: expected a host without `message`, because members that take messages own no jobs";
+    if (options->given.runs_jobs && (options->host.message != NULL || options->host.request != NULL)) {
+        return "runs_jobs: expected a host without `message` or `request`, because members that take messages own no "
+               "jobs";
     }
     if (options->allocator.resize == NULL) {
         return "allocator: resize is required";

@@ -4,6 +4,7 @@
 #include "node/join/absent.h"
 #include "node/leader/leader.h"
 #include "node/messages/messages.h"
+#include "node/requests/requests.h"
 #include "node/transport/envelope.h"
 
 static void on_notify(void *ctx, const struct selkie_notification *notification) {
@@ -27,6 +28,7 @@ static void on_notify(void *ctx, const struct selkie_notification *notification)
     }
     leader_notify(node, notification);
     messages_notify(node, notification);
+    requests_notify(node, notification);
     members_finish_notify(node, notification);
     absent_notify(node, notification);
 }

@@ -10,4 +10,7 @@ void earlier_takes_no_long_answers(selkie_node *node);
 /* A member of version 0.2 that can lead. Holds until its data changes. */
 void earlier_casts_no_votes(selkie_node *node);
 
+/* A member of version 0.2, without requests and `owner-id`. Holds until its data changes. */
+void earlier_knows_no_requests(selkie_node *node);
+
 #endif

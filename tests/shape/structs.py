@@ -55,10 +55,9 @@ def sizes_of(names):
 structs = versioned_structs()
 names = handed_out(structs)
 complaints = [
-    f"struct {name} is handed out, and lacks {room}: end it as struct selkie_member ends"
+    f"struct {name} is handed out, and has no reserved room: end it as struct selkie_member ends"
     for name in names
-    for room in ROOM
-    if not re.search(rf"\b{room}\[\d+\];", structs[name])
+    if not any(re.search(rf"\b{room}\[\d+\];", structs[name]) for room in ROOM)
 ]
 now, before = sizes_of(names), SIZES.read_text().splitlines()
 known = [line.split()[0] for line in before]

@@ -27,6 +27,7 @@
       "the other members consider this node failed, and it has no higher generation to rejoin with")                   \
     X(PAUSE, pauses, WARNING, "this process did not run for a while")                                                  \
     X(STALL, message_stalls, WARNING, "messages are not acknowledged by")                                              \
+    X(OWNER_ID, owner_id_warnings, WARNING, "the tag owner-id is ignored by the member")                               \
     X(ELECTION, elections_timed_out, WARNING, "an election timed out")                                                 \
     X(QUORUM, quorum_warnings, WARNING, "the quorum is not a majority, so a network partition can cause two leaders")
 

@@ -26,6 +26,7 @@
 #include "node/members/tags.h"
 #include "node/messages/peers.h"
 #include "node/queries/queries.h"
+#include "node/requests/pending.h"
 #include "node/snapshot/snapshot.h"
 #include "node/transport/replay_window.h"
 #include "node/transport/sent.h"
@@ -51,6 +52,7 @@ enum deadline {
     DEADLINE_ORDER,         /* publish queued events, or stop waiting for a missing one */
     DEADLINE_LEADER,        /* run the timers of the elections */
     DEADLINE_MESSAGES,      /* send, retransmit and acknowledge segments */
+    DEADLINE_REQUESTS,      /* end overdue requests, and retry waiting requests and responses */
     DEADLINE_STORE,         /* store the snapshot, when the call ends */
     DEADLINE_COUNT
 };
@@ -98,6 +100,7 @@ struct selkie_node {
     struct propagation propagation;
     struct queries queries;
     struct messages messages;
+    struct requests requests;
     struct seeds seeds;
     struct joining joining;
     uint64_t ping_secret;
@@ -127,6 +130,11 @@ static inline bool node_is_joining(const selkie_node *node) {
 /* A node that leaves while it is joining may still have to deliver its messages. */
 static inline bool node_has_stopped_joining(const selkie_node *node) {
     return node_has_said_farewell(node) || (node_is_leaving(node) && !node_is_joining(node));
+}
+
+/* Requests travel in the channels of messages. */
+static inline bool node_accepts_messages(const selkie_node *node) {
+    return node->host.message != NULL || node->host.request != NULL;
 }
 
 void node_random(const selkie_node *node, void *bytes, size_t size);

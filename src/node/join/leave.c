@@ -4,8 +4,10 @@
 
 #include "base/panic.h"
 #include "node/core/state.h"
+#include "node/messages/availability.h"
 #include "node/messages/inbox.h"
 #include "node/messages/messages.h"
+#include "node/requests/requests.h"
 
 #define REPEAT_US SELKIE_MS(100)
 #define SILENCE_US SELKIE_S(1)
@@ -104,12 +106,13 @@ void leave_receive(selkie_node *node, const struct notice *notice) {
 
 static bool has_work_in_flight(const selkie_node *node) {
     bool has_early_events = node_is_joining(node) && node->events.queue.count > 0;
-    return messages_are_in_flight(node) || events_are_in_flight(node) || has_early_events;
+    return messages_are_in_flight(node) || requests_count_pending(node) > 0 || events_are_in_flight(node) ||
+           has_early_events;
 }
 
 uint64_t selkie_node_undelivered(const selkie_node *node) {
     uint64_t lost = node_is_leaving(node) ? node->messages.lost_count - node->leave.lost_before : 0;
-    return lost + messages_count_pending(node) + node->events.queue.count;
+    return lost + messages_count_pending(node) + requests_count_pending(node) + node->events.queue.count;
 }
 
 bool leave_deliver(selkie_node *node) {
@@ -138,6 +141,9 @@ int leave_start(selkie_node *node, uint64_t timeout_us) {
     node->leave.lost_before = node->messages.lost_count;
     messages_hand_over(node);
     if (has_work_in_flight(node)) {
+        if (!node->messages.is_unavailable) { /* if this fails, the others learn it from the farewell */
+            (void)availability_publish(node, AVAILABILITY_LEAVING);
+        }
         node_set_deadline(node, DEADLINE_LEAVE, timeout_us / 2 < HANDOVER_MAX ? timeout_us / 2 : HANDOVER_MAX);
     } else {
         leave_repeat(node);

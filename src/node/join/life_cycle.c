@@ -3,6 +3,7 @@
 #include "node/core/state.h"
 #include "node/join/targets.h"
 #include "node/messages/messages.h"
+#include "node/requests/requests.h"
 
 #define JOIN_TIMEOUT_DEFAULT SELKIE_S(3)
 
@@ -79,6 +80,7 @@ bool life_cycle_deliver(selkie_node *node) {
     if (before == SELKIE_NODE_STATE_JOINING && joining->state != before) {
         node->deadlines[DEADLINE_JOINING] = NEVER;
         messages_joined(node);
+        requests_review_soon(node);
     }
     return joining->state != before;
 }

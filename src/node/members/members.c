@@ -91,6 +91,25 @@ bool selkie_node_find_(const selkie_node *node, const struct selkie_inet *addres
            copy_out(member, struct_size, member_describe(node, &found));
 }
 
+static bool is_better_match(const struct selkie_node_member *member, const struct selkie_node_member *best) {
+    if (member_is_live(member) != member_is_live(best)) {
+        return member_is_live(member);
+    }
+    return selkie_inet_generation(&member->address) > selkie_inet_generation(&best->address);
+}
+
+bool selkie_node_find_name_(const selkie_node *node, const char *name, struct selkie_node_member *member,
+                            size_t struct_size) {
+    struct selkie_cursor cursor = {0};
+    struct selkie_node_member next, best = {0};
+    while (name[0] != '\0' && selkie_node_next(node, &cursor, &next)) {
+        if (strcmp(next.name, name) == 0 && (best.name == NULL || is_better_match(&next, &best))) {
+            best = next;
+        }
+    }
+    return best.name != NULL && copy_out(member, struct_size, best);
+}
+
 uint64_t selkie_node_now(const selkie_node *node) {
     return node->host.now(node->host.ctx);
 }

@@ -4,6 +4,10 @@
 
 #include "selkie/node.h"
 
+static inline bool member_is_live(const struct selkie_node_member *member) {
+    return member->status == SELKIE_MEMBER_ALIVE || member->status == SELKIE_MEMBER_SUSPECT;
+}
+
 /* Describes a member for the program; one without a slot is this node. Valid as long as its data in the engine. */
 struct selkie_node_member member_describe(const selkie_node *node, const struct selkie_member *member);
 

@@ -15,8 +15,9 @@ enum {
     KNOWS_MESSAGES = 4, /* its program takes them */
     KNOWS_ANSWERS = 8,  /* over a message channel */
     CAN_LEAD = 16,
-    CASTS_VOTES = 32, /* only with CAN_LEAD */
-    RUNS_NO_JOBS = 64 /* negative, because agents of version 0.2 have no flag that says that they do */
+    CASTS_VOTES = 32,     /* only with CAN_LEAD */
+    KNOWS_REQUESTS = 128, /* and the tag `owner-id` */
+    RUNS_NO_JOBS = 64     /* negative, because agents of version 0.2 have no flag that says that they do */
 };
 
 /* ---- Text: UTF-8 without control characters, so that it is safe to log and display ---- */
@@ -136,6 +137,10 @@ bool tags_know_receivers(const void *data, size_t size) {
 
 bool tags_accept_messages(const void *data, size_t size) {
     return (tags_read(data, size).flags & KNOWS_MESSAGES) != 0;
+}
+
+bool tags_know_requests(const void *data, size_t size) {
+    return (tags_read(data, size).flags & KNOWS_REQUESTS) != 0;
 }
 
 bool tags_accept_answers(const void *data, size_t size) {
@@ -278,8 +283,8 @@ static int publish(selkie_node *node, struct tags *tags, const struct data_tail 
 
 int tags_init(selkie_node *node, const char *name, bool runs_jobs) {
     struct tags tags = {.data = {VERSION}, .size = 1 + strlen(name) + 1 + 1};
-    tags.flags = KNOWS_EVENTS | KNOWS_RECEIVERS | KNOWS_ANSWERS;
-    tags.flags |= (node->host.message != NULL ? KNOWS_MESSAGES : 0) | (runs_jobs ? 0 : RUNS_NO_JOBS);
+    tags.flags = KNOWS_EVENTS | KNOWS_RECEIVERS | KNOWS_ANSWERS | KNOWS_REQUESTS;
+    tags.flags |= (node_accepts_messages(node) ? KNOWS_MESSAGES : 0) | (runs_jobs ? 0 : RUNS_NO_JOBS);
     memcpy(tags.data + 1, name, strlen(name));
     return publish(node, &tags, &(struct data_tail){.services = ""});
 }

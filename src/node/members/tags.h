@@ -13,7 +13,8 @@
 enum data_section {
     SECTION_INSTANCES = 1, /* instance_list.h */
     SECTION_ELECTIONS = 2,
-    SECTION_LAST = SECTION_ELECTIONS
+    SECTION_AVAILABILITY = 3, /* messages/availability.h */
+    SECTION_LAST = SECTION_AVAILABILITY
 };
 
 enum { SECTION_HEADER_SIZE = 3 };
@@ -57,6 +58,9 @@ bool tags_accept_messages(const void *data, size_t size);
 /* Returns true if the member with this data accepts answers over a message channel, even if its program accepts no
  * messages. */
 bool tags_accept_answers(const void *data, size_t size);
+
+/* Returns true if the member with this data understands requests and the tag `owner-id`. */
+bool tags_know_requests(const void *data, size_t size);
 
 /* Returns true if the member with this data can own jobs. */
 bool tags_run_jobs(const void *data, size_t size);

@@ -17,6 +17,29 @@ size_t message_cost(const struct message *message) {
     return heap_cost(message_size(message)) + heap_cost(sizeof(struct delivery)) + route;
 }
 
+struct message *message_new(const selkie_node *node, struct message fields, const struct frame_header *head,
+                            struct selkie_writer *body) {
+    fields.references = 1;
+    fields.frame_size = FRAME_HEAD + head->size;
+    fields.kind = (uint8_t)head->kind;
+    fields.is_for_all = head->is_for_all;
+    struct message *message = node_allocate(node, message_size(&fields));
+    if (message != NULL) {
+        *message = fields;
+        wire_put_frame(message->frame, head);
+        message->frame[message->frame_size] = 0;
+        *body = (struct selkie_writer){message->frame + FRAME_HEAD, head->size, false};
+    }
+    return message;
+}
+
+void message_set_key(struct message *message, const void *key, const char *among) {
+    struct selkie_writer writer = {message->frame + message->frame_size + 1,
+                                   (size_t)message->key_size + message->among_size, false};
+    selkie_put(&writer, key, message->key_size);
+    selkie_put(&writer, among, message->among_size);
+}
+
 void message_release(selkie_node *node, struct message *message) {
     SELKIE_ASSERT(message->references > 0);
     if (--message->references == 0) {

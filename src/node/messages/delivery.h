@@ -1,21 +1,25 @@
 /* Outgoing messages and their memory. A message has one delivery per receiver, and its deliveries share it.
  *
- * A delivery is always in exactly one place: an outbox, the queue of messages to this node itself, a route, or the
- * queue of lost messages. It ends when the receiver has handled it, or when the host is notified that it is lost. */
+ * A delivery is always in exactly one place: an outbox, the queue of messages to this node itself, a route, or a
+ * queue of early, lost or dropped messages. It ends when the receiver has handled it, or when the host is notified that it is lost. */
 #ifndef SELKIE_NODE_MESSAGES_DELIVERY_H
 #define SELKIE_NODE_MESSAGES_DELIVERY_H
 
-#include "selkie/node.h"
+#include "node/messages/wire.h"
 
 struct message {
     struct route *route; /* the route of its key; NULL: not sent to an owner */
-    uint64_t created_at;
+    union {
+        uint64_t created_at; /* for an owner */
+        uint64_t expires_at; /* of a response */
+    };
     uint32_t references;
     uint32_t frame_size;
     uint32_t key_size;
     uint32_t among_size; /* 0: any member can own the key */
     uint8_t owners_max;  /* capacity of message_owners */
     uint8_t owner_count; /* owners that may have received it, excluding the current owner */
+    uint8_t kind;        /* enum frame_kind */
     bool is_for_all;
     bool is_handled;       /* by a receiver */
     unsigned char frame[]; /* in wire format; then a zero, the key, `among` with a zero, and the earlier owners */
@@ -25,7 +29,8 @@ struct delivery {
     struct delivery *next;
     struct message *message;
     struct selkie_inet to;
-    int why; /* why it did not reach `to`: enum selkie_node_error */
+    bool may_have_arrived; /* in messages.dropped: some of its bytes were sent */
+    int why;               /* why it did not reach `to`: enum selkie_node_error */
 };
 
 struct delivery_queue {
@@ -57,6 +62,14 @@ size_t message_size(const struct message *message);
 
 /* Returns the bytes that one delivery of a message is charged against the memory limits. */
 size_t message_cost(const struct message *message);
+
+/* Creates a message with one reference. `fields` has its time, and the sizes of what follows the frame. Writes the frame's header and the zero after
+ * the frame, and sets *body to the bytes between them. Returns NULL if out of memory. */
+struct message *message_new(const selkie_node *node, struct message fields, const struct frame_header *head,
+                            struct selkie_writer *body);
+
+/* Fills in the key and `among` of a new message. */
+void message_set_key(struct message *message, const void *key, const char *among);
 
 void message_release(selkie_node *node, struct message *message);
 

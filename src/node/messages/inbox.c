@@ -5,6 +5,7 @@
 #include "base/panic.h"
 #include "node/core/state.h"
 #include "node/members/tags.h"
+#include "node/messages/outcome.h"
 #include "node/messages/wire.h"
 #include "node/transport/envelope.h"
 
@@ -51,6 +52,8 @@ struct inbox {
     struct received *unfinished;
     struct received *first, *last; /* complete messages that the host has not handled */
     uint64_t handled;              /* messages */
+    uint64_t rejected;             /* as in struct ack, until the sender's receipt arrives */
+    bool knows_rejections;         /* the sender does; version 0.2 does not */
     uint32_t unacked;              /* segments since the last ack */
     uint64_t received_at;          /* when the last new segment arrived */
     uint64_t round;                /* the last interval in which it sent segments */
@@ -91,17 +94,25 @@ static bool was_renamed(const selkie_node *node) {
     return node->messages.first_generation != selkie_inet_generation(node_self(node));
 }
 
+/* Returns the size of a frame without name, key and payload. */
+static uint32_t empty_size_of(enum frame_kind kind) {
+    return kind == FRAME_MESSAGE ? 1 : kind == FRAME_REQUEST ? 1 + FRAME_REQUEST_FIELDS : 1 + FRAME_QUERY;
+}
+
 static enum progress begin_message(selkie_node *node, struct inbox *inbox) {
-    const struct frame_header head = wire_get_frame(inbox->head);
-    uint32_t min = inbox->kind == CHANNEL_ANSWERS ? 1 + FRAME_QUERY : 1;
-    if (head.size < min || head.size - min > SELKIE_NODE_MESSAGE_MAX) {
+    struct frame_header head = wire_get_frame(inbox->head);
+    if (inbox->kind == CHANNEL_ANSWERS && head.kind == FRAME_MESSAGE) {
+        head.kind = FRAME_ANSWER;
+    }
+    uint32_t min = empty_size_of(head.kind);
+    if (head.size < min || head.size - min > SELKIE_NODE_MESSAGE_MAX || wire_channel_of(head.kind) != inbox->kind) {
         return INVALID;
     }
     if (head.may_be_renamed && was_renamed(node)) { /* the reset tells the sender, and nothing arrives twice */
         return INVALID;
     }
     if (node->messages.intakes[inbox->kind].bytes < node->messages.incoming_max) {
-        inbox->unfinished = intake_make_message(node, inbox->kind, &inbox->sender, &head);
+        inbox->unfinished = intake_make_message(node, &inbox->sender, &head);
     }
     return inbox->unfinished != NULL ? PROCESSED : BLOCKED;
 }
@@ -193,6 +204,7 @@ static void send_ack(selkie_node *node, struct inbox *inbox) {
                       .hash = inbox->hash,
                       .is_leaving = node_is_leaving(node),
                       .handled = inbox->handled,
+                      .rejected = inbox->rejected,
                       .window = receive_window(node, inbox)};
     uint64_t delay_us = node->now - inbox->received_at;
     inbox->ack_at = NEVER;
@@ -304,7 +316,8 @@ static void open_channel(selkie_node *node, struct inbox *inbox, const struct se
     inbox->epoch = head->has_epoch ? wire_epoch(head->channel) : 0;
     inbox->own_generation = selkie_inet_generation(node_self(node));
     inbox->hash = wire_hash_init(node_self(node));
-    inbox->up_to = inbox->handled = 0;
+    inbox->up_to = inbox->handled = inbox->rejected = 0;
+    inbox->knows_rejections = head->has_epoch;
     inbox->processed = inbox->head_size = inbox->unacked = 0;
     if (inbox->kind == CHANNEL_MESSAGES && !messages->has_received) {
         messages->has_received = true;
@@ -488,22 +501,6 @@ static bool accept_sender(const selkie_node *node, struct inbox *inbox, const st
     return true;
 }
 
-void inbox_receive(selkie_node *node, const unsigned char *payload, size_t size) {
-    struct selkie_reader reader = {payload, size, false};
-    struct segment_header head;
-    if (!wire_get_segment(&reader, &head) || (head.kind == CHANNEL_MESSAGES && node->host.message == NULL)) {
-        return;
-    }
-    struct inbox *inbox = find_inbox(node, &head.sender, head.kind);
-    if (inbox == NULL || !accept_sender(node, inbox, &head.sender)) {
-        return;
-    }
-    count_sender(&node->messages, inbox, node->now);
-    if (find_channel(node, inbox, &head)) {
-        receive_segment(node, inbox, &head, reader.next, reader.left);
-    }
-}
-
 /* ---- The host has handled messages ---- */
 
 /* Memory is available again: processes the buffered segments, and sends window updates. */
@@ -523,40 +520,91 @@ static void resume_senders(selkie_node *node, enum channel_kind kind) {
     }
 }
 
-static void remove_handled(selkie_node *node, struct inbox *inbox) {
-    while (inbox->first != NULL && inbox->first->is_handled) {
-        struct received *received = inbox->first;
-        inbox->first = received->next_in_inbox;
-        inbox->handled++;
-        intake_remove(node, received);
-    }
-    if (inbox->channel != 0 && node_is_leaving(node)) { /* the program may exit soon */
-        send_ack(node, inbox);
-    } else if (inbox->channel != 0) {
-        schedule_ack(node, inbox, ACK_DELAY);
+void inbox_resume(selkie_node *node, enum channel_kind kind) {
+    const struct intake *intake = &node->messages.intakes[kind];
+    if (intake->is_blocked && intake->bytes < node->messages.incoming_max / 2) {
+        resume_senders(node, kind);
     }
 }
 
-void inbox_confirm(selkie_node *node, enum channel_kind kind, uint64_t id) {
-    const struct intake *intake = &node->messages.intakes[kind];
+/* Counts the messages that are handled without a gap. An ack has room for the last 64 outcomes, so the count stops
+ * before it would push out a rejection that the sender has not seen. */
+static void remove_handled(selkie_node *node, struct inbox *inbox) {
+    while (inbox->first != NULL && inbox->first->is_handled && inbox->rejected >> 63 == 0) {
+        struct received *received = inbox->first;
+        inbox->first = received->next_in_inbox;
+        inbox->handled++;
+        inbox->rejected = inbox->rejected << 1 | (received->is_rejected && inbox->knows_rejections);
+        intake_remove(node, received);
+    }
+}
+
+/* The sender has seen the outcomes of its first `seen` messages. */
+static void receive_receipt(selkie_node *node, struct inbox *inbox, uint64_t seen) {
+    if (seen <= inbox->handled && inbox->handled - seen < 64) {
+        inbox->rejected &= (UINT64_C(1) << (inbox->handled - seen)) - 1;
+        remove_handled(node, inbox);
+    }
+}
+
+void inbox_finish(selkie_node *node, struct received *received) {
+    const enum channel_kind kind = wire_channel_of(received->kind);
+    struct inbox *inbox = received->inbox;
+    received->is_handled = true;
+    if (received->delivery != NULL && received->is_rejected) {
+        outcome_report(node, received->delivery, SELKIE_NODE_E_REJECTED);
+        received->delivery = NULL;
+    } else if (received->delivery != NULL && received->own->route != NULL) {
+        routes_finish(node, received->own);
+    }
+    if (inbox == NULL) {
+        intake_remove(node, received);
+    } else if (node_is_leaving(node)) { /* the program may exit soon */
+        remove_handled(node, inbox);
+        send_ack(node, inbox);
+    } else {
+        remove_handled(node, inbox);
+        schedule_ack(node, inbox, ACK_DELAY);
+    }
+    inbox_resume(node, kind);
+}
+
+void inbox_confirm(selkie_node *node, uint64_t id, bool is_rejected) {
+    const struct intake *intake = &node->messages.intakes[CHANNEL_MESSAGES];
     struct received *received = intake->first;
     while (received != intake->undelivered && received->id != id) {
         received = received->next;
     }
-    if (received == intake->undelivered) {
+    if (received != intake->undelivered && !received->is_handled) {
+        received->is_rejected = is_rejected;
+        node->stats.messages_rejected += is_rejected;
+        inbox_finish(node, received);
+    }
+}
+
+/* ---- Input ---- */
+
+void inbox_receive(selkie_node *node, const unsigned char *payload, size_t size) {
+    struct selkie_reader reader = {payload, size, false};
+    struct segment_header head;
+    if (!wire_get_segment(&reader, &head) || (head.kind == CHANNEL_MESSAGES && !node_accepts_messages(node))) {
         return;
     }
-    received->is_handled = true;
-    if (received->delivery != NULL && received->own->route != NULL) {
-        routes_finish(node, received->own);
+    struct inbox *inbox = find_inbox(node, &head.sender, head.kind);
+    if (inbox == NULL || !accept_sender(node, inbox, &head.sender)) {
+        return;
     }
-    if (received->inbox != NULL) {
-        remove_handled(node, received->inbox);
-    } else {
-        intake_remove(node, received);
+    count_sender(&node->messages, inbox, node->now);
+    if (!find_channel(node, inbox, &head)) {
+        return;
     }
-    if (intake->is_blocked && intake->bytes < node->messages.incoming_max / 2) {
-        resume_senders(node, kind);
+    uint64_t seen;
+    if (head.number == 0 && selkie_get_u64(&reader, &seen)) {
+        receive_receipt(node, inbox, seen);
+        inbox_resume(node, inbox->kind);
+    }
+    if (inbox->channel == head.channel) { /* resuming may have reset it */
+        receive_segment(node, inbox, &head, reader.next, reader.left);
     }
 }
 

@@ -13,8 +13,14 @@
 /* Handles a segment. */
 void inbox_receive(selkie_node *node, const unsigned char *payload, size_t size);
 
-/* The host has handled a message or an answer. */
-void inbox_confirm(selkie_node *node, enum channel_kind kind, uint64_t id);
+/* See selkie_node_confirm and selkie_node_reject. */
+void inbox_confirm(selkie_node *node, uint64_t id, bool is_rejected);
+
+/* Confirms a delivered frame of any kind, which may free it. */
+void inbox_finish(selkie_node *node, struct received *received);
+
+/* Lets blocked senders continue if there is memory again. */
+void inbox_resume(selkie_node *node, enum channel_kind kind);
 
 /* Timer: sends the delayed acks that are due. `at_once`: send all of them, because this node is leaving. */
 void inbox_ack_all(selkie_node *node, bool at_once);

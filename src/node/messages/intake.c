@@ -2,22 +2,24 @@
 
 #include "base/panic.h"
 #include "node/core/state.h"
+#include "node/messages/owners.h"
 
 #define RETRY_US SELKIE_MS(100) /* after an allocation failed */
 
 /* ---- Messages that wait for the host ---- */
 
-static size_t size_of_received(const selkie_node *node, enum channel_kind kind) {
-    return sizeof(struct received) + (kind == CHANNEL_MESSAGES ? node->messages.scratch_size : 0);
+static size_t size_of_received(const selkie_node *node, enum frame_kind kind) {
+    return sizeof(struct received) + (kind == FRAME_MESSAGE || kind == FRAME_REQUEST ? node->messages.scratch_size : 0);
 }
 
 size_t intake_cost(const selkie_node *node, const struct received *received) {
     size_t contents = received->own != NULL ? message_cost(received->own) : heap_cost(received->size + 1u);
-    return heap_cost(size_of_received(node, received->kind)) + contents;
+    size_t bookkeeping = received->kind == FRAME_REQUEST ? INTAKE_REQUEST_COST : 0;
+    return heap_cost(size_of_received(node, received->kind)) + contents + bookkeeping;
 }
 
 void intake_free_message(selkie_node *node, struct received *received) {
-    struct intake *intake = &node->messages.intakes[received->kind];
+    struct intake *intake = &node->messages.intakes[wire_channel_of(received->kind)];
     SELKIE_ASSERT(intake->bytes >= intake_cost(node, received));
     intake->bytes -= intake_cost(node, received);
     if (received->delivery != NULL) {
@@ -32,15 +34,27 @@ void intake_free_message(selkie_node *node, struct received *received) {
 }
 
 void intake_remove(selkie_node *node, struct received *received) {
-    struct intake *intake = &node->messages.intakes[received->kind];
+    struct intake *intake = &node->messages.intakes[wire_channel_of(received->kind)];
     *(received->previous != NULL ? &received->previous->next : &intake->first) = received->next;
     *(received->next != NULL ? &received->next->previous : &intake->last) = received->previous;
-    intake_free_message(node, received);
+    received->is_listed = false;
+    if (!received->is_retained) {
+        intake_free_message(node, received);
+    }
+}
+
+void intake_release(selkie_node *node, struct received *received) {
+    SELKIE_ASSERT(received->is_retained);
+    received->is_retained = false;
+    if (!received->is_listed) {
+        intake_free_message(node, received);
+    }
 }
 
 void intake_add(selkie_node *node, struct received *received) {
-    struct intake *intake = &node->messages.intakes[received->kind];
+    struct intake *intake = &node->messages.intakes[wire_channel_of(received->kind)];
     received->id = ++node->messages.last_id;
+    received->is_listed = true;
     received->previous = intake->last;
     *(intake->last != NULL ? &intake->last->next : &intake->first) = received;
     intake->last = received;
@@ -49,25 +63,25 @@ void intake_add(selkie_node *node, struct received *received) {
     }
 }
 
-static struct received *new_received(selkie_node *node, enum channel_kind kind, const struct selkie_inet *sender,
+static struct received *new_received(selkie_node *node, const struct selkie_inet *sender,
                                      const struct frame_header *head, struct message *own) {
-    struct received *received = node_allocate(node, size_of_received(node, kind));
+    struct received *received = node_allocate(node, size_of_received(node, head->kind));
     if (received != NULL) {
         *received = (struct received){.own = own,
-                                      .kind = kind,
+                                      .kind = head->kind,
                                       .sender = *sender,
                                       .number = head->number,
                                       .is_for_all = head->is_for_all,
                                       .redeliveries = head->redeliveries,
                                       .size = head->size};
-        node->messages.intakes[kind].bytes += intake_cost(node, received);
+        node->messages.intakes[wire_channel_of(head->kind)].bytes += intake_cost(node, received);
     }
     return received;
 }
 
-struct received *intake_make_message(selkie_node *node, enum channel_kind kind, const struct selkie_inet *sender,
+struct received *intake_make_message(selkie_node *node, const struct selkie_inet *sender,
                                      const struct frame_header *head) {
-    return new_received(node, kind, sender, head, NULL);
+    return new_received(node, sender, head, NULL);
 }
 
 /* ---- Messages from this node to itself ---- */
@@ -84,7 +98,7 @@ static void admit_next_own(selkie_node *node) {
     }
     struct message *message = messages->own.first->message;
     const struct frame_header head = wire_get_frame(message->frame);
-    struct received *received = new_received(node, CHANNEL_MESSAGES, node_self(node), &head, message);
+    struct received *received = new_received(node, node_self(node), &head, message);
     if (received == NULL) {
         node_lower_deadline(node, DEADLINE_MESSAGES, node->now + RETRY_US);
         return;
@@ -95,12 +109,16 @@ static void admit_next_own(selkie_node *node) {
     intake_add(node, received);
 }
 
+static bool must_hand_over(const selkie_node *node, const struct message *message) {
+    return message->route != NULL && (node_is_leaving(node) || owners_has_moved(node, message, node_self(node)));
+}
+
 /* The host keeps the messages that it has received and may still handle them, so for the next owner they are
  * redeliveries. */
 void intake_return_own(selkie_node *node) {
     struct messages *messages = &node->messages;
     for (struct received *at = messages->intakes[CHANNEL_MESSAGES].first; at != NULL; at = at->next) {
-        if (at->delivery != NULL && at->own->route != NULL) {
+        if (at->delivery != NULL && must_hand_over(node, at->own)) {
             at->delivery->why = SELKIE_NODE_E_MEMBER_DOWN;
             routes_return(node, at->delivery, true);
             at->delivery = NULL;
@@ -108,7 +126,7 @@ void intake_return_own(selkie_node *node) {
     }
     for (size_t left = messages->own.count; left > 0; left--) {
         struct delivery *delivery = delivery_queue_pop(&messages->own);
-        if (delivery->message->route != NULL) {
+        if (must_hand_over(node, delivery->message)) {
             delivery->why = SELKIE_NODE_E_MEMBER_DOWN;
             routes_return(node, delivery, false);
         } else {
@@ -119,14 +137,15 @@ void intake_return_own(selkie_node *node) {
 
 /* A message to self enters the intake only just before it is delivered, so the host has seen all such messages in
  * it. */
-struct received *intake_next_undelivered(selkie_node *node, enum channel_kind kind) {
-    struct intake *intake = &node->messages.intakes[kind];
-    if (kind == CHANNEL_MESSAGES && intake->undelivered == NULL) {
+struct received *intake_next_undelivered(selkie_node *node, enum frame_kind kind) {
+    struct intake *intake = &node->messages.intakes[wire_channel_of(kind)];
+    if (wire_channel_of(kind) == CHANNEL_MESSAGES && intake->undelivered == NULL) {
         admit_next_own(node);
     }
     struct received *received = intake->undelivered;
-    if (received != NULL) {
-        intake->undelivered = received->next;
+    if (received == NULL || received->kind != kind) {
+        return NULL;
     }
+    intake->undelivered = received->next;
     return received;
 }

@@ -1,11 +1,13 @@
 /* The queue of messages that wait for the host, from all senders and from this node itself, and their accounting
- * against max_incoming_bytes. Answers to queries have a separate queue. */
+ * against max_incoming_bytes. Answers and responses have a separate queue. */
 #ifndef SELKIE_NODE_MESSAGES_INTAKE_H
 #define SELKIE_NODE_MESSAGES_INTAKE_H
 
 #include <stddef.h>
 
 #include "node/messages/peers.h"
+
+enum { INTAKE_REQUEST_COST = 112 }; /* what requests/responder.c needs for an open request */
 
 /* A received message, which may still be incomplete. */
 struct received {
@@ -16,18 +18,20 @@ struct received {
     struct delivery *delivery;        /* of `own`; NULL: it was handed over to the next owner */
     uint64_t id;
     struct selkie_inet sender;
-    enum channel_kind kind;
+    enum frame_kind kind;
     uint32_t number;
-    bool is_for_all, is_handled;
+    bool is_for_all, is_handled, is_rejected;
+    bool is_listed;   /* it is in the queue */
+    bool is_retained; /* a request that awaits its response: it outlives its place in the queue */
     uint8_t redeliveries;
     uint32_t size; /* of name, zero and payload, excluding the final zero */
     uint32_t filled, capacity;
     char *bytes;
-    max_align_t scratch[]; /* host.message_scratch_size bytes, unless it is an answer */
+    max_align_t scratch[]; /* host.message_scratch_size bytes, in a message or a request */
 };
 
 /* Creates an empty message, which is charged with its full size at once. Returns NULL if out of memory. */
-struct received *intake_make_message(selkie_node *node, enum channel_kind kind, const struct selkie_inet *sender,
+struct received *intake_make_message(selkie_node *node, const struct selkie_inet *sender,
                                      const struct frame_header *head);
 
 /* Frees a message that is not in the queue. */
@@ -38,16 +42,20 @@ size_t intake_cost(const selkie_node *node, const struct received *received);
 /* Appends a complete message to the queue. */
 void intake_add(selkie_node *node, struct received *received);
 
-/* Removes a message from the queue, and frees it. */
+/* Removes a message from the queue, and frees it unless it is retained. */
 void intake_remove(selkie_node *node, struct received *received);
+
+/* Stops retaining a request. */
+void intake_release(selkie_node *node, struct received *received);
 
 /* Returns true if another message to this node itself is within the limit. */
 bool intake_takes_own(const selkie_node *node);
 
-/* Gives this node's unhandled messages for its own keys back to their routes. */
+/* Gives this node's unhandled messages for the keys that it has given up back to their routes. */
 void intake_return_own(selkie_node *node);
 
-/* Returns the next message or answer that the host has not seen, and marks it as delivered. NULL: there is none. */
-struct received *intake_next_undelivered(selkie_node *node, enum channel_kind kind);
+/* Returns the next frame of a queue that the host has not seen, and marks it as delivered. NULL: there is none, or it
+ * is of another kind. */
+struct received *intake_next_undelivered(selkie_node *node, enum frame_kind kind);
 
 #endif

@@ -5,8 +5,10 @@
 #include "base/panic.h"
 #include "base/versioned.h"
 #include "node/core/state.h"
+#include "node/messages/availability.h"
 #include "node/messages/inbox.h"
 #include "node/messages/outbox.h"
+#include "node/messages/owners.h"
 #include "node/messages/routes.h"
 #include "node/transport/envelope.h"
 
@@ -48,52 +50,48 @@ struct receivers {
 
 static struct message *make_message(const selkie_node *node, const struct selkie_node_message *given,
                                     const struct receivers *receivers) {
-    size_t name_size = strlen(given->name) + 1,
-           among_size = receivers->among != NULL ? strlen(receivers->among) + 1 : 0;
+    size_t name_size = strlen(given->name) + 1;
     const struct frame_header head = {.size = (uint32_t)(name_size + given->payload_size),
                                       .is_for_all = receivers->is_for_all,
                                       .number = given->number};
     const struct message fields = {.created_at = node->now,
-                                   .references = 1,
-                                   .frame_size = FRAME_HEAD + head.size,
                                    .key_size = (uint32_t)receivers->key_size,
-                                   .among_size = (uint32_t)among_size,
-                                   .owners_max = receivers->is_for_owner ? node->messages.deliveries_max : 0,
-                                   .is_for_all = receivers->is_for_all};
-    struct message *message = node_allocate(node, message_size(&fields));
-    if (message == NULL) {
-        return NULL;
+                                   .among_size = receivers->among != NULL ? (uint32_t)strlen(receivers->among) + 1 : 0,
+                                   .owners_max = receivers->is_for_owner ? node->messages.deliveries_max : 0};
+    struct selkie_writer body;
+    struct message *message = message_new(node, fields, &head, &body);
+    if (message != NULL) {
+        selkie_put(&body, given->name, name_size);
+        selkie_put(&body, given->payload, given->payload_size);
+        message_set_key(message, receivers->key, receivers->among);
     }
-    *message = fields;
-    wire_put_frame(message->frame, &head);
-    struct selkie_writer writer = {message->frame + FRAME_HEAD, head.size + 1 + receivers->key_size + among_size,
-                                   false};
-    selkie_put(&writer, given->name, name_size);
-    selkie_put(&writer, given->payload, given->payload_size);
-    selkie_put_u8(&writer, 0);
-    selkie_put(&writer, receivers->key, receivers->key_size);
-    selkie_put(&writer, receivers->among, among_size);
     return message;
+}
+
+int messages_validate(const selkie_node *node, const struct selkie_node_message *given, size_t capacity,
+                      struct selkie_node_message *copy) {
+    if (!versioned_take(copy, sizeof *copy, given, VERSIONED_ANY)) {
+        return SELKIE_NODE_E_INVALID;
+    }
+    copy->name = copy->name != NULL ? copy->name : "";
+    if (!tags_is_text(copy->name) || (copy->payload == NULL && copy->payload_size > 0)) {
+        return SELKIE_NODE_E_INVALID;
+    }
+    if (copy->payload_size > capacity || strlen(copy->name) > capacity - copy->payload_size) {
+        return SELKIE_NODE_E_MESSAGE_TOO_LARGE;
+    }
+    return node_is_leaving(node) ? SELKIE_NODE_E_LEAVING : 0;
 }
 
 /* Validates and copies the program's message. Returns 0 and a message with one reference, or an error. */
 static int copy_message(const selkie_node *node, const struct selkie_node_message *given,
                         const struct receivers *receivers, struct message **message) {
     struct selkie_node_message copy;
-    if (!versioned_take(&copy, sizeof copy, given, VERSIONED_ANY)) {
-        return SELKIE_NODE_E_INVALID;
-    }
-    copy.name = copy.name != NULL ? copy.name : "";
-    if (!tags_is_text(copy.name) || (copy.payload == NULL && copy.payload_size > 0)) {
-        return SELKIE_NODE_E_INVALID;
-    }
-    if (copy.payload_size > SELKIE_NODE_MESSAGE_MAX ||
-        strlen(copy.name) > SELKIE_NODE_MESSAGE_MAX - copy.payload_size ||
-        receivers->key_size > SELKIE_NODE_MESSAGE_MAX) {
-        return SELKIE_NODE_E_MESSAGE_TOO_LARGE;
-    }
-    if (node_is_leaving(node)) {
-        return SELKIE_NODE_E_LEAVING;
+    int error = receivers->key_size > SELKIE_NODE_MESSAGE_MAX
+                    ? SELKIE_NODE_E_MESSAGE_TOO_LARGE
+                    : messages_validate(node, given, SELKIE_NODE_MESSAGE_MAX, &copy);
+    if (error != 0) {
+        return error;
     }
     *message = make_message(node, &copy, receivers);
     return *message != NULL ? 0 : SELKIE_NODE_E_NO_MEMORY;
@@ -107,6 +105,9 @@ static bool prepare_deliveries(selkie_node *node, struct message *message, struc
     struct selkie_member member;
     while (selkie_next(node->engine, &cursor, &member)) {
         if (member.state == SELKIE_DOWN || !peers_take_messages(node, member.identity)) {
+            continue;
+        }
+        if (!owners_is_among(node, &member, message_among(message))) {
             continue;
         }
         const struct outbox *outbox = outbox_for(node, &member, CHANNEL_MESSAGES);
@@ -175,7 +176,7 @@ void messages_joined(selkie_node *node) {
 /* ---- Sending ---- */
 
 static int send_to_self(selkie_node *node, struct message *message) {
-    if (node->host.message == NULL) {
+    if (!node_accepts_messages(node)) {
         return SELKIE_NODE_E_NO_MESSAGES;
     }
     if (!intake_takes_own(node)) {
@@ -189,7 +190,7 @@ static int send_to_self(selkie_node *node, struct message *message) {
     return 0;
 }
 
-static int send_to(selkie_node *node, const struct selkie_inet *to, struct message *message) {
+int messages_send_frame(selkie_node *node, const struct selkie_inet *to, struct message *message) {
     struct selkie_member member;
     if (selkie_inet_same_address(to, node_self(node))) {
         return send_to_self(node, message);
@@ -209,7 +210,7 @@ int messages_send(selkie_node *node, const struct selkie_inet *to, const struct 
     struct message *message;
     int error = copy_message(node, given, &(struct receivers){0}, &message);
     if (error == 0) {
-        error = send_to(node, to, message);
+        error = messages_send_frame(node, to, message);
         message_release(node, message);
     }
     return error;
@@ -227,9 +228,9 @@ int messages_send_to_owner(selkie_node *node, const void *key, size_t key_size, 
     return error;
 }
 
-int messages_send_to_all(selkie_node *node, const struct selkie_node_message *given) {
+int messages_send_to_all(selkie_node *node, const char *among, const struct selkie_node_message *given) {
     struct message *message;
-    int error = copy_message(node, given, &(struct receivers){.is_for_all = true}, &message);
+    int error = copy_message(node, given, &(struct receivers){.among = among, .is_for_all = true}, &message);
     if (error == 0) {
         error = node_is_joining(node) ? hold_until_joined(node, message) : send_to_all(node, message);
         message_release(node, message);
@@ -266,6 +267,7 @@ static void close_outboxes(selkie_node *node, const struct peer *peer, const str
 void messages_notify(selkie_node *node, const struct selkie_notification *notification) {
     uint32_t slot = notification->member.slot;
     struct peer *peer = peers_find(node, slot);
+    node->messages.is_takeover_due |= notification->kind == SELKIE_NOTIFY_MEMBER_DATA;
     if (peer == NULL) {
         return;
     }
@@ -314,10 +316,10 @@ void messages_hand_over(selkie_node *node) {
 
 uint64_t messages_count_pending(const selkie_node *node) {
     const struct messages *messages = &node->messages;
-    uint64_t count =
-        messages->early.count + messages->lost.count + messages->routes.returned.count + messages->routes.held_count;
+    uint64_t count = messages->early.count + messages->queued[FRAME_MESSAGE] + messages->routes.returned.count +
+                     messages->routes.held_count;
     for (const struct outbox *outbox = messages->outboxes; outbox != NULL; outbox = outbox->next) {
-        count += outbox->kind == CHANNEL_MESSAGES ? outbox->queue.count + (outbox->missed != NULL) : 0;
+        count += outbox->missed != NULL;
     }
     return count;
 }
@@ -326,7 +328,44 @@ bool messages_are_in_flight(const selkie_node *node) {
     return node->messages.routes.count > 0 || messages_count_pending(node) > 0;
 }
 
+/* ---- Members that have stopped reading ---- */
+
+int messages_set_available(selkie_node *node, bool is_available) {
+    if (node_is_leaving(node)) {
+        return SELKIE_NODE_E_LEAVING;
+    }
+    node->messages.is_takeover_due = true;
+    return availability_publish(node, is_available ? AVAILABLE : AVAILABILITY_STALLED);
+}
+
+static bool has_moved_key(const selkie_node *node, const struct outbox *outbox) {
+    for (const struct delivery *at = outbox->queue.first; at != NULL; at = at->next) {
+        if (at->message->route != NULL && owners_has_moved(node, at->message, &outbox->to)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Otherwise each key with an unconfirmed message would wait for the stalled member. A message cannot be taken out of a
+ * channel, so the whole channel ends. */
+static void take_over_from_stalled(selkie_node *node) {
+    for (struct outbox *outbox = node->messages.outboxes, *next; outbox != NULL; outbox = next) {
+        next = outbox->next;
+        if (availability_of(node, &outbox->to) == AVAILABILITY_STALLED && has_moved_key(node, outbox)) {
+            outbox_close(node, outbox, SELKIE_NODE_E_RESET);
+        }
+    }
+    if (node->messages.is_unavailable && node->host.confirms_messages) {
+        intake_return_own(node);
+    }
+}
+
 void messages_reroute(selkie_node *node) {
+    if (node->messages.is_takeover_due) {
+        node->messages.is_takeover_due = false;
+        take_over_from_stalled(node);
+    }
     routes_run(node);
 }
 
@@ -349,7 +388,7 @@ static void deliver_lost(selkie_node *node, struct delivery *delivery) {
     delivered.is_for_all = head.is_for_all;
     delivered.redeliveries = head.redeliveries;
     delivered.sender = *node_self(node);
-    node->messages.lost_count++;
+    node->messages.lost_count += delivery->why != SELKIE_NODE_E_REJECTED;
     if (node->host.lost != NULL) {
         node->host.lost(node->host.ctx, &delivery->to, delivery->why, &delivered);
     }
@@ -364,16 +403,20 @@ static void deliver_received(selkie_node *node, struct received *received) {
     delivered.id = received->id;
     delivered.redeliveries = received->redeliveries;
     delivered.scratch = node->messages.scratch_size > 0 ? received->scratch : NULL;
+    if (node->host.message == NULL) { /* the program takes only requests */
+        inbox_confirm(node, delivered.id, !delivered.is_for_all);
+        return;
+    }
     node->stats.messages_received++;
     node->host.message(node->host.ctx, &delivered);
     if (!node->host.confirms_messages) {
-        inbox_confirm(node, CHANNEL_MESSAGES, delivered.id);
+        inbox_confirm(node, delivered.id, false);
     }
 }
 
 bool messages_deliver(selkie_node *node) {
     struct delivery *lost = delivery_queue_pop(&node->messages.lost);
-    struct received *received = lost == NULL ? intake_next_undelivered(node, CHANNEL_MESSAGES) : NULL;
+    struct received *received = lost == NULL ? intake_next_undelivered(node, FRAME_MESSAGE) : NULL;
     if (lost != NULL) {
         deliver_lost(node, lost);
     } else if (received != NULL) {
@@ -386,6 +429,7 @@ void messages_free(selkie_node *node) {
     outbox_free_all(node);
     inbox_free_all(node);
     routes_free(node);
+    delivery_queue_free(node, &node->messages.dropped);
     delivery_queue_free(node, &node->messages.early);
     delivery_queue_free(node, &node->messages.lost);
     node_release(node, node->messages.peers, node->messages.peer_capacity * sizeof *node->messages.peers);

@@ -5,7 +5,7 @@
 #ifndef SELKIE_NODE_MESSAGES_MESSAGES_H
 #define SELKIE_NODE_MESSAGES_MESSAGES_H
 
-#include "selkie/node.h"
+#include "node/messages/delivery.h"
 
 /* Sets the limits from validated options. */
 void messages_init(selkie_node *node, const struct selkie_node_options *options);
@@ -14,7 +14,15 @@ void messages_init(selkie_node *node, const struct selkie_node_options *options)
 int messages_send(selkie_node *node, const struct selkie_inet *to, const struct selkie_node_message *given);
 int messages_send_to_owner(selkie_node *node, const void *key, size_t key_size, const char *among,
                            const struct selkie_node_message *given);
-int messages_send_to_all(selkie_node *node, const struct selkie_node_message *given);
+int messages_send_to_all(selkie_node *node, const char *among, const struct selkie_node_message *given);
+
+/* Checks a message of the program, whose name and payload may take `capacity` bytes, and fills in *copy. Returns 0,
+ * INVALID, MESSAGE_TOO_LARGE or LEAVING. */
+int messages_validate(const selkie_node *node, const struct selkie_node_message *given, size_t capacity,
+                      struct selkie_node_message *copy);
+
+/* Queues a frame in the channel of messages to this address, and takes a reference. Errors as for selkie_node_send. */
+int messages_send_frame(selkie_node *node, const struct selkie_inet *to, struct message *message);
 
 /* Handlers of payloads: see transport/payloads.h. */
 void messages_receive_segment(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,
@@ -32,6 +40,9 @@ void messages_moved(selkie_node *node);
 
 /* This node starts to leave: hands the messages that it sent to its own keys over to their next owners. */
 void messages_hand_over(selkie_node *node);
+
+/* See selkie_node_set_available. */
+int messages_set_available(selkie_node *node, bool is_available);
 
 /* This node has joined, or is alone: sends the messages that have waited for that. */
 void messages_joined(selkie_node *node);

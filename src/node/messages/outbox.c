@@ -2,6 +2,7 @@
 
 #include "base/panic.h"
 #include "node/core/state.h"
+#include "node/messages/outcome.h"
 #include "node/messages/pacer.h"
 #include "node/transport/envelope.h"
 
@@ -115,32 +116,9 @@ struct outbox *outbox_for(selkie_node *node, const struct selkie_member *member,
 
 /* ---- Closing ---- */
 
-static struct delivery *pop_delivery(selkie_node *node, struct outbox *outbox) {
-    struct delivery *delivery = delivery_queue_pop(&outbox->queue);
-    if (delivery != NULL && outbox->kind == CHANNEL_ANSWERS) {
-        SELKIE_ASSERT(node->messages.answer_bytes >= message_cost(delivery->message));
-        node->messages.answer_bytes -= message_cost(delivery->message);
-    }
-    return delivery;
-}
-
-/* An answer is not reported, because its query keeps it for retransmission. Nor is a message to all, if the member
- * accepts no messages. */
-static void drop_delivery(selkie_node *node, const struct outbox *outbox, struct delivery *delivery, int why) {
-    if (outbox->kind == CHANNEL_ANSWERS || (delivery->message->is_for_all && why == SELKIE_NODE_E_NO_MESSAGES)) {
-        delivery_free(node, delivery);
-        return;
-    }
-    if (delivery->message->route != NULL) {
-        routes_finish(node, delivery->message);
-    }
-    delivery->why = why;
-    delivery_queue_push(&node->messages.lost, delivery);
-}
-
 static void report_missed_if_due(selkie_node *node, struct outbox *outbox) {
     if (outbox->missed != NULL && outbox->handled >= outbox->missed_after) {
-        drop_delivery(node, outbox, outbox->missed, SELKIE_NODE_E_BUSY);
+        outcome_report(node, outbox->missed, SELKIE_NODE_E_BUSY);
         outbox->missed = NULL;
     }
 }
@@ -169,17 +147,15 @@ static size_t count_sent(const struct outbox *outbox) {
 void outbox_close(selkie_node *node, struct outbox *outbox, int why) {
     size_t sent = count_sent(outbox);
     for (size_t i = 0; outbox->queue.first != NULL; i++) {
-        struct delivery *delivery = pop_delivery(node, outbox);
-        node->stats.messages_lost += outbox->kind == CHANNEL_MESSAGES;
-        if (delivery->message->route != NULL && why != SELKIE_NODE_E_TIMEOUT) {
-            delivery->why = why;
-            routes_return(node, delivery, i < sent);
+        struct delivery *delivery = outcome_dequeue(node, &outbox->queue);
+        if (why != SELKIE_NODE_E_TIMEOUT) {
+            outcome_returned(node, delivery, why, i < sent);
         } else {
-            drop_delivery(node, outbox, delivery, why);
+            outcome_lost(node, delivery, why, i < sent);
         }
     }
     if (outbox->missed != NULL && why != SELKIE_NODE_E_NO_MESSAGES) {
-        drop_delivery(node, outbox, outbox->missed, SELKIE_NODE_E_BUSY);
+        outcome_report(node, outbox->missed, SELKIE_NODE_E_BUSY);
         outbox->missed = NULL;
     }
     free_outbox(node, outbox);
@@ -190,8 +166,7 @@ void outbox_close(selkie_node *node, struct outbox *outbox, int why) {
 static void reset_channel(selkie_node *node, struct outbox *outbox) {
     size_t sent = count_sent(outbox);
     for (size_t i = 0; i < sent; i++) {
-        node->stats.messages_lost += outbox->kind == CHANNEL_MESSAGES;
-        drop_delivery(node, outbox, pop_delivery(node, outbox), SELKIE_NODE_E_RESET);
+        outcome_lost(node, outcome_dequeue(node, &outbox->queue), SELKIE_NODE_E_RESET, true);
     }
     outbox->handled += sent;
     report_missed_if_due(node, outbox);
@@ -321,6 +296,14 @@ static void send_probe(selkie_node *node, struct outbox *outbox) {
     envelope_send(node, &outbox->to, payload, (size_t)(writer.next - payload));
 }
 
+/* A probe that lets the receiver forget the rejections that we have seen. */
+static void send_receipt(selkie_node *node, const struct outbox *outbox) {
+    unsigned char payload[PAYLOAD_MAX];
+    struct selkie_writer writer = begin_segment(node, outbox, 0, 0, payload);
+    selkie_put_u64(&writer, outbox->handled);
+    envelope_send(node, &outbox->to, payload, (size_t)(writer.next - payload));
+}
+
 /* ---- Choosing what to send ---- */
 
 static uint64_t earlier(uint64_t one, uint64_t other) {
@@ -401,15 +384,10 @@ void outbox_push(selkie_node *node, struct outbox *outbox, struct delivery *deli
     if (outbox->queue.first == NULL) {
         stall_restart(&outbox->stall, node->now);
     }
-    delivery_queue_push(&outbox->queue, delivery);
+    outcome_enqueue(node, &outbox->queue, delivery);
     if (outbox->unsent == NULL) {
         outbox->unsent = delivery;
         outbox->unsent_from = 0;
-    }
-    if (outbox->kind == CHANNEL_ANSWERS) {
-        node->messages.answer_bytes += message_cost(delivery->message);
-    } else {
-        node->stats.messages_sent++;
     }
     send_segments(node, outbox);
 }
@@ -499,20 +477,25 @@ static struct newly_acked apply_ack(struct outbox *outbox, const struct ack *ack
     return newly;
 }
 
+/* `number` counts the messages of the channel from 1. */
+static bool is_rejected(const struct ack *ack, uint64_t number) {
+    uint64_t bit = ack->handled - number;
+    return bit < 64 && (ack->rejected >> bit & 1) != 0;
+}
+
 /* Frees the handled messages, except those that a retransmission may still need. */
-static void free_handled(selkie_node *node, struct outbox *outbox, uint64_t handled) {
+static void free_handled(selkie_node *node, struct outbox *outbox, const struct ack *ack) {
     const struct delivery *needed =
         outbox->acked < outbox->sent ? segment_at(outbox, outbox->acked + 1)->delivery : outbox->unsent;
-    while (outbox->handled < handled && outbox->queue.first != NULL && outbox->queue.first != needed) {
-        struct delivery *delivery = pop_delivery(node, outbox);
+    while (outbox->handled < ack->handled && outbox->queue.first != NULL && outbox->queue.first != needed) {
+        struct delivery *delivery = outcome_dequeue(node, &outbox->queue);
         outbox->handled++;
         outbox->congestion.pto_count = 0;
-        delivery->message->is_handled = true;
-        node->stats.messages_handled += outbox->kind == CHANNEL_MESSAGES;
-        if (delivery->message->route != NULL) {
-            routes_finish(node, delivery->message);
+        if (is_rejected(ack, outbox->handled)) {
+            outcome_lost(node, delivery, SELKIE_NODE_E_REJECTED, true);
+        } else {
+            outcome_handled(node, delivery);
         }
-        delivery_free(node, delivery);
     }
     report_missed_if_due(node, outbox);
     if (outbox->queue.first == NULL && table_cost(outbox) > 0) {
@@ -598,7 +581,10 @@ void outbox_receive_ack(selkie_node *node, const unsigned char *payload, size_t 
     if (newly.count > 0) {
         congestion_on_ack(&outbox->congestion, newly.count, outbox->is_cwnd_limited);
     }
-    free_handled(node, outbox, ack.handled);
+    free_handled(node, outbox, &ack);
+    if (ack.rejected != 0) {
+        send_receipt(node, outbox);
+    }
     outbox->peer_window = ack.window;
     note_ack(node, outbox, has_advanced);
     detect_losses(node, outbox);

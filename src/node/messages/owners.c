@@ -4,9 +4,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/fnv.h"
+#include "base/panic.h"
 #include "node/core/state.h"
 #include "node/members/service_list.h"
 #include "node/members/tags.h"
+#include "node/messages/availability.h"
 
 enum { WEIGHT_DEFAULT = 1, WEIGHT_MAX = 100, WEIGHT_DIGITS = 3 };
 
@@ -23,6 +26,7 @@ struct search {
 struct candidate {
     struct selkie_inet address;
     bool takes_messages;
+    bool is_available;
     uint64_t score;
 };
 
@@ -46,6 +50,19 @@ static bool is_among(const struct selkie_node_member *member, const char *among)
     }
     return strncmp(among, service, sizeof service - 1) == 0 ? has_passing_service(member, among + sizeof service - 1)
                                                             : tags_match(member, among);
+}
+
+bool owners_is_among(const selkie_node *node, const struct selkie_member *member, const char *among) {
+    if (among == NULL) {
+        return true;
+    }
+    const struct selkie_node_member described = member_describe(node, member);
+    return is_among(&described, among);
+}
+
+const char *owners_id_of(const struct selkie_node_member *member) {
+    const char *id = selkie_node_tag(member, "owner-id");
+    return id != NULL && id[0] != '\0' ? id : NULL;
 }
 
 static unsigned weight_of(const struct selkie_node_member *member) {
@@ -72,6 +89,10 @@ static bool has_flag(const selkie_node *node, const struct selkie_node_member *m
     return data == NULL || test(data, size);
 }
 
+static bool is_available(const selkie_node *node, const struct selkie_node_member *member) {
+    return availability_of(node, &member->address) == AVAILABLE;
+}
+
 static bool is_passed_over(const selkie_node *node, const struct selkie_node_member *member) {
     struct selkie_member found;
     if (!node_is_leaving(node) || member->is_self || !selkie_find(node->engine, &member->address, &found)) {
@@ -84,9 +105,8 @@ static bool is_passed_over(const selkie_node *node, const struct selkie_node_mem
 /* Returns the member's weight, or 0 if it cannot own the key. */
 static unsigned eligible_weight(const selkie_node *node, const struct selkie_node_member *member,
                                 const struct search *search) {
-    bool is_live = member->status == SELKIE_MEMBER_ALIVE || member->status == SELKIE_MEMBER_SUSPECT;
-    bool can_own =
-        is_live && is_among(member, search->among) && (!search->is_job || has_flag(node, member, tags_run_jobs));
+    bool can_own = member_is_live(member) && is_among(member, search->among) &&
+                   (!search->is_job || has_flag(node, member, tags_run_jobs));
     return can_own && !(search->is_for_message && is_passed_over(node, member)) ? weight_of(member) : 0;
 }
 
@@ -94,25 +114,52 @@ static unsigned eligible_weight(const selkie_node *node, const struct selkie_nod
 
 /* The score is the highest of one hash per unit of weight. So changing a member's weight moves no key between other
  * members. */
-static uint64_t score_of(const unsigned char key[crypto_shorthash_KEYBYTES], const struct selkie_inet *address,
+static uint64_t score_of(const unsigned char key[crypto_shorthash_KEYBYTES], const struct selkie_node_member *member,
                          unsigned weight) {
-    unsigned char input[SELKIE_INET_ADDR_SIZE + 1], hash[crypto_shorthash_BYTES];
+    unsigned char input[SELKIE_DATA_MAX + 1], hash[crypto_shorthash_BYTES];
+    const char *id = owners_id_of(member);
+    size_t size = id != NULL ? strlen(id) : SELKIE_INET_ADDR_SIZE;
     uint64_t highest = 0;
-    memcpy(input, address, SELKIE_INET_ADDR_SIZE);
+    SELKIE_ASSERT(size < sizeof input);
+    memcpy(input, id != NULL ? (const void *)id : &member->address, size);
     for (unsigned unit = 0; unit < weight; unit++) {
         struct selkie_reader reader = {hash, sizeof hash, false};
         uint64_t score = 0;
-        input[SELKIE_INET_ADDR_SIZE] = (unsigned char)unit;
-        crypto_shorthash(hash, input, sizeof input, key);
+        input[size] = (unsigned char)unit;
+        crypto_shorthash(hash, input, size + 1, key);
         selkie_get_u64(&reader, &score);
         highest = score > highest ? score : highest;
     }
     return highest;
 }
 
+static bool is_later(const struct selkie_inet *one, const struct selkie_inet *other) {
+    uint64_t generation = selkie_inet_generation(one), other_generation = selkie_inet_generation(other);
+    return generation != other_generation ? generation > other_generation : memcmp(one, other, sizeof *one) > 0;
+}
+
+/* Returns true if a later candidate has the member's `owner-id`. */
+static bool is_superseded(const selkie_node *node, const struct selkie_node_member *member,
+                          const struct search *search) {
+    const char *id = owners_id_of(member);
+    struct selkie_cursor cursor = {0};
+    struct selkie_node_member other;
+    while (id != NULL && selkie_node_next(node, &cursor, &other)) {
+        const char *other_id = owners_id_of(&other);
+        if (other_id != NULL && strcmp(id, other_id) == 0 && is_later(&other.address, &member->address) &&
+            eligible_weight(node, &other, search) > 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool is_before(const struct candidate *one, const struct candidate *other) {
     if (one->takes_messages != other->takes_messages) {
         return one->takes_messages;
+    }
+    if (one->is_available != other->is_available) {
+        return one->is_available;
     }
     return one->score > other->score;
 }
@@ -146,8 +193,13 @@ static size_t rank_owners(const selkie_node *node, const struct search *search, 
             const struct candidate candidate = {.address = member.address,
                                                 .takes_messages =
                                                     !search->is_job && has_flag(node, &member, tags_accept_messages),
-                                                .score = score_of(hash, &member.address, weight)};
-            insert_candidate(owners, &count, capacity, &candidate);
+                                                .is_available = search->is_job || is_available(node, &member),
+                                                .score = score_of(hash, &member, weight)};
+            /* Few candidates get into the list, so the search for duplicate IDs is rare. */
+            bool is_listed = count < capacity || (count > 0 && is_before(&candidate, &owners[count - 1]));
+            if (is_listed && !is_superseded(node, &member, search)) {
+                insert_candidate(owners, &count, capacity, &candidate);
+            }
             *alive += member.status == SELKIE_MEMBER_ALIVE;
         }
     }
@@ -176,6 +228,44 @@ bool owners_find(const selkie_node *node, const void *key, size_t key_size, cons
     }
     return found;
 }
+
+bool owners_has_moved(const selkie_node *node, const struct message *message, const struct selkie_inet *from) {
+    struct selkie_inet owner;
+    return owners_find(node, message_key(message), message->key_size, message_among(message), &owner) &&
+           !selkie_inet_same_address(&owner, from);
+}
+
+/* ---- Noticing changes ---- */
+
+static uint32_t hash_candidate(const selkie_node *node, const struct selkie_node_member *member) {
+    const bool flags[] = {has_flag(node, member, tags_accept_messages), has_flag(node, member, tags_run_jobs),
+                          is_available(node, member)};
+    size_t size = owners_id_of(member) != NULL ? sizeof member->address : SELKIE_INET_ADDR_SIZE;
+    uint32_t hash = fnv_add(fnv_add(FNV_INIT, &member->address, size), flags, sizeof flags);
+    struct selkie_cursor cursor = {0};
+    struct selkie_node_service service;
+    for (const char *tag = member->tags; *tag != '\0'; tag += strlen(tag) + 1) {
+        hash = fnv_add_string(hash, tag);
+    }
+    while (selkie_node_next_service(member, &cursor, &service)) {
+        hash = service.state == SELKIE_SERVICE_PASSING ? fnv_add_string(hash, service.name) : hash;
+    }
+    return hash;
+}
+
+uint64_t owners_hash_candidates(const selkie_node *node) {
+    const struct search search = {0};
+    struct selkie_cursor cursor = {0};
+    struct selkie_node_member member;
+    uint64_t sum = 0;
+    while (selkie_node_next(node, &cursor, &member)) {
+        uint64_t hash = eligible_weight(node, &member, &search) > 0 ? hash_candidate(node, &member) : 0;
+        sum += hash * hash; /* FNV is nearly linear, so that plain sums would miss two members that swap a tag */
+    }
+    return sum;
+}
+
+/* ---- Public calls ---- */
 
 size_t selkie_node_owners(const selkie_node *node, const void *key, size_t key_size, const char *among,
                           struct selkie_inet *owners, size_t capacity) {

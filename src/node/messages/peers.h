@@ -20,14 +20,22 @@ struct messages {
     uint64_t timeout_us;                    /* of a stalled channel */
     uint32_t epoch;                         /* of the latest channel; 0: none yet */
     struct delivery_queue lost;             /* until the host is notified */
-    uint64_t lost_count;                    /* messages that were reported as lost */
+    struct delivery_queue dropped;          /* requests and responses that left an outbox unconfirmed */
+    size_t queued[FRAME_ANSWER + 1];        /* frames in all outboxes, by kind */
+    uint64_t lost_count;                    /* messages, requests and responses: selkie_node_undelivered */
     struct delivery_queue early;            /* messages to owners and to all, until this node has joined */
     uint64_t burst_began;                   /* pacing: the current interval, and its remaining segments */
     uint32_t burst_left;
 
     /* To the owners of keys: routes.h. */
     struct routes routes;
+    bool is_unavailable;    /* this node: availability.h */
+    bool is_takeover_due;   /* the keys of a stalled member may have another owner now */
     uint8_t deliveries_max; /* maximum number of owners that receive one message */
+
+    /* What the host knows about owners: owner_changes.h. */
+    uint64_t view_digest, owners_hash;
+    bool are_owners_reported;
 
     /* Incoming: inbox.h and intake.h. */
     struct delivery_queue own;         /* messages to this node itself, until the intake has capacity */

@@ -23,7 +23,7 @@ static bool keeps_order(const struct route *route, const struct selkie_inet *own
     return route->in_flight == 0 || (!route->has_returned && is_same_identity(&route->owner, owner));
 }
 
-static bool is_earlier_owner(struct message *message, const struct selkie_inet *owner) {
+bool routes_is_earlier_owner(struct message *message, const struct selkie_inet *owner) {
     for (unsigned i = 0; i < message->owner_count; i++) {
         if (is_same_identity(&message_owners(message)[i], owner)) {
             return true;
@@ -41,10 +41,10 @@ static bool may_be_renamed_owner(const selkie_node *node, const struct message *
     return message->owner_count > 0 && !was_known;
 }
 
-static void mark_frame(struct message *message, bool may_be_renamed) {
+void routes_mark_frame(const selkie_node *node, struct message *message, const struct selkie_member *member) {
     struct frame_header head = wire_get_frame(message->frame);
     head.redeliveries = message->owner_count;
-    head.may_be_renamed = may_be_renamed;
+    head.may_be_renamed = member != NULL && may_be_renamed_owner(node, message, member);
     wire_put_frame(message->frame, &head);
 }
 
@@ -57,7 +57,7 @@ static int dispatch(selkie_node *node, struct delivery *delivery) {
     struct selkie_member member;
     route->owner = delivery->to;
     if (selkie_inet_same_address(&delivery->to, node_self(node))) {
-        mark_frame(message, false);
+        routes_mark_frame(node, message, NULL);
         delivery_queue_push(&node->messages.own, delivery);
     } else {
         bool is_member = selkie_find(node->engine, &delivery->to, &member);
@@ -66,7 +66,7 @@ static int dispatch(selkie_node *node, struct delivery *delivery) {
         if (outbox == NULL) {
             return SELKIE_NODE_E_NO_MEMORY;
         }
-        mark_frame(message, may_be_renamed_owner(node, message, &member));
+        routes_mark_frame(node, message, &member);
         outbox_push(node, outbox, delivery);
     }
     route->in_flight++;
@@ -152,7 +152,7 @@ static int reroute(selkie_node *node, struct delivery *delivery) {
     if (!find_owner(node, message, &owner)) {
         return SELKIE_NODE_E_NO_OWNER;
     }
-    if (is_earlier_owner(message, &owner)) {
+    if (routes_is_earlier_owner(message, &owner)) {
         return delivery->why;
     }
     delivery->to = owner;

@@ -5,7 +5,14 @@
 #include "node/core/codec.h"
 #include "node/transport/envelope.h"
 
-enum { ACK_RESET = 1, ACK_IS_LEAVING = 2, FRAME_FOR_ALL = 1, FRAME_MAY_BE_RENAMED = 2, FRAME_REDELIVERIES_SHIFT = 4 };
+enum { ACK_RESET = 1, ACK_IS_LEAVING = 2, ACK_HAS_REJECTED = 4 };
+enum {
+    FRAME_FOR_ALL = 1,
+    FRAME_MAY_BE_RENAMED = 2,
+    FRAME_KIND_SHIFT = 2,
+    FRAME_KIND_MASK = 3,
+    FRAME_REDELIVERIES_SHIFT = 4
+};
 
 _Static_assert(SELKIE_NODE_DELIVERIES_MAX - 1 <= UINT8_MAX >> FRAME_REDELIVERIES_SHIFT, "redeliveries fit the flags");
 
@@ -44,13 +51,17 @@ void wire_put_ack(struct selkie_writer *writer, const struct ack *ack) {
         size--;
     }
     selkie_put_u8(writer, PAYLOAD_SEGMENT_ACK);
-    selkie_put_u8(writer, (uint8_t)((ack->is_reset ? ACK_RESET : 0) | (ack->is_leaving ? ACK_IS_LEAVING : 0)));
+    selkie_put_u8(writer, (uint8_t)((ack->is_reset ? ACK_RESET : 0) | (ack->is_leaving ? ACK_IS_LEAVING : 0) |
+                                    (ack->rejected != 0 ? ACK_HAS_REJECTED : 0)));
     selkie_put_u64(writer, ack->channel);
     selkie_put_u64(writer, ack->up_to);
     selkie_put_u32(writer, ack->hash);
     selkie_put_u64(writer, ack->handled);
     selkie_put_u16(writer, ack->window);
     selkie_put_u32(writer, ack->delay_us);
+    if (ack->rejected != 0) {
+        selkie_put_u64(writer, ack->rejected);
+    }
     selkie_put(writer, ack->sack, size);
 }
 
@@ -68,6 +79,7 @@ bool wire_get_ack(struct selkie_reader *reader, struct ack *ack) {
     selkie_get_u64(reader, &ack->handled);
     selkie_get_u16(reader, &ack->window);
     return selkie_get_u32(reader, &ack->delay_us) &&
+           ((flags & ACK_HAS_REJECTED) == 0 || selkie_get_u64(reader, &ack->rejected)) &&
            selkie_get(reader, ack->sack, reader->left < sizeof ack->sack ? reader->left : sizeof ack->sack);
 }
 
@@ -95,6 +107,7 @@ uint32_t wire_hash_init(const struct selkie_inet *receiver) {
 void wire_put_frame(unsigned char bytes[FRAME_HEAD], const struct frame_header *head) {
     struct selkie_writer writer = {bytes, FRAME_HEAD, false};
     unsigned flags = (head->is_for_all ? FRAME_FOR_ALL : 0u) | (head->may_be_renamed ? FRAME_MAY_BE_RENAMED : 0u) |
+                     ((unsigned)head->kind & FRAME_KIND_MASK) << FRAME_KIND_SHIFT |
                      (unsigned)head->redeliveries << FRAME_REDELIVERIES_SHIFT;
     selkie_put_u32(&writer, head->size);
     selkie_put_u8(&writer, (uint8_t)flags);
@@ -108,6 +121,7 @@ struct frame_header wire_get_frame(const unsigned char bytes[FRAME_HEAD]) {
     selkie_get_u32(&reader, &head.size);
     selkie_get_u8(&reader, &flags);
     selkie_get_u32(&reader, &head.number);
+    head.kind = (enum frame_kind)(flags >> FRAME_KIND_SHIFT & FRAME_KIND_MASK);
     head.is_for_all = (flags & FRAME_FOR_ALL) != 0;
     head.may_be_renamed = (flags & FRAME_MAY_BE_RENAMED) != 0;
     head.redeliveries = (uint8_t)(flags >> FRAME_REDELIVERIES_SHIFT);

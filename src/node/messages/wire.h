@@ -2,7 +2,7 @@
  *
  * All messages to one receiver form a byte stream, a channel. It is cut into numbered segments, and a retransmitted
  * segment has the same bytes. Each segment carries a hash of the stream before it, so both sides notice if their
- * streams differ. Answers to queries have their own channel, so they never wait for a program that handles its messages
+ * streams differ. Answers to queries and responses have their own channel, so they never wait for a program that handles its messages
  * slowly. */
 #ifndef SELKIE_NODE_MESSAGES_WIRE_H
 #define SELKIE_NODE_MESSAGES_WIRE_H
@@ -41,6 +41,7 @@ struct ack {
     uint64_t handled;                     /* messages that the program has handled */
     uint16_t window;                      /* receive window: segments that the receiver accepts after `up_to` */
     uint32_t delay_us;                    /* ack delay: time since the last segment arrived */
+    uint64_t rejected;                    /* bit i: the program rejected message number `handled` - i */
     unsigned char sack[SEGMENTS_MAX / 8]; /* selective acks. Bit i: segment up_to + 1 + i has arrived */
 };
 
@@ -77,8 +78,19 @@ uint32_t wire_hash_init(const struct selkie_inet *receiver);
  * ID. */
 enum { FRAME_HEAD = 4 + 1 + 4, FRAME_QUERY = 8 };
 
+/* The first four are values on the wire, and requests/frames.h has the formats of three of them. An answer is sent as a
+ * FRAME_MESSAGE. */
+enum frame_kind { FRAME_MESSAGE, FRAME_REQUEST, FRAME_CANCEL, FRAME_RESPONSE, FRAME_ANSWER };
+
+enum { FRAME_REQUEST_FIELDS = 8 + 8 + 4 + 1 }; /* the bytes of a request besides its name, key and payload */
+
+static inline enum channel_kind wire_channel_of(enum frame_kind kind) {
+    return kind == FRAME_RESPONSE || kind == FRAME_ANSWER ? CHANNEL_ANSWERS : CHANNEL_MESSAGES;
+}
+
 struct frame_header {
     uint32_t size; /* bytes after the header */
+    enum frame_kind kind;
     bool is_for_all;
     bool may_be_renamed;  /* an earlier owner may be the receiver itself, under a former identity */
     uint8_t redeliveries; /* earlier owners that may have received it, up to 15 */

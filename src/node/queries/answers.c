@@ -125,7 +125,7 @@ static struct message *new_answer_message(const selkie_node *node, uint64_t quer
     struct message *message = node_allocate(node, sizeof *message + frame_size + 1);
     if (message != NULL) {
         struct selkie_writer writer = {message->frame + FRAME_HEAD, head.size + 1, false};
-        *message = (struct message){.references = 1, .frame_size = (uint32_t)frame_size};
+        *message = (struct message){.references = 1, .kind = FRAME_ANSWER, .frame_size = (uint32_t)frame_size};
         wire_put_frame(message->frame, &head);
         selkie_put_u8(&writer, 0);
         selkie_put_u64(&writer, query);

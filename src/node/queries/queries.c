@@ -180,12 +180,12 @@ static void receive_answer(selkie_node *node, uint64_t id, const struct selkie_i
 }
 
 /* Handles an answer from the channel for answers. */
-static void receive_channel_answer(selkie_node *node, const struct received *received) {
+static void receive_channel_answer(selkie_node *node, struct received *received) {
     struct selkie_reader reader = {(const unsigned char *)received->bytes + 1, received->size - 1, false};
-    uint64_t id = received->id, query = 0;
+    uint64_t query = 0;
     selkie_get_u64(&reader, &query);
     receive_answer(node, query, &received->sender, reader.next, reader.left, received->number);
-    inbox_confirm(node, CHANNEL_ANSWERS, id);
+    inbox_finish(node, received);
 }
 
 static void remove_query(selkie_node *node, struct query *query) {
@@ -199,7 +199,7 @@ static void remove_query(selkie_node *node, struct query *query) {
 }
 
 bool queries_deliver(selkie_node *node) {
-    const struct received *received = intake_next_undelivered(node, CHANNEL_ANSWERS);
+    struct received *received = intake_next_undelivered(node, FRAME_ANSWER);
     if (received != NULL) {
         receive_channel_answer(node, received);
         return true;

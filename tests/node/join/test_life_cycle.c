@@ -283,6 +283,58 @@ static void the_host_learns_what_was_not_delivered(void **state) {
     ledger_free();
 }
 
+/* ---- Leadership ---- */
+
+static bool leads(unsigned member) {
+    struct selkie_node_leader leader;
+    return selkie_node_leader(ledger_node(member), &leader) && leader.is_self;
+}
+
+/* Member 0 leads. */
+static void elect_first(uint32_t quorum) {
+    ledger_init(3);
+    ledger_start();
+    for (unsigned i = 0; i < 3; i++) {
+        assert_int_equal(selkie_node_set_can_lead(ledger_node(i), true, quorum), 0);
+        assert_int_equal(selkie_node_set_available(ledger_node(i), i == 0), 0);
+    }
+    ledger_run(SELKIE_S(10));
+    for (unsigned i = 1; i < 3; i++) {
+        assert_int_equal(selkie_node_set_available(ledger_node(i), true), 0);
+    }
+    ledger_run(SELKIE_S(2));
+    assert_true(leads(0));
+}
+
+/* Rules: P37.6 */
+static void a_stalled_leader_steps_down(void **state) {
+    (void)state;
+    for (uint32_t quorum = 0; quorum <= 2; quorum += 2) {
+        elect_first(quorum);
+        assert_int_equal(selkie_node_set_available(ledger_node(0), false), 0);
+        assert_false(leads(0));
+        ledger_run(SELKIE_S(3));
+        assert_true(leads(1) != leads(2));
+        ledger_free();
+    }
+}
+
+/* Rules: P37.6 */
+static void a_leader_that_finishes_its_messages_is_replaced_meanwhile(void **state) {
+    (void)state;
+    for (uint32_t quorum = 0; quorum <= 2; quorum += 2) {
+        elect_first(quorum);
+        ledger.processes[1].is_slow = true;
+        assert_int_equal(ledger_send(1, 0), 0);
+        assert_int_equal(selkie_node_leave(ledger_node(0), SELKIE_S(60)), 0);
+        assert_int_equal(selkie_node_set_available(ledger_node(0), true), SELKIE_NODE_E_LEAVING);
+        ledger_run(SELKIE_S(3));
+        assert_int_equal(network_status(&ledger.network, 1, 0), SELKIE_MEMBER_ALIVE);
+        assert_true(leads(1) != leads(2));
+        ledger_free();
+    }
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_node_reports_each_state),
@@ -299,6 +351,8 @@ int main(void) {
         cmocka_unit_test(a_joining_node_with_nothing_to_send_leaves_at_once),
         cmocka_unit_test(a_leaving_node_waits_for_its_messages_to_an_address),
         cmocka_unit_test(the_host_learns_what_was_not_delivered),
+        cmocka_unit_test(a_stalled_leader_steps_down),
+        cmocka_unit_test(a_leader_that_finishes_its_messages_is_replaced_meanwhile),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -203,7 +203,7 @@ static void name_and_tags_take_up_to_1000_bytes(void **state) {
 /* Rules: P31.36 */
 static void the_format_of_member_data_is_stable(void **state) {
     (void)state;
-    static const char sample[] = "\1name\0key=value\0other=\0\0\x0b";
+    static const char sample[] = "\1name\0key=value\0other=\0\0\x8b";
     network_init(&network, 1, 8);
     network.options.name = "name";
     network.options.runs_jobs = true;

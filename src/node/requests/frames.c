@@ -1,0 +1,127 @@
+#include "node/requests/frames.h"
+
+#include "base/panic.h"
+#include "node/core/state.h"
+
+/* The index is the status on the wire. */
+static const int errors_by_status[] = {0,
+                                       SELKIE_NODE_E_REJECTED,
+                                       SELKIE_NODE_E_NO_REQUESTS,
+                                       SELKIE_NODE_E_LEAVING,
+                                       SELKIE_NODE_E_BUSY,
+                                       SELKIE_NODE_E_NO_MEMORY};
+
+enum { STATUS_COUNT = sizeof errors_by_status / sizeof *errors_by_status, REQUEST_ID_SIZE = 8 };
+
+/* ---- Writing ---- */
+
+struct message *frames_new_request(const selkie_node *node, uint64_t id, const struct request_target *target,
+                                   const struct selkie_node_message *request) {
+    bool is_for_owner = target->address == NULL;
+    size_t name_size = strlen(request->name) + 1;
+    const struct frame_header head = {
+        .size = (uint32_t)(name_size + FRAME_REQUEST_FIELDS + target->key_size + request->payload_size),
+        .kind = FRAME_REQUEST,
+        .number = request->number};
+    const struct message fields = {.created_at = node->now,
+                                   .key_size = (uint32_t)target->key_size,
+                                   .among_size = target->among != NULL ? (uint32_t)strlen(target->among) + 1 : 0,
+                                   .owners_max = is_for_owner ? node->messages.deliveries_max : 0};
+    struct selkie_writer body;
+    struct message *message = message_new(node, fields, &head, &body);
+    if (message == NULL) {
+        return NULL;
+    }
+    selkie_put(&body, request->name, name_size);
+    selkie_put_u64(&body, id);
+    selkie_put_u64(&body, 0); /* frames_set_timeout */
+    selkie_put_u32(&body, is_for_owner ? fields.key_size + 1 : 0);
+    selkie_put(&body, target->key, target->key_size);
+    selkie_put_u8(&body, 0);
+    selkie_put(&body, request->payload, request->payload_size);
+    SELKIE_ASSERT(body.left == 0 && !body.failed);
+    message_set_key(message, target->key, target->among);
+    return message;
+}
+
+void frames_set_timeout(struct message *request, uint64_t timeout_us) {
+    unsigned char *name = request->frame + FRAME_HEAD;
+    struct selkie_writer writer = {name + strlen((const char *)name) + 1 + REQUEST_ID_SIZE, sizeof timeout_us, false};
+    SELKIE_ASSERT(request->references == 1); /* the bytes of a channel never change */
+    selkie_put_u64(&writer, timeout_us);
+}
+
+static struct message *new_nameless_frame(const selkie_node *node, struct frame_header head, uint64_t id,
+                                          const void *payload, size_t size) {
+    struct selkie_writer body;
+    head.size = (uint32_t)(1 + REQUEST_ID_SIZE + size);
+    struct message *message = message_new(node, (struct message){0}, &head, &body);
+    if (message != NULL) {
+        selkie_put_u8(&body, 0);
+        selkie_put_u64(&body, id);
+        selkie_put(&body, payload, size);
+    }
+    return message;
+}
+
+struct message *frames_new_cancel(const selkie_node *node, uint64_t id) {
+    return new_nameless_frame(node, (struct frame_header){.kind = FRAME_CANCEL}, id, NULL, 0);
+}
+
+struct message *frames_new_response(const selkie_node *node, uint64_t id, int error, const void *payload, size_t size) {
+    uint32_t status = 0;
+    while (status < STATUS_COUNT && errors_by_status[status] != error) {
+        status++;
+    }
+    SELKIE_ASSERT(status < STATUS_COUNT);
+    return new_nameless_frame(node, (struct frame_header){.kind = FRAME_RESPONSE, .number = status}, id, payload, size);
+}
+
+/* ---- Reading ---- */
+
+static struct selkie_reader read_after_id(const void *bytes, size_t size, uint64_t *id) {
+    size_t name_size = strlen(bytes) + 1;
+    SELKIE_ASSERT(name_size <= size);
+    struct selkie_reader reader = {(const unsigned char *)bytes + name_size, size - name_size, false};
+    if (!selkie_get_u64(&reader, id)) {
+        *id = 0;
+    }
+    return reader;
+}
+
+uint64_t frames_read_id(const void *bytes, size_t size) {
+    uint64_t id;
+    (void)read_after_id(bytes, size, &id);
+    return id;
+}
+
+bool frames_read_request(const void *bytes, size_t size, struct selkie_node_message *request) {
+    uint64_t id, timeout_us = 0;
+    uint32_t key_field = 0;
+    struct selkie_reader reader = read_after_id(bytes, size, &id);
+    selkie_get_u64(&reader, &timeout_us);
+    if (!selkie_get_u32(&reader, &key_field) || id == 0 || timeout_us == 0) {
+        return false;
+    }
+    size_t key_size = key_field > 0 ? key_field - 1 : 0;
+    if (key_size >= reader.left || reader.next[key_size] != 0) {
+        return false;
+    }
+    request->name = bytes;
+    request->timeout_us = timeout_us < SELKIE_NODE_REQUEST_TIMEOUT_MAX ? timeout_us : SELKIE_NODE_REQUEST_TIMEOUT_MAX;
+    request->key = key_field > 0 ? reader.next : NULL;
+    request->key_size = key_size;
+    request->payload = reader.next + key_size + 1;
+    request->payload_size = reader.left - key_size - 1;
+    return true;
+}
+
+/* A status of a later version is some kind of failure. */
+struct selkie_node_response frames_read_response(const void *bytes, size_t size, uint32_t number) {
+    struct selkie_node_response response = {.struct_size = sizeof response};
+    const struct selkie_reader reader = read_after_id(bytes, size, &response.request);
+    response.error = number < STATUS_COUNT ? errors_by_status[number] : SELKIE_NODE_E_REJECTED;
+    response.payload = reader.next;
+    response.payload_size = reader.left;
+    return response;
+}

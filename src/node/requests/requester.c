@@ -1,0 +1,390 @@
+#include "node/requests/requester.h"
+
+#include "base/panic.h"
+#include "node/core/state.h"
+#include "node/messages/availability.h"
+#include "node/messages/inbox.h"
+#include "node/messages/messages.h"
+#include "node/messages/owners.h"
+#include "node/messages/routes.h"
+
+#define REQUEST_TIMEOUT_DEFAULT SELKIE_S(5)
+
+enum { MUST_WAIT = 1 }; /* a result besides 0 and the errors */
+
+enum request_state { REQUEST_WAITING, REQUEST_SENT, REQUEST_FAILED };
+
+struct outgoing_request {
+    struct request_entry entry; /* due at the deadline, or at once if it has failed */
+    struct outgoing_request *older, *newer;
+    struct message *message;
+    enum request_state state;
+    int error;              /* FAILED: why. WAITING: why the last receiver did not respond, or 0 */
+    struct selkie_inet to;  /* the latest receiver. Before that the given address, or zeros */
+    uint64_t as_generation; /* SENT: of this node */
+    bool is_local;          /* SENT: to this node */
+    bool was_local;         /* this process is an earlier owner, whatever identity it had */
+};
+
+static struct outgoing_request *request_of(struct request_entry *entry) {
+    return (struct outgoing_request *)(void *)entry;
+}
+
+static bool is_for_owner(const struct outgoing_request *request) {
+    return request->message->owners_max > 0;
+}
+
+static bool is_same_process(const struct selkie_inet *one, const struct selkie_inet *other) {
+    return memcmp(one, other, sizeof *one) == 0;
+}
+
+/* ---- The open requests ---- */
+
+/* The table may be a quarter full. */
+static size_t request_cost(const struct message *message) {
+    return heap_cost(message_size(message)) + heap_cost(sizeof(struct outgoing_request)) + 8 * sizeof(void *);
+}
+
+/* The first ID is random, so that a process does not repeat those of its predecessor. */
+static uint64_t next_request_id(selkie_node *node) {
+    struct requests *requests = &node->requests;
+    if (requests->last_id == 0) {
+        node_random(node, &requests->last_id, sizeof requests->last_id);
+        requests->last_id /= 4;
+    }
+    return ++requests->last_id;
+}
+
+/* Takes a reference to the message. Returns NULL if out of memory. */
+static struct outgoing_request *add_request(selkie_node *node, struct message *message, uint64_t id, uint64_t due) {
+    struct requests *requests = &node->requests;
+    struct outgoing_request *request = node_allocate(node, sizeof *request);
+    if (request == NULL) {
+        return NULL;
+    }
+    *request =
+        (struct outgoing_request){.entry = {.id = id, .due = due}, .older = requests->newest, .message = message};
+    if (!request_table_add(node, &requests->outgoing, &request->entry)) {
+        node_release(node, request, sizeof *request);
+        return NULL;
+    }
+    message->references++;
+    *(requests->newest != NULL ? &requests->newest->newer : &requests->oldest) = request;
+    requests->newest = request;
+    requests->outgoing_bytes += request_cost(message);
+    return request;
+}
+
+static void remove_request(selkie_node *node, struct outgoing_request *request) {
+    struct requests *requests = &node->requests;
+    SELKIE_ASSERT(requests->outgoing_bytes >= request_cost(request->message));
+    requests->outgoing_bytes -= request_cost(request->message);
+    *(request->older != NULL ? &request->older->newer : &requests->oldest) = request->newer;
+    *(request->newer != NULL ? &request->newer->older : &requests->newest) = request->older;
+    request_table_remove(node, &requests->outgoing, &request->entry);
+    message_release(node, request->message);
+    node_release(node, request, sizeof *request);
+}
+
+static void fail_request(selkie_node *node, struct outgoing_request *request, int error) {
+    request->state = REQUEST_FAILED;
+    request->error = error;
+    request_table_set_due(&node->requests.outgoing, &request->entry, 0);
+}
+
+/* ---- Sending ---- */
+
+/* Returns 0 and the receiver, MUST_WAIT or an error. */
+static int choose_owner(const selkie_node *node, const struct outgoing_request *request, struct selkie_inet *owner) {
+    struct message *message = request->message;
+    if (message->owner_count == message->owners_max) {
+        return SELKIE_NODE_E_DELIVERY_LIMIT;
+    }
+    if (node_is_joining(node)) {
+        return MUST_WAIT;
+    }
+    if (!owners_find(node, message_key(message), message->key_size, message_among(message), owner)) {
+        return SELKIE_NODE_E_NO_OWNER;
+    }
+    if (request->error == SELKIE_NODE_E_LEAVING && is_same_process(owner, &request->to)) {
+        return MUST_WAIT; /* for the update that it has given up its keys */
+    }
+    bool is_local = selkie_inet_same_address(owner, node_self(node));
+    if (routes_is_earlier_owner(message, owner) || (is_local && request->was_local)) {
+        return request->error != 0 ? request->error : SELKIE_NODE_E_MEMBER_DOWN;
+    }
+    return 0;
+}
+
+/* Returns 0 and the member, MUST_WAIT or an error. A member of version 0.2 would take a request for a message, so
+ * nothing is sent before the member's data has arrived. */
+static int find_receiver(const selkie_node *node, const struct selkie_inet *to, struct selkie_member *member) {
+    size_t size;
+    if (!selkie_find(node->engine, to, member) || member->state == SELKIE_DOWN) {
+        return node_is_joining(node) ? MUST_WAIT : SELKIE_NODE_E_UNKNOWN_MEMBER;
+    }
+    const void *data = selkie_member_data(node->engine, to, &size);
+    if (data == NULL) {
+        return MUST_WAIT;
+    }
+    return tags_know_requests(data, size) && tags_accept_messages(data, size) ? 0 : SELKIE_NODE_E_NO_REQUESTS;
+}
+
+/* Copies the frame if an earlier attempt still uses it. Returns false if out of memory. */
+static bool make_frame_writable(selkie_node *node, struct outgoing_request *request) {
+    struct message *shared = request->message;
+    if (shared->references == 1) {
+        return true;
+    }
+    struct message *copy = node_allocate(node, message_size(shared));
+    if (copy == NULL) {
+        return false;
+    }
+    memcpy(copy, shared, message_size(shared));
+    copy->references = 1;
+    request->message = copy;
+    message_release(node, shared);
+    return true;
+}
+
+/* Sends a waiting request before its deadline. Returns 0, MUST_WAIT or an error. */
+static int dispatch_request(selkie_node *node, struct outgoing_request *request) {
+    struct selkie_inet to = request->to;
+    struct selkie_member member;
+    SELKIE_ASSERT(request->state == REQUEST_WAITING && request->entry.due > node->now);
+    int error = is_for_owner(request) ? choose_owner(node, request, &to) : 0;
+    if (error != 0) {
+        return error;
+    }
+    bool is_local = selkie_inet_same_address(&to, node_self(node));
+    error = !is_local ? find_receiver(node, &to, &member) : node->host.request != NULL ? 0 : SELKIE_NODE_E_NO_REQUESTS;
+    if (error != 0) {
+        return error;
+    }
+    if (!make_frame_writable(node, request)) {
+        return SELKIE_NODE_E_NO_MEMORY;
+    }
+    frames_set_timeout(request->message, request->entry.due - node->now);
+    routes_mark_frame(node, request->message, is_local ? NULL : &member);
+    error = messages_send_frame(node, &to, request->message);
+    if (error == 0) {
+        request->state = REQUEST_SENT;
+        request->to = is_local ? *node_self(node) : node_identity_of(&member);
+        request->as_generation = selkie_inet_generation(node_self(node));
+        request->is_local = is_local;
+    }
+    return error;
+}
+
+static int start_request(selkie_node *node, const struct request_target *target,
+                         const struct selkie_node_message *given, uint64_t timeout_us, uint64_t id) {
+    const struct requests *requests = &node->requests;
+    struct message *message = frames_new_request(node, id, target, given);
+    if (message == NULL) {
+        return SELKIE_NODE_E_NO_MEMORY;
+    }
+    bool fits =
+        requests->oldest == NULL || requests->outgoing_bytes + request_cost(message) <= node->messages.outgoing_max;
+    struct outgoing_request *request = fits ? add_request(node, message, id, node->now + timeout_us) : NULL;
+    message_release(node, message);
+    if (request == NULL) {
+        return fits ? SELKIE_NODE_E_NO_MEMORY : SELKIE_NODE_E_BUSY;
+    }
+    if (target->address != NULL) {
+        request->to = *target->address;
+    }
+    int error = dispatch_request(node, request);
+    if (error == MUST_WAIT) {
+        requests_retry_later(&node->requests, node->now);
+    } else if (error != 0) {
+        remove_request(node, request);
+    }
+    return error == MUST_WAIT ? 0 : error;
+}
+
+int requester_send(selkie_node *node, const struct request_target *target, const struct selkie_node_message *given,
+                   uint64_t timeout_us, uint64_t *id) {
+    struct selkie_node_message copy;
+    if (node->host.response == NULL || timeout_us > SELKIE_NODE_REQUEST_TIMEOUT_MAX ||
+        (target->key == NULL && target->key_size > 0)) {
+        return SELKIE_NODE_E_INVALID;
+    }
+    if (target->key_size > SELKIE_NODE_MESSAGE_MAX) {
+        return SELKIE_NODE_E_MESSAGE_TOO_LARGE;
+    }
+    int error = messages_validate(node, given, SELKIE_NODE_MESSAGE_MAX - target->key_size, &copy);
+    if (error != 0) {
+        return error;
+    }
+    uint64_t new_id = next_request_id(node);
+    error = start_request(node, target, &copy, timeout_us != 0 ? timeout_us : REQUEST_TIMEOUT_DEFAULT, new_id);
+    if (error == 0 && id != NULL) {
+        *id = new_id;
+    }
+    node->stats.requests_sent += error == 0;
+    return error;
+}
+
+/* If the notice cannot be sent, the receiver finds out at the deadline. */
+void requester_cancel(selkie_node *node, uint64_t id) {
+    struct outgoing_request *request = request_of(request_table_find(&node->requests.outgoing, id));
+    struct selkie_member member;
+    if (request == NULL || request->state == REQUEST_FAILED) {
+        return;
+    }
+    bool is_reachable =
+        request->state == REQUEST_SENT && (request->is_local || (find_receiver(node, &request->to, &member) == 0 &&
+                                                                 is_same_process(member.identity, &request->to)));
+    struct message *notice = is_reachable ? frames_new_cancel(node, id) : NULL;
+    if (notice != NULL) {
+        (void)messages_send_frame(node, request->is_local ? node_self(node) : &request->to, notice);
+        message_release(node, notice);
+    }
+    fail_request(node, request, SELKIE_NODE_E_CANCELLED);
+}
+
+/* ---- Failover ---- */
+
+static void send_waiting(selkie_node *node, struct outgoing_request *request) {
+    int error = request->entry.due > node->now ? dispatch_request(node, request) : SELKIE_NODE_E_DEADLINE;
+    if (error == MUST_WAIT || error == SELKIE_NODE_E_BUSY) {
+        requests_retry_later(&node->requests, node->now);
+    } else if (error != 0) {
+        fail_request(node, request, error);
+    }
+}
+
+/* The receiver will not respond. Only a request for an owner can go elsewhere. */
+static void give_up_on_receiver(selkie_node *node, struct outgoing_request *request, int why, bool may_have_arrived) {
+    struct message *message = request->message;
+    SELKIE_ASSERT(request->state == REQUEST_SENT);
+    if (!is_for_owner(request)) {
+        fail_request(node, request, why);
+        return;
+    }
+    if (may_have_arrived) {
+        SELKIE_ASSERT(message->owner_count < message->owners_max);
+        message_owners(message)[message->owner_count++] = request->to;
+        request->was_local |= request->is_local;
+    }
+    request->state = REQUEST_WAITING;
+    request->error = why;
+    send_waiting(node, request);
+}
+
+void requester_take_back(selkie_node *node, struct delivery *delivery) {
+    const struct message *message = delivery->message;
+    uint64_t id = frames_read_id(message->frame + FRAME_HEAD, message->frame_size - FRAME_HEAD);
+    struct outgoing_request *request = request_of(request_table_find(&node->requests.outgoing, id));
+    bool is_current = request != NULL && request->state == REQUEST_SENT && request->message == message;
+    const struct delivery dropped = *delivery;
+    delivery_free(node, delivery);
+    if (is_current) {
+        give_up_on_receiver(node, request, dropped.why, dropped.may_have_arrived);
+    }
+}
+
+static bool is_receiver_gone(const selkie_node *node, const struct outgoing_request *request) {
+    struct selkie_member member;
+    return !request->is_local && (!selkie_find(node->engine, &request->to, &member) || member.state == SELKIE_DOWN ||
+                                  !is_same_process(member.identity, &request->to));
+}
+
+/* A stalled owner may yet respond, so the request stays with it unless it can go to another owner. */
+static bool can_bypass_receiver(const selkie_node *node, const struct outgoing_request *request) {
+    struct message *message = request->message;
+    const struct selkie_inet *receiver = request->is_local ? node_self(node) : &request->to;
+    struct selkie_inet owner;
+    return message->owner_count + 1 < message->owners_max && availability_of(node, receiver) == AVAILABILITY_STALLED &&
+           choose_owner(node, request, &owner) == 0 && !selkie_inet_same_address(&owner, receiver);
+}
+
+static void review_sent(selkie_node *node, struct outgoing_request *request) {
+    if (is_receiver_gone(node, request) || can_bypass_receiver(node, request)) {
+        give_up_on_receiver(node, request, SELKIE_NODE_E_MEMBER_DOWN, true);
+    } else if (!request->is_local && request->as_generation != selkie_inet_generation(node_self(node))) {
+        fail_request(node, request, SELKIE_NODE_E_RESET); /* the response would go to our former identity */
+    }
+}
+
+void requester_review(selkie_node *node) {
+    for (struct outgoing_request *request = node->requests.oldest; request != NULL; request = request->newer) {
+        if (request->state == REQUEST_WAITING) {
+            send_waiting(node, request);
+        } else if (request->state == REQUEST_SENT) {
+            review_sent(node, request);
+        }
+    }
+}
+
+/* ---- Delivery to the host ---- */
+
+/* The request is removed first, because the callback may cancel it. */
+static void end_request(selkie_node *node, struct outgoing_request *request, struct selkie_node_response response) {
+    response.struct_size = sizeof response;
+    response.request = request->entry.id;
+    response.number = wire_get_frame(request->message->frame).number;
+    node->stats.requests_failed += response.error != 0;
+    remove_request(node, request);
+    node->host.response(node->host.ctx, &response);
+}
+
+static void end_with_error(selkie_node *node, struct outgoing_request *request, int error) {
+    end_request(node, request, (struct selkie_node_response){.error = error, .responder = request->to, .payload = ""});
+}
+
+/* The response of an earlier owner is as good as any, but its refusal is out of date. */
+static void receive_response(selkie_node *node, const struct selkie_inet *sender, bool is_local,
+                             struct selkie_node_response response) {
+    struct outgoing_request *request = request_of(request_table_find(&node->requests.outgoing, response.request));
+    if (request == NULL || request->state == REQUEST_FAILED) {
+        return;
+    }
+    if (response.error != SELKIE_NODE_E_LEAVING) {
+        response.responder = *sender;
+        end_request(node, request, response);
+    } else if (request->state == REQUEST_SENT &&
+               (is_local ? request->is_local : is_same_process(sender, &request->to))) {
+        give_up_on_receiver(node, request, SELKIE_NODE_E_LEAVING, false);
+    }
+}
+
+static bool deliver_response(selkie_node *node) {
+    struct delivery *local = delivery_queue_pop(&node->requests.local);
+    struct received *received = local == NULL ? intake_next_undelivered(node, FRAME_RESPONSE) : NULL;
+    if (local != NULL) {
+        const unsigned char *frame = local->message->frame;
+        const struct frame_header head = wire_get_frame(frame);
+        receive_response(node, &local->to, true, frames_read_response(frame + FRAME_HEAD, head.size, head.number));
+        delivery_free(node, local);
+    } else if (received != NULL) {
+        receive_response(node, &received->sender, false,
+                         frames_read_response(received->bytes, received->size, received->number));
+        inbox_finish(node, received);
+    }
+    return local != NULL || received != NULL;
+}
+
+bool requester_deliver(selkie_node *node) {
+    if (deliver_response(node)) {
+        return true;
+    }
+    struct outgoing_request *request = request_of(request_table_first(&node->requests.outgoing));
+    if (request != NULL && request->entry.due <= node->now) {
+        end_with_error(node, request, request->state == REQUEST_FAILED ? request->error : SELKIE_NODE_E_DEADLINE);
+        return true;
+    }
+    if (request != NULL && node_has_said_farewell(node)) {
+        node->messages.lost_count++;
+        end_with_error(node, request, SELKIE_NODE_E_LEAVING);
+        return true;
+    }
+    return false;
+}
+
+void requester_free(selkie_node *node) {
+    while (node->requests.oldest != NULL) {
+        remove_request(node, node->requests.oldest);
+    }
+    request_table_free(node, &node->requests.outgoing);
+}

@@ -1,0 +1,34 @@
+/* The requests of this node, from the call until host.response.
+ *
+ *                  its receiver is known,
+ *                  and has capacity              a response arrives
+ *     --> WAITING -----------------------> SENT --------------------> host.response
+ *          |   ^                           |  |                            ^
+ *          |   +---------------------------+  |                            |
+ *          |    the owner is gone, or refuses |                            |
+ *          +----------------------------------+---------> FAILED ----------+
+ *            the deadline, a cancellation, or no receiver is left
+ *
+ * Like a message (messages/routes.h), a request remembers the owners that may have received it. */
+#ifndef SELKIE_NODE_REQUESTS_REQUESTER_H
+#define SELKIE_NODE_REQUESTS_REQUESTER_H
+
+#include "node/requests/frames.h"
+
+/* See selkie_node_request, selkie_node_request_owner and selkie_node_cancel. */
+int requester_send(selkie_node *node, const struct request_target *target, const struct selkie_node_message *given,
+                   uint64_t timeout_us, uint64_t *id);
+void requester_cancel(selkie_node *node, uint64_t id);
+
+/* Takes ownership of the delivery of a request that an outbox has dropped. */
+void requester_take_back(selkie_node *node, struct delivery *delivery);
+
+/* Sends the waiting requests, and checks the receivers of the others. */
+void requester_review(selkie_node *node);
+
+/* Handles one response, or ends one request. Returns false if there is nothing to do. */
+bool requester_deliver(selkie_node *node);
+
+void requester_free(selkie_node *node);
+
+#endif

@@ -1,0 +1,70 @@
+#include "node/requests/requests.h"
+
+#include "node/core/state.h"
+#include "node/requests/requester.h"
+#include "node/requests/responder.h"
+#include "node/requests/responses.h"
+
+void requests_review_soon(selkie_node *node) {
+    node->requests.is_review_due = true;
+}
+
+void requests_notify(selkie_node *node, const struct selkie_notification *notification) {
+    switch (notification->kind) {
+    case SELKIE_NOTIFY_MEMBER_UP:
+    case SELKIE_NOTIFY_MEMBER_DOWN:
+    case SELKIE_NOTIFY_MEMBER_DATA:
+    case SELKIE_NOTIFY_RENAME:
+    case SELKIE_NOTIFY_REJOIN:
+        requests_review_soon(node);
+        break;
+    default:
+        break;
+    }
+}
+
+/* Dropped frames come first: only they tell that a request was never sent, and so does not count as a delivery. */
+void requests_reroute(selkie_node *node) {
+    struct requests *requests = &node->requests;
+    for (struct delivery *delivery; (delivery = delivery_queue_pop(&node->messages.dropped)) != NULL;) {
+        if (delivery->message->kind == FRAME_REQUEST) {
+            requester_take_back(node, delivery);
+        } else {
+            responses_take_back(node, delivery);
+        }
+    }
+    if (requests->is_review_due || (requests->review_at != 0 && requests->review_at <= node->now)) {
+        requests->is_review_due = false;
+        requests->review_at = 0;
+        requester_review(node);
+        responses_review(node);
+    }
+}
+
+static void arm_requests_timer(selkie_node *node) {
+    const struct requests *requests = &node->requests;
+    node->deadlines[DEADLINE_REQUESTS] = requests->review_at != 0 ? requests->review_at : NEVER;
+    node_lower_deadline(node, DEADLINE_REQUESTS, request_table_first_due(&requests->outgoing));
+    node_lower_deadline(node, DEADLINE_REQUESTS, request_table_first_due(&requests->incoming));
+}
+
+bool requests_deliver(selkie_node *node) {
+    if (requester_deliver(node) || responder_deliver(node)) {
+        return true;
+    }
+    arm_requests_timer(node);
+    return false;
+}
+
+uint64_t requests_count_pending(const selkie_node *node) {
+    const struct requests *requests = &node->requests;
+    return requests->outgoing.count + requests->awaited + requests->unsent.count +
+           node->messages.queued[FRAME_RESPONSE];
+}
+
+void requests_free(selkie_node *node) {
+    requester_free(node);
+    responder_free(node);
+    delivery_queue_free(node, &node->requests.unsent);
+    delivery_queue_free(node, &node->requests.local);
+}

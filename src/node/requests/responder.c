@@ -1,0 +1,172 @@
+#include "node/requests/responder.h"
+
+#include <sodium.h>
+
+#include "node/core/state.h"
+#include "node/messages/inbox.h"
+#include "node/requests/frames.h"
+#include "node/requests/responses.h"
+
+struct incoming_request {
+    struct request_entry entry; /* due when its requester stops waiting; NEVER once the host knows that */
+    struct received *received;
+};
+
+_Static_assert(sizeof(struct incoming_request) + 8 + 8 * sizeof(void *) <= INTAKE_REQUEST_COST,
+               "with the heap's header, and its share of a table that is a quarter full");
+_Static_assert(sizeof((struct requests *)0)->secret == crypto_shorthash_KEYBYTES, "the key of SipHash");
+
+static struct incoming_request *incoming_of(struct request_entry *entry) {
+    return (struct incoming_request *)(void *)entry;
+}
+
+/* Returns the ID under which the program knows the request that a frame is about. Requesters choose their IDs
+ * independently, so it is a hash of the requester and its ID. */
+static uint64_t local_id_of(selkie_node *node, const struct received *received) {
+    struct requests *requests = &node->requests;
+    unsigned char input[sizeof received->sender + 8], hash[crypto_shorthash_BYTES];
+    struct selkie_writer writer = {input, sizeof input, false};
+    struct selkie_reader reader = {hash, sizeof hash, false};
+    uint64_t id = 0;
+    if (!requests->has_secret) {
+        node_random(node, requests->secret, sizeof requests->secret);
+        requests->has_secret = true;
+    }
+    selkie_put(&writer, &received->sender, sizeof received->sender);
+    selkie_put_u64(&writer, frames_read_id(received->bytes, received->size));
+    crypto_shorthash(hash, input, sizeof input, requests->secret);
+    selkie_get_u64(&reader, &id);
+    return id | UINT64_C(1) << 63; /* never 0, and never the ID of a message */
+}
+
+static struct requester requester_of(const struct received *received, uint64_t waits_until) {
+    return (struct requester){.identity = received->sender,
+                              .is_local = received->own != NULL,
+                              .id = frames_read_id(received->bytes, received->size),
+                              .waits_until = waits_until};
+}
+
+/* ---- The open requests ---- */
+
+/* Returns false if out of memory. */
+static bool add_incoming(selkie_node *node, struct received *received, uint64_t id, uint64_t due) {
+    struct incoming_request *request = node_allocate(node, sizeof *request);
+    if (request == NULL) {
+        return false;
+    }
+    *request = (struct incoming_request){.entry = {.id = id, .due = due}, .received = received};
+    if (!request_table_add(node, &node->requests.incoming, &request->entry)) {
+        node_release(node, request, sizeof *request);
+        return false;
+    }
+    received->is_retained = true;
+    node->requests.awaited++;
+    return true;
+}
+
+static void remove_incoming(selkie_node *node, struct incoming_request *request) {
+    node->requests.awaited -= request->entry.due != NEVER;
+    request_table_remove(node, &node->requests.incoming, &request->entry);
+    intake_release(node, request->received);
+    node_release(node, request, sizeof *request);
+}
+
+int responder_respond(selkie_node *node, uint64_t id, int error, const void *payload, size_t size) {
+    struct incoming_request *request = incoming_of(request_table_find(&node->requests.incoming, id));
+    bool is_allowed = error == 0 || error == SELKIE_NODE_E_REJECTED || error == SELKIE_NODE_E_NO_REQUESTS ||
+                      error == SELKIE_NODE_E_LEAVING;
+    if (request == NULL) {
+        return SELKIE_NODE_E_UNKNOWN_REQUEST;
+    }
+    if (!is_allowed || (payload == NULL && size > 0)) {
+        return SELKIE_NODE_E_INVALID;
+    }
+    if (size > SELKIE_NODE_MESSAGE_MAX) {
+        return SELKIE_NODE_E_MESSAGE_TOO_LARGE;
+    }
+    const struct requester requester = requester_of(request->received, request->entry.due);
+    bool is_awaited = requester.waits_until != NEVER && requester.waits_until > node->now;
+    int result = is_awaited ? responses_send(node, &requester, error, payload, size) : 0;
+    remove_incoming(node, request); /* only now, because the payload may be that of the request */
+    inbox_resume(node, CHANNEL_MESSAGES);
+    return result;
+}
+
+/* ---- Delivery to the host ---- */
+
+/* Returns 0, or the error with which the node itself responds. */
+static int admit_request(selkie_node *node, struct received *received, uint64_t id, uint64_t due) {
+    if (node_is_leaving(node)) {
+        return SELKIE_NODE_E_LEAVING;
+    }
+    if (node->host.request == NULL) {
+        return SELKIE_NODE_E_NO_REQUESTS;
+    }
+    return add_incoming(node, received, id, due) ? 0 : SELKIE_NODE_E_NO_MEMORY;
+}
+
+/* An invalid frame, or one with the ID of an open request, is dropped: no correct requester sends them. */
+static void deliver_request(selkie_node *node, struct received *received) {
+    struct selkie_node_message request = {.struct_size = sizeof request,
+                                          .number = received->number,
+                                          .sender = received->sender,
+                                          .id = local_id_of(node, received),
+                                          .scratch = node->messages.scratch_size > 0 ? received->scratch : NULL,
+                                          .redeliveries = received->redeliveries};
+    if (!frames_read_request(received->bytes, received->size, &request) ||
+        request_table_find(&node->requests.incoming, request.id) != NULL) {
+        inbox_finish(node, received);
+        return;
+    }
+    const struct requester requester = requester_of(received, node->now + request.timeout_us);
+    int error = admit_request(node, received, request.id, requester.waits_until);
+    inbox_finish(node, received);
+    if (error != 0) {
+        (void)responses_send(node, &requester, error, NULL, 0);
+        return;
+    }
+    node->stats.requests_received++;
+    node->host.request(node->host.ctx, &request);
+}
+
+static void receive_cancel(selkie_node *node, struct received *received) {
+    struct request_entry *entry = request_table_find(&node->requests.incoming, local_id_of(node, received));
+    if (entry != NULL && entry->due != NEVER) {
+        request_table_set_due(&node->requests.incoming, entry, 0);
+    }
+    inbox_finish(node, received);
+}
+
+static bool deliver_expiry(selkie_node *node) {
+    struct request_entry *entry = request_table_first(&node->requests.incoming);
+    if (entry == NULL || entry->due > node->now) {
+        return false;
+    }
+    request_table_set_due(&node->requests.incoming, entry, NEVER);
+    node->requests.awaited--;
+    if (node->host.cancelled != NULL) {
+        node->host.cancelled(node->host.ctx, entry->id);
+    }
+    return true;
+}
+
+bool responder_deliver(selkie_node *node) {
+    struct received *received = intake_next_undelivered(node, FRAME_REQUEST);
+    if (received != NULL) {
+        deliver_request(node, received);
+        return true;
+    }
+    received = intake_next_undelivered(node, FRAME_CANCEL);
+    if (received != NULL) {
+        receive_cancel(node, received);
+        return true;
+    }
+    return deliver_expiry(node);
+}
+
+void responder_free(selkie_node *node) {
+    for (struct request_entry *entry; (entry = request_table_first(&node->requests.incoming)) != NULL;) {
+        remove_incoming(node, incoming_of(entry));
+    }
+    request_table_free(node, &node->requests.incoming);
+}

@@ -1,0 +1,34 @@
+/* A set of open requests: a hash table by ID, and a binary heap by the time at which each is due. The entries are part
+ * of their owners' structs. IDs must be random or consecutive, because they are not hashed. */
+#ifndef SELKIE_NODE_REQUESTS_TABLE_H
+#define SELKIE_NODE_REQUESTS_TABLE_H
+
+#include "selkie/node.h"
+
+struct request_entry {
+    struct request_entry *next; /* in its bucket */
+    uint64_t id, due;
+    size_t index; /* in the heap */
+};
+
+struct request_table {
+    struct request_entry **heap, **buckets; /* one allocation */
+    size_t count, capacity;                 /* the capacity of each is 0 or a power of two */
+};
+
+/* Adds an entry whose `id` and `due` are set. Returns false if out of memory. */
+bool request_table_add(selkie_node *node, struct request_table *table, struct request_entry *entry);
+void request_table_remove(selkie_node *node, struct request_table *table, const struct request_entry *entry);
+void request_table_set_due(struct request_table *table, struct request_entry *entry, uint64_t due);
+
+/* Returns NULL if there is no such entry. */
+struct request_entry *request_table_find(const struct request_table *table, uint64_t id);
+
+/* Return the entry that is due first, and its time; NULL and UINT64_MAX if the table is empty. */
+struct request_entry *request_table_first(const struct request_table *table);
+uint64_t request_table_first_due(const struct request_table *table);
+
+/* Frees an empty table. */
+void request_table_free(selkie_node *node, struct request_table *table);
+
+#endif

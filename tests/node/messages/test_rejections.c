@@ -1,0 +1,126 @@
+/* Messages that their receiver rejects. */
+#include "node/ledger.h"
+
+#include "node/messages/wire.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+/* Member 1 is slow. */
+static void form(unsigned members) {
+    ledger_init(members);
+    ledger_start();
+    ledger.processes[1].is_slow = true;
+}
+
+static void reject(unsigned member, uint32_t index) {
+    selkie_node_reject(ledger_node(member), ledger.processes[member].received[index].id);
+}
+
+/* Rules: P34.27 */
+static void the_sender_is_told_and_the_next_owner_gets_nothing(void **state) {
+    (void)state;
+    for (unsigned owner = 0; owner <= 1; owner++) {
+        form(3);
+        ledger.processes[0].is_slow = true;
+        uint32_t key = ledger_key(owner == 0 ? "02" : "12");
+        for (unsigned i = 0; i < 3; i++) {
+            assert_int_equal(ledger_send_to_owner(key, 10), 0);
+        }
+        ledger_run(SELKIE_MS(50));
+        reject(owner, 1);
+        ledger_confirm(owner, 3); /* the first call counts */
+        reject(owner, 2);
+        ledger_run(SELKIE_S(1));
+        assert_string_equal(ledger_lost(SELKIE_NODE_E_REJECTED), "2");
+        assert_string_equal(ledger_received(2), "");
+        assert_int_equal(ledger_stats(owner).messages_rejected, 1);
+        assert_int_equal(ledger_stats(0).messages_lost, owner);
+        assert_int_equal(selkie_node_undelivered(ledger_node(0)), 0);
+        ledger_free();
+    }
+}
+
+/* Rules: P34.27, P34.28 */
+static void each_outcome_of_a_burst_arrives_despite_loss(void **state) {
+    (void)state;
+    for (uint32_t every = 1; every <= 100; every += 33) {
+        form(2);
+        for (uint32_t i = 0; i < LEDGER_MESSAGES; i++) {
+            assert_int_equal(ledger_send(1, 0), 0);
+        }
+        ledger_run(SELKIE_S(1));
+        ledger.network.loss_percent = 15;
+        for (uint32_t i = 0; i < LEDGER_MESSAGES; i += every) {
+            reject(1, i);
+        }
+        ledger_confirm(1, LEDGER_MESSAGES);
+        ledger_run(SELKIE_S(10));
+        assert_int_equal(ledger.lost_count, (LEDGER_MESSAGES + every - 1) / every);
+        for (uint32_t i = 0; i < ledger.lost_count; i++) {
+            assert_int_equal(ledger.lost[i].number, 1 + i * every);
+            assert_int_equal(ledger.lost[i].why, SELKIE_NODE_E_REJECTED);
+        }
+        assert_int_equal(ledger_stats(0).messages_handled, LEDGER_MESSAGES - ledger.lost_count);
+        ledger_free();
+    }
+}
+
+static void reject_odd(struct member *member, const struct selkie_node_message *message) {
+    if (message->number % 2 == 1) {
+        selkie_node_reject(member->node, message->id);
+    }
+}
+
+static void form_rejecting(void) {
+    ledger_init(2);
+    ledger.network.confirms_messages = false;
+    ledger.network.on_message = reject_odd;
+    ledger_start();
+}
+
+static void a_host_that_does_not_confirm_can_reject_in_its_callback(void **state) {
+    (void)state;
+    form_rejecting();
+    for (unsigned i = 0; i < 4; i++) {
+        assert_int_equal(ledger_send(i / 2, 0), 0);
+    }
+    ledger_run(SELKIE_S(1));
+    assert_string_equal(ledger_lost(SELKIE_NODE_E_REJECTED), "1 3");
+    ledger_free();
+}
+
+static bool clear_epoch_flag(struct network *network, struct datagram *datagram) {
+    (void)network;
+    if (ledger_is_payload(datagram, PAYLOAD_SEGMENT)) {
+        datagram->bytes[6] &= (unsigned char)~SEGMENT_HAS_EPOCH;
+    }
+    return true;
+}
+
+/* Rules: P34.27 */
+static void a_sender_of_an_earlier_version_sees_a_confirmation(void **state) {
+    (void)state;
+    form_rejecting();
+    ledger.network.on_datagram = clear_epoch_flag;
+    assert_int_equal(ledger_send(1, 0), 0);
+    ledger_run(SELKIE_S(1));
+    assert_int_equal(ledger_stats(0).messages_handled, 1);
+    ledger_free();
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_sender_is_told_and_the_next_owner_gets_nothing),
+        cmocka_unit_test(each_outcome_of_a_burst_arrives_despite_loss),
+        cmocka_unit_test(a_host_that_does_not_confirm_can_reject_in_its_callback),
+        cmocka_unit_test(a_sender_of_an_earlier_version_sees_a_confirmation),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
