@@ -17,6 +17,7 @@
 enum { SIGNAL_COUNT = 3, LEAVE_REQUESTS_MAX = 64 };
 
 struct reachability;
+struct registry;
 struct reachability_matrix;
 struct query_request;
 struct views;
@@ -31,6 +32,7 @@ struct agent {
     struct agent_options options;
     struct cluster_keys keys; /* the keys that the node has */
     char seeds[SEEDS_SIZE];   /* the configured seeds, and those added at run time */
+    struct tag_list tags;     /* as given; during maintenance, the published weight differs */
     uint64_t start_ms;        /* in loop time */
     uint64_t started_at;      /* in seconds since the Unix epoch */
     uv_loop_t loop;
@@ -42,6 +44,7 @@ struct agent {
     char http_token[HTTP_TOKEN_SIZE];         /* required for the API over TCP; "": none */
     struct dns *dns;                          /* NULL: off */
     struct seed_search *searches;             /* the programs that list hosts to join */
+    struct registry *registry;                /* NULL: not used yet */
     struct watchdog *watchdog;                /* NULL: systemd does not watch the agent */
     uv_signal_t signals[SIGNAL_COUNT];
     bool is_leaving;

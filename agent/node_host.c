@@ -6,6 +6,7 @@
 #include "agent/events/notify.h"
 #include "agent/join/seed_search.h"
 #include "agent/member_keys.h"
+#include "agent/registry/registry.h"
 #include "agent/serve.h"
 
 #include <stdlib.h>
@@ -73,6 +74,7 @@ static void on_left(void *ctx, bool heard) {
     services_stop(agent);
     seed_search_stop(agent);
     accusers_clear(&agent->accused);
+    registry_stop(agent);
     serve_stop(agent);
     watchdog_stop(agent->watchdog);
     for (size_t i = 0; i < SIGNAL_COUNT; i++) {

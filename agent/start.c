@@ -1,7 +1,9 @@
 #include "agent/start.h"
 
 #include "agent/banner.h"
+#include "agent/maintenance.h"
 #include "agent/member_keys.h"
+#include "agent/registry/registry.h"
 #include "agent/serve.h"
 #include "agent/settings/member.h"
 #include "agent/settings/profile.h"
@@ -93,5 +95,12 @@ bool start_member(struct agent *agent, const struct selkie_host *host, const cha
 }
 
 bool start_agent(struct agent *agent, const struct selkie_host *host, struct error *error) {
-    return start_member(agent, host, agent->options.bind, error) && start_joining(agent, error) && serve(agent, error);
+    if (!start_member(agent, host, agent->options.bind, error)) {
+        return false;
+    }
+    registry_restore(agent);
+    if (maintenance_is_on(agent)) {
+        maintenance_log_state(agent);
+    }
+    return start_joining(agent, error) && serve(agent, error);
 }

@@ -124,6 +124,22 @@ BODIES = {
     ),
     "raise-term": ("", '{"term": 0}', '{"term": 5}'),
     "drain": ("{}", '{"service": "none"}', ""),
+    "register": (
+        '{"service": "web:10.0.0.9:80", "tags": ["a", "b"], "weight": 2, "strict": true, "ttl_s": 60}',
+        *['{"service": "db:1", "attached": true, "resumed": true, "strict": false}'] * 2,
+        *("", "{}", '{"service": "web"}', '{"services": 1}'),
+        *(
+            '{"service": "web:80", %s}' % field
+            for field in ('"tags": 1', '"tags": [1]', '"weight": "1"', '"strict": 1', '"check": "/bin/true"')
+            + ('"check_every_s": 1', '"check_grace_s": -1', '"ttl_s": 0', '"attached": 1')
+            + ('"attached": true, "ttl_s": 5',)
+        ),
+    ),
+    "deregister": ("", "{}", '{"service": "-"}', '{"service": "web"}'),
+    "maintenance": (
+        *("", "{}", '{"enabled": true}', '{"enabled": true, "reason": "a"}', '{"enabled": false}'),
+        *('{"enabled": true, "reason": %s}' % reason for reason in ("1", '"\\n"', '"%s"' % ("x" * 101))),
+    ),
     "tags": ("", '{"a": "\\n"}'),
 }
 

@@ -42,6 +42,9 @@ void post_query(struct agent *agent, struct http_request *request);
 void post_monitor(struct agent *agent, struct http_request *request);
 void post_drain(struct agent *agent, struct http_request *request);
 void post_undrain(struct agent *agent, struct http_request *request);
+void post_maintenance(struct agent *agent, struct http_request *request);
+void post_register(struct agent *agent, struct http_request *request);
+void post_deregister(struct agent *agent, struct http_request *request);
 void patch_tags(struct agent *agent, struct http_request *request);
 
 #endif

@@ -296,28 +296,33 @@ static unsigned read_head(int file) {
     return 0;
 }
 
-static bool begin_stream(int file, const char *method, const char *target, const json_t *body, struct error *error) {
+/* Returns the status, as read_head does. Any status but 200 sets the error. */
+static unsigned begin_stream(int file, const char *method, const char *target, const json_t *body,
+                             struct error *error) {
     unsigned status = send_request(file, method, target, body) ? read_head(file) : 0;
     if (status == 0) {
-        return set_no_response_error(errno, error);
-    }
-    if (status != 200) {
+        set_no_response_error(errno, error);
+    } else if (status != 200) {
         json_t *answer = read_json_until(file, EOF);
         set_refusal_error(answer, error);
         json_decref(answer);
     }
-    return status == 200;
+    return status;
 }
 
 int client_stream_open(const struct client_options *options, const char *method, const char *target, json_t *body,
                        int *code, struct error *error) {
     int file = connect_to_agent(options, code, error);
-    if (file >= 0 && !begin_stream(file, method, target, body, error)) {
-        close(file);
-        file = -1;
-    }
+    unsigned status = file >= 0 ? begin_stream(file, method, target, body, error) : 0;
     json_decref(body);
-    return file;
+    if (file < 0 || status == 200) {
+        return file;
+    }
+    if (options->will_retry && (status == 0 || status == 503)) {
+        *code = EXIT_NO_AGENT;
+    }
+    close(file);
+    return -1;
 }
 
 json_t *client_stream_read(int file) {

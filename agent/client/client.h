@@ -13,6 +13,7 @@ struct client_options {
     bool help;
     bool takes_long; /* the response may take up to a minute */
     unsigned wait_s; /* the timeout for any other response; 0: the default */
+    bool will_retry; /* for streams: an agent that is busy, leaving or silent also gives EXIT_NO_AGENT */
 };
 
 /* The `main` of all client commands. Parses the command line into the command's options, and calls its `run`, which

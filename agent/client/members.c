@@ -11,7 +11,7 @@
 #include <time.h>
 #include <unistd.h>
 
-enum { PATTERN_SIZE = 256, COLUMNS_WITHOUT_SERVICES = 6 };
+enum { PATTERN_SIZE = 256, FIXED_COLUMNS = 6 };
 
 #define WATCH_PAUSE_MS 500
 
@@ -80,7 +80,7 @@ static char *format_tags(const json_t *member) {
     return text;
 }
 
-/* "metrics:9100, web:8080 failing" */
+/* "db:172.17.0.2:5432, web:8080 failing" */
 static char *format_services(const json_t *member) {
     size_t i;
     const json_t *service;
@@ -97,15 +97,26 @@ static char *format_services(const json_t *member) {
     return text;
 }
 
-static bool have_services(const json_t *members) {
+/* The reason; "yes" if there is none, and "" outside maintenance. */
+static const char *format_maintenance(const json_t *member) {
+    const char *reason = json_string_value(json_object_get(member, "maintenance"));
+    return reason == NULL ? "" : *reason != '\0' ? reason : "yes";
+}
+
+/* The columns that appear only if a member has something to show there. */
+struct optional_columns {
+    bool services, maintenance;
+};
+
+static struct optional_columns choose_columns(const json_t *members) {
+    struct optional_columns columns = {false, false};
     size_t i;
     const json_t *member;
     json_array_foreach(members, i, member) {
-        if (json_array_size(json_object_get(member, "services")) > 0) {
-            return true;
-        }
+        columns.services |= json_array_size(json_object_get(member, "services")) > 0;
+        columns.maintenance |= *format_maintenance(member) != '\0';
     }
-    return false;
+    return columns;
 }
 
 /* What needs attention comes first. */
@@ -126,7 +137,7 @@ static int compare(const void *a, const void *b) {
                        : strcmp(member_text(first, "address"), member_text(second, "address"));
 }
 
-static void add_member(struct table *table, const json_t *member) {
+static void add_member(struct table *table, const json_t *member, struct optional_columns optional) {
     char rtt[HUMAN_TEXT_SIZE], since[SINCE_TEXT_SIZE], *tags = format_tags(member), *services = format_services(member);
     table_add(table, member_text(member, "name"));
     table_add(table, member_text(member, "address"));
@@ -134,17 +145,21 @@ static void add_member(struct table *table, const json_t *member) {
     table_add(table, member_since(member, since));
     table_add(table, json_is_true(json_object_get(member, "self")) ? "self" : member_rtt(member, rtt));
     table_add(table, tags);
-    if (table->columns > COLUMNS_WITHOUT_SERVICES) {
+    if (optional.services) {
         table_add(table, services);
+    }
+    if (optional.maintenance) {
+        table_add(table, format_maintenance(member));
     }
     free(services);
     free(tags);
 }
 
 static void print_table(const json_t *members) {
-    static const char *const titles[] = {"NAME", "ADDRESS", "STATUS", "SINCE", "RTT", "TAGS", "SERVICES"};
+    static const char *const titles[FIXED_COLUMNS] = {"NAME", "ADDRESS", "STATUS", "SINCE", "RTT", "TAGS"};
     struct table table;
-    unsigned columns = COLUMNS_WITHOUT_SERVICES + have_services(members);
+    struct optional_columns optional = choose_columns(members);
+    unsigned columns = (unsigned)(FIXED_COLUMNS + optional.services + optional.maintenance);
     size_t count = json_array_size(members);
     json_t **sorted = memory_zeroed(count + 1, sizeof *sorted);
     for (size_t i = 0; i < count; i++) {
@@ -152,11 +167,17 @@ static void print_table(const json_t *members) {
     }
     qsort(sorted, count, sizeof *sorted, compare);
     table_begin(&table, columns, columns);
-    for (size_t i = 0; i < columns; i++) {
+    for (size_t i = 0; i < FIXED_COLUMNS; i++) {
         table_add(&table, titles[i]);
     }
+    if (optional.services) {
+        table_add(&table, "SERVICES");
+    }
+    if (optional.maintenance) {
+        table_add(&table, "MAINTENANCE");
+    }
     for (size_t i = 0; i < count; i++) {
-        add_member(&table, sorted[i]);
+        add_member(&table, sorted[i], optional);
     }
     table_end(&table, stdout);
     free(sorted);

@@ -75,10 +75,23 @@ static int get_tag(const struct client_options *options, struct words words, str
 
 /* ---- Changing ---- */
 
+/* During maintenance, the agent publishes the weight 0 instead of the weight that it was given. */
+static void explain_weight(const json_t *given, const json_t *published) {
+    bool is_published = json_is_null(given) ? published == NULL : json_equal(given, published);
+    if (given != NULL && !is_published) {
+        fprintf(stderr,
+                "selkie tags: the weight changes after `selkie undrain --all`, since this machine is in maintenance\n");
+    }
+}
+
 /* Send the changes: an object with the value of each tag, or null. It is freed. */
 static int change_tags(const struct client_options *options, json_t *changes, struct error *error) {
     int code;
-    json_t *answer = client_request(options, "PATCH", "/v1/tags", changes, &code, error);
+    json_t *answer = client_request(options, "PATCH", "/v1/tags", json_incref(changes), &code, error);
+    if (answer != NULL) {
+        explain_weight(json_object_get(changes, "weight"), json_object_get(json_object_get(answer, "tags"), "weight"));
+    }
+    json_decref(changes);
     if (answer == NULL) {
         return code;
     }

@@ -1,6 +1,7 @@
 #include "agent/settings/member.h"
 
 #include "agent/events/notify.h"
+#include "agent/maintenance.h"
 #include "agent/own_member.h"
 #include "agent/settings/address_text.h"
 #include "cli/memory.h"
@@ -14,6 +15,10 @@ enum { SPARE = 16 * SELKIE_DATA_MAX };
 /* ---- Tags ---- */
 
 void member_get_tags(const struct agent *agent, struct tag_list *tags) {
+    *tags = agent->tags;
+}
+
+static void get_published_tags(const struct agent *agent, struct tag_list *tags) {
     struct selkie_node_member self = own_member(agent->member.node);
     struct error ignored;
     *tags = (struct tag_list){""};
@@ -88,24 +93,36 @@ static bool check_size(const struct agent *agent, const struct tag_list *tags, s
 }
 
 /* The rollback needs memory, even if running out of it was the error. */
-bool member_set_tags(struct agent *agent, const struct tag_list *before, const struct tag_list *after,
-                     struct error *error) {
-    struct tag_list old, new, reached;
+static bool publish_tags(struct agent *agent, const struct tag_list *tags, struct error *error) {
+    struct tag_list old, new = *tags, reached;
     struct error ignored;
-    member_get_tags(agent, &old);
-    new = old;
-    if (!merge(&new, before, after, error) || !check_size(agent, &new, error)) {
+    get_published_tags(agent, &old);
+    if ((maintenance_is_on(agent) && !tag_list_set(&new, "weight=0", error)) || !check_size(agent, &new, error)) {
         return false;
     }
     void *spare = memory_try_malloc(SPARE);
     bool good = spare != NULL ? change_tags(agent, &old, &new, error) : error_set(error, "out of memory");
     free(spare);
     if (!good) {
-        member_get_tags(agent, &reached);
+        get_published_tags(agent, &reached);
         (void)change_tags(agent, &reached, &old, &ignored);
     }
     notify_own_data(agent);
     return good;
+}
+
+bool member_set_tags(struct agent *agent, const struct tag_list *before, const struct tag_list *after,
+                     struct error *error) {
+    struct tag_list tags = agent->tags;
+    if (!merge(&tags, before, after, error) || !publish_tags(agent, &tags, error)) {
+        return false;
+    }
+    agent->tags = tags;
+    return true;
+}
+
+bool member_publish_tags(struct agent *agent, struct error *error) {
+    return publish_tags(agent, &agent->tags, error);
 }
 
 /* ---- Seeds ---- */

@@ -4,12 +4,16 @@
 
 #include "agent/agent_state.h"
 
-/* Copies the node's current tags. */
+/* Copies the tags that the settings and `selkie tags` have given this member. */
 void member_get_tags(const struct agent *agent, struct tag_list *tags);
 
-/* Applies the differences between these lists to the node's tags. On error, nothing changes. */
+/* Applies the differences between these lists to those tags, and publishes them. On error, nothing changes. */
 bool member_set_tags(struct agent *agent, const struct tag_list *before, const struct tag_list *after,
                      struct error *error);
+
+/* Publishes the tags again. During maintenance, the published weight is 0, which keeps jobs and keys away from this
+ * member even on agents of version 0.2. On error, nothing changes. */
+bool member_publish_tags(struct agent *agent, struct error *error);
 
 /* Replaces the seeds with this comma-separated list. */
 bool member_set_seeds(struct agent *agent, const char *seeds, struct error *error);

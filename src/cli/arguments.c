@@ -112,6 +112,8 @@ static bool parse(struct arguments *arguments, const struct setting_groups *grou
     for (int at = 1; at < argc; at++) {
         if (has_more_flags && strcmp(argv[at], "--") == 0) {
             has_more_flags = false;
+            arguments->has_literals = true;
+            arguments->literal_count = (size_t)(argc - at - 1);
             value_before = NULL;
         } else if (!has_more_flags || (dashes_of(argv[at]) == 0 && (argv[at][0] != '-' || argv[at][1] == '\0'))) {
             take_word(arguments, argv[at], value_before);

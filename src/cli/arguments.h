@@ -22,6 +22,8 @@ struct arguments {
     size_t flag_count, flag_room;
     struct argument_word *words;
     size_t word_count, word_room;
+    bool has_literals;    /* `--` was given */
+    size_t literal_count; /* how many of the words come after it */
 };
 
 /* argv[0] is skipped. The texts of argv must outlive the arguments. Free them after an error, too. */

@@ -1,0 +1,188 @@
+#include "agent/registry/definition.h"
+
+#include "cli/suggestion.h"
+#include "cli/value.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+enum field_type { FIELD_TEXT, FIELD_TEXTS, FIELD_COUNT, FIELD_SECONDS, FIELD_SWITCH };
+
+/* The fields that stand for options of an instance. None of the options can name a program. */
+static const struct field {
+    const char *name, *option;
+    enum field_type type;
+} fields[] = {{"tags", "tag", FIELD_TEXTS},
+              {"weight", "weight", FIELD_COUNT},
+              {"strict", "strict", FIELD_SWITCH},
+              {"check", "check", FIELD_TEXT},
+              {"check_path", "check-path", FIELD_TEXT},
+              {"check_port", "check-port", FIELD_COUNT},
+              {"check_host", "check-host", FIELD_TEXT},
+              {"check_status", "check-status", FIELD_TEXT},
+              {"check_every_s", "check-every", FIELD_SECONDS},
+              {"check_timeout_s", "check-timeout", FIELD_SECONDS},
+              {"check_failures", "check-failures", FIELD_COUNT},
+              {"check_grace_s", "check-grace", FIELD_SECONDS}};
+enum { FIELDS_SIZE = sizeof fields / sizeof *fields };
+
+/* ---- Reading ---- */
+
+static bool is_given(const json_t *value) {
+    return value != NULL && !json_is_null(value);
+}
+
+static bool read_seconds(const json_t *value, uint64_t *us) {
+    double number = json_number_value(value) * 1e6;
+    bool is_valid = json_is_number(value) && number >= 0 && number <= (double)DURATION_MAX_US;
+    *us = is_valid ? (uint64_t)(number + 0.5) : 0;
+    return is_valid;
+}
+
+bool definition_read_ttl(const json_t *value, uint64_t *ttl_us, struct error *error) {
+    *ttl_us = 0;
+    return !is_given(value) || (read_seconds(value, ttl_us) && *ttl_us >= DEFINITION_TTL_MIN_US) ||
+           error_set(error, "\"ttl_s\": a number of seconds is expected, from 1 second to 366 days");
+}
+
+/* Returns the value as the option would have it in the settings, or NULL if the value has another type. */
+static const char *format_value(char text[VALUE_TEXT_SIZE], enum field_type type, const json_t *value) {
+    uint64_t us;
+    switch (type) {
+    case FIELD_COUNT:
+        snprintf(text, VALUE_TEXT_SIZE, "%" PRId64, (int64_t)json_integer_value(value));
+        return json_is_integer(value) ? text : NULL;
+    case FIELD_SECONDS:
+        return read_seconds(value, &us) ? format_duration(text, us) : NULL;
+    case FIELD_SWITCH:
+        return json_is_true(value) ? "yes" : json_is_false(value) ? "no" : NULL;
+    case FIELD_TEXT:
+    case FIELD_TEXTS:
+    default:
+        return json_string_value(value);
+    }
+}
+
+static bool refuse_type(const struct field *field, struct error *error) {
+    static const char *const expected[] = {[FIELD_TEXT] = "a string",
+                                           [FIELD_TEXTS] = "a list of strings",
+                                           [FIELD_COUNT] = "a whole number",
+                                           [FIELD_SECONDS] = "a number of seconds",
+                                           [FIELD_SWITCH] = "true or false"};
+    return error_set(error, "\"%s\": %s is expected", field->name, expected[field->type]);
+}
+
+static bool read_value(struct instance_spec *spec, const struct field *field, const json_t *value,
+                       struct error *error) {
+    char buffer[VALUE_TEXT_SIZE];
+    const char *text = format_value(buffer, field->type, value);
+    return text != NULL ? instance_spec_set(spec, field->option, text, error) : refuse_type(field, error);
+}
+
+static bool read_field(struct instance_spec *spec, const struct field *field, const json_t *value,
+                       struct error *error) {
+    if (field->type != FIELD_TEXTS) {
+        return read_value(spec, field, value, error);
+    }
+    bool good = json_is_array(value) || refuse_type(field, error);
+    for (size_t i = 0; good && i < json_array_size(value); i++) {
+        good = read_value(spec, field, json_array_get(value, i), error);
+    }
+    return good;
+}
+
+static bool check_name(const char *name, struct error *error) {
+    enum { OTHERS = 4 };
+    const char *known[OTHERS + FIELDS_SIZE + 1] = {"service", "ttl_s", "attached", "resumed"};
+    for (size_t i = 0; i < FIELDS_SIZE; i++) {
+        known[OTHERS + i] = fields[i].name;
+    }
+    for (size_t i = 0; known[i] != NULL; i++) {
+        if (strcmp(known[i], name) == 0) {
+            return true;
+        }
+    }
+    return suggestion_refuse("field", name, known, error);
+}
+
+static bool read_spec(struct instance_spec *spec, const json_t *object, struct error *error) {
+    const char *service = json_string_value(json_object_get(object, "service"));
+    if (service == NULL) {
+        return error_set(error, "\"service\" is expected: NAME:PORT or NAME:ADDRESS:PORT, such as \"web:8080\"");
+    }
+    bool good = instance_spec_init(spec, service, error);
+    for (size_t i = 0; good && i < FIELDS_SIZE; i++) {
+        const json_t *value = json_object_get(object, fields[i].name);
+        good = !is_given(value) || read_field(spec, &fields[i], value, error);
+    }
+    return good && instance_spec_validate(spec, error);
+}
+
+static bool read_switch(const json_t *object, const char *name, bool *is_on, struct error *error) {
+    const json_t *value = json_object_get(object, name);
+    *is_on = json_is_true(value);
+    return !is_given(value) || json_is_boolean(value) || error_set(error, "\"%s\": true or false is expected", name);
+}
+
+bool definition_read(struct definition *definition, json_t *object, struct error *error) {
+    const char *name;
+    json_t *value;
+    json_object_foreach(object, name, value) {
+        if (!check_name(name, error)) {
+            return false;
+        }
+    }
+    return read_spec(&definition->spec, object, error) &&
+           read_switch(object, "attached", &definition->is_attached, error) &&
+           read_switch(object, "resumed", &definition->is_resumed, error) &&
+           definition_read_ttl(json_object_get(object, "ttl_s"), &definition->ttl_us, error) &&
+           (!definition->is_attached || definition->ttl_us == 0 ||
+            error_set(error, "\"ttl_s\" and \"attached\" cannot be used together"));
+}
+
+/* ---- Describing ---- */
+
+static void put_text(json_t *object, const char *name, const char *text) {
+    json_put(object, name, text[0] != '\0' ? json_text(text) : json_null());
+}
+
+static void put_count(json_t *object, const char *name, uint64_t count) {
+    json_put(object, name, count != 0 ? json_count(count) : json_null());
+}
+
+static void put_seconds(json_t *object, const char *name, uint64_t us) {
+    json_put(object, name, us != 0 ? json_seconds(us) : json_null());
+}
+
+static json_t *describe_tags(const char *tags) {
+    json_t *list = json_array();
+    for (size_t length; *tags != '\0'; tags += length + (tags[length] == ',')) {
+        length = strcspn(tags, ",");
+        json_append(list, json_bytes(tags, length));
+    }
+    return list;
+}
+
+json_t *definition_describe(const struct definition *definition) {
+    const struct instance_spec *spec = &definition->spec;
+    const struct check_options *check = &spec->check_options;
+    char id[INSTANCE_ID_SIZE];
+    json_t *object = json_object();
+    put_text(object, "service", instance_id_format(&spec->id, id));
+    json_put(object, "tags", describe_tags(spec->tags));
+    put_count(object, "weight", spec->weight);
+    json_put(object, "strict", json_boolean(spec->is_strict));
+    put_text(object, "check", spec->has_tcp_check ? "tcp" : "");
+    put_text(object, "check_path", spec->check_path);
+    put_count(object, "check_port", spec->check_port);
+    put_text(object, "check_host", check->host);
+    put_text(object, "check_status", check->statuses);
+    put_seconds(object, "check_every_s", check->every_ms * 1000);
+    put_seconds(object, "check_timeout_s", check->timeout_ms * 1000);
+    put_count(object, "check_failures", check->failures);
+    put_seconds(object, "check_grace_s", check->grace_ms * 1000);
+    put_seconds(object, "ttl_s", definition->ttl_us);
+    json_put(object, "attached", json_boolean(definition->is_attached));
+    json_put(object, "resumed", json_boolean(definition->is_resumed));
+    return object;
+}

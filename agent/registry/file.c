@@ -1,0 +1,129 @@
+#include "agent/registry/file.h"
+
+#include "cli/memory.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+enum { VERSION = 1, SET_ASIDE_MAX = 100 };
+
+/* ---- Reading ---- */
+
+static bool read_entry(struct definition *definition, const json_t *entry, struct error *error) {
+    const char *words = json_string_value(json_object_get(entry, "instance"));
+    *definition = (struct definition){.is_resumed = true};
+    if (words == NULL) {
+        return error_set(error, "\"instance\" is expected");
+    }
+    return instance_spec_read(&definition->spec, words, error) &&
+           definition_read_ttl(json_object_get(entry, "ttl_s"), &definition->ttl_us, error);
+}
+
+static enum registry_file_state read_contents(const json_t *contents, registry_file_on_entry *on_entry, void *context,
+                                              struct error *error) {
+    json_int_t version = json_integer_value(json_object_get(contents, "version"));
+    const json_t *entries = json_object_get(contents, "registrations");
+    enum registry_file_state state = REGISTRY_FILE_INTACT;
+    if (version > VERSION) {
+        error_set(error, "a later version of selkie wrote it");
+        return REGISTRY_FILE_UNUSABLE;
+    }
+    if (version != VERSION || !json_is_array(entries)) {
+        error_set(error, "\"version\" and \"registrations\" are expected");
+        return REGISTRY_FILE_DAMAGED;
+    }
+    for (size_t i = 0; i < json_array_size(entries); i++) {
+        struct definition definition;
+        if (read_entry(&definition, json_array_get(entries, i), error)) {
+            on_entry(context, &definition);
+        } else {
+            error_prefix(error, "entry %zu: ", i + 1);
+            state = REGISTRY_FILE_DAMAGED;
+        }
+    }
+    return state;
+}
+
+/* Returns NULL and sets errno on error. O_NONBLOCK keeps a FIFO from blocking the agent. */
+static FILE *open_regular(const char *path) {
+    struct stat about;
+    int file = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    if (file < 0) {
+        return NULL;
+    }
+    bool is_known = fstat(file, &about) == 0;
+    FILE *stream = is_known && S_ISREG(about.st_mode) ? fdopen(file, "r") : NULL;
+    if (stream == NULL) {
+        close(file);
+        errno = is_known && S_ISDIR(about.st_mode) ? EISDIR : EINVAL;
+    }
+    return stream;
+}
+
+enum registry_file_state registry_file_read(const char *path, registry_file_on_entry *on_entry, void *context,
+                                            struct error *error) {
+    json_error_t invalid;
+    FILE *stream = open_regular(path);
+    if (stream == NULL) {
+        int why = errno;
+        error_set(error, "%s", strerror(why));
+        return why == ENOENT ? REGISTRY_FILE_INTACT : REGISTRY_FILE_UNUSABLE;
+    }
+    json_t *contents = json_loadf(stream, JSON_REJECT_DUPLICATES, &invalid);
+    (void)fclose(stream);
+    if (contents == NULL) { /* invalid.text quotes the file, where a check's path may hold a secret */
+        error_set(error, "line %d is not valid JSON", invalid.line);
+        return REGISTRY_FILE_DAMAGED;
+    }
+    enum registry_file_state state = read_contents(contents, on_entry, context, error);
+    json_decref(contents);
+    return state;
+}
+
+char *registry_file_set_aside(const char *path, struct error *error) {
+    size_t size = strlen(path) + sizeof ".damaged-100";
+    char *name = memory_zeroed(size, 1);
+    struct stat about;
+    int why = EEXIST;
+    for (int number = 1; number <= SET_ASIDE_MAX && why == EEXIST; number++) {
+        snprintf(name, size, "%s.damaged-%d", path, number);
+        if (lstat(name, &about) != 0) {
+            why = rename(path, name) == 0 ? 0 : errno;
+        }
+    }
+    if (why != 0) {
+        error_set(error, "it is damaged, and cannot be renamed: %s", strerror(why));
+        free(name);
+        return NULL;
+    }
+    return name;
+}
+
+/* ---- Writing ---- */
+
+json_t *registry_file_entry(const struct definition *definition) {
+    char *words = instance_spec_format(&definition->spec);
+    json_t *entry = json_object();
+    json_put(entry, "instance", json_text(words));
+    if (definition->ttl_us != 0) {
+        json_put(entry, "ttl_s", json_seconds(definition->ttl_us));
+    }
+    free(words);
+    return entry;
+}
+
+char *registry_file_format(json_t *entries) {
+    json_t *contents = json_object();
+    json_put(contents, "version", json_count(VERSION));
+    json_put(contents, "registrations", entries);
+    char *text = json_dumps(contents, JSON_INDENT(1) | JSON_REAL_PRECISION(14));
+    json_decref(contents);
+    if (text == NULL) {
+        memory_exhausted();
+    }
+    return text;
+}

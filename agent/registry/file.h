@@ -1,0 +1,32 @@
+/* The file with the stored registrations. Each `instance` has the syntax of the setting `service`:
+ *
+ *     {"version": 1, "registrations": [{"instance": "web:8080 tag=canary", "ttl_s": 30}]}
+ *
+ * Readers ignore fields that they do not know. The version changes only if that would be wrong. */
+#ifndef SELKIE_AGENT_REGISTRY_FILE_H
+#define SELKIE_AGENT_REGISTRY_FILE_H
+
+#include "agent/registry/definition.h"
+
+enum registry_file_state {
+    REGISTRY_FILE_INTACT,   /* also if it does not exist */
+    REGISTRY_FILE_DAMAGED,  /* its valid entries, if any, were read */
+    REGISTRY_FILE_UNUSABLE, /* it cannot be opened, or is of a later version. It may be intact, so leave it alone */
+};
+
+typedef void registry_file_on_entry(void *context, const struct definition *definition);
+
+/* Calls `on_entry` for each valid entry. Unless the file is intact, `error` says what is wrong. */
+enum registry_file_state registry_file_read(const char *path, registry_file_on_entry *on_entry, void *context,
+                                            struct error *error);
+
+/* Renames a damaged file to a name that is not in use. Returns that name, which the caller frees, or NULL. */
+char *registry_file_set_aside(const char *path, struct error *error);
+
+/* Returns an entry, for the list that registry_file_format takes. */
+json_t *registry_file_entry(const struct definition *definition);
+
+/* Returns the contents of a file with these entries, and frees the list. The caller frees the text. */
+char *registry_file_format(json_t *entries);
+
+#endif

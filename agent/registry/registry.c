@@ -1,0 +1,318 @@
+#include "agent/registry/registry.h"
+
+#include "agent/agent_state.h"
+#include "agent/registry/file.h"
+#include "cli/memory.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#define FILE_SUFFIX ".registrations"
+
+struct registration {
+    struct registration *next;
+    struct agent *agent;
+    struct definition definition;
+    bool is_offered;             /* false: it could not be restored, but stays in the file for the next start */
+    uint64_t expires_ms;         /* in loop time; only with a TTL */
+    struct http_request *stream; /* of an attached registration, until it ends */
+    bool is_dismissed;           /* the agent is ending the stream, and removes the registration itself */
+};
+
+struct registry {
+    struct registration *first; /* oldest first */
+    uv_timer_t expiry;
+    struct writer *writer;  /* NULL: nothing is stored */
+    struct error no_writer; /* why */
+};
+
+static struct registry *registry_of(struct agent *agent) {
+    if (agent->registry == NULL) {
+        agent->registry = memory_zeroed(1, sizeof *agent->registry);
+        (void)uv_timer_init(&agent->loop, &agent->registry->expiry);
+        agent->registry->expiry.data = agent;
+        error_set(&agent->registry->no_writer, "the agent has no --snapshot, next to which it stores registrations");
+    }
+    return agent->registry;
+}
+
+/* ---- The list ---- */
+
+/* Returns the link to the registration, or else the end of the list. */
+static struct registration **find_link(struct registry *registry, const struct instance_id *id) {
+    struct registration **at = &registry->first;
+    while (*at != NULL && !instance_id_equal(&(*at)->definition.spec.id, id)) {
+        at = &(*at)->next;
+    }
+    return at;
+}
+
+/* Adds or replaces a registration in the list, and starts its TTL. */
+static struct registration *put_registration(struct agent *agent, const struct definition *definition,
+                                             bool is_offered) {
+    struct registration **at = find_link(agent->registry, &definition->spec.id);
+    if (*at == NULL) {
+        *at = memory_zeroed(1, sizeof **at);
+    }
+    (*at)->agent = agent;
+    (*at)->definition = *definition;
+    (*at)->is_offered = is_offered;
+    (*at)->expires_ms = uv_now(&agent->loop) + definition->ttl_us / 1000;
+    return *at;
+}
+
+static void remove_registration(struct registration **at, const char *why) {
+    struct registration *registration = *at;
+    struct agent *agent = registration->agent;
+    const struct instance_id *id = &registration->definition.spec.id;
+    char text[INSTANCE_ID_SIZE];
+    struct error error;
+    *at = registration->next;
+    log_write(&agent->options.log, SELKIE_LOG_INFO, "deregistered %s%s", instance_id_format(id, text), why);
+    if (registration->is_offered && !services_deregister(agent, id, &error) && !agent->is_leaving) {
+        log_write(&agent->options.log, SELKIE_LOG_ERROR, "cannot remove %s: %s", text, error.text);
+    }
+    free(registration);
+}
+
+static void save(const struct registry *registry) {
+    if (registry->writer == NULL) {
+        return;
+    }
+    json_t *entries = json_array();
+    for (const struct registration *each = registry->first; each != NULL; each = each->next) {
+        if (!each->definition.is_attached) {
+            json_append(entries, registry_file_entry(&each->definition));
+        }
+    }
+    writer_set(registry->writer, registry_file_format(entries));
+}
+
+/* ---- TTLs ---- */
+
+static void on_expiry(uv_timer_t *timer);
+
+static void schedule_expiry(struct registry *registry) {
+    uint64_t now_ms = uv_now(registry->expiry.loop), next_ms = UINT64_MAX;
+    for (const struct registration *each = registry->first; each != NULL; each = each->next) {
+        if (each->definition.ttl_us != 0 && each->expires_ms < next_ms) {
+            next_ms = each->expires_ms;
+        }
+    }
+    if (next_ms != UINT64_MAX) {
+        (void)uv_timer_start(&registry->expiry, on_expiry, next_ms > now_ms ? next_ms - now_ms : 0, 0);
+    }
+}
+
+/* While the agent leaves, it refuses renewals. So nothing expires then. */
+static void on_expiry(uv_timer_t *timer) {
+    struct agent *agent = timer->data;
+    bool has_removed = false;
+    if (agent->is_leaving) {
+        return;
+    }
+    for (struct registration **at = &agent->registry->first; *at != NULL;) {
+        if ((*at)->definition.ttl_us != 0 && (*at)->expires_ms <= uv_now(&agent->loop)) {
+            remove_registration(at, ": its TTL has expired");
+            has_removed = true;
+        } else {
+            at = &(*at)->next;
+        }
+    }
+    if (has_removed) {
+        save(agent->registry);
+    }
+    schedule_expiry(agent->registry);
+}
+
+/* ---- Attached registrations ---- */
+
+static void on_stream_ended(void *context) {
+    struct registration *registration = context;
+    struct registry *registry = registration->agent->registry;
+    registration->stream = NULL;
+    if (!registration->is_dismissed) {
+        remove_registration(find_link(registry, &registration->definition.spec.id), ": its client has disconnected");
+    }
+}
+
+/* This may free the registration, if the client has gone already. */
+static void begin_stream(struct registration *registration, struct http_request *request) {
+    char id[INSTANCE_ID_SIZE], line[INSTANCE_ID_SIZE + 64];
+    snprintf(line, sizeof line, "{\"event\": \"registered\", \"id\": \"%s\"}\n",
+             instance_id_format(&registration->definition.spec.id, id)); /* an id needs no escaping */
+    registration->stream = request;
+    http_begin_lines(request, "application/x-ndjson", line, on_stream_ended, registration);
+}
+
+/* Sends a last line, which tells the client not to register again. */
+static void dismiss_client(struct registration *registration) {
+    registration->is_dismissed = true;
+    (void)http_send_line(registration->stream, "{\"event\": \"deregistered\"}"); /* may call on_stream_ended */
+    if (registration->stream != NULL) {
+        http_end_lines(registration->stream);
+    }
+}
+
+/* ---- Requests ---- */
+
+static bool is_same_definition(const struct definition *a, const struct definition *b) {
+    json_t *first = registry_file_entry(a), *second = registry_file_entry(b);
+    bool is_same = json_equal(first, second);
+    json_decref(first);
+    json_decref(second);
+    return is_same;
+}
+
+/* The snapshot remembers drained instances. A wrapper that drained its instance while the machine shut down must not
+ * leave the next command on that port drained. */
+static void forget_earlier_drain(struct agent *agent, const char *id) {
+    struct error error;
+    if (!services_drain(agent, id, false, &error)) {
+        log_write(&agent->options.log, SELKIE_LOG_ERROR, "cannot undrain %s: %s", id, error.text);
+    }
+}
+
+enum registry_result registry_add(struct agent *agent, const struct definition *definition,
+                                  struct http_request *request, struct error *error) {
+    struct registry *registry = registry_of(agent);
+    const struct registration *old = *find_link(registry, &definition->spec.id);
+    char id[INSTANCE_ID_SIZE];
+    instance_id_format(&definition->spec.id, id);
+    if (old != NULL && (old->definition.is_attached || definition->is_attached)) {
+        error_set(error, "%s is registered already%s: `selkie deregister %s` removes that registration", id,
+                  old->definition.is_attached ? ", for a running command" : "", id);
+        return REGISTRY_CONFLICT;
+    }
+    if (!services_register(agent, &definition->spec, error)) {
+        return REGISTRY_REFUSED;
+    }
+    if (old == NULL && !definition->is_resumed) {
+        forget_earlier_drain(agent, id);
+    }
+    bool is_renewal = old != NULL && old->is_offered && is_same_definition(&old->definition, definition);
+    struct registration *registration = put_registration(agent, definition, true);
+    if (!is_renewal) {
+        log_write(&agent->options.log, SELKIE_LOG_INFO, "registered %s", id);
+    }
+    if (definition->is_attached) {
+        begin_stream(registration, request);
+    } else if (!is_renewal) {
+        save(registry);
+    }
+    schedule_expiry(registry);
+    return is_renewal ? REGISTRY_RENEWED : REGISTRY_CHANGED;
+}
+
+static bool is_selected(const struct instance_id *id, const struct instance_id *selector) {
+    return selkie_inet_port(&selector->address) == 0 ? strcasecmp(id->service, selector->service) == 0
+                                                     : instance_id_equal(id, selector);
+}
+
+json_t *registry_remove(struct agent *agent, const struct instance_id *id, bool *was_stored) {
+    struct registry *registry = registry_of(agent);
+    json_t *removed = json_array();
+    *was_stored = false;
+    for (struct registration **at = &registry->first, *each; (each = *at) != NULL;) {
+        char text[INSTANCE_ID_SIZE];
+        if (!is_selected(&each->definition.spec.id, id)) {
+            at = &each->next;
+            continue;
+        }
+        json_append(removed, json_text(instance_id_format(&each->definition.spec.id, text)));
+        if (each->definition.is_attached) {
+            dismiss_client(each);
+        } else {
+            *was_stored = registry->writer != NULL;
+        }
+        remove_registration(at, "");
+    }
+    if (*was_stored) {
+        save(registry);
+    }
+    return removed;
+}
+
+void registry_wait_until_stored(struct agent *agent, writer_done *done, void *context) {
+    struct registry *registry = registry_of(agent);
+    if (registry->writer != NULL) {
+        writer_wait(registry->writer, done, context);
+    } else {
+        done(context, registry->no_writer.text);
+    }
+}
+
+/* ---- Start and stop ---- */
+
+/* A TTL starts anew, since its client could not renew it while the agent was down. */
+static void restore_entry(void *context, const struct definition *definition) {
+    struct agent *agent = context;
+    char id[INSTANCE_ID_SIZE];
+    struct error error;
+    bool is_offered = services_register(agent, &definition->spec, &error);
+    if (!is_offered) {
+        instance_id_format(&definition->spec.id, id);
+        log_write(&agent->options.log, SELKIE_LOG_ERROR,
+                  "cannot restore the registration %s: %s. It stays stored until `selkie deregister %s`", id,
+                  error.text, id);
+    }
+    (void)put_registration(agent, definition, is_offered);
+}
+
+/* A file that was not read completely is never overwritten. */
+static void restore_from(struct agent *agent, const char *path) {
+    struct registry *registry = agent->registry;
+    struct error error;
+    enum registry_file_state state = registry_file_read(path, restore_entry, agent, &error);
+    char *aside = state == REGISTRY_FILE_DAMAGED ? registry_file_set_aside(path, &error) : NULL;
+    if (state != REGISTRY_FILE_INTACT && aside == NULL) {
+        error_set(&registry->no_writer, "the agent cannot use %s: %s", path, error.text);
+        log_write(&agent->options.log, SELKIE_LOG_ERROR,
+                  "cannot use %s: %s. No registrations are stored until you repair or remove the file, and restart the "
+                  "agent",
+                  path, error.text);
+        return;
+    }
+    registry->writer = writer_new(&agent->loop, path, &agent->options.log);
+    if (aside != NULL) {
+        log_write(&agent->options.log, SELKIE_LOG_ERROR,
+                  "%s is damaged: %s. Register the missing instances again; the file is kept as %s", path, error.text,
+                  aside);
+        save(registry);
+        free(aside);
+    }
+}
+
+void registry_restore(struct agent *agent) {
+    char path[sizeof agent->options.snapshot + sizeof FILE_SUFFIX];
+    if (agent->options.snapshot[0] != '\0') {
+        struct registry *registry = registry_of(agent);
+        snprintf(path, sizeof path, "%s" FILE_SUFFIX, agent->options.snapshot);
+        restore_from(agent, path);
+        schedule_expiry(registry);
+    }
+}
+
+static void on_closed(uv_handle_t *expiry) {
+    free(expiry->data);
+}
+
+void registry_stop(struct agent *agent) {
+    struct registry *registry = agent->registry;
+    if (registry == NULL) {
+        return;
+    }
+    for (struct registration *each; (each = registry->first) != NULL; free(each)) {
+        registry->first = each->next;
+        if (each->stream != NULL) {
+            http_end_lines(each->stream);
+        }
+    }
+    if (registry->writer != NULL) {
+        writer_close(registry->writer);
+    }
+    agent->registry = NULL;
+    registry->expiry.data = registry;
+    uv_close((uv_handle_t *)&registry->expiry, on_closed);
+}

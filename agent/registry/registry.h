@@ -1,0 +1,37 @@
+/* The instances that clients have registered at run time, and how long each lasts: until it is deregistered, until its
+ * TTL expires, or as long as a connection. All but the last kind are stored next to the snapshot. */
+#ifndef SELKIE_AGENT_REGISTRY_REGISTRY_H
+#define SELKIE_AGENT_REGISTRY_REGISTRY_H
+
+#include "agent/http/server.h"
+#include "agent/registry/definition.h"
+#include "agent/registry/writer.h"
+
+struct agent;
+
+enum registry_result {
+    REGISTRY_CHANGED,
+    REGISTRY_RENEWED,  /* the same definition was registered already */
+    REGISTRY_CONFLICT, /* an attached registration cannot replace another registration, nor be replaced */
+    REGISTRY_REFUSED
+};
+
+/* Registers the stored instances. Problems are logged, and do not keep the agent from starting. */
+void registry_restore(struct agent *agent);
+
+/* Adds, replaces or renews a registration. For an attached registration, success takes over `request` and answers it
+ * with a stream; otherwise `request` is not used. */
+enum registry_result registry_add(struct agent *agent, const struct definition *definition,
+                                  struct http_request *request, struct error *error);
+
+/* Removes one registration, or all of a service if the id has no port. Returns the list of their ids. *was_stored says
+ * whether that changes the file. */
+json_t *registry_remove(struct agent *agent, const struct instance_id *id, bool *was_stored);
+
+/* Calls `done` once, now or later: with NULL when the registrations are on disk, or else with the reason. */
+void registry_wait_until_stored(struct agent *agent, writer_done *done, void *context);
+
+/* The agent has left. Ends the streams and frees everything, but removes nothing from the node or the file. */
+void registry_stop(struct agent *agent);
+
+#endif

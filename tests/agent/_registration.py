@@ -1,0 +1,52 @@
+"""What the tests of registration and maintenance share."""
+
+import http.client
+import json
+import socket
+import unittest
+
+import _agents
+
+
+def instances(agent):
+    """The state of each instance that the agent knows, by its id."""
+    return {service["id"]: service["state"] for service in request(agent, "GET", "services")[1]["services"]}
+
+
+def request(agent, method, path, body=None):
+    """The status and the JSON of a response. Unlike a command, this starts no process."""
+    connection = http.client.HTTPConnection("agent")
+    connection.sock = socket.socket(socket.AF_UNIX)
+    try:
+        connection.sock.connect(str(agent.socket))
+        connection.request(method, f"/v1/{path}", None if body is None else json.dumps(body))
+        response = connection.getresponse()
+        return response.status, json.loads(response.read())
+    finally:
+        connection.close()
+
+
+def stop(agent):
+    agent.process.terminate()
+    if agent.exit_code() != 0:
+        raise AssertionError(agent.text())
+
+
+class Case(unittest.TestCase):
+    """Tests of agents with a snapshot, and so with a file of registrations."""
+
+    def setUp(self):
+        self.agents = self.enterContext(_agents.Agents())
+        self.snapshot = self.agents.folder / "snapshot"
+        self.file = self.agents.folder / "snapshot.registrations"
+
+    def start(self, *flags, **options):
+        return self.agents.start("--snapshot", self.snapshot, *flags, **options)
+
+    def register(self, agent, service, **fields):
+        status, answer = request(agent, "POST", "register", {"service": service, **fields})
+        self.assertEqual(status, 200, answer)
+        return answer
+
+    def stored(self):
+        return [entry["instance"] for entry in json.loads(self.file.read_text())["registrations"]]

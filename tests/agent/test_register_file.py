@@ -1,0 +1,97 @@
+"""The file in which registrations survive a restart of the agent."""
+
+import unittest
+
+from _agents import until
+from _registration import Case, instances, request, stop
+
+# Later versions must read this.
+VERSION_1 = """{"version": 1, "registrations": [
+ {"instance": "web:172.17.0.5:8080 tag=canary,v2 weight=3 strict=yes"},
+ {"instance": "worker:9000", "ttl_s": 3600.0}]}"""
+
+
+class Storing(Case):
+    def test_registrations_survive_a_crash_and_a_ttl_starts_anew(self):
+        agent = self.start()
+        self.register(agent, "web:8080", tags=["canary"])
+        self.register(agent, "gone:1")
+        self.assertEqual(request(agent, "POST", "deregister", {"service": "gone:1"})[0], 200)
+        self.assertIsNone(self.register(agent, "worker:9000", ttl_s=2)["warning"])
+        agent.process.kill()
+        agent.exit_code()
+        self.assertEqual(self.stored(), ["web:8080 tag=canary", "worker:9000"])
+        self.assertEqual(self.file.stat().st_mode & 0o777, 0o600)
+        agent = self.start()
+        until(lambda: "deregistered worker:9000: its TTL has expired" in agent.text(), agent)
+        self.assertEqual(instances(agent), {"web:8080": "passing"})
+
+    def test_a_drained_registration_stays_drained_but_its_successor_does_not(self):
+        self.file.write_text(VERSION_1)
+        agent = self.start()
+        self.assertEqual(request(agent, "POST", "drain", {"service": "worker"})[0], 200)
+        stop(agent)
+        agent = self.start()
+        self.register(agent, "worker:9000", weight=2)
+        self.assertEqual(instances(agent), {"web:172.17.0.5:8080": "passing", "worker:9000": "draining"})
+        request(agent, "POST", "deregister", {"service": "worker"})
+        self.register(agent, "worker:9000")
+        self.assertEqual(instances(agent)["worker:9000"], "passing")
+
+    def test_without_a_snapshot_the_command_warns(self):
+        agent = self.agents.start()
+        code, _, err = agent.run("register", "web:8080")
+        self.assertEqual((code, instances(agent)), (0, {"web:8080": "passing"}))
+        self.assertRegex(err, "may not survive a restart.*--snapshot")
+        self.assertEqual(agent.run("deregister", "web"), (0, "", ""))
+
+    def test_a_failed_write_is_reported_and_retried(self):
+        agent = self.start()
+        self.register(agent, "old:1")
+        self.file.unlink()
+        self.file.mkdir()  # permissions would not stop root
+        self.assertIn("cannot write", self.register(agent, "web:8080")["warning"])
+        self.assertRegex(agent.run("deregister", "old")[2], "may return after a restart.*cannot write")
+        self.assertEqual(instances(agent), {"web:8080": "passing"})
+        self.file.rmdir()
+        until(lambda: "is up to date again" in agent.text(), agent)
+        self.assertEqual((self.stored(), agent.text().count("cannot write")), (["web:8080"], 1))
+        self.file.unlink()
+        self.file.mkdir()
+        self.register(agent, "lost:1")
+        stop(agent)
+        self.assertIn("the latest changes are lost", agent.text())
+
+    def test_a_damaged_file_is_kept_and_its_valid_entries_are_restored(self):
+        cases = ((VERSION_1[:60], []), (VERSION_1.replace("tag=", "check=/bin/true tag="), ["worker:9000"]))
+        for number, (text, restored) in enumerate(cases, 1):
+            self.file.write_text(text)
+            agent = self.start()
+            self.assertEqual(list(instances(agent)), restored)
+            stop(agent)
+            self.assertRegex(agent.text(), f"is damaged.*damaged-{number}")
+            self.assertEqual(self.stored(), restored)
+        for number, (text, _) in enumerate(cases, 1):
+            self.assertEqual(self.file.with_name(f"{self.file.name}.damaged-{number}").read_text(), text)
+
+    def test_the_file_of_a_later_version_is_left_alone(self):
+        self.file.write_text('{"version": 2}')
+        agent = self.start()
+        self.assertIn("a later version", self.register(agent, "web:8080")["warning"])
+        stop(agent)
+        self.assertIn("a later version", agent.text())
+        self.assertEqual(self.file.read_text(), '{"version": 2}')
+
+    def test_a_registration_that_cannot_be_restored_stays_stored(self):
+        self.file.write_text(VERSION_1)
+        agent = self.start("--service", "worker:9000")
+        self.assertIn("cannot restore the registration worker:9000", agent.text())
+        self.register(agent, "db:5432")
+        self.assertIn("worker:9000", self.stored())
+        self.assertEqual(request(agent, "POST", "deregister", {"service": "worker"})[0], 200)
+        self.assertNotIn("worker:9000", self.stored())
+        self.assertIn("worker:9000", instances(agent))
+
+
+if __name__ == "__main__":
+    unittest.main()
