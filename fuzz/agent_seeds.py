@@ -67,6 +67,10 @@ log-level warning
 log-format json
 trusted-network no
 """
+    elections = ("DB quorum=2 priority=9 service=db supervised", "a\nelection A", "-", "a x", "a quorum", "a quorum=0")
+    elections += ("a supervised", "a priority=1 priority=2", "\nelection ".join("abcdefghi"))
+    elections += ("a service=db\nservice db:1,db:2", "a\non leader:a,leader:*,leader=/tmp", "a\non leader:-=/tmp")
+    yield "config-elections", b"c" + RESTART.join(f"election {text}" for text in elections).encode()
     yield "config", b"c" + config.encode()
     yield "config-windows", b"c\xef\xbb\xbf" + config.replace("\n", "\r\n").encode()
     yield "config-utf-16", b"c" + config.encode("utf-16")
@@ -122,7 +126,9 @@ BODIES = {
         *('{"events": %s}' % events for events in ("[]", "1", "[1]", '["x"]')),
         *('{"last": -1}', '{"follow": 1}', '{"last": 1}'),
     ),
-    "raise-term": ("", '{"term": 0}', '{"term": 5}'),
+    "raise-term": ("", '{"term": 0}', '{"term": 5}', *('{"election": %s}' % name for name in ("1", '"-"', '"db"'))),
+    "transfer": ("{}", '{"address": 1}', '{"address": "10.0.0.2:7946"}'),
+    "supervise": ("{}", '{"supervisor": 1, "exiting": 1}', '{"supervisor": 1, "term": 2, "exiting": true}'),
     "drain": ("{}", '{"service": "none"}', ""),
     "register": (
         '{"service": "web:10.0.0.9:80", "tags": ["a", "b"], "weight": 2, "strict": true, "ttl_s": 60}',
@@ -151,6 +157,8 @@ def requests() -> Seeds:
 
     for path in ("agent", "members?status=alive", "stats", "metrics", "reachability", "nothing"):
         yield "get-" + path.partition("?")[0], request("GET", path)
+    elections = ("elections", "leader?election=db", "leader?x=1", "leader?election=")
+    yield "get-elections", b"---\n".join(request("GET", path) for path in elections)
     bodies = {
         "join": '{"seeds": ["10.0.0.9", "seed.example:7946"]}',
         "force-leave": '{"address": "10.0.0.9:7946"}',

@@ -57,6 +57,7 @@ WHOLE_FILES = {
     "agent/member_filter.c": "filters of /v1/members",
     "agent/base/redact.c": "commands, URLs, and what programs print",
     "agent/services/filter.c": "filters of /v1/services",
+    "agent/settings/elections.c": "--election, and names of elections in requests",
     "agent/settings/services.c": "--service",
     "agent/settings/tag_list.c": "tags in settings and requests",
 }
@@ -126,6 +127,7 @@ EXEMPT = {
     "src/uv/lookup.c": "names that hosts.c has read",
     "agent/checks/connection.c:look_up": "a host and port that target.c has accepted",
     "agent/client/client.c": "responses of the local agent",
+    "agent/client/containment.c": "the names in /proc",
     "agent/client/member_list.c": "responses of the local agent",
     "agent/client/child.c": "environment variables that the wrapper has built",
     "agent/client/register.c": "the command's own arguments",

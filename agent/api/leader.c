@@ -165,12 +165,18 @@ static unsigned refuse_transfer(int failed, const char *successor, struct error 
     return 409;
 }
 
-static unsigned transfer(struct change *change) {
+/* Sets *text to NULL if the request names no successor. */
+static bool read_successor(struct change *change, const char **text, struct selkie_inet *successor) {
     const json_t *address = json_object_get(change->body, "address");
-    const char *text = json_string_value(address), *name = change->state.name;
+    *text = json_string_value(address);
+    return address == NULL || (*text != NULL && selkie_inet_parse(successor, *text)) ||
+           error_set(&change->error, "\"address\" is not the address of a member, such as \"10.0.0.5:7946\"");
+}
+
+static unsigned transfer(struct change *change) {
+    const char *text, *name = change->state.name;
     struct selkie_inet successor;
-    if (address != NULL && (text == NULL || !selkie_inet_parse(&successor, text))) {
-        error_set(&change->error, "\"address\" is not the address of a member, such as \"10.0.0.5:7946\"");
+    if (!read_successor(change, &text, &successor)) {
         return 400;
     }
     int failed = selkie_node_transfer_leader(change->agent->member.node, name, text != NULL ? &successor : NULL);

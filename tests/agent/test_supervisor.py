@@ -1,6 +1,12 @@
 """`selkie run --leader`: a command runs only while its member leads."""
 
+import http.server
+import json
 import signal
+import socketserver
+import threading
+import time
+import types
 import unittest
 
 import _agents
@@ -78,6 +84,29 @@ class OneMember(unittest.TestCase):
         self.assertEqual(first.wait(_agents.DEADLINE), 0)
         until(lambda: "start second" in self.election.actions(), self.agent)
         self.assertEqual(self.election.actions()[-2:], ["stop m1", "start second"])
+
+
+class DelayedAnswers(unittest.TestCase):
+    def test_a_lease_counts_from_when_the_supervisor_asked(self):
+        """This stand-in for an agent grants 3 s in every answer, but its first two answers take 2 s to arrive."""
+        reports = []
+
+        class Handler(http.server.BaseHTTPRequestHandler):
+            def do_POST(self):
+                reports.append(json.loads(self.rfile.read(int(self.headers["Content-Length"]))))
+                time.sleep(2 if len(reports) <= 2 else 0)
+                body = json.dumps({"term": min(len(reports), 3), "lease_us": 3000000, "stop": False})
+                self.wfile.write(f"HTTP/1.1 200 OK\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode())
+
+        folder = self.enterContext(_agents.Agents()).folder
+        agent = types.SimpleNamespace(socket=folder / "agent.sock")
+        server = self.enterContext(socketserver.UnixStreamServer(str(agent.socket), Handler))
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        self.addCleanup(server.shutdown)
+        election = Election(self, folder, "db")
+        election.supervise(agent, name="m1")
+        self.assertEqual(until(election.runs)[0], ("start", "m1", 3))
+        self.assertEqual([report["term"] for report in reports[:3]], [0, 0, 0])
 
 
 if __name__ == "__main__":

@@ -13,7 +13,7 @@ import unittest
 
 import _network
 from _agents import until
-from _supervised import POLITE, Election
+from _supervised import POLITE, STUBBORN, Election
 
 FAULTS = int(os.environ.get("SELKIE_FAULTS", 32))
 SEED = int(os.environ.get("SELKIE_SEED", random.randrange(1 << 32)))
@@ -143,6 +143,40 @@ class Faults(unittest.TestCase):
             changes += len(set(starts)) - 1
         print(f"{changes} new terms after {len(faults)} faults: {dict(collections.Counter(faults))}")
         self.assertGreater(changes, len(faults) / 2)
+
+
+class Ends(unittest.TestCase):
+    """The ways in which a member ends its own term."""
+
+    def begin(self, setup):
+        network = self.enterContext(_network.Network())
+        self.config = network.agents.folder / "agent.conf"
+        self.config.write_text("election db quorum=2 supervised")
+        self.election = Election(self, network.agents.folder, "db")
+        for number in (1, 2, 3):
+            host = network.add_host(f"10.0.0.{number}/24")
+            network.start_member(host, "--config", self.config, "--join", "10.0.0.1", name=f"m{number}")
+        self.election.supervise(network.members[0], setup)
+        until(self.election.runs, *network.members)
+        self.election.supervise(network.members[1])
+        return network.members[0]
+
+    def test_a_reload_waits_for_the_command(self):
+        leader = self.begin(SLOW)
+        self.config.write_text("log-level info")
+        self.assertEqual(leader.run("reload")[0], 0)
+        until(lambda: "start m2" in self.election.actions(), leader)
+        self.assertEqual(self.election.actions(), ["start m1", "stop m1", "start m2"])
+
+    def test_a_command_that_never_stops_is_killed_after_30_seconds(self):
+        leader = self.begin(STUBBORN)
+        began = time.monotonic()
+        code, _, err = leader.run("leave")
+        self.assertEqual(code, 1)
+        self.assertIn("election db: the leader's work has not stopped after 30 s", err)
+        until(lambda: "start m2" in self.election.actions(), leader)
+        self.assertGreater(time.monotonic() - began, 30)
+        self.assertEqual(self.election.actions(), ["start m1", "sigterm m1", "start m2"])
 
 
 if __name__ == "__main__":
