@@ -209,7 +209,9 @@ class Instances(unittest.TestCase):
         check = self.program("check", 'until [ -e "$0.good" ]; do sleep 0.05; done')
         good = check.with_suffix(".good")
         handler = self.program("handler", 'echo "$SELKIE_EVENT" >>"$0.out"')
-        watcher = self.agents.start("--on", f"service={handler}", "--failed-after", "1h")
+        starts = self.program("starts", 'echo "$SELKIE_SERVICE_ID" >>"$0.out"')
+        handlers = ("--on", f"service={handler}", "--on", f"service-starting={starts}")
+        watcher = self.agents.start(*handlers, "--failed-after", "1h")
         flags = ("--name", "one", "--failed-after", "1h", "--service", "web:80 check-timeout=1h")
         flags += ("--check", f"web={check}")
         for _ in range(2):
@@ -223,6 +225,7 @@ class Instances(unittest.TestCase):
             agent.signal(signal.SIGTERM)
             until(lambda: self.lines_of(handler)[-1:] == ["service-removed"], agent, watcher)
         self.assertEqual(self.lines_of(handler), ["service-passing", "service-removed"] * 2)
+        until(lambda: self.lines_of(starts) == ["web:80"] * 2, watcher)
 
     def test_shell_syntax_is_reported_and_never_passes(self):
         flags = ("--service", "db:1,web:2", "--check", "db=true | grep -q master", "--check", "web=localhost:8080")
