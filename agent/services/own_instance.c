@@ -29,7 +29,7 @@ void own_instance_free(struct own_instance *instance) {
 
 /* ---- In the node ---- */
 
-bool own_instance_matches(const struct own_instance *instance, const struct selkie_node_instance *in_node) {
+static bool is_view_of(const struct own_instance *instance, const struct selkie_node_instance *in_node) {
     struct instance_id id = instance_id_of(in_node);
     if (selkie_inet_port(&instance->spec.id.address) == 0) {
         selkie_inet_set_port(&id.address, 0);
@@ -37,11 +37,12 @@ bool own_instance_matches(const struct own_instance *instance, const struct selk
     return instance_id_equal(&instance->spec.id, &id);
 }
 
-bool own_instance_find_in_node(const struct own_instance *instance, struct selkie_node_instance *found) {
+/* Returns false if the tags no longer describe the instance. */
+static bool find_view(const struct own_instance *instance, struct selkie_node_instance *found) {
     const struct selkie_node_member self = own_member(instance->agent->member.node);
     struct selkie_cursor cursor = {0};
     while (selkie_node_next_instance(&self, &cursor, found)) {
-        if (own_instance_matches(instance, found)) {
+        if (is_view_of(instance, found)) {
             return true;
         }
     }
@@ -105,7 +106,7 @@ bool own_instance_withdraw(struct own_instance *instance, struct error *error) {
     const struct instance_id *id = &instance->spec.id;
     struct selkie_node_instance in_node;
     assert(instance->is_offered);
-    bool is_drained = own_instance_find_in_node(instance, &in_node) && in_node.is_draining;
+    bool is_drained = find_view(instance, &in_node) && in_node.is_draining;
     int failed = selkie_node_remove_instance(instance->agent->member.node, id->service, &id->address);
     if (failed != 0 && failed != SELKIE_NODE_E_UNKNOWN_SERVICE /* only the tags have it */) {
         return check_result(instance->agent, id, failed, error);
@@ -145,7 +146,7 @@ static void on_checked(void *context) {
 /* If the tags no longer describe the instance, it has no port. */
 static struct selkie_node_instance current_view(const struct own_instance *instance) {
     struct selkie_node_instance found;
-    return own_instance_find_in_node(instance, &found)
+    return find_view(instance, &found)
                ? found
                : (struct selkie_node_instance){.service = instance->spec.id.service, .tags = ""};
 }

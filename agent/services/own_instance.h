@@ -38,12 +38,6 @@ void own_instance_use_checks(struct own_instance *instance, uint64_t delay_ms);
 /* Makes an instance with checks start again: it passes only after checks that begin from now on. */
 bool own_instance_recheck(struct own_instance *instance, struct error *error);
 
-/* Finds the node's view of the instance. Returns false if the tags no longer describe it. */
-bool own_instance_find_in_node(const struct own_instance *instance, struct selkie_node_instance *found);
-
-/* Returns true if this is the node's view of the instance. */
-bool own_instance_matches(const struct own_instance *instance, const struct selkie_node_instance *in_node);
-
 /* Fills in the callbacks for the checks of instances. */
 void own_instance_init_host(struct check_host *host, struct agent *agent);
 

@@ -26,11 +26,10 @@ static struct own_instance *find_by_id(const struct agent *agent, const struct i
 
 /* Returns NULL for a service that `selkie tags` has added. */
 static struct own_instance *find_by_view(const struct agent *agent, const struct selkie_node_instance *in_node) {
-    struct own_instance *instance = agent->services.first;
-    while (instance != NULL && !own_instance_matches(instance, in_node)) {
-        instance = instance->next;
-    }
-    return instance;
+    struct instance_id id = instance_id_of(in_node);
+    struct own_instance *instance = find_by_id(agent, &id);
+    selkie_inet_set_port(&id.address, 0); /* the service in the tags */
+    return instance != NULL ? instance : find_by_id(agent, &id);
 }
 
 static struct own_instance *add_instance(struct agent *agent, enum instance_origin origin, bool has_checks) {
@@ -64,6 +63,15 @@ static void notify_if_running(struct agent *agent) {
 static bool hides_tags(const struct instance_id *id, const char *service_tag) {
     return service_tag != NULL && strcasecmp(id->service, service_tag) == 0 &&
            selkie_inet_is_unspecified(&id->address) && selkie_inet_port(&id->address) != 0;
+}
+
+/* Returns an instance that hides the service of this name in the tags, or NULL. */
+static const struct own_instance *find_hiding(const struct agent *agent, const char *service_tag) {
+    const struct own_instance *instance = agent->services.first;
+    while (instance != NULL && !(instance->is_offered && hides_tags(&instance->spec.id, service_tag))) {
+        instance = instance->next;
+    }
+    return instance;
 }
 
 static const char *tag_value(const struct tag_list *tags, const char *key) {
@@ -130,6 +138,13 @@ static bool offer_setting(struct agent *agent, const struct agent_options *optio
         return error_set(error, "--service %s: this instance is registered: run `selkie deregister %s` first",
                          instance_id_format(&spec->id, id), id);
     }
+    bool is_new_in_tags = instance == NULL && selkie_inet_port(&spec->id.address) == 0;
+    const struct own_instance *hiding = is_new_in_tags ? find_hiding(agent, spec->id.service) : NULL;
+    if (hiding != NULL) {
+        return error_set(error,
+                         "--tag service=%s would have no effect, because %s is registered: use --service instead",
+                         spec->id.service, instance_id_format(&hiding->spec.id, id));
+    }
     if (instance == NULL) {
         bool has_checks = instance_spec_has_check(spec) || check_list_next(&options->checks, &spec->id, NULL) != NULL;
         bool is_drained = replaces_drained(agent, spec->id.service);
@@ -185,11 +200,7 @@ bool services_is_registered(const struct agent *agent, const struct instance_id 
 static bool would_hide_tags(const struct agent *agent, const struct instance_id *id) {
     const struct selkie_node_member self = own_member(agent->member.node);
     const char *service_tag = selkie_node_tag(&self, "service");
-    const struct own_instance *instance = agent->services.first;
-    while (instance != NULL && !hides_tags(&instance->spec.id, service_tag)) {
-        instance = instance->next;
-    }
-    return instance == NULL && hides_tags(id, service_tag);
+    return hides_tags(id, service_tag) && find_hiding(agent, service_tag) == NULL;
 }
 
 bool services_register(struct agent *agent, const struct instance_spec *spec, struct error *error) {

@@ -257,6 +257,27 @@ class Instances(unittest.TestCase):
         self.assertEqual(agent.run("tags", "set", "service=api", "port=8081")[0], 0)
         self.assertEqual(set(states(agent)), {"web:8080", "api:8081"})
 
+    def test_settings_and_registrations_leave_each_other_alone(self):
+        config = self.agents.folder / "agent.conf"
+        settings = "service web:80\ncheck web=failures=1 false\n"
+        config.write_text(settings)
+        agent = self.agents.start("--config", config)
+        for instance in ("web:81", "api:1"):
+            self.assertEqual(agent.run("register", instance)[0], 0)
+        expected = {"web:80": "failing", "web:81": "passing", "api:1": "passing"}
+        until(lambda: states(agent) == expected, agent)
+        for line, message in (("service web:81", "is registered"), ("tag service=api", "would have no effect")):
+            config.write_text(settings + line)
+            self.assertIn(message, agent.run("reload")[2])
+            self.assertEqual(states(agent), expected)
+        config.write_text("tag service=db\n")
+        self.assertEqual(agent.run("reload")[0], 0)
+        self.assertIn("would replace the service in this member's tags", agent.run("register", "db:1")[2])
+        origins = {name: one["origin"] for name, one in instances(agent).items()}
+        self.assertEqual(origins, {"db": "settings", "web:81": "registration", "api:1": "registration"})
+        self.assertEqual(agent.run("drain", "--all", "--reason", "new disk")[0], 0)
+        self.assertRegex(agent.run("services")[1], r"api +draining .* maintenance: new disk\n")
+
 
 if __name__ == "__main__":
     unittest.main()
