@@ -213,6 +213,7 @@ static void terms_rise_after_an_election_was_left_or_dropped(void **state) {
         uint64_t term = named_at(named_wait("db", FAR_TERM, SELKIE_S(20)), "db").term;
         assert_int_equal(selkie_node_leave_election(election_node(0), "db"), 0);
         pass_through_elections(0, others);
+        assert_int_equal(selkie_node_raise_term(election_node(0), 1), 0); /* which stores a snapshot */
         restart(0);
         restart(0);
         assert_int_equal(NAMED_JOIN(0, .name = "db", .quorum = 1), 0);
