@@ -15,7 +15,7 @@
  * With a quorum that is a majority of the voters, the leader holds a lease of 3 s, and leases never overlap. A program that
  * is paused can still act after its lease has expired. So pass the term as a fencing token to whatever the leader writes to.
  * Without a quorum, each side of a network partition has a leader, and terms are no fencing tokens. docs/leader.md has the
- * assumptions and an example. */
+ * assumptions and an example. This is the *unnamed* election; selkie/election.h has named ones. */
 #ifndef SELKIE_LEADER_H
 #define SELKIE_LEADER_H
 

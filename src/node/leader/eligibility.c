@@ -72,7 +72,7 @@ void eligibility_read_instances(const selkie_node *node, struct election *electi
 
 static uint64_t backoff_duration(const struct eligibility *eligibility) {
     SELKIE_ASSERT(eligibility->failures >= 1 && eligibility->failures <= FAILURES_MAX);
-    uint64_t duration = FIRST_BACKOFF_US << (eligibility->failures - 1);
+    uint64_t duration = (FIRST_BACKOFF_US << eligibility->failures) / 2;
     return duration < LONGEST_BACKOFF_US ? duration : LONGEST_BACKOFF_US;
 }
 

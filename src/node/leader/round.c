@@ -22,7 +22,7 @@ static enum verdict verdict_of(const struct round *round, uint32_t slot) {
     return slot < round->capacity ? (enum verdict)round->verdicts[slot] : VERDICT_NONE;
 }
 
-static bool reserve_slot(selkie_node *node, struct round *round, uint32_t slot) {
+static bool reserve_verdict(selkie_node *node, struct round *round, uint32_t slot) {
     if (slot < round->capacity) {
         return true;
     }
@@ -139,7 +139,7 @@ void round_release_all(selkie_node *node, const struct election *election, const
 bool round_count(selkie_node *node, struct round *round, const struct leader_reply *reply) {
     struct selkie_member member;
     if (!round->is_open || reply->token != token_for(round, &reply->voter) ||
-        !selkie_find(node->engine, &reply->voter, &member) || !reserve_slot(node, round, member.slot)) {
+        !selkie_find(node->engine, &reply->voter, &member) || !reserve_verdict(node, round, member.slot)) {
         return false;
     }
     if (verdict_of(round, member.slot) != VERDICT_GRANTED) {

@@ -74,7 +74,7 @@ static bool is_informed(const selkie_node *node, const struct turn *turn) {
 
 /* ---- The order ---- */
 
-static uint64_t score_of(const struct election *election, const struct selkie_inet *address) {
+static uint64_t voter_score(const struct election *election, const struct selkie_inet *address) {
     unsigned char input[SELKIE_INET_ADDR_SIZE + 1] = {0}, hash[crypto_shorthash_BYTES];
     struct selkie_reader reader = {hash, sizeof hash, false};
     uint64_t score = 0;
@@ -85,11 +85,11 @@ static uint64_t score_of(const struct election *election, const struct selkie_in
 }
 
 struct rank turn_own_rank(const selkie_node *node, const struct election *election) {
-    return (struct rank){election->settings.priority, score_of(election, node_self(node))};
+    return (struct rank){election->settings.priority, voter_score(election, node_self(node))};
 }
 
 struct rank turn_rank_of(const struct election *election, const struct voter *voter) {
-    return (struct rank){voter->entry.priority, score_of(election, &voter->address)};
+    return (struct rank){voter->entry.priority, voter_score(election, &voter->address)};
 }
 
 bool turn_outranks(struct rank one, struct rank other) {
@@ -115,7 +115,7 @@ bool turn_is_candidate(const selkie_node *node, const struct election *election,
     struct selkie_cursor cursor = {0};
     struct voter voter;
     while (voters_next(node, election, &cursor, &voter)) {
-        if (voter.can_stand && score_of(election, &voter.address) == score) {
+        if (voter.can_stand && voter_score(election, &voter.address) == score) {
             return true;
         }
     }
