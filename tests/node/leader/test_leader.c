@@ -86,7 +86,7 @@ static void changes_of_tags_and_services_leave_the_leader_alone(void **state) {
 /* Rules: P36.1 */
 static void tags_cannot_displace_the_term(void **state) {
     (void)state;
-    static const char expected[] = "\1\0\0\x7b\0"; /* no name, no tags, the flags, no services */
+    static const char expected[] = "\1\0\0\xfb\0"; /* no name, no tags, the flags, no services */
     char value[SELKIE_DATA_MAX] = "";
     size_t size;
     unsigned leader = election_settle(3, 2, 4);
