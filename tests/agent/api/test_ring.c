@@ -1,4 +1,5 @@
 /* A ring keeps the latest records, whatever their sizes are. */
+#define _DEFAULT_SOURCE /* mincore */
 #include "agent/api/ring.h"
 
 #include <setjmp.h>
@@ -7,6 +8,8 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>
+#include <sys/mman.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
@@ -55,6 +58,28 @@ static void no_more_than_its_number_of_records_is_kept(void **state) {
     assert_int_equal(oldest, 2 * RING_RECORDS);
 }
 
+static void only_the_kept_records_occupy_pages(void **state) {
+    enum { SIZE = 1 << 20, PAGES_MAX = SIZE / 4096 };
+    size_t page = (size_t)sysconf(_SC_PAGESIZE), resident = 0;
+    unsigned char is_resident[PAGES_MAX], expected[700];
+    unsigned char *pages = mmap(NULL, SIZE, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+    struct ring ring = {.memory = pages + alignof(max_align_t), .size = SIZE - alignof(max_align_t)};
+    (void)state;
+    assert_ptr_not_equal(pages, MAP_FAILED);
+    for (uint32_t number = 0; number < 20000; number++) {
+        fill(ring_add(&ring, size_of(number)), size_of(number), number);
+        uint32_t oldest = number + 1 - (uint32_t)ring.count;
+        fill(expected, size_of(oldest), oldest);
+        assert_memory_equal(ring_get(&ring, 0), expected, size_of(oldest));
+    }
+    assert_int_equal(mincore(pages, SIZE, is_resident), 0);
+    for (size_t i = 0; i < SIZE / page; i++) {
+        resident += is_resident[i] & 1U;
+    }
+    assert_in_range(resident, 1, ring_used(&ring) / page + 5);
+    assert_int_equal(munmap(pages, SIZE), 0);
+}
+
 static void a_record_that_is_too_large_is_refused(void **state) {
     struct ring ring = {.memory = memory, .size = sizeof memory};
     (void)state;
@@ -69,6 +94,7 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_latest_records_stay_as_they_were),
         cmocka_unit_test(no_more_than_its_number_of_records_is_kept),
+        cmocka_unit_test(only_the_kept_records_occupy_pages),
         cmocka_unit_test(a_record_that_is_too_large_is_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
