@@ -114,6 +114,26 @@ class Maintenance(unittest.TestCase):
         set_maintenance(agents[second], True)
         until(lambda: leader(agents[first]) == first)
 
+    def test_drain_waits_until_the_leader_has_stopped_its_work(self):
+        busy = self.agents.folder / "busy"
+        handler = f"leader=sh -c 'while test -e {busy}; do sleep 0.1; done'"
+        a = self.start("a", "--lead", "--on", handler)
+        until(lambda: leader(a) == "a", a)
+        busy.touch()
+        code, _, err = a.run("drain", "--all", "--timeout", "300ms")
+        self.assertEqual(code, 1)
+        self.assertIn("still stopping its work as the leader", err)
+        busy.unlink()
+        self.assertEqual(a.run("drain", "--all"), (0, "", ""))
+
+    def test_it_survives_a_crash(self):
+        a = self.start("a")
+        set_maintenance(a, True, reason="a marker")
+        until(lambda: any(b"a marker" in file.read_bytes() for file in self.agents.folder.glob("a.snapshot")), a)
+        a.process.kill()
+        a.exit_code()
+        self.assertEqual(member(self.start("a"), "a")["maintenance"], "a marker")
+
     def test_undrain_waits_for_a_new_check(self):
         healthy = self.agents.folder / "healthy"
         healthy.touch()

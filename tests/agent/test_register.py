@@ -102,6 +102,19 @@ class Registering(Case):
                 self.assertEqual(refused.exception.code, 403)
         self.assertEqual((instances(agent), ran.exists(), self.file.exists()), ({}, False, False))
 
+    def test_a_leaving_agent_asks_for_a_retry(self):
+        busy = self.agents.folder / "busy"  # keeps the leader's handler running, for which the agent waits
+        agent = self.start("--lead", "--on", f"leader=sh -c 'while test -e {busy}; do sleep 0.1; done'")
+        until(lambda: request(agent, "GET", "leader")[1]["leader"], agent)
+        self.register(agent, "kept:1")
+        busy.touch()
+        agent.process.terminate()
+        until(lambda: request(agent, "POST", "register", {"service": "kept:1"})[0] == 503, agent)
+        self.assertEqual(request(agent, "POST", "deregister", {"service": "kept"})[0], 503)
+        self.assertEqual(agent.run("register", "new:1", "--", "echo", "started")[:2], (0, "started\n"))
+        busy.unlink()
+        self.assertEqual((agent.exit_code(), self.stored()), (0, ["kept:1"]))
+
     def test_invalid_arguments_need_no_agent(self):
         for words, message in (
             ("web", "has no port"),

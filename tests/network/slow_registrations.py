@@ -24,6 +24,11 @@ def private_kib(member):
     return int(re.search(r"RssAnon:\s*(\d+)", pathlib.Path(f"/proc/{member.process.pid}/status").read_text())[1])
 
 
+def heap_kib(member):
+    mappings = pathlib.Path(f"/proc/{member.process.pid}/smaps").read_text()
+    return int(re.search(r"\[heap\]\n(?:.*\n)*?Rss:\s*(\d+)", mappings)[1])
+
+
 def open_files(member):
     return len(os.listdir(f"/proc/{member.process.pid}/fd"))
 
@@ -80,17 +85,19 @@ class Registrations(unittest.TestCase):
             if number >= AT_ONCE:
                 member, name = instance(number - AT_ONCE)
                 self.assertEqual(request(member, "POST", "deregister", {"service": name})[0], 200)
-            if number == REGISTRATIONS // 2:  # the history of events has reached its limit by then
-                memory, files = ([measure(each) for each in self.members] for measure in (private_kib, open_files))
+            if number == REGISTRATIONS // 2:
+                memory, heaps, files = (list(map(size, self.members)) for size in (private_kib, heap_kib, open_files))
         growth = [private_kib(each) - before for each, before in zip(self.members, memory)]
+        heap_growth = [heap_kib(each) - before for each, before in zip(self.members, heaps)]
         ended = time.monotonic()
         wanted = {instance(number)[1]: "passing" for number in range(REGISTRATIONS - AT_ONCE, REGISTRATIONS)}
         _agents.until(lambda: all(instances(each) == wanted for each in self.members))
         print(f"{REGISTRATIONS} in {ended - begin:.0f} s; agreement {time.monotonic() - ended:.2f} s later", flush=True)
-        print(f"KiB at half time: {memory}, growth: {growth}", flush=True)
+        print(f"KiB at half time: {memory}, growth: {growth}, of the heap: {heap_growth}", flush=True)
         self.assertLess(time.monotonic() - ended, 5)
         self.assertEqual(reports.failures(), [])
-        self.assertLess(max(growth), 128)
+        self.assertLess(max(heap_growth), 96)
+        self.assertLess(max(growth), 384)  # the history of 1,000 log lines is still filling
         _agents.until(lambda: all(open_files(each) <= before for each, before in zip(self.members, files)))
 
 
