@@ -66,6 +66,7 @@ class Manifests(unittest.TestCase):
                 machine.members("start", 2)
                 probe = re.search(r"\[(selkie, wait.*)\]", manifest.read_text()).group(1).replace(",", "")
                 machine.until(f"SELKIE_SOCKET=/run/selkie/agent.sock {probe} && echo ready", "ready")
+                machine.until("selkie members --socket /run/selkie/agent.sock --status alive", "web-2")
                 machine.until("curl -sS -w '%{http_code}' 127.0.0.1:9746/healthz", "200")
 
 
