@@ -214,7 +214,7 @@ static int start(selkie_thread *thread, const struct selkie_thread_options *opti
 }
 
 static int make_and_start(selkie_thread **started, const struct selkie_thread_options *options, char *message) {
-    selkie_thread *thread;
+    selkie_thread *thread = NULL;
     int error = make_thread(&thread);
     if (error != 0) {
         return fail_in_system(message, "create an event loop", error);

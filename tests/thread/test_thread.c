@@ -68,8 +68,12 @@ static void a_node_can_join_later_and_find_members(void **state) {
     struct selkie_node_stats stats;
     (void)state;
     options.name = "twin";
-    selkie_thread *older = start_with(&options), *newer = start_with(&options);
+    selkie_thread *older = start_with(&options);
     struct selkie_inet older_address = inet_of(older), unknown = older_address;
+    while (selkie_inet_generation_now() <= selkie_inet_generation(&older_address)) {
+        poll(NULL, 0, 1);
+    }
+    selkie_thread *newer = start_with(&options);
     assert_int_equal(selkie_thread_join(older, "a:b"), SELKIE_NODE_E_BAD_SEED);
     assert_int_equal(selkie_thread_join(older, address_of(newer, seed)), 0);
     await_change(older, SELKIE_NODE_NAME_TAKEN);
