@@ -102,13 +102,17 @@ static void on_leader(void *ctx, const struct selkie_node_leader *leader) {
     program_of(ctx)->leader(program_of(ctx)->ctx, leader);
 }
 
+static void on_election(void *ctx, const struct selkie_node_election *election) {
+    program_of(ctx)->election(program_of(ctx)->ctx, election);
+}
+
 static void state_changed(void *ctx, enum selkie_node_state state) {
     program_of(ctx)->state_changed(program_of(ctx)->ctx, state);
 }
 
 /* ---- The host ---- */
 
-_Static_assert(sizeof(struct selkie_host) == offsetof(struct selkie_host, state_changed) + sizeof(void *),
+_Static_assert(sizeof(struct selkie_host) == offsetof(struct selkie_host, owners_changed) + sizeof(void *),
                "struct selkie_host has a new field: pass it on below");
 
 /* A node sees from a missing function what its program does not do. */
@@ -136,6 +140,7 @@ static struct selkie_host host_of(selkie_sim_machine *machine) {
                                 .confirms_messages = program->confirms_messages,
                                 .explain_service = program->explain_service != NULL ? explain_service : NULL,
                                 .leader = program->leader != NULL ? on_leader : NULL,
+                                .election = program->election != NULL ? on_election : NULL,
                                 .message_scratch_size = program->message_scratch_size,
                                 .confirms_stores = program->confirms_stores,
                                 .state_changed = program->state_changed != NULL ? state_changed : NULL};
