@@ -110,6 +110,22 @@ static void state_changed(void *ctx, enum selkie_node_state state) {
     program_of(ctx)->state_changed(program_of(ctx)->ctx, state);
 }
 
+static void on_request(void *ctx, const struct selkie_node_message *request) {
+    program_of(ctx)->request(program_of(ctx)->ctx, request);
+}
+
+static void on_response(void *ctx, const struct selkie_node_response *response) {
+    program_of(ctx)->response(program_of(ctx)->ctx, response);
+}
+
+static void cancelled(void *ctx, uint64_t request) {
+    program_of(ctx)->cancelled(program_of(ctx)->ctx, request);
+}
+
+static void owners_changed(void *ctx) {
+    program_of(ctx)->owners_changed(program_of(ctx)->ctx);
+}
+
 /* ---- The host ---- */
 
 _Static_assert(sizeof(struct selkie_host) == offsetof(struct selkie_host, owners_changed) + sizeof(void *),
@@ -143,7 +159,11 @@ static struct selkie_host host_of(selkie_sim_machine *machine) {
                                 .election = program->election != NULL ? on_election : NULL,
                                 .message_scratch_size = program->message_scratch_size,
                                 .confirms_stores = program->confirms_stores,
-                                .state_changed = program->state_changed != NULL ? state_changed : NULL};
+                                .state_changed = program->state_changed != NULL ? state_changed : NULL,
+                                .request = program->request != NULL ? on_request : NULL,
+                                .response = program->response != NULL ? on_response : NULL,
+                                .cancelled = program->cancelled != NULL ? cancelled : NULL,
+                                .owners_changed = program->owners_changed != NULL ? owners_changed : NULL};
 }
 
 int selkie_sim_start_node(selkie_sim_machine *machine, selkie_node **node, const struct selkie_node_options *options) {
