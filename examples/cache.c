@@ -11,64 +11,56 @@
 
 #define CACHES "role=cache"
 
-enum { PUT, MOVE, GET, ANSWER, PLACES = 65536 };
+enum { PUT, MOVE, GET, SLOTS = 65536 };
 
-static struct entry { char *key, *value; } entries[PLACES]; /* a new entry replaces the one in its place */
+static struct entry { char *key, *value; } entries[SLOTS]; /* a new entry evicts the entry in its slot */
 
-static struct entry *place_of(const char *key) {
+static struct entry *slot_of(const char *key) {
     unsigned hash = 0;
     while (*key != '\0')
         hash = hash * 31 + (unsigned char)*key++;
-    return &entries[hash % PLACES];
+    return &entries[hash % SLOTS];
 }
 
-static void forget(struct entry *entry) {
+static void set_entry(struct entry *entry, char *key, char *value) {
     free(entry->key);
     free(entry->value);
-    *entry = (struct entry){NULL, NULL};
+    *entry = (struct entry){key, value};
 }
 
-/* `to` NULL: the owner of the key. */
-static void tell(selkie_thread *cluster, const struct selkie_inet *to, uint32_t number, const char *key,
-                 const char *value) {
-    struct selkie_node_message message = {.struct_size = sizeof message, .number = number, .name = key};
-    message.payload = value;
-    message.payload_size = strlen(value);
-    int error = to != NULL ? selkie_thread_send(cluster, to, &message)
-                           : selkie_thread_send_to_owner(cluster, key, strlen(key), CACHES, &message);
+static void ask_owner(selkie_thread *cluster, uint32_t number, const char *key, const char *value) {
+    struct selkie_node_message request = {
+        .struct_size = sizeof request, .number = number, .payload = value, .payload_size = strlen(value)};
+    int error = selkie_thread_request_owner(cluster, key, strlen(key), CACHES, &request, SELKIE_S(15), NULL);
     if (error != 0)
         warnx("%s: %s", key, selkie_node_strerror(error));
 }
 
-static void on_message(selkie_thread *cluster, const struct selkie_node_message *message) {
-    struct entry *entry = place_of(message->name);
-    bool is_here = entry->key != NULL && strcmp(entry->key, message->name) == 0;
-    if (message->number == ANSWER) {
-        printf("%s=%s\n", message->name, (const char *)message->payload);
-        fflush(stdout);
-    } else if (message->number == GET) {
-        tell(cluster, &message->sender, ANSWER, message->name, is_here ? entry->value : "");
-    } else if (message->number == PUT || !is_here) { /* what is here is newer than what moves */
-        forget(entry);
-        *entry = (struct entry){strdup(message->name), strdup(message->payload)};
+/* Returns the response. */
+static const char *on_request(const struct selkie_node_message *request) {
+    struct entry *entry = slot_of(request->key);
+    bool is_here = entry->key != NULL && strcmp(entry->key, request->key) == 0;
+    if (request->number == PUT || (request->number == MOVE && !is_here)) /* a local entry is newer than a moved one */
+        set_entry(entry, strdup(request->key), strdup(request->payload));
+    return request->number == GET && is_here ? entry->value : "";
+}
+
+static void on_news(selkie_thread *cluster, struct selkie_news *news) {
+    if (news->kind == SELKIE_NEWS_REQUEST && news->message->key != NULL) {
+        const char *value = on_request(news->message);
+        selkie_news_respond(news, value, strlen(value));
+        return;
     }
-}
-
-/* Members came or went, so some entries may belong to others now. */
-static void move_entries(selkie_thread *cluster) {
-    for (struct entry *entry = entries; entry < entries + PLACES; entry++)
+    if (news->kind != SELKIE_NEWS_RESPONSE || news->response->error != 0)
+        warnx("%s", news->text);
+    else if (news->response->number == GET)
+        puts(news->response->payload);
+    for (struct entry *entry = entries; news->kind == SELKIE_NEWS_OWNERS && entry < entries + SLOTS; entry++)
         if (entry->key != NULL && !selkie_thread_owns(cluster, entry->key, strlen(entry->key), CACHES)) {
-            tell(cluster, NULL, MOVE, entry->key, entry->value);
-            forget(entry);
+            ask_owner(cluster, MOVE, entry->key, entry->value);
+            set_entry(entry, NULL, NULL);
         }
-}
-
-static void on_line(selkie_thread *cluster, char *line) {
-    line[strcspn(line, "\n")] = '\0';
-    char *value = strchr(line, '=');
-    if (value != NULL)
-        *value++ = '\0';
-    tell(cluster, NULL, value != NULL ? PUT : GET, line, value != NULL ? value : "");
+    selkie_news_free(news);
 }
 
 int main(int argc, char **argv) {
@@ -82,18 +74,13 @@ int main(int argc, char **argv) {
         errx(1, "%s", complaint);
     setvbuf(stdin, NULL, _IONBF, 0); /* or poll does not see the second of two lines */
     struct pollfd files[] = {{selkie_thread_fd(cluster), POLLIN, 0}, {STDIN_FILENO, POLLIN, 0}};
-    while (poll(files, 2, -1) > 0) {
-        for (struct selkie_news *news; (news = selkie_thread_next(cluster)) != NULL; selkie_news_free(news))
-            if (news->kind == SELKIE_NEWS_MESSAGE) {
-                on_message(cluster, news->message);
-            } else {
-                fprintf(stderr, "%s\n", news->text);
-                move_entries(cluster);
-            }
-        if (files[1].revents != 0 && fgets(line, sizeof line, stdin) == NULL)
-            break;
-        if (files[1].revents != 0)
-            on_line(cluster, line);
+    while (poll(files, 2, -1) > 0 && (files[1].revents == 0 || fgets(line, sizeof line, stdin) != NULL)) {
+        if (files[1].revents != 0 && strtok(line, "=\n") != NULL) {
+            const char *value = strtok(NULL, "\n");
+            ask_owner(cluster, value != NULL ? PUT : GET, line, value != NULL ? value : "");
+        }
+        for (struct selkie_news *news; (news = selkie_thread_next(cluster)) != NULL;)
+            on_news(cluster, news);
     }
-    selkie_thread_stop(cluster, SELKIE_S(5));
+    return selkie_thread_stop(cluster, SELKIE_S(5)) != 0;
 }

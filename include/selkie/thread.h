@@ -32,6 +32,7 @@ typedef struct selkie_thread selkie_thread;
 /* ---- Life cycle -------------------------------------------------------------------------------------------------- */
 
 #define SELKIE_THREAD_TAG_LIST_MAX 16u
+#define SELKIE_THREAD_STALL_TIMEOUT_MIN SELKIE_MS(100)
 
 /* Zero selects the default. */
 struct selkie_thread_options {
@@ -44,6 +45,14 @@ struct selkie_thread_options {
     const char *tags; /* like tag_list, but packed as in struct selkie_node_member. It must end with two zero bytes */
     const struct selkie_node_options *node;           /* everything else, or NULL. `host` and `address` are not used */
     const char *tag_list[SELKIE_THREAD_TAG_LIST_MAX]; /* the tags of this member: {"role=cache", "zone=a"} */
+
+    /* A program is *stalled* if a message or request waits, and it reads no notification for this long. The node logs
+     * that, also to stderr. 0: 10 s; UINT64_MAX: never. */
+    uint64_t stall_timeout_us;
+
+    /* A stalled program gives up its keys and leadership until it reads again. Any unread notification then counts, and
+     * an idle program gets SELKIE_NEWS_HEARTBEAT four times per stall_timeout_us. */
+    bool release_when_stalled;
 };
 
 /* Starts a node, which then joins the cluster. If there is no network yet, it waits for one. On failure, returns NULL
@@ -57,12 +66,20 @@ SELKIE_API selkie_thread *selkie_thread_start(const struct selkie_thread_options
 SELKIE_API int selkie_thread_new(selkie_thread **thread, const struct selkie_thread_options *options,
                                  char message[SELKIE_THREAD_COMPLAINT_SIZE]) SELKIE_CHECK;
 
-/* Waits until this node's messages have been handled, leaves the cluster, waits until other members know that, and
- * frees the node. Messages for keys that this node owns go to their next owners, unless your program has freed their
- * notifications. All this takes at most timeout_us, of which the messages take up to three quarters; messages that are
- * not handled by then are lost without notice. NULL is allowed. This must be the last call. Free all notifications
- * first, except unhandled messages, which are freed with the node. */
-SELKIE_API void selkie_thread_stop(selkie_thread *thread, uint64_t timeout_us);
+/* Returns the state of selkie/life_cycle.h; SELKIE_NEWS_STATE reports its changes. You need not wait for JOINED before
+ * you send to owners or to all: those messages and requests wait while the node is joining. */
+SELKIE_API enum selkie_node_state selkie_thread_get_state(selkie_thread *thread);
+
+/* Starts to leave, as selkie_node_leave does, and returns at once. Keep handling notifications until the state is LEFT,
+ * so that you get the responses to your requests, and answer those that you have received. Then stop the node. */
+SELKIE_API int selkie_thread_leave(selkie_thread *thread, uint64_t timeout_us);
+
+/* Leaves the cluster unless the node has left, and frees the node, within timeout_us. The node first gives up its keys
+ * and leadership, and then finishes what is in flight. Messages and requests for its keys that your program has not
+ * handled go to the next owners. Returns UNDELIVERED if something that this node sent was lost while it left, or is still
+ * in flight. NULL is allowed. This must be the last call. Free all notifications first, except unhandled messages and
+ * requests, which are freed with the node. */
+SELKIE_API int selkie_thread_stop(selkie_thread *thread, uint64_t timeout_us);
 
 /* ---- Notifications ----------------------------------------------------------------------------------------------- */
 
@@ -73,11 +90,18 @@ enum selkie_news_kind {
     SELKIE_NEWS_QUESTION, /* a query arrived: question. Call selkie_thread_answer before you free the notification, or
                              the sender is told that this member has no answer */
     SELKIE_NEWS_REPLY,    /* a result of a query that this node sent: reply */
-    SELKIE_NEWS_MISSED,   /* the queue exceeded 16 MiB, so notifications were dropped here: missed. They may include
-                             LOST. Read the member list again. Messages are never dropped: their senders wait */
-    SELKIE_NEWS_MESSAGE,  /* a message arrived: message. Freeing the notification confirms it to the sender */
+    SELKIE_NEWS_MISSED,   /* the queue exceeded 16 MiB, so notifications were dropped here: missed. Read the members, the
+                             state and the elections again. Messages, requests and responses are never dropped */
+    SELKIE_NEWS_MESSAGE,  /* a message arrived: message. Acknowledge or reject it when you have handled it */
     SELKIE_NEWS_LOST,     /* a message of this node was lost: message, receiver and error, as in `lost` of the host */
-    SELKIE_NEWS_LEADER    /* the leader changed: leader */
+    SELKIE_NEWS_LEADER,   /* the leader of the unnamed election changed: leader */
+    SELKIE_NEWS_STATE,    /* the state of this node changed: state */
+    SELKIE_NEWS_OWNERS,   /* keys may have moved to other owners */
+    SELKIE_NEWS_REQUEST,  /* a request arrived: message. Respond to it or reject it, now or later */
+    SELKIE_NEWS_RESPONSE, /* a request of this node has ended, with a response or an error: response */
+    SELKIE_NEWS_CANCELLED, /* the requester cancelled, or its deadline passed: cancelled. Still free that request */
+    SELKIE_NEWS_ELECTION,  /* an election changed, as in `election` of the host: election */
+    SELKIE_NEWS_HEARTBEAT  /* see release_when_stalled */
 };
 
 /* A notification. Newer libraries may add kinds: ignore unknown kinds, or log their text. */
@@ -95,15 +119,32 @@ struct selkie_news {
     const struct selkie_inet *receiver;
     int error;
     const struct selkie_node_leader *leader; /* NULL: no leader */
+    enum selkie_node_state state;
+    const struct selkie_node_response *response;
+    uint64_t cancelled; /* the `id` of the request's message */
+    const struct selkie_node_election *election;
 };
 
 /* Returns the next notification, which you free with selkie_news_free, or NULL if the queue is empty. */
 SELKIE_API struct selkie_news *selkie_thread_next(selkie_thread *thread) SELKIE_CHECK;
-SELKIE_API void selkie_news_free(struct selkie_news *news);
 
 /* Like selkie_thread_next, but waits up to timeout_us (UINT64_MAX: no limit). Also returns NULL when a signal handler
  * has run in the calling thread. */
 SELKIE_API struct selkie_news *selkie_thread_wait(selkie_thread *thread, uint64_t timeout_us) SELKIE_CHECK;
+
+/* Each of these frees a notification, so call exactly one of them. You may keep any number of notifications meanwhile.
+ *
+ *                a message is           the requester gets
+ *   free         acknowledged           NO_REQUESTS: the program has no handler
+ *   acknowledge  acknowledged           an empty response
+ *   reject       lost, with REJECTED    REJECTED, with `reason` as the payload. NULL: ""
+ *   respond      (INVALID, not freed)   the payload, or REJECTED if this returns MESSAGE_TOO_LARGE
+ *
+ * What is rejected does not go to the next owner. NULL is allowed. */
+SELKIE_API void selkie_news_free(struct selkie_news *news);
+SELKIE_API void selkie_news_acknowledge(struct selkie_news *news);
+SELKIE_API void selkie_news_reject(struct selkie_news *news, const char *reason);
+SELKIE_API int selkie_news_respond(struct selkie_news *news, const void *payload, size_t size);
 
 /* Returns a file descriptor that is readable while notifications are queued. Poll it, but do not read or close it.
  * Alternatively, call selkie_thread_next periodically. */
@@ -135,6 +176,8 @@ SELKIE_API const struct selkie_node_member *selkie_members_find_name(const struc
 /* These are the functions of selkie/node.h with the same names. */
 SELKIE_API int selkie_thread_join(selkie_thread *thread, const char *seeds) SELKIE_CHECK;
 SELKIE_API int selkie_thread_set_tag(selkie_thread *thread, const char *key, const char *value) SELKIE_CHECK;
+SELKIE_API int selkie_thread_set_service(selkie_thread *thread, const char *name, uint16_t port, bool is_passing) SELKIE_CHECK;
+SELKIE_API int selkie_thread_set_available(selkie_thread *thread, bool is_available) SELKIE_CHECK;
 SELKIE_API int selkie_thread_send_event(selkie_thread *thread, const char *name, const void *payload,
                                         size_t size) SELKIE_CHECK;
 SELKIE_API int selkie_thread_send_query(selkie_thread *thread, const struct selkie_node_query *query,
@@ -145,14 +188,21 @@ SELKIE_API int selkie_thread_send(selkie_thread *thread, const struct selkie_ine
 SELKIE_API int selkie_thread_send_to_owner(selkie_thread *thread, const void *key, size_t key_size, const char *among,
                                            const struct selkie_node_message *message) SELKIE_CHECK;
 SELKIE_API int selkie_thread_send_to_all(selkie_thread *thread, const struct selkie_node_message *message) SELKIE_CHECK;
+SELKIE_API int selkie_thread_send_to_all_among(selkie_thread *thread, const char *among, const struct selkie_node_message *message) SELKIE_CHECK;
 SELKIE_API size_t selkie_thread_owners(selkie_thread *thread, const void *key, size_t key_size, const char *among,
                                        struct selkie_inet *owners, size_t most);
+
+/* As in selkie/requests.h. Each request ends with one SELKIE_NEWS_RESPONSE, which another thread may read before the
+ * call has returned. BUSY also means that 16 MiB of responses are unread. */
+SELKIE_API int selkie_thread_request(selkie_thread *thread, const struct selkie_inet *to, const struct selkie_node_message *request, uint64_t timeout_us, uint64_t *id) SELKIE_CHECK;
+SELKIE_API int selkie_thread_request_owner(selkie_thread *thread, const void *key, size_t key_size, const char *among, const struct selkie_node_message *request, uint64_t timeout_us, uint64_t *id) SELKIE_CHECK;
+SELKIE_API void selkie_thread_cancel(selkie_thread *thread, uint64_t id);
 
 /* Copies the counters (selkie/node_stats.h). */
 #define selkie_thread_get_stats(thread, stats) selkie_thread_get_stats_((thread), (stats), sizeof *(stats))
 SELKIE_API int selkie_thread_get_stats_(selkie_thread *thread, struct selkie_node_stats *stats, size_t struct_size);
 
-/* Returns whether this node owns a key. */
+/* Returns whether this node owns a key. It owns none while it is joining. */
 SELKIE_API bool selkie_thread_owns(selkie_thread *thread, const void *key, size_t key_size, const char *among);
 
 SELKIE_API int selkie_thread_set_can_lead(selkie_thread *thread, bool can_lead, uint32_t quorum) SELKIE_CHECK;
@@ -162,6 +212,18 @@ SELKIE_API int selkie_thread_raise_term(selkie_thread *thread, uint64_t term) SE
  * out of date when the program reads it. So a leader calls this before each action. */
 #define selkie_thread_leader(thread, leader) selkie_thread_leader_((thread), (leader), sizeof *(leader))
 SELKIE_API bool selkie_thread_leader_(selkie_thread *thread, struct selkie_node_leader *leader, size_t struct_size);
+
+/* As in selkie/election.h. Like SELKIE_NEWS_LEADER, SELKIE_NEWS_ELECTION can be out of date, so a leader calls
+ * selkie_thread_election before each action. */
+SELKIE_API int selkie_thread_join_election(selkie_thread *thread, const struct selkie_node_election_options *options) SELKIE_CHECK;
+SELKIE_API int selkie_thread_leave_election(selkie_thread *thread, const char *name) SELKIE_CHECK;
+SELKIE_API int selkie_thread_set_candidate(selkie_thread *thread, const char *name, bool is_candidate) SELKIE_CHECK;
+SELKIE_API int selkie_thread_step_down(selkie_thread *thread, const char *name, uint64_t term) SELKIE_CHECK;
+SELKIE_API void selkie_thread_confirm_stop(selkie_thread *thread, const char *name, uint64_t term);
+SELKIE_API int selkie_thread_transfer_leader(selkie_thread *thread, const char *name, const struct selkie_inet *to) SELKIE_CHECK;
+SELKIE_API int selkie_thread_raise_election_term(selkie_thread *thread, const char *name, uint64_t term) SELKIE_CHECK;
+#define selkie_thread_election(thread, name, election) selkie_thread_election_((thread), (name), (election), sizeof *(election))
+SELKIE_API bool selkie_thread_election_(selkie_thread *thread, const char *name, struct selkie_node_election *election, size_t struct_size);
 
 /* Calls `function` with the node, for everything else in selkie/node.h, and returns its result. The node's thread is
  * stopped meanwhile, so the function must not block. */

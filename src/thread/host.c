@@ -6,7 +6,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "thread/call.h"
 #include "thread/inner.h"
 
 enum { TEXT_SIZE = 1500 }; /* enough for the longest names */
@@ -128,19 +127,23 @@ static int shown_size(const char *name) {
     return (int)size;
 }
 
-/* The notification lives in the message's scratch space, which the node keeps until the message is confirmed. So it
+/* The notification lives in the message's scratch space, which the node keeps until the message is settled. So it
  * counts towards max_incoming_bytes, needs no allocation that could fail, and is never dropped. */
-static void on_message(void *ctx, const struct selkie_node_message *message) {
+static void add_message(selkie_thread *thread, enum selkie_news_kind kind, const struct selkie_node_message *message) {
     char sender[SELKIE_INET_TEXT_SIZE];
     struct notification *item = message->scratch;
     *item = (struct notification){
-        .news = {.kind = SELKIE_NEWS_MESSAGE, .level = SELKIE_LOG_INFO, .text = item->bytes, .message = &item->message},
-        .thread = thread_of(ctx),
+        .news = {.kind = kind, .level = SELKIE_LOG_INFO, .text = item->bytes, .message = &item->message},
+        .thread = thread,
         .message = *message};
     item->message.scratch = NULL;
-    snprintf(item->bytes, MESSAGE_TEXT_SIZE, "message %.*s from %s", shown_size(message->name), message->name,
-             selkie_inet_format(&message->sender, sender));
-    notifications_add(&item->thread->queue, item);
+    snprintf(item->bytes, MESSAGE_TEXT_SIZE, "%s %.*s from %s", kind == SELKIE_NEWS_REQUEST ? "request" : "message",
+             shown_size(message->name), message->name, selkie_inet_format(&message->sender, sender));
+    notifications_add(&thread->queue, item);
+}
+
+static void on_message(void *ctx, const struct selkie_node_message *message) {
+    add_message(thread_of(ctx), SELKIE_NEWS_MESSAGE, message);
 }
 
 static void on_lost(void *ctx, const struct selkie_inet *receiver, int why, const struct selkie_node_message *message) {
@@ -160,7 +163,47 @@ static void on_lost(void *ctx, const struct selkie_inet *receiver, int why, cons
     notifications_add(&thread_of(ctx)->queue, item);
 }
 
-/* ---- The leader ---- */
+/* ---- Requests ---- */
+
+static void on_request(void *ctx, const struct selkie_node_message *request) {
+    add_message(thread_of(ctx), SELKIE_NEWS_REQUEST, request);
+}
+
+static struct notification *describe_response(const struct selkie_node_response *response) {
+    struct notification *item = format_notification(
+        SELKIE_NEWS_RESPONSE, response->error == 0 ? SELKIE_LOG_INFO : SELKIE_LOG_WARNING, response->payload_size + 1,
+        "request %" PRIu64 ": %s", response->request,
+        response->error == 0 ? "answered" : selkie_node_strerror(response->error));
+    if (item != NULL) {
+        char *cursor = item->bytes;
+        item->response = *response;
+        item->response.payload = copy_bytes(&cursor, response->payload, response->payload_size);
+        item->news.response = &item->response;
+    }
+    return item;
+}
+
+static void on_response(void *ctx, const struct selkie_node_response *response) {
+    struct notification *item = describe_response(response);
+    if (item == NULL) { /* the program waits for the end of the request, which may fit without the payload */
+        struct selkie_node_response failure = *response;
+        failure.error = SELKIE_NODE_E_NO_MEMORY;
+        failure.payload_size = 0;
+        item = describe_response(&failure);
+    }
+    notifications_add(&thread_of(ctx)->queue, item);
+}
+
+static void on_cancelled(void *ctx, uint64_t request) {
+    struct notification *item =
+        notification_new(SELKIE_NEWS_CANCELLED, SELKIE_LOG_INFO, "a requester no longer waits for its response", 0);
+    if (item != NULL) {
+        item->news.cancelled = request;
+    }
+    notifications_add(&thread_of(ctx)->queue, item);
+}
+
+/* ---- Leaders ---- */
 
 static void on_leader(void *ctx, const struct selkie_node_leader *leader) {
     char address[SELKIE_INET_TEXT_SIZE];
@@ -175,34 +218,46 @@ static void on_leader(void *ctx, const struct selkie_node_leader *leader) {
     notifications_add(&thread_of(ctx)->queue, item);
 }
 
-/* ---- Freeing ---- */
+static void on_election(void *ctx, const struct selkie_node_election *election) {
+    char address[SELKIE_INET_TEXT_SIZE];
+    const char *space = election->name[0] != '\0' ? " " : "";
+    struct notification *item =
+        election->term != 0
+            ? format_notification(SELKIE_NEWS_ELECTION, SELKIE_LOG_INFO, 0, "election%s%s: %s %s, term %" PRIu64, space,
+                                  election->name, selkie_inet_format(&election->leader, address),
+                                  election->must_stop ? "is stepping down" : "leads", election->term)
+            : format_notification(SELKIE_NEWS_ELECTION, SELKIE_LOG_INFO, 0, "election%s%s: there is no leader", space,
+                                  election->name);
+    if (item != NULL) {
+        item->election = *election;
+        item->news.election = &item->election;
+    }
+    notifications_add(&thread_of(ctx)->queue, item);
+}
 
-void host_free_notification(struct notification *item) {
-    selkie_thread *thread = item->thread;
-    bool is_message = item->news.kind == SELKIE_NEWS_MESSAGE;
-    selkie_node *node = thread != NULL ? call_begin(thread) : NULL;
-    if (node != NULL && is_message) {
-        selkie_node_confirm(node, item->message.id); /* this frees the notification */
-    } else if (node != NULL) {
-        (void)selkie_node_answer(node, item->question.query, NULL, 0); /* fails if it was already answered */
+/* ---- Life cycle and owners ---- */
+
+static void on_state_changed(void *ctx, enum selkie_node_state state) {
+    selkie_thread *thread = thread_of(ctx);
+    struct notification *item =
+        format_notification(SELKIE_NEWS_STATE, SELKIE_LOG_INFO, 0, "state: %s", selkie_node_state_name(state));
+    if (item != NULL) {
+        item->news.state = state;
+        item->size = state == SELKIE_NODE_STATE_LEFT ? 0 : item->size; /* programs wait for it, and it comes once */
     }
-    if (node != NULL) {
-        (void)call_end(thread, 0);
-    }
-    if (!is_message) {
-        free(item);
-    }
+    member_cache_invalidate(&thread->member_cache);
+    notifications_add(&thread->queue, item);
+}
+
+static void on_owners_changed(void *ctx) {
+    notifications_add(&thread_of(ctx)->queue,
+                      notification_new(SELKIE_NEWS_OWNERS, SELKIE_LOG_INFO, "the owners of keys have changed", 0));
 }
 
 /* ---- Everything else ---- */
 
 static void on_log(void *ctx, enum selkie_log_level level, const char *line) {
     notifications_add(&thread_of(ctx)->queue, notification_new(SELKIE_NEWS_LOG, level, line, 0));
-}
-
-static void on_left(void *ctx, bool heard) {
-    (void)heard;
-    thread_of(ctx)->has_left = true;
 }
 
 static const char *refuse_key_change(void *ctx, const struct selkie_node_key_change *change) {
@@ -214,7 +269,6 @@ static const char *refuse_key_change(void *ctx, const struct selkie_node_key_cha
 const struct selkie_host host_of_thread = {
     .struct_size = sizeof host_of_thread,
     .changed = on_changed,
-    .left = on_left,
     .log = on_log,
     .event = on_event,
     .asked = on_asked,
@@ -223,6 +277,12 @@ const struct selkie_host host_of_thread = {
     .message = on_message,
     .lost = on_lost,
     .leader = on_leader,
+    .election = on_election,
+    .state_changed = on_state_changed,
+    .owners_changed = on_owners_changed,
+    .request = on_request,
+    .response = on_response,
+    .cancelled = on_cancelled,
     .confirms_messages = true,
     .message_scratch_size = sizeof(struct notification) + MESSAGE_TEXT_SIZE,
 };

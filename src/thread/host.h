@@ -4,12 +4,7 @@
 
 #include "selkie/node.h"
 
-struct notification;
-
 /* The `data` field of the libuv handle must point to the thread. */
 extern const struct selkie_host host_of_thread;
-
-/* Frees a notification. An unanswered query is answered with "no answer", and a message is confirmed. */
-void host_free_notification(struct notification *item);
 
 #endif

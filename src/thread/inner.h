@@ -9,6 +9,7 @@
 #include "thread/lock.h"
 #include "thread/member_cache.h"
 #include "thread/notifications.h"
+#include "thread/stall.h"
 
 struct selkie_thread {
     pid_t process; /* the process that has the thread: fork copies only this struct */
@@ -19,9 +20,9 @@ struct selkie_thread {
     selkie_uv member;
     int socket;                     /* the member's UDP socket */
     selkie_thread *next_registered; /* see fork.h */
-    bool has_left;
-    uint64_t leave_us; /* deadline for starting to leave, on the node's clock; UINT64_MAX: none, or already leaving */
-    uint64_t stop_us;  /* deadline for stopping; UINT64_MAX: selkie_thread_stop has not been called */
+    uint64_t stop_us; /* deadline for stopping, on the node's clock; UINT64_MAX: selkie_thread_stop has not been called */
+    uint64_t undelivered; /* selkie_node_undelivered when the node stopped */
+    struct stall stall;
     struct member_cache member_cache;
     struct notification_queue queue;
 };

@@ -4,53 +4,56 @@
 #include <poll.h>
 
 #include "thread/fork.h"
-#include "thread/host.h"
 #include "thread/inner.h"
+#include "thread/settle.h"
 
-/* Publishes the member list, and then the notifications. Returns the milliseconds until it must be retried, or -1. */
-static int publish(selkie_thread *thread) {
-    uint64_t wait_us =
-        thread->member.node != NULL ? member_cache_update(&thread->member_cache, thread->member.node) : 0;
+/* The steps of the loop return the microseconds until they are due again, or UINT64_MAX. */
+
+/* Publishes the member list, and then the notifications. */
+static uint64_t publish(selkie_thread *thread) {
+    uint64_t wait_us = member_cache_update(&thread->member_cache, thread->member.node);
     if (wait_us > 0) {
-        return (int)((wait_us + 999) / 1000);
+        return wait_us;
     }
     for (struct notification *dropped = notifications_publish(&thread->queue), *next; dropped != NULL; dropped = next) {
         next = dropped->next;
-        host_free_notification(dropped);
+        settle_unread(dropped);
     }
-    return -1;
+    return UINT64_MAX;
 }
 
-static bool has_messages_in_flight(const selkie_node *node) {
-    struct selkie_node_stats stats = {.struct_size = sizeof stats};
-    selkie_node_get_stats(node, &stats);
-    return stats.messages_sent != stats.messages_handled + stats.messages_lost;
-}
-
-/* Graceful shutdown: leaves when all messages are handled or at leave_us, and then stops the node. Returns the
- * milliseconds until the next step, or -1. */
-static int continue_shutdown(selkie_thread *thread) {
+/* While selkie_thread_stop waits, the program reads no notifications. Stops the node when it has left. */
+static uint64_t continue_shutdown(selkie_thread *thread) {
     selkie_node *node = thread->member.node;
-    if (node == NULL || thread->stop_us == UINT64_MAX) {
-        return -1;
+    for (struct notification *item; (item = notifications_next(&thread->queue)) != NULL;) {
+        settle_unread(item);
     }
     uint64_t now = selkie_node_now(node);
-    if (thread->leave_us != UINT64_MAX && (now >= thread->leave_us || !has_messages_in_flight(node))) {
-        thread->leave_us = UINT64_MAX;
-        (void)selkie_node_leave(node, now < thread->stop_us ? thread->stop_us - now
-                                                            : 0); /* fails if the program has already called it */
+    if (selkie_node_get_state(node) != SELKIE_NODE_STATE_LEFT && now < thread->stop_us) {
+        return thread->stop_us - now;
     }
-    if (thread->has_left || now >= thread->stop_us) {
-        loop_close(thread);
-        return 0;
-    }
-    uint64_t until = thread->leave_us < thread->stop_us ? thread->leave_us : thread->stop_us;
-    uint64_t wait_ms = (until - now + 999) / 1000;
-    return wait_ms < INT_MAX ? (int)wait_ms : INT_MAX;
+    thread->undelivered = selkie_node_undelivered(node);
+    loop_close(thread);
+    return 0;
 }
 
-static int min_timeout(int a_ms, int b_ms) {
-    return a_ms < 0 || (b_ms >= 0 && b_ms < a_ms) ? b_ms : a_ms;
+static uint64_t min_us(uint64_t a, uint64_t b) {
+    return a < b ? a : b;
+}
+
+static uint64_t run_steps(selkie_thread *thread) {
+    uint64_t wait_us = publish(thread);
+    if (thread->stop_us != UINT64_MAX) {
+        return min_us(wait_us, continue_shutdown(thread));
+    }
+    wait_us = min_us(wait_us, stall_check(thread));
+    return min_us(wait_us, publish(thread)); /* what the check has added */
+}
+
+/* Returns the shorter of two timeouts, for poll. */
+static int poll_timeout(int loop_ms, uint64_t wait_us) {
+    uint64_t wait_ms = min_us(wait_us / 1000 + (wait_us % 1000 != 0), INT_MAX);
+    return loop_ms >= 0 && (uint64_t)loop_ms < wait_ms ? loop_ms : (int)wait_ms;
 }
 
 /* uv_run would block with the lock held, so we poll the loop's file descriptor ourselves. */
@@ -60,8 +63,8 @@ void *loop_run(void *argument) {
     for (bool is_running = true; is_running;) {
         ticket_lock_acquire(&thread->lock);
         is_running = uv_run(&thread->loop, UV_RUN_NOWAIT) != 0;
-        int wait_ms = min_timeout(publish(thread), continue_shutdown(thread));
-        wait_ms = min_timeout(uv_backend_timeout(&thread->loop), wait_ms);
+        uint64_t wait_us = thread->member.node != NULL ? run_steps(thread) : UINT64_MAX;
+        int wait_ms = poll_timeout(uv_backend_timeout(&thread->loop), wait_us);
         ticket_lock_release(&thread->lock);
         if (is_running) {
             (void)poll(&events, 1, wait_ms);

@@ -24,6 +24,10 @@ struct notification *notification_new(enum selkie_news_kind kind, enum selkie_lo
     return item;
 }
 
+bool notification_is_in_node(const struct notification *item) {
+    return item->news.kind == SELKIE_NEWS_MESSAGE || item->news.kind == SELKIE_NEWS_REQUEST;
+}
+
 static struct notification *describe_missed(uint64_t count) {
     char text[100];
     snprintf(text, sizeof text, "%" PRIu64 " notifications were dropped, because the program did not read them in time",
@@ -53,7 +57,7 @@ static struct notification *remove_first(struct notification_list *list) {
 
 static void free_list(struct notification_list *list) {
     for (struct notification *item; (item = remove_first(list)) != NULL;) {
-        if (item->news.kind != SELKIE_NEWS_MESSAGE) {
+        if (!notification_is_in_node(item)) {
             free(item);
         }
     }
@@ -127,11 +131,14 @@ static void count_dropped(struct notification_queue *queue, uint64_t count) {
 }
 
 static size_t *size_for(struct notification_queue *queue, const struct notification *item) {
+    if (item->news.kind == SELKIE_NEWS_RESPONSE) {
+        return &queue->response_size;
+    }
     return item->news.kind == SELKIE_NEWS_LOST ? &queue->lost_size : &queue->size;
 }
 
 /* After one notification is dropped, all are dropped until the program has been told, so there is a single gap. Only
- * messages and reports of lost messages still get through. The reports come in bursts, as large as a send queue, before
+ * messages, requests, responses and reports of lost messages still get through. The reports come in bursts, as large as a send queue, before
  * the program can read any, so a burst is admitted whole. */
 struct notification *notifications_publish(struct notification_queue *queue) {
     struct notification_list dropped = {NULL, NULL};
@@ -144,7 +151,8 @@ struct notification *notifications_publish(struct notification_queue *queue) {
         bool fits = item->news.kind == SELKIE_NEWS_LOST
                         ? admits_lost
                         : queue->missed == 0 && item->size <= queue->size_max - queue->size;
-        if (fits || item->size == 0) {
+        if (fits || item->size == 0 || item->news.kind == SELKIE_NEWS_RESPONSE) {
+            queue->messages += notification_is_in_node(item);
             *size_for(queue, item) += item->size;
             queue->published++;
             append(&queue->waiting, item);
@@ -168,9 +176,20 @@ struct notification *notifications_next(struct notification_queue *queue) {
         queue->missed = item != NULL ? 0 : queue->missed;
     } else if ((item = remove_first(&queue->waiting)) != NULL) {
         *size_for(queue, item) -= item->size;
+        queue->messages -= notification_is_in_node(item);
         queue->taken++;
     }
     update_pipe(queue);
     pthread_mutex_unlock(&queue->lock);
     return item;
+}
+
+struct queue_status notifications_status(struct notification_queue *queue) {
+    pthread_mutex_lock(&queue->lock);
+    struct queue_status status = {.reads = queue->taken,
+                                  .is_empty = queue->waiting.first == NULL,
+                                  .has_messages = queue->messages > 0,
+                                  .is_full_of_responses = queue->response_size >= queue->size_max};
+    pthread_mutex_unlock(&queue->lock);
+    return status;
 }

@@ -21,7 +21,9 @@ struct notification {
         struct selkie_node_question question;
         struct selkie_node_reply reply;
         struct selkie_node_message message;
+        struct selkie_node_response response;
         struct selkie_node_leader leader;
+        struct selkie_node_election election;
     };
     struct selkie_inet receiver; /* of a lost message */
     char bytes[];                /* storage for the strings and payloads */
@@ -39,6 +41,8 @@ struct notification_queue {
     struct notification_list waiting;
     size_t size, size_max;     /* bytes in `waiting`, and their limit */
     size_t lost_size;          /* of the reports of lost messages that wait, which have a limit of their own */
+    size_t response_size; /* of the responses that wait, which are never dropped */
+    size_t messages; /* how many messages and requests wait */
     uint64_t published, taken; /* running totals */
     uint64_t missed;           /* the size of the gap, and the value of `published` at which it begins */
     uint64_t gap_at;
@@ -46,16 +50,26 @@ struct notification_queue {
     bool is_readable;
 };
 
+struct queue_status {
+    uint64_t reads; /* how many notifications the program has taken */
+    bool is_empty;
+    bool has_messages; /* or requests */
+    bool is_full_of_responses;
+};
+
 /* Returns 0, or an errno; after an error there is nothing to free. */
 int notifications_init(struct notification_queue *queue);
 void notifications_free(struct notification_queue *queue);
 
-/* Drops all notifications. Those of messages live in the node's memory, so call this before the node is freed. */
+/* Drops all notifications. Those of messages and requests live in the node's memory, so call this before the node is freed. */
 void notifications_discard(struct notification_queue *queue);
 
 /* Creates a notification with this text and `more_bytes` of storage. Returns NULL if out of memory. */
 struct notification *notification_new(enum selkie_news_kind kind, enum selkie_log_level level, const char *text,
                                       size_t more_bytes);
+
+/* Returns true for the notification of a message or request, which lives in the node's memory. */
+bool notification_is_in_node(const struct notification *item);
 
 /* Adds a notification. NULL counts as a dropped notification. */
 void notifications_add(struct notification_queue *queue, struct notification *item);
@@ -66,5 +80,7 @@ struct notification *notifications_publish(struct notification_queue *queue);
 
 /* Returns the next notification, which the caller frees, or NULL. */
 struct notification *notifications_next(struct notification_queue *queue);
+
+struct queue_status notifications_status(struct notification_queue *queue);
 
 #endif

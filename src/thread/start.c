@@ -198,6 +198,10 @@ static void block_signals(sigset_t *before) {
 }
 
 static int start(selkie_thread *thread, const struct selkie_thread_options *options, char *message) {
+    if (options->stall_timeout_us != 0 && options->stall_timeout_us < SELKIE_THREAD_STALL_TIMEOUT_MIN) {
+        return fail_with(message, SELKIE_NODE_E_INVALID, "stall_timeout_us: expected at least 100 ms, or 0");
+    }
+    stall_init(&thread->stall, options->stall_timeout_us, options->release_when_stalled);
     int error = start_member(thread, options, message);
     if (error == 0) {
         error = set_tags(thread->member.node, options, message);
@@ -258,22 +262,24 @@ static void close_in_child(const selkie_thread *thread) {
     close(thread->queue.fds[1]);
 }
 
-void selkie_thread_stop(selkie_thread *thread, uint64_t timeout_us) {
+int selkie_thread_stop(selkie_thread *thread, uint64_t timeout_us) {
     if (thread == NULL) {
-        return;
+        return 0;
     }
     if (thread->process != getpid()) {
         close_in_child(thread);
-        return;
+        return SELKIE_NODE_E_FORKED;
     }
     ticket_lock_acquire(&thread->lock);
     uv_update_time(&thread->loop);
     uint64_t now = selkie_node_now(thread->member.node);
     thread->stop_us = timeout_us < UINT64_MAX - 1 - now ? now + timeout_us : UINT64_MAX - 1;
-    thread->leave_us = now + (thread->stop_us - now) / 2;
-    (void)uv_async_send(&thread->wake); /* before the thread can close it */
+    (void)selkie_node_leave(thread->member.node, timeout_us); /* fails if the program has already called it */
+    (void)uv_async_send(&thread->wake);                       /* before the thread can close it */
     ticket_lock_release(&thread->lock);
     (void)pthread_join(thread->thread, NULL);
     (void)uv_loop_close(&thread->loop);
+    int result = thread->undelivered == 0 ? 0 : SELKIE_NODE_E_UNDELIVERED;
     free_thread(thread);
+    return result;
 }

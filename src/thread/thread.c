@@ -5,7 +5,6 @@
 #include <poll.h>
 
 #include "thread/call.h"
-#include "thread/host.h"
 #include "thread/inner.h"
 
 /* ---- Calls ---- */
@@ -44,6 +43,15 @@ int selkie_thread_set_tag(selkie_thread *thread, const char *key, const char *va
     return call_end(thread, selkie_node_set_tag(node, key, value));
 }
 
+int selkie_thread_set_service(selkie_thread *thread, const char *name, uint16_t port, bool is_passing) {
+    selkie_node *node = call_begin(thread);
+    if (node == NULL) {
+        return SELKIE_NODE_E_FORKED;
+    }
+    member_cache_invalidate(&thread->member_cache);
+    return call_end(thread, selkie_node_set_service(node, name, port, is_passing));
+}
+
 int selkie_thread_send_event(selkie_thread *thread, const char *name, const void *payload, size_t size) {
     selkie_node *node = call_begin(thread);
     return node != NULL ? call_end(thread, selkie_node_send_event(node, name, payload, size)) : SELKIE_NODE_E_FORKED;
@@ -78,6 +86,12 @@ int selkie_thread_send_to_all(selkie_thread *thread, const struct selkie_node_me
     return node != NULL ? call_end(thread, selkie_node_send_to_all(node, message)) : SELKIE_NODE_E_FORKED;
 }
 
+int selkie_thread_send_to_all_among(selkie_thread *thread, const char *among,
+                                    const struct selkie_node_message *message) {
+    selkie_node *node = call_begin(thread);
+    return node != NULL ? call_end(thread, selkie_node_send_to_all_among(node, among, message)) : SELKIE_NODE_E_FORKED;
+}
+
 size_t selkie_thread_owners(selkie_thread *thread, const void *key, size_t key_size, const char *among,
                             struct selkie_inet *owners, size_t most) {
     const selkie_node *node = call_begin(thread);
@@ -96,32 +110,70 @@ bool selkie_thread_owns(selkie_thread *thread, const void *key, size_t key_size,
     if (node == NULL) {
         return false;
     }
-    bool is_ours = selkie_node_owners(node, key, key_size, among, &owner, 1) == 1 &&
+    bool is_ours = selkie_node_get_state(node) != SELKIE_NODE_STATE_JOINING && selkie_node_owners(node, key, key_size, among, &owner, 1) == 1 &&
                    selkie_node_find(node, &owner, &member) && member.is_self;
     ticket_lock_release(&thread->lock);
     return is_ours;
 }
 
-/* ---- The leader ---- */
+/* ---- Requests ---- */
 
-int selkie_thread_set_can_lead(selkie_thread *thread, bool can_lead, uint32_t quorum) {
-    selkie_node *node = call_begin(thread);
-    return node != NULL ? call_end(thread, selkie_node_set_can_lead(node, can_lead, quorum)) : SELKIE_NODE_E_FORKED;
+/* Responses are never dropped, so a program that does not read them must not cause more. */
+static int admit_request(selkie_thread *thread) {
+    return notifications_status(&thread->queue).is_full_of_responses ? SELKIE_NODE_E_BUSY : 0;
 }
 
-int selkie_thread_raise_term(selkie_thread *thread, uint64_t term) {
+int selkie_thread_request(selkie_thread *thread, const struct selkie_inet *to, const struct selkie_node_message *request,
+                          uint64_t timeout_us, uint64_t *id) {
     selkie_node *node = call_begin(thread);
-    return node != NULL ? call_end(thread, selkie_node_raise_term(node, term)) : SELKIE_NODE_E_FORKED;
+    if (node == NULL) {
+        return SELKIE_NODE_E_FORKED;
+    }
+    int error = admit_request(thread);
+    return call_end(thread, error != 0 ? error : selkie_node_request(node, to, request, timeout_us, id));
 }
 
-bool selkie_thread_leader_(selkie_thread *thread, struct selkie_node_leader *leader, size_t struct_size) {
+int selkie_thread_request_owner(selkie_thread *thread, const void *key, size_t key_size, const char *among,
+                                const struct selkie_node_message *request, uint64_t timeout_us, uint64_t *id) {
+    selkie_node *node = call_begin(thread);
+    if (node == NULL) {
+        return SELKIE_NODE_E_FORKED;
+    }
+    int error = admit_request(thread);
+    if (error == 0) {
+        error = selkie_node_request_owner(node, key, key_size, among, request, timeout_us, id);
+    }
+    return call_end(thread, error);
+}
+
+void selkie_thread_cancel(selkie_thread *thread, uint64_t id) {
+    selkie_node *node = call_begin(thread);
+    if (node != NULL) {
+        selkie_node_cancel(node, id);
+        (void)call_end(thread, 0);
+    }
+}
+
+/* ---- Life cycle ---- */
+
+enum selkie_node_state selkie_thread_get_state(selkie_thread *thread) {
     const selkie_node *node = call_begin(thread);
     if (node == NULL) {
-        return false;
+        return SELKIE_NODE_STATE_LEFT;
     }
-    bool is_there = selkie_node_leader_(node, leader, struct_size);
+    enum selkie_node_state state = selkie_node_get_state(node);
     ticket_lock_release(&thread->lock);
-    return is_there;
+    return state;
+}
+
+int selkie_thread_set_available(selkie_thread *thread, bool is_available) {
+    return call_begin(thread) != NULL ? call_end(thread, stall_set_available(thread, is_available))
+                                      : SELKIE_NODE_E_FORKED;
+}
+
+int selkie_thread_leave(selkie_thread *thread, uint64_t timeout_us) {
+    selkie_node *node = call_begin(thread);
+    return node != NULL ? call_end(thread, selkie_node_leave(node, timeout_us)) : SELKIE_NODE_E_FORKED;
 }
 
 /* ---- Notifications and members ---- */
@@ -143,12 +195,6 @@ struct selkie_news *selkie_thread_wait(selkie_thread *thread, uint64_t timeout_u
         if (poll(&readable, 1, wait_ms < INT_MAX ? (int)wait_ms : INT_MAX) < 0) {
             return NULL;
         }
-    }
-}
-
-void selkie_news_free(struct selkie_news *news) {
-    if (news != NULL) {
-        host_free_notification((struct notification *)news);
     }
 }
 

@@ -30,21 +30,34 @@ class Cache(unittest.TestCase):
         member.stdin.flush()
 
     def ask(self, member, key):
-        """Asks again if there is no answer: the owner may not know yet that a new member takes messages."""
-        is_answered = False
-        while not is_answered:
+        """Asks again after the deadline of the request, which an overloaded machine can miss."""
+        for _ in range(3):
             self.type(member, key)
-            is_answered = select.select([member.output], [], [], 5)[0]
-        return member.output.readline()
+            if select.select([member.output], [], [], 20)[0]:
+                return member.output.readline()
+        self.fail(f"no answer for {key}")
 
     def put(self, member, key, value, reader):
         """Members may still be learning of each other, so this repeats until the reader finds the entry."""
         end = time.monotonic() + SECONDS
         answer = None
-        while answer != f"{key}={value}\n":
+        while answer != f"{value}\n":
             self.assertLess(time.monotonic(), end, answer)
             self.type(member, f"{key}={value}")
             answer = self.ask(reader, key)
+
+    def test_a_new_member_gets_its_share_of_the_entries(self):
+        seed = free_address()
+        first = self.start(seed)
+        keys = [f"k{number}" for number in range(30)]
+        for key in keys:
+            self.put(first, key, key, first)
+        second = self.start(free_address(), seed)
+        end = time.monotonic() + SECONDS
+        while any(self.ask(second, key) != f"{key}\n" for key in keys):
+            self.assertLess(time.monotonic(), end)
+        first.kill()
+        self.assertTrue(any(self.ask(second, key) == f"{key}\n" for key in keys))
 
     def test_all_find_the_entries_and_other_members_answer_for_one_that_was_killed(self):
         seed = free_address()
@@ -55,8 +68,8 @@ class Cache(unittest.TestCase):
             self.put(first, key, "old", third)
         third.kill()
         answers = [self.ask(first, key) for key in keys]
-        self.assertLessEqual(set(answers), {f"{key}={value}\n" for key in keys for value in ("old", "")})
-        self.assertTrue(any(answer.endswith("=old\n") for answer in answers), answers)
+        self.assertLessEqual(set(answers), {"old\n", "\n"})
+        self.assertIn("old\n", answers)
         for key in keys:
             self.put(first, key, "new", first)
 

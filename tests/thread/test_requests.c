@@ -1,0 +1,318 @@
+/* Requests, rejected messages, the life cycle and stalled programs, with nodes in threads. */
+#define _POSIX_C_SOURCE 200809L
+#include "nodes.h"
+#include "thread/inner.h"
+
+#include <poll.h>
+#include <string.h>
+
+static void await_state(selkie_thread *thread, enum selkie_node_state state) {
+    for (bool is_over = false; !is_over;) {
+        struct selkie_news *news = await(thread, SELKIE_NEWS_STATE);
+        is_over = news->state == state;
+        selkie_news_free(news);
+    }
+}
+
+/* Returns when each node knows the other with its tags. */
+static struct pair start_joined_pair(struct selkie_thread_options second) {
+    char seed[SELKIE_INET_TEXT_SIZE];
+    struct pair pair = {.first = start(NULL)};
+    second.seeds = address_of(pair.first, seed);
+    pair.second = start_with(&second);
+    await_state(pair.first, SELKIE_NODE_STATE_JOINED);
+    await_state(pair.second, SELKIE_NODE_STATE_JOINED);
+    return pair;
+}
+
+static int key_of_second(struct pair pair) {
+    int key = 0;
+    while (selkie_thread_owns(pair.first, &key, sizeof key, NULL)) {
+        assert_in_range(++key, 0, 1000);
+    }
+    return key;
+}
+
+static uint64_t request_second(struct pair pair, const char *name) {
+    const struct selkie_node_message request = message_with(name, "");
+    struct selkie_inet to = inet_of(pair.second);
+    uint64_t id;
+    assert_int_equal(selkie_thread_request(pair.first, &to, &request, DEADLINE, &id), 0);
+    return id;
+}
+
+static void expect_response(selkie_thread *thread, uint64_t id, int error, const char *payload) {
+    struct selkie_news *news = await(thread, SELKIE_NEWS_RESPONSE);
+    assert_int_equal(news->response->request, id);
+    assert_int_equal(news->response->error, error);
+    assert_string_equal(news->response->payload, payload);
+    assert_int_equal(selkie_news_respond(news, "", 0), SELKIE_NODE_E_INVALID);
+    selkie_news_free(news);
+}
+
+/* ---- Requests and messages ---- */
+
+static void open_requests_are_settled_in_any_order(void **state) {
+    static const char too_large[SELKIE_NODE_MESSAGE_MAX + 1];
+    struct pair pair = start_joined_pair(options_with(NULL));
+    struct selkie_news *requests[5];
+    uint64_t ids[5];
+    (void)state;
+    for (unsigned i = 0; i < 5; i++) {
+        ids[i] = request_second(pair, "get");
+        requests[i] = await(pair.second, SELKIE_NEWS_REQUEST);
+        assert_memory_equal(requests[i]->text, "request get from 127.0.0.1:", 27);
+    }
+    assert_int_equal(selkie_news_respond(requests[4], "value", 5), 0);
+    expect_response(pair.first, ids[4], 0, "value");
+    selkie_news_reject(requests[3], "no such user");
+    expect_response(pair.first, ids[3], SELKIE_NODE_E_REJECTED, "no such user");
+    selkie_news_acknowledge(requests[2]);
+    expect_response(pair.first, ids[2], 0, "");
+    selkie_news_free(requests[1]);
+    expect_response(pair.first, ids[1], SELKIE_NODE_E_NO_REQUESTS, "");
+    assert_int_equal(selkie_news_respond(requests[0], too_large, sizeof too_large), SELKIE_NODE_E_MESSAGE_TOO_LARGE);
+    expect_response(pair.first, ids[0], SELKIE_NODE_E_REJECTED, "the response exceeds 64 KiB");
+    stop_pair(pair);
+}
+
+static void both_sides_learn_of_a_cancellation(void **state) {
+    struct pair pair = start_joined_pair(options_with(NULL));
+    (void)state;
+    uint64_t id = request_second(pair, "slow");
+    struct selkie_news *request = await(pair.second, SELKIE_NEWS_REQUEST);
+    selkie_thread_cancel(pair.first, id);
+    expect_response(pair.first, id, SELKIE_NODE_E_CANCELLED, "");
+    struct selkie_news *news = await(pair.second, SELKIE_NEWS_CANCELLED);
+    assert_int_equal(news->cancelled, request->message->id);
+    selkie_news_free(news);
+    selkie_news_free(request);
+    stop_pair(pair);
+}
+
+static void responses_are_never_dropped_but_limit_new_requests(void **state) {
+    selkie_thread *thread = start(NULL);
+    const struct selkie_node_message request = message_with("", "");
+    struct selkie_news *requests[20];
+    uint64_t ids[20];
+    (void)state;
+    for (unsigned i = 0; i < 20; i++) {
+        assert_int_equal(selkie_thread_request_owner(thread, "key", 3, NULL, &request, DEADLINE, &ids[i]), 0);
+        requests[i] = await(thread, SELKIE_NEWS_REQUEST);
+        assert_string_equal(requests[i]->message->key, "key");
+    }
+    pthread_mutex_lock(&thread->queue.lock);
+    thread->queue.size_max = 2000;
+    pthread_mutex_unlock(&thread->queue.lock);
+    for (unsigned i = 0; i < 20; i++) {
+        selkie_news_acknowledge(requests[i]);
+    }
+    for (uint64_t begin = selkie_clock_us(); !notifications_status(&thread->queue).is_full_of_responses;) {
+        assert_true(selkie_clock_us() - begin < DEADLINE);
+        poll(NULL, 0, 1);
+    }
+    assert_int_equal(selkie_thread_request_owner(thread, "key", 3, NULL, &request, 0, NULL), SELKIE_NODE_E_BUSY);
+    for (unsigned i = 0; i < 20; i++) {
+        expect_response(thread, ids[i], 0, "");
+    }
+    assert_int_equal(selkie_thread_request_owner(thread, "key", 3, NULL, &request, 0, NULL), 0);
+    selkie_thread_stop(thread, 0);
+}
+
+static void only_a_rejected_message_is_reported_as_lost(void **state) {
+    struct pair pair = start_joined_pair(options_with(NULL));
+    const struct selkie_node_message good = message_with("good", ""), bad = message_with("bad", "");
+    (void)state;
+    send_to(pair.first, pair.second, &good);
+    send_to(pair.first, pair.second, &bad);
+    selkie_news_acknowledge(await(pair.second, SELKIE_NEWS_MESSAGE));
+    selkie_news_reject(await(pair.second, SELKIE_NEWS_MESSAGE), NULL);
+    struct selkie_news *news = await(pair.first, SELKIE_NEWS_LOST);
+    assert_string_equal(news->message->name, "bad");
+    assert_int_equal(news->error, SELKIE_NODE_E_REJECTED);
+    selkie_news_free(news);
+    stop_pair(pair);
+}
+
+/* ---- Life cycle ---- */
+
+static int join_blocked_seed(selkie_node *node, void *joiner) {
+    char seed[SELKIE_INET_TEXT_SIZE];
+    struct selkie_node_member self;
+    assert_true(selkie_node_next(node, &(struct selkie_cursor){0}, &self));
+    assert_true(selkie_thread_owns(joiner, "key", 3, NULL));
+    assert_int_equal(selkie_thread_join(joiner, selkie_inet_format(&self.address, seed)), 0);
+    assert_int_equal(selkie_thread_get_state(joiner), SELKIE_NODE_STATE_JOINING);
+    assert_false(selkie_thread_owns(joiner, "key", 3, NULL));
+    return 0;
+}
+
+static void a_joining_node_owns_no_keys(void **state) {
+    const struct selkie_node_options node = {.struct_size = sizeof node, .join_timeout_us = DEADLINE};
+    struct selkie_thread_options options = options_with(NULL);
+    (void)state;
+    options.node = &node;
+    struct pair pair = {start(NULL), start_with(&options)};
+    assert_int_equal(selkie_thread_call(pair.first, join_blocked_seed, pair.second), 0);
+    await_state(pair.second, SELKIE_NODE_STATE_JOINED);
+    selkie_news_free(await(pair.second, SELKIE_NEWS_OWNERS));
+    stop_pair(pair);
+}
+
+static void a_node_that_leaves_still_responds(void **state) {
+    struct pair pair = start_joined_pair(options_with(NULL));
+    (void)state;
+    uint64_t id = request_second(pair, "slow");
+    struct selkie_news *request = await(pair.second, SELKIE_NEWS_REQUEST);
+    assert_int_equal(selkie_thread_leave(pair.second, DEADLINE), 0);
+    await_state(pair.second, SELKIE_NODE_STATE_LEAVING);
+    assert_int_equal(selkie_news_respond(request, "done", 4), 0);
+    await_state(pair.second, SELKIE_NODE_STATE_LEFT);
+    assert_int_equal(selkie_thread_stop(pair.second, 0), 0);
+    expect_response(pair.first, id, 0, "done");
+    selkie_thread_stop(pair.first, ENOUGH);
+}
+
+static void unread_requests_go_to_the_next_owner_without_delaying_the_stop(void **state) {
+    struct pair pair = start_joined_pair(options_with(NULL));
+    const struct selkie_node_message request = message_with("get", "");
+    int key = key_of_second(pair);
+    uint64_t id, begin = selkie_clock_us();
+    (void)state;
+    assert_int_equal(selkie_thread_request_owner(pair.first, &key, sizeof key, NULL, &request, 4 * DEADLINE, &id), 0);
+    while (!notifications_status(&pair.second->queue).has_messages) {
+        assert_true(selkie_clock_us() - begin < DEADLINE);
+        poll(NULL, 0, 1);
+    }
+    assert_int_equal(selkie_thread_stop(pair.second, 2 * DEADLINE), 0);
+    assert_true(selkie_clock_us() - begin < DEADLINE);
+    assert_int_equal(selkie_news_respond(await(pair.first, SELKIE_NEWS_REQUEST), "next", 4), 0);
+    expect_response(pair.first, id, 0, "next");
+    selkie_thread_stop(pair.first, ENOUGH);
+}
+
+static void stopping_tells_that_a_message_was_not_delivered(void **state) {
+    struct pair pair = start_joined_pair(options_with(NULL));
+    const struct selkie_node_message message = message_with("never read", "");
+    (void)state;
+    send_to(pair.first, pair.second, &message);
+    assert_int_equal(selkie_thread_stop(pair.first, SELKIE_MS(100)), SELKIE_NODE_E_UNDELIVERED);
+    selkie_thread_stop(pair.second, SELKIE_MS(100));
+}
+
+/* ---- Stalled programs ---- */
+
+static void await_log(selkie_thread *thread, const char *text) {
+    for (bool is_over = false; !is_over;) {
+        struct selkie_news *news = await(thread, SELKIE_NEWS_LOG);
+        is_over = strstr(news->text, text) != NULL;
+        selkie_news_free(news);
+    }
+}
+
+static bool is_stalled(selkie_thread *thread) {
+    ticket_lock_acquire(&thread->lock);
+    bool result = thread->stall.state == READER_STALLED;
+    ticket_lock_release(&thread->lock);
+    return result;
+}
+
+static void a_program_that_reads_no_messages_is_logged_and_keeps_its_keys(void **state) {
+    struct selkie_thread_options options = options_with(NULL);
+    const struct selkie_node_message message = message_with("", "");
+    (void)state;
+    options.stall_timeout_us = SELKIE_MS(100);
+    struct pair pair = start_joined_pair(options);
+    int key = key_of_second(pair);
+    send_to(pair.first, pair.second, &message);
+    for (uint64_t begin = selkie_clock_us(); !is_stalled(pair.second); poll(NULL, 0, 1)) {
+        assert_true(selkie_clock_us() - begin < DEADLINE);
+    }
+    assert_true(selkie_thread_owns(pair.second, &key, sizeof key, NULL));
+    await_log(pair.second, "has not read its notifications for 0.1 s");
+    await_log(pair.second, "reads its notifications again");
+    stop_pair(pair);
+}
+
+static bool first_leads(struct pair pair) {
+    struct selkie_node_election election;
+    return selkie_thread_election(pair.first, "db", &election) && election.is_self;
+}
+
+/* Nothing happens in the cluster meanwhile, so only the heartbeat reveals the stall. */
+static void an_idle_program_that_hangs_gives_up_its_keys_and_leadership(void **state) {
+    const struct selkie_node_election_options election = {.struct_size = sizeof election, .name = "db"};
+    struct selkie_thread_options options = options_with(NULL);
+    uint64_t begin = selkie_clock_us();
+    (void)state;
+    options.stall_timeout_us = SELKIE_S(1);
+    options.release_when_stalled = true;
+    struct pair pair = start_joined_pair(options);
+    assert_int_equal(selkie_thread_join_election(pair.second, &election), 0);
+    selkie_news_free(await(pair.second, SELKIE_NEWS_ELECTION));
+    assert_int_equal(selkie_thread_join_election(pair.first, &election), 0);
+    for (unsigned i = 0; i < 2; i++) {
+        selkie_news_free(await(pair.second, SELKIE_NEWS_HEARTBEAT));
+    }
+    int key = key_of_second(pair);
+    while (!first_leads(pair) || !selkie_thread_owns(pair.first, &key, sizeof key, NULL)) {
+        assert_true(selkie_clock_us() - begin < DEADLINE);
+        poll(NULL, 0, 10);
+    }
+    while (selkie_thread_owns(pair.first, &key, sizeof key, NULL)) {
+        assert_true(selkie_clock_us() - begin < DEADLINE);
+        selkie_news_free(selkie_thread_wait(pair.second, SELKIE_MS(10)));
+    }
+    stop_pair(pair);
+}
+
+/* ---- Elections ---- */
+
+static struct selkie_node_election await_election(selkie_thread *thread, bool is_self, bool must_stop) {
+    for (;;) {
+        struct selkie_news *news = await(thread, SELKIE_NEWS_ELECTION);
+        struct selkie_node_election election = *news->election;
+        selkie_news_free(news);
+        if (election.term != 0 && election.is_self == is_self && election.must_stop == must_stop) {
+            return election;
+        }
+    }
+}
+
+static void a_leader_hands_over_after_its_program_has_confirmed(void **state) {
+    const struct selkie_node_election_options options = {
+        .struct_size = sizeof options, .name = "db", .stop_timeout_us = UINT64_MAX};
+    struct pair pair = start_joined_pair(options_with(NULL));
+    struct selkie_node_election election;
+    (void)state;
+    assert_false(selkie_thread_election(pair.first, "db", &election));
+    assert_int_equal(selkie_thread_join_election(pair.first, &options), 0);
+    uint64_t term = await_election(pair.first, true, false).term;
+    assert_int_equal(selkie_thread_join_election(pair.second, &options), 0);
+    assert_int_equal(await_election(pair.second, false, false).term, term);
+    assert_int_equal(selkie_thread_transfer_leader(pair.second, "db", NULL), 0);
+    assert_string_equal(await_election(pair.first, true, true).name, "db");
+    assert_true(first_leads(pair));
+    selkie_thread_confirm_stop(pair.first, "db", term);
+    assert_true(await_election(pair.second, true, false).term > term);
+    assert_int_equal(selkie_thread_leave_election(pair.first, "db"), 0);
+    assert_int_equal(selkie_thread_set_candidate(pair.first, "db", false), SELKIE_NODE_E_UNKNOWN_ELECTION);
+    stop_pair(pair);
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(open_requests_are_settled_in_any_order),
+        cmocka_unit_test(both_sides_learn_of_a_cancellation),
+        cmocka_unit_test(responses_are_never_dropped_but_limit_new_requests),
+        cmocka_unit_test(only_a_rejected_message_is_reported_as_lost),
+        cmocka_unit_test(a_joining_node_owns_no_keys),
+        cmocka_unit_test(a_node_that_leaves_still_responds),
+        cmocka_unit_test(unread_requests_go_to_the_next_owner_without_delaying_the_stop),
+        cmocka_unit_test(stopping_tells_that_a_message_was_not_delivered),
+        cmocka_unit_test(a_program_that_reads_no_messages_is_logged_and_keeps_its_keys),
+        cmocka_unit_test(an_idle_program_that_hangs_gives_up_its_keys_and_leadership),
+        cmocka_unit_test(a_leader_hands_over_after_its_program_has_confirmed),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
