@@ -1,29 +1,31 @@
 /* Wrappers with plain arguments for the functions that take a struct, so that Python does not have to fill in structs
  * or keep their pointers alive. native.py compiles this file into the extension module. */
-#include <string.h>
-
 #include "selkie/thread.h"
 
-static selkie_thread *start(const char *seeds, const char *key_file, const char *bind, const char *advertise,
-                            const char *snapshot, const char *name, const char *tags, const char *cluster,
-                            bool trusted_network, uint64_t message_timeout_us, uint32_t max_deliveries,
-                            char *complaint) {
-    const struct selkie_node_options node = {.struct_size = sizeof node,
-                                             .cluster = cluster,
-                                             .trusted_network = trusted_network,
-                                             .message_timeout_us = message_timeout_us,
-                                             .max_deliveries = max_deliveries};
-    const struct selkie_thread_options options = {.struct_size = sizeof options,
-                                                  .bind = bind,
-                                                  .advertise = advertise,
-                                                  .snapshot_path = snapshot,
-                                                  .seeds = seeds,
-                                                  .key_file = key_file,
-                                                  .name = name,
-                                                  .tags = tags,
-                                                  .node = &node};
-    return selkie_thread_start(&options, complaint);
+/* ---- Starting ---- */
+
+enum profile { PROFILE_LAN, PROFILE_WAN, PROFILE_LOCAL }; /* as --profile of the agent */
+
+static int start(selkie_thread **thread, const struct selkie_thread_options *given_options,
+                 const struct selkie_node_options *given_node, enum profile profile, char *message) {
+    struct selkie_thread_options options = *given_options;
+    struct selkie_node_options node = *given_node;
+    struct selkie_config config = {.struct_size = sizeof config};
+    if (profile == PROFILE_WAN) {
+        selkie_config_wan(&config, 1);
+    } else {
+        selkie_config_lan(&config, 1);
+    }
+    if (profile == PROFILE_LOCAL) {
+        config.probe_period_us = SELKIE_MS(250);
+        config.probe_rtt_us = SELKIE_MS(100);
+    }
+    node.config = profile != PROFILE_LAN ? &config : NULL;
+    options.node = &node;
+    return selkie_thread_new(thread, &options, message);
 }
+
+/* ---- Sending ---- */
 
 static int send_query(selkie_thread *thread, const char *name, const char *payload, size_t size, const char *names,
                       const char *tags, uint64_t timeout_us, uint64_t *number) {
@@ -45,13 +47,10 @@ static struct selkie_node_message message_of(const char *name, const char *paylo
                                         .number = number};
 }
 
-/* `address` is the bytes of a struct selkie_inet. */
-static int send_to(selkie_thread *thread, const char *address, const char *name, const char *payload, size_t size,
-                   uint32_t number) {
+static int send_to(selkie_thread *thread, const struct selkie_inet *to, const char *name, const char *payload,
+                   size_t size, uint32_t number) {
     const struct selkie_node_message message = message_of(name, payload, size, number);
-    struct selkie_inet to;
-    memcpy(&to, address, sizeof to);
-    return selkie_thread_send(thread, &to, &message);
+    return selkie_thread_send(thread, to, &message);
 }
 
 static int send_to_owner(selkie_thread *thread, const char *key, size_t key_size, const char *among, const char *name,
@@ -60,7 +59,91 @@ static int send_to_owner(selkie_thread *thread, const char *key, size_t key_size
     return selkie_thread_send_to_owner(thread, key, key_size, among, &message);
 }
 
-static int send_to_all(selkie_thread *thread, const char *name, const char *payload, size_t size, uint32_t number) {
+static int send_to_all(selkie_thread *thread, const char *among, const char *name, const char *payload, size_t size,
+                       uint32_t number) {
     const struct selkie_node_message message = message_of(name, payload, size, number);
-    return selkie_thread_send_to_all(thread, &message);
+    return selkie_thread_send_to_all_among(thread, among, &message);
+}
+
+static int request_member(selkie_thread *thread, const struct selkie_inet *to, const char *name, const char *payload,
+                          size_t size, uint32_t number, uint64_t timeout_us, uint64_t *id) {
+    const struct selkie_node_message message = message_of(name, payload, size, number);
+    return selkie_thread_request(thread, to, &message, timeout_us, id);
+}
+
+static int request_owner(selkie_thread *thread, const char *key, size_t key_size, const char *among, const char *name,
+                         const char *payload, size_t size, uint32_t number, uint64_t timeout_us, uint64_t *id) {
+    const struct selkie_node_message message = message_of(name, payload, size, number);
+    return selkie_thread_request_owner(thread, key, key_size, among, &message, timeout_us, id);
+}
+
+/* ---- Receiving ---- */
+
+enum outcome { OUTCOME_FREE, OUTCOME_RESPOND, OUTCOME_REJECT, OUTCOME_PASS_ON };
+
+static int pass_request_on(selkie_node *node, void *news) {
+    return selkie_node_respond(node, ((struct selkie_news *)news)->message->id, SELKIE_NODE_E_LEAVING, NULL, 0);
+}
+
+/* With OUTCOME_REJECT, `payload` is the reason. OUTCOME_PASS_ON is for a member that leaves: a request goes to the next
+ * owner at once, and a message when the member has left. */
+static int settle(selkie_thread *thread, struct selkie_news *news, enum outcome outcome, const char *payload,
+                  size_t size) {
+    if (outcome == OUTCOME_RESPOND) {
+        return selkie_news_respond(news, payload, size);
+    }
+    if (outcome == OUTCOME_PASS_ON && news->kind == SELKIE_NEWS_REQUEST) {
+        return selkie_thread_call(thread, pass_request_on, news);
+    }
+    if (outcome == OUTCOME_REJECT) {
+        selkie_news_reject(news, payload);
+    } else if (outcome == OUTCOME_FREE || news->kind != SELKIE_NEWS_MESSAGE) {
+        selkie_news_free(news);
+    }
+    return 0;
+}
+
+/* ---- Inspection ---- */
+
+#define COUNTER_NAME(name, text) #name,
+static const char *const counter_names[] = {SELKIE_NODE_COUNTERS(COUNTER_NAME)};
+
+/* Writes one value for each of counter_names. */
+static int read_counters(selkie_thread *thread, uint64_t *values) {
+    struct selkie_node_stats stats = {.struct_size = sizeof stats};
+    int error = selkie_thread_get_stats(thread, &stats);
+#define COPY_COUNTER(name, text) *values++ = stats.name;
+    SELKIE_NODE_COUNTERS(COPY_COUNTER)
+    return error;
+}
+
+struct output {
+    void *items;
+    size_t capacity;
+};
+
+static int write_metrics(selkie_node *node, void *ctx) {
+    const struct output *output = ctx;
+    return (int)selkie_node_metrics(node, output->items, output->capacity);
+}
+
+/* Returns the full length, like snprintf. */
+static int read_metrics(selkie_thread *thread, char *text, size_t size) {
+    return selkie_thread_call(thread, write_metrics, &(struct output){text, size});
+}
+
+static int write_elections(selkie_node *node, void *ctx) {
+    const struct output *output = ctx;
+    struct selkie_node_election *elections = output->items;
+    struct selkie_cursor cursor = {0};
+    size_t count = 0;
+    while (count < output->capacity && selkie_node_next_election(node, &cursor, &elections[count])) {
+        count++;
+    }
+    return (int)count;
+}
+
+/* Returns how many were written. */
+static int read_elections(selkie_thread *thread, struct selkie_node_election *elections, size_t capacity) {
+    return selkie_thread_call(thread, write_elections, &(struct output){elections, capacity});
 }

@@ -1,5 +1,5 @@
 """The cffi declarations of the C API that the package uses. The C compiler checks them against the headers, so structs
-can grow safely. setup.py runs this file from its own directory."""
+can grow safely. setup.py runs this file from the top of the source tree."""
 
 from __future__ import annotations
 
@@ -56,16 +56,64 @@ ffi.cdef(
         size_t payload_size;
         uint32_t number;
         bool is_for_all;
-        uint64_t redeliveries;
+        uint64_t redeliveries, id, key_size, timeout_us;
+        const void *key;
         struct selkie_inet sender;
         ...;
     };
     struct selkie_node_leader { struct selkie_inet address; bool is_self; uint64_t term; ...; };
+    struct selkie_node_response {
+        uint64_t request;
+        int error;
+        const void *payload;
+        size_t payload_size;
+        ...;
+    };
+    enum selkie_candidacy { SELKIE_CANDIDACY_NOT_VOTER, ... };
+    struct selkie_node_election {
+        char name[...];
+        uint64_t term, lease_us;
+        struct selkie_inet leader;
+        bool is_self, must_stop;
+        uint32_t quorum, voters, candidates;
+        enum selkie_candidacy candidacy;
+        ...;
+    };
+    struct selkie_node_election_options {
+        size_t struct_size;
+        const char *name, *service;
+        uint32_t quorum, priority;
+        uint64_t stop_timeout_us;
+        ...;
+    };
+    enum selkie_clear { SELKIE_CLEAR_REFUSE, SELKIE_CLEAR_ACCEPT, SELKIE_CLEAR_SEND, ... };
+    struct selkie_node_options {
+        size_t struct_size;
+        const char *cluster;
+        const unsigned char *keys;
+        size_t key_count;
+        enum selkie_clear clear;
+        bool trusted_network, replay_events;
+        uint32_t max_datagram_size, max_members, seed_port, max_deliveries;
+        uint64_t failed_after_us, max_outgoing_bytes, max_incoming_bytes, propagation_every_us, message_timeout_us;
+        uint64_t join_timeout_us;
+        ...;
+    };
+    struct selkie_thread_options {
+        size_t struct_size;
+        const char *bind, *advertise, *snapshot_path, *seeds, *key_file, *name, *tags;
+        uint64_t stall_timeout_us;
+        bool release_when_stalled;
+        ...;
+    };
+    enum selkie_node_state { SELKIE_NODE_STATE_ALONE, ... };
     struct selkie_members { size_t count; const struct selkie_node_member *list; ...; };
 
     enum selkie_news_kind {
         SELKIE_NEWS_LOG, SELKIE_NEWS_MEMBER, SELKIE_NEWS_EVENT, SELKIE_NEWS_QUESTION, SELKIE_NEWS_REPLY,
-        SELKIE_NEWS_MISSED, SELKIE_NEWS_MESSAGE, SELKIE_NEWS_LOST, SELKIE_NEWS_LEADER, ...
+        SELKIE_NEWS_MISSED, SELKIE_NEWS_MESSAGE, SELKIE_NEWS_LOST, SELKIE_NEWS_LEADER, SELKIE_NEWS_STATE,
+        SELKIE_NEWS_OWNERS, SELKIE_NEWS_REQUEST, SELKIE_NEWS_RESPONSE, SELKIE_NEWS_CANCELLED, SELKIE_NEWS_ELECTION,
+        SELKIE_NEWS_HEARTBEAT, ...
     };
     enum selkie_log_level { SELKIE_LOG_ERROR, SELKIE_LOG_WARNING, SELKIE_LOG_INFO, ... };
     enum selkie_node_change { SELKIE_NODE_JOINED, ... };
@@ -83,15 +131,27 @@ ffi.cdef(
         const struct selkie_inet *receiver;
         int error;
         const struct selkie_node_leader *leader;
+        enum selkie_node_state state;
+        const struct selkie_node_response *response;
+        uint64_t cancelled;
+        const struct selkie_node_election *election;
         ...;
     };
 
-    void selkie_thread_stop(selkie_thread *thread, uint64_t timeout_us);
+    enum selkie_node_state selkie_thread_get_state(selkie_thread *thread);
+    int selkie_thread_join(selkie_thread *thread, const char *seeds);
+    int selkie_thread_set_available(selkie_thread *thread, bool is_available);
+    int selkie_thread_leave(selkie_thread *thread, uint64_t timeout_us);
+    int selkie_thread_stop(selkie_thread *thread, uint64_t timeout_us);
     struct selkie_news *selkie_thread_next(selkie_thread *thread);
     void selkie_news_free(struct selkie_news *news);
     int selkie_thread_fd(const selkie_thread *thread);
     const struct selkie_members *selkie_thread_members(selkie_thread *thread);
     void selkie_members_free(const struct selkie_members *members);
+    const struct selkie_node_member *selkie_members_find(const struct selkie_members *, const struct selkie_inet *);
+    const struct selkie_node_member *selkie_members_find_name(const struct selkie_members *, const char *name);
+    int selkie_thread_set_service(selkie_thread *thread, const char *name, uint16_t port, bool is_passing);
+    void selkie_thread_cancel(selkie_thread *thread, uint64_t id);
     int selkie_thread_set_tag(selkie_thread *thread, const char *key, const char *value);
     int selkie_thread_send_event(selkie_thread *thread, const char *name, const char *payload, size_t size);
     int selkie_thread_answer(selkie_thread *thread, uint64_t query, const char *answer, size_t size);
@@ -100,38 +160,65 @@ ffi.cdef(
     bool selkie_thread_owns(selkie_thread *thread, const char *key, size_t key_size, const char *among);
 
     int selkie_thread_set_can_lead(selkie_thread *thread, bool can_lead, uint32_t quorum);
-    int selkie_thread_raise_term(selkie_thread *thread, uint64_t term);
+    int selkie_thread_raise_election_term(selkie_thread *thread, const char *name, uint64_t term);
+    int selkie_thread_join_election(selkie_thread *thread, const struct selkie_node_election_options *options);
+    int selkie_thread_leave_election(selkie_thread *thread, const char *name);
+    int selkie_thread_set_candidate(selkie_thread *thread, const char *name, bool is_candidate);
+    int selkie_thread_step_down(selkie_thread *thread, const char *name, uint64_t term);
+    void selkie_thread_confirm_stop(selkie_thread *thread, const char *name, uint64_t term);
+    int selkie_thread_transfer_leader(selkie_thread *thread, const char *name, const struct selkie_inet *to);
+    bool selkie_thread_election_(selkie_thread *, const char *name, struct selkie_node_election *, size_t struct_size);
     bool selkie_thread_leader_(selkie_thread *thread, struct selkie_node_leader *leader, size_t struct_size);
 
     const char *selkie_node_strerror(int error);
     const char *selkie_node_error_name(int error);
     const char *selkie_member_status_name(enum selkie_member_status status);
     const char *selkie_node_change_name(enum selkie_node_change change);
+    const char *selkie_node_state_name(enum selkie_node_state state);
+    const char *selkie_candidacy_name(enum selkie_candidacy candidacy);
+    const char *selkie_version(void);
+    bool selkie_inet_parse(struct selkie_inet *inet, const char *text);
+    uint16_t selkie_inet_port(const struct selkie_inet *inet);
+    uint64_t selkie_inet_generation(const struct selkie_inet *inet);
+    void selkie_inet_set_generation(struct selkie_inet *inet, uint64_t generation);
     char *selkie_inet_format(const struct selkie_inet *inet, char *text);
 
     #define SELKIE_THREAD_COMPLAINT_SIZE ...
     #define SELKIE_INET_TEXT_SIZE ...
     #define SELKIE_NODE_OWNERS_MAX ...
+    #define SELKIE_NODE_CLUSTER_ELECTIONS_MAX ...
+    #define SELKIE_KEY_SIZE ...
 
     /* Defined in calls.c. */
-    selkie_thread *start(const char *seeds, const char *key_file, const char *bind, const char *advertise,
-                         const char *snapshot, const char *name, const char *tags, const char *cluster,
-                         bool trusted_network, uint64_t message_timeout_us, uint32_t max_deliveries, char *complaint);
+    enum profile { PROFILE_LAN, PROFILE_WAN, PROFILE_LOCAL };
+    enum outcome { OUTCOME_FREE, OUTCOME_RESPOND, OUTCOME_REJECT, OUTCOME_PASS_ON };
+    int start(selkie_thread **thread, const struct selkie_thread_options *options,
+              const struct selkie_node_options *node, enum profile profile, char *message);
     int send_query(selkie_thread *thread, const char *name, const char *payload, size_t size, const char *names,
                    const char *tags, uint64_t timeout_us, uint64_t *number);
-    int send_to(selkie_thread *thread, const char *address, const char *name, const char *payload, size_t size,
+    int send_to(selkie_thread *thread, const struct selkie_inet *to, const char *name, const char *payload, size_t size,
                 uint32_t number);
     int send_to_owner(selkie_thread *thread, const char *key, size_t key_size, const char *among, const char *name,
                       const char *payload, size_t size, uint32_t number);
-    int send_to_all(selkie_thread *thread, const char *name, const char *payload, size_t size, uint32_t number);
+    int send_to_all(selkie_thread *thread, const char *among, const char *name, const char *payload, size_t size,
+                    uint32_t number);
+    int request_member(selkie_thread *thread, const struct selkie_inet *to, const char *name, const char *payload,
+                       size_t size, uint32_t number, uint64_t timeout_us, uint64_t *id);
+    int request_owner(selkie_thread *thread, const char *key, size_t key_size, const char *among, const char *name,
+                      const char *payload, size_t size, uint32_t number, uint64_t timeout_us, uint64_t *id);
+    int settle(selkie_thread *thread, struct selkie_news *news, enum outcome outcome, const char *payload, size_t size);
+    extern const char *const counter_names[...];
+    int read_counters(selkie_thread *thread, uint64_t *values);
+    int read_metrics(selkie_thread *thread, char *text, size_t size);
+    int read_elections(selkie_thread *thread, struct selkie_node_election *elections, size_t capacity);
     """
 )
 
 # setup.py adds the C library.
 ffi.set_source(
     "selkie._native",
-    pathlib.Path("calls.c").read_text(),
-    include_dirs=["../include"],
+    pathlib.Path("python/calls.c").read_text(),
+    include_dirs=["include"],
     libraries=["uv", "sodium", "resolv", "pthread"],
     # Hide the library's symbols, because other modules in the process may contain another version. Never unload the
     # module, because a resolver thread may still be running.

@@ -1,42 +1,65 @@
-"""Cluster membership for asyncio:
+"""Cluster membership, requests, sharding and leader election:
 
     async with selkie.Cluster("host1,host2", key_file="cluster.key") as cluster:
         async for news in cluster:
             print(news.text)
+
+Programs without asyncio use selkie.BlockingCluster. The package logs to the logger "selkie".
 """
 
+from selkie import _convert, _native
+from selkie._blocking import BlockingCluster
 from selkie._cluster import Cluster
+from selkie._enums import Candidacy, ChangeKind, ErrorCode, LogLevel, State, Status
+from selkie._errors import Error, Rejected
 from selkie._news import (
-    Address,
     Change,
-    Error,
+    ElectionChange,
     Event,
-    Leader,
     LeaderChange,
     Log,
     Lost,
-    Member,
     Message,
     Missed,
     News,
+    OwnersChange,
     Question,
-    Reply,
+    Request,
+    StateChange,
 )
+from selkie._options import keygen
+from selkie._values import Address, Election, Leader, Member, Reply
+
+__version__: str = _convert.text_of(_native.lib.selkie_version())
 
 __all__ = [
     "Address",
+    "BlockingCluster",
+    "Candidacy",
     "Change",
+    "ChangeKind",
     "Cluster",
+    "Election",
+    "ElectionChange",
     "Error",
+    "ErrorCode",
     "Event",
     "Leader",
     "LeaderChange",
     "Log",
+    "LogLevel",
     "Lost",
     "Member",
     "Message",
     "Missed",
     "News",
+    "OwnersChange",
     "Question",
+    "Rejected",
     "Reply",
+    "Request",
+    "State",
+    "StateChange",
+    "Status",
+    "keygen",
 ]

@@ -1,82 +1,17 @@
-"""Notifications and the other values that the cluster returns. All are copies of the C library's data."""
+"""The notifications. All are copies of the C library's data."""
 
 from __future__ import annotations
 
 import dataclasses
+import weakref
 from typing import Any, Optional
 
+from selkie._convert import Content, bytes_of, c_bytes, text_of
+from selkie._enums import ChangeKind, LogLevel, State
+from selkie._errors import Error, check
 from selkie._native import ffi, lib
-
-
-def text_of(pointer: Any) -> str:
-    return str(ffi.string(pointer).decode(errors="replace"))
-
-
-def bytes_of(pointer: Any, size: int) -> bytes:
-    return bytes(ffi.buffer(pointer, size)) if size > 0 else b""
-
-
-class Error(Exception):
-    """A failed call. `name` is a machine-readable error code from selkie/node.h, such as "BUSY". It is "" if the member
-    could not start."""
-
-    def __init__(self, text: str, name: str = "") -> None:
-        super().__init__(text)
-        self.name = name
-
-    @classmethod
-    def of(cls, error: int) -> Error:
-        return cls(text_of(lib.selkie_node_strerror(error)), text_of(lib.selkie_node_error_name(error)))
-
-
-class Address(bytes):
-    """A member's address, including a generation that changes when the member restarts. str() returns the form
-    "10.0.0.5:7946"."""
-
-    def __new__(cls, content: Any) -> Address:
-        address = super().__new__(cls, content)
-        if len(address) != ffi.sizeof("struct selkie_inet"):
-            raise ValueError("an Address cannot be parsed from text: use one from the cluster, such as Member.address")
-        return address
-
-    def __str__(self) -> str:
-        text = ffi.new("char[]", lib.SELKIE_INET_TEXT_SIZE)
-        return text_of(lib.selkie_inet_format(ffi.from_buffer("struct selkie_inet[]", self), text))
-
-    def __repr__(self) -> str:
-        return f"<selkie.Address {self}>"
-
-    @classmethod
-    def of(cls, inet: Any) -> Address:
-        return cls(ffi.buffer(ffi.addressof(inet)))
-
-
-@dataclasses.dataclass(frozen=True)
-class Member:
-    name: str  # "" if the member has no name, or its name is not known yet
-    tags: dict[str, str]
-    address: Address
-    status: str  # "alive", "suspect", "left" or "failed"
-    is_self: bool
-    round_trip: float  # the RTT of probes in seconds, or 0 if not measured yet
-
-    @classmethod
-    def of(cls, member: Any) -> Member:
-        tags = {}
-        rest = member.tags
-        while rest != ffi.NULL and rest[0] != b"\0":
-            tag = ffi.string(rest)
-            key, _, value = tag.decode(errors="replace").partition("=")
-            tags[key] = value
-            rest += len(tag) + 1
-        return cls(
-            name=text_of(member.name),
-            tags=tags,
-            address=Address.of(member.address),
-            status=text_of(lib.selkie_member_status_name(member.status)),
-            is_self=member.is_self,
-            round_trip=member.round_trip_us / 1e6,
-        )
+from selkie._receipt import Receipt
+from selkie._values import Address, Election, Leader, Member
 
 
 @dataclasses.dataclass(frozen=True)
@@ -90,14 +25,14 @@ class News:
 class Log(News):
     """A log line."""
 
-    level: str  # "error", "warning" or "info"
+    level: LogLevel
 
 
 @dataclasses.dataclass(frozen=True)
 class Change(News):
     """A membership change that concerns another member."""
 
-    change: str  # "joined", "left", "failed" and others; see selkie/node.h
+    change: ChangeKind
     member: Member
 
 
@@ -111,9 +46,41 @@ class Event(News):
     time: int  # the Lamport timestamp
 
 
+class Incoming(News):
+    """A notification whose sender waits for the outcome. Only the first outcome counts."""
+
+    __slots__ = ("_receipt",)  # no field, so that dataclasses.asdict and pickle see only the data
+
+    def __getstate__(self) -> dict[str, Any]:
+        return self.__dict__
+
+    def defer(self) -> None:
+        """Keeps this open after its handler has returned or the loop has gone on. Settle it later, from any thread. It
+        is rejected if the program drops it first."""
+        receipt = receipt_of(self)
+        if receipt is not None and not receipt.is_deferred:
+            receipt.is_deferred = True
+            weakref.finalize(self, receipt.reject, "the program dropped it without an answer").atexit = False
+
+    def reject(self, reason: str = "") -> None:
+        """A requester gets selkie.Rejected with the reason, the sender of a message gets selkie.Lost, and the sender of
+        a query gets no answer. It does not go to the next owner."""
+        receipt = receipt_of(self)
+        if receipt is not None:
+            receipt.reject(f"{reason}")
+
+
+def receipt_of(news: News) -> Optional[Receipt]:
+    return getattr(news, "_receipt", None)
+
+
+def attach_receipt(news: Incoming, receipt: Receipt) -> None:
+    object.__setattr__(news, "_receipt", receipt)
+
+
 @dataclasses.dataclass(frozen=True)
-class Question(News):
-    """An incoming query. Call Cluster.answer before requesting the next notification."""
+class Question(Incoming):
+    """An incoming query. Return the answer from a handler, or call Cluster.answer before the loop goes on."""
 
     name: str
     payload: bytes
@@ -122,8 +89,8 @@ class Question(News):
 
 
 @dataclasses.dataclass(frozen=True)
-class Message(News):
-    """An incoming message. It is acknowledged when the program requests the next notification."""
+class Message(Incoming):
+    """An incoming message. It is acknowledged when its handler returns, or the loop asks for the next notification."""
 
     name: str
     payload: bytes
@@ -132,11 +99,36 @@ class Message(News):
     is_for_all: bool
     redeliveries: int = 0  # earlier owners that may have received the message, and may have crashed on it
 
+    def acknowledge(self) -> None:
+        """Tells the sender that the message was handled."""
+        receipt = receipt_of(self)
+        if receipt is not None:
+            receipt.free()
+
+
+@dataclasses.dataclass(frozen=True)
+class Request(Incoming):
+    """An incoming request. Return the response from a handler, or call respond before the loop goes on."""
+
+    name: str
+    payload: bytes
+    number: int
+    sender: Address
+    key: bytes  # b"" if it was sent to an address
+    timeout: float  # how many seconds the requester waits at most
+    redeliveries: int = 0  # as in Message
+
+    def respond(self, payload: Content = b"") -> None:
+        """Sends the response, of up to 64 KiB."""
+        content, receipt = c_bytes("a response", payload), receipt_of(self)
+        if receipt is not None:
+            check(receipt.respond(content))
+
 
 @dataclasses.dataclass(frozen=True)
 class Lost(News):
     """An outgoing message was not acknowledged and will not be retransmitted. The receiver may still have handled it.
-    `error.name` is the reason, such as "MEMBER_DOWN", "TIMEOUT" or "DELIVERY_LIMIT"; see selkie/node.h."""
+    `error.code` is the reason, such as REJECTED, MEMBER_DOWN, TIMEOUT or DELIVERY_LIMIT."""
 
     name: str
     payload: bytes
@@ -146,21 +138,8 @@ class Lost(News):
 
 
 @dataclasses.dataclass(frozen=True)
-class Leader:
-    """The cluster's leader."""
-
-    address: Address
-    is_self: bool
-    term: int  # with a quorum, a fencing token: higher than the term of every earlier leader
-
-    @classmethod
-    def of(cls, leader: Any) -> Leader:
-        return cls(Address.of(leader.address), leader.is_self, leader.term)
-
-
-@dataclasses.dataclass(frozen=True)
 class LeaderChange(News):
-    """The leader changed. `leader` is None if there is no leader."""
+    """The leader of the unnamed election changed. `leader` is None if there is no leader."""
 
     leader: Optional[Leader]
 
@@ -173,52 +152,64 @@ class Missed(News):
 
 
 @dataclasses.dataclass(frozen=True)
-class Reply:
-    """One member's result for a query."""
+class ElectionChange(News):
+    """The leader of an election, its term or `must_stop` changed."""
 
-    member: Address
-    answer: Optional[bytes]  # None if the member gave no answer
-    is_silent: bool  # the member did not respond before the timeout
-    is_cut: bool  # the answer was truncated
-
-    @classmethod
-    def of(cls, reply: Any) -> Reply:
-        has_answer = reply.kind == lib.SELKIE_REPLY_ANSWER
-        return cls(
-            member=Address.of(reply.member),
-            answer=bytes_of(reply.answer, reply.answer_size) if has_answer else None,
-            is_silent=reply.kind == lib.SELKIE_REPLY_SILENT,
-            is_cut=reply.is_cut,
-        )
+    election: Election
 
 
-LEVELS = {lib.SELKIE_LOG_ERROR: "error", lib.SELKIE_LOG_WARNING: "warning"}
+@dataclasses.dataclass(frozen=True)
+class StateChange(News):
+    """The state of the local member changed."""
+
+    state: State
+
+
+@dataclasses.dataclass(frozen=True)
+class OwnersChange(News):
+    """Keys may have moved to other owners."""
+
+
+LEVELS = {lib.SELKIE_LOG_ERROR: LogLevel.ERROR, lib.SELKIE_LOG_WARNING: LogLevel.WARNING}
+
+
+def message_of(text: str, news: Any) -> News:
+    message = news.message
+    content = (text, text_of(message.name), bytes_of(message.payload, message.payload_size), message.number)
+    if news.kind == lib.SELKIE_NEWS_LOST:
+        return Lost(*content, Address.of(news.receiver[0]), Error.of(news.error))
+    sender = Address.of(message.sender)
+    if news.kind == lib.SELKIE_NEWS_MESSAGE:
+        return Message(*content, sender, message.is_for_all, message.redeliveries)
+    key = bytes_of(message.key, message.key_size)
+    return Request(*content, sender, key, message.timeout_us / 1e6, message.redeliveries)
 
 
 def news_of(news: Any) -> News:
-    """Converts a C notification of any kind except a reply."""
-    text = text_of(news.text)
-    if news.kind == lib.SELKIE_NEWS_LOG:
-        return Log(text, LEVELS.get(news.level, "info"))
-    if news.kind == lib.SELKIE_NEWS_MEMBER:
-        return Change(text, text_of(lib.selkie_node_change_name(news.change)), Member.of(news.member))
-    if news.kind == lib.SELKIE_NEWS_MISSED:
+    """Converts a C notification."""
+    text, kind = text_of(news.text), news.kind
+    if kind in (lib.SELKIE_NEWS_MESSAGE, lib.SELKIE_NEWS_REQUEST, lib.SELKIE_NEWS_LOST):
+        return message_of(text, news)
+    if kind == lib.SELKIE_NEWS_LOG:
+        return Log(text, LEVELS.get(news.level, LogLevel.INFO))
+    if kind == lib.SELKIE_NEWS_MEMBER:
+        return Change(text, ChangeKind(text_of(lib.selkie_node_change_name(news.change))), Member.of(news.member))
+    if kind == lib.SELKIE_NEWS_MISSED:
         return Missed(text, news.missed)
-    if news.kind == lib.SELKIE_NEWS_LEADER:
+    if kind == lib.SELKIE_NEWS_LEADER:
         return LeaderChange(text, Leader.of(news.leader) if news.leader != ffi.NULL else None)
-    if news.kind == lib.SELKIE_NEWS_EVENT:
+    if kind == lib.SELKIE_NEWS_ELECTION:
+        return ElectionChange(text, Election.of(news.election))
+    if kind == lib.SELKIE_NEWS_STATE:
+        return StateChange(text, State(text_of(lib.selkie_node_state_name(news.state))))
+    if kind == lib.SELKIE_NEWS_OWNERS:
+        return OwnersChange(text)
+    if kind == lib.SELKIE_NEWS_EVENT:
         event = news.event
         payload = bytes_of(event.payload, event.payload_size)
         return Event(text, text_of(event.name), payload, Address.of(event.sender), event.time)
-    if news.kind == lib.SELKIE_NEWS_QUESTION:
+    if kind == lib.SELKIE_NEWS_QUESTION:
         question = news.question
         payload = bytes_of(question.payload, question.payload_size)
         return Question(text, text_of(question.name), payload, Address.of(question.sender), question.query)
-    if news.kind in (lib.SELKIE_NEWS_MESSAGE, lib.SELKIE_NEWS_LOST):
-        message = news.message
-        name, payload = text_of(message.name), bytes_of(message.payload, message.payload_size)
-        if news.kind == lib.SELKIE_NEWS_MESSAGE:
-            sender = Address.of(message.sender)
-            return Message(text, name, payload, message.number, sender, message.is_for_all, message.redeliveries)
-        return Lost(text, name, payload, message.number, Address.of(news.receiver[0]), Error.of(news.error))
     return News(text)

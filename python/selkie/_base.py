@@ -1,0 +1,394 @@
+"""What Cluster and BlockingCluster share: the options, the decorators, and the calls that never wait."""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable, Iterable, Mapping
+from typing import Any, Literal, Optional, TypeVar, Union
+
+from selkie._convert import (
+    Content,
+    Path,
+    Tags,
+    c_bytes,
+    c_duration,
+    c_flag,
+    c_number,
+    c_path,
+    c_tags,
+    c_text,
+    c_texts,
+    tag_value,
+    text_of,
+    wrong_type,
+)
+from selkie._enums import State
+from selkie._handle import Handle, NotRunning
+from selkie._handlers import Handler, Registry
+from selkie._leadership import LeaderJob
+from selkie._native import ffi, lib
+from selkie._news import Event, Message, News, Question, Request
+from selkie._options import CLEAR, PROFILES, Keys, Options, Seeds, c_keys, c_seeds, choose
+from selkie._pending import Call
+from selkie._session import Session
+from selkie._values import Address, Election, Leader, Member, c_address
+
+Kind = TypeVar("Kind", bound=News)
+Result = Union[Content, None, Awaitable[Optional[Content]]]
+RequestHandler = TypeVar("RequestHandler", bound=Callable[[Request], Result])
+QueryHandler = TypeVar("QueryHandler", bound=Callable[[Question], Result])
+MessageHandler = TypeVar("MessageHandler", bound=Callable[[Message], object])
+EventHandler = TypeVar("EventHandler", bound=Callable[[Event], object])
+TagFilter = Union[str, Iterable[str], Tags]
+
+
+def optional_duration(what: str, seconds: Optional[float], minimum: float = 0) -> int:
+    return 0 if seconds is None else c_duration(what, seconds, minimum)
+
+
+def c_message(name: str, payload: Content, number: int) -> tuple[Any, bytes, int, int]:
+    content = c_bytes("the payload", payload)
+    return c_text("the name", name), content, len(content), c_number("the number", number)
+
+
+def c_owner(key: Content, among: Optional[str]) -> tuple[bytes, int, Any]:
+    content = c_bytes("the key", key)
+    return content, len(content), c_text("among", among)
+
+
+def c_election(name: str, quorum: int, priority: int, service: Optional[str], stop_timeout_us: int) -> dict[str, Any]:
+    return {
+        "name": c_text("the election", name),
+        "quorum": c_number("quorum", quorum),
+        "priority": c_number("priority", priority, maximum=255),
+        "service": c_text("service", service),
+        "stop_timeout_us": stop_timeout_us,
+    }
+
+
+def member_request(to: Address, name: str, payload: Content, number: int, timeout: float) -> Call:
+    return lib.request_member, (c_address(to), *c_message(name, payload, number), c_duration("timeout", timeout))
+
+
+def owner_request(key: Content, among: Optional[str], name: str, payload: Content, number: int, timeout: float) -> Call:
+    return lib.request_owner, (*c_owner(key, among), *c_message(name, payload, number), c_duration("timeout", timeout))
+
+
+def query_call(name: str, payload: Content, names: Union[str, Iterable[str]], tags: TagFilter, timeout: float) -> Call:
+    filters = c_texts("names", names), c_tags(tags) if isinstance(tags, Mapping) else c_texts("tags", tags)
+    return lib.send_query, (*c_message(name, payload, 0)[:3], *filters, c_duration("timeout", timeout))
+
+
+class BaseCluster:
+    def __init__(
+        self,
+        seeds: Seeds = None,
+        *,
+        key_file: Path = None,
+        keys: Keys = None,
+        bind: Optional[str] = None,
+        advertise: Optional[str] = None,
+        snapshot: Path = None,
+        name: Optional[str] = None,
+        tags: Optional[Tags] = None,
+        cluster: Optional[str] = None,
+        trusted_network: bool = False,
+        clear: Literal["refuse", "accept", "send"] = "refuse",
+        profile: Literal["lan", "wan", "local"] = "lan",
+        failed_after: Optional[float] = None,
+        join_timeout: float = 3,
+        leave_timeout: float = 5,
+        leave_on_sigterm: bool = True,
+        stall_timeout: float = 10,
+        release_when_stalled: bool = False,
+        message_timeout: Optional[float] = None,
+        max_deliveries: int = 3,
+        max_outgoing_bytes: int = 0,
+        max_incoming_bytes: int = 0,
+        max_datagram_size: int = 0,
+        max_members: int = 0,
+        seed_port: int = 0,
+        replay_events: bool = False,
+        propagation_every: Optional[float] = None,
+    ) -> None:
+        """Checks the options, but does not start the member. Durations are in seconds.
+
+        seeds                 existing members to join: "host1,host2:7946", or a list. The first member needs none
+        key_file              a file from `selkie keygen`. Without a key, the member listens only on loopback
+        keys                  instead of key_file: a key from selkie.keygen(), or a list whose first key encrypts
+        bind, advertise       the address to listen on, and the address at which other members reach this one
+        snapshot              a file that stores the member's state, so that it can rejoin after a restart
+        name, tags            the name and tags that other members see
+        cluster               the cluster's name. Clusters with different names ignore each other
+        trusted_network       allow members on other machines without a key
+        profile               the timing of probes, as `selkie agent --profile`
+        failed_after          how long a member may be silent. Use the same value everywhere: the lowest wins
+        join_timeout          how long starting waits for a seed, before the member runs alone
+        leave_timeout         the maximum time for a graceful leave
+        leave_on_sigterm      leave before SIGTERM ends the process, unless the program has its own signal handler
+        stall_timeout         a program that reads no notifications for this long is logged
+        release_when_stalled  such a program also gives up its keys and leadership until it reads again
+        message_timeout       the time without an ack until a message is reported lost; at least 5. None means 60
+        max_deliveries        the maximum number of successive owners that a message or request goes to, 1 to 16
+
+        The other options are those of struct selkie_node_options in selkie/node.h. 0 and None select its default."""
+        if keys is not None and key_file is not None:
+            raise ValueError("keys and key_file exclude each other")
+        key_bytes = c_keys(keys)
+        thread = {
+            "seeds": c_seeds(seeds),
+            "key_file": c_path("key_file", key_file),
+            "bind": c_text("bind", bind),
+            "advertise": c_text("advertise", advertise),
+            "snapshot_path": c_path("snapshot", snapshot),
+            "name": c_text("name", name),
+            "tags": c_tags({} if tags is None else tags),
+            "stall_timeout_us": c_duration("stall_timeout", stall_timeout, 0.1),
+            "release_when_stalled": c_flag("release_when_stalled", release_when_stalled),
+        }
+        node = {
+            "cluster": c_text("cluster", cluster),
+            "keys": key_bytes or ffi.NULL,
+            "key_count": len(key_bytes) // lib.SELKIE_KEY_SIZE,
+            "clear": choose("clear", clear, CLEAR),
+            "trusted_network": c_flag("trusted_network", trusted_network),
+            "failed_after_us": optional_duration("failed_after", failed_after),
+            "join_timeout_us": c_duration("join_timeout", join_timeout),
+            "message_timeout_us": optional_duration("message_timeout", message_timeout, 5),
+            "max_deliveries": c_number("max_deliveries", max_deliveries, 1, 16),
+            "max_outgoing_bytes": c_number("max_outgoing_bytes", max_outgoing_bytes, maximum=2**64 - 1),
+            "max_incoming_bytes": c_number("max_incoming_bytes", max_incoming_bytes, maximum=2**64 - 1),
+            "max_datagram_size": c_number("max_datagram_size", max_datagram_size),
+            "max_members": c_number("max_members", max_members),
+            "seed_port": c_number("seed_port", seed_port, maximum=65535),
+            "replay_events": c_flag("replay_events", replay_events),
+            "propagation_every_us": optional_duration("propagation_every", propagation_every),
+        }
+        leave_seconds = c_duration("leave_timeout", max(0, leave_timeout)) / 1e6
+        on_sigterm = c_flag("leave_on_sigterm", leave_on_sigterm)
+        self._options = Options(thread, node, choose("profile", profile, PROFILES), leave_seconds, on_sigterm)
+        self._registry = Registry()
+        self._leader_jobs: list[LeaderJob] = []
+        self._session: Optional[Session] = None  # of the latest start
+
+    @property
+    def _is_running(self) -> bool:
+        return self._session is not None and self._session.handle.is_running
+
+    def _started(self) -> Session:
+        if self._session is None:
+            raise NotRunning()
+        return self._session
+
+    @property
+    def _handle(self) -> Handle:
+        return self._started().handle
+
+    # ---- Handlers ----
+
+    def _check_handler(self, function: Callable[..., Any]) -> None:
+        if not callable(function):
+            raise wrong_type("a handler", function, "a function")
+
+    def _decorator(self, kind: type[News], name: Optional[str]) -> Callable[[Any], Any]:
+        c_text("the name (the decorator needs parentheses)", name)
+
+        def register(function: Any) -> Any:
+            self._check_handler(function)
+            self._registry.add(Handler(kind, name, function))
+            return function
+
+        return register
+
+    def on_request(self, name: Optional[str] = None) -> Callable[[RequestHandler], RequestHandler]:
+        """Decorates the handler of the requests with this name, or of all others. It returns the response. If it raises
+        an exception, the requester gets selkie.Rejected."""
+        return self._decorator(Request, name)
+
+    def on_message(self, name: Optional[str] = None) -> Callable[[MessageHandler], MessageHandler]:
+        """Decorates the handler of the messages with this name, or of all others. If it raises an exception, the sender
+        gets selkie.Lost."""
+        return self._decorator(Message, name)
+
+    def on_query(self, name: Optional[str] = None) -> Callable[[QueryHandler], QueryHandler]:
+        """Decorates the handler of the queries with this name, or of all others. It returns the answer, or None."""
+        return self._decorator(Question, name)
+
+    def on_event(self, name: Optional[str] = None) -> Callable[[EventHandler], EventHandler]:
+        """Decorates a handler of the events with this name, or of all events."""
+        return self._decorator(Event, name)
+
+    def on(self, kind: type[Kind]) -> Callable[[Callable[[Kind], object]], Callable[[Kind], object]]:
+        """Decorates a handler of a class of notifications, such as selkie.Change or selkie.OwnersChange."""
+        if not isinstance(kind, type) or not issubclass(kind, News):
+            raise wrong_type("the kind", kind, "a subclass of selkie.News")
+        return self._decorator(kind, None)
+
+    def _add_leader_job(self, job: LeaderJob) -> None:
+        if any(other.election.lower() == job.election.lower() for other in self._leader_jobs):
+            raise ValueError(f"the election {job.election!r} already has a task")
+        self._leader_jobs.append(job)
+
+    # ---- This member ----
+
+    @property
+    def state(self) -> State:
+        """LEFT also before the start and after the end."""
+        try:
+            return self._handle.state()
+        except NotRunning:
+            return State.LEFT
+
+    @property
+    def counters(self) -> dict[str, int]:
+        """The counters of selkie/node_stats.h."""
+        values = ffi.new("uint64_t[]", len(lib.counter_names))
+        self._handle.run(lib.read_counters, values)
+        return {text_of(name): value for name, value in zip(lib.counter_names, values)}
+
+    def metrics(self) -> str:
+        """Returns all metrics in the Prometheus text format."""
+        text = ffi.new("char[]", 1)
+        while (length := self._handle.call(lib.read_metrics, text, len(text))) >= len(text):
+            text = ffi.new("char[]", 2 * length)
+        return text_of(text)
+
+    def set_tag(self, key: str, value: Union[str, int, None]) -> None:
+        """Sets a tag of this member, or removes the tag if `value` is None."""
+        text = None if value is None else tag_value(key, value)
+        self._handle.run(lib.selkie_thread_set_tag, c_text("the key", key), c_text("the value", text))
+
+    def set_service(self, name: str, port: int, is_passing: bool = True) -> None:
+        """Registers or updates a service of this member, with the result of its health check."""
+        arguments = c_text("the name", name), c_number("port", port, maximum=65535), c_flag("is_passing", is_passing)
+        self._handle.run(lib.selkie_thread_set_service, *arguments)
+
+    # ---- Members ----
+
+    @property
+    def members(self) -> list[Member]:
+        """All members, including those that have left or failed. The local member is first."""
+        members = self._handle.call(lib.selkie_thread_members)
+        try:
+            return [Member.of(members.list[index]) for index in range(members.count)]
+        finally:
+            lib.selkie_members_free(members)
+
+    def find_member(self, address_or_name: Union[Address, str]) -> Optional[Member]:
+        """Of several members with one name, a live member wins, and then the latest generation."""
+        members = self._handle.call(lib.selkie_thread_members)
+        try:
+            if isinstance(address_or_name, str):
+                found = lib.selkie_members_find_name(members, c_text("the name", address_or_name))
+            else:
+                found = lib.selkie_members_find(members, c_address(address_or_name))
+            return Member.of(found) if found != ffi.NULL else None
+        finally:
+            lib.selkie_members_free(members)
+
+    # ---- Events and queries ----
+
+    def send_event(self, name: str, payload: Content = b"") -> None:
+        """Broadcasts an event with a payload of up to 1,024 bytes to all members, including this one."""
+        self._handle.run(lib.selkie_thread_send_event, *c_message(name, payload, 0)[:3])
+
+    def answer(self, query: int, answer: Content) -> None:
+        """Answers a query. Pass the `query` field of the selkie.Question."""
+        content = c_bytes("an answer", answer)
+        self._handle.run(lib.selkie_thread_answer, query, content, len(content))
+
+    # ---- Messages ----
+
+    def send(self, to: Address, name: str, payload: Content = b"", number: int = 0) -> None:
+        """Sends a message of up to 64 KiB to a member. Messages are delivered in order and at most once. A message that
+        is not acknowledged is reported as selkie.Lost. `name` and `number` are application-defined.
+
+        It goes to whichever process has the address now, even if that process has restarted. So do not use it to reply
+        to a message: use a request."""
+        self._handle.run(lib.send_to, c_address(to), *c_message(name, payload, number))
+
+    def send_to_owner(
+        self, key: Content, name: str, payload: Content = b"", number: int = 0, *, among: Optional[str] = None
+    ) -> None:
+        """Sends a message to the owner of a key, which may be this member. If the owner fails before handling the
+        message, it is redelivered to the next owner, up to `max_deliveries` owners in total. Messages with the same key
+        stay in order."""
+        self._handle.run(lib.send_to_owner, *c_owner(key, among), *c_message(name, payload, number))
+
+    def send_to_all(self, name: str, payload: Content = b"", number: int = 0, *, among: Optional[str] = None) -> None:
+        """Sends a message to all other members that accept messages. `among` selects them, as in `owners`."""
+        self._handle.run(lib.send_to_all, c_text("among", among), *c_message(name, payload, number))
+
+    # ---- Owners ----
+
+    def owners(self, key: Content, most: int = 1, *, among: Optional[str] = None) -> list[Address]:
+        """Returns up to `most` members: the key's owner, followed by its successors in failover order. `among` selects
+        the eligible members: "service=web", a tag such as "role=cache", or None for all. Use the same value on every
+        member."""
+        most = max(0, min(most, lib.SELKIE_NODE_OWNERS_MAX))
+        owners = ffi.new("struct selkie_inet[]", most)
+        count = self._handle.call(lib.selkie_thread_owners, *c_owner(key, among), owners, most)
+        return [Address.of(owners[index]) for index in range(count)]
+
+    def owns(self, key: Content, *, among: Optional[str] = None) -> bool:
+        """Returns whether this member owns the key. It owns none while it is joining."""
+        return bool(self._handle.call(lib.selkie_thread_owns, *c_owner(key, among)))
+
+    # ---- The unnamed election ----
+
+    def set_can_lead(self, can_lead: bool = True, quorum: int = 0) -> None:
+        """Sets whether this member is a candidate and voter in the unnamed election. With a quorum, the member leads
+        only while it has that many votes. Pass a majority of the voters, and the same number on every voter."""
+        self._handle.run(lib.selkie_thread_set_can_lead, c_flag("can_lead", can_lead), c_number("quorum", quorum))
+
+    @property
+    def leader(self) -> Optional[Leader]:
+        """The current leader of the unnamed election, or None."""
+        leader, size = ffi.new("struct selkie_node_leader *"), ffi.sizeof("struct selkie_node_leader")
+        return Leader.of(leader) if self._handle.call(lib.selkie_thread_leader_, leader, size) else None
+
+    # ---- Named elections: selkie/election.h has the details, and "" is the unnamed election ----
+
+    def election(self, name: str) -> Optional[Election]:
+        """Returns an election, with the lease as it is now, or None if this member knows no voter of it."""
+        return self._handle.election(name)
+
+    @property
+    def elections(self) -> list[Election]:
+        """All elections of the cluster."""
+        elections = ffi.new("struct selkie_node_election[]", lib.SELKIE_NODE_CLUSTER_ELECTIONS_MAX + 1)
+        count = self._handle.call(lib.read_elections, elections, len(elections))
+        return [Election.of(elections[index]) for index in range(count)]
+
+    def join_election(
+        self, name: str, *, quorum: int, priority: int = 0, service: Optional[str] = None, stop_timeout: float = 0
+    ) -> None:
+        """Makes this member a voter and a candidate. With a stop_timeout, a leader that sees `must_stop` has that long
+        to call confirm_stop. while_leading does all this for you."""
+        stop_timeout_us = optional_duration("stop_timeout", stop_timeout or None)
+        self._handle.join_election(c_election(name, quorum, priority, service, stop_timeout_us))
+
+    def leave_election(self, name: str) -> None:
+        """Stops voting. A leader steps down."""
+        self._handle.run(lib.selkie_thread_leave_election, c_text("the election", name))
+
+    def set_candidate(self, name: str, is_candidate: bool) -> None:
+        """Suspends or resumes the candidacy of this member, which still votes."""
+        arguments = c_text("the election", name), c_flag("is_candidate", is_candidate)
+        self._handle.run(lib.selkie_thread_set_candidate, *arguments)
+
+    def step_down(self, name: str, term: int) -> None:
+        """Ends a term whose work has failed. This member is then no candidate during a growing back-off."""
+        self._handle.run(lib.selkie_thread_step_down, c_text("the election", name), term)
+
+    def confirm_stop(self, name: str, term: int) -> None:
+        """Confirms that the work of a term has stopped, so that the next leader can be elected."""
+        self._handle.call(lib.selkie_thread_confirm_stop, c_text("the election", name), term)
+
+    def transfer_leader(self, name: str, to: Optional[Address] = None) -> None:
+        """Asks the leader to hand over to a candidate, or to the best one. selkie.ElectionChange tells the outcome."""
+        successor = ffi.NULL if to is None else c_address(to)
+        self._handle.run(lib.selkie_thread_transfer_leader, c_text("the election", name), successor)
+
+    def raise_term(self, term: int, *, election: str = "") -> None:
+        """Makes all future terms higher than `term`. A leader whose term is not higher steps down."""
+        self._handle.run(lib.selkie_thread_raise_election_term, c_text("the election", election), term)

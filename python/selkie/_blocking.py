@@ -1,0 +1,211 @@
+"""The member for programs without asyncio. It runs a private event loop in a thread."""
+
+from __future__ import annotations
+
+import asyncio
+import concurrent.futures
+import contextlib
+import inspect
+import threading
+from collections.abc import Callable, Coroutine, Iterable
+from typing import Any, Optional, TypeVar, Union
+
+from selkie import _exit
+from selkie._base import BaseCluster, TagFilter, c_election, member_request, owner_request, query_call
+from selkie._convert import Content, c_duration, wrong_type
+from selkie._enums import State
+from selkie._handle import NotRunning
+from selkie._leadership import LeaderJob
+from selkie._native import lib
+from selkie._options import Seeds, c_seeds
+from selkie._session import Session
+from selkie._values import Address, Reply
+from selkie._workers import Workers
+
+LeaderFunction = TypeVar("LeaderFunction", bound=Callable[[int, threading.Event], None])
+Value = TypeVar("Value")
+
+HANDLER_THREADS_MAX = 32
+
+
+async def lead_in_thread(function: Callable[[int, threading.Event], None], term: int) -> None:
+    workers, stop = Workers(1), threading.Event()
+    work = workers.run(function, term, stop)
+    workers.close()
+    try:
+        await asyncio.shield(work)
+    finally:
+        stop.set()
+        await work
+
+
+class LoopThread:
+    def __init__(self) -> None:
+        self.workers = Workers(HANDLER_THREADS_MAX)
+        self._loop = asyncio.new_event_loop()
+        self._closing = self._loop.create_future()
+        self._ended: concurrent.futures.Future[None] = concurrent.futures.Future()
+        self._thread = threading.Thread(target=self._serve, name="selkie-loop", daemon=True)
+        self._thread.start()
+
+    def _serve(self) -> None:
+        try:
+            self._loop.run_until_complete(self._closing)
+            tasks = asyncio.all_tasks(self._loop)
+            if tasks:  # the calls of other threads, which are about to fail
+                self._loop.run_until_complete(asyncio.wait(tasks, timeout=1))
+        finally:
+            self.workers.close()
+            self._loop.close()
+            self._ended.set_result(None)
+
+    def run(self, coroutine: Coroutine[Any, Any, Value]) -> Value:
+        try:
+            future = asyncio.run_coroutine_threadsafe(coroutine, self._loop)
+        except RuntimeError:
+            coroutine.close()
+            raise NotRunning() from None
+        try:
+            either: list[concurrent.futures.Future[Any]] = [future, self._ended]
+            concurrent.futures.wait(either, return_when=concurrent.futures.FIRST_COMPLETED)
+            if not future.done():
+                raise NotRunning()
+            return future.result()
+        finally:
+            if not self._ended.done():
+                future.cancel()  # after KeyboardInterrupt
+
+    def _wake_for_closing(self) -> None:
+        if not self._closing.done():
+            self._closing.set_result(None)
+
+    def close(self) -> None:
+        """Several threads may call it."""
+        with contextlib.suppress(RuntimeError):  # the loop is closed
+            self._loop.call_soon_threadsafe(self._wake_for_closing)
+        self._thread.join()
+
+
+class BlockingCluster(BaseCluster):
+    """A cluster member for Flask, Django, Celery and scripts. It joins on start() or on entering `with`, and leaves on
+    stop(), at the end of `with`, or when the process exits. Any thread may call its methods, which are those of Cluster
+    without `await`. Handlers are plain functions, and run in up to 32 threads."""
+
+    _thread: LoopThread
+
+    def _check_handler(self, function: Callable[..., Any]) -> None:
+        if not callable(function) or inspect.iscoroutinefunction(function):
+            raise wrong_type("a handler of BlockingCluster", function, "a function without `async`")
+
+    # ---- Life cycle ----
+
+    def start(self) -> None:
+        """Starts the member, and waits until it has joined, or is alone after join_timeout."""
+        if self._is_running:
+            raise RuntimeError("this member is already running")
+        self._session, self._thread = None, LoopThread()
+        try:
+            session = self._thread.run(self._start_session())
+            _exit.register(session, self._options.leave_on_sigterm)
+            self._thread.run(session.wait_until_joined())
+        except BaseException:
+            self.stop()
+            self._thread.close()
+            raise
+
+    async def _start_session(self) -> Session:
+        session = self._session = Session(self._options, self._registry, self._thread.workers.run)
+        session.dispatcher.stop_expecting_listener()
+        for job in self._leader_jobs:
+            session.add_leader_job(job)
+        return session
+
+    def stop(self) -> bool:
+        """Leaves the cluster, and returns whether everything that this member sent was delivered."""
+        session = self._session
+        if session is None or session.handle.is_forked:
+            return True
+        try:
+            if session.handle.is_running:
+                self._thread.run(session.stop())
+        except NotRunning:  # another thread has stopped it
+            pass
+        self._thread.close()
+        _exit.unregister(session)
+        return session.close()
+
+    def __enter__(self) -> BlockingCluster:
+        self.start()
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.stop()
+
+    def join(self, seeds: Seeds) -> State:
+        """Replaces the seeds of a running member, waits as start does, and returns the state."""
+        self._handle.run(lib.selkie_thread_join, c_seeds(seeds))
+        self._thread.run(self._started().wait_until_joined())
+        return self.state
+
+    def _running(self) -> Session:
+        self._handle.state()  # raises in the child of a fork, which has no event loop that would answer
+        return self._started()
+
+    # ---- Requests and queries ----
+
+    def request(self, to: Address, name: str, payload: Content = b"", number: int = 0, *, timeout: float = 5) -> bytes:
+        """As Cluster.request."""
+        request = self._running().dispatcher.pending.request(member_request(to, name, payload, number, timeout))
+        return self._thread.run(request)
+
+    def request_owner(
+        self,
+        key: Content,
+        name: str,
+        payload: Content = b"",
+        number: int = 0,
+        *,
+        among: Optional[str] = None,
+        timeout: float = 5,
+    ) -> bytes:
+        """As Cluster.request_owner."""
+        request = self._running().dispatcher.pending.request(owner_request(key, among, name, payload, number, timeout))
+        return self._thread.run(request)
+
+    def query(
+        self,
+        name: str,
+        payload: Content = b"",
+        *,
+        names: Union[str, Iterable[str]] = (),
+        tags: TagFilter = (),
+        timeout: float = 5,
+    ) -> list[Reply]:
+        """As Cluster.query, but returns all replies together."""
+        replies = self._running().dispatcher.pending.query(query_call(name, payload, names, tags, timeout), timeout)
+
+        async def collect() -> list[Reply]:
+            return [reply async for reply in replies]
+
+        return self._thread.run(collect())
+
+    # ---- Leader election ----
+
+    def while_leading(
+        self, election: str, *, quorum: int, priority: int = 0, service: Optional[str] = None, stop_timeout: float = 10
+    ) -> Callable[[LeaderFunction], LeaderFunction]:
+        """As Cluster.while_leading, for `def work(term, stop)`. A thread cannot be cancelled, so the function has to
+        return as soon as the threading.Event `stop` is set."""
+        options = c_election(election, quorum, priority, service, c_duration("stop_timeout", stop_timeout))
+
+        async def add_to_session(job: LeaderJob) -> None:
+            self._started().add_leader_job(job)
+
+        def register(function: LeaderFunction) -> LeaderFunction:
+            self._check_handler(function)
+            self._add_leader_job(LeaderJob(election, options, lambda term: lead_in_thread(function, term)))
+            if self._is_running:
+                self._thread.run(add_to_session(self._leader_jobs[-1]))
+            return function
+
+        return register

@@ -1,0 +1,39 @@
+"""The exceptions."""
+
+from __future__ import annotations
+
+from typing import Optional
+
+from selkie._convert import text_of
+from selkie._enums import ErrorCode
+from selkie._native import lib
+
+
+class Error(Exception):
+    """A failed call. `code` says why. `name` is the code as a string, but "" if the member could not start."""
+
+    def __init__(self, text: str, name: str = "", code: Optional[ErrorCode] = None) -> None:
+        super().__init__(text)
+        self.name = name
+        self.code = code or ErrorCode.__members__.get(name, ErrorCode.INVALID)
+
+    @classmethod
+    def of(cls, error: int) -> Error:
+        return cls(text_of(lib.selkie_node_strerror(error)), code_of(error).value)
+
+
+class Rejected(Error):
+    """The handler of a request failed, with this error message. A handler raises it to refuse a request or message
+    without a traceback in its own log."""
+
+    def __init__(self, text: str = "") -> None:
+        super().__init__(text, "REJECTED")
+
+
+def code_of(error: int) -> ErrorCode:
+    return ErrorCode(text_of(lib.selkie_node_error_name(error)))
+
+
+def check(error: int) -> None:
+    if error != 0:
+        raise Error.of(error)

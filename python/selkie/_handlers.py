@@ -1,0 +1,129 @@
+"""Runs the functions that the decorators register. Each call is a task of its own."""
+
+from __future__ import annotations
+
+import asyncio
+import dataclasses
+import inspect
+import logging
+from collections.abc import Awaitable, Callable
+from typing import Any, Optional
+
+from selkie._convert import c_bytes
+from selkie._errors import Rejected
+from selkie._native import lib
+from selkie._news import Incoming, Message, News, Question, Request, receipt_of
+
+log = logging.getLogger("selkie")
+
+Invoke = Callable[[Callable[[Any], Any], News], Awaitable[Any]]
+
+RUNNING_MAX = 10_000  # messages and requests do not count: max_incoming_bytes limits them
+
+
+@dataclasses.dataclass(frozen=True)
+class Handler:
+    kind: type[News]
+    name: Optional[str]  # None: any name
+    function: Callable[[Any], Any]
+
+
+class Registry:
+    def __init__(self) -> None:
+        self.handlers: list[Handler] = []
+
+    def add(self, handler: Handler) -> None:
+        is_taken = any((other.kind, other.name) == (handler.kind, handler.name) for other in self.handlers)
+        if is_taken and issubclass(handler.kind, Incoming):
+            raise ValueError(f"{handler.kind.__name__} {handler.name or '(any name)'} already has a handler")
+        self.handlers.append(handler)
+
+    def find(self, news: News) -> list[Handler]:
+        """What has one outcome gets one handler, preferably the handler for its name."""
+        names = (getattr(news, "name", None), None)
+        found = [handler for handler in self.handlers if handler.name in names and isinstance(news, handler.kind)]
+        if not isinstance(news, Incoming):
+            return found
+        return sorted((one for one in found if one.kind is type(news)), key=lambda one: one.name is None)[:1]
+
+
+async def invoke_on_loop(function: Callable[[Any], Any], news: News) -> Any:
+    result = function(news)
+    return await result if inspect.isawaitable(result) else result
+
+
+def deliver_result(news: News, result: Any) -> None:
+    receipt = receipt_of(news)
+    if receipt is None or receipt.is_settled or receipt.is_deferred:
+        return
+    if isinstance(news, Request):
+        news.respond(b"" if result is None else result)
+    elif isinstance(news, Question) and result is not None:
+        answer = c_bytes("an answer", result)
+        receipt.handle.run(lib.selkie_thread_answer, news.query, answer, len(answer))
+    receipt.free()
+
+
+class Runner:
+    def __init__(self, invoke: Invoke) -> None:
+        self._invoke = invoke
+        self._tasks: dict[asyncio.Task[None], News] = {}
+        self._requests: dict[int, asyncio.Task[None]] = {}  # by ID
+        self._limited = 0  # how many tasks count towards RUNNING_MAX
+        self._dropped = 0
+        self._is_closed = False
+
+    def start(self, handler: Handler, news: News, request_id: int) -> None:
+        """`request_id` is 0 for other notifications than requests."""
+        is_limited = not isinstance(news, (Message, Request))
+        if is_limited and self._limited >= RUNNING_MAX:
+            self._drop(news)
+            return
+        task = asyncio.create_task(self._run(handler, news))
+        self._tasks[task] = news
+        self._limited += is_limited
+        if request_id != 0:
+            self._requests[request_id] = task
+
+        def forget(task: asyncio.Task[None]) -> None:
+            del self._tasks[task]
+            self._limited -= is_limited
+            self._requests.pop(request_id, None)
+            if task.cancelled() and not self._is_closed and isinstance(news, Incoming):  # perhaps before it has begun
+                news.reject("the handler was cancelled")
+
+        task.add_done_callback(forget)
+
+    def cancel_request(self, request_id: int) -> None:
+        if request_id in self._requests:
+            self._requests[request_id].cancel()
+
+    async def finish_messages(self, timeout: float) -> None:
+        tasks = [task for task, news in self._tasks.items() if isinstance(news, Message)]
+        if tasks:
+            await asyncio.wait(tasks, timeout=timeout)
+
+    def close(self, spared: Optional[asyncio.Task[Any]]) -> list[asyncio.Task[None]]:
+        """Cancels the handlers, and returns their tasks. What they have not settled goes to the next owners."""
+        self._is_closed = True
+        tasks = [task for task in self._tasks if task is not spared and not task.get_loop().is_closed()]
+        for task in tasks:
+            task.cancel()
+        return tasks
+
+    def _drop(self, news: News) -> None:
+        if self._dropped % RUNNING_MAX == 0:
+            log.warning("%d handlers are still running, so notifications are dropped: %s", RUNNING_MAX, news.text)
+        self._dropped += 1
+        if isinstance(news, Incoming):
+            news.reject()
+
+    async def _run(self, handler: Handler, news: News) -> None:
+        try:
+            deliver_result(news, await self._invoke(handler.function, news))
+        except Exception as error:
+            is_intended = isinstance(error, Rejected) and isinstance(news, Incoming)
+            if not is_intended:
+                log.exception("the handler of %s failed", news.text)
+            if isinstance(news, Incoming):
+                news.reject(f"{error}" if is_intended else f"{type(error).__name__}: {error}")

@@ -1,0 +1,74 @@
+"""The options of a member, as the C library takes them."""
+
+from __future__ import annotations
+
+import dataclasses
+import os
+from collections.abc import Iterable
+from typing import Any, Optional, TypeVar, Union
+
+from selkie._convert import c_text, wrong_type
+from selkie._native import ffi, lib
+from selkie._values import Address
+
+Seeds = Union[str, Address, Iterable[Union[str, Address]], None]
+Keys = Union[bytes, Iterable[bytes], None]
+Value = TypeVar("Value")
+
+PROFILES = {"lan": lib.PROFILE_LAN, "wan": lib.PROFILE_WAN, "local": lib.PROFILE_LOCAL}
+CLEAR = {"refuse": lib.SELKIE_CLEAR_REFUSE, "accept": lib.SELKIE_CLEAR_ACCEPT, "send": lib.SELKIE_CLEAR_SEND}
+
+
+@dataclasses.dataclass(frozen=True, repr=False)  # it contains keys
+class Options:
+    thread: dict[str, Any]  # the fields of struct selkie_thread_options
+    node: dict[str, Any]  # the fields of struct selkie_node_options
+    profile: int
+    leave_timeout: float
+    leave_on_sigterm: bool
+
+
+class Struct:
+    """A C struct that starts with its size, and the strings that it points to."""
+
+    def __init__(self, name: str, fields: dict[str, Any]) -> None:
+        self.pointer = ffi.new(f"struct {name} *", {"struct_size": ffi.sizeof(f"struct {name}")})
+        self._strings = []
+        for field, value in fields.items():
+            if isinstance(value, bytes):
+                self._strings.append(ffi.new("char[]", value))
+                value = ffi.cast("void *", self._strings[-1])
+            setattr(self.pointer, field, value)
+
+
+def keygen() -> bytes:
+    """Returns a new random key, for the option `keys`. A key file contains its hex() on a line."""
+    return os.urandom(lib.SELKIE_KEY_SIZE)
+
+
+def c_keys(keys: Keys) -> bytes:
+    if keys is None:
+        return b""
+    found = [keys] if isinstance(keys, (bytes, bytearray)) else list(keys)
+    for key in found:
+        if not isinstance(key, (bytes, bytearray)):
+            raise wrong_type("a key", key, "bytes, such as bytes.fromhex(text) or selkie.keygen()")
+    if not found or any(len(key) != lib.SELKIE_KEY_SIZE for key in found):
+        raise ValueError(f"keys: expected one or more keys of {lib.SELKIE_KEY_SIZE} bytes, such as bytes.fromhex(text)")
+    return b"".join(found)
+
+
+def c_seeds(seeds: Seeds) -> Any:
+    if seeds is None:
+        return ffi.NULL
+    found = [seeds] if isinstance(seeds, (str, bytes)) else list(seeds)
+    for seed in found:
+        if not isinstance(seed, (str, Address)):
+            raise wrong_type("a seed", seed, "a str or a selkie.Address")
+    return c_text("seeds", ",".join(f"{seed}" for seed in found))
+
+
+def choose(what: str, name: Optional[str], choices: dict[str, Value]) -> Value:
+    if name not in choices:
+        raise ValueError(f"{what} is {name!r}: expected one of {', '.join(choices)}")
+    return choices[name]

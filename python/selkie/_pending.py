@@ -1,0 +1,77 @@
+"""The open requests and queries of a member, which wait for results from the C library."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import AsyncGenerator, Callable
+from typing import Any, Optional
+
+from selkie._convert import bytes_of
+from selkie._enums import ErrorCode
+from selkie._errors import Error, Rejected, code_of
+from selkie._handle import Handle
+from selkie._native import ffi, lib
+from selkie._values import Reply
+
+Call = tuple[Callable[..., Any], tuple[Any, ...]]  # a C function, and its arguments between the member and the ID
+
+
+class Pending:
+    def __init__(self, handle: Handle) -> None:
+        self._handle = handle
+        self._requests: dict[int, asyncio.Future[bytes]] = {}
+        self._queries: dict[int, tuple[asyncio.Queue[Optional[Reply]], float]] = {}  # with the deadline
+
+    def _start(self, call: Call) -> int:
+        function, arguments = call
+        number = ffi.new("uint64_t *")
+        self._handle.run(function, *arguments, number)
+        return int(number[0])
+
+    async def request(self, call: Call) -> bytes:
+        number = self._start(call)
+        future: asyncio.Future[bytes] = asyncio.get_running_loop().create_future()
+        self._requests[number] = future
+        try:
+            return await future
+        finally:
+            if self._requests.pop(number, None) is not None and self._handle.is_running:
+                self._handle.call(lib.selkie_thread_cancel, number)
+
+    async def query(self, call: Call, timeout: float) -> AsyncGenerator[Reply, None]:
+        number = self._start(call)
+        replies: asyncio.Queue[Optional[Reply]] = asyncio.Queue()
+        self._queries[number] = (replies, asyncio.get_running_loop().time() + timeout)
+        try:
+            while (reply := await replies.get()) is not None:
+                yield reply
+        finally:
+            del self._queries[number]
+
+    def on_response(self, response: Any) -> None:
+        future = self._requests.pop(response.request, None)
+        if future is None or future.done():
+            return
+        payload = bytes_of(response.payload, response.payload_size)
+        if response.error == 0:
+            future.set_result(payload)
+        elif code_of(response.error) == ErrorCode.REJECTED:
+            future.set_exception(Rejected(payload.decode(errors="replace")))
+        else:
+            future.set_exception(Error.of(response.error))
+
+    def on_reply(self, reply: Any) -> None:
+        if reply.query in self._queries:
+            self._queries[reply.query][0].put_nowait(None if reply.kind == lib.SELKIE_REPLY_END else Reply.of(reply))
+
+    def on_missed(self) -> None:
+        """The end of a query may be among the dropped notifications."""
+        for replies, deadline in self._queries.values():
+            asyncio.get_running_loop().call_at(deadline, replies.put_nowait, None)
+
+    def close(self) -> None:
+        for future in self._requests.values():
+            if not future.done():
+                future.set_exception(Error("the member has left the cluster", "LEAVING"))
+        for replies, _ in self._queries.values():
+            replies.put_nowait(None)

@@ -1,0 +1,132 @@
+"""One run of a member on an event loop, from its start until it has left."""
+
+from __future__ import annotations
+
+import asyncio
+import concurrent.futures
+import contextlib
+import time
+from typing import Optional
+
+from selkie._convert import c_duration
+from selkie._dispatcher import Dispatcher
+from selkie._enums import State
+from selkie._handle import Handle, NotRunning
+from selkie._handlers import Invoke, Registry
+from selkie._leadership import LeaderJob, Leadership
+from selkie._native import lib
+from selkie._options import Options
+from selkie._stall import StallWatch
+
+LISTENER_GRACE_SECONDS = 1  # for a program with handlers to start its first loop
+CLEANUP_SECONDS = 1  # for cancelled handlers, and for an event loop that is late
+
+
+class Session:
+    def __init__(self, options: Options, registry: Registry, invoke: Invoke) -> None:
+        self.loop = asyncio.get_running_loop()
+        self.handle = Handle(options)
+        self.dispatcher = Dispatcher(self.handle, registry, invoke, self._on_change)
+        self._options, self._registry = options, registry
+        self._changed = asyncio.Event()
+        self._leaderships: list[Leadership] = []
+        self._leaving: Optional[asyncio.Task[None]] = None
+        self._was_delivered: Optional[bool] = None  # set once the member is stopped
+        timeout, releases = options.thread["stall_timeout_us"] / 1e6, options.thread["release_when_stalled"]
+        self._stall_watch = StallWatch(self.handle, self.dispatcher.listeners, timeout, releases)
+
+    def add_leader_job(self, job: LeaderJob) -> None:
+        self._leaderships.append(Leadership(self.handle, job))
+
+    def _on_change(self) -> None:
+        self._changed.set()
+        for leadership in self._leaderships:
+            leadership.notify()
+
+    # ---- Joining ----
+
+    async def _wait_while(self, state: State) -> None:
+        while self.handle.is_running and self.handle.state() == state:
+            self._changed.clear()
+            await self._changed.wait()
+
+    async def wait_until_joined(self) -> None:
+        await self._wait_while(State.JOINING)
+
+    def watch_for_listener(self) -> None:
+        self.loop.call_later(LISTENER_GRACE_SECONDS, self._check_for_listener)
+
+    def _check_for_listener(self) -> None:
+        """A program without handlers may start its first loop at any time, and must not miss anything."""
+        if not self.handle.is_running:
+            return
+        if self._registry.handlers or self._leaderships or self.dispatcher.listeners.was_iterated:
+            self.dispatcher.stop_expecting_listener()
+        else:
+            self.watch_for_listener()
+
+    # ---- Leaving ----
+
+    async def leave(self) -> None:
+        if self._leaving is None:
+            self._leaving = asyncio.create_task(self._leave())
+        await asyncio.shield(self._leaving)
+
+    async def _leave(self) -> None:
+        """The work of a leader stops before the lead is given up. Messages that have a running handler are finished
+        before their keys are, or the next owners would handle them again."""
+        timeout = self._options.leave_timeout
+        start = time.monotonic()
+        self.dispatcher.takes_messages = False
+        for leadership in self._leaderships:
+            leadership.resign()
+        await self.dispatcher.runner.finish_messages(timeout / 2)
+        if self._leaderships:
+            rest = max(0, start + timeout / 2 - time.monotonic())
+            await asyncio.wait([leadership.task for leadership in self._leaderships], timeout=rest)
+        if self.handle.is_running:
+            self._start_leaving(start + timeout - time.monotonic())
+            await self._wait_while(State.LEAVING)
+        if self.handle.is_running:
+            self.dispatcher.read()  # the last responses and reports of lost messages
+
+    def _start_leaving(self, seconds: float) -> None:
+        self.handle.call(lib.selkie_thread_leave, c_duration("the timeout", max(0, seconds)))  # fails the second time
+
+    async def stop(self) -> bool:
+        """Returns whether everything was delivered. If this is cancelled, the member still says that it leaves."""
+        self.dispatcher.close_listeners()
+        try:
+            await self.leave()
+            await asyncio.sleep(0)  # the handlers of the last notifications
+        finally:
+            cancelled = self.dispatcher.runner.close(spared=asyncio.current_task())
+            was_delivered = self.close(min(CLEANUP_SECONDS, self._options.leave_timeout))
+        cancelled += [leadership.task for leadership in self._leaderships]
+        if cancelled:
+            await asyncio.wait(cancelled, timeout=CLEANUP_SECONDS)
+        return was_delivered
+
+    def close(self, timeout: Optional[float] = None) -> bool:
+        """Stops the member without the help of the event loop, which must not run on another thread."""
+        if self._was_delivered is None:
+            self._was_delivered = False
+            if not self.loop.is_closed():
+                self._stall_watch.close()
+                for leadership in self._leaderships:
+                    leadership.task.cancel()
+                self._changed.set()
+            self.dispatcher.close()
+            self._was_delivered = self.handle.stop(self._options.leave_timeout if timeout is None else timeout)
+        return self._was_delivered
+
+    def leave_from_another_thread(self) -> None:
+        """Blocks until the member has left, also if its event loop is blocked or does not run."""
+        with contextlib.suppress(concurrent.futures.TimeoutError, concurrent.futures.CancelledError, RuntimeError):
+            if self.loop.is_running():
+                leaving = asyncio.run_coroutine_threadsafe(self.leave(), self.loop)
+                leaving.result(min(self._options.leave_timeout, 3600) + CLEANUP_SECONDS)
+        with contextlib.suppress(NotRunning):
+            self._start_leaving(min(CLEANUP_SECONDS, self._options.leave_timeout))
+            while self.handle.state() != State.LEFT:
+                time.sleep(0.01)

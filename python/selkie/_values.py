@@ -1,0 +1,154 @@
+"""The values that calls return. All are copies of the C library's data."""
+
+from __future__ import annotations
+
+import dataclasses
+import math
+from typing import Any, Optional
+
+from selkie._convert import FOREVER_US, bytes_of, c_number, c_text, text_of, wrong_type
+from selkie._enums import Candidacy, Status
+from selkie._native import ffi, lib
+
+
+def parse_address(text: str) -> bytes:
+    address, slash, generation = text.partition("/")
+    inet = ffi.new("struct selkie_inet *")
+    if not lib.selkie_inet_parse(inet, c_text("an address", address)) or (slash and not generation.isdecimal()):
+        raise ValueError(f"{text!r} is not an address: expected IP:PORT, [IPv6]:PORT, or the result of to_text()")
+    lib.selkie_inet_set_generation(inet, c_number("the generation", int(generation or 0), maximum=2**64 - 1))
+    return bytes(ffi.buffer(inet))
+
+
+class Address(bytes):
+    """A member's address, with a generation that changes when the member restarts. str() returns the form
+    "10.0.0.5:7946". to_text() adds the generation, and Address(text) reads both forms."""
+
+    def __new__(cls, content: Any) -> Address:
+        binary = parse_address(content) if isinstance(content, str) else memoryview(content)
+        address = super().__new__(cls, binary)
+        if len(address) != ffi.sizeof("struct selkie_inet"):
+            raise ValueError("these bytes are not those of an Address: pass a text as a str")
+        return address
+
+    def __str__(self) -> str:
+        return text_of(lib.selkie_inet_format(c_address(self), ffi.new("char[]", lib.SELKIE_INET_TEXT_SIZE)))
+
+    def __repr__(self) -> str:
+        return f"<selkie.Address {self}>"
+
+    def to_text(self) -> str:
+        """Returns a text for JSON or a database, from which Address(text) makes an equal address."""
+        return f"{self}/{self.generation}"
+
+    @property
+    def host(self) -> str:
+        return str(self).rpartition(":")[0].strip("[]")
+
+    @property
+    def port(self) -> int:
+        return int(lib.selkie_inet_port(c_address(self)))
+
+    @property
+    def generation(self) -> int:
+        return int(lib.selkie_inet_generation(c_address(self)))
+
+    @classmethod
+    def of(cls, inet: Any) -> Address:
+        return cls(ffi.buffer(ffi.addressof(inet)))
+
+
+def c_address(address: Address) -> Any:
+    if not isinstance(address, Address):
+        raise wrong_type("the address", address, "a selkie.Address, such as Member.address")
+    return ffi.from_buffer("struct selkie_inet[]", address)
+
+
+@dataclasses.dataclass(frozen=True)
+class Member:
+    """A member at one moment. To follow a member over time, use its address as the key."""
+
+    name: str  # "" if the member has no name, or its name is not known yet
+    tags: dict[str, str] = dataclasses.field(hash=False)
+    address: Address
+    status: Status
+    is_self: bool
+    round_trip: float = dataclasses.field(compare=False)  # the RTT of probes in seconds, or 0 if not measured yet
+
+    @classmethod
+    def of(cls, member: Any) -> Member:
+        tags = {}
+        rest = member.tags
+        while rest != ffi.NULL and rest[0] != b"\0":
+            tag = ffi.string(rest)
+            key, _, value = tag.decode(errors="replace").partition("=")
+            tags[key] = value
+            rest += len(tag) + 1
+        return cls(
+            name=text_of(member.name),
+            tags=tags,
+            address=Address.of(member.address),
+            status=Status(text_of(lib.selkie_member_status_name(member.status))),
+            is_self=member.is_self,
+            round_trip=member.round_trip_us / 1e6,
+        )
+
+
+@dataclasses.dataclass(frozen=True)
+class Leader:
+    """The leader of an election."""
+
+    address: Address
+    is_self: bool
+    term: int  # with a quorum, a fencing token: higher than the term of every earlier leader
+
+    @classmethod
+    def of(cls, leader: Any) -> Leader:
+        return cls(Address.of(leader.address), leader.is_self, leader.term)
+
+
+@dataclasses.dataclass(frozen=True)
+class Election:
+    """An election as the local member sees it: see selkie/election.h."""
+
+    name: str  # "" for the unnamed election
+    leader: Optional[Leader]
+    must_stop: bool  # the local member leads, and has to stop its work and call confirm_stop
+    lease: float  # the seconds that are left of the local member's lease; infinite without a quorum
+    quorum: int
+    voters: int
+    candidates: int
+    candidacy: Candidacy  # of the local member
+
+    @classmethod
+    def of(cls, election: Any) -> Election:
+        return cls(
+            name=text_of(election.name),
+            leader=Leader(Address.of(election.leader), election.is_self, election.term) if election.term else None,
+            must_stop=election.must_stop,
+            lease=math.inf if election.lease_us == FOREVER_US else election.lease_us / 1e6,
+            quorum=election.quorum,
+            voters=election.voters,
+            candidates=election.candidates,
+            candidacy=Candidacy(text_of(lib.selkie_candidacy_name(election.candidacy))),
+        )
+
+
+@dataclasses.dataclass(frozen=True)
+class Reply:
+    """One member's result for a query."""
+
+    member: Address
+    answer: Optional[bytes]  # None if the member gave no answer
+    is_silent: bool  # the member did not respond before the timeout
+    is_cut: bool  # the answer was truncated
+
+    @classmethod
+    def of(cls, reply: Any) -> Reply:
+        has_answer = reply.kind == lib.SELKIE_REPLY_ANSWER
+        return cls(
+            member=Address.of(reply.member),
+            answer=bytes_of(reply.answer, reply.answer_size) if has_answer else None,
+            is_silent=reply.kind == lib.SELKIE_REPLY_SILENT,
+            is_cut=reply.is_cut,
+        )

@@ -1,0 +1,61 @@
+"""Builds the Python package of python/, and links the C library statically into it. CMake builds everything else.
+
+SELKIE_PREBUILT can name a build directory of the same sources, whose library is then used instead of building it."""
+
+from __future__ import annotations
+
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import sys
+import sysconfig
+
+from setuptools import setup  # type: ignore[import]
+from setuptools.command.build_ext import build_ext  # type: ignore[import]
+
+TREE = pathlib.Path(__file__).resolve().parent
+HEADER = TREE / "include" / "selkie" / "basics.h"
+LIBRARIES = ["selkie-thread", "selkie-uv", "selkie-node", "selkie"]  # in link order
+WITHOUT = ["TESTS", "COMMAND", "EXAMPLES", "LAB", "AGENT"]
+
+
+def version() -> str:
+    numbers = re.findall(r"^#define SELKIE_VERSION_(?:MAJOR|MINOR|PATCH) (\d+)$", HEADER.read_text(), re.M)
+    return ".".join(numbers)
+
+
+def build_library(build: pathlib.Path) -> None:
+    if shutil.which("cmake") is None:
+        sys.exit("selkie: the C library needs cmake (Debian: cmake gcc make libuv1-dev libsodium-dev)")
+    options = [f"-DSELKIE_BUILD_{part}=OFF" for part in WITHOUT]
+    options += ["-DSELKIE_BUILD_UV=ON", "-DSELKIE_BUILD_NODE=ON"]  # fail if a dependency is missing
+    options += ["-DSELKIE_INSTALL=OFF"]  # the source distribution has only what the library needs
+    configure = ["cmake", "-S", str(TREE), "-B", str(build), *options]
+    make = ["cmake", "--build", str(build), "-j", str(os.cpu_count() or 1), "--target", LIBRARIES[0]]
+    for command in (configure, make):
+        if subprocess.run(command).returncode != 0:
+            sys.exit("selkie: the C library cannot be built: see the errors above")
+
+
+class BuildWithLibrary(build_ext):
+    def run(self) -> None:
+        if not pathlib.Path(sysconfig.get_path("include"), "Python.h").is_file():
+            sys.exit("selkie: the headers of Python are missing (Debian: python3-dev)")
+        prebuilt = os.environ.get("SELKIE_PREBUILT")
+        build = pathlib.Path(prebuilt or f"{self.build_temp}/library").resolve()
+        if not prebuilt:
+            build_library(build)
+        for extension in self.extensions:
+            extension.extra_objects = [str(build / "src" / f"lib{name}.a") for name in LIBRARIES]
+            extension.depends = extension.extra_objects  # so that a second build links the new library
+        super().run()
+
+
+setup(
+    version=version(),
+    cmdclass={"build_ext": BuildWithLibrary},
+    cffi_modules=["python/native.py:ffi"],
+    options={"bdist_wheel": {"py_limited_api": "cp39"}},  # one wheel for all versions of Python from 3.9
+)

@@ -1,0 +1,78 @@
+"""What the tests of the installed package share. test_package.py runs them."""
+
+import asyncio
+import contextlib
+import faulthandler
+import itertools
+import logging
+import time
+import unittest
+
+import selkie
+
+SECONDS = 60  # far more than anything here takes
+OPTIONS = {"bind": "127.0.0.1:0", "join_timeout": SECONDS}
+
+
+def main():
+    faulthandler.dump_traceback_later(5 * SECONDS, exit=True)
+    logging.getLogger("asyncio").setLevel(logging.ERROR)  # slow callbacks, on a busy machine
+    unittest.main()
+
+
+def address_of(cluster):
+    return cluster.members[0].address
+
+
+def key_of(owner, sender):
+    return next(key for key in map(str, itertools.count()) if sender.owners(key) == [address_of(owner)])
+
+
+def wait_until(condition):
+    end = time.monotonic() + SECONDS
+    while not condition():
+        assert time.monotonic() < end, "the condition did not become true"
+        time.sleep(0.01)
+
+
+async def until(condition):
+    end = time.monotonic() + SECONDS
+    while not condition():
+        assert time.monotonic() < end, "the condition did not become true"
+        await asyncio.sleep(0.01)
+
+
+async def next_news(cluster, kind, is_wanted=lambda news: True):
+    async for news in cluster:
+        if isinstance(news, kind) and is_wanted(news):
+            return news
+    return None
+
+
+class Case(unittest.IsolatedAsyncioTestCase):
+    async def asyncSetUp(self):
+        asyncio.get_running_loop().set_debug(False)  # it takes most of the time
+        self.stack = contextlib.AsyncExitStack()
+        self.addAsyncCleanup(self.stack.aclose)
+
+    def make(self, seed=None, **options):
+        return selkie.Cluster(address_of(seed) if seed else None, **{**OPTIONS, **options})
+
+    async def start(self, seed=None, **options):
+        """Returns when the seed knows the new member's tags, too."""
+        cluster = await self.stack.enter_async_context(self.make(seed, **options))
+        if seed is not None:
+            await until(lambda: seed.find_member(address_of(cluster)) and seed.state == selkie.State.JOINED)
+        return cluster
+
+    async def start_two(self, **options):
+        first = await self.start(name="first", tags={"role": "a"})
+        second = await self.start(first, name="second", tags={"role": "b"}, **options)
+        await until(lambda: first.owners("key", among="role=b"))
+        return first, second
+
+    @contextlib.contextmanager
+    def fails(self, code):
+        with self.assertRaises(selkie.Error) as caught:
+            yield caught
+        self.assertIs(caught.exception.code, selkie.ErrorCode[code])

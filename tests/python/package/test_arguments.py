@@ -1,0 +1,124 @@
+"""Each argument does what it says or is refused, and values behave like other values of Python."""
+
+import asyncio
+import copy
+import dataclasses
+import inspect
+import json
+import os
+import pathlib
+import pickle
+import re
+import subprocess
+import tempfile
+
+import selkie
+from _cases import SECONDS, Case, address_of, main, next_news, until
+
+HEADERS = pathlib.Path(__file__).resolve().parents[3] / "include" / "selkie"
+
+
+class Arguments(Case):
+    def test_wrong_options_are_refused(self):
+        wrong_types = {
+            "seeds": [5], "tags": {"a": None}, "name": b"x", "key_file": 5, "keys": "00" * 32, "trusted_network": "no",
+            "failed_after": "30s", "max_members": 1.5,
+        }
+        wrong_values = {
+            "tags": {"a=b": "c"}, "name": "a\0b", "max_deliveries": 0, "message_timeout": 0, "keys": b"short",
+            "profile": "moon", "join_timeout": float("nan"), "stall_timeout": 0,
+        }
+        for error, options in ((TypeError, wrong_types), (ValueError, wrong_values)):
+            for name, value in options.items():
+                with self.subTest(name=name), self.assertRaises(error):
+                    selkie.Cluster(**{name: value})
+
+    async def test_wrong_types_in_calls_are_refused(self):
+        cluster = await self.start()
+        for call in (
+            lambda: cluster.send_to_owner("key", "count", 5),
+            lambda: cluster.send_to_all("list", [1, 2]),
+            lambda: cluster.send_event("none", None),
+            lambda: cluster.owns(42),
+            lambda: cluster.send("127.0.0.1:7000", "text"),
+            lambda: cluster.on_request(print),
+            lambda: cluster.on("change"),
+        ):
+            self.assertRaises(TypeError, call)
+
+    async def test_filters_of_queries_take_one_string_a_list_or_a_dict(self):
+        cluster = await self.start(name="web1", tags={"role": "web", "port": 80})
+        cluster.on_query("load")(lambda question: "low")
+        for count, filters in (
+            (1, {"names": "web1"}), (1, {"names": ["web1"]}), (1, {"tags": "role=web"}), (1, {"tags": {"port": 80}}),
+            (0, {"names": "w"}), (0, {"tags": {"role": "db"}}),
+        ):
+            replies = [reply.answer async for reply in cluster.query("load", timeout=SECONDS, **filters)]
+            self.assertEqual(replies, [b"low"] * count, filters)
+
+    async def test_values_can_be_hashed_copied_and_serialised(self):
+        first, second = await self.start_two()
+        member = first.members[1]
+        self.assertEqual(len({*first.members, *first.members}), 2)
+        self.assertEqual(pickle.loads(pickle.dumps(member)), member)
+        self.assertEqual(selkie.Address(json.loads(json.dumps(member.address.to_text()))), member.address)
+        self.assertEqual(f"{member.address.host}:{member.address.port}", str(member.address))
+        self.assertEqual((f"{member.status}", json.dumps(member.status)), ("alive", '"alive"'))
+        for wrong in (b"127.0.0.1:7000", "host:7000", "127.0.0.1:7000/x"):
+            self.assertRaises(ValueError, selkie.Address, wrong)
+        self.assertRaises(TypeError, selkie.Address, 26)
+        first.send(selkie.Address(str(member.address)), "hello", bytearray(b"x"))
+        message = await next_news(second, selkie.Message)
+        self.assertEqual((pickle.loads(pickle.dumps(message)), copy.deepcopy(message)), (message, message))
+        self.assertEqual(dataclasses.asdict(message)["payload"], b"x")
+        self.assertIs(pickle.loads(pickle.dumps(selkie.Rejected("no"))).code, selkie.ErrorCode.REJECTED)
+
+    def test_the_package_has_all_options_and_names_of_the_headers(self):
+        node = (HEADERS / "node.h").read_text()
+        self.assertEqual(set(re.findall(r"X\((\w+), -\d+,", node)), set(selkie.ErrorCode))
+        self.assertEqual(set(re.findall(r'X\(\w+, "([a-z-]+)"\)', node)), set(selkie.ChangeKind))
+        fields = set()
+        for name, text in (("node", node), ("thread", (HEADERS / "thread.h").read_text())):
+            body = re.search(rf"^struct selkie_{name}_options {{(.*?)^}}", text, re.M | re.S)[1]
+            fields |= set(re.findall(r"(\w+?)(?:_us)?[,;]", re.sub(r"/\*.*?\*/", "", body, flags=re.S)))
+        only_for_c = "struct_size host address snapshot_size snapshot_path key_count config allocator runs_jobs node"
+        self.assertEqual(fields - set(only_for_c.split()) - set(inspect.signature(selkie.Cluster).parameters), set())
+
+    async def test_options_reach_the_member(self):
+        with self.assertRaisesRegex(selkie.Error, "failed_after_us"):
+            await self.start(failed_after=0.5)
+        await self.start(failed_after=0.5, profile="local")
+        key = selkie.keygen()
+        first = await self.start(keys=key)
+        await self.start(first, keys=[key, selkie.keygen()])
+        stranger = await self.stack.enter_async_context(self.make(first, keys=selkie.keygen(), join_timeout=0.1))
+        await until(lambda: first.counters["ignored_no_key"] > 0)
+        self.assertIs(stranger.state, selkie.State.ALONE)
+
+    async def test_members_of_one_process_rotate_the_key_in_one_file(self):
+        program = pathlib.Path(os.environ["SELKIE_BUILD_DIR"], "selkie")
+        if not program.exists():
+            self.skipTest("the agent is not built")
+        directory = pathlib.Path(self.stack.enter_context(tempfile.TemporaryDirectory()))
+        old, new = selkie.keygen().hex(), selkie.keygen().hex()
+        for name, key in (("members.key", old), ("agent.key", old), ("new.key", new)):
+            (directory / name).write_text(f"{key}\n")
+        first = await self.start(key_file=directory / "members.key")
+        for _ in range(5):
+            await self.start(first, key_file=directory / "members.key")
+        quiet = {"cwd": directory, "stdout": subprocess.DEVNULL, "stderr": subprocess.DEVNULL}
+        flags = ("--bind", "127.0.0.1:0", "--key", "agent.key", "--join", str(address_of(first)))
+        agent = self.stack.enter_context(subprocess.Popen([program, "agent", "--socket", "./api", *flags], **quiet))
+        self.stack.callback(agent.kill)
+
+        async def run(*words):
+            return await asyncio.to_thread(subprocess.call, [program, *words, "--socket", "./api"], **quiet)
+
+        await until((directory / "api").exists)
+        self.assertEqual(await run("wait", "--members", "7"), 0)
+        self.assertEqual(await run("keys", "install", "new.key"), 0)
+        self.assertEqual((directory / "members.key").read_text().split(), [old, new])
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,176 @@
+"""The member for programs without asyncio, and what happens at the end of a process and after fork."""
+
+import concurrent.futures
+import os
+import signal
+import socket
+import subprocess
+import sys
+import threading
+import unittest
+import warnings
+
+import selkie
+from _cases import OPTIONS, SECONDS, address_of, main, wait_until
+
+
+class Case(unittest.TestCase):
+    def start(self, seed=None, **options):
+        cluster = selkie.BlockingCluster(address_of(seed) if seed else None, **{**OPTIONS, **options})
+        cluster.start()
+        self.addCleanup(cluster.stop)
+        return cluster
+
+
+class Blocking(Case):
+    def test_handlers_run_in_threads_and_may_send_requests(self):
+        server = self.start()
+        client, barrier = self.start(server), threading.Barrier(8)
+        client.on_request("inner")(lambda request: request.payload.upper())
+        server.on_query()(lambda question: "low")
+        server.on_request("exit")(lambda request: sys.exit())
+
+        @server.on_request("outer")
+        def outer(request):
+            barrier.wait(SECONDS)
+            return server.request(request.sender, "inner", request.payload, timeout=SECONDS)
+
+        wait_until(lambda: server.state == selkie.State.JOINED)
+        with self.assertLogs("selkie", "ERROR"), self.assertRaisesRegex(selkie.Rejected, "SystemExit"):
+            client.request(address_of(server), "exit", timeout=SECONDS)
+        with concurrent.futures.ThreadPoolExecutor(8) as pool:
+            answers = pool.map(lambda c: client.request(address_of(server), "outer", c, timeout=SECONDS), "abcdefgh")
+            self.assertEqual(b"".join(answers), b"ABCDEFGH")
+        self.assertEqual({reply.answer for reply in client.query("load", timeout=SECONDS)}, {b"low", None})
+
+    def test_stopping_ends_the_calls_of_other_threads_and_the_member_can_start_again(self):
+        threads = threading.active_count()
+        cluster, answers = self.start(), []
+        cluster.on_request()(lambda request: "yes")
+
+        def ask():
+            with self.assertRaises((RuntimeError, selkie.Error)):
+                while True:
+                    answers.append(cluster.request_owner("key", "", timeout=SECONDS))
+                    cluster.owns("key")
+
+        for _ in range(3):
+            with concurrent.futures.ThreadPoolExecutor(4) as pool:
+                askers = [pool.submit(ask) for _ in range(4)]
+                wait_until(lambda: len(answers) > 10)
+                cluster.stop()
+                for asker in askers:
+                    asker.result(SECONDS)
+            answers.clear()
+            wait_until(lambda: threading.active_count() <= threads)
+            cluster.start()
+
+    def test_a_failed_start_leaves_no_thread(self):
+        threads = threading.active_count()
+        with self.assertRaises(selkie.Error) as caught:
+            self.start(key_file="/no/such/file")
+        self.assertIs(caught.exception.code, selkie.ErrorCode.BAD_KEY_FILE)
+        self.assertLessEqual(threading.active_count(), threads)
+
+    def test_stopping_waits_for_the_function_of_the_leader(self):
+        cluster, steps = self.start(leave_timeout=SECONDS), []
+
+        @cluster.while_leading("jobs", quorum=0)
+        def work(term, stop):
+            steps.append("start")
+            stop.wait()
+            threading.Event().wait(0.2)
+            steps.append(cluster.election("jobs").must_stop)
+
+        wait_until(lambda: steps)
+        cluster.stop()
+        self.assertEqual(steps, ["start", True])
+
+
+PROLOGUE = """
+import asyncio, atexit, signal, sys, time, selkie
+options = dict(seeds=sys.argv[1], bind="127.0.0.1:0", name=sys.argv[2], join_timeout=60)
+"""
+README = """
+async def main():
+    async with selkie.Cluster(**options) as cluster:
+        print(flush=True)
+        async for news in cluster:
+            pass
+asyncio.run(main())
+"""
+ENDS = {  # the program, whether it gets SIGTERM, and its exit status
+    "blocking-exit": ("selkie.BlockingCluster(**options).start(); print()", False, 0),
+    "blocking-sigterm": ("selkie.BlockingCluster(**options).start(); print(flush=True); time.sleep(600)", True, -15),
+    "async-sigterm": (README, True, -15),
+    "async-blocked": (README.replace("pass", "time.sleep(600)").replace("s) as", "s, leave_timeout=1) as"), True, -15),
+    "async-exit": ("asyncio.run(selkie.Cluster(**options).start()); print()", False, 0),
+    "async-open-loop": ("asyncio.new_event_loop().run_until_complete(selkie.Cluster(**options).start())", False, 0),
+    "async-atexit": (
+        "loop, cluster = asyncio.new_event_loop(), selkie.Cluster(**options); print()\n"
+        "loop.run_until_complete(cluster.__aenter__())\n"
+        "atexit.register(lambda: loop.run_until_complete(cluster.__aexit__()))",
+        False,
+        0,
+    ),
+    "own-handler": ("signal.signal(signal.SIGTERM, lambda *_: sys.exit(7))\n" + README, True, 7),
+}
+
+
+class Processes(Case):
+    def test_members_leave_however_their_process_ends(self):
+        watcher, changes = self.start(), {}
+        watcher.on(selkie.Change)(lambda news: changes.setdefault(news.member.name, set()).add(news.change))
+
+        def run(name):
+            program, is_signalled, status = ENDS[name]
+            command = [sys.executable, "-c", PROLOGUE + program, str(address_of(watcher)), name]
+            with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as process:
+                try:
+                    process.stdout.readline()
+                    if is_signalled:
+                        wait_until(lambda: name in changes)
+                        process.terminate()
+                    self.assertEqual((process.communicate(timeout=SECONDS)[1], process.returncode), ("", status))
+                finally:
+                    process.kill()
+
+        for name in ENDS:
+            with self.subTest(name=name):
+                run(name)
+                wait_until(lambda: all(member.status in ("left", "failed") for member in watcher.members[1:]))
+                self.assertEqual({member.status for member in watcher.members[1:]}, {selkie.Status.LEFT})
+
+    def in_child(self, cluster, pipe):
+        for call in (lambda: cluster.members, lambda: cluster.owns("key"), lambda: cluster.request_owner("key", "")):
+            with self.assertRaises(selkie.Error) as caught:
+                call()
+            self.assertIs(caught.exception.code, selkie.ErrorCode.FORKED)
+        self.assertEqual(signal.getsignal(signal.SIGTERM), signal.SIG_DFL)
+        with cluster:
+            self.assertEqual(len(cluster.members), 1)
+        pipe.send(b"!")
+        pipe.recv(1)
+
+    def test_a_child_gets_errors_and_does_not_keep_the_port(self):
+        cluster = self.start()
+        address, (ours, theirs) = address_of(cluster), socket.socketpair()
+        with warnings.catch_warnings():
+            warnings.simplefilter("ignore")  # about fork with threads
+            child = os.fork()
+        if child == 0:
+            try:
+                ours.close()
+                self.in_child(cluster, theirs)
+            finally:
+                os._exit(0)
+        theirs.close()
+        self.addCleanup(os.waitpid, child, 0)
+        with ours:
+            self.assertEqual(ours.recv(1), b"!")
+            cluster.stop()
+            self.start(bind=str(address))
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,93 @@
+"""Named elections, and the task that runs while a member leads."""
+
+import asyncio
+import time
+
+import selkie
+from _cases import SECONDS, Case, address_of, main, next_news, until
+
+
+class Elections(Case):
+    def lead(self, cluster, name, **options):
+        @cluster.while_leading("jobs", stop_timeout=SECONDS, **options)
+        async def work(term):
+            self.history.append(("start", name, term))
+            try:
+                await asyncio.Event().wait()
+            finally:
+                await asyncio.sleep(0.3)
+                self.history.append(("stop", name, term))
+
+    def setUp(self):
+        self.history = []
+
+    async def test_the_old_task_ends_before_the_next_begins(self):
+        first, second = await self.start_two(leave_timeout=SECONDS)
+        self.lead(first, "first", quorum=0, priority=9)
+        await until(lambda: self.history)
+        self.lead(second, "second", quorum=0)
+        await until(lambda: first.election("jobs").candidates == 2)
+        first.transfer_leader("jobs", address_of(second))
+        await until(lambda: len(self.history) == 3)
+        self.assertEqual([election.name for election in second.elections], ["jobs"])
+        self.assertEqual(second.election("jobs").leader, selkie.Leader(address_of(second), True, self.history[2][2]))
+        await second.stop()
+        await until(lambda: len(self.history) == 5)
+        steps = " ".join(f"{step} {name}" for step, name, _ in self.history)
+        self.assertEqual(steps, "start first stop first start second stop second start first")
+        self.assertTrue(self.history[0][2] < self.history[2][2] < self.history[4][2])
+
+    async def test_the_task_is_cancelled_before_the_lease_ends(self):
+        first, second = await self.start_two()
+        seen = []
+
+        @first.while_leading("jobs", quorum=2, priority=9)
+        async def work(term):
+            try:
+                seen.append("start")
+                await asyncio.Event().wait()
+            finally:
+                seen.append((first.election("jobs").lease, time.monotonic() - self.turn))
+
+        second.join_election("jobs", quorum=2)
+        second.set_candidate("jobs", False)
+        await until(lambda: seen)
+        second.leave_election("jobs")
+        while len(seen) < 2:
+            self.turn = time.monotonic()
+            await asyncio.sleep(0.01)
+        lease, delay = seen[1]
+        self.assertTrue(lease > 0 or delay > 0.2, seen)  # a busy machine can pause this process
+
+    async def test_a_task_that_fails_makes_its_member_step_down(self):
+        cluster = await self.start()
+
+        async def work(term):
+            raise OSError("the database is down")
+
+        with self.assertLogs("selkie", "ERROR"):
+            cluster.while_leading("jobs", quorum=0)(work)
+            await next_news(cluster, selkie.ElectionChange, lambda news: news.election.leader is not None)
+            news = await next_news(cluster, selkie.ElectionChange, lambda news: news.election.leader is None)
+        self.assertIs(news.election.candidacy, selkie.Candidacy.BACKING_OFF)
+
+    async def test_a_member_is_a_candidate_only_while_its_service_passes(self):
+        cluster = await self.start()
+        cluster.join_election("db", quorum=0, service="db")
+        for is_passing, candidacy in ((False, "failing"), (True, "candidate")):
+            cluster.set_service("db", 5432, is_passing)
+            self.assertIs(cluster.election("db").candidacy, selkie.Candidacy(candidacy))
+        self.assertIsNone(cluster.election("other"))
+        with self.fails("UNKNOWN_ELECTION"):
+            cluster.leave_election("other")
+
+    async def test_a_wrong_name_fails_the_start(self):
+        cluster = self.make()
+        self.lead(cluster, "first", quorum=0, service="not a label")
+        with self.fails("INVALID"):
+            await cluster.start()
+        self.assertIs(cluster.state, selkie.State.LEFT)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,120 @@
+"""Loops over the notifications: several at a time, slow ones, and those that hang."""
+
+import asyncio
+import time
+from unittest import mock
+
+import selkie
+from _cases import SECONDS, Case, address_of, key_of, main, next_news, until
+
+
+class Listeners(Case):
+    async def test_each_loop_gets_every_notification(self):
+        cluster = await self.start()
+
+        async def collect(seen):
+            async for news in cluster:
+                seen += [news.name] if isinstance(news, (selkie.Event, selkie.Message)) else []
+
+        lists = [], [], []
+        tasks = [asyncio.create_task(collect(seen)) for seen in lists]
+        await asyncio.sleep(0)
+        for number in range(10):
+            cluster.send_event(f"event {number}")
+            cluster.send(address_of(cluster), f"message {number}")
+        await until(lambda: all(len(seen) == 20 for seen in lists))
+        self.assertTrue(lists[0] == lists[1] == lists[2])
+        await cluster.stop()
+        await asyncio.gather(*tasks)
+
+    async def test_a_loop_that_ignores_a_request_leaves_it_to_the_other(self):
+        first, second = await self.start_two()
+        watcher = asyncio.create_task(next_news(second, selkie.Event))
+        await asyncio.sleep(0)
+        requesting = asyncio.create_task(first.request(address_of(second), "", timeout=SECONDS))
+        request = await next_news(second, selkie.Request)
+        first.send_event("the watcher is past the request")
+        await watcher
+        request.respond("answered")
+        self.assertEqual(await requesting, b"answered")
+
+    async def test_a_message_is_rejected_if_one_of_two_loops_fails_on_it(self):
+        first, second = await self.start_two()
+
+        async def fail():
+            async for news in second:
+                assert not isinstance(news, selkie.Message)
+
+        tasks = [asyncio.create_task(fail()), asyncio.create_task(next_news(second, selkie.Event))]
+        await asyncio.sleep(0)
+        with self.assertLogs("selkie", "ERROR"):
+            first.send(address_of(second), "poison")
+            self.assertIs((await next_news(first, selkie.Lost)).error.code, selkie.ErrorCode.REJECTED)
+        await second.stop()
+        await asyncio.wait(tasks)
+
+    async def test_a_message_can_be_rejected_or_acknowledged_later(self):
+        first, second = await self.start_two()
+        for name in ("later", "bad"):
+            first.send(address_of(second), name)
+        later = await next_news(second, selkie.Message)
+        later.defer()
+        (await next_news(second, selkie.Message)).reject()
+        await asyncio.sleep(0.1)
+        later.reject()
+        lost = {(await next_news(first, selkie.Lost)).name for _ in range(2)}
+        self.assertEqual(lost, {"later", "bad"})
+        handled = first.counters["messages_handled"]
+        first.send(address_of(second), "good")
+        (await next_news(second, selkie.Message)).acknowledge()
+        await until(lambda: first.counters["messages_handled"] == handled + 1)
+
+    @mock.patch("selkie._listeners.QUEUE_BYTES_MAX", 20_000)
+    async def test_a_program_that_only_sends_queries_keeps_a_limited_number_of_events(self):
+        cluster = await self.start()
+        for _ in range(100):
+            cluster.send_event("tick", b"x" * 1000)
+        await until(lambda: cluster.counters["events_told"] >= 100)
+        cluster.send(address_of(cluster), "never dropped")
+        self.assertEqual([reply async for reply in cluster.query("load", names="nobody", timeout=SECONDS)], [])
+        self.assertGreater((await next_news(cluster, selkie.Missed)).count, 80)
+        self.assertEqual((await next_news(cluster, selkie.Message)).name, "never dropped")
+        cluster.send_event("again")
+        await next_news(cluster, selkie.Event, lambda news: news.name == "again")
+
+
+class Stalls(Case):
+    async def test_a_program_that_does_not_read_its_messages_is_logged(self):
+        first, second = await self.start_two(stall_timeout=0.2)
+        with self.assertLogs("selkie", "WARNING") as logs:
+            first.send(address_of(second), "unread")
+            await until(lambda: any("has not read" in line for line in logs.output))
+
+    async def test_a_loop_that_hangs_gives_up_its_keys_until_it_goes_on(self):
+        first, second = await self.start_two(stall_timeout=0.5, release_when_stalled=True)
+        await until(lambda: not all(first.owns(f"{number}") for number in range(50)))
+        key, may_go_on = key_of(second, first), asyncio.Event()
+
+        async def hang():
+            async for _ in second:
+                await may_go_on.wait()
+
+        task = asyncio.create_task(hang())
+        await until(lambda: first.owns(key))
+        may_go_on.set()
+        await until(lambda: not first.owns(key))
+        await second.stop()
+        await task
+
+    async def test_a_blocked_event_loop_gives_up_its_keys_until_it_goes_on(self):
+        first, second = await self.start_two(stall_timeout=0.5, release_when_stalled=True)
+        await until(lambda: not all(first.owns(f"{number}") for number in range(50)))
+        key, end = key_of(second, first), time.monotonic() + SECONDS
+        while not first.owns(key):
+            self.assertLess(time.monotonic(), end)
+            time.sleep(0.01)
+        await until(lambda: not first.owns(key))
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,186 @@
+"""Members, events, queries, messages and the unnamed election."""
+
+import asyncio
+import itertools
+import socket
+
+import selkie
+from _cases import Case, address_of, main, next_news, until
+
+
+class Members(Case):
+    async def test_members_know_names_and_tags(self):
+        first, second = await self.start_two()
+        self.assertEqual([member.is_self for member in first.members], [True, False])
+        second.set_tag("port", "80=x")
+        news = await next_news(first, selkie.Change, lambda news: "port" in news.member.tags)
+        tags = {"role": "b", "port": "80=x"}
+        self.assertEqual((news.change, news.member.name, news.member.tags), ("updated", "second", tags))
+        second.set_tag("port", None)
+        await next_news(first, selkie.Change, lambda news: "port" not in news.member.tags)
+        self.assertEqual(first.members[1].address, second.members[0].address)
+        self.assertEqual(first.members[1].status, "alive")
+
+    async def test_events_reach_all(self):
+        first, second = await self.start_two()
+        first.send_event("deploy", b"a\0b")
+        for cluster in (first, second):
+            event = await next_news(cluster, selkie.Event)
+            self.assertEqual((event.name, event.payload), ("deploy", b"a\0b"))
+            self.assertEqual(event.sender, first.members[0].address)
+
+    async def test_queries_get_answers_while_nobody_asks_for_news(self):
+        first, second = await self.start_two()
+
+        async def answer():
+            question = await next_news(second, selkie.Question)
+            second.answer(question.query, question.payload.upper())
+
+        answering = asyncio.create_task(answer())
+        replies = [reply async for reply in first.query("shout", "hey", names=["second"], timeout=100)]
+        await answering
+        self.assertEqual([(reply.member, reply.answer) for reply in replies], [(second.members[0].address, b"HEY")])
+
+    async def test_a_question_that_is_passed_over_has_no_answer(self):
+        first, second = await self.start_two()
+        passing = asyncio.create_task(next_news(second, selkie.Event))
+        asking = asyncio.create_task(self.replies(first.query("shout", tags=["role=c"], timeout=100)))
+        self.assertEqual(await asking, [])
+        second.set_tag("role", "c")
+        await next_news(first, selkie.Change, lambda news: news.member.tags.get("role") == "c")
+        (reply,) = await self.replies(first.query("shout", tags=["role=c"], timeout=100))
+        self.assertEqual((reply.answer, reply.is_silent), (None, False))
+        first.send_event("end")
+        await passing
+
+    async def replies(self, query):
+        return [reply async for reply in query]
+
+    async def test_messages_arrive_once_and_in_order(self):
+        first, second = await self.start_two()
+        for number in range(500):
+            first.send(second.members[0].address, "count", b"\0" * number, number)
+        first.send_to_all("end")
+        for number in range(500):
+            message = await next_news(second, selkie.Message)
+            self.assertEqual((message.name, message.number, message.payload), ("count", number, b"\0" * number))
+        message = await next_news(second, selkie.Message)
+        self.assertEqual((message.name, message.is_for_all), ("end", True))
+
+    async def test_the_next_owner_gets_a_message_that_was_not_handled(self):
+        first = await self.start()
+        async with selkie.Cluster(str(first.members[0].address), bind="127.0.0.1:0") as second:
+            ours, theirs = first.members[0].address, second.members[0].address
+            await next_news(first, selkie.Change)
+            for key in map(str, itertools.count()):  # first, it may not know yet that the other one takes messages
+                if first.owners(key, 2) == [theirs, ours]:
+                    break
+                await asyncio.sleep(0.01)
+            self.assertFalse(first.owns(key))
+            first.send_to_owner(key, "work")
+            self.assertEqual((await next_news(second, selkie.Message)).name, "work")
+            second.send(ours, "begun")  # with which a confirmation would travel
+            self.assertEqual((await next_news(first, selkie.Message)).name, "begun")
+        message = await next_news(first, selkie.Message)
+        self.assertEqual((message.name, message.redeliveries), ("work", 1))
+
+    async def test_a_message_is_given_up_after_max_deliveries(self):
+        first = await self.start(max_deliveries=1, message_timeout=float("inf"))
+        async with selkie.Cluster(str(first.members[0].address), bind="127.0.0.1:0", tags={"role": "w"}) as second:
+            await next_news(first, selkie.Change, lambda news: news.member.tags)
+            first.send_to_owner("job", "poison", among="role=w")
+            self.assertEqual((await next_news(second, selkie.Message)).redeliveries, 0)
+        lost = await next_news(first, selkie.Lost)
+        self.assertEqual((lost.name, lost.error.name), ("poison", "DELIVERY_LIMIT"))
+
+    async def test_one_member_leads(self):
+        first, second = await self.start_two()
+        self.assertIsNone(first.leader)
+        second.set_can_lead()
+        news = await next_news(first, selkie.LeaderChange)
+        self.assertEqual((news.leader.address, news.leader.is_self), (second.members[0].address, False))
+        self.assertGreater(news.leader.term, 0)
+        self.assertEqual(first.leader, news.leader)
+        self.assertTrue(second.leader.is_self)
+        second.set_can_lead(False)
+        self.assertIsNone((await next_news(first, selkie.LeaderChange)).leader)
+
+    async def test_a_script_that_starts_sends_and_ends_delivers_everything(self):
+        server, received = await self.start(), []
+        server.on_message()(received.append)
+        server.on_event()(received.append)
+        async with self.make(server) as script:
+            self.assertEqual((script.state, len(script.members)), (selkie.State.JOINED, 2))
+            for number in range(20):
+                script.send_to_owner(f"user:{number}", "to owner")
+            script.send_to_all("to all")
+            script.send_event("event")
+        self.assertTrue(await script.stop())
+        self.assertIs(script.state, selkie.State.LEFT)
+        await until(lambda: len(received) == 22)
+
+    async def test_stopping_tells_that_a_message_was_not_delivered(self):
+        first, second = await self.start_two(leave_timeout=0.4)
+        second.send(address_of(first), "never read")
+        self.assertFalse(await second.stop())
+
+    async def test_a_member_is_alone_if_no_seed_answers_and_can_join_later(self):
+        silent = self.stack.enter_context(socket.socket(type=socket.SOCK_DGRAM))
+        silent.bind(("127.0.0.1", 0))
+        late = selkie.Cluster([f"127.0.0.1:{silent.getsockname()[1]}"], bind="127.0.0.1:0", join_timeout=0.2)
+        await self.stack.enter_async_context(late)
+        self.assertIs(late.state, selkie.State.ALONE)
+        other = await self.start(name="other")
+        self.assertIn(await late.join([address_of(other)]), ("joined", "alone"))
+        states = [(await next_news(late, selkie.StateChange)).state for _ in range(3)]
+        self.assertEqual(states, [selkie.State.JOINING, selkie.State.ALONE, selkie.State.JOINING])
+        await until(lambda: late.find_member("other"))
+        self.assertEqual(late.find_member(address_of(other)), late.find_member("other"))
+        self.assertIsNone(late.find_member("nobody"))
+
+    async def test_a_message_to_all_can_be_limited(self):
+        first, second = await self.start_two()
+        first.send_to_all("not for second", among="role=a")
+        first.send_to_all("for second", among="role=b")
+        self.assertEqual((await next_news(second, selkie.Message)).name, "for second")
+
+    async def test_an_owner_id_keeps_the_keys_at_another_address(self):
+        first, owned = await self.start(), []
+        for _ in range(2):
+            async with self.make(first, tags={"owner-id": "pod-1"}) as pod:
+                await next_news(pod, selkie.OwnersChange)
+                owned.append([key for key in map(str, range(100)) if pod.owns(key)])
+        self.assertTrue(0 < len(owned[0]) < 100)
+        self.assertEqual(owned[0], owned[1])
+
+    async def test_counters_and_metrics(self):
+        cluster = await self.start()
+        cluster.send_event("one")
+        await until(lambda: cluster.counters["events_sent"] == 1)
+        self.assertIn("\nselkie_events_sent_total 1\n", cluster.metrics())
+
+    async def test_errors_say_what_is_wrong(self):
+        with self.assertRaisesRegex(selkie.Error, "/no/such/file"):
+            await self.start(key_file="/no/such/file")
+        with self.assertRaisesRegex(selkie.Error, "tags"):
+            await self.start(tags={"a\n": "x"})
+        with self.fails("ADDRESS_IN_USE"):
+            await self.start(bind=str(address_of(await self.start())))
+        cluster = selkie.Cluster(bind="127.0.0.1:0")
+        with self.assertRaises(RuntimeError):
+            cluster.send_event("early")
+        async with cluster:
+            with self.assertRaises(selkie.Error) as caught:
+                cluster.send_event("large", b"x" * 2000)
+            self.assertEqual(caught.exception.name, "EVENT_TOO_LARGE")
+            with self.assertRaises(TypeError):
+                cluster.send(b"short", "hello")
+            waiting = asyncio.create_task(next_news(cluster, selkie.Message))
+            await asyncio.sleep(0)
+        self.assertIsNone(await waiting)
+        with self.assertRaises(RuntimeError):
+            cluster.members
+
+
+if __name__ == "__main__":
+    main()
