@@ -1,0 +1,28 @@
+"""An ASGI application with one member per worker. `GET /KEY` returns the process ID of the key's owner.
+
+    SEEDS=host1,host2,host3 KEY_FILE=cluster.key uvicorn --workers 2 asgi:app
+"""
+import os
+from typing import Any
+
+import selkie
+
+cluster = selkie.Cluster(os.environ["SEEDS"], key_file=os.environ["KEY_FILE"], bind=":0", tags={"role": "asgi"})
+
+
+@cluster.on_request("pid")
+async def get_pid(_: selkie.Request) -> str:
+    return f"{os.getpid()}\n"
+
+
+async def app(scope: dict[str, Any], receive: Any, send: Any) -> None:
+    if scope["type"] == "lifespan":
+        await receive()
+        async with cluster:
+            await send({"type": "lifespan.startup.complete"})
+            await receive()
+        await send({"type": "lifespan.shutdown.complete"})
+    else:
+        body = await cluster.request_owner(scope["path"], "pid", among="role=asgi")
+        await send({"type": "http.response.start", "status": 200})
+        await send({"type": "http.response.body", "body": body})
