@@ -13,8 +13,11 @@ NEEDED = "cffi setuptools wheel pip"
 OFFLINE = ("--no-index", "--no-build-isolation", "--no-cache-dir")
 BUILT_FROM = "pyproject.toml setup.py MANIFEST.in LICENSE CMakeLists.txt cmake include src python".split()
 
-os.environ["CFLAGS"] = "-O0 -g0"  # optimising the whole library would take most of the time
-PREBUILT = {"SELKIE_PREBUILT": os.environ["SELKIE_BUILD_DIR"], **os.environ}  # the environment that skips compiling it
+# Optimising the whole library would take most of the time. The build type Release would override the flags.
+os.environ.update(CFLAGS="-O0 -g0", CMAKE_BUILD_TYPE="None")
+
+# The environment for an installation that uses the library of this build. All others compile the library.
+PREBUILT = {**os.environ, "SELKIE_PREBUILT": os.environ.pop("SELKIE_PREBUILT", os.environ["SELKIE_BUILD_DIR"])}
 
 
 def find_python(modules=""):
