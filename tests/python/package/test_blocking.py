@@ -141,6 +141,13 @@ class Processes(Case):
                 wait_until(lambda: all(member.status in ("left", "failed") for member in watcher.members[1:]))
                 self.assertEqual({member.status for member in watcher.members[1:]}, {selkie.Status.LEFT})
 
+    def test_the_signal_handler_is_optional_and_removed_at_the_end(self):
+        for is_wanted in (True, False):
+            cluster = self.start(leave_on_sigterm=is_wanted)
+            self.assertEqual(signal.getsignal(signal.SIGTERM) != signal.SIG_DFL, is_wanted)
+            cluster.stop()
+            self.assertEqual(signal.getsignal(signal.SIGTERM), signal.SIG_DFL)
+
     def in_child(self, cluster, pipe):
         for call in (lambda: cluster.members, lambda: cluster.owns("key"), lambda: cluster.request_owner("key", "")):
             with self.assertRaises(selkie.Error) as caught:

@@ -16,7 +16,7 @@ class Elections(Case):
                 await asyncio.Event().wait()
             finally:
                 await asyncio.sleep(0.3)
-                self.history.append(("stop", name, term))
+                self.history.append(("stop" if cluster.election("jobs").must_stop else "too late", name, term))
 
     def setUp(self):
         self.history = []

@@ -1,6 +1,7 @@
 """Requests, and the handlers that the decorators register."""
 
 import asyncio
+from unittest import mock
 
 import selkie
 from _cases import SECONDS, Case, address_of, key_of, main, next_news, until
@@ -138,6 +139,24 @@ class Messages(Case):
             cluster.send_event("deploy")
             event = await next_news(cluster, selkie.Event)
             await until(lambda: seen == [event])
+
+    @mock.patch("selkie._handlers.RUNNING_MAX", 5)
+    async def test_handlers_of_events_that_hang_are_limited_and_cancelled_at_the_end(self):
+        cluster, tasks = await self.start(), []
+
+        @cluster.on_event()
+        async def hang(event):
+            tasks.append(asyncio.current_task())
+            await asyncio.Event().wait()
+
+        cluster.on_request()(lambda request: "still served")
+        with self.assertLogs("selkie", "WARNING"):
+            for number in range(8):
+                cluster.send_event(f"{number}")
+            await next_news(cluster, selkie.Event, lambda event: event.name == "7")
+        self.assertEqual(await cluster.request_owner("key", "", timeout=SECONDS), b"still served")
+        await cluster.stop()
+        self.assertEqual([task.cancelled() for task in tasks], [True] * 5)
 
 
 if __name__ == "__main__":
