@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import concurrent.futures
-import contextlib
 import inspect
 import threading
 from collections.abc import Callable, Coroutine, Iterable
@@ -43,28 +42,34 @@ class LoopThread:
     def __init__(self) -> None:
         self.workers = Workers(HANDLER_THREADS_MAX)
         self._loop = asyncio.new_event_loop()
+        self._lock = threading.RLock()  # orders calls before the closing. A signal handler may enter it again
+        self._is_open = True
         self._closing = self._loop.create_future()
         self._ended: concurrent.futures.Future[None] = concurrent.futures.Future()
         self._thread = threading.Thread(target=self._serve, name="selkie-loop", daemon=True)
         self._thread.start()
 
+    async def _run_until_closed(self) -> None:
+        await self._closing
+        tasks = asyncio.all_tasks() - {asyncio.current_task()}
+        if tasks:  # the calls of other threads, which are about to fail
+            await asyncio.wait(tasks, timeout=1)
+        await asyncio.sleep(0)  # the callbacks that pass on their results
+
     def _serve(self) -> None:
         try:
-            self._loop.run_until_complete(self._closing)
-            tasks = asyncio.all_tasks(self._loop)
-            if tasks:  # the calls of other threads, which are about to fail
-                self._loop.run_until_complete(asyncio.wait(tasks, timeout=1))
+            self._loop.run_until_complete(self._run_until_closed())
         finally:
             self.workers.close()
             self._loop.close()
             self._ended.set_result(None)
 
     def run(self, coroutine: Coroutine[Any, Any, Value]) -> Value:
-        try:
+        with self._lock:
+            if not self._is_open:
+                coroutine.close()
+                raise NotRunning()
             future = asyncio.run_coroutine_threadsafe(coroutine, self._loop)
-        except RuntimeError:
-            coroutine.close()
-            raise NotRunning() from None
         try:
             either: list[concurrent.futures.Future[Any]] = [future, self._ended]
             concurrent.futures.wait(either, return_when=concurrent.futures.FIRST_COMPLETED)
@@ -75,14 +80,12 @@ class LoopThread:
             if not self._ended.done():
                 future.cancel()  # after KeyboardInterrupt
 
-    def _wake_for_closing(self) -> None:
-        if not self._closing.done():
-            self._closing.set_result(None)
-
     def close(self) -> None:
         """Several threads may call it."""
-        with contextlib.suppress(RuntimeError):  # the loop is closed
-            self._loop.call_soon_threadsafe(self._wake_for_closing)
+        with self._lock:
+            was_open, self._is_open = self._is_open, False
+            if was_open:
+                self._loop.call_soon_threadsafe(self._closing.set_result, None)
         self._thread.join()
 
 
