@@ -117,6 +117,15 @@ static int read_counters(selkie_thread *thread, uint64_t *values) {
     return error;
 }
 
+static int check_delivered(selkie_node *node, void *ctx) {
+    (void)ctx;
+    return selkie_node_undelivered(node) == 0;
+}
+
+static bool has_delivered_all(selkie_thread *thread) {
+    return selkie_thread_call(thread, check_delivered, NULL) == 1;
+}
+
 struct output {
     void *items;
     size_t capacity;

@@ -209,6 +209,7 @@ ffi.cdef(
     int settle(selkie_thread *thread, struct selkie_news *news, enum outcome outcome, const char *payload, size_t size);
     extern const char *const counter_names[...];
     int read_counters(selkie_thread *thread, uint64_t *values);
+    bool has_delivered_all(selkie_thread *thread);
     int read_metrics(selkie_thread *thread, char *text, size_t size);
     int read_elections(selkie_thread *thread, struct selkie_node_election *elections, size_t capacity);
     """

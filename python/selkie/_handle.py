@@ -79,7 +79,9 @@ class Handle:
         deadline = time.monotonic() + CALL_GRACE_SECONDS
         while self._calls and time.monotonic() < deadline:
             time.sleep(0.001)
-        if native is None or self._calls:  # better a leak than to free the member under a call
+        if native is None:
             return False
+        if self._calls:  # a signal handler has interrupted a call: better a leak than to free the member under it
+            return bool(lib.has_delivered_all(native))
         error = lib.selkie_thread_stop(native, c_duration("the timeout", max(0, timeout)))
         return bool(error == 0)

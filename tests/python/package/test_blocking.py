@@ -113,6 +113,13 @@ ENDS = {  # the program, whether it gets SIGTERM, and its exit status
         False,
         0,
     ),
+    "handler-in-call": (
+        "cluster = selkie.BlockingCluster(**options); cluster.start(); print(flush=True)\n"
+        "signal.signal(signal.SIGUSR1, lambda *_: sys.exit(7 if cluster.stop() else 1))\n"
+        "cluster._handle.call(lambda _: signal.raise_signal(signal.SIGUSR1))",
+        False,
+        7,
+    ),
     "own-handler": ("signal.signal(signal.SIGTERM, lambda *_: sys.exit(7))\n" + README, True, 7),
 }
 
