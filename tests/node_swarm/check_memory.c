@@ -27,10 +27,18 @@ static uint64_t message_limit(const struct process *process) {
     return outgoing + (process->machine->plan->role == ROLE_RECEIVER ? incoming : 0) + largest;
 }
 
+/* Its open requests, and responses for each address and for absent requesters. Both may exceed the limit by a frame. */
+static uint64_t request_limit(const struct process *process) {
+    const struct plan *plan = process->world->plan;
+    uint64_t queue = plan->max_outgoing_bytes + plan->max_outgoing_bytes / 4 + plan->max_message_size;
+    uint64_t incoming = plan->max_incoming_bytes + plan->max_incoming_bytes / 4 + plan->max_message_size;
+    return process->messages.has_used_requests ? (1 + process->world->network.address_count) * queue + incoming : 0;
+}
+
 static void check_limit(struct process *process) {
     struct world *world = process->world;
     uint64_t limit = NODE_BYTES + (uint64_t)world->network.address_count * MEMBER_BYTES + event_limit(world) +
-                     message_limit(process);
+                     message_limit(process) + request_limit(process);
     count_check(world, MEMORY_LIMIT);
     if (process->memory.bytes > limit) {
         violate(world, MEMORY_LIMIT, NO_SUBJECTS, "%s uses %zu bytes, and the limit is %" PRIu64, process->name,

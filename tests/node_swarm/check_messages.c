@@ -84,6 +84,7 @@ uint32_t messages_before_send(struct process *sender, struct message message) {
     message.sender = sender;
     if (message.kind == MESSAGE_DIRECT) {
         message.outstanding = bit(message.address);
+        sender->messages.has_sent_directly = true;
         trace_about(sender, TOPIC_MESSAGES, number, "sends message %" PRIu32 " (%" PRIu32 " bytes) to %s", number,
                     message.size, network_name(sender->world, message.address));
     } else if (message.kind == MESSAGE_TO_OWNER) {
@@ -93,7 +94,8 @@ uint32_t messages_before_send(struct process *sender, struct message message) {
         trace_about(sender, TOPIC_MESSAGES, number, "sends message %" PRIu32 " (%" PRIu32 " bytes) for key %" PRIu32,
                     number, message.size, message.key);
     } else {
-        message.outstanding = live_receivers(sender);
+        message.waits_for_join = selkie_node_get_state(sender->node) == SELKIE_NODE_STATE_JOINING;
+        message.outstanding = message.waits_for_join ? 0 : live_receivers(sender);
         trace_about(sender, TOPIC_MESSAGES, number, "sends message %" PRIu32 " (%" PRIu32 " bytes) to all", number,
                     message.size);
     }
@@ -101,7 +103,7 @@ uint32_t messages_before_send(struct process *sender, struct message message) {
     history->items[history->count++] = message;
     history->bytes += message.size;
     history->largest_size = message.size > history->largest_size ? message.size : history->largest_size;
-    sender->messages.destinations |= message.outstanding;
+    sender->messages.destinations |= message.waits_for_join ? ANY_ADDRESS : message.outstanding;
     return number;
 }
 
@@ -137,6 +139,20 @@ void messages_after_send(struct process *sender, uint32_t number, int error) {
 
 void messages_on_move(struct process *process) {
     process->messages.last_before_move = (uint32_t)process->world->messages.count;
+}
+
+void messages_on_state(struct process *process, enum selkie_node_state state) {
+    struct message_history *history = &process->world->messages;
+    trace(process->world, TOPIC_MEMBERS, process, "is %s", selkie_node_state_name(state));
+    for (size_t i = 0; i < history->count && state != SELKIE_NODE_STATE_JOINING; i++) {
+        struct message *message = &history->items[i];
+        if (message->sender == process && message->waits_for_join) {
+            bool is_sent_now = state == SELKIE_NODE_STATE_JOINED && !process->messages.has_sent_directly;
+            message->waits_for_join = false;
+            message->outstanding = is_sent_now && !message->is_refused ? live_receivers(process) : 0;
+            history->accounted = i < history->accounted ? i : history->accounted;
+        }
+    }
 }
 
 /* ---- Receiving ---- */
@@ -238,6 +254,11 @@ void messages_on_handled(struct process *receiver, uint32_t number) {
     account_for(messages_find(receiver->world, number), receiver->addresses);
 }
 
+void messages_on_rejected(struct process *receiver, uint32_t number) {
+    trace_about(receiver, TOPIC_MESSAGES, number, "rejects message %" PRIu32, number);
+    messages_find(receiver->world, number)->rejected_at |= receiver->addresses;
+}
+
 /* BUSY is reported once for a message to all "and those after it". Those that the receiver got do not count. */
 static void account_for_skipped(struct process *sender, uint32_t first_number, unsigned address) {
     struct world *world = sender->world;
@@ -268,7 +289,14 @@ void messages_on_lost(struct process *sender, unsigned address, int why, const s
     if (why == SELKIE_NODE_E_TIMEOUT) {
         check_timeout_has_cause(sender, address, number);
     }
-    account_for(sent, bit(address));
+    if (why == SELKIE_NODE_E_REJECTED) {
+        count_check(world, MESSAGE_REJECTED);
+    }
+    if (why == SELKIE_NODE_E_REJECTED && (sent->rejected_at & bit(address)) == 0) {
+        violate(world, MESSAGE_REJECTED, about(number),
+                "%s is told that message %" PRIu32 " was rejected, but it was not", sender->name, number);
+    }
+    account_for(sent, why == SELKIE_NODE_E_NO_MEMORY ? ANY_ADDRESS : bit(address));
     if (why == SELKIE_NODE_E_BUSY && sent->kind == MESSAGE_TO_ALL) {
         account_for_skipped(sender, number, address);
     }

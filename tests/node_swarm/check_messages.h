@@ -9,6 +9,8 @@
  *   message-owner-limit  At most max_deliveries processes get a message for the owner of a key, each with another
  *                        value of `redeliveries`.
  *   message-accounted    While a sender lives, each of its messages is handled, or host.lost reports it.
+ *   message-rejected     REJECTED is reported only for a message that this receiver rejected. A rejected message does not
+ *                        count as handled in message-accounted.
  *   message-timeout      If the direct path is cut, a message is reported after message_timeout_us.
  *   message-no-false-timeout  No TIMEOUT is reported for a receiver that is only slow.
  *   message-counters     In the end, messages_sent is messages_handled plus messages_lost.
@@ -33,6 +35,8 @@ struct message {
     bool is_refused;           /* the call returned an error */
     uint64_t outstanding;      /* the set of addresses for which it is neither handled nor reported as lost */
     uint64_t receivers;        /* the set of processes that got it */
+    uint64_t rejected_at;      /* the set of the addresses of the processes that rejected it */
+    bool waits_for_join;       /* MESSAGE_TO_ALL: its receivers are not chosen yet */
     uint64_t deliveries;       /* the set of the values of `redeliveries` that they saw */
 };
 
@@ -43,6 +47,8 @@ struct message_view {
     uint32_t sent_for_key[KEY_COUNT];
     uint32_t last_before_move; /* the number of the cluster's last message when the process moved */
     uint64_t destinations;     /* the set of addresses for which it may have queued messages */
+    bool has_sent_directly;    /* to an address, which may have released the messages that waited for the join */
+    bool has_used_requests;
 };
 
 struct message_history {
@@ -61,10 +67,12 @@ uint32_t messages_before_send(struct process *sender, struct message message);
 void messages_after_send(struct process *sender, uint32_t number, int error);
 
 void messages_on_move(struct process *process);
+void messages_on_state(struct process *process, enum selkie_node_state state);
 
 /* Returns false if the message is not one that was sent. */
 bool messages_on_message(struct process *receiver, const struct selkie_node_message *message);
 void messages_on_handled(struct process *receiver, uint32_t number);
+void messages_on_rejected(struct process *receiver, uint32_t number);
 void messages_on_lost(struct process *sender, unsigned address, int why, const struct selkie_node_message *message);
 
 void messages_check_settled(struct world *world);

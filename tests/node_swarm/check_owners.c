@@ -37,8 +37,83 @@ static void check_job_owner(const struct process *process, const struct selkie_i
     }
 }
 
+static bool was_ever_unavailable(const struct world *world, const struct selkie_inet *address) {
+    for (unsigned i = 0; i < world->process_count; i++) {
+        if (world->processes[i].was_unavailable &&
+            (world->processes[i].addresses & bit(network_address(address))) != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static uint64_t hash_view(const struct process *process) {
+    struct selkie_cursor cursor = {0};
+    struct selkie_node_member member;
+    while (selkie_node_next(process->node, &cursor, &member)) {
+        if (members_is_live(member.status) && was_ever_unavailable(process->world, &member.address)) {
+            return hash_number(members_hash_list(process), selkie_view_digest(selkie_node_engine(process->node)));
+        }
+    }
+    return members_hash_list(process);
+}
+
+/* ---- Stable owners ---- */
+
+/* Returns the number of a member's ID, or -1 if it has none or another weight than 1. */
+static int plain_id_of(const struct selkie_node_member *member) {
+    const char *id = selkie_node_tag(member, "owner-id"), *weight = selkie_node_tag(member, "weight");
+    return id != NULL && (weight == NULL || strcmp(weight, "1") == 0) ? id[0] - 'a' : -1;
+}
+
+static void check_is_latest(const struct process *process, const struct selkie_node_member *owner) {
+    struct selkie_cursor cursor = {0};
+    struct selkie_node_member other;
+    while (selkie_node_next(process->node, &cursor, &other)) {
+        if (!members_is_live(other.status) || plain_id_of(&other) != plain_id_of(owner) ||
+            selkie_inet_same_address(&other.address, &owner->address)) {
+            continue;
+        }
+        count_situation(process->world, OWNER_SUPERSEDED);
+        if (selkie_inet_generation(&other.address) > selkie_inet_generation(&owner->address)) {
+            violate(process->world, OWNERS_STABLE, NO_SUBJECTS, "%s names %s as an owner, although %s is later",
+                    process->name, owner->name, other.name);
+        }
+    }
+}
+
+static void check_stable(const struct process *process, unsigned char key) {
+    struct world *world = process->world;
+    struct selkie_inet owners[SELKIE_NODE_OWNERS_MAX];
+    size_t count = selkie_node_owners(process->node, &key, 1, NULL, owners, COUNT_OF(owners));
+    int previous = -1;
+    for (size_t i = 0; i < count; i++) {
+        struct selkie_node_member owner;
+        if (!selkie_node_find(process->node, &owners[i], &owner) || plain_id_of(&owner) < 0) {
+            continue;
+        }
+        check_is_latest(process, &owner);
+        if (world->network.machine_at[network_address(&owners[i])]->plan->role != ROLE_RECEIVER ||
+            was_ever_unavailable(world, &owners[i])) {
+            continue; /* these come last */
+        }
+        int id = plain_id_of(&owner);
+        if (previous >= 0) {
+            count_check(world, OWNERS_STABLE);
+            world->owners.was_before[key][previous][id] = true;
+        }
+        if (previous >= 0 && world->owners.was_before[key][id][previous]) {
+            violate(world, OWNERS_STABLE, NO_SUBJECTS, "%s ranks the IDs %c and %c in another order than before",
+                    process->name, 'a' + previous, 'a' + id);
+        }
+        previous = id;
+    }
+}
+
+/* ---- Agreement ---- */
+
 static struct ownership find_owners(const struct process *process, unsigned char key) {
-    struct ownership found = {.process = process, .list_hash = members_hash_list(process)};
+    struct ownership found = {.process = process, .list_hash = hash_view(process)};
     size_t alive;
     selkie_node_owners(process->node, &key, 1, workload_among(key), found.key_owners, COUNT_OF(found.key_owners));
     size_t count =
@@ -63,6 +138,9 @@ void owners_check(struct world *world) {
     unsigned char key = (unsigned char)draw_number(&world->host_draw);
     FOR_EACH_PROCESS(world, process) {
         found[count] = find_owners(process, key);
+        if (world->plan->serving.owner_ids > 0) {
+            check_stable(process, key % KEY_COUNT);
+        }
         for (size_t i = 0; i < count; i++) {
             if (found[i].list_hash == found[count].list_hash) {
                 check_agreement(world, &found[i], &found[count]);

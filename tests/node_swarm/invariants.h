@@ -30,6 +30,12 @@
     X(MESSAGE_NO_FALSE_TIMEOUT, "message-no-false-timeout", TOPIC_MESSAGES | TOPIC_MEMBERS)                            \
     X(MESSAGE_COUNTERS, "message-counters", TOPIC_MEMBERS | TOPIC_LOG)                                                 \
     X(MESSAGE_CALM, "message-calm", TOPIC_MESSAGES | TOPIC_MEMBERS)                                                    \
+    X(MESSAGE_REJECTED, "message-rejected", TOPIC_MESSAGES)                                                            \
+    X(REQUEST_INTACT, "request-intact", TOPIC_REQUESTS | TOPIC_MEMBERS)                                                \
+    X(REQUEST_ONCE, "request-once", TOPIC_REQUESTS | TOPIC_MEMBERS)                                                    \
+    X(REQUEST_DEADLINE, "request-deadline", TOPIC_REQUESTS)                                                            \
+    X(REQUEST_MATCHES, "request-matches", TOPIC_REQUESTS | TOPIC_MEMBERS)                                              \
+    X(REQUEST_CALM, "request-calm", TOPIC_REQUESTS | TOPIC_MEMBERS)                                                    \
     X(EVENT_INTACT, "event-intact", TOPIC_EVENTS)                                                                      \
     X(EVENT_ONCE, "event-once", TOPIC_EVENTS | TOPIC_MEMBERS)                                                          \
     X(EVENT_DELIVERED, "event-delivered", TOPIC_EVENTS | TOPIC_MEMBERS)                                                \
@@ -38,6 +44,7 @@
     X(MEMBERS_ADD_UP, "members-add-up", TOPIC_MEMBERS | TOPIC_TAGS)                                                    \
     X(MEMBERS_CONVERGE, "members-converge", TOPIC_MEMBERS | TOPIC_TAGS | TOPIC_LOG)                                    \
     X(OWNERS_AGREE, "owners-agree", TOPIC_MEMBERS | TOPIC_TAGS)                                                        \
+    X(OWNERS_STABLE, "owners-stable", TOPIC_MEMBERS | TOPIC_TAGS)                                                      \
     X(OWNERS_JOBS, "owners-jobs", TOPIC_MEMBERS | TOPIC_TAGS)                                                          \
     X(MEMORY_LIMIT, "memory-limit", TOPIC_MEMBERS)                                                                     \
     X(MEMORY_FREED, "memory-freed", TOPIC_MEMBERS)                                                                     \
@@ -62,6 +69,9 @@ enum invariant {
     X(QUEUE_FULL, "queue-full")                                                                                        \
     X(MESSAGE_LOST, "message-lost")                                                                                    \
     X(MESSAGE_REDELIVERED, "message-redelivered")                                                                      \
+    X(REQUEST_FAILED_OVER, "request-failed-over")                                                                      \
+    X(REQUEST_CANCELLED, "request-cancelled")                                                                          \
+    X(OWNER_SUPERSEDED, "owner-superseded")                                                                            \
     X(EVENT_REPAIRED, "event-repaired")                                                                                \
     X(LIVE_MEMBER_FAILED, "live-member-failed")                                                                        \
     X(REPLAY_TO_OTHER_PROCESS, "replay-to-other-process")                                                              \

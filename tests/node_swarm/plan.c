@@ -101,6 +101,7 @@ void plan_draw(struct plan *plan, uint64_t seed) {
         stress_elections(plan, &draw);
     }
     elections_draw(plan);
+    serving_draw(plan);
 }
 
 static void print_machine(const struct machine_plan *machine, unsigned index) {
@@ -124,6 +125,7 @@ void plan_print(const struct plan *plan) {
         print_machine(&plan->machines[i], i);
     }
     elections_print(plan);
+    serving_print(plan);
     printf("  options: max_datagram_size %" PRIu32 ", max_outgoing_bytes %" PRIu64 ", max_incoming_bytes %" PRIu64
            ", failed_after %.0f s\n",
            plan->max_datagram_size, plan->max_outgoing_bytes, plan->max_incoming_bytes, seconds(plan->failed_after_us));

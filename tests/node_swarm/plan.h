@@ -5,6 +5,7 @@
 #define NODE_SWARM_PLAN_H
 
 #include "elections.h"
+#include "serving.h"
 
 /* The independent streams of random numbers of a seed. */
 enum stream {
@@ -14,7 +15,9 @@ enum stream {
     STREAM_NETWORK,
     STREAM_HOSTS,
     STREAM_ELECTIONS,
-    STREAM_OPERATORS
+    STREAM_OPERATORS,
+    STREAM_SERVING_PLAN,
+    STREAM_SERVING
 };
 
 enum role {
@@ -39,6 +42,7 @@ struct plan {
     struct machine_plan machines[MACHINES_MAX];
     uint32_t quorum;
     struct elections_plan elections;
+    struct serving_plan serving;
     bool is_encrypted, is_ipv6;
     uint32_t max_datagram_size;
     uint64_t max_outgoing_bytes, max_incoming_bytes;

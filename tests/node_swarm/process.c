@@ -138,6 +138,29 @@ static void on_lost(void *ctx, const struct selkie_inet *receiver, int why, cons
     workload_call_from_callback(process);
 }
 
+static void on_request(void *ctx, const struct selkie_node_message *request) {
+    struct process *process = ctx;
+    process->notifications++;
+    if (requests_on_request(process, request)) {
+        serving_handle_request(process, request);
+    }
+}
+
+static void on_response(void *ctx, const struct selkie_node_response *response) {
+    struct process *process = ctx;
+    process->notifications++;
+    requests_on_response(process, response);
+    workload_call_from_callback(process);
+}
+
+static void on_cancelled(void *ctx, uint64_t request) {
+    requests_on_cancelled(ctx, request);
+}
+
+static void on_state_changed(void *ctx, enum selkie_node_state state) {
+    messages_on_state(ctx, state);
+}
+
 static void on_left(void *ctx, bool heard) {
     struct process *process = ctx;
     trace(process->world, TOPIC_FAULTS, process, "has left%s", heard ? "" : ", but nobody confirmed it");
@@ -166,6 +189,10 @@ static struct selkie_host host_of(struct process *process) {
                                 .message = plan->role == ROLE_RECEIVER ? on_message : NULL,
                                 .confirms_messages = plan->confirm_within_us != 0,
                                 .lost = on_lost,
+                                .request = plan->role == ROLE_RECEIVER ? on_request : NULL,
+                                .response = on_response,
+                                .cancelled = on_cancelled,
+                                .state_changed = on_state_changed,
                                 .left = on_left};
 }
 
@@ -229,6 +256,8 @@ static void expect_success(struct process *process, const char *call, int error)
 static void join_cluster(struct process *process) {
     selkie_node *node = process->node;
     UNTIL_MEMORY_SUFFICES(process, selkie_node_set_tag(node, "role", "cache"));
+    UNTIL_MEMORY_SUFFICES(process,
+                          selkie_node_set_tag(node, "owner-id", serving_owner_id(process->world, process->machine)));
     UNTIL_MEMORY_SUFFICES(process, selkie_node_set_service(node, "web", 80, true));
     if (process->machine->plan->is_candidate) {
         UNTIL_MEMORY_SUFFICES(process, selkie_node_set_can_lead(node, true, process->world->plan->quorum));
@@ -312,7 +341,7 @@ void process_move(struct process *process) {
 /* ---- Ending ---- */
 
 void process_leave(struct process *process, uint64_t timeout_us) {
-    process->is_leaving = true;
+    process->is_leaving = process->was_unavailable = true;
     expect_success(process, "selkie_node_leave", selkie_node_leave(process->node, timeout_us));
     process_after_call(process);
 }

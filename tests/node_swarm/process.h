@@ -18,6 +18,7 @@ struct process {
     uint64_t addresses;  /* the set of all that it has had */
     uint64_t started_us; /* at its present address */
     bool is_leaving;
+    bool was_unavailable; /* at any time */
     uint64_t paused_until_us;
     unsigned buffered_datagrams;
     uint64_t wake_at_local_us;

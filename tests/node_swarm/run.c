@@ -38,6 +38,7 @@ static void sample_nodes(struct world *world, const struct action *action) {
         members_check_process(process);
     }
     owners_check(world);
+    requests_check_deadlines(world);
     events_sample_isolation(world, SAMPLE_EVERY_US);
     world_schedule(world, world->now_us + SAMPLE_EVERY_US, *action);
 }
@@ -51,6 +52,7 @@ static bool has_settled(struct world *world) {
     members_check_settled(world);
     leader_check_settled(world);
     messages_check_settled(world);
+    requests_check_settled(world);
     events_check_settled(world);
     return world->is_settled;
 }
@@ -82,6 +84,7 @@ static void run_phases(struct world *world) {
     workload_start(world, plan->faults_until_us);
     faults_start(world);
     elections_start(world);
+    serving_start(world);
     world_run_until(world, plan->faults_until_us);
 
     world->phase = PHASE_RECOVERY;
@@ -95,6 +98,7 @@ static void run_phases(struct world *world) {
     count_check(world, LEADER_STABLE);
     workload_call_everything(world);
     elections_call_calmly(world);
+    serving_call_calmly(world);
     (void)settle(world, CALM_HOLD_US, CALM_LIMIT_US);
 }
 

@@ -17,7 +17,8 @@ enum topic {
     TOPIC_REPLAY = 1 << 6,
     TOPIC_LOG = 1 << 7,
     TOPIC_DATAGRAMS = 1 << 8,
-    TOPICS_ALL = (1 << 9) - 1
+    TOPIC_REQUESTS = 1 << 9,
+    TOPICS_ALL = (1 << 10) - 1
 };
 
 /* The numbers of the messages or events that a violation is about. They count from 1; 0 stands for none. */

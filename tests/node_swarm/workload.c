@@ -86,11 +86,23 @@ bool workload_send_poison(struct process *sender) {
     return error == 0;
 }
 
+/* `must_confirm`: the node does not do that when the handler returns. */
+static void finish_message(struct process *process, uint32_t number, uint64_t id, bool must_confirm) {
+    if (serving_draw_rejection(process->world)) {
+        messages_on_rejected(process, number);
+        selkie_node_reject(process->node, id);
+        return;
+    }
+    messages_on_handled(process, number);
+    if (must_confirm) {
+        selkie_node_confirm(process->node, id);
+    }
+}
+
 static void confirm_message(struct world *world, const struct action *action) {
     struct process *process = action->process;
     if (process_is_responsive(process)) {
-        messages_on_handled(process, action->subject);
-        selkie_node_confirm(process->node, action->number);
+        finish_message(process, action->subject, action->number, true);
         process_after_call(process);
     } else if (process->node != NULL) {
         world_schedule(world, process->paused_until_us, *action);
@@ -118,7 +130,7 @@ void workload_handle_message(struct process *process, const struct selkie_node_m
         return;
     }
     if (process->machine->plan->confirm_within_us == 0) {
-        messages_on_handled(process, message->number);
+        finish_message(process, message->number, message->id, false);
     } else {
         world_schedule(
             world, draw_confirmation_time(world, process->machine),

@@ -140,6 +140,8 @@ void world_free(struct world *world) {
     }
     free(world->actions);
     free(world->messages.items);
+    free(world->requests.items);
+    free(world->requests.held);
     free(world->events.items);
     free(world);
 }

@@ -5,6 +5,8 @@
 #ifndef NODE_SWARM_WORLD_H
 #define NODE_SWARM_WORLD_H
 
+#include "check_owners.h"
+#include "check_requests.h"
 #include "network.h"
 #include "plan.h"
 #include "process.h"
@@ -70,7 +72,7 @@ struct world {
     const struct plan *plan;
     struct result *result;
     struct trace trace;
-    struct draw fault_draw, workload_draw, host_draw;
+    struct draw fault_draw, workload_draw, host_draw, serving_draw;
 
     uint64_t now_us;
     enum phase phase;
@@ -92,6 +94,8 @@ struct world {
 
     struct leader_history leaders;
     struct message_history messages;
+    struct request_history requests;
+    struct owner_history owners;
     struct event_history events;
     struct recordings recordings;
 };

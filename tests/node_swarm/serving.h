@@ -1,0 +1,36 @@
+/* Programs that serve each other: they make, cancel and answer requests, reject messages, stall, and have stable
+ * owners. */
+#ifndef NODE_SWARM_SERVING_H
+#define NODE_SWARM_SERVING_H
+
+#include "basics.h"
+
+struct plan;
+
+struct serving_plan {
+    uint64_t request_every_us; /* 0: no requests before the calm phase */
+    uint64_t respond_within_us;
+    unsigned reject_percent; /* of messages and requests */
+    unsigned stall_percent;  /* of the turns to make a request */
+    unsigned owner_ids;      /* how many there are; with fewer than machines, some share one. 0: none */
+};
+
+void serving_draw(struct plan *plan);
+void serving_print(const struct plan *plan);
+
+/* Returns the value of a machine's tag `owner-id`, or NULL. */
+const char *serving_owner_id(const struct world *world, const struct machine *machine);
+
+/* Schedules the requests and the stalls, which end with the faults. */
+void serving_start(struct world *world);
+
+/* In the settled cluster: every process asks a member and an owner. */
+void serving_call_calmly(struct world *world);
+
+/* The program's handler: it responds now or later. */
+void serving_handle_request(struct process *process, const struct selkie_node_message *request);
+
+/* Draws whether a handler fails. */
+bool serving_draw_rejection(struct world *world);
+
+#endif
