@@ -171,6 +171,8 @@ void host_start(struct host *host, struct selkie_node_options *options) {
     given.log = write_log;
     given.random = random_bytes;
     given.message = host->received != NULL ? receive : NULL;
+    given.request = host->requested;
+    given.response = host->responded;
     given.lost = lose;
     given.confirms_messages = true;
     allocator.resize = resize;

@@ -21,6 +21,8 @@ struct host {
     void (*replied)(struct host *host, const struct selkie_node_reply *reply);
     void (*stored)(struct host *host, const void *snapshot, size_t size);
     void (*received)(struct host *host, const struct selkie_node_message *message); /* NULL: it takes no messages */
+    void (*requested)(void *host, const struct selkie_node_message *request);
+    void (*responded)(void *host, const struct selkie_node_response *response);
 };
 
 /* Give options this host and its memory, and make the node, which must be possible. */

@@ -19,6 +19,7 @@ from typing import Any
 sys.dont_write_bytecode = True  # keeps the source tree clean
 
 import agent_seeds  # noqa: E402
+import frame_seeds
 import instance_seeds  # noqa: E402
 
 Seeds = Iterator[tuple[str, bytes]]  # names, and what is in the files
@@ -864,6 +865,7 @@ def all_seeds() -> Iterator[tuple[pathlib.Path, bytes]]:
         ("envelope", envelope),
         ("events", events),
         ("messages", messages),
+        ("frames", frame_seeds.frames),
         ("snapshot", snapshot),
         ("tags", tags),
         ("payloads", payloads),

@@ -26,8 +26,7 @@ static uint64_t local_id_of(selkie_node *node, const struct received *received) 
     struct requests *requests = &node->requests;
     unsigned char input[sizeof received->sender + 8], hash[crypto_shorthash_BYTES];
     struct selkie_writer writer = {input, sizeof input, false};
-    struct selkie_reader reader = {hash, sizeof hash, false};
-    uint64_t id = 0;
+    uint64_t id;
     if (!requests->has_secret) {
         node_random(node, requests->secret, sizeof requests->secret);
         requests->has_secret = true;
@@ -35,7 +34,7 @@ static uint64_t local_id_of(selkie_node *node, const struct received *received) 
     selkie_put(&writer, &received->sender, sizeof received->sender);
     selkie_put_u64(&writer, frames_read_id(received->bytes, received->size));
     crypto_shorthash(hash, input, sizeof input, requests->secret);
-    selkie_get_u64(&reader, &id);
+    memcpy(&id, hash, sizeof id);
     return id | UINT64_C(1) << 63; /* never 0, and never the ID of a message */
 }
 
