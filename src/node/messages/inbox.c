@@ -11,6 +11,7 @@
 
 #define ACK_DELAY SELKIE_MS(10) /* an ack is delayed by this time, or until ACK_EVERY segments have arrived */
 #define STALE_US SELKIE_S(60)   /* how long datagrams of a former process may be on the network */
+#define RECEIPT_OVERDUE_US SELKIE_S(2)
 #define ROUND_US SELKIE_MS(100)
 #define RTT_STEP_US SELKIE_MS(20)
 
@@ -53,6 +54,7 @@ struct inbox {
     struct received *first, *last; /* complete messages that the host has not handled */
     uint64_t handled;              /* messages */
     uint64_t rejected;             /* as in struct ack, until the sender's receipt arrives */
+    uint64_t counted_at;           /* when `handled` last grew */
     bool knows_rejections;         /* the sender does; version 0.2 does not */
     uint32_t unacked;              /* segments since the last ack */
     uint64_t received_at;          /* when the last new segment arrived */
@@ -359,6 +361,19 @@ static size_t abandoned_bytes(const selkie_node *node, const struct inbox *inbox
     return bytes;
 }
 
+/* Returns the memory of the handled messages that wait for a receipt (see remove_handled), if that is overdue. A sender
+ * that has closed the channel never sends it. */
+static size_t unreceipted_bytes(const selkie_node *node, const struct inbox *inbox) {
+    size_t bytes = 0;
+    if (inbox == NULL || inbox->rejected >> 63 == 0 || node->now - inbox->counted_at < RECEIPT_OVERDUE_US) {
+        return 0;
+    }
+    for (const struct received *at = inbox->first; at != NULL; at = at->next_in_inbox) {
+        bytes += at->is_handled && !at->is_retained ? intake_cost(node, at) : 0;
+    }
+    return bytes;
+}
+
 /* A sender that is down may never finish its message. But it may only be paused, and closing its channel loses
  * messages. So channels are closed only while together they hold more than an eighth of the limit. */
 void inbox_reclaim(selkie_node *node, enum channel_kind kind) {
@@ -367,13 +382,16 @@ void inbox_reclaim(selkie_node *node, enum channel_kind kind) {
     size_t kept = 0;
     bool is_needed =
         intake->bytes >= messages->incoming_max / 2 || intake->buffered_bytes >= messages->incoming_max / 8;
+    if (is_needed) { /* even if no segment arrives, this node's own messages may need the memory */
+        node_lower_deadline(node, DEADLINE_MESSAGES, node->now + RECLAIM_EVERY);
+    }
     if (!is_needed || node->now - intake->reclaimed_at < RECLAIM_EVERY) {
         return;
     }
     intake->reclaimed_at = node->now;
     for (uint32_t slot = 0; slot < messages->peer_capacity; slot++) {
         struct inbox *inbox = messages->peers[slot].inboxes[kind];
-        size_t bytes = abandoned_bytes(node, inbox);
+        size_t bytes = abandoned_bytes(node, inbox) + unreceipted_bytes(node, inbox);
         if (kept + bytes > messages->incoming_max / 8) {
             close_channel(node, inbox);
         } else {
@@ -534,6 +552,7 @@ static void remove_handled(selkie_node *node, struct inbox *inbox) {
         struct received *received = inbox->first;
         inbox->first = received->next_in_inbox;
         inbox->handled++;
+        inbox->counted_at = node->now;
         inbox->rejected = inbox->rejected << 1 | (received->is_rejected && inbox->knows_rejections);
         intake_remove(node, received);
     }

@@ -1,7 +1,7 @@
 /* Messages that their receiver rejects. */
 #include "node/ledger.h"
 
-#include "node/messages/wire.h"
+#include "node/core/state.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -72,6 +72,28 @@ static void each_outcome_of_a_burst_arrives_despite_loss(void **state) {
     }
 }
 
+/* Rules: P34.28 */
+static void a_sender_that_sends_no_receipt_does_not_keep_the_receivers_memory(void **state) {
+    const struct selkie_node_message own = {.struct_size = sizeof own, .number = LEDGER_MESSAGES + 1};
+    (void)state;
+    ledger_init(2);
+    ledger.network.options.max_incoming_bytes = 128 << 10;
+    ledger_start();
+    ledger.processes[1].is_slow = true;
+    for (uint32_t i = 0; i < LEDGER_MESSAGES; i++) {
+        assert_int_equal(ledger_send(1, 0), 0);
+    }
+    ledger_run(SELKIE_S(1));
+    ledger_pause(0, SELKIE_S(60));
+    ledger.processes[1].is_slow = false;
+    reject(1, 0);
+    ledger_confirm(1, LEDGER_MESSAGES);
+    ledger_run(SELKIE_S(4));
+    assert_true(ledger_node(1)->messages.intakes[CHANNEL_MESSAGES].bytes <= 16 << 10);
+    assert_int_equal(selkie_node_send(ledger_node(1), &ledger.network.members[1].address, &own), 0);
+    ledger_free();
+}
+
 static void reject_odd(struct member *member, const struct selkie_node_message *message) {
     if (message->number % 2 == 1) {
         selkie_node_reject(member->node, message->id);
@@ -119,6 +141,7 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_sender_is_told_and_the_next_owner_gets_nothing),
         cmocka_unit_test(each_outcome_of_a_burst_arrives_despite_loss),
+        cmocka_unit_test(a_sender_that_sends_no_receipt_does_not_keep_the_receivers_memory),
         cmocka_unit_test(a_host_that_does_not_confirm_can_reject_in_its_callback),
         cmocka_unit_test(a_sender_of_an_earlier_version_sees_a_confirmation),
     };
