@@ -331,7 +331,7 @@ int network_try(struct network *network, unsigned member_number, const char *see
                                .message = member->network->on_message != NULL ? on_message : NULL,
                                .lost = on_lost,
                                .confirms_messages = member->network->confirms_messages,
-                               .election = on_election,
+                               .election = member->network->on_election != NULL ? on_election : NULL,
                                .leader = on_leader};
     struct selkie_node_options options = network->options;
     demand(member->node == NULL, "the member runs already");

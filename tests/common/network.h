@@ -77,6 +77,7 @@ struct network {
     bool confirms_messages; /* all hosts that are started do */
     /* The leader has changed; NULL: there is none. */
     void (*on_leader)(struct member *member, const struct selkie_node_leader *leader);
+    /* Set it before the start, and not for hosts of version 0.2, which refuse it. */
     void (*on_election)(struct member *member, const struct selkie_node_election *election);
 
     /* Sets further callbacks of each host that is started. Their `ctx` is the member. */

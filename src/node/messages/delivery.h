@@ -20,6 +20,7 @@ struct message {
     uint8_t owners_max;  /* capacity of message_owners */
     uint8_t owner_count; /* owners that may have received it, excluding the current owner */
     uint8_t kind;        /* enum frame_kind */
+    bool was_local;      /* this process is an earlier owner, whatever identity it had */
     bool is_for_all;
     bool is_handled;       /* by a receiver */
     unsigned char frame[]; /* in wire format; then a zero, the key, `among` with a zero, and the earlier owners */

@@ -120,6 +120,7 @@ void intake_return_own(selkie_node *node) {
     for (struct received *at = messages->intakes[CHANNEL_MESSAGES].first; at != NULL; at = at->next) {
         if (at->delivery != NULL && must_hand_over(node, at->own)) {
             at->delivery->why = SELKIE_NODE_E_MEMBER_DOWN;
+            at->own->was_local = true;
             routes_return(node, at->delivery, true);
             at->delivery = NULL;
         }

@@ -23,7 +23,10 @@ static bool keeps_order(const struct route *route, const struct selkie_inet *own
     return route->in_flight == 0 || (!route->has_returned && is_same_identity(&route->owner, owner));
 }
 
-bool routes_is_earlier_owner(struct message *message, const struct selkie_inet *owner) {
+bool routes_is_earlier_owner(const selkie_node *node, struct message *message, const struct selkie_inet *owner) {
+    if (message->was_local && selkie_inet_same_address(owner, node_self(node))) {
+        return true;
+    }
     for (unsigned i = 0; i < message->owner_count; i++) {
         if (is_same_identity(&message_owners(message)[i], owner)) {
             return true;
@@ -152,7 +155,7 @@ static int reroute(selkie_node *node, struct delivery *delivery) {
     if (!find_owner(node, message, &owner)) {
         return SELKIE_NODE_E_NO_OWNER;
     }
-    if (routes_is_earlier_owner(message, &owner)) {
+    if (routes_is_earlier_owner(node, message, &owner)) {
         return delivery->why;
     }
     delivery->to = owner;

@@ -29,7 +29,7 @@ void routes_run(selkie_node *node);
 /* Requests use the following, too. */
 
 /* Returns true if this process may have received the message before. */
-bool routes_is_earlier_owner(struct message *message, const struct selkie_inet *owner);
+bool routes_is_earlier_owner(const selkie_node *node, struct message *message, const struct selkie_inet *owner);
 
 /* Writes what the next receiver has to know about earlier owners into the frame. `member` is NULL for this node. */
 void routes_mark_frame(const selkie_node *node, struct message *message, const struct selkie_member *member);

@@ -23,7 +23,6 @@ struct outgoing_request {
     struct selkie_inet to;  /* the latest receiver. Before that the given address, or zeros */
     uint64_t as_generation; /* SENT: of this node */
     bool is_local;          /* SENT: to this node */
-    bool was_local;         /* this process is an earlier owner, whatever identity it had */
 };
 
 static struct outgoing_request *request_of(struct request_entry *entry) {
@@ -109,8 +108,7 @@ static int choose_owner(const selkie_node *node, const struct outgoing_request *
     if (request->error == SELKIE_NODE_E_LEAVING && is_same_process(owner, &request->to)) {
         return MUST_WAIT; /* for the update that it has given up its keys */
     }
-    bool is_local = selkie_inet_same_address(owner, node_self(node));
-    if (routes_is_earlier_owner(message, owner) || (is_local && request->was_local)) {
+    if (routes_is_earlier_owner(node, message, owner)) {
         return request->error != 0 ? request->error : SELKIE_NODE_E_MEMBER_DOWN;
     }
     return 0;
@@ -265,7 +263,7 @@ static void give_up_on_receiver(selkie_node *node, struct outgoing_request *requ
     if (may_have_arrived) {
         SELKIE_ASSERT(message->owner_count < message->owners_max);
         message_owners(message)[message->owner_count++] = request->to;
-        request->was_local |= request->is_local;
+        message->was_local |= request->is_local;
     }
     request->state = REQUEST_WAITING;
     request->error = why;

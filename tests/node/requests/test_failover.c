@@ -256,6 +256,24 @@ static void a_stalled_member_keeps_the_keys_that_nobody_else_can_own(void **stat
     }
 }
 
+/* Rules: P34.15, P38.5 */
+static void what_a_member_has_passed_on_does_not_return_to_it_under_a_new_identity(void **state) {
+    (void)state;
+    form(2, "01", 0);
+    exchange.processes[0].is_slow = ledger.processes[0].is_slow = ledger.processes[1].is_slow = true;
+    get();
+    assert_int_equal(ledger_send_to_owner(key, 0), 0);
+    set_available(0, false);
+    assert_string_equal(ledger_received(1), "1");
+    assert_int_equal(selkie_node_force_leave(ledger_node(1), &ledger.network.members[0].address), 0);
+    ledger_run(SELKIE_S(2)); /* member 0 comes back with a new generation */
+    network_crash(&ledger.network, 1);
+    ledger_run(SELKIE_S(15));
+    assert_string_equal(ledger_received(0), "1");
+    assert_int_equal(ledger.lost_count, 1);
+    ledger_free();
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_request_goes_to_the_next_owner_when_the_first_fails),
@@ -270,6 +288,7 @@ int main(void) {
         cmocka_unit_test(open_requests_end_before_the_node_has_left),
         cmocka_unit_test(the_next_owner_takes_over_from_a_stalled_member),
         cmocka_unit_test(a_stalled_member_keeps_the_keys_that_nobody_else_can_own),
+        cmocka_unit_test(what_a_member_has_passed_on_does_not_return_to_it_under_a_new_identity),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
