@@ -9,8 +9,8 @@
  *   message-owner-limit  At most max_deliveries processes get a message for the owner of a key, each with another
  *                        value of `redeliveries`.
  *   message-accounted    While a sender lives, each of its messages is handled, or host.lost reports it.
- *   message-rejected     REJECTED is reported only for a message that this receiver rejected. A rejected message does not
- *                        count as handled in message-accounted.
+ *   message-rejected     REJECTED is reported only for a message that this receiver rejected. A rejected message does
+ *                        not count as handled in message-accounted.
  *   message-timeout      If the direct path is cut, a message is reported after message_timeout_us.
  *   message-no-false-timeout  No TIMEOUT is reported for a receiver that is only slow.
  *   message-counters     In the end, messages_sent is messages_handled plus messages_lost.

@@ -120,8 +120,9 @@ static uint64_t score_of(const unsigned char key[crypto_shorthash_KEYBYTES], con
     const char *id = owners_id_of(member);
     size_t size = id != NULL ? strlen(id) : SELKIE_INET_ADDR_SIZE;
     uint64_t highest = 0;
-    SELKIE_ASSERT(size < sizeof input);
-    memcpy(input, id != NULL ? (const void *)id : &member->address, size);
+    struct selkie_writer writer = {input, sizeof input - 1, false};
+    selkie_put(&writer, id != NULL ? (const void *)id : &member->address, size);
+    SELKIE_ASSERT(!writer.failed); /* a tag is part of the member data */
     for (unsigned unit = 0; unit < weight; unit++) {
         struct selkie_reader reader = {hash, sizeof hash, false};
         uint64_t score = 0;

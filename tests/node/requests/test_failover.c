@@ -112,11 +112,13 @@ static void an_owner_that_returns_does_not_get_the_request_twice(void **state) {
 /* Rules: P38.5 */
 static void an_owner_that_moves_does_not_get_the_request_twice(void **state) {
     (void)state;
-    form(2, "1", 0);
+    form(3, "12", 0);
+    exchange.processes[2].is_slow = true;
     assert_int_equal(selkie_node_set_tag(ledger_node(0), "weight", "0"), 0);
     get();
-    ledger_pause(0, SELKIE_S(1)); /* so that it learns of both addresses together */
     ledger_move(1, "10.0.0.99:7946");
+    ledger_run(SELKIE_S(2));
+    network_crash(&ledger.network, 2);
     ledger_run(SELKIE_S(15));
     assert_int_equal(exchange.processes[1].count, 1);
     assert_true(exchange.requests[1].error < 0);
