@@ -313,7 +313,7 @@ static void invalid_instances_are_refused(void **state) {
 /* Rules: P31.48 P31.49 */
 static void the_format_of_instances_is_stable(void **state) {
     (void)state;
-    char sample[] = "\1name\0\0\x0b"
+    char sample[] = "\1name\0\0\x8b"
                     "web\0\2\0\x50\0"
                     "\1\x17\0\1m\0"
                     "web\0\0\x50\0"

@@ -236,7 +236,7 @@ static void a_change_that_does_not_fit_changes_nothing(void **state) {
 /* Rules: P31.38 */
 static void the_format_of_services_is_stable(void **state) {
     (void)state;
-    static const char sample[] = "\1name\0a=b\0\0\x0b"
+    static const char sample[] = "\1name\0a=b\0\0\x8b"
                                  "db\0\2\x15\x38web\0\1\x1f\x90";
     network_init(&network, 1, 8);
     network.options.name = "name";

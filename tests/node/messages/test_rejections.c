@@ -72,6 +72,28 @@ static void each_outcome_of_a_burst_arrives_despite_loss(void **state) {
     }
 }
 
+static bool reject_while_the_receipt_is_in_flight(struct network *network, struct datagram *datagram) {
+    if (ledger.lost_count == 0 && ledger_is_payload(datagram, PAYLOAD_SEGMENT) && ledger_stats(0).messages_lost == 1) {
+        network->on_datagram = NULL;
+        reject(1, 1);
+    }
+    return true;
+}
+
+/* Rules: P34.28 */
+static void a_receipt_clears_only_the_rejections_that_the_sender_has_seen(void **state) {
+    (void)state;
+    form(2);
+    assert_int_equal(ledger_send(1, 0), 0);
+    assert_int_equal(ledger_send(1, 0), 0);
+    ledger_run(SELKIE_MS(50));
+    ledger.network.on_datagram = reject_while_the_receipt_is_in_flight;
+    reject(1, 0);
+    ledger_run(SELKIE_S(1));
+    assert_string_equal(ledger_lost(SELKIE_NODE_E_REJECTED), "1 2");
+    ledger_free();
+}
+
 /* Rules: P34.28 */
 static void a_sender_that_sends_no_receipt_does_not_keep_the_receivers_memory(void **state) {
     const struct selkie_node_message own = {.struct_size = sizeof own, .number = LEDGER_MESSAGES + 1};
@@ -141,6 +163,7 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_sender_is_told_and_the_next_owner_gets_nothing),
         cmocka_unit_test(each_outcome_of_a_burst_arrives_despite_loss),
+        cmocka_unit_test(a_receipt_clears_only_the_rejections_that_the_sender_has_seen),
         cmocka_unit_test(a_sender_that_sends_no_receipt_does_not_keep_the_receivers_memory),
         cmocka_unit_test(a_host_that_does_not_confirm_can_reject_in_its_callback),
         cmocka_unit_test(a_sender_of_an_earlier_version_sees_a_confirmation),
