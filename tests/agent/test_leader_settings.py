@@ -1,0 +1,91 @@
+"""The settings of elections, and what a reload does to a leader."""
+
+import json
+import unittest
+
+import _agents
+from _agents import until
+from test_leader import SERVICE, Case
+
+
+class Settings(Case):
+    def reload(self, member, *lines):
+        (self.folder / "agent.conf").write_text("\n".join(lines))
+        self.assertEqual(member.run("reload"), (0, "", ""))
+
+    def start_with_file(self, *lines):
+        config = self.folder / "agent.conf"
+        config.write_text("\n".join(lines))
+        return self.agents.start("--name", "m1", "--profile", "local", "--config", config, name="m1")
+
+    def refused(self, member, *complaints):
+        code, out, err = member.run("leader")
+        self.assertEqual((code, out, err.count("\n")), (1, "", 1))
+        for complaint in complaints:
+            self.assertIn(complaint, err)
+
+    def test_a_reload_starts_and_stops_the_service(self):
+        handler = f"on {self.handler()}"
+        member = self.start_with_file(handler)
+        until(lambda: self.read("m1.state") == "stop 0 \n", member)  # perhaps it still runs since a crash
+        self.assertIsNone(json.loads(self.read("m1.input"))["member"])
+        self.refused(member, "there is no leader, and no candidate is alive: start agents with --lead")
+        self.reload(member, handler, "lead")
+        _, term = self.leader([member])
+        self.reload(member, handler, "lead", "quorum 2")
+        until(lambda: self.read("m1.state") == "stop 0 \n", member)
+        self.refused(member, "1 candidate is alive, and the quorum is 2")
+        self.reload(member, handler, "lead")
+        self.assertGreaterEqual(self.leader([member])[1], term)
+        self.reload(member, handler, "lead no")
+        until(lambda: self.read("m1.state") == "stop 0 \n", member)
+
+    def test_the_next_leader_waits_for_the_handler_after_a_reload_removes_lead(self):
+        wait = '! rm "$1/slow-$SELKIE_SELF_NAME" || sleep 4'
+        (self.folder / "service").write_text(SERVICE.replace('sleep "$2"', wait))
+        handler = f"on {self.handler()}"
+        first = self.start_with_file("lead", handler)
+        self.leader([first])
+        second = self.start("m2", "--lead", join=first)
+        self.assertEqual(self.leader([first, second])[0], first)
+        (self.folder / "slow-m1").touch()
+        self.reload(first, handler)
+        until(lambda: "m2 begins to start" in self.read("runs"), first, second)
+        runs = self.read("runs")
+        self.assertIn("m1 has done stop", runs[runs.index("m1 has done start") : runs.index("m2 begins to start")])
+
+    def test_a_handler_that_is_replaced_stops_first(self):
+        member = self.start_with_file("lead", f"on {self.handler(seconds=1)}")
+        until(lambda: "begins to start" in self.read("runs"), member)
+        self.reload(member, "lead", f"on {self.handler(seconds=0.1)}")
+        runs = "m1 begins to start, m1 has done start, m1 begins to stop, m1 has done stop, "
+        runs += "m1 begins to start, m1 has done start"
+        until(lambda: ", ".join(self.read("runs").splitlines()).endswith(runs), member)
+        self.reload(member, "lead")
+        until(lambda: self.read("m1.state") == "stop 0 \n", member)
+
+    def test_settings_that_make_no_sense_are_refused(self):
+        for flags, complaint in (
+            (("--quorum", "2"), "--quorum only applies to leader candidates: add --lead"),
+            (("--lead", "--quorum", "0"), "--quorum 0: "),
+            (("--on", "leader:role=db=./program"), "leader takes no tag"),
+            (("--on", "leader:d_b=./program"), '"d_b" is not the name of an election'),
+            (("--election", "quorum=2"), '"quorum=2" is not the name of an election'),
+            (("--election", "db quorum=0"), "quorum: "),
+            (("--election", "db priority=256"), "priority: "),
+            (("--election", "db quorum"), "a value is expected, as in quorum=2"),
+            (("--election", "db quorum=2 quorum=3"), "quorum is given twice"),
+            (("--election", "db priorty=1"), "did you mean priority?"),
+            (("--election", "db supervised"), "supervised needs a quorum"),
+            (("--election", "db", "--election", "DB"), "the election db is given twice"),
+            (("--election", "db service=db", "--service", "db:1,db:2"), "exactly one instance, and matches 2"),
+            ([f"--election=e{number}" for number in range(9)], "at most 8 named elections"),
+            (("--on", "leade=./program"), "did you mean leader?"),
+        ):
+            code, out, err = _agents._selkie.run("agent", *flags)
+            self.assertEqual((code, out, err.count("\n")), (2, "", 1), err)
+            self.assertIn(complaint, err)
+
+
+if __name__ == "__main__":
+    unittest.main()
