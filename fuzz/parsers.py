@@ -87,7 +87,7 @@ PARTLY = {
     "agent/settings/options.c": "read_seeds read_address read_dns read_handler read_check read_environment read_flags",
     "agent/api/change.c": "read_seeds change_tag",
     "agent/api/events.c": "send_event",
-    "agent/api/leader.c": "",
+    "agent/api/leader.c": "read_count read_report",
     "agent/api/maintenance.c": "change_maintenance",
     "agent/api/members.c": "has_name_or_address",
     "agent/api/monitor.c": "read_log_level add_filter read_events read_history_range resume_after",
