@@ -172,7 +172,7 @@ void hosts_list(struct host_list *list, const struct directory *directory, const
     clear_list(list);
     for (size_t i = 0; i < entry->count; i++) {
         const struct listing *listing = entry->listings[i];
-        if (!has_tag(listing, tag) || !is_reachable(list, directory, listing)) {
+        if (listing->rank > list->highest || !has_tag(listing, tag) || !is_reachable(list, directory, listing)) {
             continue;
         }
         if (listing->state == eligible) {

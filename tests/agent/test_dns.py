@@ -43,8 +43,8 @@ class Dns(_dns_case.Case):
         until(lambda: _dns.ask(address, "web.service.selkie") and "DNS returns all" in agent.text(), agent)
         for _ in range(2):
             self.assertEqual(_dns.ask(address, "_web._tcp.service.selkie", _dns.SRV), ("NOERROR", 1))
-        complaint = "all instances of the service web are failing their health checks, so DNS returns all of them\n"
-        self.assertEqual(agent.text().count(complaint), 1)
+        message = "all instances of the service web are failing their health checks, so DNS returns all of them\n"
+        self.assertEqual(agent.text().count(message), 1)
 
     def test_the_domain_and_the_ttl_change_with_a_reload(self):
         config = self.agents.folder / "agent.conf"
@@ -196,7 +196,7 @@ class Dns(_dns_case.Case):
             udp.bind(("127.0.0.1", 0))
             tcp.bind(("127.0.0.1", 0))
             tcp.listen()
-            for address, complaint in (
+            for address, message in (
                 ("127.0.0.1:%d" % udp.getsockname()[1], "Address already in use: does another program use this port?"),
                 ("127.0.0.1:%d" % tcp.getsockname()[1], "Address already in use: does another program use this port?"),
                 ("localhost", '"localhost" is not an address: expected one such as 10.0.0.5, 10.0.0.5:8600'),
@@ -206,7 +206,7 @@ class Dns(_dns_case.Case):
                 code, out, err = _selkie.run("agent", "--bind", "127.0.0.1:0", "--socket", path, "--dns", address)
                 self.assertIn(code, (1, 2))
                 self.assertEqual((out, err.count("\n")), ("", 1), err)
-                self.assertIn(f"--dns {address}: {complaint}", err)
+                self.assertIn(f"--dns {address}: {message}", err)
 
 
 if __name__ == "__main__":

@@ -43,6 +43,24 @@ class Joining(_dns_case.Case):
                     time.sleep(0.002)
         self.assertEqual(answer, ("NOERROR", 4))
 
+    def test_a_query_waits_for_a_quick_join(self):
+        seed = self.agents.start("--profile", "local", *WEB)
+        seed_address = seed.address
+
+        def first_answer():
+            seed.signal(signal.SIGSTOP)
+            agent, address = self.start("--name", "one", "--join", seed_address)
+            with _dns.udp(address) as client:
+                client.settimeout(_agents.DEADLINE)
+                client.send(_dns.question("web.service.selkie"))
+                _dns.ask(address, "one.node.selkie")  # so it has read the first query
+                seed.signal(signal.SIGCONT)
+                answer = _dns.read(client.recv(8192))[1:]
+            agent.run("leave")
+            return answer
+
+        until(lambda: first_answer() == ("NOERROR", 1))  # on a busy machine, a join may take too long
+
     def test_an_agent_can_stop_while_it_holds_queries(self):
         agent, address = self.start("--name", "one", "--join", free_address())
         with _dns.udp(address) as client:

@@ -1,4 +1,4 @@
-/* Writes DNS questions, and reads answers as text. It shares no code with the agent. */
+/* Writes DNS queries, and reads responses as text. It shares no code with the agent. */
 #ifndef DIG_H
 #define DIG_H
 
