@@ -1,20 +1,11 @@
 """A Debian with an agent that answers DNS, and other members with web servers. The programs that look for them have the
-settings of docs/discovery.md."""
+settings of docs/discovery.md and docs/dns.md."""
 
-import csv
-import json
-import pathlib
-import re
-import socket
-import subprocess
-import sys
-import textwrap
 import time
 
 import _debian
-import _selkie
+import _recipes
 
-PAGE = _selkie.SOURCE / "docs/discovery.md"
 SETTINGS = f"key {_debian.KEY}\nname first\ndns 127.0.0.1:8600\n"
 
 # The member at 10.0.0.N.
@@ -39,14 +30,6 @@ http { access_log off; server { listen ADDRESS:8080;
     location /metrics { echo "is_here 1"; }
 } }
 """
-
-
-def example(path):
-    """What the page says that belongs into a file."""
-    match = re.search(rf"`{re.escape(path)}`[^\n]*:\n\n((?:    .*\n|\n)+)", PAGE.read_text())
-    if not match:
-        raise AssertionError(f"{PAGE} has nothing for {path}")
-    return textwrap.dedent(match.group(1)).rstrip() + "\n"
 
 
 class Machine(_debian.Debian):
@@ -74,21 +57,16 @@ class Machine(_debian.Debian):
         file.write_text(text)
 
     def use(self, path, service):
-        """Follow the page: add its example to the settings of a service, and start it with them."""
+        """Follow the docs: add their example to the settings of a service, and start it with them."""
         file = self.path(path)
-        self.write(path, (file.read_text() if file.exists() else "") + example(path))
+        self.write(path, (file.read_text() if file.exists() else "") + _recipes.example(path))
         self.succeed(f"systemctl restart {service}")
 
     def members(self, action, *numbers):
         self.succeed(f"systemctl {action} {' '.join(f'member@{number}' for number in numbers)}")
 
     def haproxy_uses(self):
-        """The addresses to which it sends requests, and where it waits for answers."""
-        with socket.socket(socket.AF_UNIX) as admin:
-            admin.connect(str(self.path("/run/haproxy/admin.sock")))
-            admin.sendall(b"show stat -1 4 -1\n")  # all servers
-            servers = list(csv.DictReader(line for line in admin.makefile() if line.strip()))
-        return {server["addr"] for server in servers if server["status"].startswith("UP") or server["scur"] != "0"}
+        return _recipes.haproxy_uses(self.path("/run/haproxy/admin.sock"))
 
     def until_haproxy_uses(self, numbers):
         """Wait until it sends requests to exactly these members."""
@@ -98,20 +76,3 @@ class Machine(_debian.Debian):
             if time.monotonic() > deadline:
                 raise AssertionError(f"haproxy uses {found}, and not {wanted}")
             time.sleep(0.1)
-
-
-class Load:
-    """Requests to the web server at 127.0.0.1 of a machine, until its `with` block ends."""
-
-    def __init__(self, machine, per_second):
-        program = pathlib.Path(__file__).with_name("_load.py")
-        self.command = ["nsenter", f"--net=/proc/{machine.first_process()}/ns/net", sys.executable, program]
-        self.command += ["127.0.0.1", str(per_second)]
-
-    def __enter__(self):
-        self.process = subprocess.Popen(self.command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
-        return self
-
-    def __exit__(self, *_):
-        """How many answers there were of each kind."""
-        self.answers = json.loads(self.process.communicate("")[0])

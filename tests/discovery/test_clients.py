@@ -39,7 +39,7 @@ class Clients(unittest.TestCase):
             time.sleep(0.1)
 
     def use(self, path, service):
-        """Start a service with the settings of the page, for one test."""
+        """Start a service with the settings of the docs, for one test."""
         self.machine.use(path, service)
         self.addCleanup(self.machine.succeed, f"systemctl stop {service}")
 
@@ -91,7 +91,7 @@ class Clients(unittest.TestCase):
         self.addCleanup(self.machine.members, "stop", *others)
         self.machine.until_haproxy_uses(range(2, MANY + 2))
 
-        # What the page says for even more members.
+        # What the docs say for even more members.
         self.machine.succeed("sed -i 's/agent 127/agent tcp@127/; s/size 8192/size 65535/' /etc/haproxy/haproxy.cfg")
         self.machine.succeed("systemctl restart haproxy && grep 'tcp@.*8600' /etc/haproxy/haproxy.cfg")
         self.machine.until_haproxy_uses(range(2, MANY + 2))

@@ -4,6 +4,7 @@ import unittest
 
 import _debian
 import _machine
+import _recipes
 
 BACK_ENDS = range(2, 12)  # members: their addresses end so
 PER_SECOND = 200
@@ -24,7 +25,7 @@ class Rollout(unittest.TestCase):
 
     def test_no_request_fails(self):
         self.machine.until_haproxy_uses(BACK_ENDS)
-        with _machine.Load(self.machine, PER_SECOND) as load:
+        with _recipes.Load(f"/proc/{self.machine.first_process()}/ns/net", "127.0.0.1", PER_SECOND) as load:
             for number in BACK_ENDS:
                 self.selkie(number, "drain web")
                 self.machine.until_haproxy_uses(set(BACK_ENDS) - {number})
