@@ -20,7 +20,7 @@ struct reachability;
 struct registry;
 struct reachability_matrix;
 struct query_request;
-struct views;
+struct survey;
 struct monitor;
 struct dns;
 struct seed_search;
@@ -53,7 +53,7 @@ struct agent {
     struct reachability *reachability;               /* the test in progress; NULL: none */
     struct query_request *queries;                   /* queries in progress */
     struct reachability_matrix *reachability_matrix; /* NULL: none in progress */
-    struct views *views; /* cached views of the members; NULL: none was requested recently */
+    struct survey *surveys;                          /* queries to all members, and their cached answers */
     struct accused_list accused;
     struct custom_events custom_events;
     struct handlers handlers;

@@ -69,7 +69,7 @@ static json_t *describe_reply(const struct agent *agent, const struct selkie_nod
 }
 
 void api_replied(struct agent *agent, const struct selkie_node_reply *reply) {
-    bool is_known = views_replied(agent, reply) || reachability_matrix_replied(agent, reply);
+    bool is_known = survey_replied(agent, reply) || reachability_matrix_replied(agent, reply);
     struct query_request *query = is_known ? NULL : agent->queries;
     while (query != NULL && query->number != reply->query) {
         query = query->next;

@@ -28,6 +28,7 @@ class Partition(unittest.TestCase):
             name = f"{NAMES[(number - 1) // 3]}-{zone}"
             flags = ("--join", "10.0.0.1") if number > 1 else ()
             flags += ("--tag", f"zone={zone}", "--service", f"{name[:-2]}:80", "--propagation-every", "2s")
+            flags += ("--election", "db quorum=2") if name.startswith("db") else ()
             network.start_member(host, "--http", "127.0.0.1:9746", *flags, name=name)
         network.agree("all joined")
         parts = network.members[2::3], [member for i, member in enumerate(network.members) if i % 3 != 2]
@@ -42,7 +43,9 @@ class Partition(unittest.TestCase):
         larger.wait_for_text("5 members acked a test event", selector="#propagation")
         self.assertEqual(larger.value("parseInt(document.querySelector('#views span').style.width)"), 66)
         larger.check_widths("partition")
-        larger.resize(1280, 372)
+        larger.wait_for_text("web: 2 of 3", "web-c member failed", selector="#services")
+        larger.wait_for_text("leads", selector="#elections")
+        larger.resize(1280, 660)
         larger.screenshot("page")
         smaller.wait_for_text("Only 3 of 9 members are alive", "minority side")
         smaller.check_widths("smaller-part")
@@ -131,6 +134,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
             answers = {
                 "/v1/members": {"members": members},
                 "/v1/agent": self.server.describe_agent(),
+                "/v1/elections": {"elections": []},
                 "/v1/reachability": {"members": [{**member, "reachable": True} for member in members[1:]]},
                 "/v1/views": {"members": [self.server.describe_view(member) for member in members]},
             }
@@ -189,6 +193,7 @@ class Large(unittest.TestCase):
         mock.fail(range(5, 1000, 3))
         browser.wait_for_text("All 333 members with zone=c failed together")
         browser.wait_for_text("members failed", selector="#events")  # one or two lines: they came within seconds
+        browser.wait_for_text("web: 667 of 1000", "Show all: 333 on failed members", selector="#services")
         browser.check_widths("thousand-outage")
         browser.type("#search", "web-99")
         browser.wait_for_text("1 of 1000 members", selector="#found")

@@ -6,10 +6,12 @@ const MAX_EVENTS = 1000;
 const states = ['alive', 'suspect', 'failed', 'left'];
 const stateOrder = {failed: 0, suspect: 1, alive: 2, left: 3};
 const members = new Map();    /* by address */
-const events = new Map();     /* by id, oldest first; the id removes duplicates after a reconnect */
-const unhealthyServices = new Set();   /* "service address" of each service instance that is not passing */
+const events = [];            /* oldest first */
+const unhealthyServices = new Set();   /* the key of each instance that is not passing */
 const link = {polling: false, events: false};
 let agent = {};
+let elections = [];
+let lastEvent = {run: null, number: 0};
 let lostAt = null;            /* null while connected */
 let refreshedAt = 0;
 
@@ -26,9 +28,12 @@ function updateMember(update) {
   const member = {...members.get(update.address), ...update};
   if (update.since) member.since = localTime(update.since);
   member.pairs = Object.entries(member.tags || {}).map(([key, value]) => `${key}=${value}`);
-  member.serviceLabels = (member.services || []).map(({name, port, state}) =>
-    `${name}${port ? `:${port}` : ''}${state === 'passing' ? '' : ` ${state}`}`);
-  member.words = [member.name, member.address, `state=${member.status}`, ...member.pairs, ...member.serviceLabels]
+  member.serviceLabels = (member.services || []).map((instance) => {
+    const {id, name, port} = instance, state = instanceState(instance);
+    return `${id || `${name}${port ? `:${port}` : ''}`}${state === 'passing' ? '' : ` ${state}`}`;
+  });
+  member.words = [member.name, member.address, `state=${member.status}`, ...member.pairs, ...member.serviceLabels,
+    ...(member.services || []).map(({name}) => `service=${name}`), ...inMaintenance(member) ? ['maintenance'] : []]
     .map((word) => word.toLowerCase());
   member.rank = sortKey(nameOf(member));
   members.set(member.address, member);
@@ -37,21 +42,40 @@ function updateMember(update) {
 /* A new member reports each of its services as passing. Show that event only if the service has recovered. */
 function isNoteworthy({kind, service, member}) {
   if (!service) return true;
-  const key = `${service.name} ${member.address}`;
+  const key = instanceKey({...service, member});
   if (kind === 'service-passing') return unhealthyServices.delete(key);
   unhealthyServices.add(key);
   return true;
 }
 
+/* A new stream repeats past events. An id is the run of the agent, and a number that rises. */
+function isRepeated({id}) {
+  const [run, number] = id.split('-').map(Number);
+  if (run === lastEvent.run && number <= lastEvent.number) return true;
+  lastEvent = {run, number};
+  return false;
+}
+
 function recordEvent(event) {
-  if (events.has(event.id) || !isNoteworthy(event)) return;
-  events.set(event.id, event);
-  if (events.size > MAX_EVENTS) events.delete(events.keys().next().value);
-  if (event.past || !event.kind.startsWith('member-')) return;    /* the member list is newer than past events */
-  if (event.kind === 'member-forgotten') members.delete(event.member.address);
-  else updateMember(hasStatus(event.member) ? event.member : {...event.member, since: event.time});
+  if (isRepeated(event)) return;
+  if (isNoteworthy(event)) events.push(event);
+  if (events.length > MAX_EVENTS) events.shift();
+  if (event.past) return;    /* the member list is newer than past events */
+  if (event.kind.startsWith('member-')) applyMemberEvent(event);
+  else if (event.service && members.has(event.member.address)) updateServices(event.member);
+  else if (event.kind === 'leader') refreshSoon();
+}
+
+function applyMemberEvent({kind, member, time}) {
+  if (kind === 'member-forgotten') members.delete(member.address);
+  else updateMember(hasStatus(member) ? member : {...member, since: time});
   refreshSoon();
   scheduleViewPoll(viewPollInterval() / 5);
+}
+
+function updateServices({address, services, maintenance}) {
+  updateMember({address, services, maintenance});
+  refreshSoon();
 }
 
 function hasStatus({address, status}) {
@@ -66,11 +90,12 @@ function refreshSoon() {
 
 async function refresh() {
   try {
-    const [list, about] = await Promise.all([get('v1/members'), get('v1/agent')]);
+    const [list, about, leaders] = await Promise.all([get('v1/members'), get('v1/agent'), get('v1/elections')]);
     const listed = new Set(list.members.map((member) => member.address));
     [...members.keys()].forEach((address) => listed.has(address) || members.delete(address));
     list.members.forEach(updateMember);
     agent = about;
+    elections = leaders.elections;
     refreshedAt = Date.now();
     setLinkState('polling', true);
   } catch (error) {

@@ -3,7 +3,7 @@
 /* Omits any user name and password in the URL, because fetch() rejects URLs with credentials. */
 const BASE = location.origin + location.pathname;
 const STREAM_TIMEOUT_MS = 25000;    /* the agent sends a heartbeat every 10 s */
-const KINDS = ['*', 'service-passing', 'service-failing', 'service-draining', 'leader', 'log:warning'];
+const KINDS = ['*', 'service-passing', 'service-failing', 'service-draining', 'leader:*', 'log:warning'];
 let clockOffset = 0;               /* the agent's clock minus the browser's, in milliseconds */
 
 /* The Date header has a resolution of one second, so ignore small offsets. */
@@ -21,18 +21,36 @@ async function get(path, timeoutMs = 8000) {
   return response.json();
 }
 
+/* A browser opens at most six connections to one host, for all tabs together, so only a visible tab has a stream. */
 function subscribe(listener) {
+  let closeStream = () => {};
+  const followVisibility = () => {
+    closeStream();
+    closeStream = document.hidden ? () => {} : openStream(listener, followVisibility);
+    if (document.hidden) listener.suspended();
+  };
+  document.addEventListener('visibilitychange', followVisibility);
+  followVisibility();
+}
+
+/* Calls `retry` some time after the stream has broken. Returns a function that closes the stream. */
+function openStream(listener, retry) {
   const stream = new EventSource(`${BASE}v1/events?last=200&${KINDS.map((kind) => `event=${kind}`).join('&')}`);
+  let retryTimer = null;
   let receivedAt = Date.now();
   const dispatch = ({type, lastEventId, data}) => {
     receivedAt = Date.now();
     if (type !== 'heartbeat') listener.event({id: lastEventId, past: type === 'past', ...JSON.parse(data)});
   };
-  const reconnect = () => {
+  const close = () => {
     clearInterval(watchdog);
+    clearTimeout(retryTimer);
     stream.close();
+  };
+  const reconnect = () => {
+    close();
     listener.connected(false);
-    setTimeout(subscribe, 3000, listener);
+    retryTimer = setTimeout(retry, 3000);
   };
   const watchdog = setInterval(() => Date.now() - receivedAt > STREAM_TIMEOUT_MS && reconnect(), 1000);
   ['message', 'past', 'heartbeat'].forEach((type) => stream.addEventListener(type, dispatch));
@@ -45,4 +63,5 @@ function subscribe(listener) {
     /* The browser reconnects automatically, except after an HTTP error such as 503. */
     if (stream.readyState === EventSource.CLOSED) reconnect();
   };
+  return close;
 }

@@ -51,7 +51,7 @@ function drawViews(all) {
   const known = all.filter(({address, status}) => status === 'alive' && views.has(address));
   const shares = groupBy(known, ({address}) => views.get(address))
     .map(([digest, subset]) => ({digest, mine: agrees(subset[0].address), subset, share: subset.length / known.length}))
-    .sort((a, b) => b.mine - a.mine || b.some.length - a.some.length);
+    .sort((a, b) => b.mine - a.mine || b.subset.length - a.subset.length);
   $('convergence').hidden = known.length < 2 || !views.has(agent.address);
   const makeShare = () => make('li', '', make('p'), make('span'));
   reconcile($('views'), shares.slice(0, MAX_VIEWS), ({digest}) => digest, makeShare, drawShare);

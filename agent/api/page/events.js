@@ -6,21 +6,26 @@ const memberEvents = {
   'member-recover': ['alive', 'recovered'], 'member-forgotten': ['none', 'forgotten'],
 };
 const serviceEvents = {
-  'service-passing': ['alive', 'is healthy'], 'service-failing': ['suspect', 'is failing its health checks'],
-  'service-draining': ['left', 'is draining'],
+  'service-passing': ['alive', 'healthy'], 'service-failing': ['failed', 'failing'],
+  'service-draining': ['draining', 'draining'],
 };
 
-/* Merges member events of one kind that are close in time, so that a rack that loses power takes one line, not 40. */
+/* Merges events of one kind about members, or about one service, that are close in time. A rack that loses power then
+ * takes one line, not 40. */
 function groupEvents() {
-  const incidents = [];
-  for (const event of events.values()) {
-    const {id, kind, member} = event, time = localTime(event.time);
-    const last = memberEvents[kind] && incidents.findLast((incident) => incident.kind === kind);
-    if (last && time - last.time < 5000 && !last.addresses.has(member.address)) {
+  const incidents = [], latest = new Map();
+  for (const event of events) {
+    const {id, kind, member, service} = event, time = localTime(event.time);
+    const topic = service ? `${kind} ${service.name}` : kind, last = latest.get(topic);
+    const subject = service ? instanceKey({...service, member}) : member && member.address;
+    if (last && time - last.time < 5000 && !last.subjects.has(subject)) {
       last.events.push(event);
-      last.addresses.add(member.address);
+      last.subjects.add(subject);
       last.time = time;
-    } else incidents.push({id, kind, time, events: [event], addresses: new Set(member && [member.address])});
+    } else {
+      incidents.push({id, kind, time, events: [event], subjects: new Set([subject])});
+      if (service || memberEvents[kind]) latest.set(topic, incidents.at(-1));
+    }
   }
   return incidents.sort((a, b) => b.time - a.time);
 }
@@ -47,7 +52,7 @@ function drawIncident(item, incident) {
 
 function describeIncident({kind, events: batch}) {
   const [event] = batch;
-  if (serviceEvents[kind]) return describeService(event);
+  if (serviceEvents[kind]) return describeService(batch);
   if (kind === 'leader') return describeLeader(event);
   if (!memberEvents[kind]) return {state: 'none', ...kind === 'log' ? describeLog(event) : describeMessage(event)};
   const [state, verb] = memberEvents[kind];
@@ -56,13 +61,16 @@ function describeIncident({kind, events: batch}) {
   return {state, title: [`${names.length} members ${verb}`], detail: formatList(names)};
 }
 
-function describeService({kind, service, member}) {
-  const [state, verb] = serviceEvents[kind];
-  return {state, title: [make('bdi', '', service.name), ' on ', nameElement(member), ` ${verb}`], detail: []};
+function describeService(batch) {
+  const [{kind, service, member}] = batch, [state, word] = serviceEvents[kind], name = make('bdi', '', service.name);
+  if (batch.length === 1) return {state, title: [name, ' on ', nameElement(member), ` is ${word}`], detail: []};
+  const hosts = groupBy(batch, (event) => event.member.address).map(([, [event]]) => nameElement(event.member));
+  return {state, title: [`${batch.length} instances of `, name, ` are ${word}`], detail: ['on ', ...formatList(hosts)]};
 }
 
-function describeLeader({member}) {
-  return {state: 'none', title: member ? [nameElement(member), ' is the leader'] : ['No leader'], detail: []};
+function describeLeader({member, election}) {
+  const title = member ? [nameElement(member), ' is the leader'] : ['No leader'];
+  return {state: 'none', title: election ? [...title, ' of ', make('bdi', '', election)] : title, detail: []};
 }
 
 function describeMessage({kind, name, payload, member}) {

@@ -2,12 +2,20 @@
 
 const MAX_GROUPS = 20;
 
-/* Returns the tags that are useful for grouping, which excludes tags with too many distinct values. */
+/* Returns the tags that are useful for grouping, which excludes tags with too many distinct values. The tag that most
+ * members have comes first. Among equals, a tag that forms several real groups wins, and then the zone. */
 function usefulTags(all) {
-  const distinct = new Set(all.flatMap((member) => member.pairs));
-  return groupBy(distinct, (pair) => pair.slice(0, pair.indexOf('=')))
-    .filter(([, pairs]) => pairs.length <= MAX_GROUPS).map(([key]) => key).sort(compare);
+  const tags = groupBy(all.flatMap((member) => member.pairs), (pair) => pair.slice(0, pair.indexOf('=')))
+    .map(([key, pairs]) => ({key, holders: pairs.length, values: new Set(pairs).size}));
+  const divides = ({holders, values}) => values > 1 && values < holders;
+  return tags.filter(({values}) => values <= MAX_GROUPS)
+    .sort((a, b) => b.holders - a.holders || divides(b) - divides(a) || (b.key === 'zone') - (a.key === 'zone') ||
+      compare(a.key, b.key))
+    .map(({key}) => key);
 }
+
+/* The tags `port` and `weight` are numbers for selkie itself, and do not describe the member. */
+const groupingTag = (tags) => ui.groupBy ?? tags.find((tag) => tag !== 'port' && tag !== 'weight') ?? '';
 
 function groupMembers(all, tag) {
   const titleOf = (member) => {
@@ -19,11 +27,10 @@ function groupMembers(all, tag) {
 }
 
 function drawGroups(all) {
-  const tags = usefulTags(all);
-  reconcile($('group-by'), ['', ...tags], (tag) => tag, makeOption, () => {});
-  if (ui.groupBy === null && all.length) ui.groupBy = tags.includes('zone') ? 'zone' : tags[0] || '';
-  $('group-by').value = ui.groupBy || '';
-  reconcile($('groups'), groupMembers(all, ui.groupBy), ({title}) => title, makeGroup, drawGroup);
+  const tags = usefulTags(all), tag = groupingTag(tags);
+  reconcile($('group-by'), ['', ...tags.sort(compare)], (key) => key, makeOption, () => {});
+  $('group-by').value = tag;
+  reconcile($('groups'), groupMembers(all, tag), ({title}) => title, makeGroup, drawGroup);
 }
 
 function makeOption(tag) {
@@ -65,8 +72,8 @@ function makeDot(member) {
 }
 
 function drawDot(dot, member) {
-  const title = sanitize(`${nameOf(member)}: ${member.status}`);
-  setClass(dot, `state ${member.status}`);
+  const title = sanitize(`${nameOf(member)}: ${member.status}${inMaintenance(member) ? ', in maintenance' : ''}`);
+  setClass(dot, `state ${member.status === 'alive' && inMaintenance(member) ? 'draining' : member.status}`);
   if (dot.title !== title) dot.title = title;
   setText(dot, members.size <= 40 ? nameOf(member) : '');
 }

@@ -14,7 +14,7 @@ function setSearch(text) {
 function announce() {
   if (ui.topic !== ui.announced && ui.topic === ui.topicBefore) {
     ui.announced = ui.topic;
-    setText($('announcement'), $('summary').textContent);
+    setText($('announcement'), $('summary').innerText);
   }
   ui.topicBefore = ui.topic;
 }
@@ -34,6 +34,10 @@ $('more').onclick = () => {
   ui.rows = Infinity;
   draw();
 };
+$('more-services').onclick = () => {
+  ui.services = Infinity;
+  draw();
+};
 $('older').onclick = () => {
   ui.incidents += 30;
   draw();
@@ -47,9 +51,14 @@ subscribe({
     drawSoon();
   },
   connected(isConnected) {
-    if (isConnected && !link.events) refresh();
+    if (isConnected) refresh();
     setLinkState('events', isConnected);
     drawSoon();
+  },
+  /* Polling is enough for the title of a hidden tab. */
+  suspended() {
+    setLinkState('events', true);
+    refresh();
   },
 });
 setInterval(refresh, REFRESH_MS);

@@ -1,12 +1,14 @@
 /* The overview at the top: the summary, the member counts and the connection status. */
 
-function drawOverview(all) {
-  const present = all.filter((member) => member.status !== 'left');
-  const {state, topic, sentence} = diagnoses.reduce((found, diagnose) => found || diagnose(present), null);
+function drawOverview(all, findings) {
+  const [{state, sentence}, ...others] = findings;
   setClass($('summary'), `state ${state}`);
-  /* Use a single child: the heading is a flex container, so each text node would become a column. */
-  setContent($('summary'), [make('span', '', ...sentence)]);
-  ui.topic = topic;
+  setContent($('headline'), sentence);
+  reconcile($('findings'), others, ({topic}) => topic, () => make('li'), (item, finding) => {
+    setClass(item, `state ${finding.state}`);
+    setContent(item, finding.sentence);
+  });
+  ui.topic = findings.map(({topic}) => topic).join();
   setClass(document.body, lostAt ? 'stale' : '');
   drawConnection();
   if (refreshedAt) {
@@ -16,7 +18,8 @@ function drawOverview(all) {
   reconcile($('counts'), counts, (item) => item.name, makeCount, drawCount);
   /* A tab shows only a few words, so the title has the counts instead of the summary. */
   const trouble = counts.filter(({name, count}) => count > 0 && stateOrder[name] < stateOrder.alive);
-  const summary = trouble.map(({name, count}) => `${count} ${name}`).join(', ');
+  const summary = [...findings.flatMap(({brief}) => brief || []), ...trouble.map(({name, count}) => `${count} ${name}`)]
+    .join(', ');
   const health = state === 'alive' ? 'healthy' : 'degraded';
   document.title = `${lostAt || !refreshedAt ? 'disconnected' : summary || health} · selkie`;
 }

@@ -31,7 +31,7 @@ function drawMatrix(answers) {
   const asked = answers.map((answer) => ({...members.get(answer.address), ...answer}))
     .map((member) => ({...member, rank: sortKey(nameOf(member)), misses: member.misses && new Set(member.misses)}))
     .sort((a, b) => compare(a.rank, b.rank));
-  const isUngrouped = asked.length <= MAX_UNGROUPED, groups = groupMembers(asked, ui.groupBy);
+  const isUngrouped = asked.length <= MAX_UNGROUPED, groups = groupMembers(asked, $('group-by').value);
   /* Order individual members by group, so that a partition between zones shows as a block. */
   const sides = !isUngrouped ? groups :
     groups.flatMap(({group}) => group.map((member) => ({title: nameOf(member), group: [member]})));

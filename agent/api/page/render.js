@@ -1,7 +1,10 @@
 /* Rendering helpers shared by all parts of the UI. */
 
 const $ = (id) => document.getElementById(id);
-const ui = {search: '', sort: 1, descending: false, rows: 50, incidents: 7, groupBy: null, paused: false};
+const ui = {
+  search: '', sort: 1, descending: false, rows: 50, incidents: 7, services: 12, expanded: new Set(), paused: false,
+  groupBy: null,    /* the tag that the user chose; '' is none */
+};
 let drawing = false;
 
 function setClass(element, className) {
@@ -42,7 +45,11 @@ function drawSoon() {
 
 function draw() {
   const start = performance.now(), all = [...members.values()].sort((a, b) => compare(a.rank, b.rank));
-  drawOverview(all);
+  const present = all.filter((member) => member.status !== 'left'), services = listServices(present);
+  pollReasons(services);
+  drawOverview(all, diagnoseAll(present, services));
+  drawServices(services);
+  drawElections();
   drawGroups(all);
   drawTable(all);
   drawEvents();

@@ -1,14 +1,23 @@
-/* The one-line summary. The first diagnosis that applies is shown, so they are ordered by severity. */
+/* The summary: a headline with the most severe finding, and a line for each other finding. */
 
-const diagnoses = [
-  diagnoseConnection, diagnoseIsolation, diagnoseOutage, diagnoseConvergence, diagnoseFailures, diagnoseSuspicions,
-  diagnosePaths, diagnoseServices, diagnoseAgent, diagnoseHealthy,
-];
+/* These explain the same symptoms, so only the first that applies is shown. */
+const networkDiagnoses = [diagnoseIsolation, diagnoseOutage, diagnoseConvergence];
+const memberDiagnoses = [diagnoseFailures, diagnoseSuspicions, diagnosePaths];
 const OUTAGE_WINDOW_MS = 30000;    /* failures within this window probably have a common cause */
 
 /* `topic` does not change when only a time in the sentence does, so screen readers announce each condition once. */
 const diagnosis = (state, topic, ...sentence) => ({state, topic, sentence});
 const withStatus = (subset, status) => subset.filter((member) => member.status === status);
+
+/* A network problem comes first, because it is the cause of the others. Then come the problems that users notice. */
+function diagnoseAll(present, services) {
+  const first = (diagnoses) => diagnoses.reduce((found, diagnose) => found || diagnose(present), null);
+  const connection = diagnoseConnection(), network = first(networkDiagnoses);
+  if (connection) return [connection];
+  const problems = [network, diagnoseUnavailable(services), diagnoseLeaders(), !network && first(memberDiagnoses),
+    diagnoseFailingInstances(services), diagnoseQuorums(), diagnoseAgent()].filter(Boolean);
+  return [...problems.length ? problems : [diagnoseHealthy(present)], diagnoseMaintenance(present)].filter(Boolean);
+}
 
 function diagnoseConnection() {
   if (lostAt === null) return refreshedAt ? null : diagnosis('left', 'connecting', 'Connecting to the agent');
@@ -75,13 +84,56 @@ function diagnosePaths(present) {
     silent.length === 1 ? ' is' : ' are', ' unreachable from this agent: a network path may be broken.');
 }
 
-function diagnoseServices(present) {
-  const failing = ({services}) => services.filter(({state}) => state === 'failing').map((service) => service.name);
-  const [name] = present.flatMap(failing);
-  if (!name) return null;
-  const subset = present.filter((member) => failing(member).includes(name));
-  return diagnosis('suspect', `failing ${name} ${subset.length}`, 'All members are alive, but ', make('bdi', '', name),
-    ' is failing its health checks on ', ...formatList(subset.map(nameElement)), '.');
+const listNames = (items) => formatList(items.map(({name}) => make('bdi', '', name)));
+const namesOf = (items) => items.map(({name}) => name).join();
+
+/* `brief` is for the title of the tab. */
+function diagnoseUnavailable(services) {
+  const down = services.filter(({inUse}) => inUse.length === 0), single = down.length === 1;
+  if (down.length === 0) return null;
+  return {brief: `${single ? down[0].name : count(down.length, 'service')} down`,
+    ...diagnosis('failed', `down ${namesOf(down)}`, ...listNames(down),
+      single ? ` has no instance in use: ${countProblems(down[0])}.` : ' have no instance in use.')};
+}
+
+function diagnoseFailingInstances(services) {
+  const failingOf = ({problems}) => problems.filter(({condition}) => condition === 'failing');
+  const degraded = services.filter((service) => service.inUse.length > 0 && failingOf(service).length > 0);
+  if (degraded.length === 0) return null;
+  const hosts = [...new Set(degraded.flatMap(failingOf).map(({member}) => member))];
+  return diagnosis('suspect', `failing ${namesOf(degraded)} ${hosts.length}`, ...listNames(degraded),
+    degraded.length === 1 ? ' is failing its' : ' are failing their', ' health checks on ',
+    ...formatList(hosts.map(nameElement)), '.');
+}
+
+/* "the cluster", or "the elections db and cron" */
+function describeElections(subset) {
+  const named = subset.filter(({name}) => name), unnamed = named.length < subset.length ? ['the cluster'] : [];
+  if (named.length === 0) return unnamed;
+  return [...unnamed.map((text) => `${text} and `), `the election${named.length > 1 ? 's' : ''} `, ...listNames(named)];
+}
+
+function diagnoseLeaders() {
+  const vacant = elections.filter(({leader}) => !leader);
+  if (vacant.length === 0) return null;
+  return {brief: 'no leader',
+    ...diagnosis('failed', `vacant ${namesOf(vacant)}`, ...capitalize(describeElections(vacant)),
+      vacant.length === 1 ? ` has no leader: ${describeVoters(vacant[0])}.` : ' have no leader.')};
+}
+
+function diagnoseQuorums() {
+  const weak = elections.filter(hasWeakQuorum);
+  if (weak.length === 0) return null;
+  return diagnosis('suspect', `quorum ${namesOf(weak)}`, 'The quorum of ', ...describeElections(weak),
+    ' is not a majority: a network partition can cause split brain.');
+}
+
+function diagnoseMaintenance(present) {
+  const subset = present.filter(inMaintenance), single = subset.length === 1;
+  if (subset.length === 0) return null;
+  return diagnosis('draining', `maintenance ${namesOf(subset)}`, ...capitalize(describeMembers(subset)),
+    single ? ' is' : ' are', ' in maintenance',
+    ...single && subset[0].maintenance ? [': ', freeText(subset[0].maintenance)] : [], '.');
 }
 
 function diagnoseAgent() {

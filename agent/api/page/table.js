@@ -57,11 +57,21 @@ function makeRow() {
   const row = make('tr', '', ...columns.map((_, i) => make(i === 0 ? 'th' : 'td')));
   row.setAttribute('role', 'row');
   [...row.cells].forEach((cell, i) => cell.setAttribute('role', i === 0 ? 'rowheader' : 'cell'));
-  row.cells[0].append(make('bdi'));
+  row.cells[0].append(make('bdi'), make('small', 'quiet'));
+  /* On a phone, each cell shows the title of its column. */
+  [...row.cells].slice(1).forEach((cell, i) => {
+    cell.dataset.label = columns[i + 1].title;
+    cell.append(make('span'));
+  });
   return row;
 }
 
 function drawRow(row, member) {
-  columns.forEach((column, i) => setText(i === 0 ? row.cells[0].firstChild : row.cells[i], column.text(member)));
-  setClass(row.cells[1], `state ${member.status}`);
+  columns.forEach((column, i) => {
+    const text = column.text(member);
+    setText(row.cells[i].firstChild, text);
+    setClass(row.cells[i], text ? '' : 'empty');
+  });
+  setText(row.cells[0].lastChild, inMaintenance(member) ? 'in maintenance' : '');
+  setClass(row.cells[1].firstChild, `state ${member.status}`);
 }

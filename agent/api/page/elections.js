@@ -1,0 +1,29 @@
+/* The leader of each election. Elections without a leader come first. */
+
+const count = (number, noun) => `${number} ${noun}${number === 1 ? '' : 's'}`;
+const hasWeakQuorum = ({quorum, voters}) => quorum > 0 && 2 * quorum <= voters;
+const electionState = (election) => !election.leader ? 'failed' : hasWeakQuorum(election) ? 'suspect' : 'alive';
+
+/* "2 candidates among 3 voters, quorum 2". An agent knows the quorum only if it votes. */
+const describeVoters = ({can_lead: candidates, voters, quorum}) =>
+  `${count(candidates, 'live candidate')} among ${count(voters, 'voter')}${quorum ? `, quorum ${quorum}` : ''}`;
+
+function drawElections() {
+  const sorted = [...elections].sort((a, b) => stateOrder[electionState(a)] - stateOrder[electionState(b)]);
+  $('elections-section').hidden = elections.length === 0;
+  setText($('elections-title'), elections.length === 1 ? 'Leader' : 'Leaders');
+  reconcile($('elections'), sorted, ({name}) => name, makeElection, drawElection);
+}
+
+function makeElection({name}) {
+  return make('li', '', make('b', '', name ? make('bdi', '', name) : 'unnamed election'), make('p'));
+}
+
+function drawElection(item, election) {
+  const {leader} = election, state = electionState(election);
+  const details = `${describeVoters(election)}${hasWeakQuorum(election) ? ', which is not a majority' : ''}`;
+  setClass(item, `is-${state}`);
+  setClass(item.firstChild, `state ${state}`);
+  setContent(item.lastChild, [make('b', '', leader ? nameElement(leader) : 'no leader'), leader ? ' leads ' : ' ',
+    make('span', 'quiet', `· ${details}${leader ? ` · term ${leader.term}` : ''}`)]);
+}

@@ -1,0 +1,120 @@
+/* The services, each with its instances. Those with problems come first. */
+
+const MAX_PROBLEMS = 4;    /* instances that are listed per service, until the user asks for all */
+const MAX_NAMED = 9;       /* instances in use that are shown with a name, and as a plain dot */
+const MAX_DOTS = 200;
+
+/* By severity. `state` is the class of the mark. */
+const conditions = {
+  unreachable: {state: 'failed', count: 'on a failed member', plural: 'on failed members'},
+  failing: {state: 'failed', count: 'failing'},
+  starting: {state: 'left', count: 'starting'},
+  draining: {state: 'draining', count: 'draining'},
+  passing: {state: 'alive'},
+};
+const reasons = new Map();    /* why instances fail, by member address; each is an object by instance */
+const reasonPoll = {startedAt: 0, isPending: false};
+
+const inMaintenance = ({maintenance}) => typeof maintenance === 'string';
+const isInUse = ({condition}) => condition === 'passing';
+const instanceState = ({state, health}) => state === 'failing' && health === 'starting' ? 'starting' : state;
+
+/* A member with one instance of a service gives the reason under the name of the service. */
+function reasonOf({member, id, name}) {
+  const known = reasons.get(member.address) || {}, key = [id, name].find((text) => Object.hasOwn(known, text));
+  return key && known[key];
+}
+
+function listServices(present) {
+  const order = Object.keys(conditions);
+  const instances = present.flatMap((member) => (member.services || []).map((instance) =>
+    ({...instance, member, condition: member.status === 'failed' ? 'unreachable' : instanceState(instance)})));
+  const services = groupBy(instances, ({name}) => name.toLowerCase()).map(([name, all]) => {
+    const inUse = all.filter(isInUse), problems = all.filter((instance) => !isInUse(instance))
+      .sort((a, b) => order.indexOf(a.condition) - order.indexOf(b.condition));
+    const isFailing = problems.some(({condition}) => conditions[condition].state === 'failed');
+    return {name, inUse, problems, state: inUse.length === 0 ? 'failed' : isFailing ? 'suspect' : 'alive'};
+  });
+  return services.sort((a, b) => stateOrder[a.state] - stateOrder[b.state] ||
+    Math.sign(b.problems.length) - Math.sign(a.problems.length) || compare(sortKey(a.name), sortKey(b.name)));
+}
+
+/* "2 failing, 1 draining" */
+const countProblems = ({problems}) => groupBy(problems, ({condition}) => condition).map(([condition, {length}]) =>
+  `${length} ${length > 1 && conditions[condition].plural || conditions[condition].count}`).join(', ');
+
+/* Only its own member knows why an instance fails. All members answer a poll, so poll only while one fails. */
+async function pollReasons(services) {
+  const failing = services.flatMap(({problems}) => problems.filter(({condition}) => condition === 'failing'));
+  const interval = failing.every(reasonOf) ? viewPollInterval() : viewPollInterval() / 5;
+  if (failing.length === 0) reasons.clear();
+  if (failing.length === 0 || document.hidden || lostAt) return;
+  if (reasonPoll.isPending || Date.now() - reasonPoll.startedAt < interval) return;
+  Object.assign(reasonPoll, {startedAt: Date.now(), isPending: true});
+  const answers = await get('v1/reasons').catch(() => ({members: []}));
+  answers.members.forEach((answer) => answer.reasons && reasons.set(answer.address, answer.reasons));
+  reasonPoll.isPending = false;
+  drawSoon();
+}
+
+function drawServices(services) {
+  const rest = services.length - ui.services;
+  $('services-section').hidden = services.length === 0;
+  reconcile($('services'), services.slice(0, ui.services), ({name}) => name, makeService, drawService);
+  $('more-services').hidden = rest <= 0;
+  setText($('more-services'), `Show ${rest} more`);
+}
+
+function makeService({name}) {
+  const title = make('button'), more = make('button', 'more'), dots = make('div');
+  title.onclick = () => setSearch(`service=${name}`);
+  more.onclick = () => {
+    ui.expanded.add(name);
+    draw();
+  };
+  dots.setAttribute('aria-hidden', 'true');
+  return make('li', '', make('div', '', title), make('div', '', make('ul', 'problems'), more, dots));
+}
+
+const instanceKey = ({member, id, name}) => `${member.address} ${id || name}`;
+
+function drawService(item, service) {
+  const {name, state, inUse, problems} = service, [list, more, dots] = item.lastChild.children;
+  const shown = ui.expanded.has(name) ? problems : problems.slice(0, MAX_PROBLEMS);
+  const title = item.firstChild.firstChild, isNamed = inUse.length <= MAX_NAMED;
+  setClass(item, `is-${state}`);
+  setClass(title, `state ${state}`);
+  setContent(title, [make('bdi', '', name), `: ${inUse.length} of ${inUse.length + problems.length}`]);
+  reconcile(list, shown, instanceKey, () => make('li'), drawProblem);
+  more.hidden = shown.length === problems.length;
+  setText(more, `Show all: ${countProblems(service)}`);
+  setClass(dots, isNamed ? 'dots named' : 'dots');
+  const dotted = inUse.length <= MAX_DOTS ? inUse : [];
+  reconcile(dots, dotted, instanceKey, ({member}) => makeDot(member), (dot, instance) => {
+    const label = [nameOf(instance.member), ...instanceDetails(instance)].join(' ');
+    setClass(dot, `state ${instance.member.status}`);
+    if (dot.title !== sanitize(label)) dot.title = sanitize(label);
+    setText(dot, isNamed ? label : '');
+  });
+}
+
+/* The address and the tags, where the member's name does not identify the instance. */
+function instanceDetails({member, name, id, port, tags}) {
+  const hasSiblings = member.services.filter((other) => other.name === name).length > 1;
+  const place = (id || `${name}:${port}`).slice(name.length + 1);
+  return [...hasSiblings ? [place.includes(':') ? place : `:${place}`] : [], ...(tags || []).map((tag) => `(${tag})`)];
+}
+
+function explainProblem(instance) {
+  const {member, condition} = instance;
+  if (condition === 'unreachable') return ['member failed', ''];
+  if (condition === 'draining' && inMaintenance(member)) return ['in maintenance', member.maintenance];
+  return [condition, condition === 'failing' && reasonOf(instance) || ''];
+}
+
+function drawProblem(item, instance) {
+  const [what, why] = explainProblem(instance);
+  setClass(item, `state ${conditions[instance.condition].state}`);
+  setContent(item, [nameElement(instance.member), ' ', ...instanceDetails(instance).map((text) => `${text} `),
+    make('b', '', what), ...why ? [': ', freeText(why)] : []].map((part) => part.nodeType ? part : sanitize(part)));
+}

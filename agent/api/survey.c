@@ -1,0 +1,173 @@
+/* Routes that ask all members the same built-in query: for their views of the membership, and for the reasons why their
+ * instances fail. The answers are cached for a few seconds, so that many clients cause no more traffic than one. */
+#include "agent/api/api.h"
+#include "agent/api/requests.h"
+#include "agent/events/describe.h"
+#include "cli/memory.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+enum {
+    TICK_MS = 100,
+    ANSWER_MS = 3000,  /* how long members can answer */
+    ANSWER_TICKS = 40, /* after these ticks, respond without waiting for the end of the query */
+    KEPT_TICKS = 50,
+    REQUESTS_MAX = 64,
+    VIEW_LENGTH = 16
+};
+
+struct survey_kind {
+    const char *query;
+    const char *field; /* of each member in the response */
+    json_t *(*describe)(const struct selkie_node_reply *reply);
+};
+
+struct survey {
+    struct survey *next;
+    struct agent *agent;
+    const struct survey_kind *kind;
+    uv_timer_t timer;
+    uint64_t query;
+    json_t *members;
+    struct http_request *requests[REQUESTS_MAX]; /* pending */
+    size_t request_count;
+    unsigned ticks;
+    bool is_complete;
+};
+
+/* ---- Life cycle ---- */
+
+static void free_survey(uv_handle_t *timer) {
+    struct survey *survey = timer->data;
+    json_decref(survey->members);
+    free(survey);
+}
+
+static void end_survey(struct survey *survey) {
+    struct survey **at = &survey->agent->surveys;
+    while (*at != survey) {
+        at = &(*at)->next;
+    }
+    *at = survey->next;
+    uv_close((uv_handle_t *)&survey->timer, free_survey);
+}
+
+static void respond_with_answers(const struct survey *survey, struct http_request *request) {
+    json_t *object = json_object();
+    json_put(object, "members", json_incref(survey->members));
+    respond(request, 200, object);
+}
+
+static void complete_survey(struct survey *survey) {
+    survey->is_complete = true;
+    survey->ticks = 0;
+    for (size_t i = 0; i < survey->request_count; i++) {
+        respond_with_answers(survey, survey->requests[i]);
+    }
+    survey->request_count = 0;
+}
+
+static void on_tick(uv_timer_t *timer) {
+    struct survey *survey = timer->data;
+    bool is_leaving = survey->agent->is_leaving;
+    survey->ticks++;
+    if (!survey->is_complete && (survey->ticks == ANSWER_TICKS || is_leaving)) {
+        complete_survey(survey);
+    }
+    if (survey->is_complete && (survey->ticks == KEPT_TICKS || is_leaving)) {
+        end_survey(survey);
+    }
+}
+
+/* Returns 0 or an error of the node. The survey is in the list first, because this agent answers at once. */
+static int start_survey(struct agent *agent, const struct survey_kind *kind, struct survey **started) {
+    struct selkie_node_query query = {
+        .struct_size = sizeof query, .name = kind->query, .timeout_us = SELKIE_MS(ANSWER_MS)};
+    struct survey *survey = memory_zeroed(1, sizeof *survey);
+    *survey = (struct survey){.next = agent->surveys, .agent = agent, .kind = kind, .members = json_array()};
+    *started = agent->surveys = survey;
+    (void)uv_timer_init(&agent->loop, &survey->timer);
+    survey->timer.data = survey;
+    (void)uv_timer_start(&survey->timer, on_tick, TICK_MS, TICK_MS);
+    int failed = selkie_node_send_query(agent->member.node, &query, &survey->query);
+    if (failed != 0) {
+        end_survey(survey);
+    }
+    return failed;
+}
+
+bool survey_replied(struct agent *agent, const struct selkie_node_reply *reply) {
+    struct survey *survey = agent->surveys;
+    struct selkie_node_member member;
+    while (survey != NULL && (survey->is_complete || survey->query != reply->query)) {
+        survey = survey->next;
+    }
+    if (survey == NULL) {
+        return false;
+    }
+    if (reply->kind == SELKIE_REPLY_END) {
+        complete_survey(survey);
+        return true;
+    }
+    bool is_known = selkie_node_find(agent->member.node, &reply->member, &member);
+    json_t *object = json_object();
+    json_put(object, "name", json_text(is_known ? member.name : ""));
+    json_put(object, "address", describe_address(&reply->member));
+    json_put(object, survey->kind->field,
+             reply->kind == SELKIE_REPLY_ANSWER ? survey->kind->describe(reply) : json_null());
+    json_put(object, "answered", json_boolean(reply->kind != SELKIE_REPLY_SILENT));
+    json_append(survey->members, object);
+    return true;
+}
+
+static void serve_survey(struct agent *agent, const struct survey_kind *kind, struct http_request *request) {
+    struct survey *survey = agent->surveys;
+    while (survey != NULL && survey->kind != kind) {
+        survey = survey->next;
+    }
+    int failed = survey == NULL ? start_survey(agent, kind, &survey) : 0;
+    if (failed != 0) {
+        respond_error(request, status_of(failed), selkie_node_strerror(failed));
+    } else if (survey->is_complete) {
+        respond_with_answers(survey, request);
+    } else if (survey->request_count < REQUESTS_MAX) {
+        survey->requests[survey->request_count++] = request;
+    } else {
+        respond_error(request, 503, "too many requests of this kind are pending");
+    }
+}
+
+/* ---- The routes ----
+ *
+ * A member whose version is not known yet may pass the query to its handlers, which may answer anything. */
+
+static json_t *describe_view(const struct selkie_node_reply *reply) {
+    bool is_view = reply->answer_size == VIEW_LENGTH && strspn(reply->answer, "0123456789abcdef") == VIEW_LENGTH;
+    return is_view ? json_bytes(reply->answer, reply->answer_size) : json_null();
+}
+
+void get_views(struct agent *agent, struct http_request *request) {
+    static const struct survey_kind views = {"selkie:view", "view", describe_view};
+    serve_survey(agent, &views, request);
+}
+
+/* Each line is "web: connection refused", or starts with "web:8080" if the member has several instances of web. */
+static json_t *describe_reasons(const struct selkie_node_reply *reply) {
+    json_t *reasons = json_object();
+    char *text = memory_copy_part(reply->answer_size > 0 ? reply->answer : "", reply->answer_size), *rest;
+    for (char *line = strtok_r(text, "\n", &rest); line != NULL; line = strtok_r(NULL, "\n", &rest)) {
+        char *separator = strstr(line, ": ");
+        if (separator != NULL) {
+            *separator = '\0';
+            (void)json_object_set_new(reasons, line, json_text(separator + 2)); /* refuses a key that is not UTF-8 */
+        }
+    }
+    free(text);
+    return reasons;
+}
+
+void get_reasons(struct agent *agent, struct http_request *request) {
+    static const struct survey_kind reasons = {"selkie:services", "reasons", describe_reasons};
+    serve_survey(agent, &reasons, request);
+}
