@@ -20,12 +20,28 @@ groups:
             The member does not respond to probes. Restart it. If its machine is gone for good, run
             `selkie force-leave {{ $labels.address }}`.
 
+      # Each agent reports only its own instances, so scrape all agents.
+      - alert: SelkieServiceDown
+        expr: >-
+          count by (job, service) (selkie_service_state)
+          unless count by (job, service) (selkie_service_state{state="passing"})
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: 'the service {{ $labels.service }} has no instance in use'
+          description: >-
+            All instances are failing, starting or draining. Run `selkie services --name {{ $labels.service }}` to see
+            why, and `selkie undrain` where an instance was left draining.
+
+      # Agents of version 0.2 have only selkie_service_state.
       - alert: SelkieServiceFails
-        expr: selkie_service_state{state="failing"} == 1
+        expr: >-
+          selkie_instance_state{state="failing"} == 1
+          or (selkie_service_state{state="failing"} == 1 unless on (job, instance, service) selkie_instance_state)
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: 'the service {{ $labels.service }} on {{ $labels.instance }} is failing its health check'
+          summary: 'the service {{ or $labels.id $labels.service }} on {{ $labels.instance }} is failing its health check'
           description: Run `selkie services --state failing` to see the reason.
 
       - alert: SelkieAgentDown
@@ -66,37 +82,60 @@ groups:
             No agent is running at that address, or the agent has a different key or cluster name. Start the agent, or
             remove the seed from the `join` setting and reload the agents.
 
+      # The next three alerts fire per election. A named election has the label `election`, and the unnamed one has none.
       - alert: SelkieNoLeader
-        expr: max by (job) (selkie_leader_term) == 0 and max by (job) (selkie_leader_candidates) > 0
+        expr: >-
+          (max by (job) (selkie_leader_term) == 0
+          and max by (job) (selkie_leader_voters or selkie_leader_candidates) > 0)
+          or (max by (job, election) (selkie_election_term) == 0
+          and max by (job, election) (selkie_election_voters) > 0)
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: the cluster has no leader
-          description: Run `selkie leader` to see the reason. If the quorum is lost, restart the failed voters.
+          summary: 'the {{ with $labels.election }}election {{ . }}{{ else }}cluster{{ end }} has no leader'
+          description: >-
+            Run `selkie leader{{ with $labels.election }} {{ . }}{{ end }}` to see the reason. If the quorum is lost,
+            restart the failed voters. Otherwise all candidates may be unhealthy or in maintenance.
 
       # During a failover, the latest scrapes can show both the old and the new leader.
       - alert: SelkieTwoLeaders
-        expr: count by (job) (selkie_leader == 1 and selkie_leader offset 1m == 1) > 1
+        expr: >-
+          count by (job) (selkie_leader == 1 and selkie_leader offset 1m == 1) > 1
+          or count by (job, election) (selkie_election_leader == 1 and selkie_election_leader offset 1m == 1) > 1
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: 'the cluster has {{ $value }} leaders (split brain)'
+          summary: >-
+            the {{ with $labels.election }}election {{ . }}{{ else }}cluster{{ end }} has {{ $value }} leaders (split
+            brain)
           description: >-
             There is a network partition, or some agents have a different key or cluster name. Set `quorum` to a
-            majority of the voters (the agents with `lead`), so that only one side can elect a leader.
+            majority of the voters, so that only one side can elect a leader.
 
       # A voter that restarts at another address counts twice for some seconds.
       - alert: SelkieQuorumTooSmall
         expr: >-
-          count by (job) (selkie_leader_voter == 1 and 2 * selkie_leader_quorum <= selkie_leader_voters)
-          and max by (job) (selkie_leader_quorum) > 0
+          (count by (job) (selkie_leader_voter == 1 and 2 * selkie_leader_quorum <= selkie_leader_voters)
+          and max by (job) (selkie_leader_quorum) > 0)
+          or (count by (job, election)
+          (selkie_election_voter == 1 and 2 * selkie_election_quorum <= selkie_election_voters)
+          and max by (job, election) (selkie_election_quorum) > 0)
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: '{{ $value }} voters have a quorum that is not a majority, so a network partition can cause split brain'
+          summary: >-
+            {{ $value }} voters{{ with $labels.election }} of the election {{ . }}{{ end }} have a quorum that is not a
+            majority, so a network partition can cause split brain
           description: >-
-            Set `quorum` to more than half of `selkie_leader_voters` on all agents with `lead`. If a failed voter is gone for
-            good, run `selkie force-leave` for it.
+            Set `quorum` to more than half of the voters, on all of them. If a failed voter is gone for good, run
+            `selkie force-leave` for it.
+
+      - alert: SelkieLeaderFails
+        expr: increase(selkie_election_failures_total[15m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} stepped down as the leader of {{ $labels.election }} after a failure'
+          description: Its service, its start handler or its command failed. The agent's log says which.
 
       - alert: SelkieMembersFlap
         expr: max by (job) (increase(selkie_members_flapped_total[1h])) > 3

@@ -54,6 +54,73 @@ tests:
         eval_time: 30m
         exp_samples: [{labels: '{alertname="SelkieTwoLeaders"}', value: 1}]
 
+  - name: all voters of the unnamed election are in maintenance
+    interval: 1m
+    input_series:
+      - {series: 'selkie_leader_term{instance="a"}', values: 0x9}
+      - {series: 'selkie_leader_candidates{instance="a"}', values: 0x9}
+      - {series: 'selkie_leader_voters{instance="a"}', values: 3x9}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples: [{labels: '{alertname="SelkieNoLeader"}', value: 1}]
+
+  - name: each named election has its own alerts, beside a healthy one and without an unnamed one
+    interval: 1m
+    input_series:
+      - {series: 'selkie_leader_term{instance="a"}', values: 0x9}
+      - {series: 'selkie_leader_voters{instance="a"}', values: 0x9}
+      - {series: 'selkie_election_term{election="good", instance="a"}', values: 7x9}
+      - {series: 'selkie_election_leader{election="good", instance="a"}', values: 1x9}
+      - {series: 'selkie_election_voter{election="good", instance="a"}', values: 1x9}
+      - {series: 'selkie_election_voters{election="good", instance="a"}', values: 3x9}
+      - {series: 'selkie_election_quorum{election="good", instance="a"}', values: 2x9}
+      - {series: 'selkie_election_failures_total{election="good", instance="a"}', values: 1x9}
+      - {series: 'selkie_election_term{election="db", instance="a"}', values: 0x9}
+      - {series: 'selkie_election_voters{election="db", instance="a"}', values: 3x9}
+      - {series: 'selkie_election_failures_total{election="db", instance="a"}', values: 0 1x8}
+      - {series: 'selkie_election_leader{election="cron", instance="a"}', values: 1x9}
+      - {series: 'selkie_election_leader{election="cron", instance="b"}', values: 1x9}
+      - {series: 'selkie_election_voter{election="cron", instance="b"}', values: 1x9}
+      - {series: 'selkie_election_voters{election="cron", instance="b"}', values: 4x9}
+      - {series: 'selkie_election_quorum{election="cron", instance="b"}', values: 2x9}
+    promql_expr_test:
+      - expr: count by (alertname, election) (ALERTS{alertstate="firing"})
+        eval_time: 8m
+        exp_samples:
+          - {labels: '{alertname="SelkieNoLeader", election="db"}', value: 1}
+          - {labels: '{alertname="SelkieLeaderFails", election="db"}', value: 1}
+          - {labels: '{alertname="SelkieTwoLeaders", election="cron"}', value: 1}
+          - {labels: '{alertname="SelkieQuorumTooSmall", election="cron"}', value: 1}
+    alert_rule_test:
+      - eval_time: 8m
+        alertname: SelkieNoLeader
+        exp_alerts:
+          - exp_labels: {severity: critical, election: db}
+            exp_annotations:
+              summary: the election db has no leader
+              description: >-
+                Run `selkie leader db` to see the reason. If the quorum is lost, restart the failed voters. Otherwise
+                all candidates may be unhealthy or in maintenance.
+
+  - name: all instances of one service are draining, and one of two instances on a machine fails
+    interval: 1m
+    input_series:
+      - {series: 'selkie_service_state{service="web", state="draining", instance="a"}', values: 1x9}
+      - {series: 'selkie_service_state{service="web", state="draining", instance="b"}', values: 1x9}
+      - {series: 'selkie_service_state{service="api", state="passing", instance="a"}', values: 1x9}
+      - {series: 'selkie_instance_state{service="api", id="api:1", state="passing", instance="a"}', values: 1x9}
+      - {series: 'selkie_instance_state{service="api", id="api:2", state="failing", instance="a"}', values: 1x9}
+      - {series: 'selkie_service_state{service="api", state="failing", instance="b"}', values: 1x9}
+      - {series: 'selkie_instance_state{service="api", id="api:3", state="failing", instance="b"}', values: 1x9}
+    promql_expr_test:
+      - expr: count by (alertname, service, id) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples:
+          - {labels: '{alertname="SelkieServiceDown", service="web"}', value: 1}
+          - {labels: '{alertname="SelkieServiceFails", service="api", id="api:2"}', value: 1}
+          - {labels: '{alertname="SelkieServiceFails", service="api", id="api:3"}', value: 1}
+
   - name: three voters with a quorum of 2 are four for a moment, then for good, and then the quorum is raised
     interval: 1m
     input_series:
@@ -130,6 +197,7 @@ tests:
         eval_time: 20m
         exp_samples:
           - {labels: '{alertname="SelkieServiceFails"}', value: 1}
+          - {labels: '{alertname="SelkieServiceDown"}', value: 1}
           - {labels: '{alertname="SelkieAgentDown"}', value: 1}
           - {labels: '{alertname="SelkieHeldForFailed"}', value: 1}
           - {labels: '{alertname="SelkieSeedSilent"}', value: 1}
