@@ -95,6 +95,8 @@ trusted-network no
     yield "flags-errors", b"f" + RESTART.join(errors).encode("latin-1")
     variables = "SELKIE_TAG=a=1,b=2,\nSELKIE_JOIN=a,b\nSELKIE_SERVICE=web:1, db:2\nSELKIE_ON=event=true\nPATH=/bin::/x"
     yield "environment", b"e" + RESTART.join((variables, "SELKIE_TAG=x", "SELKIE_KEY=")).encode()
+    overrides = ("--name\na\n--name\nb\n--tag\na=1\n--tag\na=2", "--quorum\n1\n--quorum\n2")
+    yield "flags-overrides", b"f" + RESTART.join(overrides).encode()
     tokens = ("0123456789abcdef\n", "short", "two words that are long", "00" * 32, "01" * 32)
     yield "tokens", b"t" + RESTART.join(tokens).encode()
     yield "too-many-services", b"cservice " + ",".join(f"s{number}:1" for number in range(101)).encode()
@@ -202,6 +204,7 @@ def requests() -> Seeds:
     for number, answer in enumerate(("silent: <10.0.0.1:7946 10.0.0.9:1", "silent: x", "0123456789abcdef")):
         asked = request("GET", "reachability?from=all") + b"---\n" + request("GET", "views")
         yield f"answer-{number}", b"4" + answer.encode() + b"---\n" + asked
+    yield "reasons", b"4web:80: refused\n\xff: x\nnone---\n" + b"---\n".join(2 * [request("GET", "reasons")])
     own, other, failed = (bytes([10, 0, 0, number, 0x1F, 0x0A, 0, 0, 0, 0, 0, 1]) for number in (1, 2, 3))
     announce = b"5\6\0" + other + b"\0\0" + own
     gossip = b"5\x08\0" + other + b"\0\0" + own + b"\0\1\2" + failed + b"\0\0"
@@ -230,6 +233,9 @@ def requests_over_tcp() -> Seeds:
     paths = ("/metrics", "/healthz", "/v1/members")
     others = (get("2", "/v1/leave", host, method="POST"), get("2", "/none", host), get("2", "/", host))
     yield "tcp-routes", b"---\n".join((*(get("3", path, host) for path in paths), *others))
+    sites = ("Sec-Fetch-Site: cross-site \t", "Origin: null", "Origin: http://localhost", "User-Agent: Mozilla/5")
+    password = f"Authorization: {given[2]}"
+    yield "tcp-sites", b"---\n".join(get("1", "/v1/reasons", host, password, field) for field in sites)
     resumed = (get("2", "/v1/events", host, f"Last-Event-ID: {text}") for text in ("1-0", "-", "x"))
     event = b'POST /v1/event HTTP/1.1\r\nContent-Length: 13\r\n\r\n{"name": "a"}'
     yield "tcp-events", b"---\n".join((event, *resumed))
