@@ -191,6 +191,10 @@ static int validate(const struct command *command, struct command_line line, str
     for (size_t i = 0; i < origins.notice_count; i++) {
         const struct notice *notice = &origins.notices[i];
         fprintf(stderr, "selkie validate: %s: %s\n", log_level_names[notice->level], notice->message.text);
+        if (notice->level == SELKIE_LOG_ERROR && code == EXIT_SUCCESS) {
+            error_set(error, "the agent would start, but not all of its settings would work");
+            code = EXIT_FAILURE;
+        }
     }
     if (code == EXIT_SUCCESS && agent.options.help) {
         help_print_command(stdout, command, &agent_settings);

@@ -158,6 +158,11 @@ class Validate(Files):
             self.assertEqual(code, 1)
             self.assertRegex(err, r"^a.conf:3: the [a-z ]+ /missing cannot run: no such file")
 
+    def test_it_fails_for_an_error_that_the_agent_only_logs(self):
+        code, err = self.validate(self.write("a.conf", "on event=true | true"))
+        self.assertEqual(code, 1)
+        self.assertRegex(err, "^error: a.conf:1: the handler true: .*sh -c")
+
     def test_it_has_no_side_effects_beside_a_running_agent(self):
         listener = self.enterContext(socket.socket(socket.AF_INET, socket.SOCK_DGRAM))
         listener.bind(("127.0.0.1", 0))
