@@ -43,10 +43,11 @@ static bool has_suffix(const char *path) {
 static bool add_entry(struct config_paths *paths, const char *path, struct origins *origins, struct error *error) {
     struct stat about;
     struct error message;
-    if (has_suffix(path) && stat(path, &about) != 0) {
+    bool is_wanted = has_suffix(path);
+    if (is_wanted && stat(path, &about) != 0) {
         return error_set(error, "%s: %s", path, strerror(errno));
     }
-    if (has_suffix(path) && S_ISREG(about.st_mode)) {
+    if (is_wanted && S_ISREG(about.st_mode)) {
         add_file(paths, path, &about, true);
     } else {
         error_set(&message, "%s is skipped: only files named *" SUFFIX " are read", path);
