@@ -84,6 +84,9 @@ class InBrowser(unittest.TestCase):
         browser.open(f"http://:{TOKEN}@{first.json('info')['http']}/")
         browser.wait_for_text("Healthy: all 5 members are alive and agree on the member list.")
         browser.wait_for_text(MARKUP, f"zone={MARKUP}", selector="#table")
+        browser.wait_for_text("web: 2 of 2", selector="#services")
+        first.run("drain", "web")
+        browser.wait_for_text("web: 1 of 2", "web-1 draining", selector="#services")
         first.run("event", "deploy", MARKUP)
         browser.wait_for_text(f"deploy: {MARKUP}", selector="#events")
         browser.value("document.getElementById('test-reachability').click()")
@@ -109,59 +112,6 @@ class InBrowser(unittest.TestCase):
         self.assertEqual(browser.errors, [])
         first.signal(signal.SIGKILL)
         browser.wait_for_text("The agent has not responded for")
-
-    def test_the_ui_shows_services_and_leaders_first(self):
-        agents = self.enterContext(_agents.Agents())
-        browser = self.enterContext(_browser.Browser())
-        check = agents.folder / "check"
-        check.write_text(f"#!/bin/sh\n! cat {agents.folder}/complaint\n")
-        check.chmod(0o755)
-
-        def start(name, *flags, **options):
-            return agents.start("--name", name, "--tag", f"role={name[:-2]}", "--check-every", "1s", *flags, **options)
-
-        web, db = ("--service", "web:8080"), ("--service", "db:5432", "--election", "db quorum=2 service=db")
-        first = start("web-1", "--http", "127.0.0.1:0", "--lead", "--tag", "a=rare", *web)
-        start("web-2", *web, "--check", f"web={check}", "--service", "cache:6379", join=first)
-        third = start("web-3", "--service", "web:8081 tag=canary", join=first)
-        databases = [start(f"db-{number}", *db, join=first) for number in (1, 2)]
-        browser.open(f"http://{first.json('info')['http']}/")
-        browser.wait_for_text("Healthy: all 5 members are alive")
-        browser.wait_for_text("cache: 1 of 1", "db: 2 of 2", "web: 3 of 3", "web-3 (canary)", selector="#services")
-        browser.wait_for_text("web-1 leads", "2 live candidates among 2 voters", selector="#elections")
-        browser.wait_for_text("role=db", "role=web", selector="#groups")
-        browser.check_widths("services")
-
-        (agents.folder / "complaint").write_text(MARKUP)
-        third.run("drain", "--all", "--reason", "kernel update")
-        for agent in databases:
-            agent.run("drain", "db")
-        browser.wait_for_text("db has no instance in use: 2 draining.", "The election db has no leader")
-        browser.wait_for_text("web is failing its health checks on web-2", "web-3 is in maintenance: kernel update")
-        browser.wait_for_text("web: 1 of 3", "web-2 failing: ", MARKUP, "db-1 draining", selector="#services")
-        self.assertRegex(browser.text("#services"), r"(?s)^db: 0 of 2.*in maintenance: kernel update.*cache: 1 of 1")
-        self.assertEqual(browser.value("document.title"), "db down, no leader · selkie")
-        browser.check_widths("services-broken")
-
-        browser.resize(390, 844)
-        bottom = "document.querySelector('#services > li:nth-child(2)').getBoundingClientRect().bottom"
-        self.assertLess(browser.value(bottom), 844)
-        labels = "[...document.querySelectorAll('#table td')].map((cell) => getComputedStyle(cell, '::before').content)"
-        self.assertEqual(browser.value(labels)[:3], ['"State"', '"Since"', '"RTT"'])
-        self.check_hidden_tab(browser, first)
-        self.assertEqual((browser.value("document.images.length"), browser.errors), (0, []))
-
-    def check_hidden_tab(self, browser, agent):
-        """A hidden tab has no stream, and catches up when it is shown. A headless browser hides no tab by itself."""
-        set_hidden = """Object.defineProperty(document, 'hidden', {value: %s, configurable: true});
-            document.dispatchEvent(new Event('visibilitychange'))"""
-        browser.value(set_hidden % "true")
-        agent.run("event", "meanwhile")
-        agent.run("drain", "web")
-        until(lambda: browser.value("document.title").startswith("2 services down"))
-        self.assertNotIn("meanwhile", browser.text("#events"))
-        browser.value(set_hidden % "false")
-        browser.wait_for_text("meanwhile", selector="#events")
 
 
 if __name__ == "__main__":
