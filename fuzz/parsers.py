@@ -40,6 +40,7 @@ WHOLE_FILES = {
     "src/node/members/instance_list.c": "the instances in member data",
     "src/node/snapshot/snapshot.c": "snapshots",
     "src/node/members/tags.c": "member data",
+    "src/node/members/tag_strings.c": "names and tags",
     "src/uv/hosts.c": "what exec: seeds print",
     "agent/settings/address_text.c": "addresses and seeds in settings and requests",
     "agent/api/api.c": "routes",

@@ -2,7 +2,8 @@
 
 #include <string.h>
 
-#include "node/members/tags.h"
+#include "node/members/sections.h"
+#include "node/members/tag_strings.h"
 
 /* Flags that say which optional fields an entry has. The lower four bits are the flags of service_list.h. */
 enum { HAS_IPV4 = 16, HAS_IPV6 = 32, HAS_WEIGHT = 64, HAS_TAGS = 128 };

@@ -3,13 +3,11 @@
 #include <string.h>
 
 #include "base/panic.h"
-#include "base/utf8.h"
 #include "node/core/state.h"
 #include "node/members/services.h"
 
 enum {
     VERSION = 1,
-    NAME_SIZE_MAX = 255,
     KNOWS_EVENTS = 1, /* always set, and never read */
     KNOWS_RECEIVERS = 2,
     KNOWS_MESSAGES = 4, /* its program takes them */
@@ -20,30 +18,11 @@ enum {
     RUNS_NO_JOBS = 64     /* negative, because agents of version 0.2 have no flag that says that they do */
 };
 
-/* ---- Text: UTF-8 without control characters, so that it is safe to log and display ---- */
-
-bool tags_is_text(const char *text) {
-    const unsigned char *at = (const unsigned char *)text, *end = at + strlen(text);
-    while (at < end) {
-        uint32_t character;
-        size_t size = utf8_take(at, (size_t)(end - at), &character);
-        if (size == 0 || character < ' ' || (character >= 0x7f && character < 0xa0)) {
-            return false;
-        }
-        at += size;
-    }
-    return true;
-}
-
-bool tags_is_name(const char *name) {
-    return strlen(name) <= NAME_SIZE_MAX && tags_is_text(name);
-}
+/* ---- Reading ---- */
 
 static bool is_tag(const char *tag) {
     return tags_is_text(tag) && tag[0] != '=' && strchr(tag, '=') != NULL;
 }
-
-/* ---- Reading ---- */
 
 static const char *next_string(const char *text) {
     return text + strlen(text) + 1;
@@ -150,27 +129,6 @@ bool tags_accept_answers(const void *data, size_t size) {
 /* A member whose flags we do not have lacks KNOWS_RECEIVERS, and so owns no jobs. */
 bool tags_run_jobs(const void *data, size_t size) {
     return (tags_read(data, size).flags & (KNOWS_RECEIVERS | KNOWS_MESSAGES | RUNS_NO_JOBS)) == KNOWS_RECEIVERS;
-}
-
-bool tags_match(const struct selkie_node_member *member, const char *wanted) {
-    size_t size = strlen(wanted);
-    for (const char *tag = member->tags; *tag != '\0'; tag = next_string(tag)) {
-        if (strcmp(tag, wanted) == 0 ||
-            (strchr(wanted, '=') == NULL && strncmp(tag, wanted, size) == 0 && tag[size] == '=')) {
-            return true;
-        }
-    }
-    return false;
-}
-
-const char *selkie_node_tag(const struct selkie_node_member *member, const char *key) {
-    size_t size = strlen(key);
-    for (const char *tag = member->tags; *tag != '\0'; tag = next_string(tag)) {
-        if (strncmp(tag, key, size) == 0 && tag[size] == '=') {
-            return tag + size + 1;
-        }
-    }
-    return NULL;
 }
 
 /* ---- Our own ---- */

@@ -7,17 +7,10 @@
 #ifndef SELKIE_NODE_MEMBERS_TAGS_H
 #define SELKIE_NODE_MEMBERS_TAGS_H
 
+#include "node/members/sections.h"
+#include "node/members/tag_strings.h"
 #include "selkie/bytes.h"
 #include "selkie/node.h"
-
-enum data_section {
-    SECTION_INSTANCES = 1, /* instance_list.h */
-    SECTION_ELECTIONS = 2,
-    SECTION_AVAILABILITY = 3, /* messages/availability.h */
-    SECTION_LAST = SECTION_AVAILABILITY
-};
-
-enum { SECTION_HEADER_SIZE = 3 };
 
 /* What the data of a member says about leading. */
 struct candidacy {
@@ -64,15 +57,6 @@ bool tags_know_requests(const void *data, size_t size);
 
 /* Returns true if the member with this data can own jobs. */
 bool tags_run_jobs(const void *data, size_t size);
-
-/* Returns true if the member has this tag: `role=web`, or `role` for any value. */
-bool tags_match(const struct selkie_node_member *member, const char *wanted);
-
-/* Returns true if this is UTF-8 without control characters. */
-bool tags_is_text(const char *text);
-
-/* Returns true if this is a valid name. */
-bool tags_is_name(const char *name);
 
 /* Publishes the initial data: the name, and no tags. Returns 0 or NO_MEMORY. */
 int tags_init(selkie_node *node, const char *name, bool runs_jobs);

@@ -1,0 +1,45 @@
+#include "node/members/tag_strings.h"
+
+#include <string.h>
+
+#include "base/utf8.h"
+
+enum { NAME_SIZE_MAX = 255 };
+
+bool tags_is_text(const char *text) {
+    const unsigned char *at = (const unsigned char *)text, *end = at + strlen(text);
+    while (at < end) {
+        uint32_t character;
+        size_t size = utf8_take(at, (size_t)(end - at), &character);
+        if (size == 0 || character < ' ' || (character >= 0x7f && character < 0xa0)) {
+            return false;
+        }
+        at += size;
+    }
+    return true;
+}
+
+bool tags_is_name(const char *name) {
+    return strlen(name) <= NAME_SIZE_MAX && tags_is_text(name);
+}
+
+bool tags_match(const struct selkie_node_member *member, const char *wanted) {
+    size_t size = strlen(wanted);
+    for (const char *tag = member->tags; *tag != '\0'; tag += strlen(tag) + 1) {
+        if (strcmp(tag, wanted) == 0 ||
+            (strchr(wanted, '=') == NULL && strncmp(tag, wanted, size) == 0 && tag[size] == '=')) {
+            return true;
+        }
+    }
+    return false;
+}
+
+const char *selkie_node_tag(const struct selkie_node_member *member, const char *key) {
+    size_t size = strlen(key);
+    for (const char *tag = member->tags; *tag != '\0'; tag += strlen(tag) + 1) {
+        if (strncmp(tag, key, size) == 0 && tag[size] == '=') {
+            return tag + size + 1;
+        }
+    }
+    return NULL;
+}
