@@ -24,7 +24,7 @@ selkie_test_set(test 600 release/install/make)
 selkie_test_set(install 1800 release/install/.* release/python/slow_.* release/shape/amalgamation)
 selkie_test_set(fuzz 1800 release/fuzz/coverage clang/fuzz/smoke_.*)
 selkie_test_set(swarm 1800 release/.*swarm/more_seeds release/model/.*)
-set(large cluster/test_scale examples/test_simulated_cache)
+set(large lab/test_help cluster/test_scale examples/test_simulated_cache)
 list(JOIN large "|" large)
 selkie_test_set(large 1800 "release/(${large}|leader_model/slow_.*|bench/.*)"
     "release/convergence/large_(burst|restart)")
@@ -32,17 +32,31 @@ selkie_test_set(manual 7200 ".*/(${large}|convergence/large_.*)") # too slow in 
 
 # ---- make check and make test ----
 
-# A test runs in one build: with sanitizers, which find most, or optimised if it computes for long.
+# Simulations that take many times as long with sanitizers. `make test` runs them optimised, and `make slow` with
+# sanitizers.
+set(simulations
+    cluster/test_refusals faults/test_allocation faults/test_fixed_memory faults/test_timers sim/conform/test_conform
+    node/events/test_events node/events/test_propagation node/join/test_lan node/join/test_leave node/join/test_move
+    node/join/test_outage node/join/test_seeds node/join/test_start node/keys/test_keys node/members/test_changes
+    node/messages/test_messages node/messages/test_storm node/queries/test_key_query node/snapshot/test_snapshot
+    node/transport/test_replay node_swarm/first_seeds)
+foreach(test IN LISTS simulations)
+    selkie_test_set(test 900 release/${test})
+    selkie_test_set(sanitizers 1800 asan/${test})
+    selkie_test_set(manual 900 clang/${test})
+endforeach()
+selkie_test_set(sanitizers 1800 asan/model/.*)
+
+# Each other test runs in one build: with sanitizers, which find most, or optimised if it computes for long.
 set(optimised
     cluster/test_codecs cluster/test_waiting convergence/.*
     examples/test_guide examples/test_poll40 examples/test_simulator examples/test_tuning examples/test_udp_agent
-    lab/pages lab/test_help lab/test_program node/.*test_event_delivery node/.*test_owner_changes sim_node/test_nodes)
+    lab/pages lab/test_program node/.*test_event_delivery node/.*test_owner_changes sim_node/test_nodes)
 foreach(test IN LISTS optimised)
     selkie_test_set(test 900 release/${test})
     selkie_test_set(manual 900 "(asan|clang)/${test}")
 endforeach()
-selkie_test_set(test 900 asan/agent/test_troubles asan/faults/test_allocation asan/node/.*test_memory
-    asan/node_swarm/first_seeds)
+selkie_test_set(test 900 asan/agent/test_troubles asan/node/.*test_memory)
 selkie_test_set(check 600 asan/.*)
 selkie_test_set(manual 300
     "release/(agent|base|cli|cluster|codec|engine|examples|faults|lab|node|parts|sim.*|thread|upgrade|uv)/.*"
