@@ -42,7 +42,7 @@ static void set_round(const char *value) {
     assert_int_equal(selkie_node_set_tag(network.members[0].node, "round", value), 0);
 }
 
-/* Rules: P31.43 */
+/* Rules: P31.47 */
 static void each_change_of_tags_is_reported_once(void **state) {
     (void)state;
     form(12, 1, 1);
@@ -56,7 +56,7 @@ static void each_change_of_tags_is_reported_once(void **state) {
     network_free(&network);
 }
 
-/* Rules: P31.43 */
+/* Rules: P31.47 */
 static void a_partition_or_a_pause_changes_no_tags(void **state) {
     (void)state;
     form(12, 1, 2);
@@ -84,7 +84,7 @@ static void count_names(struct member *member, enum selkie_node_change change) {
 }
 
 /* The data takes seconds to arrive: it is large, and the network is slow and lossy. */
-/* Rules: P31.42 */
+/* Rules: P31.46 */
 static void all_members_join_with_their_names(void **state) {
     (void)state;
     form(100, 15, 3);
@@ -118,7 +118,7 @@ static void hear(enum selkie_state said, uint16_t incarnation) {
     assert_int_equal(selkie_apply_many(network.members[0].node->engine, &member, 1, false), 0);
 }
 
-/* Rules: P31.42 */
+/* Rules: P31.46 */
 static void a_suspicion_waits_for_the_name_too(void **state) {
     (void)state;
     for (int refuted = 0; refuted < 2; refuted++) {
@@ -192,7 +192,7 @@ static void disturb(unsigned member, unsigned how) {
     }
 }
 
-/* Rules: P31.45, P31.47 */
+/* Rules: P31.49, P31.51 */
 static void the_changes_add_up_to_the_list_even_after_a_lack_of_memory(void **state) {
     (void)state;
     static const struct selkie_allocator allocator = {.struct_size = sizeof allocator, .resize = resize};
@@ -245,7 +245,7 @@ static void force_leave_without_memory(void) {
     assert_true(network.members[0].node->changes.has_gaps);
 }
 
-/* Rules: P31.45, P31.47 */
+/* Rules: P31.49, P31.51 */
 static void a_member_that_is_back_before_its_absence_was_reported_has_restarted(void **state) {
     (void)state;
     for (unsigned delay_ms = 0; delay_ms < 1000; delay_ms += 900) {
@@ -261,7 +261,7 @@ static void a_member_that_is_back_before_its_absence_was_reported_has_restarted(
     }
 }
 
-/* Rules: P31.45, P31.47 */
+/* Rules: P31.49, P31.51 */
 static void a_member_that_moved_is_not_updated_before_it_has_joined(void **state) {
     (void)state;
     network_init(&network, 3, 7);
@@ -285,7 +285,7 @@ static void a_member_that_moved_is_not_updated_before_it_has_joined(void **state
     network_free(&network);
 }
 
-/* Rules: P31.45, P31.47 */
+/* Rules: P31.49, P31.51 */
 static void a_suspect_that_restarts_and_is_suspected_again_is_reported_as_suspect(void **state) {
     (void)state;
     start_ledger();

@@ -123,7 +123,7 @@ static void crash_loop(uint64_t runs_us, uint64_t pause_us) {
     expect_webs(1, 0);
 }
 
-/* Rules: P31.46 */
+/* Rules: P31.50 */
 static void a_member_that_is_back_before_it_failed_has_moved(void **state) {
     (void)state;
     for (uint64_t seed = 1; seed <= 20; seed++) {
@@ -157,7 +157,7 @@ static void a_member_that_is_back_after_it_failed_joins(void **state) {
     network_free(&network);
 }
 
-/* Rules: P31.46 */
+/* Rules: P31.50 */
 static void of_two_live_members_with_one_name_either_can_fail(void **state) {
     (void)state;
     for (unsigned crashed = 5; crashed <= 6; crashed++) {

@@ -165,7 +165,7 @@ static void the_service_in_the_tags_is_an_instance(void **state) {
     network_free(&network);
 }
 
-/* Rules: P31.50 */
+/* Rules: P31.44 */
 static void version_0_2_sees_the_most_usable_instance_at_the_members_address(void **state) {
     (void)state;
     form(1, 4);
@@ -188,7 +188,7 @@ static void version_0_2_sees_the_most_usable_instance_at_the_members_address(voi
     network_free(&network);
 }
 
-/* Rules: P31.51 */
+/* Rules: P31.45 */
 static void maintenance_drains_every_instance_for_both_versions(void **state) {
     (void)state;
     form(2, 5);
@@ -310,7 +310,7 @@ static void invalid_instances_are_refused(void **state) {
     network_free(&network);
 }
 
-/* Rules: P31.48 P31.49 */
+/* Rules: P31.38 P31.43 */
 static void the_format_of_instances_is_stable(void **state) {
     (void)state;
     char sample[] = "\1name\0\0\x8b"
@@ -342,7 +342,7 @@ static void the_format_of_instances_is_stable(void **state) {
     network_free(&network);
 }
 
-/* Rules: P31.48 */
+/* Rules: P31.38 */
 static void unknown_sections_are_skipped_and_known_ones_survive_changes(void **state) {
     (void)state;
     static const char later[] = "\1\0\0\x0b\0"

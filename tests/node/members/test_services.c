@@ -98,7 +98,7 @@ static void all_members_know_a_change_within_a_second(void **state) {
     }
 }
 
-/* Rules: P31.44 */
+/* Rules: P31.48 */
 static void a_change_of_services_alone_is_reported(void **state) {
     (void)state;
     form(2, 2);
@@ -131,7 +131,7 @@ static void a_service_shows_its_health_when_draining_ends(void **state) {
     network_free(&network);
 }
 
-/* Rules: P31.41 */
+/* Rules: P31.42 */
 static void tags_describe_a_service(void **state) {
     (void)state;
     form(1, 4);
@@ -191,7 +191,7 @@ static void a_service_still_drains_after_a_restart(void **state) {
     network_free(&network);
 }
 
-/* Rules: P31.39 */
+/* Rules: P31.40 */
 static void service_names_are_dns_labels(void **state) {
     (void)state;
     static const char *const bad[] = {
@@ -233,7 +233,7 @@ static void a_change_that_does_not_fit_changes_nothing(void **state) {
     network_free(&network);
 }
 
-/* Rules: P31.38 */
+/* Rules: P31.39 */
 static void the_format_of_services_is_stable(void **state) {
     (void)state;
     static const char sample[] = "\1name\0a=b\0\0\x8b"
@@ -259,7 +259,7 @@ static void the_format_of_services_is_stable(void **state) {
     network_free(&network);
 }
 
-/* Rules: P31.40 */
+/* Rules: P31.41 */
 static void an_invalid_list_reads_as_empty(void **state) {
     (void)state;
 #define CHECK_LIST(bytes) service_list_check(bytes, sizeof(bytes))

@@ -130,7 +130,7 @@ static bool drop_data(struct network *where, struct datagram *datagram) {
     return datagram->bytes[SELKIE_CLUSTER_PREFIX] != SELKIE_MEMBER_DATA;
 }
 
-/* Rules: P31.42 */
+/* Rules: P31.46 */
 static void a_member_without_data_joins_after_a_second(void **state) {
     (void)state;
     network_init(&network, 2, 5);
