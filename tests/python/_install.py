@@ -16,8 +16,9 @@ BUILT_FROM = "pyproject.toml setup.py MANIFEST.in LICENSE CMakeLists.txt cmake i
 # Optimising the whole library would take most of the time. The build type Release would override the flags.
 os.environ.update(CFLAGS="-O0 -g0", CMAKE_BUILD_TYPE="None")
 
-# The environment for an installation that uses the library of this build. All others compile the library.
-PREBUILT = {**os.environ, "SELKIE_PREBUILT": os.environ.pop("SELKIE_PREBUILT", os.environ["SELKIE_BUILD_DIR"])}
+# The environments of an installation that uses the library of this build, and of one that compiles the library.
+PREBUILT = {"SELKIE_PREBUILT": os.environ["SELKIE_BUILD_DIR"], **os.environ}
+FROM_SOURCE = {**os.environ, "SELKIE_PREBUILT": ""}
 
 
 def find_python(modules=""):
@@ -60,10 +61,11 @@ def copy_tree():
     return tree
 
 
-def install(builder, what, env=None):
+def install(builder, what, env=FROM_SOURCE):
     """Returns the interpreter of a new virtual environment with the package. It uses the pip of the system."""
     directory = make_directory()
     run(builder, "-m", "venv", "--system-site-packages", "--without-pip", directory)
     python = f"{directory}/bin/python3"
     run(python, "-m", "pip", "install", *OFFLINE, what, cwd=directory, env=env)
+    run(python, "-c", "import selkie", cwd=directory)
     return python

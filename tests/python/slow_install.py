@@ -1,4 +1,5 @@
-"""The Python package installs from a wheel, a source distribution and a Git URL, and then runs without the sources."""
+"""The Python package installs from a wheel, a source distribution and a Git URL, and then runs without the sources.
+Only the source distribution compiles the library, because it has the fewest files."""
 
 import glob
 import shutil
@@ -50,7 +51,7 @@ class Install(unittest.TestCase):
         git = ("git", "-c", "user.name=test", "-c", "user.email=test@example.org", "-c", "commit.gpgsign=false")
         for command in (["init"], ["add", "."], ["commit", "-m", "all"]):
             run(*git, *command, cwd=self.tree)
-        self.must_run_a_cluster(_install.install(self.builder, f"git+file://{self.tree}"))
+        self.must_run_a_cluster(_install.install(self.builder, f"git+file://{self.tree}", PREBUILT))
 
 
 if __name__ == "__main__":
