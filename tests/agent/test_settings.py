@@ -141,6 +141,9 @@ class Settings(unittest.TestCase):
                 with server.accept()[0] as client:
                     client.recv(10000)
                     client.sendall(b"HTTP/1.1 404 Not Found\r\nContent-Length: %d\r\n\r\n%s" % (len(body), body))
+                    client.shutdown(socket.SHUT_WR)
+                    while client.recv(10000):  # the request's body may still be on its way
+                        pass
 
             thread = threading.Thread(target=answer)
             thread.start()
