@@ -1,7 +1,6 @@
 #include "agent/settings/member.h"
 
 #include "agent/events/notify.h"
-#include "agent/maintenance.h"
 #include "agent/own_member.h"
 #include "agent/settings/address_text.h"
 #include "cli/memory.h"
@@ -97,7 +96,9 @@ static bool publish_tags(struct agent *agent, const struct tag_list *tags, struc
     struct tag_list old, new = *tags, reached;
     struct error ignored;
     get_published_tags(agent, &old);
-    if ((maintenance_is_on(agent) && !tag_list_set(&new, "weight=0", error)) || !check_size(agent, &new, error)) {
+    const struct selkie_node_member self = own_member(agent->member.node);
+    bool is_in_maintenance = selkie_node_maintenance(&self) != NULL;
+    if ((is_in_maintenance && !tag_list_set(&new, "weight=0", error)) || !check_size(agent, &new, error)) {
         return false;
     }
     void *spare = memory_try_malloc(SPARE);
