@@ -14,7 +14,7 @@ enum {
     KEY = crypto_aead_xchacha20poly1305_ietf_KEYBYTES,            /* 32 */
     NONCE = crypto_aead_xchacha20poly1305_ietf_NPUBBYTES,         /* 24 */
     OVERHEAD = NONCE + crypto_aead_xchacha20poly1305_ietf_ABYTES, /* 40: the nonce, and a tag of 16 bytes */
-    ROOM = 2048                                                   /* more than any packet */
+    ROOM = 2048                                                   /* larger than any packet */
 };
 
 /* Writes the nonce and the ciphertext to `sealed`, which must hold size + OVERHEAD bytes. The nonce is 192 random bits,

@@ -1,5 +1,5 @@
-/* A cache that is spread over its members. Start some, as `cache cluster.key 127.0.0.1:7000` and
- * `cache cluster.key 127.0.0.1:7001 127.0.0.1:7000`. Then type `colour=blue` at one, and `colour` at another. */
+/* A cache that is sharded across its members. Start two: `cache cluster.key 127.0.0.1:7000` and
+ * `cache cluster.key 127.0.0.1:7001 127.0.0.1:7000`. Then type `colour=blue` into one, and `colour` into the other. */
 #define _POSIX_C_SOURCE 200809L
 #include "selkie/thread.h"
 #include <err.h>
@@ -72,7 +72,7 @@ int main(int argc, char **argv) {
     selkie_thread *cluster = selkie_thread_start(&options, complaint);
     if (cluster == NULL)
         errx(1, "%s", complaint);
-    setvbuf(stdin, NULL, _IONBF, 0); /* or poll does not see the second of two lines */
+    setvbuf(stdin, NULL, _IONBF, 0); /* with buffering, poll would miss the second of two lines */
     struct pollfd files[] = {{selkie_thread_fd(cluster), POLLIN, 0}, {STDIN_FILENO, POLLIN, 0}};
     while (poll(files, 2, -1) > 0 && (files[1].revents == 0 || fgets(line, sizeof line, stdin) != NULL)) {
         if (files[1].revents != 0 && strtok(line, "=\n") != NULL) {

@@ -61,7 +61,7 @@ static void health(uint64_t seed) {
 
 /* ---- observing suspicions ---- */
 
-static const char *name(const void *identity) { /* ours are { ip 4, port 2, generation 2 } */
+static const char *name(const void *identity) { /* our identities are { ip 4, port 2, generation 2 } */
     static char text[2][16];
     static bool turn;
     const unsigned char *bytes = identity;

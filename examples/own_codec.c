@@ -6,7 +6,7 @@
 #include <stdio.h>
 
 struct member {
-    uint8_t host;       /* the last number of 10.1.2.x; the port is always 7946 */
+    uint8_t host;       /* the last octet of 10.1.2.x; the port is always 7946 */
     uint8_t generation; /* wraps around: a value that is up to 127 ahead is newer */
 };
 
@@ -142,7 +142,7 @@ static unsigned members_after_one_feed(const struct selkie_codec *codec) {
         others[i].host = (uint8_t)(i + 1);
         members[i] = (struct selkie_member){.struct_size = sizeof members[i], .identity = &others[i]};
     }
-    unsigned char packet[16]; /* the Announce of the newcomer */
+    unsigned char packet[16]; /* the newcomer's Announce */
     struct selkie_writer writer = {.next = packet, .left = sizeof packet};
     struct selkie_header announce = {.struct_size = sizeof announce, .message = SELKIE_ANNOUNCE};
     announce.source = &from;

@@ -44,7 +44,7 @@ static void start(void *ctx, selkie_sim *sim, uint32_t member, selkie_sim_machin
     struct selkie_host host = {.struct_size = sizeof host, .ctx = cache, .message = on_message};
     struct selkie_node_options options = {.struct_size = sizeof options, .host = &host};
     (void)sim;
-    *cache = (struct cache){.node = NULL}; /* a program that starts again knows nothing */
+    *cache = (struct cache){.node = NULL}; /* a restarted process has no state */
     expect(selkie_sim_start_node(machine, &cache->node, &options));
 }
 
@@ -54,7 +54,7 @@ static void members_crash(uint64_t seed) {
     selkie_sim *sim = selkie_sim_new_nodes(SELKIE_SIM_OPTIONS(.members = MEMBERS, .seed = seed), &nodes);
     printf("%d members know each other after %u ms\n", MEMBERS, (unsigned)(selkie_sim_form(sim) / 1000));
     selkie_sim_loss(sim, SELKIE_SIM_PERCENT(1));
-    selkie_sim_run(sim, SELKIE_S(5)); /* until they also know who takes messages */
+    selkie_sim_run(sim, SELKIE_S(5)); /* until the members also know who accepts messages */
     for (unsigned key = 0; key < KEYS; key++)
         tell_owner(&caches[key % MEMBERS], key, "put");
     selkie_sim_run(sim, SELKIE_S(5));
@@ -62,7 +62,7 @@ static void members_crash(uint64_t seed) {
     for (unsigned key = 0; key < KEYS; key++)
         tell_owner(&caches[0], key, "get");
     for (uint32_t i = 1; i <= CRASHES; i++)
-        selkie_sim_crash(sim, i * (MEMBERS / CRASHES) - 1); /* with the questions on their way */
+        selkie_sim_crash(sim, i * (MEMBERS / CRASHES) - 1); /* while the requests are in flight */
     selkie_sim_run(sim, SELKIE_S(20));
     printf("%d crash, and all %u questions are answered: %u values are gone with them\n", CRASHES,
            caches[0].found + caches[0].missed, caches[0].missed);

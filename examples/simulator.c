@@ -23,13 +23,13 @@ static void far_apart(uint64_t seed) {
     struct selkie_config config;
     selkie_config_wan(&config, 20);
     struct selkie_sim_link link = {.struct_size = sizeof link, .latency = SELKIE_SIM_LOG_NORMAL};
-    link.latency_us = SELKIE_MS(40); /* half of the packets take less, and 99 of 100 less than the next */
+    link.latency_us = SELKIE_MS(40); /* the median; latency_high_us is the 99th percentile */
     link.latency_high_us = SELKIE_MS(300);
     link.loss_ppm = SELKIE_SIM_PERCENT(2);
     selkie_sim *sim = selkie_sim_new(SELKIE_SIM_OPTIONS(.members = 20, .seed = seed, .config = &config, .link = &link));
     printf("far apart: all know all after %u ms", ms(selkie_sim_form(sim)));
 
-    link.loss_ppm = SELKIE_SIM_PERCENT(60); /* what member 7 sends gets worse */
+    link.loss_ppm = SELKIE_SIM_PERCENT(60); /* degrade member 7's outgoing traffic */
     selkie_sim_set_link(sim, 7, SELKIE_SIM_ALL, &link);
     selkie_sim_run(sim, SELKIE_S(3600));
     struct selkie_sim_counters counters;
@@ -45,7 +45,7 @@ static void split_and_healed(uint64_t seed) {
     selkie_sim *sim = selkie_sim_new(SELKIE_SIM_OPTIONS(.members = 10, .seed = seed));
     selkie_sim_form(sim);
     selkie_sim_split(sim, 5);
-    uint64_t apart_us = selkie_sim_until_agreed(sim, SELKIE_S(60)); /* each side has given up the other */
+    uint64_t apart_us = selkie_sim_until_agreed(sim, SELKIE_S(60)); /* each side considers the other failed */
     selkie_sim_heal(sim);
     uint64_t together_us = selkie_sim_until_agreed(sim, selkie_sim_convergence_bound_us(sim));
     printf("a split: given up after %u ms, healed after %u ms\n", ms(apart_us), ms(together_us));
@@ -54,7 +54,7 @@ static void split_and_healed(uint64_t seed) {
 /* end: split */
 
 /* example: at */
-/* A rolling restart: every ten seconds the next one, as an upgrade does it. */
+/* A rolling restart, as in an upgrade: one member every ten seconds. */
 static void restart_next(selkie_sim *sim, void *ctx) {
     uint32_t *next = ctx;
     selkie_sim_restart(sim, *next);
@@ -68,7 +68,7 @@ static void rolling_restart(uint64_t seed) {
     selkie_sim *sim = selkie_sim_new(SELKIE_SIM_OPTIONS(.members = 12, .seed = seed));
     selkie_sim_form(sim);
     selkie_sim_at(sim, selkie_sim_now(sim) + SELKIE_S(10), restart_next, &next);
-    selkie_sim_run(sim, SELKIE_S(10) * selkie_sim_size(sim)); /* the last one is about to join again */
+    selkie_sim_run(sim, SELKIE_S(10) * selkie_sim_size(sim)); /* the last member is about to rejoin */
     uint64_t took_us = selkie_sim_until_all_know_all(sim, SELKIE_S(60));
     printf("a rolling restart: all know all %u ms after the last one\n", ms(took_us));
     selkie_sim_free(sim);
@@ -80,10 +80,10 @@ static void a_bad_hour(uint64_t seed) {
     selkie_sim *sim = selkie_sim_new(SELKIE_SIM_OPTIONS(.members = 16, .seed = seed));
     selkie_sim_form(sim);
     selkie_sim_loss(sim, SELKIE_SIM_PERCENT(20));
-    selkie_sim_slow(sim, 3, SELKIE_MS(300));   /* overloaded: three things a second */
-    selkie_sim_clock(sim, 5, 50000);           /* its seconds are 5 % too short */
-    selkie_sim_bandwidth(sim, 7, 1000, 20000); /* a modem */
-    selkie_sim_split_one_way(sim, 12);         /* 12 to 15 hear the others, and are not heard by them */
+    selkie_sim_slow(sim, 3, SELKIE_MS(300));   /* overloaded: three events per second */
+    selkie_sim_clock(sim, 5, 50000);           /* its clock runs 5 % fast */
+    selkie_sim_bandwidth(sim, 7, 1000, 20000); /* modem speed */
+    selkie_sim_split_one_way(sim, 12);         /* 12 to 15 receive from the others, but cannot reach them */
     selkie_sim_pause(sim, 9);
     selkie_sim_run(sim, SELKIE_S(3600));
     selkie_sim_calm(sim);
@@ -95,7 +95,7 @@ static void a_bad_hour(uint64_t seed) {
 /* end: calm */
 
 /* example: until */
-/* Does member 0 suspect anybody? */
+/* Returns true if member 0 suspects any member. */
 static bool is_suspicious(const selkie_sim *sim, void *ctx) {
     uint32_t *whom = ctx;
     for (*whom = 1; *whom < selkie_sim_size(sim); ++*whom) {
@@ -113,7 +113,7 @@ static void one_is_paused(uint64_t seed) {
     selkie_sim_pause(sim, 6);
     uint64_t took_us = selkie_sim_until(sim, is_suspicious, &whom, SELKIE_S(60));
     printf("a pause: member %u is suspect after %u ms", (unsigned)whom, ms(took_us));
-    selkie_sim_resume(sim, 6); /* in time to object */
+    selkie_sim_resume(sim, 6); /* in time to refute the suspicion */
     selkie_sim_until_all_see(sim, 6, SELKIE_SIM_SEES_ALIVE, SELKIE_S(60));
     printf(", and alive again with incarnation %u\n", (unsigned)selkie_incarnation(selkie_sim_engine(sim, 6)));
     selkie_sim_free(sim);
@@ -127,7 +127,7 @@ struct tally {
 
 static void count(void *ctx, uint32_t member, const struct selkie_notification *notification) {
     struct tally *tally = ctx;
-    (void)member; /* who was notified */
+    (void)member; /* the member that was notified */
     if (notification->kind == SELKIE_NOTIFY_MEMBER_DOWN) {
         bool left = (notification->member.flags & SELKIE_LEFT) != 0;
         tally->left += left;
@@ -150,7 +150,7 @@ static void some_leave(uint64_t seed) {
 /* example: violated */
 static void print_violation(void *ctx, const struct selkie_sim_violation *violation) {
     bool *seen = ctx;
-    if (!*seen) { /* what follows may follow from it */
+    if (!*seen) { /* later violations may be consequences of the first */
         printf("a lie: %s: %s\n", selkie_sim_check_name(violation->check), violation->what);
     }
     *seen = true;
@@ -163,7 +163,7 @@ static void somebody_lies(uint64_t seed) {
     selkie_sim_form(sim);
     struct selkie_member lie = {.struct_size = sizeof lie, .state = SELKIE_SUSPECT};
     lie.identity = selkie_sim_identity(sim, 2);
-    selkie_apply_many(selkie_sim_engine(sim, 1), &lie, 1, true); /* member 2 is well */
+    selkie_apply_many(selkie_sim_engine(sim, 1), &lie, 1, true); /* member 2 is healthy */
     selkie_sim_run(sim, SELKIE_S(10));
     selkie_sim_free(sim);
 }

@@ -11,9 +11,9 @@
 enum { NAME = 16, KEYS = 4 };
 
 /* example: identity */
-struct host {                    /* arrays of bytes only: no padding */
-    char name[NAME];             /* zeros fill it up. The address */
-    unsigned char generation[4]; /* big-endian: the default `wins` and selkie_renew_by_one are right for it */
+struct host {                    /* only byte arrays, so no padding */
+    char name[NAME];             /* the address, zero-padded */
+    unsigned char generation[4]; /* big-endian, as the default `wins` and selkie_renew_by_one expect */
 };
 
 static const struct selkie_identity_type host_type = {
@@ -21,7 +21,7 @@ static const struct selkie_identity_type host_type = {
 /* end: identity */
 
 /* example: codec */
-/* The packed codec, with the name of the cluster before each header: who sends to the wrong cluster is not heard. */
+/* The packed codec, with the cluster's name before each header, so that packets for another cluster are rejected. */
 static const char cluster[4] = {'p', 'r', 'o', 'd'};
 
 static bool encode_header(const struct selkie_codec *codec, struct selkie_writer *writer,
@@ -43,7 +43,7 @@ static int decode_header(const struct selkie_codec *codec, struct selkie_reader 
 
 static void make_codec(struct selkie_codec *codec, struct selkie_codec *packed) {
     selkie_codec_packed(packed, sizeof(struct host));
-    *codec = *packed; /* members as they are */
+    *codec = *packed; /* members are encoded unchanged */
     codec->ctx = packed;
     codec->header_max += sizeof cluster;
     codec->encode_header = encode_header;
@@ -52,17 +52,17 @@ static void make_codec(struct selkie_codec *codec, struct selkie_codec *packed) 
 /* end: codec */
 
 /* example: settings */
-struct setting { /* what travels. Version 0: was never set */
+struct setting { /* the wire format; version 0 means never set */
     unsigned char key, version[4], value;
 };
 
-struct node { /* what the program keeps in one process */
+struct node { /* the application's per-process state */
     struct setting settings[KEYS];
-    uint32_t peers;   /* how many are up, by the notifications */
-    bool must_repeat; /* what it holds: somebody is there who may not have heard it */
+    uint32_t peers;   /* number of peers that are up, according to the notifications */
+    bool must_repeat; /* rebroadcast the settings: a peer may have missed them */
 };
 
-/* Of two, the one of the higher version, and of the same version the one of the larger value: all decide alike. */
+/* The higher version wins, and the larger value breaks ties, so that all hosts converge on the same value. */
 static enum selkie_verdict receive(void *ctx, const void *bytes, size_t size, const void *sender, void *key) {
     struct node *node = ctx;
     const struct setting *setting = bytes;
@@ -90,7 +90,7 @@ static void hear(struct node *node, const struct selkie_notification *notificati
     node->must_repeat |= notification->kind == SELKIE_NOTIFY_MEMBER_UP || notification->kind == SELKIE_NOTIFY_RENAME;
 }
 
-/* After each call on the engine: from inside a notification it takes no broadcast. */
+/* Call this after each engine call: the engine does not accept broadcasts from inside a notification. */
 static bool repeat(struct node *node, selkie *engine) {
     bool taken = true;
     for (unsigned key = 0; key < KEYS && node->must_repeat; key++) {
@@ -108,7 +108,7 @@ enum { HOSTS = 6 };
 
 struct test {
     selkie_sim *sim;
-    struct node nodes[HOSTS]; /* one for each process */
+    struct node nodes[HOSTS]; /* one per process */
     struct selkie_broadcasts handlers[HOSTS];
 };
 
@@ -143,7 +143,7 @@ static void prepare(void *ctx, uint32_t member, struct selkie_options *options) 
     struct test *test = ctx;
     static const struct selkie_broadcasts plain = {.struct_size = sizeof plain, .key_size = 1, .receive = receive};
     struct selkie_broadcasts *handler = &test->handlers[member];
-    test->nodes[member] = (struct node){.peers = 0}; /* a new process: it has forgotten all */
+    test->nodes[member] = (struct node){.peers = 0}; /* a new process has no state */
     *handler = plain;
     handler->ctx = &test->nodes[member];
     options->broadcasts = handler;
@@ -164,7 +164,8 @@ static void notified(void *ctx, uint32_t member, const struct selkie_notificatio
         selkie_sim_at(test->sim, selkie_sim_now(test->sim), after_the_call, test);
 }
 
-/* The program's own timer. A broadcast reaches everybody almost always; repeating makes that always. */
+/* The application's timer. A broadcast almost always reaches every member; rebroadcasting covers the remaining
+ * cases. */
 static void every_ten_seconds(selkie_sim *sim, void *ctx) {
     struct test *test = ctx;
     for (uint32_t member = 0; member < HOSTS; member++)
@@ -175,7 +176,7 @@ static void every_ten_seconds(selkie_sim *sim, void *ctx) {
 /* end: plug */
 
 /* example: settled */
-/* Do all that run hold the same? Asked after each event, so this is also the place for what must hold always. */
+/* Returns true if all running hosts have the same settings. Called after each event, so also check invariants here. */
 static bool settled(const selkie_sim *sim, void *ctx) {
     const struct test *test = ctx;
     const struct node *first = NULL;
@@ -212,7 +213,7 @@ static void play(struct test *test) {
     must(test, selkie_sim_all_see(sim, 4, SELKIE_SIM_SEES_DOWN), "a crash is seen");
     selkie_sim_restart(sim, 4);
     must_settle(test, "who was away has heard it too", 11);
-    selkie_sim_restart(sim, 5); /* so fast that nobody saw it go */
+    selkie_sim_restart(sim, 5); /* too fast for any member to detect a failure */
     must_settle(test, "who was away for a moment has heard it too", 11);
 
     selkie_sim_split(sim, HOSTS / 2);

@@ -1,4 +1,4 @@
-/* A member in a thread of its own. Start two: `threaded cluster.key 127.0.0.1:7000`, and
+/* A member that runs in its own thread. Start two: `threaded cluster.key 127.0.0.1:7000`, and
  * `threaded cluster.key 127.0.0.1:7001 127.0.0.1:7000`. */
 #include "selkie/thread.h"
 #include <err.h>

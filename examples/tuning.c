@@ -7,23 +7,23 @@
 /* example: crash */
 enum { RUNS = 5 };
 
-struct found { /* in each run */
+struct found { /* per run */
     uint64_t suspected_us[RUNS], known_us[RUNS];
-    uint64_t packets, bytes; /* in all runs together */
+    uint64_t packets, bytes; /* totals over all runs */
 };
 
-/* A cluster in which all know each other is left alone, then one member crashes. What does each send in a minute in
- * which nothing happens? When does the first other suspect the one that crashed, and when do all hold it for Down? */
+/* Lets a converged cluster idle, then crashes one member. Measures each member's traffic in an idle minute, the time
+ * until the first suspicion of the crashed member, and the time until all members consider it Down. */
 static void crash_one(const struct selkie_config *config, uint32_t members, uint64_t seed, struct found *found) {
     struct selkie_sim_counters before, after;
     *found = (struct found){.packets = 0};
     for (unsigned run = 0; run < RUNS; run++) {
         struct selkie_sim_options options = {.struct_size = sizeof options, .members = members, .config = config};
         options.seed = seed * 1000 + run;
-        options.checks_off = UINT32_MAX; /* these are for bugs, and take time */
+        options.checks_off = UINT32_MAX; /* the checks only find bugs, and are slow */
         selkie_sim *sim = selkie_sim_new(&options);
         selkie_sim_acquaint(sim, config->probe_period_us);
-        selkie_sim_run(sim, SELKIE_S(60)); /* until each has announced once */
+        selkie_sim_run(sim, SELKIE_S(60)); /* until every member has announced once */
         selkie_sim_get_counters(sim, &before);
         selkie_sim_run(sim, SELKIE_S(60));
         selkie_sim_get_counters(sim, &after);

@@ -85,7 +85,7 @@ static enum selkie_verdict receive(void *ctx, const void *bytes, size_t size, co
     memcpy(&line, bytes, size);
     memcpy(key, &line.speaker, sizeof line.speaker);
     if (!sender) {
-        return SELKIE_NEW; /* our own, from selkie_add_broadcast */
+        return SELKIE_NEW; /* our own line, from selkie_add_broadcast */
     }
     if (!selkie_find(app->engine, &line.speaker, &speaker) ||
         line_number(&line) <= app->peers[speaker.slot].lines_heard) {
@@ -227,7 +227,7 @@ int main(int argc, char **argv) {
     signal(SIGTERM, on_signal);
     run(&app);
     selkie_leave(app.engine);
-    for (int i = 0; i < 20 && selkie_farewell_pending(app.engine); i++) { /* for a second at most */
+    for (int i = 0; i < 20 && selkie_farewell_pending(app.engine); i++) { /* for at most a second */
         poll(NULL, 0, 50);
         selkie_gossip(app.engine);
     }

@@ -42,7 +42,7 @@ SELKIE_API void selkie_inet_set_generation(struct selkie_inet *inet, uint64_t ge
 
 /* Returns the generation to start with: wall-clock milliseconds since 1970. A member must start with a larger
  * generation than it had before. With selkie_config.refutable_down the engine corrects a generation that is too small,
- * because the clock was set back, within seconds. Without it, store the last generation in a file and start above
+ * because the clock went backwards, within seconds. Without it, store the last generation in a file and start above
  * it. */
 SELKIE_API uint64_t selkie_inet_generation_now(void);
 

@@ -418,7 +418,7 @@ struct selkie_node_options {
     const char *cluster; /* the name of the cluster. Clusters with different names ignore each other. NULL: "selkie" */
 
     /* The last snapshot that host.store received in an earlier run. It gives this node a higher generation even if the
-     * wall clock was set back, and lets it rejoin even if no seed answers. A corrupt snapshot is logged and ignored.
+     * wall clock went backwards, and lets it rejoin even if no seed answers. A corrupt snapshot is logged and ignored.
      *
      * Members from the snapshot that do not reappear are listed as failed 30 s after this node has joined, or after two
      * minutes alone. `changed` gets FAILED for them, unless it did in the earlier run, or LEFT if other members know

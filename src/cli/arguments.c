@@ -1,4 +1,4 @@
-/* Splits the command line. Whether a word that begins with a dash is a flag depends on the flags that exist: "-5" is a
+/* Splits the command line. Whether a word that starts with a dash is a flag depends on which flags exist: "-5" is a
  * number, and "-page.html" may be a file. */
 #include "cli/arguments.h"
 
@@ -12,7 +12,7 @@
 
 /* ---- Names ---- */
 
-/* Returns how many bytes of dashes there are before a letter, or 0 if this cannot be a flag. */
+/* Returns the length in bytes of the dashes before the first letter, or 0 if the argument cannot be a flag. */
 static size_t dashes_of(const char *argument) {
     char plain[PLAIN_MAX + 1];
     size_t length, dashes = 0;
@@ -29,7 +29,7 @@ static char *name_of(const char *argument) {
     return name;
 }
 
-/* After a single dash the name has to be complete, except for -h. */
+/* After a single dash the name cannot be abbreviated, except for -h. */
 static struct found_setting find_flag(const struct setting_groups *groups, const char *argument) {
     bool has_single_dash = argument[0] == '-' && argument[1] != '-';
     char *name = name_of(argument);
@@ -52,13 +52,13 @@ static bool refuse_flag(const struct setting_groups *groups, const char *argumen
 
 /* ---- Values ---- */
 
-/* In "--html --json" the value is missing. After one dash it may be the name of a file. */
+/* In "--html --json" the value is missing. A word with a single dash may be a file name. */
 static bool is_flag(const struct setting_groups *groups, const char *argument) {
     bool has_two_dashes = strncmp(argument, "--", 2) == 0 && (argument[2] == '\0' || dashes_of(argument) > 0);
     return has_two_dashes || (dashes_of(argument) > 0 && find_flag(groups, argument).setting != NULL);
 }
 
-/* The value follows the name or is the next argument. "--members = 10" is accepted, too. NULL: there is none. */
+/* Returns the value, which follows the name or is the next argument, or NULL. Also accepts "--members = 10". */
 static const char *take_value(const struct setting_groups *groups, const char *equals, int argc, char **argv, int *at) {
     if (equals != NULL && equals[1] != '\0') {
         return equals + 1;
@@ -89,7 +89,7 @@ static bool take_flag(struct arguments *arguments, const struct setting_groups *
         return error_set(error, "--%s needs a value: %s%s%s", flag.found.setting->name, expected,
                          *at + 1 < argc ? ", not " : "", *at + 1 < argc ? argv[*at + 1] : "");
     }
-    if (flag.value != NULL && flag.value[plain_blanks(flag.value)] == '\0') { /* often an unset variable of a shell */
+    if (flag.value != NULL && flag.value[plain_blanks(flag.value)] == '\0') { /* often an unset shell variable */
         return error_set(error, "--%s needs a value: %s, not an empty string", flag.found.setting->name, expected);
     }
     arguments->flags =

@@ -1,7 +1,7 @@
-/* The arguments of a command, split into flags and other words.
+/* A command's arguments, split into flags and positional arguments ("words").
  *
- * A flag is written `--members 10` or `--members=10`. It may be shortened as long as only one flag begins so. A single
- * dash is accepted, and so are the long dashes that web pages make of two. After `--` there are no more flags. */
+ * A flag is written `--members 10` or `--members=10`, and may be abbreviated to any unique prefix. A single dash is
+ * accepted, as are the long dashes that web pages substitute for `--`. Arguments after `--` are never flags. */
 #ifndef SELKIE_CLI_ARGUMENTS_H
 #define SELKIE_CLI_ARGUMENTS_H
 
@@ -9,12 +9,13 @@
 
 struct argument_flag {
     struct found_setting found;
-    const char *value; /* NULL: it takes none */
+    const char *value; /* NULL if the flag takes no value */
 };
 
 struct argument_word {
     const char *text;
-    const char *value_before; /* the value of the flag before it, which may go on here: "--duration 60 s". NULL: none */
+    const char
+        *value_before; /* the preceding flag's value, which this word may continue ("--duration 60 s"), or NULL */
 };
 
 struct arguments {
@@ -23,23 +24,23 @@ struct arguments {
     struct argument_word *words;
     size_t word_count, word_room;
     bool has_literals;    /* `--` was given */
-    size_t literal_count; /* how many of the words come after it */
+    size_t literal_count; /* number of words after `--` */
 };
 
-/* argv[0] is skipped. The texts of argv must outlive the arguments. Free them after an error, too. */
+/* Skips argv[0]. The strings in argv must outlive `arguments`. Free `arguments` even after an error. */
 bool arguments_parse(struct arguments *arguments, const struct setting_groups *groups, int argc, char **argv,
                      struct error *error);
 
-/* The same if the other words are a program with arguments of its own: all that follows it belongs to it. */
+/* Like arguments_parse, but the first word names a program, and everything after it is that program's arguments. */
 bool arguments_parse_before_program(struct arguments *arguments, const struct setting_groups *groups, int argc,
                                     char **argv, struct error *error);
 
 void arguments_free(struct arguments *arguments);
 
-/* Read the values of all flags, in their order. */
+/* Reads the values of all flags, in command-line order. */
 bool arguments_read_flags(const struct arguments *arguments, void *values, struct error *error);
 
-/* Prints a warning for each flag that has one value, and is given again with another. */
+/* Prints a warning for each single-valued flag that is repeated with a different value. */
 void arguments_warn_of_overrides(const struct arguments *arguments, const char *command);
 
 #endif

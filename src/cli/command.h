@@ -1,31 +1,31 @@
-/* A command of `selkie`. Its declaration is the only place that says what it is called and what users can ask of it:
- * `selkie help`, `--help`, the completions of shells and the manual page come from there. */
+/* A `selkie` subcommand. Its declaration is the single source of its name and usage: `selkie help`, `--help`, the shell
+ * completions and the man page are generated from it. */
 #ifndef SELKIE_CLI_COMMAND_H
 #define SELKIE_CLI_COMMAND_H
 
 #include "cli/arguments.h"
 
-/* The exit codes of all commands; EXIT_SUCCESS and EXIT_FAILURE are 0 and 1. packaging/man/selkie.1 documents them. */
+/* Exit statuses of all commands, besides EXIT_SUCCESS (0) and EXIT_FAILURE (1). See packaging/man/selkie.1. */
 enum exit_code {
-    EXIT_USAGE = 2,        /* the arguments or a file make no sense, and nothing was done */
-    EXIT_CHECK_FAILED = 3, /* `selkie sim --checks`: an engine broke the protocol */
-    EXIT_NO_AGENT = 4      /* there is no agent to ask */
+    EXIT_USAGE = 2,        /* the arguments or a file are invalid; nothing was done */
+    EXIT_CHECK_FAILED = 3, /* `selkie sim --checks`: an engine violated the protocol */
+    EXIT_NO_AGENT = 4      /* no agent is reachable */
 };
 
 struct command {
     const char *name;
     const char *summary; /* for `selkie help` */
 
-    /* Does what the arguments ask for, also `--help`. argv[0] is the name. Returns the exit code. */
+    /* Runs the command, including `--help`. argv[0] is the command's name. Returns the exit status. */
     int (*main)(const struct command *command, int argc, char **argv);
 
-    /* What client_main needs to know (agent/client/client.h). */
-    const char *words;          /* in the usage: "HOST..."; NULL: there are none */
-    const char *description;    /* in the help: whole lines */
-    struct setting_group flags; /* besides those that all commands have */
+    /* Used by client_main (agent/client/client.h). */
+    const char *words;          /* positional arguments in the usage line ("HOST..."), or NULL */
+    const char *description;    /* help text, as complete lines */
+    struct setting_group flags; /* in addition to the flags common to all commands */
     size_t least_words, most_words;
-    bool runs_program; /* the words are a program and its arguments, so what follows them is no flag */
-    void *options;     /* what the flags change; begins with a struct client_options. NULL: it asks no agent */
+    bool runs_program; /* the words are a program and its arguments, which are not parsed as flags */
+    void *options;     /* set by the flags; starts with a struct client_options. NULL if no agent is contacted */
     int (*run)(void *options, const struct arguments *arguments, struct error *error);
 };
 

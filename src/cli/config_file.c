@@ -1,5 +1,5 @@
-/* Splits lines into names and values, and reads them into the settings of a command. Characters that word processors
- * put in the place of plain ones are accepted around names and values (plain_text.h). */
+/* Splits lines into names and values, and parses them into a command's settings. Typographic characters that word
+ * processors substitute for ASCII are accepted around names and values (plain_text.h). */
 #include "cli/config_file.h"
 
 #include "cli/config_value.h"
@@ -15,9 +15,9 @@ static bool is_comment(const char *line) {
     return *line == '#' || *line == ';' || strncmp(line, "//", 2) == 0;
 }
 
-/* ---- The line ---- */
+/* ---- Lines ---- */
 
-/* Returns the length of the name, with quotes around it. */
+/* Returns the length of the name, including any quotes around it. */
 static size_t name_length(const char *line) {
     size_t at = 0;
     for (size_t length; line[at] != '\0'; at += length) {
@@ -45,14 +45,14 @@ static char *copy_name(const char *text, size_t length) {
 static bool check_utf8(const char *text, struct error *error) {
     for (size_t length; *text != '\0'; text += length) {
         if (utf8_decode(text, &length) == UTF8_INVALID && length == 1) {
-            /* The line is not quoted, because it may hold a secret. */
+            /* The message omits the line, which may contain a secret. */
             return error_set(error, "this line is not UTF-8: save the file in that encoding");
         }
     }
     return true;
 }
 
-/* Lines may begin with dashes, as flags and items of a list do. */
+/* A line may start with dashes, like a flag or a list item. */
 static const char *skip_dashes(const char *line) {
     size_t length = 0;
     do {
@@ -64,7 +64,7 @@ static const char *skip_dashes(const char *line) {
 
 /* ---- Settings ---- */
 
-/* Returns a setting of NULL after an error. */
+/* On error, the result's `setting` is NULL. */
 static struct found_setting find_setting(const struct setting_groups *groups, const char *name, struct error *error) {
     struct found_setting found = setting_groups_find(groups, name);
     if (found.setting == NULL) {

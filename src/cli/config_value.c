@@ -1,4 +1,4 @@
-/* Quotes protect spaces, dashes and #. They count only where a word begins, so "it's" is a text like any other. */
+/* Quotes protect spaces, dashes and #. A quote opens only at the start of a word, so "it's" is ordinary text. */
 #include "cli/config_value.h"
 
 #include "cli/memory.h"
@@ -10,9 +10,9 @@
 
 /* ---- Quotes ---- */
 
-/* A text in quotes: where its inside begins and ends, and where the text behind it begins. */
+/* A quoted string: the offsets of the start and end of its content, and of the text after the closing quote. */
 struct quoted {
-    size_t begin, end, next; /* next is 0 if there are no quotes, or only the first one */
+    size_t begin, end, next; /* next is 0 if there are no quotes, or no closing quote */
 };
 
 static struct quoted find_quoted(const char *text) {
@@ -31,7 +31,7 @@ static struct quoted find_quoted(const char *text) {
     return quoted;
 }
 
-/* Are there quotes around all of the text? */
+/* Returns true if the entire text is quoted. */
 static bool is_quoted(const char *text, const struct quoted *quoted) {
     return quoted->next > 0 && text[quoted->next + plain_blanks(text + quoted->next)] == '\0';
 }
@@ -42,9 +42,9 @@ char *config_value_unquoted(const char *text) {
                                     : memory_copy(text);
 }
 
-/* ---- Where the value is ---- */
+/* ---- Locating the value ---- */
 
-/* Skip one `=` or `:` between name and value. In "listen :7000" the colon belongs to the value. */
+/* Skips one `=` or `:` between name and value. In "listen :7000" the colon is part of the value. */
 static const char *skip_sign(const char *after_name) {
     const char *text = after_name + plain_blanks(after_name);
     size_t length;
@@ -53,8 +53,8 @@ static const char *skip_sign(const char *after_name) {
     return is_sign ? text + length : after_name;
 }
 
-/* Returns the length of the text without a comment and the spaces before it. `before`: the character before the text.
- * Only texts can contain a #, so behind other values it always begins a comment. */
+/* Returns the length of the text, excluding a trailing comment and the spaces before it. `before` is the character that
+ * precedes the text. Only string values can contain #, so after any other value # always starts a comment. */
 static size_t length_of_value(const char *text, char before, bool is_text) {
     size_t end = 0, length;
     for (size_t at = 0; text[at] != '\0'; at += length) {
@@ -97,7 +97,7 @@ static bool take_text(const char *text, char **value, struct error *error) {
     return *rest == '\0' || error_set(error, "\"%s\" follows the closing quote: the end of the line is expected", rest);
 }
 
-/* `role = "web"`: each part can have quotes. `"role = web"`: or both together. */
+/* Key and value can be quoted separately (`role = "web"`) or together (`"role = web"`). */
 static bool take_pair(const char *text, char **value, struct error *error) {
     struct quoted quoted = find_quoted(text);
     const char *equals = strchr(text + quoted.next, '=');
@@ -117,13 +117,13 @@ static bool take_pair(const char *text, char **value, struct error *error) {
     return good;
 }
 
-/* Quotes in other values mean nothing (plain_value). */
+/* Quotes in other values are ignored (see plain_value). */
 static bool take_plain(const char *text, char **value, struct error *error) {
     *value = config_value_unquoted(text);
     return !has_another_flag(*value) || error_set(error, "\"%s\": one setting per line is expected", *value);
 }
 
-/* The quotes and dashes of its arguments belong to a program. */
+/* Quotes and dashes in a program's arguments are preserved for the program. */
 static bool take_command(const char *text, char **value, struct error *error) {
     (void)error;
     *value = config_value_unquoted(text);

@@ -1,4 +1,4 @@
-/* Reads presets and settings of the engine, and makes its configuration from them. */
+/* Parses engine presets and settings, and builds the engine's configuration from them. */
 #include "cli/engine_config.h"
 
 #include "cli/help.h"
@@ -9,7 +9,7 @@
 
 #define DAY_US UINT64_C(86400000000)
 
-#define FIELD(field, kind, least, most) SETTING_FIELD(struct selkie_config, field, SETTING_##kind, least, most)
+#define FIELD(field, kind, min, max) SETTING_FIELD(struct selkie_config, field, SETTING_##kind, min, max)
 
 const struct setting engine_settings[] = {
     {"probe_period", "TIME", "one member is probed each period", FIELD(probe_period_us, DURATION, 1, DAY_US)},
@@ -79,7 +79,7 @@ const char *const engine_preset_names[PRESET_COUNT + 1] = {[PRESET_LAN] = "lan",
                                                            [PRESET_WAN_PLAIN] = "wan-plain",
                                                            [PRESET_MEMBERLIST] = "memberlist"};
 
-/* ---- Reading ---- */
+/* ---- Parsing ---- */
 
 bool engine_config_set(struct engine_config *engine, unsigned setting, const char *text, struct error *error) {
     if (!setting_parse(&engine_settings[setting], text, &engine->numbers[setting], error)) {
@@ -112,9 +112,9 @@ bool engine_config_read_setting(struct engine_config *engine, const char *text, 
                                            : engine_config_set(engine, setting, text + length + 1, error);
 }
 
-/* ---- The configuration ---- */
+/* ---- Building the configuration ---- */
 
-/* Turn off everything that goes beyond SWIM. */
+/* Disables all extensions to SWIM. */
 static void make_plain(struct selkie_config *config) {
     config->awareness_max = 0;
     config->suspicion_max_factor = 0;
@@ -141,7 +141,7 @@ static uint32_t digits_of(uint32_t members) {
     return digits;
 }
 
-/* memberlist exchanges whole states less often if there are more than 32 members. */
+/* memberlist runs its full state sync (push/pull) less often above 32 members. */
 static uint64_t push_pull_period_us(uint32_t members) {
     uint64_t period_us = SELKIE_S(30);
     for (uint64_t size = 32; size < members; size *= 2) {
@@ -150,8 +150,9 @@ static uint64_t push_pull_period_us(uint32_t members) {
     return period_us;
 }
 
-/* DefaultLANConfig of memberlist, and what Serf and Consul add: they try failed members again. Where selkie has no
- * such setting, the closest one is used; lab/docs/sim.md lists the differences. The suspicion is the one of lan. */
+/* memberlist's DefaultLANConfig, plus the reconnection to failed members that Serf and Consul add. Where selkie has no
+ * equivalent setting, the closest is used; lab/docs/sim.md lists the differences. The suspicion settings are those of
+ * the lan preset. */
 static void make_memberlist(struct selkie_config *config, uint32_t members) {
     make_plain(config);
     config->num_indirect_probes = 3;
@@ -211,11 +212,11 @@ void engine_config_make(const struct engine_config *engine, uint32_t members, st
 void engine_config_help(FILE *out) {
     fprintf(out, "The settings of the SWIM protocol. Write NAME=VALUE after --set.\n\n");
     for (const struct setting *setting = engine_settings; setting->name != NULL; setting++) {
-        char text[200], least[VALUE_TEXT_SIZE], most[VALUE_TEXT_SIZE];
+        char text[200], min[VALUE_TEXT_SIZE], max[VALUE_TEXT_SIZE];
         bool is_switch = setting->kind == SETTING_SWITCH;
         snprintf(text, sizeof text, "%s; %s%s%s", setting->text,
-                 is_switch ? "yes" : setting_format(least, setting, setting->least), is_switch ? " or " : " to ",
-                 is_switch ? "no" : setting_format(most, setting, setting->most));
+                 is_switch ? "yes" : setting_format(min, setting, setting->least), is_switch ? " or " : " to ",
+                 is_switch ? "no" : setting_format(max, setting, setting->most));
         help_print_item(out, setting->name, text);
     }
     fprintf(out,

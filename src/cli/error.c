@@ -1,4 +1,4 @@
-/* Writes error messages. They may quote input, which can be long and can contain control characters. */
+/* Formats error messages. A message may quote input, which can be long and can contain control characters. */
 #include "cli/error.h"
 
 #include "cli/memory.h"
@@ -12,29 +12,29 @@
 
 #define LEFT_OUT "..."
 
-/* Is this a byte of a character that began before? */
-static bool is_inside_character(char byte) {
+/* Returns true for a UTF-8 continuation byte. */
+static bool is_continuation_byte(char byte) {
     return ((unsigned char)byte & 0xc0) == 0x80;
 }
 
-/* Shorten the middle, where the input is quoted: the beginning names the place and the end says what is wrong. */
-static void store(struct error *error, const char *text) {
-    size_t room = sizeof error->text - 1, length = strlen(text);
-    if (length <= room) {
+/* Truncates in the middle, where the input is quoted: the start gives the location and the end gives the problem. */
+static void store_message(struct error *error, const char *text) {
+    size_t capacity = sizeof error->text - 1, length = strlen(text);
+    if (length <= capacity) {
         memcpy(error->text, text, length + 1);
         return;
     }
-    const char *begin = text + room / 3, *end = text + length - (room - room / 3 - strlen(LEFT_OUT));
-    while (is_inside_character(*begin)) {
+    const char *begin = text + capacity / 3, *end = text + length - (capacity - capacity / 3 - strlen(LEFT_OUT));
+    while (is_continuation_byte(*begin)) {
         begin--;
     }
-    while (is_inside_character(*end)) {
+    while (is_continuation_byte(*end)) {
         end++;
     }
     snprintf(error->text, sizeof error->text, "%.*s%s%s", (int)(begin - text), text, LEFT_OUT, end);
 }
 
-/* Control characters could change the terminal or end the line. */
+/* Control characters could alter the terminal's state or break the line. */
 static void mask_control_characters(char *text) {
     for (size_t length; *text != '\0'; text += length) {
         uint32_t character = utf8_decode(text, &length);
@@ -64,7 +64,7 @@ bool error_set(struct error *error, const char *format, ...) {
     char *text = format_text(format, arguments);
     va_end(arguments);
     mask_control_characters(text);
-    store(error, text);
+    store_message(error, text);
     free(text);
     return false;
 }

@@ -1,12 +1,12 @@
-/* Error messages. Each is one line that says what was wrong, what was expected, and what to do. Functions that can fail
- * take a struct error, fill it in and return false. The command prints it. */
+/* Error messages. Each is one line that says what was wrong, what was expected, and what to do. A function that can
+ * fail takes a struct error, fills it in and returns false. The command prints the message. */
 #ifndef SELKIE_CLI_ERROR_H
 #define SELKIE_CLI_ERROR_H
 
 #include <stdbool.h>
 
 struct error {
-    char text[400]; /* a longer message loses its middle */
+    char text[400]; /* a longer message is truncated in the middle */
 };
 
 #if defined(__GNUC__)
@@ -15,10 +15,10 @@ struct error {
 #define ERROR_FORMAT
 #endif
 
-/* Always returns false, so that the caller can return the call. */
+/* Always returns false, so that callers can write `return error_set(...)`. */
 bool error_set(struct error *error, const char *format, ...) ERROR_FORMAT;
 
-/* Put the place of the error before the message: "--crash 10: ". */
+/* Prepends the error's location to the message: "--crash 10: ". */
 void error_prefix(struct error *error, const char *format, ...) ERROR_FORMAT;
 
 #endif

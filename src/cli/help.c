@@ -1,4 +1,4 @@
-/* Breaks texts into lines and columns. */
+/* Wraps text and lays it out in columns. */
 #include "cli/help.h"
 
 #include <string.h>
@@ -6,7 +6,7 @@
 #define LINE_WIDTH 100u
 #define TEXT_COLUMN 30u
 
-/* The first line continues at TEXT_COLUMN, and the others start there. */
+/* The first line continues from TEXT_COLUMN, and later lines are indented to that column. */
 static void print_words(FILE *out, const char *text) {
     unsigned column = TEXT_COLUMN;
     while (*text != '\0') {

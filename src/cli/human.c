@@ -1,4 +1,4 @@
-/* Rounds and writes values for people. */
+/* Rounds and formats values for display. */
 #include "cli/human.h"
 
 #include <inttypes.h>
@@ -19,7 +19,7 @@ const char *human_count(char text[HUMAN_TEXT_SIZE], uint64_t count) {
     return text;
 }
 
-/* Returns how many decimals make three significant digits. */
+/* Returns the number of decimal places that gives three significant digits. */
 static int decimals(double number) {
     double size = fabs(number);
     return size >= 99.95 ? 0 : size >= 9.995 ? 1 : 2;

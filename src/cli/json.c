@@ -1,4 +1,4 @@
-/* jansson returns NULL if it has no memory for a value, and refuses to put NULL into an object or a list. */
+/* jansson returns NULL if it cannot allocate a value, and refuses to add NULL to an object or an array. */
 #include "cli/json.h"
 
 #include "cli/memory.h"
@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define DIGITS 12 /* significant digits: seconds keep their microseconds for a day */
+#define DIGITS 12 /* significant digits: microsecond precision for durations of up to a day */
 
 void json_put(json_t *object, const char *name, json_t *value) {
     if (json_object_set_new(object, name, value) != 0) {
@@ -33,8 +33,8 @@ json_t *json_text(const char *text) {
     return string;
 }
 
-/* jansson takes UTF-8. Of other bytes, all are escaped that are not ASCII. So are texts with a zero, because many programs
- * cannot read that from JSON. */
+/* jansson requires UTF-8. If the input is not UTF-8, all its non-ASCII bytes are escaped. Strings that contain a NUL
+ * are also escaped, because many JSON parsers cannot handle NUL. */
 json_t *json_bytes(const void *bytes, size_t size) {
     const unsigned char *from = bytes;
     json_t *string = size == 0 || memchr(bytes, '\0', size) == NULL ? json_stringn(bytes, size) : NULL;

@@ -1,4 +1,5 @@
-/* JSON with jansson, for `--json`. Without memory the program ends, so that callers have no errors to handle. */
+/* JSON output for `--json`, using jansson. The program exits if memory runs out, so callers have no errors to
+ * handle. */
 #ifndef SELKIE_CLI_JSON_H
 #define SELKIE_CLI_JSON_H
 
@@ -6,24 +7,24 @@
 #include <stdint.h>
 #include <stdio.h>
 
-/* Both take the value over. */
+/* Both functions take ownership of the value. */
 void json_put(json_t *object, const char *name, json_t *value);
 void json_append(json_t *list, json_t *value);
 
 /* Bytes that are not UTF-8 are escaped: `\xff`. */
 json_t *json_text(const char *text);
 
-/* The same for bytes that may have zeros among them. */
+/* Like json_text, for bytes that may include NULs. */
 json_t *json_bytes(const void *bytes, size_t size);
 
 json_t *json_count(uint64_t count);
-json_t *json_number(double number); /* null if it is not finite */
+json_t *json_number(double number); /* null if the number is not finite */
 json_t *json_seconds(uint64_t us);  /* null for UINT64_MAX, which stands for "never" */
 
-/* The object in one line, without a line end. Frees the object; the caller frees the text. */
+/* Serialises the object as one line, without a newline. Frees the object; the caller frees the result. */
 char *json_line(json_t *object);
 
-/* Print the object and a line end, and free it. */
+/* Prints the object and a newline, and frees the object. */
 void json_print(FILE *out, json_t *object);
 
 #endif

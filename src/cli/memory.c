@@ -1,4 +1,4 @@
-/* Allocates memory, or ends the program. */
+/* Allocates memory, or exits the program. */
 #include "cli/memory.h"
 
 #include <stdint.h>
@@ -14,8 +14,8 @@ void memory_exhausted(void) {
 /* ---- The reserve ---- */
 
 static struct {
-    void *block; /* NULL: it was given up, or there never was one */
-    size_t size; /* that it should have */
+    void *block; /* NULL if the reserve was released or never allocated */
+    size_t size; /* target size */
 } reserve;
 
 bool memory_reserve(size_t size) {
@@ -28,7 +28,7 @@ bool memory_reserve(size_t size) {
     return block != NULL;
 }
 
-static bool give_up_reserve(void) {
+static bool release_reserve(void) {
     bool was_there = reserve.block != NULL;
     free(reserve.block);
     reserve.block = NULL;
@@ -43,7 +43,7 @@ static void restore_reserve(void) {
 
 void *memory_try_realloc(void *old, size_t size) {
     void *memory = realloc(old, size);
-    if (memory == NULL && size > 0 && give_up_reserve()) {
+    if (memory == NULL && size > 0 && release_reserve()) {
         memory = realloc(old, size);
     }
     restore_reserve();
@@ -56,14 +56,14 @@ void *memory_try_malloc(size_t size) {
 
 void *memory_try_calloc(size_t count, size_t size) {
     void *memory = calloc(count, size);
-    if (memory == NULL && give_up_reserve()) {
+    if (memory == NULL && release_reserve()) {
         memory = calloc(count, size);
     }
     restore_reserve();
     return memory;
 }
 
-/* ---- Memory that has to be there ---- */
+/* ---- Allocations that cannot fail ---- */
 
 static void *not_null(void *memory) {
     if (memory == NULL) {
@@ -83,12 +83,12 @@ void *memory_zeroed(size_t count, size_t size) {
     return not_null(memory_try_calloc(count > 0 ? count : 1, size));
 }
 
-void *memory_for_one_more(void *old, size_t count, size_t *room, size_t size) {
-    if (count < *room) {
+void *memory_for_one_more(void *old, size_t count, size_t *capacity, size_t size) {
+    if (count < *capacity) {
         return old;
     }
-    *room = *room == 0 ? 16 : *room * 2;
-    return memory_resize(old, *room, size);
+    *capacity = *capacity == 0 ? 16 : *capacity * 2;
+    return memory_resize(old, *capacity, size);
 }
 
 char *memory_copy_part(const char *text, size_t length) {

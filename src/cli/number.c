@@ -1,5 +1,5 @@
-/* Reads numbers with separators. The number is split into groups of digits. Separators between groups of three mean
- * thousands; a single point or comma can start a fraction. */
+/* Parses numbers that contain separators. A number is split into groups of digits. Separators between groups of three
+ * are thousands separators; a single point or comma can be a decimal separator. */
 #include "cli/number.h"
 
 #include <stdio.h>
@@ -7,15 +7,15 @@
 #include <string.h>
 
 #define DIGITS "0123456789"
-#define GROUPS_MOST 24u
+#define GROUPS_MAX 24u
 
 struct groups {
-    const char *text[GROUPS_MOST];
-    size_t length[GROUPS_MOST];
+    const char *text[GROUPS_MAX];
+    size_t length[GROUPS_MAX];
     size_t count;
 };
 
-/* A space belongs to the number only if three digits follow: in "1 30s" it does not. */
+/* A space is part of the number only if three digits follow, so not in "1 30s". */
 static bool is_separator(const char *at) {
     if (*at == '\0' || strchr(".,_' ", *at) == NULL) {
         return false;
@@ -28,7 +28,7 @@ static bool is_separator(const char *at) {
 static size_t split_groups(struct groups *groups, const char *text) {
     const char *at = text;
     groups->count = 0;
-    while (groups->count < GROUPS_MOST) {
+    while (groups->count < GROUPS_MAX) {
         groups->text[groups->count] = at;
         groups->length[groups->count] = strspn(at, DIGITS);
         at += groups->length[groups->count++];
@@ -46,7 +46,7 @@ static char separator_before(const struct groups *groups, size_t group) {
     return *(group > 0 ? groups->text[group] - 1 : &none);
 }
 
-/* Returns true if the first `count` groups are thousands with the same separator between them. */
+/* Returns true if the first `count` groups are thousands groups that all use the same separator. */
 static bool are_thousands(const struct groups *groups, size_t count) {
     bool good = groups->length[0] <= 3 && groups->text[0][0] != '0';
     for (size_t group = 1; group < count; group++) {
@@ -55,7 +55,8 @@ static bool are_thousands(const struct groups *groups, size_t count) {
     return good || count == 1;
 }
 
-/* Join `count` groups, and the others after a point. False: there is no room. */
+/* Joins the first `count` groups as the integer part, and the rest as the fraction. Returns false if they do not
+ * fit. */
 static bool join_groups(char plain[NUMBER_TEXT_SIZE], const struct groups *groups, size_t count) {
     size_t length = 0;
     for (size_t group = 0; group < groups->count; group++) {
@@ -72,7 +73,7 @@ static bool join_groups(char plain[NUMBER_TEXT_SIZE], const struct groups *group
     return true;
 }
 
-/* Move the point by the exponent of a number such as 1e3. False: that is too far. */
+/* Shifts the decimal point by the exponent of a number such as 1e3. Returns false if the exponent is out of range. */
 static bool shift_point(char plain[NUMBER_TEXT_SIZE], long by) {
     char digits[NUMBER_TEXT_SIZE];
     size_t whole = strcspn(plain, "."), length = strlen(plain);
@@ -105,15 +106,15 @@ static size_t exponent_length(const char *text) {
     return digits > 0 && digits < 4 ? 1 + sign + digits : 0;
 }
 
-/* Decide what the separators mean. False: they make no sense. */
-static bool interpret(struct number *number, const struct groups *groups, bool is_whole) {
+/* Decides what the separators mean. Returns false if they have no valid interpretation. */
+static bool interpret_separators(struct number *number, const struct groups *groups, bool is_whole) {
     size_t last = groups->count - 1;
     char separator = separator_before(groups, last);
     bool may_be_thousands = are_thousands(groups, groups->count);
     bool may_be_fraction = (separator == '.' || separator == ',') && are_thousands(groups, last) &&
                            (last == 1 || separator_before(groups, 1) != separator);
     if (may_be_thousands && may_be_fraction) {
-        /* "1,000 members" are a thousand, and "1.500 s" is a second and a half. "1.000 members" and "1,500 s" are
+        /* "1,000 members" means a thousand, and "1.500 s" means 1.5 seconds. "1.000 members" and "1,500 s" are
          * ambiguous. */
         number->is_ambiguous = (separator == '.') == is_whole;
         if (!is_whole && !number->is_ambiguous) {
@@ -129,7 +130,7 @@ void number_read(struct number *number, const char *text, bool is_whole) {
     struct groups groups;
     *number = (struct number){.length = split_groups(&groups, text)};
     size_t exponent = exponent_length(text + number->length);
-    if (number->length == 0 || !interpret(number, &groups, is_whole && exponent == 0)) {
+    if (number->length == 0 || !interpret_separators(number, &groups, is_whole && exponent == 0)) {
         number->length = 0;
         return;
     }

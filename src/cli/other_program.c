@@ -8,10 +8,10 @@
 #include <string.h>
 #include <unistd.h>
 
-/* Returns if the program is not in this folder. */
-static void become_one_in(const char *folder, char **argv) {
+/* Returns only if the program is not in this directory. */
+static void exec_from_directory(const char *directory, char **argv) {
     char path[PATH_MAX];
-    if (snprintf(path, sizeof path, "%s/%s", folder, argv[0]) < (int)sizeof path) {
+    if (snprintf(path, sizeof path, "%s/%s", directory, argv[0]) < (int)sizeof path) {
         execv(path, argv);
     }
 }
@@ -21,9 +21,9 @@ int other_program_become(const char *name, char **argv) {
     snprintf(argument, sizeof argument, "%s", name);
     argv[0] = argument;
     if (readlink("/proc/self/exe", own_path, sizeof own_path - 1) > 0) {
-        become_one_in(dirname(own_path), argv);
+        exec_from_directory(dirname(own_path), argv);
     }
-    become_one_in(SELKIE_INSTALLED_IN, argv);
+    exec_from_directory(SELKIE_INSTALLED_IN, argv);
     execvp(name, argv);
     if (errno == ENOENT) {
         fprintf(stderr, "selkie: this command is the program %s, which is not installed\n", name);

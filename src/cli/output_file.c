@@ -9,9 +9,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define NEW_MODE 0666 /* less the umask */
+#define NEW_MODE 0666 /* before the umask is applied */
 
-static bool refuse_file(const char *path, struct error *error) {
+static bool set_file_error(const char *path, struct error *error) {
     return error_set(error, "%.200s: %s", path, strerror(errno));
 }
 
@@ -19,12 +19,13 @@ bool output_file_check(const char *path, struct error *error) {
     struct stat status;
     bool exists = stat(path, &status) == 0;
     if (exists && !S_ISREG(status.st_mode) && !S_ISDIR(status.st_mode)) {
-        return access(path, W_OK) == 0 || refuse_file(path, error); /* opening a pipe would wait for its reader */
+        return access(path, W_OK) == 0 ||
+               set_file_error(path, error); /* opening a pipe would block until it has a reader */
     }
     int file = open(path, exists ? O_WRONLY : O_WRONLY | O_CREAT | O_EXCL, NEW_MODE);
     if (file < 0) {
         bool is_dangling_link = !exists && errno == EEXIST;
-        return is_dangling_link || refuse_file(path, error);
+        return is_dangling_link || set_file_error(path, error);
     }
     close(file);
     if (!exists) {
@@ -59,7 +60,7 @@ static bool write_device(const char *path, const void *bytes, size_t size) {
     return good && is_closed;
 }
 
-/* A file that is replaced keeps its mode. So a new one first gets that which the user wants. */
+/* Replacing a file preserves its mode, so a new file is first created with the user's default mode. */
 static bool write_regular(const char *path, const void *bytes, size_t size) {
     struct stat status;
     bool exists = stat(path, &status) == 0;
@@ -75,7 +76,7 @@ static bool write_regular(const char *path, const void *bytes, size_t size) {
     return error == 0;
 }
 
-/* Signals wait meanwhile, or a half-written file could stay. */
+/* Blocks signals during the write; otherwise a partial file could be left behind. */
 static bool write_uninterrupted(const char *path, const void *bytes, size_t size) {
     sigset_t ending, before;
     sigemptyset(&ending);
@@ -94,5 +95,5 @@ bool output_file_write(const char *path, const void *bytes, size_t size, struct 
     struct stat status;
     bool is_device = stat(path, &status) == 0 && !S_ISREG(status.st_mode);
     bool good = is_device ? write_device(path, bytes, size) : write_uninterrupted(path, bytes, size);
-    return good || refuse_file(path, error);
+    return good || set_file_error(path, error);
 }

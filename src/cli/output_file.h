@@ -1,4 +1,4 @@
-/* Writes files as a whole or not at all: an interrupted run leaves the old file. */
+/* Writes files atomically: an interrupted run leaves the old file intact. */
 #ifndef SELKIE_CLI_OUTPUT_FILE_H
 #define SELKIE_CLI_OUTPUT_FILE_H
 
@@ -6,12 +6,12 @@
 
 #include <stddef.h>
 
-/* Check that a file can be written, before a long run. The file stays as it is. */
+/* Checks that a file is writable, without modifying it. Call this before a long run. */
 bool output_file_check(const char *path, struct error *error);
 
 bool output_file_write(const char *path, const void *bytes, size_t size, struct error *error);
 
-/* Write all bytes to a descriptor, however many calls that takes. False: errno says why not. */
+/* Writes all bytes to a descriptor, retrying after short writes. On failure, returns false and sets errno. */
 bool write_fully(int descriptor, const void *bytes, size_t size);
 
 #endif

@@ -1,4 +1,4 @@
-/* Finds the plain forms of characters, and uses them to normalise texts. */
+/* Maps characters to their plain forms, and normalises strings with that mapping. */
 #include "cli/plain_text.h"
 
 #include "cli/memory.h"
@@ -12,30 +12,30 @@
 
 /* ---- Characters ---- */
 
-/* The plain form of each character from first to last. */
+/* Each entry gives the plain form of the code points from `first` to `last`. */
 static const struct {
     uint32_t first, last;
     const char *plain;
 } forms[] = {
-    {0x09, 0x0d, " "},      /* tab and the like */
+    {0x09, 0x0d, " "},      /* tab and other ASCII white space */
     {0xa0, 0xa0, " "},      /* non-breaking space */
     {0xad, 0xad, ""},       /* soft hyphen */
     {0xb4, 0xb4, "'"},      /* acute accent */
     {0xb5, 0xb5, "u"},      /* micro sign */
     {0x3bc, 0x3bc, "u"},    /* Greek mu */
-    {0x2000, 0x200a, " "},  /* spaces of several widths */
-    {0x200b, 0x200f, ""},   /* zero width, and marks of direction */
+    {0x2000, 0x200a, " "},  /* spaces of various widths */
+    {0x200b, 0x200f, ""},   /* zero-width characters and directional marks */
     {0x2010, 0x2015, "-"},  /* hyphens and dashes */
     {0x2018, 0x201b, "'"},  /* single quotes */
     {0x201c, 0x201f, "\""}, /* double quotes */
-    {0x2026, 0x2026, ".."}, /* ellipsis, which editors make of dots */
-    {0x202a, 0x202e, ""},   /* marks of direction */
+    {0x2026, 0x2026, ".."}, /* ellipsis, which editors substitute for dots */
+    {0x202a, 0x202e, ""},   /* directional formatting */
     {0x202f, 0x202f, " "},  /* narrow non-breaking space */
     {0x2032, 0x2032, "'"},  /* prime */
     {0x2033, 0x2033, "\""}, /* double prime */
     {0x205f, 0x205f, " "},  /* mathematical space */
-    {0x2060, 0x2064, ""},   /* word joiner and the like */
-    {0x2066, 0x2069, ""},   /* marks of direction */
+    {0x2060, 0x2064, ""},   /* word joiner and invisible operators */
+    {0x2066, 0x2069, ""},   /* directional isolates */
     {0x2212, 0x2212, "-"},  /* minus */
     {0x3000, 0x3000, " "},  /* full-width space */
     {0xfeff, 0xfeff, ""},   /* byte-order mark */
@@ -46,7 +46,7 @@ size_t plain_character(const char *text, char plain[PLAIN_MAX + 1]) {
     uint32_t code = utf8_decode(text, &length);
     memcpy(plain, text, length);
     plain[length] = '\0';
-    if (code >= 0xff01 && code <= 0xff5e) { /* full-width forms, in the order of ASCII */
+    if (code >= 0xff01 && code <= 0xff5e) { /* full-width forms, in ASCII order */
         plain[0] = (char)(code - 0xff01 + '!');
         plain[1] = '\0';
     }
@@ -77,7 +77,7 @@ size_t plain_blanks(const char *text) {
     return blanks;
 }
 
-/* ---- Texts ---- */
+/* ---- Strings ---- */
 
 char *plain_trimmed(const char *text, size_t length) {
     char plain[PLAIN_MAX + 1];
@@ -109,7 +109,7 @@ char *plain_pair(const char *text) {
 }
 
 char *plain_text(const char *text) {
-    char *copy = memory_zeroed(strlen(text) + 1, 1); /* no plain form is longer */
+    char *copy = memory_zeroed(strlen(text) + 1, 1); /* a plain form is never longer than the original */
     size_t length = 0;
     for (text += plain_blanks(text); *text != '\0';) {
         text += plain_character(text, copy + length);
@@ -125,12 +125,12 @@ static bool is_digit(char c) {
     return isdigit((unsigned char)c) != 0;
 }
 
-/* Spaces around `@ , = : -` and `..` mean nothing. */
+/* Spaces around `@ , = : -` and `..` are ignored. */
 static bool is_sign(char c, char beside) {
     return (c != '\0' && strchr("@,=:-", c) != NULL) || (c == '.' && beside == '.');
 }
 
-/* Returns true if the space at `text` means nothing. `value` has the `length` characters before it. */
+/* Returns true if the space at `text` can be dropped. `value` holds the `length` characters that precede it. */
 static bool is_redundant(const char *value, size_t length, const char *text) {
     return length == 0 || text[1] == ' ' || text[1] == '\0' || is_sign(text[1], text[2]) ||
            is_sign(value[length - 1], value[length > 1 ? length - 2 : 0]);

@@ -8,9 +8,9 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { ESCAPE_MOST = 10 }; /* "\u{10ffff}" */
+enum { ESCAPE_MAX = 10 }; /* "\u{10ffff}" */
 
-/* Marks that change the direction of the text, and separators of lines. */
+/* Returns true for directional marks and line separators. */
 static bool is_invisible(uint32_t character) {
     return (character >= 0x200b && character <= 0x200f) || (character >= 0x2028 && character <= 0x202e) ||
            (character >= 0x2060 && character <= 0x206f) || character == 0xfeff;
@@ -20,21 +20,21 @@ static bool is_control(uint32_t character) {
     return character < 0x20 || (character >= 0x7f && character < 0xa0);
 }
 
-/* Returns the length of the escape, or 0 if the character can be shown. */
+/* Returns the length of the escape sequence, or 0 if the character is printable. */
 static int escape(char *to, const char *from, uint32_t character, size_t length) {
     if (character == '\n') {
-        return snprintf(to, ESCAPE_MOST + 1, "\\n");
+        return snprintf(to, ESCAPE_MAX + 1, "\\n");
     }
     if ((character == UTF8_INVALID && length == 1) || character < 0x80) {
         bool is_shown = character < 0x80 && !is_control(character);
-        return is_shown ? 0 : snprintf(to, ESCAPE_MOST + 1, "\\x%02x", (unsigned char)*from);
+        return is_shown ? 0 : snprintf(to, ESCAPE_MAX + 1, "\\x%02x", (unsigned char)*from);
     }
     bool is_shown = !is_control(character) && !is_invisible(character);
-    return is_shown ? 0 : snprintf(to, ESCAPE_MOST + 1, "\\u{%x}", (unsigned)character);
+    return is_shown ? 0 : snprintf(to, ESCAPE_MAX + 1, "\\u{%x}", (unsigned)character);
 }
 
 char *printable_copy(const char *text) {
-    char *copy = memory_resize(NULL, strlen(text) * ESCAPE_MOST + 1, 1), *end = copy;
+    char *copy = memory_resize(NULL, strlen(text) * ESCAPE_MAX + 1, 1), *end = copy;
     for (size_t length; *text != '\0'; text += length) {
         uint32_t character = utf8_decode(text, &length);
         int escaped = escape(end, text, character, length);

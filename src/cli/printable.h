@@ -1,12 +1,12 @@
-/* Text from users and the network, made fit for a terminal or a log: control characters could change what is shown, and
- * others could reverse the order of the letters. */
+/* Sanitises text from users and the network for a terminal or a log. Control characters could alter the display, and
+ * directional marks could reverse the text. */
 #ifndef SELKIE_CLI_PRINTABLE_H
 #define SELKIE_CLI_PRINTABLE_H
 
 #include <stddef.h>
 
-/* Copy a text, with escapes such as \n, \x1b and \u{202e} in place of characters that are not shown, and \xff in
- * place of bytes that are not UTF-8. The caller frees it. */
+/* Copies a string, replacing unprintable characters with escapes such as \n, \x1b and \u{202e}, and bytes that are not
+ * UTF-8 with escapes such as \xff. The caller frees the copy. */
 char *printable_copy(const char *text);
 
 #endif

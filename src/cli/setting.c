@@ -1,4 +1,4 @@
-/* Reads and writes the fields that settings stand for. The size of a field tells its type. */
+/* Reads and writes the struct fields that back settings. A field's size determines its type. */
 #include "cli/setting.h"
 
 #include "cli/plain_text.h"
@@ -50,13 +50,13 @@ void setting_put(const struct setting *setting, void *values, uint64_t number) {
 /* ---- Numbers ---- */
 
 static bool parse_duration_within(const struct setting *setting, const char *text, uint64_t *us, struct error *error) {
-    char least[VALUE_TEXT_SIZE], most[VALUE_TEXT_SIZE];
+    char min[VALUE_TEXT_SIZE], max[VALUE_TEXT_SIZE];
     if (!parse_duration(text, us, error)) {
         return false;
     }
     return (*us >= setting->least && *us <= setting->most) ||
-           error_set(error, "%s is out of range: %s to %s is expected", text, format_duration(least, setting->least),
-                     format_duration(most, setting->most));
+           error_set(error, "%s is out of range: %s to %s is expected", text, format_duration(min, setting->least),
+                     format_duration(max, setting->most));
 }
 
 /* "25" or "25%" */

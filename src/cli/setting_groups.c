@@ -1,4 +1,4 @@
-/* Finds settings in the groups of a command, and says what to write where there is none. */
+/* Looks up settings in a command's groups, and suggests an alternative for an unknown name. */
 #include "cli/setting_groups.h"
 
 #include "cli/plain_text.h"
@@ -9,10 +9,10 @@
 
 typedef bool match(const char *name, const char *written);
 
-/* The last setting that matches, and how many names do. `given_by`: look only at those that are not written by their
- * own name. */
-static struct found_setting find(const struct setting_groups *groups, bool given_by, const char *written,
-                                 match *matches, unsigned *count) {
+/* Returns the last matching setting, and sets *count to the number of matching names. If `given_by` is true, searches
+ * only the settings that are given through another setting (see setting_group.given_by). */
+static struct found_setting find_matching(const struct setting_groups *groups, bool given_by, const char *written,
+                                          match *matches, unsigned *count) {
     struct found_setting found = {NULL, NULL};
     *count = 0;
     for (size_t i = 0; i < groups->count; i++) {
@@ -29,12 +29,12 @@ static struct found_setting find(const struct setting_groups *groups, bool given
 
 struct found_setting setting_groups_find(const struct setting_groups *groups, const char *name) {
     unsigned count;
-    return find(groups, false, name, plain_same, &count);
+    return find_matching(groups, false, name, plain_same, &count);
 }
 
 struct found_setting setting_groups_find_beginning(const struct setting_groups *groups, const char *beginning) {
     unsigned count;
-    struct found_setting found = find(groups, false, beginning, plain_begins, &count);
+    struct found_setting found = find_matching(groups, false, beginning, plain_begins, &count);
     return count == 1 ? found : (struct found_setting){NULL, NULL};
 }
 
@@ -46,7 +46,7 @@ bool setting_groups_refuse(const struct setting_groups *groups, const char *name
                            struct error *error) {
     unsigned count;
     const char *dashes = strcmp(name, written) == 0 ? "" : "--";
-    struct found_setting other = find(groups, true, name, plain_same, &count);
+    struct found_setting other = find_matching(groups, true, name, plain_same, &count);
     if (other.setting != NULL) {
         return error_set(error, "%s is set by \"%s%s %s=VALUE\"", name, dashes, other.group->given_by,
                          other.setting->name);

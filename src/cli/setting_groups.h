@@ -1,16 +1,16 @@
-/* All settings of a command, in groups. Each setting is a flag of the command line (arguments.h) and a line of a
- * file (config_file.h). */
+/* All settings of a command, in groups. Each setting is both a command-line flag (arguments.h) and a line in a
+ * configuration file (config_file.h). */
 #ifndef SELKIE_CLI_SETTING_GROUPS_H
 #define SELKIE_CLI_SETTING_GROUPS_H
 
 #include "cli/setting.h"
 
 struct setting_group {
-    const char *title;              /* in the help */
-    const struct setting *settings; /* ends with one whose name is NULL */
-    size_t offset;                  /* of the struct with their fields, in that of all values */
-    bool only_flags;                /* files cannot have them */
-    const char *given_by;           /* "set": they are written as `set NAME=VALUE`. NULL: by their own name */
+    const char *title;              /* heading in the help */
+    const struct setting *settings; /* terminated by an entry whose name is NULL */
+    size_t offset;                  /* of the group's struct within the struct of all values */
+    bool only_flags;                /* not allowed in files */
+    const char *given_by;           /* "set": written as `set NAME=VALUE`. NULL: written under their own names */
 };
 
 struct setting_groups {
@@ -19,23 +19,23 @@ struct setting_groups {
     size_t count;
 };
 
-/* A setting that was found by its name. */
+/* The result of looking up a setting by name. */
 struct found_setting {
     const struct setting_group *group;
-    const struct setting *setting; /* NULL: there is none */
+    const struct setting *setting; /* NULL if not found */
 };
 
-/* Find a setting by its name. Upper and lower case are the same, and so are `-` and `_`. */
+/* Finds a setting by name, ignoring case and treating `-` and `_` as equal. */
 struct found_setting setting_groups_find(const struct setting_groups *groups, const char *name);
 
-/* Find the only setting that begins so. */
+/* Finds the setting whose name starts with this prefix, if there is exactly one. */
 struct found_setting setting_groups_find_beginning(const struct setting_groups *groups, const char *beginning);
 
-/* Read a value into its field. `values` is the struct of all values. */
+/* Parses a value into the setting's field in `values`, the struct of all values. */
 bool found_setting_read(const struct found_setting *found, void *values, const char *text, struct error *error);
 
-/* Set an error that says what to write instead of a name that was not found. `written`: the name as the user wrote
- * it, with its dashes if it is a flag. Always returns false. */
+/* Sets an error that suggests what to write instead of an unknown name. `written` is the name as the user typed it,
+ * including the dashes of a flag. Always returns false. */
 bool setting_groups_refuse(const struct setting_groups *groups, const char *name, const char *written,
                            struct error *error);
 

@@ -8,8 +8,8 @@
 #include <string.h>
 #include <unistd.h>
 
-/* A file gets the lowest free number when it is opened. If standard output was closed, a file would get its number, and
- * the report would go there. So each closed stream is replaced by one that fails in the same way. */
+/* A newly opened file gets the lowest free descriptor. If standard output were closed, a file would get descriptor 1
+ * and receive the report. So each closed stream is replaced by a descriptor that fails in the same way. */
 static void reserve_closed_streams(void) {
     for (int stream = STDIN_FILENO; stream <= STDERR_FILENO; stream++) {
         if (fcntl(stream, F_GETFD) < 0) {

@@ -1,11 +1,11 @@
-/* What a program does about standard input, output and error before and after all else. */
+/* Sets up standard input, output and error at startup, and flushes them at exit. */
 #ifndef SELKIE_CLI_STANDARD_STREAMS_H
 #define SELKIE_CLI_STANDARD_STREAMS_H
 
-/* After this no file takes the place of a stream that was closed, and a write that fails is an error, not a signal. */
+/* Ensures that no file reuses the descriptor of a closed stream, and that a failed write is an error, not a signal. */
 void standard_streams_prepare(void);
 
-/* Write what is left. Returns the exit code: `code`, or EXIT_FAILURE after a message if something was not written. */
+/* Flushes pending output. Returns the exit status: `code`, or EXIT_FAILURE (with a message) if a write failed. */
 int standard_streams_finish(int code);
 
 #endif

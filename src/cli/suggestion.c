@@ -1,18 +1,18 @@
-/* Finds the nearest name by edit distance. The beginning of a name counts as near, too. */
+/* Finds the closest name by edit distance. A prefix of a name also counts as close. */
 #include "cli/suggestion.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#define NAME_MOST 48u
+#define NAME_LENGTH_MAX 48u
 
-static unsigned least(unsigned a, unsigned b) {
+static unsigned minimum(unsigned a, unsigned b) {
     return a < b ? a : b;
 }
 
-/* How many letters have to be changed, removed or inserted (Levenshtein). Both names have at most NAME_MOST. */
+/* Returns the Levenshtein distance. Both names must be at most NAME_LENGTH_MAX bytes long. */
 static unsigned edit_distance(const char *a, const char *b) {
-    unsigned row[NAME_MOST + 1];
+    unsigned row[NAME_LENGTH_MAX + 1];
     size_t width = strlen(b);
     for (unsigned j = 0; j <= width; j++) {
         row[j] = j;
@@ -22,7 +22,7 @@ static unsigned edit_distance(const char *a, const char *b) {
         row[0] = i;
         for (unsigned j = 1; j <= width; j++) {
             unsigned above = row[j];
-            row[j] = least(least(row[j - 1], above) + 1, diagonal + (a[i - 1] != b[j - 1]));
+            row[j] = minimum(minimum(row[j - 1], above) + 1, diagonal + (a[i - 1] != b[j - 1]));
             diagonal = above;
         }
     }
@@ -37,7 +37,7 @@ struct suggestion suggestion_for(const char *written) {
 void suggestion_add(struct suggestion *suggestion, const char *name) {
     const char *written = suggestion->written;
     size_t length = strlen(written);
-    if (length == 0 || length > NAME_MOST || strlen(name) > NAME_MOST) {
+    if (length == 0 || length > NAME_LENGTH_MAX || strlen(name) > NAME_LENGTH_MAX) {
         return;
     }
     unsigned distance = edit_distance(written, name);

@@ -1,4 +1,4 @@
-/* Collects the cells of a table, because the widest one decides the width of its column. */
+/* Buffers a table's cells, because the widest cell determines the width of its column. */
 #include "cli/table.h"
 
 #include "cli/memory.h"
@@ -30,7 +30,7 @@ void table_add(struct table *table, const char *text) {
     table->cells[table->count++] = cell;
 }
 
-/* Spaces wait in `pending` until another cell follows them, so that lines do not end with spaces. */
+/* Padding accumulates in `pending` until another cell follows, so that lines have no trailing spaces. */
 static void print_cell(const struct table *table, FILE *out, size_t number, unsigned *pending) {
     const char *text = table->cells[number];
     unsigned column = (unsigned)(number % table->columns), padding = table->widths[column] - count_characters(text);

@@ -12,24 +12,24 @@
 #define FILE_SIZE_MAX ((size_t)64 << 20)
 
 struct bytes {
-    unsigned char *at; /* followed by a 0 */
+    unsigned char *at; /* NUL-terminated */
     size_t count;
 };
 
 /* ---- Reading ---- */
 
 static bool read_all(FILE *in, const char *path, struct bytes *bytes, struct error *error) {
-    size_t room = 4096, got;
-    bytes->at = memory_resize(NULL, room, 1);
+    size_t capacity = 4096, got;
+    bytes->at = memory_resize(NULL, capacity, 1);
     errno = 0;
-    while ((got = fread(bytes->at + bytes->count, 1, room - bytes->count - 1, in)) > 0) {
+    while ((got = fread(bytes->at + bytes->count, 1, capacity - bytes->count - 1, in)) > 0) {
         bytes->count += got;
         if (bytes->count > FILE_SIZE_MAX) {
             return error_set(error, "%s: a text file has at most 64 MiB", path);
         }
-        if (room - bytes->count < room / 2) {
-            room *= 2;
-            bytes->at = memory_resize(bytes->at, room, 1);
+        if (capacity - bytes->count < capacity / 2) {
+            capacity *= 2;
+            bytes->at = memory_resize(bytes->at, capacity, 1);
         }
     }
     bytes->at[bytes->count] = '\0';
@@ -38,7 +38,7 @@ static bool read_all(FILE *in, const char *path, struct bytes *bytes, struct err
 
 /* ---- UTF-16 ---- */
 
-/* `high`: which byte of a pair is the higher one, 0 or 1. */
+/* `high` is the index of the high byte in each pair: 0 or 1. */
 static uint32_t unit_at(const struct bytes *bytes, size_t at, size_t high) {
     return at + 1 < bytes->count ? (uint32_t)bytes->at[at + high] << 8 | bytes->at[at + 1 - high] : 0;
 }
@@ -72,7 +72,7 @@ static void decode(struct bytes *bytes) {
 
 /* ---- Lines ---- */
 
-/* Replace "\r\n" by "\n", and also "\r" if the file has no "\n". */
+/* Replaces "\r\n" with "\n". If the file contains no "\n", also replaces "\r". */
 static void convert_line_ends(struct bytes *bytes) {
     bool has_newline = memchr(bytes->at, '\n', bytes->count) != NULL;
     size_t count = 0;

@@ -1,4 +1,4 @@
-/* Reads text files as editors save them: in UTF-8 or UTF-16, with any kind of line end. */
+/* Reads text files in UTF-8 or UTF-16, with any style of line ending. */
 #ifndef SELKIE_CLI_TEXT_FILE_H
 #define SELKIE_CLI_TEXT_FILE_H
 
@@ -6,11 +6,12 @@
 
 #include <stdio.h>
 
-/* Read a whole file as UTF-8, with "\n" between the lines and without a byte-order mark. "-" is standard input.
- * Bytes that are not UTF-8 stay as they are. NULL: it cannot be read, or is not text. The caller frees the text. */
+/* Reads a whole file as UTF-8, with "\n" line endings and no byte-order mark. The path "-" means standard input.
+ * Invalid UTF-8 is left unchanged. Returns NULL if the file is unreadable or is not text. The caller frees the
+ * result. */
 char *text_file_read(const char *path, struct error *error);
 
-/* The same for a file that is open; `path` is only for errors. */
+/* Like text_file_read, for an open file. `path` is used only in error messages. */
 char *text_file_read_from(FILE *in, const char *path, struct error *error);
 
 #endif

@@ -4,8 +4,7 @@
 
 uint32_t utf8_decode(const char *text, size_t *length) {
     uint32_t character = UTF8_INVALID;
-    size_t size =
-        utf8_take((const unsigned char *)text, UTF8_MOST, &character); /* no character goes on behind a zero */
+    size_t size = utf8_take((const unsigned char *)text, UTF8_MOST, &character); /* decoding stops at a NUL */
     *length = size > 0 ? size : 1;
     return size > 0 ? character : UTF8_INVALID;
 }

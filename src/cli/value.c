@@ -1,4 +1,4 @@
-/* Parses and formats values. A number with a unit is an amount: each kind of amount has a table of its units. */
+/* Parses and formats values. An amount is a number with a unit; each kind of amount has a table of units. */
 #include "cli/value.h"
 
 #include "cli/number.h"
@@ -11,11 +11,11 @@
 
 /* ---- Numbers ---- */
 
-/* Multiply a number such as "1.5" by `scale`. False: the result is not whole, or is above `most`. */
-static bool scale_number(const char *at, uint64_t scale, uint64_t most, uint64_t *value) {
+/* Multiplies a number such as "1.5" by `scale`. Returns false if the result is not an integer or exceeds `max`. */
+static bool scale_number(const char *at, uint64_t scale, uint64_t max, uint64_t *value) {
     uint64_t whole = 0;
     for (; *at != '\0' && *at != '.'; at++) {
-        uint64_t digit = (uint64_t)(*at - '0'), highest = most / scale;
+        uint64_t digit = (uint64_t)(*at - '0'), highest = max / scale;
         if (whole > highest / 10 || whole * 10 > highest - digit) {
             return false;
         }
@@ -30,7 +30,7 @@ static bool scale_number(const char *at, uint64_t scale, uint64_t most, uint64_t
         scale /= 10;
         *value += digit * scale;
     }
-    return *value <= most;
+    return *value <= max;
 }
 
 static bool refuse_ambiguous(const char *text, const struct number *number, struct error *error) {
@@ -43,7 +43,7 @@ static bool refuse_ambiguous(const char *text, const struct number *number, stru
                      number->with_fraction);
 }
 
-bool parse_count(const char *text, uint64_t least, uint64_t most, uint64_t *count, struct error *error) {
+bool parse_count(const char *text, uint64_t min, uint64_t max, uint64_t *count, struct error *error) {
     struct number number;
     uint64_t value = 0;
     number_read(&number, text, true);
@@ -51,8 +51,8 @@ bool parse_count(const char *text, uint64_t least, uint64_t most, uint64_t *coun
     if (is_number && number.is_ambiguous) {
         return refuse_ambiguous(text, &number, error);
     }
-    if (!is_number || !scale_number(number.plain, 1, most, &value) || value < least) {
-        return error_set(error, "\"%s\" is not a whole number from %" PRIu64 " to %" PRIu64, text, least, most);
+    if (!is_number || !scale_number(number.plain, 1, max, &value) || value < min) {
+        return error_set(error, "\"%s\" is not a whole number from %" PRIu64 " to %" PRIu64, text, min, max);
     }
     *count = value;
     return true;
@@ -65,7 +65,7 @@ struct unit {
     uint64_t scale;
 };
 
-/* The first units are also used to format, from the largest down. */
+/* The leading units, largest first, are also used for formatting. */
 static const struct unit duration_units[] = {
     {"s", 1000000},
     {"ms", 1000},
@@ -98,7 +98,7 @@ static const struct unit duration_units[] = {
     {NULL, 0},
 };
 static const struct unit percentage_units[] = {{"%", 10000}, {"ppm", 1}, {"percent", 10000}, {"pct", 10000}, {NULL, 0}};
-/* Case matters here: many read Mb and kb as bits. */
+/* Case-sensitive, because Mb and kb are commonly read as bits. */
 static const struct unit byte_units[] = {{"MB", 1000000}, {"kB", 1000},     {"", 1},      {"B", 1},
                                          {"byte", 1},     {"bytes", 1},     {"KB", 1000}, {"GB", 1000000000},
                                          {"KiB", 1024},   {"MiB", 1048576}, {NULL, 0}};
@@ -106,7 +106,7 @@ static const struct unit byte_units[] = {{"MB", 1000000}, {"kB", 1000},     {"",
 struct amount_kind {
     const struct unit *units;
     bool ignores_case;
-    bool has_parts; /* "1m30s" is one amount */
+    bool has_parts; /* several parts, as in "1m30s", form one amount */
 };
 static const struct amount_kind duration_amount = {duration_units, true, true},
                                 percentage_amount = {percentage_units, true, false},
@@ -122,8 +122,8 @@ static const struct unit *find_unit(const struct amount_kind *kind, const char *
     return unit->name != NULL ? unit : NULL;
 }
 
-/* `expected` ends the error about a text that is no such amount. "0" needs no unit. */
-static bool parse_amount(const char *text, const struct amount_kind *kind, uint64_t most, uint64_t *value,
+/* `expected` ends the error message if the text is not an amount of this kind. "0" needs no unit. */
+static bool parse_amount(const char *text, const struct amount_kind *kind, uint64_t max, uint64_t *value,
                          const char *expected, struct error *error) {
     const char *at = text;
     uint64_t sum = 0, scale_before = UINT64_MAX;
@@ -141,7 +141,7 @@ static bool parse_amount(const char *text, const struct amount_kind *kind, uint6
         if (number.is_ambiguous) {
             return refuse_ambiguous(text, &number, error);
         }
-        if (!scale_number(number.plain, unit->scale, most - sum, &part)) {
+        if (!scale_number(number.plain, unit->scale, max - sum, &part)) {
             return error_set(error, "\"%s\" is %s", text, expected);
         }
         sum += part;
@@ -179,14 +179,14 @@ bool parse_signed_percentage(const char *text, int32_t *ppm, struct error *error
     return true;
 }
 
-bool parse_bytes(const char *text, uint64_t most, uint64_t *bytes, struct error *error) {
+bool parse_bytes(const char *text, uint64_t max, uint64_t *bytes, struct error *error) {
     char expected[100];
     snprintf(expected, sizeof expected, "not a number of bytes up to %" PRIu64 ": write for example 1400, 20kB or 1MB",
-             most);
-    return parse_amount(text, &byte_amount, most, bytes, expected, error);
+             max);
+    return parse_amount(text, &byte_amount, max, bytes, expected, error);
 }
 
-/* ---- Others ---- */
+/* ---- Other values ---- */
 
 bool parse_yes_or_no(const char *text, bool *yes, struct error *error) {
     static const char *const words[] = {"no", "yes", "false", "true", "off", "on", "0", "1"};
@@ -214,7 +214,7 @@ char *split_range(char *text) {
 
 /* ---- Formatting ---- */
 
-/* Use the largest of the first units in which the value is whole. */
+/* Uses the largest of the leading units in which the value is an integer. */
 static const char *format_amount(char text[VALUE_TEXT_SIZE], uint64_t value, const struct unit *units) {
     while (value % units->scale != 0) {
         units++;

@@ -77,7 +77,7 @@ static void ask_whether_left(selkie_node *node, const struct remembered *absent)
 /* ---- Marking as failed ---- */
 
 /* Converts wall-clock time to the host's clock. The result is clamped: that clock may have started later, and the wall
- * clock may have been set back. */
+ * clock may have gone backwards. */
 static uint64_t to_host_time(const selkie_node *node, uint64_t wall_clock_ms) {
     uint64_t epoch_ms = node_date(node, 0), now_ms = node_date(node, node->now);
     return wall_clock_ms >= now_ms ? node->now : wall_clock_ms > epoch_ms ? (wall_clock_ms - epoch_ms) * 1000 : 1;

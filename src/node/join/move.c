@@ -61,7 +61,7 @@ static int switch_identity(selkie_node *node, const struct selkie_inet *identity
     return 0;
 }
 
-/* The generation rises even if the clock was set back, since the node may have been at the new address before. */
+/* The generation rises even if the clock went backwards, since the node may have been at the new address before. */
 int move_to(selkie_node *node, struct selkie_inet identity) {
     struct selkie_inet former = *node_self(node);
     uint64_t minimum = selkie_inet_generation(&former) + 1;

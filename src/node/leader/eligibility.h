@@ -16,7 +16,7 @@ struct eligibility {
 
 enum selkie_candidacy eligibility_of(const struct election *election, uint64_t now);
 
-/* Returns how many instances of a service a member has, and reads one of them. */
+/* Returns the number of instances of `service` on a member, and stores one of them, if any, in *found. */
 unsigned eligibility_find_instance(const struct selkie_node_member *member, const char *service,
                                    struct selkie_node_instance *found);
 

@@ -7,7 +7,7 @@
 #include "node/leader/voters.h"
 #include "node/leader/wire.h"
 
-#define YIELD_US SELKIE_S(3) /* for so long the other candidates let a successor go first */
+#define YIELD_US SELKIE_S(3) /* how long the other candidates defer to a successor */
 
 struct turn {
     unsigned char key[16];   /* of the scores */
