@@ -90,7 +90,7 @@ static void log_leader(const struct agent *agent, const struct agent_event *even
     char address[SELKIE_INET_TEXT_SIZE], text[LABEL_SIZE];
     const char *label = label_of(event->election, text);
     if (event->term == 0) {
-        log_write_event(&agent->options.log, SELKIE_LOG_INFO, "%snobody leads", label);
+        log_write_event(&agent->options.log, SELKIE_LOG_INFO, "%sthere is no leader", label);
         return;
     }
     log_write_event(&agent->options.log, SELKIE_LOG_INFO, "%s%s%s%s leads, term %" PRIu64, label, member->name,

@@ -50,7 +50,7 @@ static struct selkie_inet choose_identity(selkie_node *node, const struct option
     }
     if (before > now + CLOCK_TOLERANCE_MS) {
         char details[60];
-        snprintf(details, sizeof details, "it was set back by %" PRIu64 " s, which does no harm",
+        snprintf(details, sizeof details, "it went backwards by %" PRIu64 " s, which does no harm",
                  (before - now) / 1000);
         problem_report(node, PROBLEM_CLOCK, NULL, details);
     }

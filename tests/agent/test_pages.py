@@ -25,7 +25,7 @@ class Pages(unittest.TestCase):
             for command, arguments in re.findall(r"(?:`|^ {4,})selkie ([a-z-]+)([^`\n]*)", text, re.M):
                 named += 1
                 self.assertIn(command, [*COMMANDS, "help"], page)
-                for flag in re.findall(r"(?<= )--[a-z-]+", arguments.partition("  #")[0]):
+                for flag in re.findall(r"(?<= )--[a-z-]+", re.split("  #| -- ", arguments)[0]):
                     self.assertIn(flag, flags[command], f"{page}: selkie {command}{arguments}")
         self.assertGreater(named, 50)
 

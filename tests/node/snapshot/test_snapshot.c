@@ -27,7 +27,7 @@ static uint64_t generation(unsigned member) {
     return selkie_inet_generation(selkie_identity(selkie_node_engine(network.members[member].node)));
 }
 
-/* The clock was set back by an hour, and there is no seed. */
+/* The clock went backwards by an hour, and there is no seed. */
 /* Rules: P33.4, P33.5 */
 static void a_restart_finds_the_cluster_again(void **state) {
     (void)state;
