@@ -95,6 +95,8 @@ trusted-network no
     yield "flags-errors", b"f" + RESTART.join(errors).encode("latin-1")
     variables = "SELKIE_TAG=a=1,b=2,\nSELKIE_JOIN=a,b\nSELKIE_SERVICE=web:1, db:2\nSELKIE_ON=event=true\nPATH=/bin::/x"
     yield "environment", b"e" + RESTART.join((variables, "SELKIE_TAG=x", "SELKIE_KEY=")).encode()
+    elections = [f"--election\na service=db\n--service\n{service}" for service in ("db:1", "db:1,db:2", "web:1")]
+    yield "flags-elections", b"f" + RESTART.join(elections).encode()
     overrides = ("--name\na\n--name\nb\n--tag\na=1\n--tag\na=2", "--quorum\n1\n--quorum\n2")
     yield "flags-overrides", b"f" + RESTART.join(overrides).encode()
     tokens = ("0123456789abcdef\n", "short", "two words that are long", "00" * 32, "01" * 32)

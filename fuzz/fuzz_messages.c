@@ -82,6 +82,7 @@ static void send_segment(struct input *input, unsigned to) {
     }
     struct segment_header head = what & 4 ? world.latest : world.own;
     head.sender = identity_of(what & 8 ? 3 - to : MALICIOUS);
+    selkie_inet_set_generation(&head.sender, selkie_inet_generation(&head.sender) - (what >> 7));
     head.number += 1 + (what & 16 ? input_u8(input) : 0);
     head.is_at_start = (what & 32) == 0;
     wire_put_frame(contents, &frame);

@@ -13,6 +13,7 @@
 #include "agent/settings/address_text.h"
 #include "agent/settings/key_file.h"
 #include "agent/settings/options.h"
+#include "agent/settings/origins.h"
 #include "agent/settings/token.h"
 #include "cli/arguments.h"
 #include "cli/config_file.h"
@@ -112,6 +113,7 @@ static void use_options(const struct agent_options *options) {
 
 static bool read_config(struct agent_options *options, const char *text, struct error *error) {
     memset(options, 0, sizeof *options);
+    options->source = SOURCE_FILE;
     return config_file_parse(text, "file", &agent_settings, options, error);
 }
 

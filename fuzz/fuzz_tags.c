@@ -143,6 +143,19 @@ static void set_tag(struct world *world, struct input *input, unsigned what) {
     }
 }
 
+/* Whatever was set, maintenance drains all of it, including a service that the tags describe. */
+static void must_drain_in_maintenance(struct world *world) {
+    selkie_node *node = world->host.node;
+    if (selkie_node_set_tag(node, "service", "mail") != 0 || selkie_node_set_maintenance(node, "") != 0) {
+        return; /* there is no room */
+    }
+    const struct selkie_node_member self = self_of(world);
+    struct selkie_node_service service;
+    for (struct selkie_cursor cursor = {0}; selkie_node_next_service(&self, &cursor, &service);) {
+        FUZZ_MUST(service.state == SELKIE_SERVICE_DRAINING);
+    }
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size) {
     static struct world world;
     struct input input = {bytes, size};
@@ -164,6 +177,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size) {
         }
         must_be_as_listed(&world);
     }
+    must_drain_in_maintenance(&world);
     host_look(&world.host);
     host_end(&world.host);
     return 0;
