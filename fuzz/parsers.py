@@ -122,6 +122,7 @@ PARTLY = {
 # What PARSING finds, but reads no untrusted input: a file, or "file:function".
 EXEMPT = {
     "src/node/leader/turn.c": "a hash that it has computed",
+    "src/node/leader/known.c": "entries that entry.c has parsed",
     "src/node/leader/publish.c": "our own member data",
     "src/uv/advertise.c": "a constant address",
     "src/uv/lan.c": "a constant address",
