@@ -705,6 +705,7 @@ def messages() -> Seeds:
     first = part(b"hi\0there", rest=b"\1")
     yield "parts", first + part(b"\0") + run + part(b"no zero") + part(b"new\0", flags=2, rest=b"\2") + wait
     yield "earlier-process", first + part(b"late\0", flags=128) + run
+    yield "unknown-channel", first + part(b"middle\0", flags=34, rest=b"\7") + run
     yield "no-size", part(b"", rest=b"\1") + part(b"x", flags=64) + wait
     yield "unfinished", part(b"large\0", flags=1, rest=b"\x7f\0\1") + part(b"more", flags=64) * 20 + wait
     yield "early", first + part(b"a\0", flags=16, rest=b"\3") + part(b"b\0", flags=16, rest=b"\xff") + wait
