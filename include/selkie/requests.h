@@ -27,7 +27,7 @@ extern "C" {
  *   DEADLINE        there was no response in time
  *   CANCELLED       by selkie_node_cancel
  *   LEAVING         this node has left, or the member at the address is leaving
- *   BUSY            the request was handled, but the receiver's send buffer was full
+ *   BUSY            the request was handled, but the receiver had no room to send the response
  *   UNKNOWN_MEMBER  this node has joined, and there is no member at the address
  *   MEMBER_DOWN, TIMEOUT, RESET, DELIVERY_LIMIT, NO_OWNER, NO_MEMORY: as in host.lost
  * After an error, the request may still have been handled. */
@@ -50,7 +50,7 @@ struct selkie_node_response {
  * never 0, before any callback runs. On success host.response is called exactly once, possibly during this call.
  *
  * Errors: INVALID, also if the host has no `response`. MESSAGE_TOO_LARGE, LEAVING, NO_MEMORY, NO_REQUESTS. BUSY: the
- * open requests take max_outgoing_bytes, or the receiver's send buffer is full.
+ * open requests take max_outgoing_bytes, or the send buffer for the receiver is full.
  *
  *   request        to the member at this address, which can be this node. UNKNOWN_MEMBER
  *   request_owner  to the member that owns a key (selkie/owners.h). If that member leaves, fails, restarts or becomes

@@ -71,14 +71,16 @@ SELKIE_API int selkie_thread_new(selkie_thread **thread, const struct selkie_thr
 SELKIE_API enum selkie_node_state selkie_thread_get_state(selkie_thread *thread);
 
 /* Starts to leave, as selkie_node_leave does, and returns at once. Keep handling notifications until the state is LEFT,
- * so that you get the responses to your requests, and answer those that you have received. Then stop the node. */
+ * so that you get the responses to your requests, and answer those that you have received. Then stop the node. New
+ * messages and requests fail with LEAVING from now on, so first finish the work that needs them. */
 SELKIE_API int selkie_thread_leave(selkie_thread *thread, uint64_t timeout_us);
 
 /* Leaves the cluster unless the node has left, and frees the node, within timeout_us. The node first gives up its keys
  * and leadership, and then finishes what is in flight. Messages and requests for its keys that your program has not
- * handled go to the next owners. Returns UNDELIVERED if something that this node sent was lost while it left, or is still
- * in flight. NULL is allowed. This must be the last call. Free all notifications first, except unhandled messages and
- * requests, which are freed with the node. */
+ * handled go to the next owners. Returns UNDELIVERED if something that this node sent was lost while it left (a
+ * rejected message is lost) or is still in flight, or if your program has read a request and not responded. NULL is
+ * allowed. This must be the last call. Free all notifications first, except unhandled messages and requests, which are
+ * freed with the node. */
 SELKIE_API int selkie_thread_stop(selkie_thread *thread, uint64_t timeout_us);
 
 /* ---- Notifications ----------------------------------------------------------------------------------------------- */
@@ -90,15 +92,15 @@ enum selkie_news_kind {
     SELKIE_NEWS_QUESTION, /* a query arrived: question. Call selkie_thread_answer before you free the notification, or
                              the sender is told that this member has no answer */
     SELKIE_NEWS_REPLY,    /* a result of a query that this node sent: reply */
-    SELKIE_NEWS_MISSED,   /* the queue exceeded 16 MiB, so notifications were dropped here: missed. Read the members, the
+    SELKIE_NEWS_MISSED,  /* the queue exceeded 16 MiB, so notifications were dropped here: missed. Read the members, the
                              state and the elections again. Messages, requests and responses are never dropped */
-    SELKIE_NEWS_MESSAGE,  /* a message arrived: message. Acknowledge or reject it when you have handled it */
-    SELKIE_NEWS_LOST,     /* a message of this node was lost: message, receiver and error, as in `lost` of the host */
-    SELKIE_NEWS_LEADER,   /* the leader of the unnamed election changed: leader */
-    SELKIE_NEWS_STATE,    /* the state of this node changed: state */
-    SELKIE_NEWS_OWNERS,   /* keys may have moved to other owners */
-    SELKIE_NEWS_REQUEST,  /* a request arrived: message. Respond to it or reject it, now or later */
-    SELKIE_NEWS_RESPONSE, /* a request of this node has ended, with a response or an error: response */
+    SELKIE_NEWS_MESSAGE, /* a message arrived: message. Acknowledge or reject it when you have handled it */
+    SELKIE_NEWS_LOST,    /* a message of this node was lost: message, receiver and error, as in `lost` of the host */
+    SELKIE_NEWS_LEADER,  /* the leader of the unnamed election changed: leader */
+    SELKIE_NEWS_STATE,   /* the state of this node changed: state */
+    SELKIE_NEWS_OWNERS,  /* keys may have moved to other owners */
+    SELKIE_NEWS_REQUEST, /* a request arrived: message. Respond to it or reject it, now or later */
+    SELKIE_NEWS_RESPONSE,  /* a request of this node has ended, with a response or an error: response */
     SELKIE_NEWS_CANCELLED, /* the requester cancelled, or its deadline passed: cancelled. Still free that request */
     SELKIE_NEWS_ELECTION,  /* an election changed, as in `election` of the host: election */
     SELKIE_NEWS_HEARTBEAT  /* see release_when_stalled */
@@ -176,7 +178,8 @@ SELKIE_API const struct selkie_node_member *selkie_members_find_name(const struc
 /* These are the functions of selkie/node.h with the same names. */
 SELKIE_API int selkie_thread_join(selkie_thread *thread, const char *seeds) SELKIE_CHECK;
 SELKIE_API int selkie_thread_set_tag(selkie_thread *thread, const char *key, const char *value) SELKIE_CHECK;
-SELKIE_API int selkie_thread_set_service(selkie_thread *thread, const char *name, uint16_t port, bool is_passing) SELKIE_CHECK;
+SELKIE_API int selkie_thread_set_service(selkie_thread *thread, const char *name, uint16_t port,
+                                         bool is_passing) SELKIE_CHECK;
 SELKIE_API int selkie_thread_set_available(selkie_thread *thread, bool is_available) SELKIE_CHECK;
 SELKIE_API int selkie_thread_send_event(selkie_thread *thread, const char *name, const void *payload,
                                         size_t size) SELKIE_CHECK;
@@ -188,14 +191,19 @@ SELKIE_API int selkie_thread_send(selkie_thread *thread, const struct selkie_ine
 SELKIE_API int selkie_thread_send_to_owner(selkie_thread *thread, const void *key, size_t key_size, const char *among,
                                            const struct selkie_node_message *message) SELKIE_CHECK;
 SELKIE_API int selkie_thread_send_to_all(selkie_thread *thread, const struct selkie_node_message *message) SELKIE_CHECK;
-SELKIE_API int selkie_thread_send_to_all_among(selkie_thread *thread, const char *among, const struct selkie_node_message *message) SELKIE_CHECK;
+SELKIE_API int selkie_thread_send_to_all_among(selkie_thread *thread, const char *among,
+                                               const struct selkie_node_message *message) SELKIE_CHECK;
 SELKIE_API size_t selkie_thread_owners(selkie_thread *thread, const void *key, size_t key_size, const char *among,
                                        struct selkie_inet *owners, size_t most);
 
 /* As in selkie/requests.h. Each request ends with one SELKIE_NEWS_RESPONSE, which another thread may read before the
  * call has returned. BUSY also means that 16 MiB of responses are unread. */
-SELKIE_API int selkie_thread_request(selkie_thread *thread, const struct selkie_inet *to, const struct selkie_node_message *request, uint64_t timeout_us, uint64_t *id) SELKIE_CHECK;
-SELKIE_API int selkie_thread_request_owner(selkie_thread *thread, const void *key, size_t key_size, const char *among, const struct selkie_node_message *request, uint64_t timeout_us, uint64_t *id) SELKIE_CHECK;
+SELKIE_API int selkie_thread_request(selkie_thread *thread, const struct selkie_inet *to,
+                                     const struct selkie_node_message *request, uint64_t timeout_us,
+                                     uint64_t *id) SELKIE_CHECK;
+SELKIE_API int selkie_thread_request_owner(selkie_thread *thread, const void *key, size_t key_size, const char *among,
+                                           const struct selkie_node_message *request, uint64_t timeout_us,
+                                           uint64_t *id) SELKIE_CHECK;
 SELKIE_API void selkie_thread_cancel(selkie_thread *thread, uint64_t id);
 
 /* Copies the counters (selkie/node_stats.h). */
@@ -215,15 +223,19 @@ SELKIE_API bool selkie_thread_leader_(selkie_thread *thread, struct selkie_node_
 
 /* As in selkie/election.h. Like SELKIE_NEWS_LEADER, SELKIE_NEWS_ELECTION can be out of date, so a leader calls
  * selkie_thread_election before each action. */
-SELKIE_API int selkie_thread_join_election(selkie_thread *thread, const struct selkie_node_election_options *options) SELKIE_CHECK;
+SELKIE_API int selkie_thread_join_election(selkie_thread *thread,
+                                           const struct selkie_node_election_options *options) SELKIE_CHECK;
 SELKIE_API int selkie_thread_leave_election(selkie_thread *thread, const char *name) SELKIE_CHECK;
 SELKIE_API int selkie_thread_set_candidate(selkie_thread *thread, const char *name, bool is_candidate) SELKIE_CHECK;
 SELKIE_API int selkie_thread_step_down(selkie_thread *thread, const char *name, uint64_t term) SELKIE_CHECK;
 SELKIE_API void selkie_thread_confirm_stop(selkie_thread *thread, const char *name, uint64_t term);
-SELKIE_API int selkie_thread_transfer_leader(selkie_thread *thread, const char *name, const struct selkie_inet *to) SELKIE_CHECK;
+SELKIE_API int selkie_thread_transfer_leader(selkie_thread *thread, const char *name,
+                                             const struct selkie_inet *to) SELKIE_CHECK;
 SELKIE_API int selkie_thread_raise_election_term(selkie_thread *thread, const char *name, uint64_t term) SELKIE_CHECK;
-#define selkie_thread_election(thread, name, election) selkie_thread_election_((thread), (name), (election), sizeof *(election))
-SELKIE_API bool selkie_thread_election_(selkie_thread *thread, const char *name, struct selkie_node_election *election, size_t struct_size);
+#define selkie_thread_election(thread, name, election)                                                                 \
+    selkie_thread_election_((thread), (name), (election), sizeof *(election))
+SELKIE_API bool selkie_thread_election_(selkie_thread *thread, const char *name, struct selkie_node_election *election,
+                                        size_t struct_size);
 
 /* Calls `function` with the node, for everything else in selkie/node.h, and returns its result. The node's thread is
  * stopped meanwhile, so the function must not block. */

@@ -148,6 +148,9 @@ void selkie_node_reject(selkie_node *node, uint64_t message) {
 int selkie_node_request(selkie_node *node, const struct selkie_inet *to, const struct selkie_node_message *request,
                         uint64_t timeout_us, uint64_t *id) {
     const struct request_target target = {.address = to};
+    if (to == NULL) { /* which would select the owner of the empty key */
+        return SELKIE_NODE_E_INVALID;
+    }
     return call_end(node, requester_send(call_begin(node), &target, request, timeout_us, id));
 }
 

@@ -134,7 +134,31 @@ static void only_a_rejected_message_is_reported_as_lost(void **state) {
     stop_pair(pair);
 }
 
+static void a_missing_receiver_or_message_is_invalid(void **state) {
+    selkie_thread *thread = start(NULL);
+    const struct selkie_node_message message = message_with("", "");
+    (void)state;
+    assert_int_equal(selkie_thread_request(thread, NULL, &message, 0, NULL), SELKIE_NODE_E_INVALID);
+    assert_int_equal(selkie_thread_request_owner(thread, "key", 3, NULL, NULL, 0, NULL), SELKIE_NODE_E_INVALID);
+    assert_int_equal(selkie_thread_send(thread, NULL, &message), SELKIE_NODE_E_INVALID);
+    assert_int_equal(selkie_thread_send_to_owner(thread, "key", 3, NULL, NULL), SELKIE_NODE_E_INVALID);
+    assert_int_equal(selkie_thread_send_to_all(thread, NULL), SELKIE_NODE_E_INVALID);
+    selkie_thread_stop(thread, 0);
+}
+
 /* ---- Life cycle ---- */
+
+static void stopping_tells_that_a_message_was_rejected_meanwhile(void **state) {
+    struct pair pair = start_joined_pair(options_with(NULL));
+    const struct selkie_node_message message = message_with("bad", "");
+    (void)state;
+    send_to(pair.first, pair.second, &message);
+    struct selkie_news *news = await(pair.second, SELKIE_NEWS_MESSAGE);
+    assert_int_equal(selkie_thread_leave(pair.first, DEADLINE), 0);
+    selkie_news_reject(news, NULL);
+    assert_int_equal(selkie_thread_stop(pair.first, DEADLINE), SELKIE_NODE_E_UNDELIVERED);
+    selkie_thread_stop(pair.second, 0);
+}
 
 static int join_blocked_seed(selkie_node *node, void *joiner) {
     char seed[SELKIE_INET_TEXT_SIZE];
@@ -306,6 +330,8 @@ int main(void) {
         cmocka_unit_test(both_sides_learn_of_a_cancellation),
         cmocka_unit_test(responses_are_never_dropped_but_limit_new_requests),
         cmocka_unit_test(only_a_rejected_message_is_reported_as_lost),
+        cmocka_unit_test(a_missing_receiver_or_message_is_invalid),
+        cmocka_unit_test(stopping_tells_that_a_message_was_rejected_meanwhile),
         cmocka_unit_test(a_joining_node_owns_no_keys),
         cmocka_unit_test(a_node_that_leaves_still_responds),
         cmocka_unit_test(unread_requests_go_to_the_next_owner_without_delaying_the_stop),

@@ -70,7 +70,7 @@ static struct message *make_message(const selkie_node *node, const struct selkie
 
 int messages_validate(const selkie_node *node, const struct selkie_node_message *given, size_t capacity,
                       struct selkie_node_message *copy) {
-    if (!versioned_take(copy, sizeof *copy, given, VERSIONED_ANY)) {
+    if (given == NULL || !versioned_take(copy, sizeof *copy, given, VERSIONED_ANY)) {
         return SELKIE_NODE_E_INVALID;
     }
     copy->name = copy->name != NULL ? copy->name : "";
@@ -208,7 +208,7 @@ int messages_send_frame(selkie_node *node, const struct selkie_inet *to, struct 
 
 int messages_send(selkie_node *node, const struct selkie_inet *to, const struct selkie_node_message *given) {
     struct message *message;
-    int error = copy_message(node, given, &(struct receivers){0}, &message);
+    int error = to != NULL ? copy_message(node, given, &(struct receivers){0}, &message) : SELKIE_NODE_E_INVALID;
     if (error == 0) {
         error = messages_send_frame(node, to, message);
         message_release(node, message);
@@ -388,7 +388,7 @@ static void deliver_lost(selkie_node *node, struct delivery *delivery) {
     delivered.is_for_all = head.is_for_all;
     delivered.redeliveries = head.redeliveries;
     delivered.sender = *node_self(node);
-    node->messages.lost_count += delivery->why != SELKIE_NODE_E_REJECTED;
+    node->messages.lost_count++;
     if (node->host.lost != NULL) {
         node->host.lost(node->host.ctx, &delivery->to, delivery->why, &delivered);
     }
