@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import contextlib
+import inspect
 from collections.abc import Awaitable, Callable, Iterable, Mapping
 from typing import Any, Literal, Optional, TypeVar, Union
 
@@ -17,6 +19,7 @@ from selkie._convert import (
     c_tags,
     c_text,
     c_texts,
+    c_timeout,
     tag_value,
     text_of,
     wrong_type,
@@ -39,6 +42,8 @@ QueryHandler = TypeVar("QueryHandler", bound=Callable[[Question], Result])
 MessageHandler = TypeVar("MessageHandler", bound=Callable[[Message], object])
 EventHandler = TypeVar("EventHandler", bound=Callable[[Event], object])
 TagFilter = Union[str, Iterable[str], Tags]
+
+REQUEST_SECONDS_MAX = 3600  # SELKIE_NODE_REQUEST_TIMEOUT_MAX
 
 
 def optional_duration(what: str, seconds: Optional[float], minimum: float = 0) -> int:
@@ -65,17 +70,24 @@ def c_election(name: str, quorum: int, priority: int, service: Optional[str], st
     }
 
 
+def request_timeout(seconds: float) -> int:
+    microseconds = c_duration("timeout", seconds)
+    if seconds > REQUEST_SECONDS_MAX:
+        raise ValueError(f"timeout is {seconds!r}: expected at most {REQUEST_SECONDS_MAX} seconds")
+    return microseconds
+
+
 def member_request(to: Address, name: str, payload: Content, number: int, timeout: float) -> Call:
-    return lib.request_member, (c_address(to), *c_message(name, payload, number), c_duration("timeout", timeout))
+    return lib.request_member, (c_address(to), *c_message(name, payload, number), request_timeout(timeout))
 
 
 def owner_request(key: Content, among: Optional[str], name: str, payload: Content, number: int, timeout: float) -> Call:
-    return lib.request_owner, (*c_owner(key, among), *c_message(name, payload, number), c_duration("timeout", timeout))
+    return lib.request_owner, (*c_owner(key, among), *c_message(name, payload, number), request_timeout(timeout))
 
 
 def query_call(name: str, payload: Content, names: Union[str, Iterable[str]], tags: TagFilter, timeout: float) -> Call:
     filters = c_texts("names", names), c_tags(tags) if isinstance(tags, Mapping) else c_texts("tags", tags)
-    return lib.send_query, (*c_message(name, payload, 0)[:3], *filters, c_duration("timeout", timeout))
+    return lib.send_query, (*c_message(name, payload, 0)[:3], *filters, c_timeout("timeout", timeout))
 
 
 class BaseCluster:
@@ -163,7 +175,7 @@ class BaseCluster:
             "replay_events": c_flag("replay_events", replay_events),
             "propagation_every_us": optional_duration("propagation_every", propagation_every),
         }
-        leave_seconds = c_duration("leave_timeout", max(0, leave_timeout)) / 1e6
+        leave_seconds = c_timeout("leave_timeout", leave_timeout) / 1e6
         on_sigterm = c_flag("leave_on_sigterm", leave_on_sigterm)
         self._options = Options(thread, node, choose("profile", profile, PROFILES), leave_seconds, on_sigterm)
         self._registry = Registry()
@@ -188,6 +200,8 @@ class BaseCluster:
     def _check_handler(self, function: Callable[..., Any]) -> None:
         if not callable(function):
             raise wrong_type("a handler", function, "a function")
+        if inspect.isgeneratorfunction(function) or inspect.isasyncgenfunction(function):
+            raise TypeError("a handler must not contain `yield`: calling a generator function does not run it")
 
     def _decorator(self, kind: type[News], name: Optional[str]) -> Callable[[Any], Any]:
         c_text("the name (the decorator needs parentheses)", name)
@@ -274,11 +288,15 @@ class BaseCluster:
             lib.selkie_members_free(members)
 
     def find_member(self, address_or_name: Union[Address, str]) -> Optional[Member]:
-        """Of several members with one name, a live member wins, and then the latest generation."""
+        """A str is a name, or else an address such as "10.0.0.5:7946". Of several members with one name, a live member
+        wins, and then the latest generation."""
         members = self._handle.call(lib.selkie_thread_members)
         try:
             if isinstance(address_or_name, str):
                 found = lib.selkie_members_find_name(members, c_text("the name", address_or_name))
+                if found == ffi.NULL:
+                    with contextlib.suppress(ValueError):
+                        found = lib.selkie_members_find(members, c_address(Address(address_or_name)))
             else:
                 found = lib.selkie_members_find(members, c_address(address_or_name))
             return Member.of(found) if found != ffi.NULL else None

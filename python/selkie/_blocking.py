@@ -11,7 +11,7 @@ from typing import Any, Optional, TypeVar, Union
 
 from selkie import _exit
 from selkie._base import BaseCluster, TagFilter, c_election, member_request, owner_request, query_call
-from selkie._convert import Content, c_duration, wrong_type
+from selkie._convert import Content, c_duration
 from selkie._enums import State
 from selkie._handle import NotRunning
 from selkie._leadership import LeaderJob
@@ -97,8 +97,9 @@ class BlockingCluster(BaseCluster):
     _thread: LoopThread
 
     def _check_handler(self, function: Callable[..., Any]) -> None:
-        if not callable(function) or inspect.iscoroutinefunction(function):
-            raise wrong_type("a handler of BlockingCluster", function, "a function without `async`")
+        super()._check_handler(function)
+        if inspect.iscoroutinefunction(function):
+            raise TypeError("a handler of BlockingCluster must be a plain `def`: use selkie.Cluster for `async def`")
 
     # ---- Life cycle ----
 
@@ -124,7 +125,7 @@ class BlockingCluster(BaseCluster):
         return session
 
     def stop(self) -> bool:
-        """Leaves the cluster, and returns whether everything that this member sent was delivered."""
+        """Leaves the cluster, and returns False if something was lost meanwhile or remained unfinished."""
         session = self._session
         if session is None or session.handle.is_forked:
             return True

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import inspect
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterable
 from typing import Optional, TypeVar, Union
 
@@ -44,8 +45,9 @@ class Cluster(BaseCluster):
         session.watch_for_listener()
 
     async def stop(self) -> bool:
-        """Leaves the cluster, and returns whether everything that this member sent was delivered. Messages and requests
-        that it has not handled go to the next owners. Later calls return the same result."""
+        """Leaves the cluster, and returns False if something was lost meanwhile or remained unfinished. Running
+        handlers finish first. Messages and requests that it has not handled go to the next owners. Later calls return
+        the same result."""
         session = self._session
         if session is None or session.handle.is_forked:
             return True
@@ -123,7 +125,7 @@ class Cluster(BaseCluster):
     ) -> AsyncIterator[Reply]:
         """Sends a query, and yields one reply per queried member. `names` and `tags` filter the members: a member must
         have one of the names and all of the tags ("role=web", "role" for any value, or a dict)."""
-        call = query_call(name, payload, names, tags, max(0, timeout))
+        call = query_call(name, payload, names, tags, timeout)
         replies = self._on_this_loop().dispatcher.pending.query(call, timeout)
         try:
             async for reply in replies:
@@ -143,6 +145,8 @@ class Cluster(BaseCluster):
 
         def register(task: LeaderTask) -> LeaderTask:
             self._check_handler(task)
+            if not any(map(inspect.iscoroutinefunction, (task, inspect.unwrap(task), type(task).__call__))):
+                raise TypeError("the task of while_leading must be an `async def`, so that it can be cancelled")
             self._add_leader_job(LeaderJob(election, options, task))
             if self._is_running:
                 self._on_this_loop().add_leader_job(self._leader_jobs[-1])

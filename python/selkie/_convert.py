@@ -96,6 +96,11 @@ def c_number(what: str, number: int, minimum: int = 0, maximum: int = 2**32 - 1)
     return number
 
 
+def c_timeout(what: str, seconds: float) -> int:
+    """Like c_duration, but a negative timeout has simply expired."""
+    return c_duration(what, max(0, seconds) if isinstance(seconds, (int, float)) else seconds)
+
+
 def c_duration(what: str, seconds: float, minimum: float = 0) -> int:
     """Converts seconds to microseconds. The result is never 0, which selects a default in C."""
     if not isinstance(seconds, (int, float)):

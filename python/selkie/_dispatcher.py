@@ -29,6 +29,7 @@ from selkie._news import (
 )
 from selkie._pending import Pending
 from selkie._receipt import Receipt
+from selkie._values import Address
 
 log = logging.getLogger("selkie")
 
@@ -50,7 +51,7 @@ class Dispatcher:
         self._handle, self._registry, self._on_change = handle, registry, on_change
         self.listeners, self.runner, self.pending = Listeners(), Runner(invoke), Pending(handle)
         self.expects_listener = True  # false: a program with handlers has had the time to start a loop
-        self.takes_messages = True
+        self.has_lost_while_leaving = False
         self._unsettled: dict[Receipt, Any] = {}
         self._loop = asyncio.get_running_loop()
         self._descriptor = handle.call(lib.selkie_thread_fd)
@@ -100,6 +101,7 @@ class Dispatcher:
                 attach_receipt(news, Receipt(self._handle, native, self._unsettled))
                 self._dispatch(news, native.message.id if isinstance(news, Request) else 0)
                 return
+            self.has_lost_while_leaving |= isinstance(news, Lost) and self.runner.is_leaving
             if isinstance(news, Missed):
                 self.pending.on_missed()
             if isinstance(news, (Missed, StateChange, ElectionChange)):
@@ -108,7 +110,7 @@ class Dispatcher:
         lib.selkie_news_free(native)
 
     def _dispatch(self, news: News, request_id: int) -> None:
-        if isinstance(news, Message) and not self.takes_messages:
+        if self.runner.is_leaving and self._is_new_work(news):
             self._pass_on(news)
             return
         handlers = self._registry.find(news)
@@ -122,6 +124,16 @@ class Dispatcher:
             self.listeners.put(news)
         elif not handlers:
             self._refuse(news)
+
+    def _is_new_work(self, news: News) -> bool:
+        """A request from this member itself may be part of the work of a running handler."""
+        if not isinstance(news, Request):
+            return isinstance(news, Message)
+        members = self._handle.call(lib.selkie_thread_members)
+        try:
+            return news.sender != Address.of(members.list[0].address)
+        finally:
+            lib.selkie_members_free(members)
 
     @staticmethod
     def _pass_on(news: News) -> None:

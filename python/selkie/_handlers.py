@@ -6,11 +6,13 @@ import asyncio
 import dataclasses
 import inspect
 import logging
+import time
 from collections.abc import Awaitable, Callable
 from typing import Any, Optional
 
 from selkie._convert import c_bytes
-from selkie._errors import Rejected
+from selkie._enums import ErrorCode, State
+from selkie._errors import Error, Rejected
 from selkie._native import lib
 from selkie._news import Incoming, Message, News, Question, Request, receipt_of
 
@@ -19,6 +21,7 @@ log = logging.getLogger("selkie")
 Invoke = Callable[[Callable[[Any], Any], News], Awaitable[Any]]
 
 RUNNING_MAX = 10_000  # messages and requests do not count: max_incoming_bytes limits them
+EXIT_GRACE_SECONDS = 1  # from the cancellation of all tasks until the event loop ends, or the member begins to leave
 
 
 @dataclasses.dataclass(frozen=True)
@@ -64,6 +67,14 @@ def deliver_result(news: News, result: Any) -> None:
     receipt.free()
 
 
+def was_cut_off(news: News, error: Exception) -> bool:
+    """Returns whether a handler failed only because its own member no longer sends."""
+    receipt = receipt_of(news)
+    if receipt is None or not isinstance(error, Error) or error.code != ErrorCode.LEAVING:
+        return False
+    return not receipt.handle.is_running or receipt.handle.state() in (State.LEAVING, State.LEFT)
+
+
 class Runner:
     def __init__(self, invoke: Invoke) -> None:
         self._invoke = invoke
@@ -71,7 +82,8 @@ class Runner:
         self._requests: dict[int, asyncio.Task[None]] = {}  # by ID
         self._limited = 0  # how many tasks count towards RUNNING_MAX
         self._dropped = 0
-        self._is_closed = False
+        self.is_leaving = False
+        self.has_interrupted_requests = False  # their handlers were cancelled, but their requesters still wait
 
     def start(self, handler: Handler, news: News, request_id: int) -> None:
         """`request_id` is 0 for other notifications than requests."""
@@ -84,28 +96,50 @@ class Runner:
         self._limited += is_limited
         if request_id != 0:
             self._requests[request_id] = task
+        receipt = receipt_of(news)
+        if receipt is not None:
+            receipt.is_begun_request = isinstance(news, Request)
 
         def forget(task: asyncio.Task[None]) -> None:
             del self._tasks[task]
             self._limited -= is_limited
-            self._requests.pop(request_id, None)
-            if task.cancelled() and not self._is_closed and isinstance(news, Incoming):  # perhaps before it has begun
-                news.reject("the handler was cancelled")
+            is_awaited = self._requests.pop(request_id, None) is not None
+            if task.cancelled() and isinstance(news, Incoming):  # perhaps before it has begun
+                if is_awaited or isinstance(news, Message):
+                    self._on_interrupted(news)
+                else:
+                    news.reject("the handler was cancelled")
 
         task.add_done_callback(forget)
 
+    def _on_interrupted(self, news: Incoming) -> None:
+        """asyncio.run cancels all tasks when the program ends, and then the next owner has to get the message or
+        request. Only time tells that from a cancellation in a program that goes on."""
+
+        def reject() -> None:
+            if not self.is_leaving:
+                news.reject("the handler was cancelled")
+                self.has_interrupted_requests = False
+
+        self.has_interrupted_requests |= isinstance(news, Request)
+        asyncio.get_running_loop().call_later(EXIT_GRACE_SECONDS, reject)
+
     def cancel_request(self, request_id: int) -> None:
         if request_id in self._requests:
-            self._requests[request_id].cancel()
+            self._requests.pop(request_id).cancel()
 
-    async def finish_messages(self, timeout: float) -> None:
-        tasks = [task for task, news in self._tasks.items() if isinstance(news, Message)]
-        if tasks:
-            await asyncio.wait(tasks, timeout=timeout)
+    async def finish(self, timeout: float) -> None:
+        """Waits for the handlers of messages and requests, including those that start meanwhile."""
+        end = time.monotonic() + timeout
+        while time.monotonic() < end:
+            tasks = [task for task, news in self._tasks.items() if isinstance(news, (Message, Request))]
+            if not tasks:
+                return
+            await asyncio.wait(tasks, timeout=end - time.monotonic())
 
     def close(self, spared: Optional[asyncio.Task[Any]]) -> list[asyncio.Task[None]]:
         """Cancels the handlers, and returns their tasks. What they have not settled goes to the next owners."""
-        self._is_closed = True
+        self.is_leaving = True
         tasks = [task for task in self._tasks if task is not spared and not task.get_loop().is_closed()]
         for task in tasks:
             task.cancel()
@@ -122,6 +156,9 @@ class Runner:
         try:
             deliver_result(news, await self._invoke(handler.function, news))
         except Exception as error:
+            if self.is_leaving and isinstance(news, (Message, Request)) and was_cut_off(news, error):
+                log.warning("the member left before the handler of %s had finished", news.text)
+                return  # it stays open, and goes to the next owner
             is_intended = isinstance(error, Rejected) and isinstance(news, Incoming)
             if not is_intended:
                 log.exception("the handler of %s failed", news.text)

@@ -17,6 +17,7 @@ class Receipt:
     def __init__(self, handle: Handle, news: Any, unsettled: dict[Receipt, Any]) -> None:
         self.handle = handle
         self.is_deferred = False  # the program has promised to settle it
+        self.is_begun_request = False  # a handler has got it
         self._unsettled = unsettled  # the C notifications of all receipts of the member
         unsettled[self] = news
 
@@ -37,7 +38,10 @@ class Receipt:
 
     def pass_on(self) -> None:
         """Leaves a message or request to the next owner. Only for a member that is leaving."""
-        self._settle(lib.OUTCOME_PASS_ON)
+        if self.is_begun_request:  # it stays open, so that its requester counts this delivery in `redeliveries`
+            self._unsettled.pop(self, None)
+        else:
+            self._settle(lib.OUTCOME_PASS_ON)
 
     def _settle(self, outcome: int, payload: bytes = b"") -> int:
         news = self._unsettled.pop(self, None)  # atomic

@@ -73,22 +73,28 @@ class Session:
         await asyncio.shield(self._leaving)
 
     async def _leave(self) -> None:
-        """The work of a leader stops before the lead is given up. Messages that have a running handler are finished
-        before their keys are, or the next owners would handle them again."""
+        """The work of a leader stops before the lead is given up. Running handlers finish before the node leaves: then
+        they could no longer send, and the next owners would handle their messages again."""
         timeout = self._options.leave_timeout
         start = time.monotonic()
-        self.dispatcher.takes_messages = False
+        self.dispatcher.runner.is_leaving = True
         for leadership in self._leaderships:
             leadership.resign()
-        await self.dispatcher.runner.finish_messages(timeout / 2)
+        await self.dispatcher.runner.finish(timeout / 2)
         if self._leaderships:
             rest = max(0, start + timeout / 2 - time.monotonic())
             await asyncio.wait([leadership.task for leadership in self._leaderships], timeout=rest)
         if self.handle.is_running:
+            self._release_interrupted_requests()
             self._start_leaving(start + timeout - time.monotonic())
             await self._wait_while(State.LEAVING)
         if self.handle.is_running:
             self.dispatcher.read()  # the last responses and reports of lost messages
+
+    def _release_interrupted_requests(self) -> None:
+        """Otherwise their requesters would wait until this member has left."""
+        if self.dispatcher.runner.has_interrupted_requests and self.handle.is_running:
+            self.handle.call(lib.selkie_thread_set_available, False)
 
     def _start_leaving(self, seconds: float) -> None:
         self.handle.call(lib.selkie_thread_leave, c_duration("the timeout", max(0, seconds)))  # fails the second time
@@ -116,8 +122,10 @@ class Session:
                 for leadership in self._leaderships:
                     leadership.task.cancel()
                 self._changed.set()
+            self._release_interrupted_requests()
             self.dispatcher.close()
-            self._was_delivered = self.handle.stop(self._options.leave_timeout if timeout is None else timeout)
+            is_complete = self.handle.stop(self._options.leave_timeout if timeout is None else timeout)
+            self._was_delivered = is_complete and not self.dispatcher.has_lost_while_leaving
         return self._was_delivered
 
     def leave_from_another_thread(self) -> None:

@@ -46,6 +46,29 @@ class Arguments(Case):
         ):
             self.assertRaises(TypeError, call)
 
+    def test_functions_that_would_not_run_as_handlers_are_refused(self):
+        def generator(news):
+            yield
+
+        async def async_generator(news):
+            yield
+
+        for cluster in (selkie.Cluster(), selkie.BlockingCluster()):
+            for function in (generator, async_generator):
+                self.assertRaisesRegex(TypeError, "yield", cluster.on_message(), function)
+        self.assertRaisesRegex(TypeError, "async def", selkie.Cluster().while_leading("jobs", quorum=1), print)
+        self.assertRaisesRegex(TypeError, "plain `def`", selkie.BlockingCluster().on_request(), asyncio.sleep)
+
+    async def test_wrong_timeouts_are_named(self):
+        self.assertRaisesRegex(TypeError, "leave_timeout must be", selkie.Cluster, leave_timeout=None)
+        with self.assertRaisesRegex(ValueError, "at most 3600"):
+            await (await self.start()).request_owner("key", "", timeout=3601)
+
+    async def test_a_member_is_found_by_the_text_of_its_address(self):
+        cluster = await self.start(name="web1")
+        self.assertEqual(cluster.find_member(str(address_of(cluster))).name, "web1")
+        self.assertIsNone(cluster.find_member("web2"))
+
     async def test_filters_of_queries_take_one_string_a_list_or_a_dict(self):
         cluster = await self.start(name="web1", tags={"role": "web", "port": 80})
         cluster.on_query("load")(lambda question: "low")

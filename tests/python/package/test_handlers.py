@@ -110,6 +110,84 @@ class Requests(Case):
         await until(lambda: handled)
         self.assertEqual(handled, ["too late"])
 
+    async def test_a_handler_can_send_while_its_member_stops(self):
+        first, second = await self.start_two(leave_timeout=SECONDS)
+        begun, may_go_on, audits = asyncio.Event(), asyncio.Event(), []
+        first.on_message()(audits.append)
+        first.on_request()(lambda request: "remote")
+        second.on_request("inner")(lambda request: "local")
+
+        @second.on_request("outer")
+        async def outer(request):
+            begun.set()
+            await may_go_on.wait()
+            second.send(request.sender, "audit")
+            members = request.sender, address_of(second)
+            return b" ".join([await second.request(to, "inner", timeout=SECONDS) for to in members])
+
+        request = asyncio.create_task(first.request(address_of(second), "outer", timeout=SECONDS))
+        await begun.wait()
+        stopping = asyncio.create_task(second.stop())
+        await asyncio.sleep(0.01)
+        with self.fails("LEAVING"):
+            await first.request(address_of(second), "inner", timeout=SECONDS)
+        may_go_on.set()
+        self.assertEqual((await request, await stopping, len(audits)), (b"remote local", True, 1))
+
+    async def test_the_next_owner_gets_the_request_of_a_handler_that_the_leave_cuts_off(self):
+        first, second = await self.start_two(leave_timeout=1)
+        begun = asyncio.Event()
+        first.on_request()(lambda request: f"{request.redeliveries}")
+
+        @second.on_request()
+        async def late(request):
+            begun.set()
+            await until(lambda: second.state != selkie.State.JOINED)
+            await second.request(request.sender, "")
+
+        request = asyncio.create_task(first.request_owner(key_of(second, first), "", timeout=SECONDS))
+        await begun.wait()
+        self.assertFalse(await second.stop())
+        self.assertEqual(await request, b"1")
+
+    @mock.patch("selkie._handlers.EXIT_GRACE_SECONDS", SECONDS)
+    async def test_the_next_owner_gets_the_work_of_a_program_that_ends(self):
+        first, begun, messages = await self.start(), [], []
+        second = self.make(first, leave_timeout=1)
+        first.on_request()(lambda request: f"{request.redeliveries}")
+        first.on_message()(messages.append)
+
+        async def hang(news):
+            begun.append(news)
+            await asyncio.Event().wait()
+
+        async def program():
+            await second.start()
+            await until(lambda: len(begun) == 2)
+
+        second.on_request()(hang)
+        second.on_message()(hang)
+        running = asyncio.create_task(asyncio.to_thread(asyncio.run, program()))
+        await until(lambda: len(first.owners("key", 2)) == 2)
+        key = key_of(second, first)
+        first.send_to_owner(key, "")
+        request = asyncio.create_task(first.request_owner(key, "", timeout=SECONDS))
+        await running
+        await second.stop()  # as at the exit of the process
+        self.assertEqual(await request, b"1")
+        await until(lambda: messages)
+
+    @mock.patch("selkie._handlers.EXIT_GRACE_SECONDS", 0.01)
+    async def test_a_handler_that_is_cancelled_in_a_program_that_goes_on_rejects(self):
+        cluster = await self.start()
+
+        @cluster.on_request()
+        async def cancelled(request):
+            raise asyncio.CancelledError()
+
+        with self.assertRaisesRegex(selkie.Rejected, "cancelled"):
+            await cluster.request_owner("key", "", timeout=SECONDS)
+
     async def test_stopping_ends_open_requests(self):
         first, second = await self.start_two(leave_timeout=0.4)
         request = asyncio.create_task(second.request(address_of(first), "never read", timeout=SECONDS))
@@ -130,6 +208,25 @@ class Messages(Case):
             first.send(address_of(second), "divide", number=0)
             lost = await next_news(first, selkie.Lost)
         self.assertEqual((lost.number, lost.error.code), (0, selkie.ErrorCode.REJECTED))
+
+    async def test_stopping_tells_of_a_message_that_is_rejected_while_handlers_finish(self):
+        first, second = await self.start_two(leave_timeout=SECONDS)
+        begun, lost = asyncio.Event(), []
+        first.on_message()(lambda message: message.reject())
+        second.on(selkie.Lost)(lost.append)
+
+        @second.on_message()
+        async def forward(message):
+            begun.set()
+            await until(lambda: stopping)
+            second.send(message.sender, "bad")
+            await until(lambda: lost)
+
+        stopping = False
+        first.send(address_of(second), "")
+        await begun.wait()
+        stopping = True
+        self.assertFalse(await second.stop())
 
     async def test_a_failing_handler_of_an_event_disturbs_no_other(self):
         cluster, seen = await self.start(), []

@@ -69,6 +69,17 @@ class Listeners(Case):
         (await next_news(second, selkie.Message)).acknowledge()
         await until(lambda: first.counters["messages_handled"] == handled + 1)
 
+    async def test_after_a_break_everything_waits_for_the_next_loop(self):
+        first, second = await self.start_two()
+        first.send(address_of(second), "last")
+        await next_news(second, selkie.Message)
+        requesting = asyncio.create_task(first.request(address_of(second), "", timeout=SECONDS))
+        await until(lambda: second.counters["requests_received"] == 1)
+        self.assertEqual(first.counters["messages_handled"], 0)
+        (await next_news(second, selkie.Request)).respond("late")
+        self.assertEqual(await requesting, b"late")
+        await until(lambda: first.counters["messages_handled"] == 1)
+
     @mock.patch("selkie._listeners.QUEUE_BYTES_MAX", 20_000)
     async def test_a_program_that_only_sends_queries_keeps_a_limited_number_of_events(self):
         cluster = await self.start()
