@@ -36,6 +36,12 @@ async def membership(_: web.Application) -> AsyncIterator[None]:
         yield
 
 
+async def admit_last_connections(_: web.Application) -> None:
+    """aiohttp does not wait for a connection that it has only just accepted, which would find that the member left."""
+    await asyncio.sleep(0.25)
+
+
 app = web.Application()
 app.router.add_get("/{user}", limit)
 app.cleanup_ctx.append(membership)
+app.on_shutdown.append(admit_last_connections)
