@@ -49,7 +49,7 @@ static struct selkie_inet choose_identity(selkie_node *node, const struct option
         selkie_inet_set_generation(&identity, before + 1);
     }
     if (before > now + CLOCK_TOLERANCE_MS) {
-        char details[60];
+        char details[80];
         snprintf(details, sizeof details, "it went backwards by %" PRIu64 " s, which does no harm",
                  (before - now) / 1000);
         problem_report(node, PROBLEM_CLOCK, NULL, details);
