@@ -9,7 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { VERSION = 1, SET_ASIDE_MAX = 100 };
+enum { VERSION = 1, SET_ASIDE_MAX = 100, SALVAGE_MAX = 1 << 20 /* bytes; an intact file is much smaller */ };
 
 /* ---- Reading ---- */
 
@@ -48,6 +48,31 @@ static enum registry_file_state read_contents(const json_t *contents, registry_f
     return state;
 }
 
+static bool starts_with_later_version(FILE *stream) {
+    char digits[10];
+    return fseek(stream, 0, SEEK_SET) == 0 && fscanf(stream, " { \"version\" : %9[0-9]", digits) == 1 &&
+           strtol(digits, NULL, 10) > VERSION;
+}
+
+/* Reads the entries of a file that is no valid JSON as a whole. Each entry is an object, so it starts at some brace,
+ * and one that was cut off does not parse. */
+static void salvage_entries(FILE *stream, registry_file_on_entry *on_entry, void *context) {
+    struct definition definition;
+    struct error ignored;
+    bool good = fseek(stream, 0, SEEK_SET) == 0;
+    int byte;
+    for (long at = 0; good && at < SALVAGE_MAX && (byte = getc(stream)) != EOF; at++) {
+        if (byte == '{' && ungetc(byte, stream) != EOF) {
+            json_t *entry = json_loadf(stream, JSON_REJECT_DUPLICATES | JSON_DISABLE_EOF_CHECK, NULL);
+            if (read_entry(&definition, entry, &ignored)) {
+                on_entry(context, &definition);
+            }
+            json_decref(entry);
+            good = fseek(stream, at + 1, SEEK_SET) == 0;
+        }
+    }
+}
+
 /* Returns NULL and sets errno on error. O_NONBLOCK keeps a FIFO from blocking the agent. */
 static FILE *open_regular(const char *path) {
     struct stat about;
@@ -74,12 +99,17 @@ enum registry_file_state registry_file_read(const char *path, registry_file_on_e
         return why == ENOENT ? REGISTRY_FILE_INTACT : REGISTRY_FILE_UNUSABLE;
     }
     json_t *contents = json_loadf(stream, JSON_REJECT_DUPLICATES, &invalid);
-    (void)fclose(stream);
-    if (contents == NULL) { /* invalid.text quotes the file, where a check's path may hold a secret */
+    enum registry_file_state state = REGISTRY_FILE_DAMAGED;
+    if (contents != NULL) {
+        state = read_contents(contents, on_entry, context, error);
+    } else if (starts_with_later_version(stream)) {
+        error_set(error, "a later version of selkie wrote it");
+        state = REGISTRY_FILE_UNUSABLE;
+    } else { /* invalid.text quotes the file, where a check's path may hold a secret */
         error_set(error, "line %d is not valid JSON", invalid.line);
-        return REGISTRY_FILE_DAMAGED;
+        salvage_entries(stream, on_entry, context);
     }
-    enum registry_file_state state = read_contents(contents, on_entry, context, error);
+    (void)fclose(stream);
     json_decref(contents);
     return state;
 }

@@ -63,14 +63,20 @@ class Storing(Case):
         self.assertIn("the latest changes are lost", agent.text())
 
     def test_a_damaged_file_is_kept_and_its_valid_entries_are_restored(self):
-        cases = ((VERSION_1[:60], []), (VERSION_1.replace("tag=", "check=/bin/true tag="), ["worker:9000"]))
+        cases = (
+            (VERSION_1[:60], []),
+            (VERSION_1.replace("tag=", "check=/bin/true tag="), ["worker:9000"]),
+            (VERSION_1[:-9], ["web:172.17.0.5:8080"]),
+            (VERSION_1.replace("canary", "\0"), ["worker:9000"]),
+            (VERSION_1 + "\0{junk", ["web:172.17.0.5:8080", "worker:9000"]),
+        )
         for number, (text, restored) in enumerate(cases, 1):
             self.file.write_text(text)
             agent = self.start()
-            self.assertEqual(list(instances(agent)), restored)
+            self.assertEqual(sorted(instances(agent)), restored)
             stop(agent)
             self.assertRegex(agent.text(), f"is damaged.*damaged-{number}")
-            self.assertEqual(self.stored(), restored)
+            self.assertEqual([words.split()[0] for words in self.stored()], restored)
         for number, (text, _) in enumerate(cases, 1):
             self.assertEqual(self.file.with_name(f"{self.file.name}.damaged-{number}").read_text(), text)
 
@@ -81,6 +87,12 @@ class Storing(Case):
         stop(agent)
         self.assertIn("a later version", agent.text())
         self.assertEqual(self.file.read_text(), '{"version": 2}')
+
+    def test_a_truncated_file_of_a_later_version_is_not_salvaged(self):
+        self.file.write_text(VERSION_1.replace('"version": 1', '"version": 2')[:-9])
+        agent = self.start()
+        self.assertEqual(instances(agent), {})
+        self.assertIn("a later version", agent.text())
 
     def test_a_registration_that_cannot_be_restored_stays_stored(self):
         self.file.write_text(VERSION_1)
