@@ -97,6 +97,14 @@ class InBrowser(unittest.TestCase):
         self.assertTrue(browser.value("[...document.querySelectorAll('#latency i')].some((bar) => bar.offsetHeight)"))
         browser.check_widths("calm")
 
+        first.run("register", "api:1", "--check", "tcp", "--check-failures", "1")
+        browser.wait_for_text("api has no passing instance: 1 failing. DNS still hands out its instances.")
+        first.run("register", "api:2", "--strict")
+        browser.wait_for_text("api:1 on web-1 is failing", selector="#events")
+        first.run("drain", "api:2")
+        browser.wait_for_text("api has no instance in use: 1 failing, 1 draining.")
+        first.run("deregister", "api")
+
         second.signal(signal.SIGKILL)
         browser.wait_for_text("db-1 failed")
         browser.wait_for_text("db-1 failed", selector="#events")

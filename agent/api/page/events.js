@@ -63,7 +63,12 @@ function describeIncident({kind, events: batch}) {
 
 function describeService(batch) {
   const [{kind, service, member}] = batch, [state, word] = serviceEvents[kind], name = make('bdi', '', service.name);
-  if (batch.length === 1) return {state, title: [name, ' on ', nameElement(member), ` is ${word}`], detail: []};
+  if (batch.length === 1) {
+    const {services} = members.get(member.address) || member;
+    const hasSiblings = (services || []).filter((other) => other.name === service.name).length > 1;
+    const subject = hasSiblings && service.id ? make('bdi', '', service.id) : name;
+    return {state, title: [subject, ' on ', nameElement(member), ` is ${word}`], detail: []};
+  }
   const hosts = groupBy(batch, (event) => event.member.address).map(([, [event]]) => nameElement(event.member));
   return {state, title: [`${batch.length} instances of `, name, ` are ${word}`], detail: ['on ', ...formatList(hosts)]};
 }

@@ -39,6 +39,12 @@ function listServices(present) {
     Math.sign(b.problems.length) - Math.sign(a.problems.length) || compare(sortKey(a.name), sortKey(b.name)));
 }
 
+/* Without a passing instance, DNS falls back on the starting or failing ones, unless a live instance is strict. */
+function hasFallback({problems}) {
+  const live = problems.filter(({condition}) => condition !== 'unreachable');
+  return !live.some(({strict}) => strict) && live.some(({condition}) => condition !== 'draining');
+}
+
 /* "2 failing, 1 draining" */
 const countProblems = ({problems}) => groupBy(problems, ({condition}) => condition).map(([condition, {length}]) =>
   `${length} ${length > 1 && conditions[condition].plural || conditions[condition].count}`).join(', ');
@@ -67,6 +73,7 @@ function drawServices(services) {
 
 function makeService({name}) {
   const title = make('button'), more = make('button', 'more'), dots = make('div');
+  title.title = sanitize(name);
   title.onclick = () => setSearch(`service=${name}`);
   more.onclick = () => {
     ui.expanded.add(name);

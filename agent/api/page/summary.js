@@ -91,9 +91,12 @@ const namesOf = (items) => items.map(({name}) => name).join();
 function diagnoseUnavailable(services) {
   const down = services.filter(({inUse}) => inUse.length === 0), single = down.length === 1;
   if (down.length === 0) return null;
+  const served = down.filter(hasFallback), what = served.length > 0 ? 'no passing instance' : 'no instance in use';
+  const fallback = single ? [' DNS still hands out its instances.'] :
+    [' DNS still hands out instances of ', ...listNames(served), '.'];
   return {brief: `${single ? down[0].name : count(down.length, 'service')} down`,
     ...diagnosis('failed', `down ${namesOf(down)}`, ...listNames(down),
-      single ? ` has no instance in use: ${countProblems(down[0])}.` : ' have no instance in use.')};
+      single ? ` has ${what}: ${countProblems(down[0])}.` : ` have ${what}.`, ...served.length > 0 ? fallback : [])};
 }
 
 function diagnoseFailingInstances(services) {
