@@ -48,6 +48,8 @@ struct agent {
     struct watchdog *watchdog;                /* NULL: systemd does not watch the agent */
     uv_signal_t signals[SIGNAL_COUNT];
     bool is_leaving;
+    bool remembers_members;                                  /* the snapshot had other members */
+    bool has_joined;                                         /* at any time since the start */
     struct http_request *leave_requests[LEAVE_REQUESTS_MAX]; /* answered when the agent has left */
     size_t leave_request_count;
     struct reachability *reachability;               /* the test in progress; NULL: none */

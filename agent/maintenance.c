@@ -29,7 +29,7 @@ static bool set_in_node(struct agent *agent, const char *reason, struct error *e
         return error_set(error, "the name, tags and instances of this member leave too little of its 1,000 bytes: "
                                 "give a shorter reason, or remove a tag or an instance");
     }
-    return failed == 0 || error_set(error, "%s", selkie_node_strerror(failed));
+    return failed == 0 || error_set(error, "%s", own_member_strerror(failed));
 }
 
 void maintenance_log_state(const struct agent *agent) {

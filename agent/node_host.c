@@ -63,6 +63,11 @@ static void on_election(void *ctx, const struct selkie_node_election *election) 
     elections_notify(agent_of(ctx), election);
 }
 
+static void on_state_changed(void *ctx, enum selkie_node_state state) {
+    struct agent *agent = agent_of(ctx);
+    agent->has_joined = agent->has_joined || state == SELKIE_NODE_STATE_JOINED;
+}
+
 static void on_left(void *ctx, bool heard) {
     struct agent *agent = agent_of(ctx);
     log_write(&agent->options.log, heard ? SELKIE_LOG_INFO : SELKIE_LOG_WARNING, "%s",
@@ -85,6 +90,7 @@ static void on_left(void *ctx, bool heard) {
 
 const struct selkie_host agent_host = {.struct_size = sizeof agent_host,
                                        .changed = on_changed,
+                                       .state_changed = on_state_changed,
                                        .left = on_left,
                                        .log = on_log,
                                        .look_up = on_look_up,

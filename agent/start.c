@@ -74,6 +74,10 @@ static bool start_node(struct agent *agent, const char *bind, struct error *erro
 /* ---- Startup ---- */
 
 static bool start_joining(struct agent *agent, struct error *error) {
+    selkie_node *node = agent->member.node;
+    /* Without seeds, a node is joining only if its snapshot has members. */
+    agent->remembers_members =
+        selkie_node_join(node, "") == 0 && selkie_node_get_state(node) == SELKIE_NODE_STATE_JOINING;
     bool good = member_set_seeds(agent, agent->options.seeds, error);
     if (!good) {
         error_prefix(error, "--join %s: ", agent->options.seeds);

@@ -112,6 +112,46 @@ static json_t *describe_propagation(const struct agent *agent) {
     return object;
 }
 
+static bool has_other_seed(const selkie_node *node) {
+    struct selkie_cursor cursor = {0};
+    struct selkie_node_seed seed;
+    while (selkie_node_next_seed(node, &cursor, &seed)) {
+        if (!seed.is_self) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Tells an agent that lacks its cluster from a cluster of one. Members that have left are not expected back. */
+static bool is_isolated(const struct agent *agent) {
+    const selkie_node *node = agent->member.node;
+    struct selkie_cursor cursor = {0};
+    struct selkie_node_member member;
+    bool expects_members = !agent->has_joined && (agent->remembers_members || has_other_seed(node));
+    if (selkie_node_get_state(node) == SELKIE_NODE_STATE_JOINING) {
+        return true;
+    }
+    while (selkie_node_next(node, &cursor, &member)) {
+        if (!member.is_self && (member.status == SELKIE_MEMBER_ALIVE || member.status == SELKIE_MEMBER_SUSPECT)) {
+            return false;
+        }
+        expects_members = expects_members || member.status == SELKIE_MEMBER_FAILED;
+    }
+    return expects_members;
+}
+
+static json_t *describe_snapshot(const struct agent *agent) {
+    if (agent->options.snapshot[0] == '\0') {
+        return json_null();
+    }
+    int status = selkie_uv_snapshot_status(&agent->member);
+    json_t *object = json_object();
+    json_put(object, "writing", json_boolean(status > 0));
+    json_put(object, "error", status < 0 ? json_string(uv_strerror(status)) : json_null());
+    return object;
+}
+
 void get_agent(struct agent *agent, struct http_request *request) {
     const selkie_node *node = agent->member.node;
     const selkie *engine = selkie_node_engine(node);
@@ -127,6 +167,8 @@ void get_agent(struct agent *agent, struct http_request *request) {
     json_put(object, "cluster", json_text(agent->options.cluster));
     json_put(object, "encrypted", json_boolean(agent->keys.count > 0));
     json_put(object, "members", count_members(node));
+    json_put(object, "isolated", json_boolean(is_isolated(agent)));
+    json_put(object, "snapshot", describe_snapshot(agent));
     json_put(object, "view", json_string(view));
     json_put(object, "impairment", json_count(selkie_awareness(engine)));
     json_put(object, "uptime_s", json_seconds((uv_now(&agent->loop) - agent->start_ms) * 1000));

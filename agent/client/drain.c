@@ -68,9 +68,13 @@ static int drain(void *values, const struct arguments *arguments, struct error *
         return code;
     }
     code = post_each(options, arguments, "/v1/drain", error);
+    if (code == EXIT_SUCCESS) {
+        code = rotation_wait_until_known(&options->common, deadline_us, error);
+        rotation_warn_if_not_stored(&options->common, deadline_us);
+    }
     rotation_warn_of_last(&options->common, before);
     json_decref(before);
-    return code == EXIT_SUCCESS ? rotation_wait_until_known(&options->common, deadline_us, error) : code;
+    return code;
 }
 
 static int undrain(void *values, const struct arguments *arguments, struct error *error) {
@@ -100,8 +104,10 @@ const struct command drain_command = {
     .description =
         "Takes services of this machine out of rotation, for example before a deployment. SERVICE is a name for all\n"
         "its instances, or NAME:PORT or NAME:ADDRESS:PORT for one. Returns when the change has reached all members,\n"
-        "and warns if a service has no passing instance left. The instances stay drained until `selkie undrain`, even\n"
-        "across a restart if the agent has a snapshot.\n",
+        "and warns if a service has no passing instance left. On timeout, it exits with status 1, and the drain stays\n"
+        "in effect. An instance stays drained until `selkie undrain`, even across a restart if the agent has a\n"
+        "snapshot. The drain ends when the instance is removed, and does not apply to instances that are added "
+        "later.\n",
     .flags = {.title = "Draining", .settings = drain_settings},
     .most_words = SERVICES_AT_ONCE,
     .options = &(struct drain_options){.timeout_us = 30000000},

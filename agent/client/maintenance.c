@@ -69,12 +69,14 @@ int maintenance_begin(const struct client_options *options, const char *reason, 
         return code;
     }
     code = request_change(options, true, reason, error);
-    rotation_warn_of_last(options, before);
-    json_decref(before);
     if (code == EXIT_SUCCESS) {
         code = wait_until_stepped_down(options, deadline_us, error);
+        code = code == EXIT_SUCCESS ? rotation_wait_until_known(options, deadline_us, error) : code;
+        rotation_warn_if_not_stored(options, deadline_us);
     }
-    return code == EXIT_SUCCESS ? rotation_wait_until_known(options, deadline_us, error) : code;
+    rotation_warn_of_last(options, before);
+    json_decref(before);
+    return code;
 }
 
 int maintenance_end(const struct client_options *options, uint64_t deadline_us, struct error *error) {

@@ -157,6 +157,9 @@ static int deregister_instances(void *values, const struct arguments *arguments,
     for (size_t i = 0; i < arguments->word_count && code == EXIT_SUCCESS; i++) {
         code = deregister_one(options, arguments->words[i].text, removed, error);
     }
+    for (size_t i = 0; i < json_array_size(removed) && code != EXIT_SUCCESS; i++) {
+        fprintf(stderr, "selkie deregister: %s is deregistered\n", json_string_value(json_array_get(removed, i)));
+    }
     if (options->json && code == EXIT_SUCCESS) {
         json_print(stdout, json_incref(result));
     }

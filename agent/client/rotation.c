@@ -43,6 +43,36 @@ static json_t *list_for_polling(const struct client_options *options, int *code,
     return list != NULL ? list : rotation_list(options, code, error);
 }
 
+static json_t *get_agent_info(const struct client_options *options, int *code, struct error *error) {
+    return client_request(options, "GET", "/v1/agent", NULL, code, error);
+}
+
+static bool is_isolated(const json_t *agent) {
+    return json_is_true(json_object_get(agent, "isolated"));
+}
+
+/* ---- The snapshot ---- */
+
+void rotation_warn_if_not_stored(const struct client_options *options, uint64_t deadline_us) {
+    struct error ignored;
+    int code;
+    json_t *agent = NULL;
+    const json_t *snapshot;
+    bool is_writing;
+    do {
+        json_decref(agent);
+        agent = get_agent_info(options, &code, &ignored);
+        snapshot = json_object_get(agent, "snapshot");
+        is_writing = json_is_true(json_object_get(snapshot, "writing"));
+    } while (is_writing && pause_before(deadline_us));
+    const char *why = is_writing ? "the write has not finished" : member_text(snapshot, "error");
+    if (*why != '\0') {
+        fprintf(stderr, "selkie: warning: a restart of the agent may undo this: it cannot write its snapshot: %s\n",
+                why);
+    }
+    json_decref(agent);
+}
+
 /* ---- The last instance ---- */
 
 static bool is_own(const json_t *service) {
@@ -68,7 +98,9 @@ void rotation_warn_of_last(const struct client_options *options, const json_t *b
     const json_t *service;
     size_t i;
     int code;
-    json_t *after = rotation_list(options, &code, &ignored);
+    json_t *agent = get_agent_info(options, &code, &ignored);
+    json_t *after = is_isolated(agent) ? NULL : rotation_list(options, &code, &ignored);
+    json_decref(agent);
     json_array_foreach(before, i, service) {
         const char *name = member_text(service, "name");
         if (after != NULL && is_own(service) && find_passing(before, name) == service &&
@@ -145,31 +177,56 @@ static bool all_know(json_t *answers, const char *own_address, struct error *err
     return true;
 }
 
-static int wait_for_views(const struct client_options *options, const char *address, uint64_t deadline_us,
-                          struct error *error) {
+/* Returns the agent's description, or NULL with an error and *code if it fails to answer or has no cluster. */
+static json_t *get_connected_agent(const struct client_options *options, int *code, bool *may_retry,
+                                   struct error *error) {
+    json_t *agent = get_agent_info(options, code, error);
+    *may_retry = is_isolated(agent);
+    if (*may_retry) {
+        json_decref(agent);
+        *code = EXIT_FAILURE;
+        error_set(error, "done, but no other member knows: this agent has not joined its cluster, or all others have "
+                         "failed. The change stays in effect");
+        return NULL;
+    }
+    return agent;
+}
+
+static int compare_views(const struct client_options *options, const char *address, bool *may_retry,
+                         struct error *error) {
     const struct member_query query = {.name = "selkie:view", .payload = address};
-    do {
-        int code;
-        json_t *answers = member_query_send(options, &query, &code, error);
-        if (answers == NULL) {
-            return code;
-        }
-        bool is_known = all_know(answers, address, error);
+    int code;
+    json_t *answers = member_query_send(options, &query, &code, error);
+    *may_retry = answers != NULL;
+    if (answers != NULL) {
+        code = all_know(answers, address, error) ? EXIT_SUCCESS : EXIT_FAILURE;
         json_decref(answers);
-        if (is_known) {
-            error->text[0] = '\0'; /* from an earlier poll */
-            return EXIT_SUCCESS;
-        }
-    } while (pause_before(deadline_us));
-    return EXIT_FAILURE;
+    }
+    return code;
+}
+
+/* An isolated agent agrees with itself, and it can become isolated during the query. So ask before and after. */
+static int check_known(const struct client_options *options, bool *may_retry, struct error *error) {
+    int code;
+    json_t *agent = get_connected_agent(options, &code, may_retry, error);
+    if (agent == NULL) {
+        return code;
+    }
+    code = compare_views(options, member_text(agent, "address"), may_retry, error);
+    json_decref(agent);
+    if (code != EXIT_SUCCESS || (agent = get_connected_agent(options, &code, may_retry, error)) == NULL) {
+        return code;
+    }
+    json_decref(agent);
+    error->text[0] = '\0'; /* from an earlier poll */
+    return EXIT_SUCCESS;
 }
 
 int rotation_wait_until_known(const struct client_options *options, uint64_t deadline_us, struct error *error) {
+    bool may_retry;
     int code;
-    json_t *agent = client_request(options, "GET", "/v1/agent", NULL, &code, error);
-    if (agent != NULL) {
-        code = wait_for_views(options, member_text(agent, "address"), deadline_us, error);
-        json_decref(agent);
-    }
+    do {
+        code = check_known(options, &may_retry, error);
+    } while (code != EXIT_SUCCESS && may_retry && pause_before(deadline_us));
     return code;
 }

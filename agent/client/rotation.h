@@ -9,15 +9,18 @@
 json_t *rotation_list(const struct client_options *options, int *code, struct error *error);
 
 /* Warns on standard error of each service that had a passing instance on this machine in `before`, a result of
- * rotation_list, and now has none anywhere. */
+ * rotation_list, and now has none anywhere. An isolated agent cannot tell, so there is no warning. */
 void rotation_warn_of_last(const struct client_options *options, const json_t *before);
+
+/* Waits for the agent to write its snapshot, if it has one, and warns on standard error if that fails. */
+void rotation_warn_if_not_stored(const struct client_options *options, uint64_t deadline_us);
 
 /* Waits until the instances that NAME[:[ADDRESS:]PORT] selects pass their health checks. NULL selects all instances
  * that are not drained. */
 int rotation_wait_until_healthy(const struct client_options *options, const char *instances, uint64_t deadline_us,
                                 struct error *error);
 
-/* Waits until all members have the latest state of this member. */
+/* Waits until all members have the latest state of this member. An isolated agent must find its cluster first. */
 int rotation_wait_until_known(const struct client_options *options, uint64_t deadline_us, struct error *error);
 
 #endif

@@ -66,12 +66,12 @@ static bool check_result(const struct agent *agent, const struct instance_id *id
     if (failed == SELKIE_NODE_E_TOO_LARGE) {
         return error_set(
             error,
-            "the instance %s does not fit into this member, which has %u: the limit is 1,000 bytes for the "
-            "name, tags and instances of a member",
+            "the instance %s does not fit beside the %u instances of this member: the limit is 1,000 bytes for its "
+            "name, tags and instances",
             instance_id_format(id, text), count_instances(agent, NULL));
     }
     return failed == 0 ||
-           error_set(error, "the service %s: %s", instance_id_format(id, text), selkie_node_strerror(failed));
+           error_set(error, "the service %s: %s", instance_id_format(id, text), own_member_strerror(failed));
 }
 
 static int set_in_node(const struct agent *agent, const struct instance_spec *spec, enum selkie_health health) {

@@ -58,6 +58,25 @@ static void notify_if_running(struct agent *agent) {
     }
 }
 
+/* NAME:PORT and NAME:ADDRESS:PORT with the member's address are one server, and a drain must not miss half of it. */
+static bool check_no_alias(const struct agent *agent, const struct instance_id *id, struct error *error) {
+    const struct selkie_node_member self = own_member(agent->member.node);
+    struct selkie_inet address = selkie_inet_is_unspecified(&id->address) ? self.address : id->address;
+    struct selkie_cursor cursor = {0};
+    struct selkie_node_instance other;
+    char text[INSTANCE_ID_SIZE], other_text[INSTANCE_ID_SIZE];
+    selkie_inet_set_port(&address, selkie_inet_port(&id->address));
+    while (selkie_node_next_instance(&self, &cursor, &other)) {
+        const struct instance_id other_id = instance_id_of(&other);
+        if (strcasecmp(other.service, id->service) == 0 && selkie_inet_same_address(&other.address, &address) &&
+            !instance_id_equal(&other_id, id)) {
+            return error_set(error, "the instance %s exists already as %s, at the address of this member",
+                             instance_id_format(id, text), instance_id_format(&other_id, other_text));
+        }
+    }
+    return true;
+}
+
 /* ---- The service in the tags, which any instance of that name at the member's address hides ---- */
 
 static bool hides_tags(const struct instance_id *id, const char *service_tag) {
@@ -145,13 +164,18 @@ static bool offer_setting(struct agent *agent, const struct agent_options *optio
                          "--tag service=%s would have no effect, because %s is registered: use --service instead",
                          spec->id.service, instance_id_format(&hiding->spec.id, id));
     }
-    if (instance == NULL) {
+    bool good = instance != NULL || is_new_in_tags || check_no_alias(agent, &spec->id, error);
+    if (good && instance == NULL) {
         bool has_checks = instance_spec_has_check(spec) || check_list_next(&options->checks, &spec->id, NULL) != NULL;
         bool is_drained = replaces_drained(agent, spec->id.service);
         instance = add_instance(agent, ORIGIN_SETTINGS, has_checks);
         instance->is_drained = is_drained;
     }
-    return own_instance_offer(instance, spec, error);
+    good = good && own_instance_offer(instance, spec, error);
+    if (!good && selkie_inet_port(&spec->id.address) != 0) { /* lets origins_locate find the file and the line */
+        error_prefix(error, "--service %s: ", instance_id_format(&spec->id, id));
+    }
+    return good;
 }
 
 bool services_change(struct agent *agent, const struct agent_options *options, struct error *error) {
@@ -217,6 +241,9 @@ bool services_register(struct agent *agent, const struct instance_spec *spec, st
                          instance_id_format(&spec->id, id));
     }
     if (instance == NULL) {
+        if (!check_no_alias(agent, &spec->id, error)) {
+            return false;
+        }
         instance = add_instance(agent, ORIGIN_REGISTRATION, instance_spec_has_check(spec));
     }
     if (!own_instance_offer(instance, spec, error)) {
@@ -282,7 +309,7 @@ static bool drain_one(struct agent *agent, const struct instance_id *id, bool is
         return false;
     }
     int failed = selkie_node_drain_instance(agent->member.node, id->service, &id->address, is_draining);
-    return failed == 0 || error_set(error, "the service %s: %s", id->service, selkie_node_strerror(failed));
+    return failed == 0 || error_set(error, "the service %s: %s", id->service, own_member_strerror(failed));
 }
 
 bool services_drain(struct agent *agent, const char *instances, bool is_draining, struct error *error) {

@@ -163,6 +163,19 @@ void origins_locate_value(const struct origins *origins, const char *setting, co
     }
 }
 
+void origins_append_first_place(const struct origins *origins, const char *setting, const char *word,
+                                struct error *error) {
+    const struct error before = *error;
+    for (size_t i = 0; i < origins->count; i++) {
+        const struct origin *origin = &origins->items[i];
+        if (origin->source == SOURCE_FILE && strcmp(origin->setting->name, setting) == 0 &&
+            have_same_start(origin->value, word, " \t,")) {
+            error_set(error, "%s: first in %s:%u", before.text, origin->name, origin->line);
+            return;
+        }
+    }
+}
+
 void origins_free(struct origins *origins) {
     for (size_t i = 0; i < origins->count; i++) {
         free(origins->items[i].value);

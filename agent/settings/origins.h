@@ -45,6 +45,10 @@ void origins_locate(const struct origins *origins, struct error *error);
 /* Puts the place of exactly this value before the error. `suffix` is the end of the value, such as its program. */
 void origins_locate_value(const struct origins *origins, const char *setting, const char *suffix, struct error *error);
 
+/* Appends the file and the line of the first value of the setting that starts with this word, if there is one. */
+void origins_append_first_place(const struct origins *origins, const char *setting, const char *word,
+                                struct error *error);
+
 void origins_free(struct origins *origins);
 
 #endif

@@ -56,7 +56,7 @@ static void remove_overridden(struct service_settings *settings, const char *ser
 
 static bool store_instance(struct service_settings *settings, const struct instance_spec *spec, char source,
                            struct error *error) {
-    char *words = instance_spec_format(spec), id[INSTANCE_ID_SIZE];
+    char *words = instance_spec_format(spec);
     size_t size = strlen(words) + 2;
     char *text = memory_resize(NULL, size, 1);
     snprintf(text, size, "%c%s", source, words);
@@ -66,7 +66,7 @@ static bool store_instance(struct service_settings *settings, const struct insta
     if (known != NULL) {
         good = strcmp(known + strcspn(known, " "), text + strcspn(text, " ")) == 0 ||
                error_set(error, "the instance %s is given twice, with different options",
-                         instance_id_format(&spec->id, id));
+                         instance_id_format(&spec->id, settings->repeated));
     } else {
         good = text_list_append(settings->texts, sizeof settings->texts, text) ||
                error_set(error, "the services exceed the limit of %d characters in total", SERVICES_SIZE - 2);

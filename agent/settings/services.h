@@ -13,6 +13,7 @@ struct agent_options;
 /* A text list (base/text_list.h). Each text is a digit for the source, and the canonical words of an instance. */
 struct service_settings {
     char texts[SERVICES_SIZE];
+    char repeated[INSTANCE_ID_SIZE]; /* the instance that was refused because it is given twice, or "" */
 };
 
 /* Adds instances, which are separated by commas. They replace the instances of the same services from other sources.

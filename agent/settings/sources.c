@@ -43,6 +43,9 @@ static bool read_file(struct agent_options *options, const struct config_path *p
     } else if (good) {
         good = config_file_observe(text, path->text, &agent_settings, options, &observer, error);
     }
+    if (!good && options->services.repeated[0] != '\0') {
+        origins_append_first_place(origins, "service", options->services.repeated, error);
+    }
     free(text);
     return good;
 }

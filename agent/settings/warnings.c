@@ -1,5 +1,6 @@
 #include "agent/settings/warnings.h"
 
+#include "agent/checks/target.h"
 #include "agent/programs/invocation.h"
 
 #include <stdio.h>
@@ -12,6 +13,28 @@ static void warn_of_shell_syntax(const char *setting, const char *noun, const ch
         error_set(&message, "the %s %s: " SHELL_SYNTAX_ADVICE, noun, invocation.name);
         origins_locate_value(origins, setting, program, &message);
         origins_add_notice(origins, SELKIE_LOG_ERROR, &message);
+    }
+    invocation_free(&invocation);
+}
+
+/* host= and status= are left out: they mean nothing to a program's check, and programs such as psql take them. */
+static void warn_of_late_options(const char *check, struct origins *origins) {
+    static const char *const options[] = {"every=", "timeout=", "failures=", "grace=", NULL};
+    struct target target;
+    struct error message;
+    if (!target_read(&target, check_target(check), &message) || target.kind != TARGET_PROGRAM) {
+        return;
+    }
+    struct invocation invocation = invocation_make(target.program, false);
+    for (size_t i = 0; invocation.words[i] != NULL; i++) {
+        for (const char *const *option = options; *option != NULL; option++) {
+            if (strncmp(invocation.words[i], *option, strlen(*option)) == 0) {
+                error_set(&message, "the check %s gets %s as an argument: options of a check go before the program",
+                          invocation.name, *option);
+                origins_locate_value(origins, "check", target.program, &message);
+                origins_add_notice(origins, SELKIE_LOG_WARNING, &message);
+            }
+        }
     }
     invocation_free(&invocation);
 }
@@ -41,6 +64,9 @@ void settings_warn(const struct agent_options *options, struct origins *origins)
     }
     for (const char *text = options->seed_commands.texts; *text != '\0'; text += strlen(text) + 1) {
         warn_of_shell_syntax("join", "seed program", text, origins);
+    }
+    for (const char *text = options->checks.texts; *text != '\0'; text += strlen(text) + 1) {
+        warn_of_late_options(text, origins);
     }
     warn_of_hidden_tags(options, origins);
 }

@@ -110,6 +110,9 @@ SELKIE_API void selkie_uv_found(selkie_uv *handle, uint32_t lookup, const char *
 /* Returns how often the snapshot could not be written. */
 SELKIE_API uint64_t selkie_uv_snapshot_errors(const selkie_uv *handle);
 
+/* Returns 1 while the snapshot is being written, and otherwise the result of the last write: 0 or a libuv error. */
+SELKIE_API int selkie_uv_snapshot_status(const selkie_uv *handle);
+
 /* Stops the node. Other members will consider it failed, unless selkie_node_leave has finished. The callback, which may
  * be NULL, runs after the last snapshot has been written. Pending DNS lookups delay neither the loop nor the program's
  * exit. */

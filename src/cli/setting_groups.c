@@ -9,6 +9,12 @@
 
 typedef bool match(const char *name, const char *written);
 
+/* "service-tag" for "tag". */
+static bool has_last_word(const char *name, const char *written) {
+    const char *dash = strrchr(name, '-');
+    return dash != NULL && strcmp(dash + 1, written) == 0;
+}
+
 /* Returns the last matching setting, and sets *count to the number of matching names. If `given_by` is true, searches
  * only the settings that are given through another setting (see setting_group.given_by). */
 static struct found_setting find_matching(const struct setting_groups *groups, bool given_by, const char *written,
@@ -60,6 +66,10 @@ bool setting_groups_refuse(const struct setting_groups *groups, const char *name
     }
     char otherwise[80];
     snprintf(otherwise, sizeof otherwise, "see `selkie help %s`", groups->command);
+    other = find_matching(groups, false, name, has_last_word, &count);
+    if (count == 1) {
+        snprintf(otherwise, sizeof otherwise, "did you mean %s%s?", dashes, other.setting->name);
+    }
     error_set(error, "unknown %s \"%s\"", *dashes != '\0' ? "flag" : "setting", written);
     return suggestion_complete(&suggestion, dashes, otherwise, error);
 }

@@ -146,6 +146,10 @@ static int make_node(struct selkie_uv_inner *inner, struct selkie_node_options *
     if (snapshot.size > 0) {
         options->snapshot = snapshot.bytes;
         options->snapshot_size = snapshot.size;
+    } else if (snapshot.bytes != NULL) {
+        inner_log(inner, SELKIE_LOG_WARNING,
+                  "the snapshot %s is empty: the members, drains and maintenance of any earlier run are forgotten",
+                  snapshot_path);
     }
     error = selkie_node_new(&inner->handle->node, options);
     free(snapshot.bytes);

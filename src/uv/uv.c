@@ -43,6 +43,13 @@ uint64_t selkie_uv_snapshot_errors(const selkie_uv *handle) {
     return handle->inner != NULL ? handle->inner->snapshot.errors : 0;
 }
 
+int selkie_uv_snapshot_status(const selkie_uv *handle) {
+    if (handle->inner == NULL) {
+        return 0;
+    }
+    return handle->inner->snapshot.busy ? 1 : handle->inner->snapshot.reported;
+}
+
 struct selkie_inet selkie_uv_bound(const selkie_uv *handle) {
     return handle->inner->bound;
 }

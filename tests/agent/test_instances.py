@@ -118,7 +118,7 @@ class Instances(unittest.TestCase):
         write(range(2, 250))
         code, _, err = agent.run("reload")
         self.assertEqual(code, 1)
-        self.assertRegex(err, r"web:10.0.0.\d+:80 does not fit into this member, which has \d+: the limit is 1,000")
+        self.assertRegex(err, r"agent.conf:\d+: .*web:10.0.0.\d+:80 does not fit beside the \d+ instances.* 1,000")
         self.assertEqual(states(agent), before)
 
     def test_draining_selects_instances_and_warns_of_the_last(self):

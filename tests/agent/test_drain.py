@@ -1,0 +1,97 @@
+"""`selkie drain` does not report a success that the cluster or a restart would belie."""
+
+import concurrent.futures
+import unittest
+
+import _loopback
+import _selkie
+from _agents import until
+from _registration import Case, instances, request, stop
+
+WEB = ("--service", "web:80")
+
+
+def info(agent):
+    return request(agent, "GET", "agent")[1]
+
+
+class Isolation(Case):
+    def assert_nobody_knows(self, agent, *words):
+        code, _, err = agent.run("drain", "--timeout", "200ms", *words)
+        self.assertEqual((code, instances(agent)["web:80"]), (1, "draining"), err)
+        self.assertIn("no other member knows", err)
+        self.assertNotIn("no passing instance", err)
+
+    def test_it_waits_until_the_agent_has_joined(self):
+        seed = _loopback.free_address()
+        agent = self.start(*WEB, "--service", "db:1", "--join", seed)
+        self.assert_nobody_knows(agent, "web")
+        self.assert_nobody_knows(agent, "--all")
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            drain = pool.submit(agent.run, "drain", "--timeout", "100s", "db")
+            other = self.agents.start(bind=seed, join=agent)
+            self.assertEqual(drain.result(), (0, "", ""))
+        self.assertEqual(instances(other)["db:1"], "draining")
+        stop(other)
+        until(lambda: info(agent)["members"]["left"] == 1, agent)
+        self.assertEqual(agent.run("drain", "web"), (0, "", ""))  # now it is a cluster of one
+
+    def test_failed_members_and_those_of_the_snapshot_are_missed(self):
+        agent = self.start(*WEB, "--profile", "local")
+        other = self.agents.start("--profile", "local", join=agent)
+        until(lambda: len(agent.members()) == 2, agent)
+        other.process.kill()
+        until(lambda: info(agent)["members"]["failed"] == 1, agent)
+        self.assert_nobody_knows(agent, "web")
+        stop(agent)
+        self.assert_nobody_knows(self.start(*WEB), "--all")
+
+    def test_an_agent_that_is_its_own_seed_is_a_cluster_of_one(self):
+        address = _loopback.free_address()
+        agent = self.start(*WEB, "--join", address, bind=address)
+        warning = "selkie: warning: web has no passing instance left in the cluster\n"
+        self.assertEqual(agent.run("drain", "web"), (0, "", warning))
+
+
+class Snapshot(Case):
+    def test_an_empty_snapshot_and_a_failed_write_are_reported(self):
+        self.snapshot.touch()
+        agent = self.start(*WEB)
+        self.assertRegex(agent.text(), "snapshot .* is empty")
+        until(lambda: not info(agent)["snapshot"]["writing"], agent)
+        self.snapshot.unlink()
+        self.snapshot.mkdir()  # permissions would not stop root
+        for word in ("web", "--all"):
+            code, _, err = agent.run("drain", word)
+            self.assertEqual(code, 0)
+            self.assertIn("cannot write its snapshot", err)
+
+
+class Mistakes(Case):
+    def test_the_address_of_the_member_makes_no_second_instance(self):
+        agent = self.start(*WEB)
+        self.register(agent, "db:127.0.0.1:1")
+        for alias, first in (("web:127.0.0.1:80", "web:80"), ("db:1", "db:127.0.0.1:1")):
+            answer = request(agent, "POST", "register", {"service": alias})[1]
+            self.assertIn(f"exists already as {first}", answer.get("error", ""))
+        self.assertEqual(set(instances(agent)), {"web:80", "db:127.0.0.1:1"})
+        code, _, err = agent.run("deregister", "db", "nope")
+        self.assertEqual(code, 1)
+        self.assertRegex(err, "db:127.0.0.1:1 is deregistered\n.*nope is not registered")
+        self.assertIn("did you mean --service-tag?", agent.run("register", "x:1", "--tag", "a")[2])
+
+    def test_mistakes_in_the_settings_name_their_place(self):
+        config = self.agents.folder / "agent.conf"
+        for line, status, message in (
+            ("service web:127.0.0.1:80", 1, "agent.conf:3: .*exists already as web:80"),
+            ("service web:80 weight=2", 2, "agent.conf:3: .*given twice.*first in .*agent.conf:2"),
+            ("check web=/bin/sleep 8 timeout=20s", 0, "warning: .*agent.conf:3: .*timeout= as an argument"),
+        ):
+            config.write_text(f"bind 127.0.0.1:0\nservice web:80\n{line}\n")
+            code, _, err = _selkie.run("validate", config)
+            self.assertEqual(code, status, err)
+            self.assertRegex(err, message)
+
+
+if __name__ == "__main__":
+    unittest.main()
