@@ -170,10 +170,10 @@ static void on_request(void *ctx, const struct selkie_node_message *request) {
 }
 
 static struct notification *describe_response(const struct selkie_node_response *response) {
-    struct notification *item = format_notification(
-        SELKIE_NEWS_RESPONSE, response->error == 0 ? SELKIE_LOG_INFO : SELKIE_LOG_WARNING, response->payload_size + 1,
-        "request %" PRIu64 ": %s", response->request,
-        response->error == 0 ? "answered" : selkie_node_strerror(response->error));
+    struct notification *item =
+        format_notification(SELKIE_NEWS_RESPONSE, response->error == 0 ? SELKIE_LOG_INFO : SELKIE_LOG_WARNING,
+                            response->payload_size + 1, "request %" PRIu64 ": %s", response->request,
+                            response->error == 0 ? "answered" : selkie_node_strerror(response->error));
     if (item != NULL) {
         char *cursor = item->bytes;
         item->response = *response;

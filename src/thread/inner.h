@@ -20,7 +20,8 @@ struct selkie_thread {
     selkie_uv member;
     int socket;                     /* the member's UDP socket */
     selkie_thread *next_registered; /* see fork.h */
-    uint64_t stop_us; /* deadline for stopping, on the node's clock; UINT64_MAX: selkie_thread_stop has not been called */
+    uint64_t
+        stop_us; /* deadline for stopping, on the node's clock; UINT64_MAX: selkie_thread_stop has not been called */
     uint64_t undelivered; /* selkie_node_undelivered when the node stopped */
     struct stall stall;
     struct member_cache member_cache;

@@ -41,8 +41,8 @@ struct notification_queue {
     struct notification_list waiting;
     size_t size, size_max;     /* bytes in `waiting`, and their limit */
     size_t lost_size;          /* of the reports of lost messages that wait, which have a limit of their own */
-    size_t response_size; /* of the responses that wait, which are never dropped */
-    size_t messages; /* how many messages and requests wait */
+    size_t response_size;      /* of the responses that wait, which are never dropped */
+    size_t messages;           /* how many messages and requests wait */
     uint64_t published, taken; /* running totals */
     uint64_t missed;           /* the size of the gap, and the value of `published` at which it begins */
     uint64_t gap_at;

@@ -110,7 +110,8 @@ bool selkie_thread_owns(selkie_thread *thread, const void *key, size_t key_size,
     if (node == NULL) {
         return false;
     }
-    bool is_ours = selkie_node_get_state(node) != SELKIE_NODE_STATE_JOINING && selkie_node_owners(node, key, key_size, among, &owner, 1) == 1 &&
+    bool is_ours = selkie_node_get_state(node) != SELKIE_NODE_STATE_JOINING &&
+                   selkie_node_owners(node, key, key_size, among, &owner, 1) == 1 &&
                    selkie_node_find(node, &owner, &member) && member.is_self;
     ticket_lock_release(&thread->lock);
     return is_ours;
@@ -123,8 +124,8 @@ static int admit_request(selkie_thread *thread) {
     return notifications_status(&thread->queue).is_full_of_responses ? SELKIE_NODE_E_BUSY : 0;
 }
 
-int selkie_thread_request(selkie_thread *thread, const struct selkie_inet *to, const struct selkie_node_message *request,
-                          uint64_t timeout_us, uint64_t *id) {
+int selkie_thread_request(selkie_thread *thread, const struct selkie_inet *to,
+                          const struct selkie_node_message *request, uint64_t timeout_us, uint64_t *id) {
     selkie_node *node = call_begin(thread);
     if (node == NULL) {
         return SELKIE_NODE_E_FORKED;
