@@ -64,6 +64,11 @@ static bool write_line(selkie_node *node, enum problem problem, const struct sel
     return true;
 }
 
+void problem_allow_next(selkie_node *node, enum problem problem) {
+    node->problems.lines[problem].quiet_until = 0;
+    memset(node->problems.lines[problem].backoff, 0, sizeof node->problems.lines[problem].backoff);
+}
+
 void problem_report(selkie_node *node, enum problem problem, const struct selkie_inet *address, const char *details) {
     uint64_t *counter = (uint64_t *)(void *)((char *)&node->stats + kinds[problem].counter), count = ++*counter;
     if (node->host.log == NULL || node->now < node->problems.lines[problem].quiet_until) {

@@ -193,6 +193,9 @@ static void apply_settings(selkie_node *node, struct election *election) {
         vote_quarantine(node, election);
         turn_restart(node, election);
     }
+    if (settings->is_voter && election->is_voter && settings->quorum != election->quorum) {
+        voters_quorum_changed(node, election);
+    }
     if (settings->is_voter != election->is_voter || settings->quorum != election->quorum) {
         election->is_voter = settings->is_voter;
         election->quorum = settings->quorum;

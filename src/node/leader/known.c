@@ -53,8 +53,15 @@ struct election *known_add_election(selkie_node *node, const char *name) {
     return election;
 }
 
-static void note_missing_election(selkie_node *node, const char *details) {
-    problem_report(node, PROBLEM_MEMORY, NULL, details);
+static void warn_of_limit(selkie_node *node) {
+    if (!node->leader.has_warned_of_limit && node->host.log != NULL) {
+        node->host.log(node->host.ctx, SELKIE_LOG_WARNING,
+                       "the cluster has more than 256 elections, and this member ignores the rest");
+    }
+    node->leader.has_warned_of_limit = true;
+}
+
+static void note_missing_election(selkie_node *node) {
     if (node->leader.rescan_at == NEVER) {
         node->leader.rescan_at = node->now + RESCAN_US;
         node_lower_deadline(node, DEADLINE_LEADER, node->leader.rescan_at);
@@ -72,9 +79,11 @@ void known_add_elections_of(selkie_node *node, const struct selkie_member *membe
             continue;
         }
         if (!table_make_room(node)) {
-            note_missing_election(node, "the cluster has more than 256 elections, and this member ignores the rest");
+            warn_of_limit(node);
+            note_missing_election(node);
         } else if (known_add_election(node, entry.name) == NULL) {
-            note_missing_election(node, "this member learns late of an election");
+            problem_report(node, PROBLEM_MEMORY, NULL, "this member learns late of an election");
+            note_missing_election(node);
         }
     }
 }
@@ -89,6 +98,9 @@ void known_add_missing_elections(selkie_node *node) {
     node->leader.rescan_at = NEVER;
     while (selkie_next(node->engine, &cursor, &member)) {
         known_add_elections_of(node, &member);
+    }
+    if (node->leader.rescan_at == NEVER) {
+        node->leader.has_warned_of_limit = false;
     }
 }
 

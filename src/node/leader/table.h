@@ -36,6 +36,7 @@ struct election {
     bool is_voter;   /* these two follow the settings, but wait for the end of a term that they would cut short */
     uint32_t quorum; /* 0: none is set */
     bool is_quorum_too_small;
+    bool has_warned_of_quorum; /* since the quorum was last changed, or found to be a majority */
     struct eligibility eligibility;
     struct campaign campaign;
     struct round round;
@@ -57,6 +58,7 @@ struct leader {
     uint64_t clock_floor;     /* the wall-clock time of the start in microseconds: replaces a floor that was lost */
     uint64_t forgotten_floor; /* the highest floor of the elections that were dropped from the list */
     uint64_t rescan_at;       /* after an election could not be added: when to try again; NEVER: none is missing */
+    bool has_warned_of_limit; /* since no election was last missing */
     uint64_t data_revision;   /* of our member data, when the instances were last read */
     struct publisher publisher;
     struct leadership told; /* to host.leader */

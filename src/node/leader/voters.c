@@ -75,10 +75,25 @@ void voters_changed(selkie_node *node, struct election *election) {
     }
 }
 
-void voters_note_quorum_of_other(selkie_node *node, const struct election *election) {
+/* The program has just chosen this quorum, so the warning needs no confirmation. */
+void voters_quorum_changed(selkie_node *node, struct election *election) {
+    election->is_quorum_too_small = true;
+    election->has_warned_of_quorum = false;
+    timers_lower(node, election, ELECTION_TIMER_QUORUM, node->now + SELKIE_S(1));
+}
+
+/* The elections share one rate limit, which must not hide the first warning of any of them. */
+static void warn_of_quorum(selkie_node *node, struct election *election, const char *details) {
+    if (!election->has_warned_of_quorum) {
+        election->has_warned_of_quorum = true;
+        problem_allow_next(node, PROBLEM_QUORUM);
+    }
+    voters_warn(node, election, PROBLEM_QUORUM, details);
+}
+
+void voters_note_quorum_of_other(selkie_node *node, struct election *election) {
     if (election->is_voter && election->quorum == 0) {
-        voters_warn(node, election, PROBLEM_QUORUM,
-                    "other voters have a quorum, and this voter has none; set the same on all");
+        warn_of_quorum(node, election, "other voters have a quorum, and this voter has none; set the same on all");
     }
 }
 
@@ -87,6 +102,7 @@ void voters_check_quorum(selkie_node *node, struct election *election) {
     bool was_too_small = election->is_quorum_too_small;
     election->is_quorum_too_small = election->is_voter && election->quorum != 0 && election->quorum < majority;
     if (!election->is_quorum_too_small) {
+        election->has_warned_of_quorum = election->has_warned_of_quorum && election->quorum == 0;
         return;
     }
     if (was_too_small) {
@@ -95,7 +111,7 @@ void voters_check_quorum(selkie_node *node, struct election *election) {
                  "the quorum is %" PRIu32 " and there are %" PRIu32 " voters; set it to %" PRIu32
                  " on all of them, or mark failed voters that are gone for good as left",
                  election->quorum, voters, majority);
-        voters_warn(node, election, PROBLEM_QUORUM, details);
+        warn_of_quorum(node, election, details);
     }
     timers_lower(node, election, ELECTION_TIMER_QUORUM, node->now + CONFIRM_AFTER_US);
 }

@@ -37,8 +37,11 @@ struct voter_count voters_count(const selkie_node *node, const struct election *
 /* The voters or the quorum may have changed: check the quorum soon. */
 void voters_changed(selkie_node *node, struct election *election);
 
+/* This node was a voter already, and has another quorum now. */
+void voters_quorum_changed(selkie_node *node, struct election *election);
+
 /* Another voter has asked for a vote, so it has a quorum. Warns if this voter has none. */
-void voters_note_quorum_of_other(selkie_node *node, const struct election *election);
+void voters_note_quorum_of_other(selkie_node *node, struct election *election);
 
 /* The timer: warns if the quorum is no majority. */
 void voters_check_quorum(selkie_node *node, struct election *election);

@@ -257,6 +257,7 @@ static void too_many_elections_are_logged_and_do_not_crowd_out_our_own(void **st
     }
     assert_int_equal(count_elections(0), SELKIE_NODE_CLUSTER_ELECTIONS_MAX);
     assert_int_equal(network_logged(&cluster, 0, "more than 256 elections"), 1);
+    assert_int_equal(network_logged(&cluster, 0, "out of memory"), 0);
     assert_int_equal(NAMED_JOIN(0, .name = "db", .quorum = 1), 0);
     for (unsigned member = 1; member <= 2; member++) {
         assert_int_equal(selkie_node_force_leave(election_node(0), &cluster.members[member].address), 0);
@@ -417,6 +418,24 @@ static void the_warning_about_a_quorum_names_the_election(void **state) {
     network_free(&cluster);
 }
 
+/* Rules: P36.26 */
+static void each_quorum_that_is_lowered_too_far_is_reported_at_once(void **state) {
+    (void)state;
+    named_form(2, 11);
+    cluster.on_election = NULL; /* both may lead */
+    for (unsigned i = 0; i < 2; i++) {
+        assert_int_equal(NAMED_JOIN(i, .name = "db", .quorum = 2), 0);
+        assert_int_equal(NAMED_JOIN(i, .name = "jobs", .quorum = 2), 0);
+    }
+    network_run(&cluster, SELKIE_S(6));
+    assert_int_equal(NAMED_JOIN(0, .name = "db", .quorum = 1), 0);
+    assert_int_equal(NAMED_JOIN(0, .name = "jobs", .quorum = 1), 0);
+    network_run(&cluster, SELKIE_S(2));
+    assert_int_equal(network_logged(&cluster, 0, "in the election db, the quorum is 1"), 1);
+    assert_int_equal(network_logged(&cluster, 0, "in the election jobs, the quorum is 1"), 1);
+    network_free(&cluster);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_election_has_its_own_voters_leader_and_terms),
@@ -433,6 +452,7 @@ int main(void) {
         cmocka_unit_test(a_candidate_needs_exactly_one_healthy_instance),
         cmocka_unit_test(the_backoff_grows_with_each_failure),
         cmocka_unit_test(the_warning_about_a_quorum_names_the_election),
+        cmocka_unit_test(each_quorum_that_is_lowered_too_far_is_reported_at_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
