@@ -36,6 +36,7 @@ static json_t *describe_leader(const selkie_node *node, const struct selkie_node
 
 static json_t *describe_election(const struct agent *agent, const struct selkie_node_election *state) {
     bool has_quorum = state->candidacy != SELKIE_CANDIDACY_NOT_VOTER && state->quorum > 0;
+    const char *stop_error = elections_stop_error(agent, state);
     json_t *object = json_object();
     json_put(object, "name", json_text(state->name));
     json_put(object, "leader", state->term != 0 ? describe_leader(agent->member.node, state) : json_null());
@@ -43,6 +44,8 @@ static json_t *describe_election(const struct agent *agent, const struct selkie_
     json_put(object, "voters", json_count(state->voters));
     json_put(object, "quorum", has_quorum ? json_count(state->quorum) : json_null());
     json_put(object, "state", json_string(elections_state_name(agent, state)));
+    json_put(object, "backoff_s", json_seconds(state->backoff_us));
+    json_put(object, "stop_error", stop_error != NULL ? json_text(stop_error) : json_null());
     return object;
 }
 
@@ -141,6 +144,14 @@ static unsigned raise_term(struct change *change) {
     }
     log_write(&change->agent->options.log, SELKIE_LOG_INFO, "asked to raise the term%s%s above %" PRIu64,
               name[0] != '\0' ? " of " : "", name, term);
+    /* The node hides a leader with a lower term at once, unless that leader cannot be told to step down. */
+    const struct selkie_node_election *state = &change->state;
+    if (name[0] == '\0' && selkie_node_election(node, "", &change->state) && !state->is_self && state->term != 0 &&
+        state->term <= term) {
+        error_set(&change->error, "the term was raised on this agent, but the leader has version 0.2 and keeps its "
+                                  "term: upgrade or stop the leader");
+        return 409;
+    }
     return 200;
 }
 
@@ -149,9 +160,32 @@ void post_raise_term(struct agent *agent, struct http_request *request) {
     handle_change(agent, request, fields, raise_term);
 }
 
-static unsigned refuse_transfer(int failed, const char *successor, struct error *error) {
+/* Members publish whether they are candidates, and not why. */
+static void explain_refused_successor(struct change *change, const struct selkie_inet *successor) {
+    struct selkie_node_member member = {.struct_size = sizeof member, .name = ""};
+    char address[SELKIE_INET_TEXT_SIZE];
+    bool is_known = selkie_node_find(change->agent->member.node, successor, &member);
+    const char *name = member.name[0] != '\0' ? member.name : selkie_inet_format(successor, address);
+    if (!is_known || member.status != SELKIE_MEMBER_ALIVE) {
+        error_set(&change->error, "%s is not a live candidate: it is not a live member", name);
+    } else if (member.is_self) {
+        error_set(&change->error, "%s is not a live candidate: its state in this election is \"%s\"", name,
+                  elections_state_name(change->agent, &change->state));
+    } else if (selkie_node_maintenance(&member) != NULL) {
+        error_set(&change->error, "%s is not a live candidate: it is in maintenance", name);
+    } else {
+        error_set(&change->error,
+                  "%s is not a live candidate: it does not vote, or is unhealthy, draining, backing off or "
+                  "unsupervised; `selkie leader --all` on %s shows which",
+                  name, name);
+    }
+}
+
+/* `successor`: NULL if the request names none. */
+static unsigned refuse_transfer(struct change *change, int failed, const struct selkie_inet *successor) {
+    struct error *error = &change->error;
     if (failed == SELKIE_NODE_E_NOT_CANDIDATE && successor != NULL) {
-        error_set(error, "%s is not a live candidate: `selkie leader --all` on that member shows why", successor);
+        explain_refused_successor(change, successor);
     } else if (failed == SELKIE_NODE_E_NOT_CANDIDATE) {
         error_set(error, "there is no other candidate to hand over to");
     } else if (failed == SELKIE_NODE_E_NO_LEADER || failed == SELKIE_NODE_E_UNKNOWN_ELECTION) {
@@ -181,7 +215,7 @@ static unsigned transfer(struct change *change) {
     }
     int failed = selkie_node_transfer_leader(change->agent->member.node, name, text != NULL ? &successor : NULL);
     if (failed != 0) {
-        return refuse_transfer(failed, text, &change->error);
+        return refuse_transfer(change, failed, text != NULL ? &successor : NULL);
     }
     log_write(&change->agent->options.log, SELKIE_LOG_INFO, "asked the leader%s%s to hand over to %s",
               name[0] != '\0' ? " of " : "", name, text != NULL ? text : "another candidate");

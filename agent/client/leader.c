@@ -1,4 +1,6 @@
 /* `selkie leader`: shows the leaders of elections, hands over, and raises terms. */
+#include "agent/client/leader.h"
+
 #include "agent/client/member_list.h"
 #include "agent/commands.h"
 #include "agent/http/target.h"
@@ -45,6 +47,37 @@ static const json_t *leader_of(const json_t *election) {
     return json_is_object(leader) ? leader : NULL;
 }
 
+/* Rounds up. */
+static uint64_t backoff_seconds(const json_t *election) {
+    return (uint64_t)(json_number_value(json_object_get(election, "backoff_s")) + 0.999);
+}
+
+/* Only the old leader's own agent knows how its work ended. */
+static bool check_stopped(const json_t *before, const json_t *after, struct error *error) {
+    const char *state = member_text(before, "state"), *name = member_text(before, "name");
+    const char *why = json_string_value(json_object_get(after, "stop_error"));
+    return (strcmp(state, "leader") != 0 && strcmp(state, "stopping") != 0) || why == NULL ||
+           error_set(error, "this member no longer leads%s%s, but its service may still run: %s",
+                     name[0] != '\0' ? " " : "", name, why);
+}
+
+bool leader_check_all_stopped(const struct client_options *options, const json_t *before, struct error *error) {
+    int code;
+    size_t i, k;
+    const json_t *earlier, *later;
+    json_t *after = client_request(options, "GET", "/v1/elections", NULL, &code, error);
+    bool good = after != NULL;
+    json_array_foreach(json_object_get(before, "elections"), i, earlier) {
+        json_array_foreach(json_object_get(after, "elections"), k, later) {
+            if (good && strcmp(member_text(earlier, "name"), member_text(later, "name")) == 0) {
+                good = check_stopped(earlier, later, error);
+            }
+        }
+    }
+    json_decref(after);
+    return good;
+}
+
 /* ---- Output ---- */
 
 /* Adds "-" for a missing number. */
@@ -58,6 +91,14 @@ static void add_leader(struct table *table, const json_t *leader) {
     table_add(table, leader != NULL ? member_text(leader, "name") : "-");
     table_add(table, leader != NULL ? member_text(leader, "address") : "-");
     add_count(table, leader, "term");
+}
+
+static void add_state(struct table *table, const json_t *election) {
+    char text[64];
+    const char *state = member_text(election, "state");
+    snprintf(text, sizeof text, "%s (%s%" PRIu64 " s)", state, strcmp(state, "backoff") != 0 ? "backoff " : "",
+             backoff_seconds(election));
+    table_add(table, backoff_seconds(election) > 0 ? text : state);
 }
 
 static void print_leader(const json_t *leader) {
@@ -85,7 +126,7 @@ static void print_elections(const json_t *elections) {
         add_count(&table, election, "can_lead");
         add_count(&table, election, "voters");
         add_count(&table, election, "quorum");
-        table_add(&table, member_text(election, "state"));
+        add_state(&table, election);
     }
     table_end(&table, stdout);
 }
@@ -95,7 +136,11 @@ static void explain(const json_t *election, struct error *error) {
     uint64_t candidates = count_of(election, "can_lead"), quorum = count_of(election, "quorum");
     uint64_t voters = count_of(election, "voters");
     const char *are = candidates == 1 ? "candidate is" : "candidates are";
-    if (candidates == 0 && voters > 0) {
+    if (backoff_seconds(election) > 0) {
+        error_set(error,
+                  "there is no leader: %" PRIu64 " %s alive, and this member backs off for another %" PRIu64 " s",
+                  candidates, are, backoff_seconds(election));
+    } else if (candidates == 0 && voters > 0) {
         error_set(error,
                   "there is no leader: no voter is a live candidate; `selkie leader --all` on a voter shows its state");
     } else if (candidates == 0) {
@@ -156,9 +201,19 @@ static json_t *raise_term(const struct leader_options *options, int *code, struc
         return NULL;
     }
     json_decref(answer);
-    return wait_for_higher_term(
-        options, options->raise_term,
-        "the term was raised on this agent, but a quorum may be missing, or the leader has version 0.2", code, error);
+    return wait_for_higher_term(options, options->raise_term,
+                                "the term was raised on this agent, but a quorum may be missing", code, error);
+}
+
+/* `selkie leader --transfer db` is easily typed for `selkie leader db --transfer`. */
+static bool is_successor_an_election(const struct leader_options *options) {
+    const struct leader_options swapped = {.common = options->common, .election = options->successor};
+    struct error ignored;
+    int code;
+    json_t *election = options->election[0] == '\0' ? get_election(&swapped, &code, &ignored) : NULL;
+    bool is_election = election != NULL;
+    json_decref(election);
+    return is_election;
 }
 
 static bool add_successor(const struct leader_options *options, json_t *body, int *code, struct error *error) {
@@ -175,6 +230,10 @@ static bool add_successor(const struct leader_options *options, json_t *body, in
     }
     json_decref(members);
     *code = EXIT_FAILURE;
+    if (count == 0 && is_successor_an_election(options)) {
+        return error_set(error, "%s is an election, not a member: use `selkie leader %s --transfer`",
+                         options->successor, options->successor);
+    }
     return count == 1 || error_set(error,
                                    count == 0 ? "there is no live member \"%s\": `selkie members` lists them"
                                               : "several members match \"%s\": give an address with its port",
@@ -211,11 +270,15 @@ static json_t *transfer(const struct leader_options *options, int *code, struct 
     json_t *before = get_election(options, code, error);
     json_t *after = before != NULL ? request_transfer(options, code, error) : NULL;
     const json_t *leader = leader_of(after);
-    if (after != NULL &&
-        (options->successor[0] != '\0' ? !has_successor(options, after)
-                                       : member_is(leader, member_text(leader_of(before), "address")))) {
+    bool has_failed =
+        after != NULL && (options->successor[0] != '\0' ? !has_successor(options, after)
+                                                        : member_is(leader, member_text(leader_of(before), "address")));
+    bool has_new_term = count_of(leader, "term") != count_of(leader_of(before), "term");
+    if (has_failed) {
         error_set(error, "the handover failed: %s %s leads", member_text(leader, "name"),
                   member_text(leader, "address"));
+    }
+    if ((has_new_term && !check_stopped(before, after, error)) || has_failed) {
         *code = EXIT_FAILURE;
         json_decref(after);
         after = NULL;

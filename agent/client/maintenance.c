@@ -1,5 +1,6 @@
 #include "agent/client/maintenance.h"
 
+#include "agent/client/leader.h"
 #include "agent/client/member_list.h"
 #include "agent/client/rotation.h"
 #include "selkie/schedule.h"
@@ -68,14 +69,17 @@ int maintenance_begin(const struct client_options *options, const char *reason, 
     if (before == NULL) {
         return code;
     }
-    code = request_change(options, true, reason, error);
+    json_t *elections = client_request(options, "GET", "/v1/elections", NULL, &code, error);
+    code = elections != NULL ? request_change(options, true, reason, error) : code;
     if (code == EXIT_SUCCESS) {
         code = wait_until_stepped_down(options, deadline_us, error);
+        code = code == EXIT_SUCCESS && !leader_check_all_stopped(options, elections, error) ? EXIT_FAILURE : code;
         code = code == EXIT_SUCCESS ? rotation_wait_until_known(options, deadline_us, error) : code;
         rotation_warn_if_not_stored(options, deadline_us);
     }
     rotation_warn_of_last(options, before);
     json_decref(before);
+    json_decref(elections);
     return code;
 }
 

@@ -23,6 +23,8 @@ static_assert(ELECTION_NAME_SIZE == SELKIE_NODE_ELECTION_NAME_MAX + 1, "an entry
 
 static const struct selkie_node_leader nobody = {.struct_size = sizeof nobody};
 
+static const char still_stopping[] = "the term has ended, and the leader's work has not stopped yet";
+
 static void on_tick(uv_timer_t *timer);
 
 /* ---- Entries ---- */
@@ -53,7 +55,7 @@ static void free_unused(struct elections *elections) {
     for (struct election **at = &elections->first; *at != NULL;) {
         struct election *election = *at;
         if (election->name[0] == '\0' || election->is_voter || election->notified.term != 0 ||
-            election->stopping_term != 0) {
+            election->stopping_term != 0 || election->is_resigning) {
             at = &election->next;
         } else {
             *at = election->next;
@@ -101,8 +103,43 @@ static void deliver(struct agent *agent, struct election *election, const struct
     if (!is_same_leader(&election->notified, leader)) {
         election->notified = *leader;
         struct agent_event event = agent_event_from_leader(agent->member.node, election->name, leader);
-        log_leader(agent, &event);
+        if (!election->is_resigning) {
+            log_leader(agent, &event);
+        }
         (void)notify_event(agent, &event);
+    }
+}
+
+static void warn_of_running_service(const struct agent *agent, const char *name, const char *why) {
+    char label[LABEL_SIZE];
+    log_write(&agent->options.log, SELKIE_LOG_WARNING, "%sthis member's service may still run: %s",
+              label_of(name, label), why);
+}
+
+/* Handlers hear at once that there is no leader. The log follows the lease, as `selkie leader` and DNS do. */
+static void log_resignation(const struct agent *agent, const struct election *election,
+                            const struct selkie_node_election *state) {
+    const struct log *log = &agent->options.log;
+    char text[LABEL_SIZE];
+    const char *label = label_of(election->name, text);
+    if (state->must_stop) {
+        log_write_event(log, SELKIE_LOG_INFO, "%sstepping down: this member leads until its work has stopped", label);
+        return;
+    }
+    if (election->stopping_term != 0) {
+        warn_of_running_service(agent, election->name, still_stopping);
+    }
+    if (state->term == 0) {
+        log_write_event(log, SELKIE_LOG_INFO, "%sthere is no leader", label);
+    }
+}
+
+static void log_backoff(const struct agent *agent, const struct selkie_node_election *state) {
+    char label[LABEL_SIZE];
+    if (state->backoff_us > 0) {
+        log_write(&agent->options.log, SELKIE_LOG_INFO,
+                  "%sbacking off: this member is not a candidate for %" PRIu64 " s", label_of(state->name, label),
+                  (state->backoff_us + SELKIE_S(1) - 1) / SELKIE_S(1));
     }
 }
 
@@ -110,13 +147,23 @@ void elections_notify(struct agent *agent, const struct selkie_node_election *st
     struct election *election = find_or_add(&agent->elections, state->name);
     const struct selkie_node_leader leader = {
         .struct_size = sizeof leader, .address = state->leader, .is_self = state->is_self, .term = state->term};
+    bool has_led = election->notified.is_self || election->is_resigning;
     if (state->is_self) {
         election->stopping_term = state->must_stop ? state->term : 0;
     } else if (election->notified.is_self) {
         election->stopping_term = election->notified.term;
     }
-    if (!state->is_self) {
+    if (state->is_self && !state->must_stop) {
+        election->stop_error.text[0] = '\0';
+    } else {
         handlers_abort_start(&agent->handlers, election->name);
+    }
+    if (state->must_stop != election->is_resigning) {
+        election->is_resigning = state->must_stop;
+        log_resignation(agent, election, state);
+    }
+    if (has_led && !state->is_self) {
+        log_backoff(agent, state);
     }
     deliver(agent, election, state->term == 0 || state->must_stop ? &nobody : &leader);
     tick_in(agent, 0);
@@ -207,12 +254,32 @@ void elections_fail(struct agent *agent, struct election *election, uint64_t ter
 static void on_duty_failed(struct agent *agent, const struct agent_event *event, const char *program) {
     struct election *election = elections_find(&agent->elections, event->election);
     char label[LABEL_SIZE];
-    if (!event->member.is_self && agent->is_leaving) {
-        error_set(&agent->elections.stop_error, "%sthe handler %s failed to stop the leader's work",
-                  label_of(event->election, label), program);
-    } else if (event->member.is_self && election != NULL && election->name[0] != '\0') {
-        elections_fail(agent, election, event->term, "a handler failed to start the leader's work");
+    if (event->member.is_self) {
+        if (election != NULL && election->name[0] != '\0') {
+            elections_fail(agent, election, event->term, "a handler failed to start the leader's work");
+        }
+        return;
     }
+    struct error why;
+    error_set(&why, "the handler %s failed to stop the leader's work", program);
+    warn_of_running_service(agent, event->election, why.text);
+    if (election != NULL) {
+        election->stop_error = why;
+    }
+    if (agent->is_leaving) {
+        error_set(&agent->elections.stop_error, "%s%s", label_of(event->election, label), why.text);
+    }
+}
+
+const char *elections_stop_error(const struct agent *agent, const struct selkie_node_election *state) {
+    const struct election *election = elections_find(&agent->elections, state->name);
+    if (election == NULL) {
+        return NULL;
+    }
+    if (election->stop_error.text[0] != '\0') {
+        return election->stop_error.text;
+    }
+    return election->stopping_term != 0 && !state->is_self ? still_stopping : NULL;
 }
 
 static void confirm_stop(struct agent *agent, struct election *election) {

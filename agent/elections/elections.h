@@ -24,6 +24,8 @@ struct election {
     bool is_suspended;               /* what the node was told */
     enum selkie_candidacy candidacy; /* when it was last logged */
     uint64_t stopping_term;          /* this member's work of that term is being stopped; 0: none */
+    bool is_resigning;               /* the node has said `must_stop`, and still holds the lease */
+    struct error stop_error;         /* a handler failed to stop the work of this member's latest term; "": none did */
     uint64_t failures;               /* terms that ended because the leader's work failed */
     uint64_t failed_term;            /* the latest of them */
     struct supervision supervision;
@@ -55,6 +57,9 @@ void elections_fail(struct agent *agent, struct election *election, uint64_t ter
 
 /* Returns this member's part in an election, as docs/api.md lists them: "candidate", "leader" and so on. */
 const char *elections_state_name(const struct agent *agent, const struct selkie_node_election *state);
+
+/* Returns why the work of this member's latest term may have outlived that term, or NULL. */
+const char *elections_stop_error(const struct agent *agent, const struct selkie_node_election *state);
 
 /* The agent is leaving: ends its terms, and calls `ended` when the leader's work has stopped. */
 void elections_end(struct agent *agent, void (*ended)(struct agent *agent));

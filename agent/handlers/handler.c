@@ -181,6 +181,21 @@ bool handler_list_check(const struct handler_list *list, bool for_serf, struct e
     return true;
 }
 
+bool handler_find_other_election(const char *text, const struct election_settings *known,
+                                 char name[ELECTION_NAME_SIZE]) {
+    struct item item;
+    do {
+        text = read_item(text, &item);
+        if (is_of_leader(&item) && item.filter != NULL && !is_text(item.filter, item.filter_length, "*")) {
+            snprintf(name, ELECTION_NAME_SIZE, "%.*s", (int)item.filter_length, item.filter);
+            if (election_settings_find(known, name) == NULL) {
+                return true;
+            }
+        }
+    } while (*text++ == ',');
+    return false;
+}
+
 /* ---- Matching ---- */
 
 /* `*` excludes service and leader events, so that handlers and monitors written for version 0.1 get no unknown

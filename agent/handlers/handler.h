@@ -25,6 +25,11 @@ bool handler_list_add(struct handler_list *list, const char *text, struct error 
 /* Validates what depends on other settings: a shell takes any number of arguments. */
 bool handler_list_check(const struct handler_list *list, bool for_serf, struct error *error);
 
+/* Finds the first election that the handler names and that is not in `known`. Returns false if there is none. */
+struct election_settings;
+bool handler_find_other_election(const char *text, const struct election_settings *known,
+                                 char name[ELECTION_NAME_SIZE]);
+
 /* Returns the program of a handler, with its arguments, if the handler matches this event. Otherwise NULL. */
 const char *handler_match(const char *text, const struct agent_event *event);
 

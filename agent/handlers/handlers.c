@@ -160,7 +160,7 @@ static void on_ended(struct run *run, const struct program_end *end) {
         duties_remove(&run->handler->duties, run->events->event.election);
     }
     if (!handlers->has_stopped) {
-        if (!is_good) {
+        if (!is_good || (run->is_stop && end->was_stopped)) {
             report_failure(run, end);
         }
         if (run->events->event.query != 0 && uv_now(&agent->loop) < run->events->ends_ms) {

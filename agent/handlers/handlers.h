@@ -45,7 +45,7 @@ unsigned handlers_run(struct agent *agent, const struct agent_event *event);
  * stopping it. */
 bool handlers_have_duty(const struct handlers *handlers, const char *election);
 
-/* The lease has ended: aborts the runs that are still starting the leader's work. */
+/* The term is ending, or has ended: aborts the runs that are still starting the leader's work. */
 void handlers_abort_start(const struct handlers *handlers, const char *election);
 
 /* The agent is stopping: starts no more programs, and stops those that are running. */

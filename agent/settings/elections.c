@@ -1,6 +1,7 @@
 #include "agent/settings/elections.h"
 
 #include "agent/settings/options.h"
+#include "agent/settings/origins.h"
 #include "cli/memory.h"
 #include "cli/suggestion.h"
 #include "cli/value.h"
@@ -125,14 +126,45 @@ bool election_settings_add(struct election_settings *settings, const char *text,
     return true;
 }
 
+static unsigned count_instances(const struct agent_options *options, const char *service) {
+    struct instance_spec spec;
+    unsigned count = 0;
+    for (size_t cursor = 0; service_settings_next(options, &cursor, &spec);) {
+        count += strcasecmp(spec.id.service, service) == 0;
+    }
+    return count;
+}
+
+void election_settings_warn(const struct agent_options *options, struct origins *origins) {
+    struct error message;
+    char name[ELECTION_NAME_SIZE];
+    for (size_t i = 0; i < options->elections.count; i++) {
+        const struct election_setting *setting = &options->elections.items[i];
+        if (setting->service[0] != '\0' && count_instances(options, setting->service) == 0) {
+            error_set(&message,
+                      "--election %s: the settings have no service %s, so this member cannot lead until that service "
+                      "is registered",
+                      setting->name, setting->service);
+            origins_locate(origins, &message);
+            origins_add_notice(origins, SELKIE_LOG_WARNING, &message);
+        }
+    }
+    for (const char *text = options->handlers.texts; *text != '\0'; text += strlen(text) + 1) {
+        if (handler_find_other_election(text, &options->elections, name)) {
+            error_set(
+                &message,
+                "--on leader:%s: this member does not vote in an election %s; check the name, unless other members do",
+                name, name);
+            origins_locate_value(origins, "on", handler_program(text), &message);
+            origins_add_notice(origins, SELKIE_LOG_INFO, &message);
+        }
+    }
+}
+
 bool election_settings_check(const struct agent_options *options, struct error *error) {
     for (size_t i = 0; i < options->elections.count; i++) {
         const struct election_setting *setting = &options->elections.items[i];
-        struct instance_spec spec;
-        unsigned count = 0;
-        for (size_t cursor = 0; service_settings_next(options, &cursor, &spec);) {
-            count += strcasecmp(spec.id.service, setting->service) == 0;
-        }
+        unsigned count = count_instances(options, setting->service);
         if (count > 1) {
             return error_set(error, "--election %s: service=%s must match exactly one instance, and matches %u",
                              setting->name, setting->service, count);

@@ -6,6 +6,7 @@
 #include "selkie/node.h"
 
 struct agent_options;
+struct origins;
 
 enum { ELECTION_QUORUM_MAX = 16384 };
 
@@ -28,6 +29,9 @@ bool election_settings_add(struct election_settings *settings, const char *text,
 
 /* Validates service= against --service. No instance is valid too, since an instance can be registered later. */
 bool election_settings_check(const struct agent_options *options, struct error *error);
+
+/* Adds notices for names that are valid, but may be misspelled. */
+void election_settings_warn(const struct agent_options *options, struct origins *origins);
 
 /* Ignores case. Returns NULL if there is no such election. */
 const struct election_setting *election_settings_find(const struct election_settings *settings, const char *name);

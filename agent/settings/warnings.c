@@ -69,4 +69,5 @@ void settings_warn(const struct agent_options *options, struct origins *origins)
         warn_of_late_options(text, origins);
     }
     warn_of_hidden_tags(options, origins);
+    election_settings_warn(options, origins);
 }

@@ -3,7 +3,7 @@
 import signal
 import unittest
 
-from _agents import until
+from _agents import _selkie, until
 from test_elections import Case
 
 
@@ -13,6 +13,8 @@ class Failures(Case):
         first = self.start("m1", "election db priority=9", "lead", on="leader:*")
         until(lambda: self.runs().count("m1 db start") == 2, first)  # it tries again
         self.assertRegex(first.text(), "election db: stepping down and backing off")
+        self.assertIn("election db: backing off: this member is not a candidate for 5 s", first.text())
+        first.until_prints(r"\ndb .* backoff \(\d+ s\)\n", "leader", "--all")
         self.start("m2", "election db")
         self.wait_for("m2 db start")
         self.assertEqual([run for run in self.runs() if run.startswith("m1  ")], ["m1  start"])  # the unnamed one stays
@@ -23,6 +25,36 @@ class Failures(Case):
         until(lambda: "service=bd must match exactly one of its instances, and matches none" in member.text(), member)
         self.assertEqual(self.election(member)["state"], "unhealthy")
         self.refused(member, ["db"], "no voter is a live candidate")
+
+    def test_validate_reports_names_that_may_be_misspelled(self):
+        def notices(service, election):
+            flags = ("--service", "db:1", "--election", f"db service={service}", "--on", f"leader:{election}=/bin/true")
+            code, _, err = _selkie.run("validate", "--bind", "127.0.0.1", *flags)
+            self.assertEqual(code, 0, err)
+            return err
+
+        self.assertRegex(notices("bd", "dbx"), "warning: --election db: .* no service bd.*\n.*info: --on leader:dbx: ")
+        self.assertNotRegex(notices("db", "DB"), "--election|--on")
+
+    def test_a_handover_interrupts_the_start_handler_and_reports_a_failed_stop(self):
+        (self.folder / "hang-m1").touch()
+        first = self.start("m1", "election db")
+        self.wait_for("m1 db start")
+        second = self.start("m2", "election db")
+        self.wait_for_candidates(2, first, second)
+        self.assertEqual(first.run("leader", "db", "--transfer")[0], 0)
+        self.wait_for("m1 db start", "m1 db stop", "m2 db start")
+        self.assertRegex(first.text(), "(?s)leads until its work has stopped.*stopped the handler.*there is no leader")
+        self.assertNotIn("may still run", first.text())
+
+        for name in ("stuck-m1", "stuck-m2"):
+            (self.folder / name).touch()
+        self.refused(second, ["db", "--transfer"], "no longer leads db, but its service may still run: the handler")
+        self.assertIn("election db: this member's service may still run: the handler", second.text())
+        self.wait_for("m1 db start")
+        code, _, err = first.run("drain", "--all")
+        self.assertEqual(code, 1, err)
+        self.assertIn("no longer leads db, but its service may still run: the handler", err)
 
     def test_losing_the_lease_does_not_wait_for_a_busy_handler(self):
         """First the handler is still starting and ignores SIGTERM. Then it is busy with another event."""

@@ -6,15 +6,17 @@ import unittest
 import _agents
 from _agents import until
 
-# `runs` lists what all members do, in order. The files `fail-NAME`, `hang-NAME` and `slow-NAME` change a member.
+# `runs` lists what all members do, in order. The files `fail-NAME`, `hang-NAME`, `slow-NAME` and
+# `stuck-NAME` change a member.
 HANDLER = """#!/bin/sh
 cd "$1"
 note() { echo "$SELKIE_SELF_NAME $SELKIE_ELECTION $*" >>runs; }
 case $SELKIE_IS_LEADER in
-yes) note start; touch "$SELKIE_SELF_NAME.$SELKIE_ELECTION"
+yes) touch "$SELKIE_SELF_NAME.$SELKIE_ELECTION"; note start
     if [ -e "hang-$SELKIE_SELF_NAME" ]; then trap '' TERM; flock start.lock sleep 100; fi
     [ ! -e "fail-$SELKIE_SELF_NAME" ] ;;
 no) [ -e "$SELKIE_SELF_NAME.$SELKIE_ELECTION" ] || exit 0
+    if [ -e "stuck-$SELKIE_SELF_NAME" ]; then exit 1; fi
     if [ -e "slow-$SELKIE_SELF_NAME" ]; then sleep 1; fi
     flock start.lock rm "$SELKIE_SELF_NAME.$SELKIE_ELECTION"; note stop ;;
 *) note busy; until [ ! -e runs ] || [ -e release ]; do sleep 0.2; done ;;
@@ -84,7 +86,9 @@ class Names(Case):
         self.wait_for("m1 db start", "m1 db stop", "m1 db start")
         self.refused(second, ["nosuch"], 'no member votes in an election "nosuch"')
         self.refused(second, ["db", "--transfer"], "there is no other candidate")
-        self.refused(second, ["db", "--transfer", "m2"], "is not a live candidate")
+        self.refused(second, ["db", "--transfer", "m2"], 'm2 is not a live candidate: its state in this')
+        self.refused(first, ["db", "--transfer", "m2"], "m2 is not a live candidate: it does not vote, or")
+        self.refused(second, ["--transfer", "db"], "is an election, not a member: use `selkie leader db")
         self.refused(second, ["db", "--transfer", "m9"], 'there is no live member "m9"')
         self.refused(second, ["db", "--all"], "use only one of", status=2)
 

@@ -76,7 +76,7 @@ class Leader(Case):
         self.assertEqual(log[-1].split()[1:], ["leader", second.log.stem, second.address])
 
     def test_the_next_leader_begins_when_the_last_one_has_stopped(self):
-        """`selkie leave` waits for the handlers, also for one that is still starting the service."""
+        """`selkie leave` waits for the handler that stops the service. The start may be interrupted."""
         members = self.start_all(3, seconds=1)
         until(lambda: "begins to start" in self.read("runs"), *members)
         name = next(line.split()[0] for line in self.read("runs").splitlines() if line.endswith("start"))
@@ -86,9 +86,9 @@ class Leader(Case):
         runs = [line for line in self.read("runs").splitlines() if name in line or "start" in line]
         begin = runs.index(f"{name} begins to start")
         self.assertEqual(
-            runs[begin:],
+            [run for run in runs[begin:] if run != f"{name} has done start"],
             [
-                *(f"{name} begins to start", f"{name} has done start"),
+                f"{name} begins to start",
                 *(f"{name} begins to stop", f"{name} has done stop"),
                 *(f"{second.log.stem} begins to start", f"{second.log.stem} has done start"),
             ],
