@@ -2,6 +2,7 @@
  * `check` line and as a selector. The canonical words of an instance are read as the same instance, and nothing that is
  * accepted can add a line to an HTTP request. */
 #include <stdbool.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
@@ -79,10 +80,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size) {
     json_t *services = json_pack("[{ssssssssss}{ssssss}{ss}]", "name", "web", "id", "web:80", "address", "10.0.0.1:80",
                                  "state", "failing", "health", "starting", "name", "web", "id", "web:10.0.0.2:81",
                                  "address", "10.0.0.2:81", "name", "web");
-    char *text = size > 0 ? strndup((const char *)bytes, size) : strdup(""), *rest;
+    char *text = calloc(size + 1, 1), *rest;
     struct error error;
     unsigned source = SOURCE_FILE;
     FUZZ_MUST(text != NULL && services != NULL);
+    if (size > 0) {
+        memcpy(text, bytes, size);
+    }
     options.services.texts[0] = options.checks.texts[0] = options.tags.text[0] = '\0';
     for (char *line = strtok_r(text, "\n", &rest); line != NULL; line = strtok_r(NULL, "\n", &rest)) {
         source = strcmp(line, "---") == 0 ? SOURCE_FLAGS : source;

@@ -112,7 +112,7 @@ class Machines(unittest.TestCase):
         content[generation] = (int.from_bytes(content[generation], "big") + ten_years).to_bytes(6, "big")
         path.write_bytes(content + hashlib.blake2b(content, digest_size=16).digest())
         again = self.agents.start("--snapshot", path, bind=address)
-        self.assertRegex(again.text(), r"the clock is behind the last run of this node: it went backwards by 3153\d{5} s")
+        self.assertRegex(again.text(), r"clock is behind the last run of this node: it went backwards by 3153\d{5} s")
         until(lambda: first.members() == again.members() == dict.fromkeys(first.members(), "alive"), first, again)
 
     def test_too_few_descriptors_to_start(self):
