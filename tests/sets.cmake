@@ -39,7 +39,7 @@ set(simulations
     node/events/test_events node/events/test_propagation node/join/test_lan node/join/test_leave node/join/test_move
     node/join/test_outage node/join/test_seeds node/join/test_start node/keys/test_keys node/members/test_changes
     node/messages/test_messages node/messages/test_storm node/queries/test_key_query node/snapshot/test_snapshot
-    node/transport/test_replay node_swarm/first_seeds)
+    node/transport/test_replay node_swarm/first_seeds node_swarm/regression_seeds node_swarm/same_seed_same_trace)
 foreach(test IN LISTS simulations)
     selkie_test_set(test 900 release/${test})
     selkie_test_set(sanitizers 1800 asan/${test})
