@@ -109,7 +109,8 @@ class Containers(unittest.TestCase):
         for name, load in (("haproxy", haproxy), ("nginx", nginx)):
             print(f"{self.id()}: {name}: {sum(load.answers.values())} requests, {len(load.answers)} kinds of response")
             self.assertEqual(set(load.answers) - instances_of(*self.machines), set(), name)
-            self.assertGreater(len(load.answers), len(instances_of(*self.machines)) / 2, name)
+            # Of two machines, one may be out of rotation for all the time.
+            self.assertGreaterEqual(len(load.answers), len(instances_of(*self.machines)) / 2, name)
 
     def environment(self, machine):
         path = f"{self.folder}:{_selkie.SELKIE.parent}:{os.environ['PATH']}"
