@@ -3,9 +3,10 @@
 # scripts/test runs each of these, except `manual`.
 set(selkie_sets check test network containers upgrades packages install sanitizers clang fuzz swarm large manual)
 
-# The programs that the tests of a set run, so that `make check` and `make test` build nothing else.
+# The programs that the tests of a set run, so that a phase builds nothing else.
 add_custom_target(set_check)
 add_custom_target(set_test)
+add_custom_target(set_sanitizers)
 foreach(target product selkie_sim_program)
     if(TARGET ${target} AND NOT SELKIE_TEST_PREFIX STREQUAL "tsan/")
         add_dependencies(set_check ${target})
