@@ -9,7 +9,7 @@ import _tree
 NEEDS = {"memcpy", "memmove", "memset", "memcmp", "selkie_panic", "_GLOBAL_OFFSET_TABLE_"}
 FREESTANDING = ["base", "engine", "codec"]
 # pthread_atfork passes no context to its handlers, so they find the running members through these.
-FOR_FORK = {f"thread: .bss.{name} is writable" for name in ("once.0", "handlers_error", "registry", "registry_lock")}
+FOR_FORK = re.compile(r"thread: \.bss\.(\w+\.)?(once|handlers_error|registry|registry_lock)(\.\d+)? is writable")
 LIBRARIES = ["libselkie", "libselkie-sim", "libselkie-node", "libselkie-sim-node", "libselkie-uv", "libselkie-thread"]
 
 
@@ -67,4 +67,4 @@ for name in sorted(set(re.findall(r"SELKIE_API[^;]*?\b(selkie_\w+)\(", _tree.wit
 
 for library in [*FREESTANDING, "parts", "sim", "node", "sim_node", "uv", "thread"]:
     complaints += [f"{library}: {section} is writable" for section in writable(library)]
-_tree.finish([complaint for complaint in complaints if complaint not in FOR_FORK], len(leaves), "symbols")
+_tree.finish([complaint for complaint in complaints if not FOR_FORK.fullmatch(complaint)], len(leaves), "symbols")
