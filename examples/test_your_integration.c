@@ -164,8 +164,7 @@ static void notified(void *ctx, uint32_t member, const struct selkie_notificatio
         selkie_sim_at(test->sim, selkie_sim_now(test->sim), after_the_call, test);
 }
 
-/* The application's timer. A broadcast almost always reaches every member; rebroadcasting covers the remaining
- * cases. */
+/* The application's timer. A broadcast almost always reaches every member; rebroadcasting covers the rest. */
 static void every_ten_seconds(selkie_sim *sim, void *ctx) {
     struct test *test = ctx;
     for (uint32_t member = 0; member < HOSTS; member++)
