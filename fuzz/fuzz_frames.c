@@ -7,7 +7,7 @@
 #include "node/messages/wire.h"
 #include "node/transport/envelope.h"
 
-enum { STEPS_MAX = 100, MALICIOUS = 3, BODY_MAX = 255 };
+enum { STEPS_MAX = 100, BODY_MAX = 255 };
 
 static const unsigned char zeros[BODY_MAX * BODY_MAX];
 
@@ -80,40 +80,15 @@ static uint64_t latest_id(void) {
 
 /* ---- The malicious member ---- */
 
-static void inject(unsigned index, const unsigned char *payload, size_t size) {
-    struct datagram datagram = {.from = host_address(MALICIOUS), .to = host_address(index + 1)};
-    size_t prefix = selkie_cluster_prefix("selkie", datagram.bytes);
-    memcpy(datagram.bytes + prefix, payload, size);
-    datagram.size = prefix + size;
-    wire_deliver(&world.wire, &datagram);
-}
-
-static struct selkie_inet identity_of(unsigned last_byte) {
-    struct selkie_inet identity = host_address(last_byte);
-    selkie_inet_set_generation(&identity, 1000000);
-    return identity;
-}
-
-/* It becomes a member with this packet of the engine. */
-static void announce(unsigned index) {
-    static const unsigned char address[] = {10, 0, 0, 0, 0x1f, 0x0a, 0, 0, 0, 0x0f, 0x42, 0x40};
-    unsigned char packet[28] = {SELKIE_ANNOUNCE};
-    memcpy(packet + 2, address, sizeof address);
-    memcpy(packet + 16, address, sizeof address);
-    packet[5] = MALICIOUS;
-    packet[19] = (unsigned char)(index + 1);
-    inject(index, packet, sizeof packet);
-}
-
 static void send_segment(unsigned index, struct segment_header head, const unsigned char *contents, size_t size) {
     unsigned char payload[SEGMENT_HEADER_V4 + FRAME_HEAD + BODY_MAX];
     struct selkie_writer writer = {payload, sizeof payload, false};
-    head.sender = identity_of(MALICIOUS);
+    head.sender = wire_identity(WIRE_MALICIOUS);
     head.is_at_start = head.has_epoch = true;
     wire_put_segment(&writer, &head);
     selkie_put(&writer, contents, size);
-    announce(index);
-    inject(index, payload, (size_t)(writer.next - payload));
+    wire_announce(&world.wire, index + 1);
+    wire_inject(&world.wire, index + 1, payload, (size_t)(writer.next - payload));
 }
 
 /* The first byte holds the kind; 4: in the channel of answers; 8: with the ID of an open request; 16: in a new
@@ -133,7 +108,7 @@ static void send_frame(struct input *input, unsigned index) {
     }
     struct segment_header *head = &world.channels[index][kind];
     if (head->channel == 0 || (what & 16) != 0) {
-        const struct selkie_inet receiver = identity_of(index + 1);
+        const struct selkie_inet receiver = wire_identity(index + 1);
         *head = (struct segment_header){
             .channel = head->channel + (UINT64_C(1) << 32), .before = wire_hash_init(&receiver), .kind = kind};
     }

@@ -8,7 +8,7 @@
 #include "node/messages/wire.h"
 #include "node/transport/envelope.h"
 
-enum { STEPS_MOST = 100, MALICIOUS = 3, IDS = 16 };
+enum { STEPS_MOST = 100, IDS = 16 };
 
 static struct {
     struct wire wire;
@@ -41,34 +41,6 @@ static void receive(struct host *host, const struct selkie_node_message *message
 
 /* ---- What the malicious member sends ---- */
 
-static void deliver(unsigned to, const unsigned char *payload, size_t size) {
-    struct datagram datagram = {.from = host_address(MALICIOUS), .to = host_address(to)};
-    size_t prefix = selkie_cluster_prefix("selkie", datagram.bytes);
-    memcpy(datagram.bytes + prefix, payload, size);
-    datagram.size = prefix + size;
-    wire_deliver(&world.wire, &datagram);
-}
-
-static struct selkie_inet identity_of(unsigned who) {
-    struct selkie_inet identity = host_address(who);
-    selkie_inet_set_generation(&identity, 1000000);
-    return identity;
-}
-
-/* It becomes a member with this packet of the engine. */
-static void introduce(unsigned to) {
-    static const unsigned char address[] = {10, 0, 0, 0, 0x1f, 0x0a, 0, 0, 0, 0x0f, 0x42, 0x40};
-    unsigned char packet[28] = {SELKIE_ANNOUNCE};
-    memcpy(packet + 2, address, sizeof address);
-    memcpy(packet + 16, address, sizeof address);
-    packet[5] = MALICIOUS;
-    packet[19] = (unsigned char)to;
-    deliver(to, packet, sizeof packet);
-    struct selkie_inet self = identity_of(MALICIOUS);
-    struct selkie_node_member member;
-    FUZZ_MUST(selkie_node_find(world.wire.hosts[to - 1].node, &self, &member)); /* or all that it sends is dropped */
-}
-
 /* A segment, which follows from the last one more often than not. */
 static void send_segment(struct input *input, unsigned to) {
     unsigned char payload[PAYLOAD_MAX], contents[FRAME_HEAD + 300] = {0};
@@ -76,12 +48,12 @@ static void send_segment(struct input *input, unsigned to) {
     unsigned what = input_u8(input);
     size_t size = (size_t)input_u8(input) + input_u8(input) / 8;
     const struct frame_header frame = {.size = what & 1 ? input_u16(input) * 2u : (uint32_t)size, .number = what};
-    struct selkie_inet receiver = identity_of(to);
+    struct selkie_inet receiver = wire_identity(to);
     if (world.own.channel == 0 || (what & 2) != 0) {
         world.own = (struct segment_header){.channel = 1 + input_u8(input), .before = wire_hash_init(&receiver)};
     }
     struct segment_header head = what & 4 ? world.latest : world.own;
-    head.sender = identity_of(what & 8 ? 3 - to : MALICIOUS);
+    head.sender = wire_identity(what & 8 ? 3 - to : WIRE_MALICIOUS);
     selkie_inet_set_generation(&head.sender, selkie_inet_generation(&head.sender) - (what >> 7));
     head.number += 1 + (what & 16 ? input_u8(input) : 0);
     head.is_at_start = (what & 32) == 0;
@@ -92,7 +64,7 @@ static void send_segment(struct input *input, unsigned to) {
     size += what & 64 ? 0 : FRAME_HEAD;
     wire_put_segment(&writer, &head);
     selkie_put(&writer, contents, size);
-    deliver(to, payload, (size_t)(writer.next - payload));
+    wire_inject(&world.wire, to, payload, (size_t)(writer.next - payload));
     world.own.number++;
     world.own.before = wire_hash(world.own.before, contents, size);
 }
@@ -111,7 +83,7 @@ static void send_ack(struct input *input, unsigned to) {
     ack.sack[0] = (unsigned char)input_u8(input);
     ack.sack[sizeof ack.sack - 1] = (unsigned char)(what & 16);
     wire_put_ack(&writer, &ack);
-    deliver(to, payload, (size_t)(writer.next - payload));
+    wire_inject(&world.wire, to, payload, (size_t)(writer.next - payload));
 }
 
 static void send_raw(struct input *input, unsigned to) {
@@ -119,7 +91,7 @@ static void send_raw(struct input *input, unsigned to) {
     size_t size = input_u8(input);
     const uint8_t *bytes = input_bytes(input, &size);
     memcpy(payload + 1, bytes, size);
-    deliver(to, payload, 1 + size);
+    wire_inject(&world.wire, to, payload, 1 + size);
 }
 
 /* ---- What the nodes do ---- */
@@ -175,7 +147,7 @@ static void step(struct input *input) {
     look_at_segments();
     if (what % 16 < 6) {
         world.is_honest = false;
-        introduce(node);
+        wire_announce(&world.wire, node);
         (what % 16 < 3 ? send_segment : what % 16 < 5 ? send_ack : send_raw)(input, node);
     } else if (what % 16 < 9) {
         send_message(input, node);

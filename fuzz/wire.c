@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "fuzz/input.h"
+#include "node/transport/envelope.h"
 
 static void keep_datagram(struct host *host, const struct selkie_inet *to, const void *bytes, size_t size) {
     struct wire *wire = (struct wire *)host->target;
@@ -60,6 +61,33 @@ void wire_run(struct wire *wire, uint64_t time_us) {
     }
 }
 
+struct selkie_inet wire_identity(unsigned last_byte) {
+    struct selkie_inet identity = host_address(last_byte);
+    selkie_inet_set_generation(&identity, 1000000);
+    return identity;
+}
+
+void wire_inject(struct wire *wire, unsigned to, const unsigned char *payload, size_t size) {
+    struct datagram datagram = {.from = host_address(WIRE_MALICIOUS), .to = host_address(to)};
+    size_t prefix = selkie_cluster_prefix("selkie", datagram.bytes);
+    memcpy(datagram.bytes + prefix, payload, size);
+    datagram.size = prefix + size;
+    wire_deliver(wire, &datagram);
+}
+
+void wire_announce(struct wire *wire, unsigned to) {
+    static const unsigned char identity[] = {10, 0, 0, 0, 0x1f, 0x0a, 0, 0, 0, 0x0f, 0x42, 0x40};
+    unsigned char packet[28] = {SELKIE_ANNOUNCE};
+    memcpy(packet + 2, identity, sizeof identity);
+    memcpy(packet + 16, identity, sizeof identity);
+    packet[5] = WIRE_MALICIOUS;
+    packet[19] = (unsigned char)to;
+    wire_inject(wire, to, packet, sizeof packet);
+    const struct selkie_inet malicious = wire_identity(WIRE_MALICIOUS);
+    struct selkie_node_member member;
+    FUZZ_MUST(selkie_node_find(wire->hosts[to - 1].node, &malicious, &member));
+}
+
 void wire_begin(struct wire *wire, const struct selkie_node_options *options) {
     wire->count = wire->next = 0;
     for (unsigned i = 0; i < WIRE_NODES; i++) {
@@ -69,8 +97,7 @@ void wire_begin(struct wire *wire, const struct selkie_node_options *options) {
         host->sent = keep_datagram;
         host->now = SELKIE_S(1000);
         host->random = i + 1;
-        own.address = host_address(1 + i);
-        selkie_inet_set_generation(&own.address, 1000000);
+        own.address = wire_identity(1 + i);
         host_start(host, &own);
         FUZZ_MUST(selkie_node_join(host->node, "10.0.0.1") == 0);
     }

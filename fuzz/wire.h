@@ -5,6 +5,7 @@
 #include "fuzz/host.h"
 
 enum { WIRE_NODES = 2, WIRE_DATAGRAMS = 128, WIRE_ROOM = 1500 };
+enum { WIRE_MALICIOUS = 3 }; /* the last byte of the address of a member that the target plays */
 
 struct datagram {
     struct selkie_inet from, to;
@@ -34,5 +35,14 @@ void wire_wait(struct wire *wire, uint64_t time_us);
 
 /* Let time pass while everything arrives. */
 void wire_run(struct wire *wire, uint64_t time_us);
+
+/* Returns the identity of a node or of the malicious member, by the last byte of its address. */
+struct selkie_inet wire_identity(unsigned last_byte);
+
+/* Delivers a plaintext payload from the malicious member to the node with this last byte. */
+void wire_inject(struct wire *wire, unsigned to, const unsigned char *payload, size_t size);
+
+/* Makes the malicious member known to a node, which would otherwise drop all that it sends. */
+void wire_announce(struct wire *wire, unsigned to);
 
 #endif
