@@ -50,33 +50,40 @@ static bool read_filter(struct member_filter *filter, char *query, struct error 
     return good;
 }
 
-static json_t *list_members(const struct agent *agent, const struct member_filter *filter) {
-    struct selkie_cursor cursor = {0};
+struct member_listing {
+    const struct agent *agent;
+    struct selkie_cursor cursor;
+    struct member_filter filter;
+    char query[];
+};
+
+static bool list_next_member(void *context, json_t *members) {
+    struct member_listing *listing = context;
     struct selkie_node_member member;
-    json_t *members = json_array();
-    while (selkie_node_next(agent->member.node, &cursor, &member)) {
-        json_t *object = describe_now(agent, &member);
-        if (member_filter_matches(filter, object)) {
-            json_append(members, object);
-        } else {
-            json_decref(object);
-        }
+    if (!selkie_node_next(listing->agent->member.node, &listing->cursor, &member)) {
+        return false;
     }
-    return members;
+    json_t *object = describe_now(listing->agent, &member);
+    if (member_filter_matches(&listing->filter, object)) {
+        json_append(members, object);
+    } else {
+        json_decref(object);
+    }
+    return true;
 }
 
 void get_members(struct agent *agent, struct http_request *request) {
-    struct member_filter filter = {.name = NULL};
     struct error error;
-    char *query = memory_copy(request->query);
-    if (read_filter(&filter, query, &error)) {
-        json_t *object = json_object();
-        json_put(object, "members", list_members(agent, &filter));
-        respond(request, 200, object);
+    size_t query_size = strlen(request->query) + 1;
+    struct member_listing *listing = memory_zeroed(1, sizeof *listing + query_size);
+    listing->agent = agent;
+    memcpy(listing->query, request->query, query_size);
+    if (read_filter(&listing->filter, listing->query, &error)) {
+        respond_list(request, json_object(), "members", (struct list_source){list_next_member, free, listing});
     } else {
         respond_error(request, 400, error.text);
+        free(listing);
     }
-    free(query);
 }
 
 /* ---- GET /v1/why ---- */

@@ -1,19 +1,26 @@
 #include "agent/api/respond.h"
 
+#include "agent/http/slices.h"
 #include "cli/memory.h"
 #include "cli/suggestion.h"
 #include "selkie/node.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 /* ---- Responses ---- */
 
-void respond(struct http_request *request, unsigned status, json_t *object) {
-    char *text = json_dumps(object, JSON_INDENT(1) | JSON_ENSURE_ASCII | JSON_REAL_PRECISION(12));
-    json_decref(object);
+static char *serialize(const json_t *value) {
+    char *text = json_dumps(value, JSON_ENCODE_ANY | JSON_INDENT(1) | JSON_ENSURE_ASCII | JSON_REAL_PRECISION(12));
     if (text == NULL) {
         memory_exhausted();
     }
+    return text;
+}
+
+void respond(struct http_request *request, unsigned status, json_t *object) {
+    char *text = serialize(object);
+    json_decref(object);
     size_t size = strlen(text);
     text = memory_resize(text, size + 1, 1);
     text[size] = '\n'; /* for terminals */
@@ -30,6 +37,68 @@ unsigned status_of(int node_error) {
     bool is_temporary = node_error == SELKIE_NODE_E_BUSY || node_error == SELKIE_NODE_E_LEAVING ||
                         node_error == SELKIE_NODE_E_NO_MEMORY;
     return is_temporary ? 503 : 400;
+}
+
+/* ---- Long lists ---- */
+
+struct list_response {
+    struct list_source source;
+    char *start;   /* the text before the first item; NULL: it has been written */
+    json_t *items; /* of the current step */
+    bool has_items;
+};
+
+static void append_text(struct http_body *body, const char *text) {
+    http_body_append(body, text, strlen(text));
+}
+
+/* Indents the item by two levels. A newline in its text is never part of a string, where JSON has an escape. */
+static void append_item(struct http_body *body, const json_t *item) {
+    char *text = serialize(item);
+    for (const char *line = text; *line != '\0';) {
+        size_t length = strcspn(line, "\n");
+        append_text(body, "\n  ");
+        http_body_append(body, line, length);
+        line += length + (line[length] == '\n');
+    }
+    free(text);
+}
+
+static bool write_items(void *context, struct http_body *body) {
+    struct list_response *list = context;
+    if (list->start != NULL) {
+        append_text(body, list->start);
+        free(list->start);
+        list->start = NULL;
+    }
+    bool has_more = list->source.next(list->source.context, list->items);
+    for (size_t i = 0; i < json_array_size(list->items); i++) {
+        append_text(body, list->has_items ? "," : "");
+        append_item(body, json_array_get(list->items, i));
+        list->has_items = true;
+    }
+    (void)json_array_clear(list->items);
+    if (!has_more) {
+        append_text(body, list->has_items ? "\n ]\n}\n" : "]\n}\n");
+    }
+    return has_more;
+}
+
+static void free_list_response(void *context) {
+    struct list_response *list = context;
+    list->source.release(list->source.context);
+    json_decref(list->items);
+    free(list->start);
+    free(list);
+}
+
+void respond_list(struct http_request *request, json_t *object, const char *field, struct list_source source) {
+    struct list_response *list = memory_zeroed(1, sizeof *list);
+    json_put(object, field, json_array());
+    *list = (struct list_response){.source = source, .start = serialize(object), .items = json_array()};
+    json_decref(object);
+    *strrchr(list->start, ']') = '\0';
+    http_respond_in_slices(request, "application/json", (struct http_producer){write_items, free_list_response, list});
 }
 
 /* ---- Requests ---- */

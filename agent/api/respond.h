@@ -9,6 +9,18 @@
 void respond(struct http_request *request, unsigned status, json_t *object);
 void respond_error(struct http_request *request, unsigned status, const char *message);
 
+/* The items of a list that may be too long for one iteration of the loop (http/slices.h). */
+struct list_source {
+    /* Appends the next items, if any, to the array, with little work. Returns false at the end of the list. Anything may
+     * change between two calls, so keep a cursor and no pointer into the node. */
+    bool (*next)(void *context, json_t *items);
+    void (*release)(void *context); /* called exactly once */
+    void *context;
+};
+
+/* Like respond with status 200, after adding the list to the object as its last field. */
+void respond_list(struct http_request *request, json_t *object, const char *field, struct list_source source);
+
 /* Returns the HTTP status for an error of the node: 503 if the request can be retried, otherwise 400. */
 unsigned status_of(int node_error);
 

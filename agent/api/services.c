@@ -60,31 +60,37 @@ static void add_services(json_t *list, const struct agent *agent, const struct s
     }
 }
 
-static json_t *list_services(const struct agent *agent, const struct service_filter *filter) {
-    struct selkie_cursor cursor = {0};
+struct service_listing {
+    const struct agent *agent;
+    struct selkie_cursor cursor;
+    struct service_filter filter;
+    char query[];
+};
+
+static bool list_next_services(void *context, json_t *list) {
+    struct service_listing *listing = context;
     struct selkie_node_member member;
-    json_t *list = json_array();
-    while (selkie_node_next(agent->member.node, &cursor, &member)) {
-        bool is_live = member.status == SELKIE_MEMBER_ALIVE || member.status == SELKIE_MEMBER_SUSPECT;
-        if (is_live && (member.is_self || !filter->is_only_self)) {
-            add_services(list, agent, &member, filter);
-        }
+    if (!selkie_node_next(listing->agent->member.node, &listing->cursor, &member)) {
+        return false;
     }
-    return list;
+    if (member.status == SELKIE_MEMBER_ALIVE || member.status == SELKIE_MEMBER_SUSPECT) {
+        add_services(list, listing->agent, &member, &listing->filter);
+    }
+    return !listing->filter.is_only_self; /* this member comes first */
 }
 
 void get_services(struct agent *agent, struct http_request *request) {
-    struct service_filter filter = {.name = NULL};
     struct error error;
-    char *query = memory_copy(request->query);
-    if (read_filter(&filter, query, &error)) {
-        json_t *object = json_object();
-        json_put(object, "services", list_services(agent, &filter));
-        respond(request, 200, object);
+    size_t query_size = strlen(request->query) + 1;
+    struct service_listing *listing = memory_zeroed(1, sizeof *listing + query_size);
+    listing->agent = agent;
+    memcpy(listing->query, request->query, query_size);
+    if (read_filter(&listing->filter, listing->query, &error)) {
+        respond_list(request, json_object(), "services", (struct list_source){list_next_services, free, listing});
     } else {
         respond_error(request, 400, error.text);
+        free(listing);
     }
-    free(query);
 }
 
 /* ---- Draining ---- */

@@ -52,6 +52,7 @@ struct http_connection {
     uv_shutdown_t shutdown;
     char head[HTTP_HEAD_SIZE];
     char *body;
+    struct http_body blocks; /* instead of `body`: what is left to send, from the block that is being written */
     enum phase phase;
     unsigned open_handles;
     bool is_closing;
@@ -132,6 +133,7 @@ static void free_if_done(struct http_connection *connection) {
     http_message_free(connection->message);
     free(connection->target);
     free(connection->body);
+    http_body_free(&connection->blocks);
     free(connection);
 }
 
@@ -202,34 +204,71 @@ static void finish(struct http_connection *connection, int status) {
 
 /* ---- Responses ---- */
 
-static void on_written(uv_write_t *write, int status) {
-    finish(write->data, status);
+static void on_written(uv_write_t *write, int status);
+
+static void write_parts(struct http_connection *connection, const uv_buf_t *parts, unsigned count) {
+    connection->write.data = connection;
+    for (unsigned i = 0; i < count; i++) {
+        connection->written += parts[i].len;
+    }
+    if (uv_write(&connection->write, &connection->client.stream, parts, count, on_written) != 0) {
+        close_connection(connection);
+    }
 }
 
-void http_respond(struct http_request *request, unsigned status, const char *type, char *body, size_t size) {
-    struct http_connection *connection = (struct http_connection *)(void *)request;
+static uv_buf_t first_block(const struct http_connection *connection) {
+    struct http_block *block = connection->blocks.first;
+    return block != NULL ? uv_buf_init(block->bytes, (unsigned)block->size) : uv_buf_init(NULL, 0);
+}
+
+static void on_written(uv_write_t *write, int status) {
+    struct http_connection *connection = write->data;
+    if (connection->blocks.first != NULL) {
+        http_body_drop_block(&connection->blocks);
+    }
+    if (status != 0 || connection->is_closing || connection->blocks.first == NULL) {
+        finish(connection, status);
+        return;
+    }
+    const uv_buf_t block = first_block(connection);
+    write_parts(connection, &block, 1);
+}
+
+/* Sends the head, and `start`: the body of `size` bytes, or its first block. */
+static void send_response(struct http_connection *connection, unsigned status, const char *type, size_t size,
+                          uv_buf_t start) {
+    const struct http_request *request = &connection->request;
     const char *allow = request->allow != NULL && status == 405 ? request->allow : NULL;
     bool has_body = request->method == NULL || strcmp(request->method, "HEAD") != 0;
     connection->phase = PHASE_WRITTEN;
-    connection->body = body;
     if (connection->is_closing) {
         free_if_done(connection);
         return;
+    }
+    if (!has_body) {
+        http_body_free(&connection->blocks);
     }
     size_t length = http_head_begin(connection->head, status);
     length += (size_t)snprintf(connection->head + length, HTTP_HEAD_SIZE - length,
                                "%s%s%s%sContent-Type: %s\r\nContent-Length: %zu\r\n\r\n",
                                allow != NULL ? "Allow: " : "", allow != NULL ? allow : "", allow != NULL ? "\r\n" : "",
                                request->fields != NULL ? request->fields : "", type, size);
-    uv_buf_t parts[] = {uv_buf_init(connection->head, (unsigned)length),
-                        uv_buf_init(body, has_body ? (unsigned)size : 0)};
-    connection->write.data = connection;
-    connection->written += parts[0].len + parts[1].len;
+    const uv_buf_t parts[] = {uv_buf_init(connection->head, (unsigned)length), start};
     mark_active(connection);
     (void)uv_timer_start(&connection->timer, on_timeout, RESPONSE_MS, 0);
-    if (uv_write(&connection->write, &connection->client.stream, parts, 2, on_written) != 0) {
-        close_connection(connection);
-    }
+    write_parts(connection, parts, has_body ? 2 : 1);
+}
+
+void http_respond(struct http_request *request, unsigned status, const char *type, char *body, size_t size) {
+    struct http_connection *connection = (struct http_connection *)(void *)request;
+    connection->body = body;
+    send_response(connection, status, type, size, uv_buf_init(body, (unsigned)size));
+}
+
+void http_respond_with_body(struct http_request *request, const char *type, struct http_body body) {
+    struct http_connection *connection = (struct http_connection *)(void *)request;
+    connection->blocks = body;
+    send_response(connection, 200, type, body.size, first_block(connection));
 }
 
 void http_refuse(struct http_request *request, unsigned status, const char *reason) {
@@ -336,6 +375,14 @@ void http_end_lines(struct http_request *request) {
 
 const char *http_request_field(const struct http_request *request, enum http_field field) {
     return http_message_field(((const struct http_connection *)(const void *)request)->message, field);
+}
+
+struct http_server *http_request_server(const struct http_request *request) {
+    return ((const struct http_connection *)(const void *)request)->server;
+}
+
+bool http_request_is_abandoned(const struct http_request *request) {
+    return ((const struct http_connection *)(const void *)request)->is_closing;
 }
 
 static void handle(struct http_connection *connection) {

@@ -1,6 +1,7 @@
 #include "agent/http/server.h"
 
 #include "agent/http/connection.h"
+#include "agent/http/slices.h"
 
 enum {
     CONNECTIONS_MAX = 64, /* a further client takes the slot of an idle connection, or waits */
@@ -54,7 +55,8 @@ int http_server_start(struct http_server *server, uv_loop_t *loop, int socket) {
     int error = acceptor_start(&server->clients, loop, socket);
     if (error == 0) {
         (void)uv_timer_init(loop, &server->retry);
-        server->retry.data = server;
+        (void)uv_idle_init(loop, &server->next_slice);
+        server->retry.data = server->next_slice.data = server;
     }
     return error;
 }
@@ -76,5 +78,7 @@ void http_server_stop(struct http_server *server) {
     server->has_stopped = true;
     acceptor_stop(&server->clients);
     uv_close((uv_handle_t *)&server->retry, NULL);
+    http_slices_stop(server);
+    uv_close((uv_handle_t *)&server->next_slice, NULL);
     for_each_connection(server, http_connection_stop);
 }

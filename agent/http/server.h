@@ -30,6 +30,7 @@ typedef void http_handler(void *context, struct http_request *request);
 typedef void http_accept_error_cb(void *context, int error);
 
 struct http_connection;
+struct http_production;
 
 struct http_server {
     http_handler *handler;
@@ -40,8 +41,10 @@ struct http_server {
     uv_loop_t *loop;
     struct acceptor clients;
     struct http_connection *connections;
-    unsigned count;   /* connections that count towards the limit; streaming responses do not */
-    uv_timer_t retry; /* runs while the limit is reached and no connection is idle */
+    unsigned count;                      /* connections that count towards the limit; streaming responses do not */
+    uv_timer_t retry;                    /* runs while the limit is reached and no connection is idle */
+    struct http_production *productions; /* the queue of slices.h */
+    uv_idle_t next_slice;                /* runs while that queue is not empty */
     bool has_stopped;
 };
 

@@ -95,6 +95,7 @@ void served_init(struct served *served) {
 static void run_loop(struct served *served) {
     for (unsigned i = 0; i < IDLE_ROUNDS; i++) {
         (void)uv_run(&served->agent.loop, UV_RUN_NOWAIT);
+        i = served->agent.server.productions != NULL ? 0 : i;
     }
 }
 
