@@ -77,7 +77,7 @@ PARTLY = {
     "src/node/messages/availability.c": "",
     "src/node/messages/outbox.c": "",
     "src/node/transport/notice.c": "",
-    "src/node/messages/owners.c": "",
+    "src/node/messages/candidates.c": "",
     "src/node/events/propagation.c": "",
     "src/node/queries/queries.c": "",
     "src/node/queries/text.c": "query_text_read query_text_selects",

@@ -37,7 +37,10 @@ typedef struct selkie_node selkie_node;
  * later generation counts. Members of version 0.2 ignore this tag, so set it only when all are upgraded.
  *
  * The result follows from the members that this node knows now, which are few while it is joining. host.owners_changed
- * tells when it may have changed. */
+ * tells when it may have changed.
+ *
+ * A lookup takes time in proportion to the sum of the candidates' weights. The node caches the candidates of 8 filters,
+ * with about 100 bytes for each candidate. A lookup that has to fill the cache takes 30 times as long. */
 SELKIE_API size_t selkie_node_owners(const selkie_node *node, const void *key, size_t key_size, const char *among,
                                      struct selkie_inet *owners, size_t most);
 

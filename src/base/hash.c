@@ -2,27 +2,7 @@
 #include "base/hash.h"
 
 #include "base/memory.h"
-
-struct sip {
-    uint64_t a, b, c, d;
-};
-
-static uint64_t rotate_left(uint64_t value, unsigned bits) {
-    return value << bits | value >> (64 - bits);
-}
-
-static void sip_round(struct sip *s) {
-    s->a += s->b;
-    s->b = rotate_left(s->b, 13) ^ s->a;
-    s->a = rotate_left(s->a, 32);
-    s->c += s->d;
-    s->d = rotate_left(s->d, 16) ^ s->c;
-    s->a += s->d;
-    s->d = rotate_left(s->d, 21) ^ s->a;
-    s->c += s->b;
-    s->b = rotate_left(s->b, 17) ^ s->c;
-    s->c = rotate_left(s->c, 32);
-}
+#include "base/siphash.h"
 
 static void sip_word(struct sip *s, uint64_t word) {
     s->d ^= word;
@@ -32,11 +12,7 @@ static void sip_word(struct sip *s, uint64_t word) {
 
 uint64_t hash_bytes(const struct hash_key *key, const void *bytes, size_t size) {
     const uint8_t *at = (const uint8_t *)bytes;
-    struct sip s;
-    s.a = key->words[0] ^ UINT64_C(0x736f6d6570736575);
-    s.b = key->words[1] ^ UINT64_C(0x646f72616e646f6d);
-    s.c = key->words[0] ^ UINT64_C(0x6c7967656e657261);
-    s.d = key->words[1] ^ UINT64_C(0x7465646279746573);
+    struct sip s = sip_start(key->words[0], key->words[1]);
     size_t left = size;
     for (; left >= 8; left -= 8, at += 8) {
         sip_word(&s, small_word(at));

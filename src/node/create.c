@@ -30,6 +30,7 @@ void node_destroy(selkie_node *node) {
     queries_free(node);
     requests_free(node);
     messages_free(node);
+    candidate_cache_free(node);
     leader_free(node);
     member_slots_free(node);
     snapshot_free(node);
@@ -105,6 +106,7 @@ static int create_node(selkie_node **created, const struct options *options) {
     node->trusted_network = options->given.trusted_network;
     node->max_payload_size = options->config.max_packet_size;
     messages_init(node, &options->given);
+    candidate_cache_init(node);
     life_cycle_init(node, &options->given);
     node->seeds.default_port = (uint16_t)options->given.seed_port;
     node->woken_at = node->last = NEVER;

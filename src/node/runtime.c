@@ -18,6 +18,7 @@ static void on_notify(void *ctx, const struct selkie_notification *notification)
     if (notification->kind == SELKIE_NOTIFY_DEFUNCT) {
         node->since_us = node->now;
     }
+    candidate_cache_invalidate(node);
     events_notify(node, notification);
     members_notify(node, notification);
     changes_notify(node, notification);
@@ -30,6 +31,7 @@ static void on_notify(void *ctx, const struct selkie_notification *notification)
     messages_notify(node, notification);
     requests_notify(node, notification);
     members_finish_notify(node, notification);
+    candidate_cache_invalidate(node); /* again, because remembered data has only changed now */
     absent_notify(node, notification);
 }
 

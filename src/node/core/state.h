@@ -24,6 +24,7 @@
 #include "node/members/own_services.h"
 #include "node/members/slots.h"
 #include "node/members/tags.h"
+#include "node/messages/candidate_cache.h"
 #include "node/messages/peers.h"
 #include "node/queries/queries.h"
 #include "node/requests/pending.h"
@@ -100,6 +101,7 @@ struct selkie_node {
     struct propagation propagation;
     struct queries queries;
     struct messages messages;
+    struct candidate_cache candidate_cache;
     struct requests requests;
     struct seeds seeds;
     struct joining joining;

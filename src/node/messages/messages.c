@@ -6,6 +6,7 @@
 #include "base/versioned.h"
 #include "node/core/state.h"
 #include "node/messages/availability.h"
+#include "node/messages/candidates.h"
 #include "node/messages/inbox.h"
 #include "node/messages/outbox.h"
 #include "node/messages/owners.h"
@@ -107,7 +108,7 @@ static bool prepare_deliveries(selkie_node *node, struct message *message, struc
         if (member.state == SELKIE_DOWN || !peers_take_messages(node, member.identity)) {
             continue;
         }
-        if (!owners_is_among(node, &member, message_among(message))) {
+        if (!candidate_is_among(node, &member, message_among(message))) {
             continue;
         }
         const struct outbox *outbox = outbox_for(node, &member, CHANNEL_MESSAGES);

@@ -1,13 +1,13 @@
 #include "node/messages/owner_changes.h"
 
 #include "node/core/state.h"
-#include "node/messages/owners.h"
+#include "node/messages/candidates.h"
 
 static void warn_if_id_is_ignored(selkie_node *node) {
     const struct selkie_node_member self = {.tags = tags_read(node->tags.data, node->tags.size).tags};
     struct selkie_cursor cursor = {0};
     struct selkie_member member;
-    while (owners_id_of(&self) != NULL && selkie_next(node->engine, &cursor, &member)) {
+    while (candidate_id_of(&self) != NULL && selkie_next(node->engine, &cursor, &member)) {
         size_t size;
         const void *data = selkie_member_data(node->engine, member.identity, &size);
         if (data != NULL && !tags_know_requests(data, size)) {
@@ -29,7 +29,7 @@ bool owner_changes_deliver(selkie_node *node) {
     if (digest == messages->view_digest && messages->are_owners_reported) {
         return false;
     }
-    uint64_t hash = node->host.owners_changed != NULL ? owners_hash_candidates(node) : 0;
+    uint64_t hash = node->host.owners_changed != NULL ? candidates_hash(node) : 0;
     bool is_due =
         node->host.owners_changed != NULL && (hash != messages->owners_hash || !messages->are_owners_reported);
     messages->view_digest = digest;

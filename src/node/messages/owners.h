@@ -11,13 +11,4 @@ bool owners_find(const selkie_node *node, const void *key, size_t key_size, cons
 /* Returns true if the key of a message has an owner at another address than this. */
 bool owners_has_moved(const selkie_node *node, const struct message *message, const struct selkie_inet *from);
 
-/* Returns true if another member matches `among`, which may be NULL. */
-bool owners_is_among(const selkie_node *node, const struct selkie_member *member, const char *among);
-
-/* Returns the tag `owner-id`, or NULL if the member has none or it is empty. */
-const char *owners_id_of(const struct selkie_node_member *member);
-
-/* Hashes all that decides the owners of keys, whatever `among` is. */
-uint64_t owners_hash_candidates(const selkie_node *node);
-
 #endif

@@ -5,9 +5,11 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <string.h>
 
 #include <cmocka.h>
+#include <sodium.h>
 
 #include "selkie/codec.h"
 
@@ -181,6 +183,83 @@ static void a_suspect_member_keeps_its_keys_until_it_fails(void **state) {
     network_free(&network);
 }
 
+/* The score as the protocol defines it, with libsodium's SipHash. */
+static uint64_t reference_score(const char *key, const char *id, unsigned weight) {
+    unsigned char key_hash[crypto_shorthash_KEYBYTES], input[SELKIE_DATA_MAX], hash[crypto_shorthash_BYTES];
+    size_t size = strlen(id);
+    uint64_t highest = 0;
+    crypto_generichash(key_hash, sizeof key_hash, (const unsigned char *)key, strlen(key), NULL, 0);
+    memcpy(input, id, size + 1);
+    for (unsigned unit = 0; unit < weight; unit++) {
+        uint64_t score = 0;
+        input[size] = (unsigned char)unit;
+        crypto_shorthash(hash, input, size + 1, key_hash);
+        for (unsigned i = 0; i < sizeof hash; i++) {
+            score |= (uint64_t)hash[i] << 8 * i;
+        }
+        highest = score > highest ? score : highest;
+    }
+    return highest;
+}
+
+/* Rules: P35.2, P35.9 */
+static void ids_of_any_length_have_the_scores_of_the_protocol(void **state) {
+    char id[901], key[16];
+    (void)state;
+    form(2, 7);
+    set_tag(0, "weight", "3");
+    set_tag(1, "weight", "3");
+    set_tag(1, "owner-id", "other");
+    for (size_t size = 1; size < sizeof id; size += size < 40 ? 1 : 43) {
+        for (size_t i = 0; i < size; i++) {
+            id[i] = (char)('a' + i % 26);
+        }
+        id[size] = '\0';
+        assert_int_equal(selkie_node_set_tag(network.members[0].node, "owner-id", id), 0);
+        for (unsigned i = 0; i < 20; i++) {
+            snprintf(key, sizeof key, "key-%u", i);
+            check_at(0, key, NULL, reference_score(key, id, 3) > reference_score(key, "other", 3) ? "12" : "21");
+        }
+    }
+    network_free(&network);
+}
+
+/* Rules: P35.8 */
+static void lookups_with_many_filters_follow_each_change(void **state) {
+    char tag[16];
+    (void)state;
+    form(2, 8);
+    for (unsigned changed = 0; changed < 12; changed++) {
+        snprintf(tag, sizeof tag, "t%u", changed);
+        check("user:42", tag, "");
+        set_tag(changed % 2, tag, "");
+        check("user:42", tag, changed % 2 == 0 ? "1" : "2");
+        for (unsigned i = 0; i < 24; i++) { /* more filters than a node caches */
+            snprintf(tag, sizeof tag, "t%u", i % 12);
+            check("user:42", tag, i % 12 > changed ? "" : i % 2 == 0 ? "1" : "2");
+        }
+    }
+    network_free(&network);
+}
+
+/* A suspicion does not change the digest of the view. */
+static void a_suspect_agent_stops_counting_as_alive_at_once(void **state) {
+    struct selkie_inet owner;
+    size_t alive = 0;
+    (void)state;
+    form(4, 9);
+    restart_without_messages(true);
+    network_crash(&network, 1);
+    do {
+        assert_int_equal(selkie_node_job_owners(network.members[0].node, "job", 3, NULL, &owner, 1, &alive), 1);
+        assert_int_equal(alive, 3);
+        network_run(&network, SELKIE_MS(100));
+    } while (network_status(&network, 0, 1) == SELKIE_MEMBER_ALIVE);
+    assert_int_equal(selkie_node_job_owners(network.members[0].node, "job", 3, NULL, &owner, 1, &alive), 1);
+    assert_int_equal(alive, 2);
+    network_free(&network);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(keys_have_the_owners_of_the_protocol),
@@ -189,6 +268,9 @@ int main(void) {
         cmocka_unit_test(only_members_that_run_jobs_own_them),
         cmocka_unit_test(a_program_that_returns_owns_no_job_while_its_data_is_missing),
         cmocka_unit_test(a_suspect_member_keeps_its_keys_until_it_fails),
+        cmocka_unit_test(ids_of_any_length_have_the_scores_of_the_protocol),
+        cmocka_unit_test(lookups_with_many_filters_follow_each_change),
+        cmocka_unit_test(a_suspect_agent_stops_counting_as_alive_at_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
