@@ -14,37 +14,17 @@
  * spurious retransmission costs less than a late one. */
 #define ANSWER_INITIAL_RTT SELKIE_MS(50)
 
-enum { CAPACITY_FIRST = 16 };
-
-enum segment_state { SEGMENT_IN_FLIGHT, SEGMENT_LOST, SEGMENT_ACKED };
-
-struct segment {
-    struct delivery *delivery; /* the segment starts in this message, at offset `from` */
-    uint32_t from;
-    uint16_t size;
-    uint8_t state;
-    bool is_retransmit;
-    uint32_t before; /* hash of the channel before this segment */
-    uint64_t sent_at;
-};
-
-static struct segment *segment_at(const struct outbox *outbox, uint64_t number) {
-    return &outbox->segments[number & (outbox->capacity - 1)];
-}
-
 /* An asker controls how large the segment table gets, so a table that has grown is charged to the limit for answers. */
 static size_t table_cost(const struct outbox *outbox) {
-    return outbox->kind == CHANNEL_ANSWERS && outbox->capacity > CAPACITY_FIRST
-               ? outbox->capacity * sizeof *outbox->segments
+    return outbox->kind == CHANNEL_ANSWERS && outbox->flight.capacity > FLIGHT_CAPACITY_FIRST
+               ? outbox->flight.capacity * sizeof(struct segment)
                : 0;
 }
 
 static void free_table(selkie_node *node, struct outbox *outbox) {
     SELKIE_ASSERT(node->messages.answer_bytes >= table_cost(outbox));
     node->messages.answer_bytes -= table_cost(outbox);
-    node_release(node, outbox->segments, outbox->capacity * sizeof *outbox->segments);
-    outbox->segments = NULL;
-    outbox->capacity = 0;
+    flight_free(node, &outbox->flight);
 }
 
 /* ---- The list of outboxes ---- */
@@ -86,10 +66,10 @@ static void begin_channel(selkie_node *node, struct outbox *outbox) {
     outbox->state = outbox->kind == CHANNEL_ANSWERS ? OUTBOX_OPEN : OUTBOX_WAITING;
     outbox->channel = (uint64_t)next_epoch(node) << 32 | outbox->slot;
     outbox->hash_sent = wire_hash_init(&outbox->to);
-    outbox->acked = outbox->sent = outbox->handled = 0;
-    outbox->in_flight = outbox->lost = outbox->unsent_from = 0;
+    flight_restart(&outbox->flight);
+    outbox->handled = outbox->unsent_from = 0;
     outbox->peer_window = SEGMENTS_MAX;
-    outbox->loss_time = outbox->closes_at = NEVER;
+    outbox->closes_at = NEVER;
     outbox->active_at = node->now;
     stall_restart(&outbox->stall, node->now);
 }
@@ -223,77 +203,62 @@ static struct selkie_writer begin_segment(const selkie_node *node, const struct 
                                         .channel = outbox->channel,
                                         .number = number,
                                         .before = before,
-                                        .is_at_start = outbox->acked == 0,
+                                        .is_at_start = outbox->flight.acked == 0,
                                         .has_epoch = true,
                                         .kind = outbox->kind};
     wire_put_segment(&writer, &head);
     return writer;
 }
 
-static void transmit(selkie_node *node, struct outbox *outbox, struct segment *segment, const unsigned char *payload,
+static void transmit(selkie_node *node, struct outbox *outbox, const unsigned char *payload,
                      const struct selkie_writer *writer) {
-    segment->state = SEGMENT_IN_FLIGHT;
-    segment->sent_at = outbox->active_at = node->now;
-    outbox->in_flight++;
+    outbox->active_at = node->now;
     envelope_send(node, &outbox->to, payload, (size_t)(writer->next - payload));
 }
 
 static bool reserve_segment(selkie_node *node, struct outbox *outbox) {
-    if (outbox->sent - outbox->acked < outbox->capacity) {
-        return true;
-    }
-    struct outbox larger = *outbox;
-    larger.capacity = outbox->capacity == 0 ? CAPACITY_FIRST : 2 * outbox->capacity;
-    larger.segments = node_allocate(node, larger.capacity * sizeof *larger.segments);
-    if (larger.segments == NULL) {
-        return false;
-    }
-    for (uint64_t number = outbox->acked + 1; number <= outbox->sent; number++) {
-        *segment_at(&larger, number) = *segment_at(outbox, number);
-    }
-    free_table(node, outbox);
-    *outbox = larger;
-    node->messages.answer_bytes += table_cost(outbox);
-    return true;
+    size_t cost = table_cost(outbox);
+    bool is_reserved = flight_reserve(node, &outbox->flight);
+    node->messages.answer_bytes += table_cost(outbox) - cost;
+    return is_reserved;
 }
 
 /* A receiver sends no ack before it has processed the first segment. So that segment holds only a message's header,
  * which needs neither queue space nor a large datagram: a full queue never looks like a broken path. */
 static void send_new(selkie_node *node, struct outbox *outbox) {
     unsigned char payload[PAYLOAD_MAX];
-    SELKIE_ASSERT(outbox->sent - outbox->acked < outbox->capacity && outbox->capacity <= SEGMENTS_MAX);
-    struct segment *segment = segment_at(outbox, ++outbox->sent);
-    *segment = (struct segment){.delivery = outbox->unsent, .from = outbox->unsent_from, .before = outbox->hash_sent};
-    struct selkie_writer writer = begin_segment(node, outbox, outbox->sent, segment->before, payload);
+    struct segment *segment = flight_add(&outbox->flight, node->now);
+    segment->delivery = outbox->unsent;
+    segment->from = outbox->unsent_from;
+    segment->before = outbox->hash_sent;
+    struct selkie_writer writer = begin_segment(node, outbox, outbox->flight.sent, segment->before, payload);
     const unsigned char *contents = writer.next;
-    if (outbox->sent == 1 && outbox->kind == CHANNEL_MESSAGES) {
+    if (outbox->flight.sent == 1 && outbox->kind == CHANNEL_MESSAGES) {
         writer.left = FRAME_HEAD;
     }
     copy_stream(&writer, &outbox->unsent, &outbox->unsent_from);
     segment->size = (uint16_t)(writer.next - contents);
     outbox->hash_sent = wire_hash(segment->before, contents, segment->size);
-    transmit(node, outbox, segment, payload, &writer);
+    transmit(node, outbox, payload, &writer);
 }
 
 static void retransmit(selkie_node *node, struct outbox *outbox, uint64_t number) {
     unsigned char payload[PAYLOAD_MAX];
-    struct segment *segment = segment_at(outbox, number);
+    const struct segment *segment = flight_retransmit(&outbox->flight, number, node->now);
     struct selkie_writer writer = begin_segment(node, outbox, number, segment->before, payload);
     struct delivery *delivery = segment->delivery;
     uint32_t from = segment->from;
     writer.left = segment->size;
     copy_stream(&writer, &delivery, &from);
     SELKIE_ASSERT(writer.left == 0);
-    segment->is_retransmit = true;
     node->stats.message_parts_repeated++;
-    transmit(node, outbox, segment, payload, &writer);
+    transmit(node, outbox, payload, &writer);
 }
 
 static void send_probe(selkie_node *node, struct outbox *outbox) {
     unsigned char payload[PAYLOAD_MAX];
     struct selkie_writer writer = begin_segment(node, outbox, 0, 0, payload);
-    outbox->active_at = node->now;
-    envelope_send(node, &outbox->to, payload, (size_t)(writer.next - payload));
+    transmit(node, outbox, payload, &writer);
 }
 
 /* A probe that lets the receiver forget the rejections that we have seen. */
@@ -317,7 +282,7 @@ static uint64_t next_due(const selkie_node *node, const struct outbox *outbox) {
     if (outbox->queue.first == NULL) {
         return outbox->active_at + IDLE_US;
     }
-    uint64_t due = earlier(stall_due(node, &outbox->stall), outbox->loss_time);
+    uint64_t due = earlier(stall_due(node, &outbox->stall), outbox->flight.loss_time);
     return outbox->state == OUTBOX_OPEN
                ? earlier(due, outbox->active_at + congestion_probe_timeout(&outbox->congestion))
                : due;
@@ -330,21 +295,21 @@ static void arm_timer(selkie_node *node, const struct outbox *outbox) {
 }
 
 static void retransmit_lost(selkie_node *node, struct outbox *outbox) {
-    for (uint64_t number = outbox->acked + 1; outbox->lost > 0 && number <= outbox->sent; number++) {
-        if (segment_at(outbox, number)->state != SEGMENT_LOST) {
+    for (uint64_t number = outbox->flight.acked + 1; outbox->flight.lost > 0 && number <= outbox->flight.sent;
+         number++) {
+        if (flight_at(&outbox->flight, number)->state != SEGMENT_LOST) {
             continue;
         }
-        if (outbox->in_flight >= outbox->congestion.window || !pacer_consume(node)) {
+        if (outbox->flight.in_flight >= outbox->congestion.window || !pacer_consume(node)) {
             return;
         }
-        outbox->lost--;
         retransmit(node, outbox, number);
     }
 }
 
 static bool may_send_new(const struct outbox *outbox) {
     uint32_t window = outbox->peer_window < SEGMENTS_MAX ? outbox->peer_window : SEGMENTS_MAX;
-    return outbox->unsent != NULL && outbox->lost == 0 && outbox->sent - outbox->acked < window;
+    return outbox->unsent != NULL && outbox->flight.lost == 0 && outbox->flight.sent - outbox->flight.acked < window;
 }
 
 static void open_if_ready(const selkie_node *node, struct outbox *outbox) {
@@ -359,13 +324,14 @@ static void send_segments(selkie_node *node, struct outbox *outbox) {
     open_if_ready(node, outbox);
     if (outbox->state == OUTBOX_OPEN) {
         retransmit_lost(node, outbox);
-        while (may_send_new(outbox) && outbox->in_flight < outbox->congestion.window && reserve_segment(node, outbox) &&
-               pacer_consume(node)) {
+        while (may_send_new(outbox) && outbox->flight.in_flight < outbox->congestion.window &&
+               reserve_segment(node, outbox) && pacer_consume(node)) {
             send_new(node, outbox);
         }
-        outbox->is_cwnd_limited = outbox->in_flight >= outbox->congestion.window;
+        outbox->is_cwnd_limited = outbox->flight.in_flight >= outbox->congestion.window;
     }
-    SELKIE_ASSERT(outbox->acked <= outbox->sent && outbox->in_flight + outbox->lost <= outbox->sent - outbox->acked);
+    SELKIE_ASSERT(outbox->flight.acked <= outbox->flight.sent &&
+                  outbox->flight.in_flight + outbox->flight.lost <= outbox->flight.sent - outbox->flight.acked);
     arm_timer(node, outbox);
 }
 
@@ -415,66 +381,11 @@ void outbox_offer(selkie_node *node, struct outbox *outbox, struct delivery *del
     }
 }
 
-/* ---- Acks and loss detection ---- */
-
-/* A segment is lost if a later segment was acked and the loss delay has passed (RFC 9002, section 6.1.2). */
-static void detect_losses(selkie_node *node, struct outbox *outbox) {
-    uint64_t after = congestion_loss_delay(&outbox->congestion);
-    outbox->loss_time = NEVER;
-    for (uint64_t number = outbox->acked + 1; number <= outbox->sent; number++) {
-        struct segment *segment = segment_at(outbox, number);
-        if (segment->state != SEGMENT_IN_FLIGHT || segment->sent_at > outbox->acked_sent_at) {
-            continue;
-        }
-        if (segment->sent_at + after <= node->now) {
-            segment->state = SEGMENT_LOST;
-            outbox->in_flight--;
-            outbox->lost++;
-            congestion_on_loss(&outbox->congestion, segment->sent_at, node->now);
-        } else if (segment->sent_at + after < outbox->loss_time) {
-            outbox->loss_time = segment->sent_at + after;
-        }
-    }
-}
+/* ---- Acks ---- */
 
 /* Returns the hash of the channel after this segment. */
 static uint32_t hash_after(const struct outbox *outbox, uint64_t number) {
-    return number == outbox->sent ? outbox->hash_sent : segment_at(outbox, number + 1)->before;
-}
-
-struct newly_acked {
-    uint32_t count;
-    uint64_t sent_at;   /* when the newest of them was sent */
-    bool is_retransmit; /* then the ack is ambiguous, and gives no RTT sample */
-};
-
-static void mark_acked(struct outbox *outbox, uint64_t number, struct newly_acked *newly) {
-    struct segment *segment = segment_at(outbox, number);
-    if (segment->state == SEGMENT_ACKED) {
-        return;
-    }
-    outbox->in_flight -= segment->state == SEGMENT_IN_FLIGHT;
-    outbox->lost -= segment->state == SEGMENT_LOST;
-    segment->state = SEGMENT_ACKED;
-    newly->count++;
-    outbox->acked_sent_at = segment->sent_at > outbox->acked_sent_at ? segment->sent_at : outbox->acked_sent_at;
-    if (segment->sent_at >= newly->sent_at) {
-        newly->is_retransmit = segment->is_retransmit || (newly->is_retransmit && segment->sent_at == newly->sent_at);
-        newly->sent_at = segment->sent_at;
-    }
-}
-
-static struct newly_acked apply_ack(struct outbox *outbox, const struct ack *ack) {
-    struct newly_acked newly = {0};
-    while (outbox->acked < ack->up_to) {
-        mark_acked(outbox, ++outbox->acked, &newly);
-    }
-    for (unsigned i = 0; i < SEGMENTS_MAX && outbox->acked + 1 + i <= outbox->sent; i++) {
-        if (wire_ack_has(ack, i)) {
-            mark_acked(outbox, outbox->acked + 1 + i, &newly);
-        }
-    }
-    return newly;
+    return number == outbox->flight.sent ? outbox->hash_sent : flight_at(&outbox->flight, number + 1)->before;
 }
 
 /* `number` counts the messages of the channel from 1. */
@@ -485,8 +396,9 @@ static bool is_rejected(const struct ack *ack, uint64_t number) {
 
 /* Frees the handled messages, except those that a retransmission may still need. */
 static void free_handled(selkie_node *node, struct outbox *outbox, const struct ack *ack) {
-    const struct delivery *needed =
-        outbox->acked < outbox->sent ? segment_at(outbox, outbox->acked + 1)->delivery : outbox->unsent;
+    const struct delivery *needed = outbox->flight.acked < outbox->flight.sent
+                                        ? flight_at(&outbox->flight, outbox->flight.acked + 1)->delivery
+                                        : outbox->unsent;
     while (outbox->handled < ack->handled && outbox->queue.first != NULL && outbox->queue.first != needed) {
         struct delivery *delivery = outcome_dequeue(node, &outbox->queue);
         outbox->handled++;
@@ -499,7 +411,7 @@ static void free_handled(selkie_node *node, struct outbox *outbox, const struct 
     }
     report_missed_if_due(node, outbox);
     if (outbox->queue.first == NULL && table_cost(outbox) > 0) {
-        SELKIE_ASSERT(outbox->acked == outbox->sent);
+        SELKIE_ASSERT(outbox->flight.acked == outbox->flight.sent);
         free_table(node, outbox);
     }
 }
@@ -507,7 +419,8 @@ static void free_handled(selkie_node *node, struct outbox *outbox, const struct 
 /* Acks for later segments are no progress while the oldest segment never arrives, for example because it is too
  * large. */
 static void note_ack(const selkie_node *node, struct outbox *outbox, bool has_advanced) {
-    bool has_gap = outbox->acked < outbox->sent && segment_at(outbox, outbox->acked + 1)->state != SEGMENT_ACKED;
+    bool has_gap = outbox->flight.acked < outbox->flight.sent &&
+                   flight_at(&outbox->flight, outbox->flight.acked + 1)->state != SEGMENT_ACKED;
     if (has_advanced || !has_gap || outbox->peer_window == 0) {
         stall_restart(&outbox->stall, node->now);
     }
@@ -557,7 +470,7 @@ void outbox_receive_ack(selkie_node *node, const unsigned char *payload, size_t 
     struct selkie_reader reader = {payload, size, false};
     struct ack ack;
     struct outbox *outbox = wire_get_ack(&reader, &ack) ? find_channel(node, ack.channel) : NULL;
-    if (outbox == NULL || (ack.up_to < outbox->acked && !ack.is_reset)) {
+    if (outbox == NULL || (ack.up_to < outbox->flight.acked && !ack.is_reset)) {
         return;
     }
     if (ack.is_reset) {
@@ -568,12 +481,12 @@ void outbox_receive_ack(selkie_node *node, const unsigned char *payload, size_t 
         receive_reset(node, outbox, is_same_process);
         return;
     }
-    if (ack.up_to > outbox->sent || hash_after(outbox, ack.up_to) != ack.hash) {
+    if (ack.up_to > outbox->flight.sent || hash_after(outbox, ack.up_to) != ack.hash) {
         receive_reset(node, outbox, true);
         return;
     }
-    bool has_advanced = ack.up_to > outbox->acked;
-    struct newly_acked newly = apply_ack(outbox, &ack);
+    bool has_advanced = ack.up_to > outbox->flight.acked;
+    struct newly_acked newly = flight_apply_ack(&outbox->flight, &ack);
     uint64_t rtt_us = node->now - newly.sent_at;
     if (newly.count > 0 && !newly.is_retransmit && rtt_us >= ack.delay_us) {
         congestion_sample_rtt(&outbox->congestion, rtt_us - ack.delay_us);
@@ -587,7 +500,7 @@ void outbox_receive_ack(selkie_node *node, const unsigned char *payload, size_t 
     }
     outbox->peer_window = ack.window;
     note_ack(node, outbox, has_advanced);
-    detect_losses(node, outbox);
+    flight_detect_losses(&outbox->flight, &outbox->congestion, node->now);
     send_segments(node, outbox);
     if (ack.is_leaving && node_is_leaving(node)) {
         skip_leaving_member(node, outbox);
@@ -599,21 +512,16 @@ void outbox_receive_ack(selkie_node *node, const unsigned char *payload, size_t 
 /* The probe timeout has expired. One segment is enough to elicit an ack. It is the oldest segment, even if the
  * congestion window is full, because the receiver may have no memory for later segments. */
 static void on_probe_timeout(selkie_node *node, struct outbox *outbox) {
-    uint64_t number = outbox->acked + 1;
-    if (outbox->in_flight == 0) {
+    uint64_t number = outbox->flight.acked + 1;
+    if (outbox->flight.in_flight == 0) {
         outbox->congestion.pto_count++;
         send_probe(node, outbox);
         return;
     }
-    while (segment_at(outbox, number)->state == SEGMENT_ACKED) {
+    while (flight_at(&outbox->flight, number)->state == SEGMENT_ACKED) {
         number++;
     }
     congestion_on_timeout(&outbox->congestion);
-    if (segment_at(outbox, number)->state == SEGMENT_LOST) {
-        outbox->lost--;
-    } else {
-        outbox->in_flight--;
-    }
     retransmit(node, outbox, number);
     if (stall_wants_probe(&outbox->stall)) {
         send_probe(node, outbox);
@@ -623,7 +531,7 @@ static void on_probe_timeout(selkie_node *node, struct outbox *outbox) {
 /* Pauses of this process count before the first ack, because a retransmission would then open the channel again at a
  * receiver that has forgotten it meanwhile. */
 static bool has_timed_out(selkie_node *node, struct outbox *outbox) {
-    stall_measure(&outbox->stall, node->now, outbox->acked > 0);
+    stall_measure(&outbox->stall, node->now, outbox->flight.acked > 0);
     if (outbox->kind == CHANNEL_MESSAGES) {
         stall_log(node, &outbox->stall, &outbox->to, outbox->state != OUTBOX_WAITING);
     }
@@ -653,11 +561,11 @@ static void run_timers(selkie_node *node, struct outbox *outbox) {
         outbox_close(node, outbox, why);
         return;
     }
-    if (outbox->loss_time <= node->now) {
-        detect_losses(node, outbox);
+    if (outbox->flight.loss_time <= node->now) {
+        flight_detect_losses(&outbox->flight, &outbox->congestion, node->now);
     }
     bool awaits_ack = outbox->state == OUTBOX_OPEN && outbox->queue.first != NULL;
-    if (awaits_ack && (outbox->in_flight > 0 || outbox->lost == 0) &&
+    if (awaits_ack && (outbox->flight.in_flight > 0 || outbox->flight.lost == 0) &&
         outbox->active_at + congestion_probe_timeout(&outbox->congestion) <= node->now) {
         on_probe_timeout(node, outbox);
     }

@@ -1,5 +1,5 @@
 /* The sending side of a channel. Messages stay here until the receiver has handled them. The outbox cuts them into
- * segments, detects losses and retransmits; congestion.h decides how many segments may be in flight.
+ * segments, and retransmits those that flight.h finds lost. congestion.h decides how many may be in flight.
  *
  *     WAITING --its data arrives--> OPEN --an unknown process resets the channel--> REFUSED
  *        ^                           |                                                |
@@ -11,7 +11,7 @@
 #ifndef SELKIE_NODE_MESSAGES_OUTBOX_H
 #define SELKIE_NODE_MESSAGES_OUTBOX_H
 
-#include "node/messages/congestion.h"
+#include "node/messages/flight.h"
 #include "node/messages/peers.h"
 #include "node/messages/stall.h"
 
@@ -37,19 +37,14 @@ struct outbox {
     struct delivery *unsent;
     uint32_t unsent_from; /* offset in its frame */
 
-    struct segment *segments; /* ring buffer of the segments after `acked`; the capacity is a power of two */
-    uint32_t capacity;
-    uint64_t acked, sent;     /* segment numbers: the cumulative ack, and the last segment sent */
-    uint32_t hash_sent;       /* hash of the channel up to `sent` */
-    uint64_t handled;         /* messages that the receiver has handled */
-    uint32_t in_flight, lost; /* numbers of segments in these states */
-    uint32_t peer_window;     /* segments that the receiver allows after `acked` */
+    struct flight flight;
+    uint32_t hash_sent;   /* hash of the channel up to `flight.sent` */
+    uint64_t handled;     /* messages that the receiver has handled */
+    uint32_t peer_window; /* segments that the receiver allows after `flight.acked` */
 
     struct congestion congestion;
-    uint64_t acked_sent_at; /* when the newest acked segment was sent */
-    uint64_t loss_time;     /* when the next segment counts as lost; NEVER: none is overdue */
-    uint64_t active_at;     /* time of the last transmission */
-    bool is_cwnd_limited;   /* the congestion window is full */
+    uint64_t active_at;   /* time of the last transmission */
+    bool is_cwnd_limited; /* the congestion window is full */
 
     struct stall stall;
     uint64_t closes_at; /* when REFUSED or CLOSING ends */

@@ -1,0 +1,108 @@
+#include "node/messages/flight.h"
+
+#include "base/panic.h"
+#include "node/core/state.h"
+
+/* ---- The table ---- */
+
+void flight_restart(struct flight *flight) {
+    *flight = (struct flight){.segments = flight->segments, .capacity = flight->capacity, .loss_time = NEVER};
+}
+
+bool flight_reserve(selkie_node *node, struct flight *flight) {
+    if (flight->sent - flight->acked < flight->capacity) {
+        return true;
+    }
+    struct flight larger = *flight;
+    larger.capacity = flight->capacity == 0 ? FLIGHT_CAPACITY_FIRST : 2 * flight->capacity;
+    larger.segments = node_allocate(node, larger.capacity * sizeof *larger.segments);
+    if (larger.segments == NULL) {
+        return false;
+    }
+    for (uint64_t number = flight->acked + 1; number <= flight->sent; number++) {
+        *flight_at(&larger, number) = *flight_at(flight, number);
+    }
+    flight_free(node, flight);
+    *flight = larger;
+    return true;
+}
+
+void flight_free(selkie_node *node, struct flight *flight) {
+    node_release(node, flight->segments, flight->capacity * sizeof *flight->segments);
+    flight->segments = NULL;
+    flight->capacity = 0;
+}
+
+/* ---- Transmissions ---- */
+
+struct segment *flight_add(struct flight *flight, uint64_t now) {
+    SELKIE_ASSERT(flight->sent - flight->acked < flight->capacity && flight->capacity <= SEGMENTS_MAX);
+    struct segment *segment = flight_at(flight, ++flight->sent);
+    *segment = (struct segment){.state = SEGMENT_IN_FLIGHT, .sent_at = now};
+    flight->in_flight++;
+    return segment;
+}
+
+struct segment *flight_retransmit(struct flight *flight, uint64_t number, uint64_t now) {
+    struct segment *segment = flight_at(flight, number);
+    SELKIE_ASSERT(number > flight->acked && number <= flight->sent && segment->state != SEGMENT_ACKED);
+    if (segment->state == SEGMENT_LOST) {
+        flight->lost--;
+        flight->in_flight++;
+    }
+    segment->state = SEGMENT_IN_FLIGHT;
+    segment->is_retransmit = true;
+    segment->sent_at = now;
+    return segment;
+}
+
+/* ---- Acks and losses ---- */
+
+static void mark_acked(struct flight *flight, uint64_t number, struct newly_acked *newly) {
+    struct segment *segment = flight_at(flight, number);
+    if (segment->state == SEGMENT_ACKED) {
+        return;
+    }
+    flight->in_flight -= segment->state == SEGMENT_IN_FLIGHT;
+    flight->lost -= segment->state == SEGMENT_LOST;
+    segment->state = SEGMENT_ACKED;
+    newly->count++;
+    flight->acked_sent_at = segment->sent_at > flight->acked_sent_at ? segment->sent_at : flight->acked_sent_at;
+    if (segment->sent_at >= newly->sent_at) {
+        newly->is_retransmit = segment->is_retransmit || (newly->is_retransmit && segment->sent_at == newly->sent_at);
+        newly->sent_at = segment->sent_at;
+    }
+}
+
+struct newly_acked flight_apply_ack(struct flight *flight, const struct ack *ack) {
+    struct newly_acked newly = {0};
+    while (flight->acked < ack->up_to) {
+        mark_acked(flight, ++flight->acked, &newly);
+    }
+    for (unsigned i = 0; i < SEGMENTS_MAX && flight->acked + 1 + i <= flight->sent; i++) {
+        if (wire_ack_has(ack, i)) {
+            mark_acked(flight, flight->acked + 1 + i, &newly);
+        }
+    }
+    return newly;
+}
+
+/* A segment is lost if a later segment was acked and the loss delay has passed (RFC 9002, section 6.1.2). */
+void flight_detect_losses(struct flight *flight, struct congestion *cc, uint64_t now) {
+    uint64_t after = congestion_loss_delay(cc);
+    flight->loss_time = NEVER;
+    for (uint64_t number = flight->acked + 1; number <= flight->sent; number++) {
+        struct segment *segment = flight_at(flight, number);
+        if (segment->state != SEGMENT_IN_FLIGHT || segment->sent_at > flight->acked_sent_at) {
+            continue;
+        }
+        if (segment->sent_at + after <= now) {
+            segment->state = SEGMENT_LOST;
+            flight->in_flight--;
+            flight->lost++;
+            congestion_on_loss(cc, segment->sent_at, now);
+        } else if (segment->sent_at + after < flight->loss_time) {
+            flight->loss_time = segment->sent_at + after;
+        }
+    }
+}
