@@ -90,6 +90,10 @@ class Blocking(Case):
 PROLOGUE = """
 import asyncio, atexit, signal, sys, time, selkie
 options = dict(seeds=sys.argv[1], bind="127.0.0.1:0", name=sys.argv[2], join_timeout=60)
+
+def block():  # Python misses a signal that arrives just before a sleep begins, until that sleep ends
+    while True:
+        time.sleep(0.1)
 """
 README = """
 async def main():
@@ -101,9 +105,9 @@ asyncio.run(main())
 """
 ENDS = {  # the program, whether it gets SIGTERM, and its exit status
     "blocking-exit": ("selkie.BlockingCluster(**options).start(); print()", False, 0),
-    "blocking-sigterm": ("selkie.BlockingCluster(**options).start(); print(flush=True); time.sleep(600)", True, -15),
+    "blocking-sigterm": ("selkie.BlockingCluster(**options).start(); print(flush=True); block()", True, -15),
     "async-sigterm": (README, True, -15),
-    "async-blocked": (README.replace("pass", "time.sleep(600)").replace("s) as", "s, leave_timeout=1) as"), True, -15),
+    "async-blocked": (README.replace("pass", "block()").replace("s) as", "s, leave_timeout=1) as"), True, -15),
     "async-exit": ("asyncio.run(selkie.Cluster(**options).start()); print()", False, 0),
     "async-open-loop": ("asyncio.new_event_loop().run_until_complete(selkie.Cluster(**options).start())", False, 0),
     "async-atexit": (
