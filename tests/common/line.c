@@ -1,0 +1,249 @@
+#include "common/line.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum {
+    FRAME_OVERHEAD = 42, /* Ethernet, IPv4 and UDP */
+    FRAME_MAX = 1232 + FRAME_OVERHEAD,
+    SOCKET_BUFFER = 212992, /* net.core.rmem_default */
+    SMALL_DATAGRAM = 600,   /* Linux charges the buffer with what it allocates for a datagram: */
+    SMALL_COST = 1280,
+    LARGE_COST = 2304,
+    BACKLOG_BYTES = 4 << 20,
+    FIRST_MESSAGES = 100
+};
+
+struct network line_network;
+
+static struct line {
+    struct line_options options;
+    struct machine {
+        double link_free_at;
+        uint64_t offered, dropped; /* datagrams at its link */
+        uint64_t read_at;          /* when it next reads its socket, */
+        unsigned buffered;         /* and the bytes that wait for that */
+        uint64_t first_sent_at;
+        unsigned first_received;
+    } machines[NETWORK_MEMBERS];
+    struct line_result result;
+    uint64_t random, received_bytes, crashed_at, slowest_us;
+    unsigned aware; /* members that have reported the crash */
+    bool newcomer_sends;
+    void (*wake_at)(void *ctx, uint64_t time_us); /* that of network.c */
+} line;
+
+static const unsigned char key[SELKIE_KEY_SIZE] = {1, 2, 3};
+static const char payload[SELKIE_NODE_MESSAGE_MAX];
+
+static void require(bool holds, const char *complaint) {
+    if (!holds) {
+        fprintf(stderr, "line: %s\n", complaint);
+        abort();
+    }
+}
+
+static unsigned number_at(const struct selkie_inet *address) {
+    return address->ip[14] * 250u + address->ip[15] - 1;
+}
+
+static uint64_t round_up(uint64_t value, uint64_t step) {
+    return (value + step - 1) / step * step;
+}
+
+/* ---- Links, sockets and timers ---- */
+
+static bool is_lost_at_random(void) {
+    line.random = line.random * UINT64_C(6364136223846793005) + UINT64_C(1442695040888963407);
+    return (double)(line.random >> 32) < line.options.loss * UINT32_MAX;
+}
+
+static bool enter_link(struct machine *machine, struct datagram *datagram) {
+    double now = (double)line_network.now, bytes_per_us = line.options.mbit / 8;
+    machine->link_free_at = machine->link_free_at > now ? machine->link_free_at : now;
+    machine->offered++;
+    if ((machine->link_free_at - now) * bytes_per_us + FRAME_MAX > line.options.queue_bytes) {
+        machine->dropped++;
+        return false;
+    }
+    machine->link_free_at += (double)(datagram->size + FRAME_OVERHEAD) / bytes_per_us;
+    datagram->at = (uint64_t)machine->link_free_at + line.options.rtt_us / 2;
+    return true;
+}
+
+static bool enter_socket(struct machine *machine, struct datagram *datagram) {
+    datagram->at = round_up(datagram->at, line.options.read_us);
+    if (datagram->at > machine->read_at) {
+        machine->read_at = datagram->at;
+        machine->buffered = 0;
+    }
+    machine->buffered += datagram->size <= SMALL_DATAGRAM ? SMALL_COST : LARGE_COST;
+    line.result.overflowed += machine->buffered > SOCKET_BUFFER;
+    return machine->buffered <= SOCKET_BUFFER;
+}
+
+static bool carry(struct network *network, struct datagram *datagram) {
+    struct machine *sender = &line.machines[number_at(&datagram->from)];
+    struct machine *receiver = &line.machines[number_at(&datagram->to)];
+    (void)network;
+    line.result.datagrams++;
+    return enter_link(line.options.limits_incoming ? receiver : sender, datagram) && !is_lost_at_random() &&
+           (line.options.read_us == 0 || enter_socket(receiver, datagram));
+}
+
+static void wake_after_whole_ms(void *ctx, uint64_t time_us) {
+    uint64_t now = line_network.now;
+    line.wake_at(ctx, time_us == UINT64_MAX || time_us <= now ? time_us : now + round_up(time_us - now, SELKIE_MS(1)));
+}
+
+static void use_coarse_timers(struct member *member, struct selkie_host *host) {
+    (void)member;
+    line.wake_at = host->wake_at;
+    host->wake_at = wake_after_whole_ms;
+}
+
+/* ---- Streams ---- */
+
+static void count_message(struct member *member, const struct selkie_node_message *message) {
+    (void)member;
+    line.received_bytes += message->payload_size;
+}
+
+static void count_change(struct member *member, enum selkie_node_change change) {
+    if (change != SELKIE_NODE_SUSPECTED && change != SELKIE_NODE_FAILED) {
+        return;
+    }
+    if (line_network.members[number_at(&member->last.address)].node != NULL) {
+        line.result.suspicions += change == SELKIE_NODE_SUSPECTED;
+        line.result.failures += change == SELKIE_NODE_FAILED;
+    } else if (change == SELKIE_NODE_FAILED && ++line.aware == line_network.count - 1) {
+        line.result.detection_us = line_network.now - line.crashed_at;
+    }
+}
+
+static void init_network(const struct line_options *options) {
+    memset(&line, 0, sizeof line);
+    line.options = *options;
+    line.random = options->seed;
+    network_init(&line_network, options->members, options->seed);
+    line_network.options.keys = options->is_plaintext ? NULL : key;
+    line_network.options.key_count = !options->is_plaintext;
+    line_network.on_host = use_coarse_timers;
+}
+
+void line_init(const struct line_options *options) {
+    init_network(options);
+    line_network.on_message = count_message;
+    line_network.on_change = count_change;
+    line_network.delay_us = options->rtt_us / 3 + 1; /* each way takes 1 to 2 times this */
+    network_start_all(&line_network, "10.0.0.1");
+    network_run(&line_network, SELKIE_S(options->members > 20 ? 10 : 3));
+    require(network_until_agreed(&line_network, SELKIE_S(60)) != UINT64_MAX, "the cluster did not form");
+    line_network.on_datagram = carry;
+}
+
+void line_free(void) {
+    network_free(&line_network);
+}
+
+void line_change(const struct line_options *options) {
+    line.options = *options;
+}
+
+void line_crash(void) {
+    network_crash(&line_network, line_network.count - 1);
+    line.crashed_at = line_network.now;
+}
+
+static struct selkie_node_stats stats_of(unsigned member) {
+    struct selkie_node_stats stats;
+    selkie_node_get_stats(line_network.members[member].node, &stats);
+    return stats;
+}
+
+/* Keeps a backlog that never lets a channel run dry. */
+static void fill_backlog(const struct line_load *load, unsigned sender) {
+    const struct selkie_node_message message = {
+        .struct_size = sizeof message, .payload = payload, .payload_size = load->size};
+    selkie_node *node = line_network.members[sender].node;
+    const struct selkie_node_stats stats = stats_of(sender);
+    uint64_t pending = stats.messages_sent - stats.messages_handled - stats.messages_lost;
+    for (int error = 0; error == 0 && pending * load->size < BACKLOG_BYTES / (load->is_for_all ? 1 : load->senders);) {
+        error = load->is_for_all ? selkie_node_send_to_all(node, &message)
+                                 : selkie_node_send(node, &line_network.members[0].address, &message);
+        pending += load->is_for_all ? line_network.count - 1 : 1;
+    }
+}
+
+static uint64_t count_retransmits(const struct line_load *load) {
+    uint64_t count = 0;
+    for (unsigned sender = 1; sender <= load->senders; sender++) {
+        count += stats_of(sender).message_parts_repeated;
+    }
+    return count;
+}
+
+struct line_result line_stream(const struct line_load *load, uint64_t duration_us) {
+    struct machine *busiest = &line.machines[line.options.limits_incoming ? 0 : 1];
+    uint64_t retransmits = count_retransmits(load);
+    line.result = (struct line_result){0};
+    line.received_bytes = busiest->offered = busiest->dropped = 0;
+    for (uint64_t elapsed_us = 0; elapsed_us < duration_us; elapsed_us += SELKIE_MS(10)) {
+        for (unsigned sender = 1; sender <= load->senders; sender++) {
+            fill_backlog(load, sender);
+        }
+        network_run(&line_network, SELKIE_MS(10));
+    }
+    line.result.mb_per_s = (double)line.received_bytes / (double)duration_us;
+    line.result.dropped = busiest->offered > 0 ? (double)busiest->dropped / (double)busiest->offered : 0;
+    line.result.retransmits = count_retransmits(load) - retransmits;
+    return line.result;
+}
+
+/* ---- The first messages after a join ---- */
+
+/* Each batch is between the newcomer and an older member. Returns the machine of that member. */
+static struct machine *older_of(const struct member *member, const struct selkie_inet *other) {
+    return &line.machines[number_at(other) < number_at(&member->address) ? number_at(other)
+                                                                         : number_at(&member->address)];
+}
+
+static void send_first_messages(struct member *member, enum selkie_node_change change) {
+    const struct selkie_node_message message = {.struct_size = sizeof message, .payload = payload, .payload_size = 64};
+    const struct selkie_inet other = member->last.address;
+    if (change != SELKIE_NODE_JOINED ||
+        number_at(line.newcomer_sends ? &member->address : &other) != line_network.count - 1) {
+        return;
+    }
+    older_of(member, &other)->first_sent_at = line_network.now;
+    for (unsigned i = 0; i < FIRST_MESSAGES; i++) {
+        require(selkie_node_send(member->node, &other, &message) == 0, "a first message was refused");
+    }
+}
+
+static void count_first_message(struct member *member, const struct selkie_node_message *message) {
+    struct machine *older = older_of(member, &message->sender);
+    uint64_t took_us = line_network.now - older->first_sent_at;
+    older->first_received++;
+    line.slowest_us = took_us > line.slowest_us ? took_us : line.slowest_us;
+}
+
+uint64_t line_first_messages(unsigned members, uint64_t seed, bool newcomer_sends) {
+    init_network(&(struct line_options){.members = members + 1, .seed = seed});
+    line.newcomer_sends = newcomer_sends;
+    line_network.on_message = count_first_message;
+    line_network.on_change = send_first_messages;
+    for (unsigned i = 0; i <= members; i++) {
+        network_run(&line_network, i == members && members > 1 ? SELKIE_S(3) : 0);
+        network_start(&line_network, i, "10.0.0.1");
+    }
+    for (unsigned i = 0, waited_ms = 0; i < members; i++) {
+        for (; line.machines[i].first_received < FIRST_MESSAGES; waited_ms += 100) {
+            require(waited_ms < 60000, "first messages did not arrive");
+            network_run(&line_network, SELKIE_MS(100));
+        }
+    }
+    line_free();
+    return line.slowest_us;
+}
