@@ -31,6 +31,7 @@ static void run_first(void) {
         measure_first(1, 200, newcomer_sends);
         measure_first(5, 100, newcomer_sends);
         measure_first(30, 20, newcomer_sends);
+        measure_first(200, 3, newcomer_sends);
     }
 }
 

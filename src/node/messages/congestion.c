@@ -4,7 +4,10 @@
 
 #include "node/messages/wire.h"
 
-#define INITIAL_RTT SELKIE_MS(333)  /* without a measurement, as in QUIC */
+/* Without a measurement. QUIC assumes 333 ms, and retransmits after a second. But a receiver drops the first segments
+ * if it has not heard of their sender yet, and one spurious retransmission on a long path costs less than that stall. */
+#define INITIAL_RTT SELKIE_MS(25)
+#define GUESSED_RTT_MAX SELKIE_MS(333)
 #define GRANULARITY SELKIE_MS(1)    /* of timers */
 #define MAX_ACK_DELAY SELKIE_MS(25) /* on a busy machine */
 #define PTO_MAX SELKIE_S(1)
@@ -15,25 +18,35 @@ static uint64_t max_u64(uint64_t a, uint64_t b) {
     return a > b ? a : b;
 }
 
-void congestion_init(struct congestion *cc, uint64_t round_trip_us) {
-    uint64_t first = round_trip_us == 0 || round_trip_us > INITIAL_RTT ? INITIAL_RTT : round_trip_us;
-    *cc = (struct congestion){.window = WINDOW_INITIAL,
-                              .ssthresh = SEGMENTS_MAX,
-                              .smoothed_rtt = (uint32_t)first,
-                              .rttvar = (uint32_t)(first / 2)};
+static uint64_t min_u64(uint64_t a, uint64_t b) {
+    return a < b ? a : b;
 }
 
+static void set_rtt(struct congestion *cc, uint64_t rtt_us) {
+    cc->smoothed_rtt = (uint32_t)rtt_us;
+    cc->rttvar = (uint32_t)(rtt_us / 2);
+}
+
+void congestion_init(struct congestion *cc, uint64_t round_trip_us) {
+    *cc = (struct congestion){.window = WINDOW_INITIAL, .ssthresh = SEGMENTS_MAX};
+    set_rtt(cc, round_trip_us == 0 ? INITIAL_RTT : min_u64(round_trip_us, GUESSED_RTT_MAX));
+}
+
+/* A sample above the probe timeout comes from a queue that fills, or from a pause of one of the processes. The estimate
+ * follows it slowly, and not at all if it is too long for a queue. */
 void congestion_sample_rtt(struct congestion *cc, uint64_t sample_us) {
-    if (sample_us > congestion_probe_timeout(cc)) {
+    uint64_t timeout_us = congestion_probe_timeout(cc);
+    if (sample_us > max_u64(timeout_us, PTO_MAX)) {
         return;
     }
-    uint32_t sample = (uint32_t)sample_us;
     if (!cc->is_measured) {
         cc->is_measured = true;
-        cc->smoothed_rtt = sample;
-        cc->rttvar = sample / 2;
+        cc->min_rtt = (uint32_t)sample_us;
+        set_rtt(cc, sample_us);
         return;
     }
+    cc->min_rtt = (uint32_t)min_u64(cc->min_rtt, sample_us);
+    uint32_t sample = (uint32_t)min_u64(sample_us, timeout_us);
     uint32_t error = sample > cc->smoothed_rtt ? sample - cc->smoothed_rtt : cc->smoothed_rtt - sample;
     cc->rttvar = (3 * cc->rttvar + error) / 4;
     cc->smoothed_rtt = (7 * cc->smoothed_rtt + sample) / 8;
@@ -66,8 +79,13 @@ void congestion_on_loss(struct congestion *cc, uint64_t sent_at, uint64_t now) {
     cc->recovery_start = now;
 }
 
-void congestion_on_timeout(struct congestion *cc) {
-    if (++cc->pto_count == PTO_COUNT_TO_COLLAPSE) {
+/* Before the first sample, a timeout is no sign of congestion: the guess was too low, or the receiver was not ready. The
+ * guess backs off instead of the timer, because the ack of a retransmission resets the timer and gives no sample. */
+void congestion_on_timeout(struct congestion *cc, uint64_t now) {
+    if (!cc->is_measured) {
+        set_rtt(cc, min_u64(max_u64(cc->smoothed_rtt + cc->smoothed_rtt / 2, INITIAL_RTT), GUESSED_RTT_MAX));
+        cc->recovery_start = now;
+    } else if (++cc->pto_count == PTO_COUNT_TO_COLLAPSE) {
         cc->ssthresh = (uint32_t)max_u64(cc->window / 2, WINDOW_MIN);
         cc->window = WINDOW_MIN;
     }

@@ -15,6 +15,7 @@ struct congestion {
     uint64_t recovery_start; /* when the window was last reduced; losses of earlier segments are ignored */
     uint32_t smoothed_rtt;   /* microseconds */
     uint32_t rttvar;         /* mean deviation of the RTT, in microseconds */
+    uint32_t min_rtt;        /* the lowest sample; 0 before the first one */
     bool is_measured;
     unsigned pto_count; /* consecutive probe timeouts */
 };
@@ -22,8 +23,7 @@ struct congestion {
 /* `round_trip_us` is the RTT of the engine's probes, or 0 if it is not known. */
 void congestion_init(struct congestion *cc, uint64_t round_trip_us);
 
-/* Updates the RTT estimate. Ignores a sample above the probe timeout, which means that one of the processes was
- * paused. */
+/* Updates the RTT estimate. */
 void congestion_sample_rtt(struct congestion *cc, uint64_t sample_us);
 
 /* New segments were acked. The window grows only if it was what limited the sender. */
@@ -33,7 +33,7 @@ void congestion_on_ack(struct congestion *cc, uint32_t segments, bool is_cwnd_li
 void congestion_on_loss(struct congestion *cc, uint64_t sent_at, uint64_t now);
 
 /* The probe timeout has expired without an ack. The second timeout in a row collapses the window. */
-void congestion_on_timeout(struct congestion *cc);
+void congestion_on_timeout(struct congestion *cc, uint64_t now);
 
 /* Returns how long after its transmission a segment counts as lost, once a later segment has been acked. */
 uint64_t congestion_loss_delay(const struct congestion *cc);

@@ -58,7 +58,15 @@ struct segment *flight_retransmit(struct flight *flight, uint64_t number, uint64
 
 /* ---- Acks and losses ---- */
 
-static void mark_acked(struct flight *flight, uint64_t number, struct newly_acked *newly) {
+/* Segments that are sent in one call have the same time, and leave in the order of their numbers. */
+static bool is_after_newest_acked(const struct flight *flight, uint64_t number) {
+    uint64_t sent_at = flight_at(flight, number)->sent_at;
+    return sent_at != flight->newest_sent_at ? sent_at > flight->newest_sent_at : number > flight->newest_acked;
+}
+
+/* `echo_before`: a retransmission after this time cannot have been acked yet, so its earlier copy has arrived. That
+ * says nothing about the segments that were sent between the two. */
+static void mark_acked(struct flight *flight, uint64_t number, uint64_t echo_before, struct newly_acked *newly) {
     struct segment *segment = flight_at(flight, number);
     if (segment->state == SEGMENT_ACKED) {
         return;
@@ -67,21 +75,26 @@ static void mark_acked(struct flight *flight, uint64_t number, struct newly_acke
     flight->lost -= segment->state == SEGMENT_LOST;
     segment->state = SEGMENT_ACKED;
     newly->count++;
-    flight->acked_sent_at = segment->sent_at > flight->acked_sent_at ? segment->sent_at : flight->acked_sent_at;
+    if (is_after_newest_acked(flight, number) && (!segment->is_retransmit || segment->sent_at <= echo_before)) {
+        flight->newest_acked = number;
+        flight->newest_sent_at = segment->sent_at;
+    }
     if (segment->sent_at >= newly->sent_at) {
         newly->is_retransmit = segment->is_retransmit || (newly->is_retransmit && segment->sent_at == newly->sent_at);
         newly->sent_at = segment->sent_at;
     }
 }
 
-struct newly_acked flight_apply_ack(struct flight *flight, const struct ack *ack) {
+struct newly_acked flight_apply_ack(struct flight *flight, const struct ack *ack, const struct congestion *cc,
+                                    uint64_t now) {
+    uint64_t echo_before = now > cc->min_rtt ? now - cc->min_rtt : 0;
     struct newly_acked newly = {0};
     while (flight->acked < ack->up_to) {
-        mark_acked(flight, ++flight->acked, &newly);
+        mark_acked(flight, ++flight->acked, echo_before, &newly);
     }
     for (unsigned i = 0; i < SEGMENTS_MAX && flight->acked + 1 + i <= flight->sent; i++) {
         if (wire_ack_has(ack, i)) {
-            mark_acked(flight, flight->acked + 1 + i, &newly);
+            mark_acked(flight, flight->acked + 1 + i, echo_before, &newly);
         }
     }
     return newly;
@@ -93,7 +106,11 @@ void flight_detect_losses(struct flight *flight, struct congestion *cc, uint64_t
     flight->loss_time = NEVER;
     for (uint64_t number = flight->acked + 1; number <= flight->sent; number++) {
         struct segment *segment = flight_at(flight, number);
-        if (segment->state != SEGMENT_IN_FLIGHT || segment->sent_at > flight->acked_sent_at) {
+        bool is_after = is_after_newest_acked(flight, number);
+        if (is_after && !segment->is_retransmit) {
+            break; /* all higher numbers were sent later still */
+        }
+        if (is_after || segment->state != SEGMENT_IN_FLIGHT) {
             continue;
         }
         if (segment->sent_at + after <= now) {

@@ -25,7 +25,8 @@ struct flight {
     uint32_t capacity;
     uint32_t in_flight, lost; /* numbers of segments in these states */
     uint64_t acked, sent;     /* segment numbers: the cumulative ack, and the last segment sent */
-    uint64_t acked_sent_at;   /* when the newest acked segment was sent */
+    uint64_t newest_acked;    /* the acked segment that was sent last, */
+    uint64_t newest_sent_at;  /* and when it was sent */
     uint64_t loss_time;       /* when the next segment counts as lost; NEVER: none is overdue */
 };
 
@@ -56,7 +57,8 @@ struct segment *flight_add(struct flight *flight, uint64_t now);
 struct segment *flight_retransmit(struct flight *flight, uint64_t number, uint64_t now);
 
 /* Applies an ack whose `up_to` is between `acked` and `sent`. */
-struct newly_acked flight_apply_ack(struct flight *flight, const struct ack *ack);
+struct newly_acked flight_apply_ack(struct flight *flight, const struct ack *ack, const struct congestion *cc,
+                                    uint64_t now);
 
 /* Marks the segments that are overdue as lost, reports them to the congestion control, and sets `loss_time`. */
 void flight_detect_losses(struct flight *flight, struct congestion *cc, uint64_t now);

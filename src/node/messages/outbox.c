@@ -10,10 +10,6 @@
 #define LEFT_US SELKIE_MS(100) /* wait for the last acks of a member that left */
 #define RENAME_US SELKIE_S(10) /* how long the update that a member has restarted may take */
 
-/* The initial RTT for answers, if none is known. Answers are mostly short and somebody is waiting for them, so a
- * spurious retransmission costs less than a late one. */
-#define ANSWER_INITIAL_RTT SELKIE_MS(50)
-
 /* An asker controls how large the segment table gets, so a table that has grown is charged to the limit for answers. */
 static size_t table_cost(const struct outbox *outbox) {
     return outbox->kind == CHANNEL_ANSWERS && outbox->flight.capacity > FLIGHT_CAPACITY_FIRST
@@ -85,9 +81,7 @@ struct outbox *outbox_for(selkie_node *node, const struct selkie_member *member,
     }
     *outbox = (struct outbox){.slot = member->slot, .kind = kind, .to = node_identity_of(member)};
     begin_channel(node, outbox);
-    uint64_t round_trip_us = rtt_of(node, member->slot);
-    congestion_init(&outbox->congestion,
-                    round_trip_us == 0 && kind == CHANNEL_ANSWERS ? ANSWER_INITIAL_RTT : round_trip_us);
+    congestion_init(&outbox->congestion, rtt_of(node, member->slot));
     add_to_list(&node->messages, outbox);
     peer->outboxes[kind] = outbox;
     node_lower_deadline(node, DEADLINE_MESSAGES, node->now + IDLE_US); /* in case nothing is added */
@@ -486,7 +480,7 @@ void outbox_receive_ack(selkie_node *node, const unsigned char *payload, size_t 
         return;
     }
     bool has_advanced = ack.up_to > outbox->flight.acked;
-    struct newly_acked newly = flight_apply_ack(&outbox->flight, &ack);
+    struct newly_acked newly = flight_apply_ack(&outbox->flight, &ack, &outbox->congestion, node->now);
     uint64_t rtt_us = node->now - newly.sent_at;
     if (newly.count > 0 && !newly.is_retransmit && rtt_us >= ack.delay_us) {
         congestion_sample_rtt(&outbox->congestion, rtt_us - ack.delay_us);
@@ -521,7 +515,7 @@ static void on_probe_timeout(selkie_node *node, struct outbox *outbox) {
     while (flight_at(&outbox->flight, number)->state == SEGMENT_ACKED) {
         number++;
     }
-    congestion_on_timeout(&outbox->congestion);
+    congestion_on_timeout(&outbox->congestion, node->now);
     retransmit(node, outbox, number);
     if (stall_wants_probe(&outbox->stall)) {
         send_probe(node, outbox);

@@ -21,14 +21,15 @@ static size_t seal(selkie_node *node, unsigned char *datagram, const struct selk
                    const unsigned char *payload, size_t size) {
     struct nonce nonce = sent_next_nonce(node);
     unsigned char padded[HANDSHAKE_SIZE] = {0};
-    if (payload_is_kept(payload)) {
+    bool binds = binds_receiver(node, to, payload);
+    if (payload_is_kept(payload) || (payload_is_bound(payload) && !binds)) { /* that one will draw a challenge */
         sent_keep(&node->sent, nonce.counter, to, payload, size);
     }
     if (size < sizeof padded && payload_is_padded(payload)) {
         payload = memcpy(padded, payload, size);
         size = sizeof padded;
     }
-    keys_seal(&node->keys, datagram, &nonce, binds_receiver(node, to, payload) ? to : NULL, payload, size);
+    keys_seal(&node->keys, datagram, &nonce, binds ? to : NULL, payload, size);
     return size + SEALED_OVERHEAD;
 }
 
