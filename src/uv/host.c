@@ -1,7 +1,6 @@
 /* The node's host callbacks on libuv: a clock, a timer, a socket and files. */
 #include "uv/host.h"
 
-#include <errno.h>
 #include <string.h>
 
 #include "uv/inner.h"
@@ -26,7 +25,7 @@ static int send_datagram(void *ctx, const struct selkie_inet *to, const void *by
     if (inner->advertised.is_missing) {
         return 0; /* other members would learn the placeholder address */
     }
-    return selkie_inet_send(inner->socket, to, bytes, size) ? 0 : errno;
+    return datagrams_send(&inner->outgoing, to, bytes, size);
 }
 
 static int search(void *ctx, const void *bytes, size_t size) {
@@ -63,22 +62,23 @@ static void receive_refusals(struct selkie_uv_inner *inner, unsigned limit) {
     }
 }
 
-static void receive(struct selkie_uv_inner *inner, unsigned limit) {
-    unsigned char bytes[DATAGRAM_SIZE];
-    struct sockaddr_storage address;
-    struct selkie_inet from;
-    receive_refusals(inner, limit);
-    for (; limit > 0 && !inner->closing; limit--) {
-        socklen_t address_size = sizeof address;
-        ssize_t size = recvfrom(inner->socket, bytes, sizeof bytes, 0, (struct sockaddr *)&address, &address_size);
-        if (size < 0 && (errno == EAGAIN || errno == EWOULDBLOCK)) {
-            return; /* any other error refers to a datagram that we sent */
-        }
-        if (size >= 0 && !inner->advertised.is_missing &&
-            selkie_inet_from_sockaddr(&from, (struct sockaddr *)&address, address_size)) {
-            selkie_node_receive(inner->handle->node, &from, bytes, (size_t)size);
-        }
+static void deliver_batch(struct selkie_uv_inner *inner, const struct receive_batch *batch) {
+    for (size_t i = 0, size; i < batch->count && !inner->closing && !inner->advertised.is_missing; i++) {
+        const unsigned char *bytes = datagrams_at(batch, i, &size);
+        selkie_node_receive(inner->handle->node, &batch->from, bytes, size < DATAGRAM_SIZE ? size : DATAGRAM_SIZE);
     }
+}
+
+/* Acks make the node send more segments, which leave together. */
+static void receive(struct selkie_uv_inner *inner, unsigned limit) {
+    struct receive_batch *batch = &inner->incoming;
+    receive_refusals(inner, limit);
+    datagrams_cork(&inner->outgoing);
+    for (size_t count = 0; count < limit && !inner->closing && datagrams_receive(inner->socket, batch);) {
+        deliver_batch(inner, batch);
+        count += batch->count > 0 ? batch->count : 1;
+    }
+    datagrams_uncork(&inner->outgoing);
 }
 
 static void on_readable(uv_poll_t *poll, int status, int events) {
@@ -104,7 +104,9 @@ static void on_timer(uv_timer_t *timer) {
     if (selkie_clock_with_sleep_us(NULL) >= inner->wake_at) {
         receive(inner, WAITING_MAX);
         if (!inner->closing) {
+            datagrams_cork(&inner->outgoing);
             selkie_node_wake(inner->handle->node);
+            datagrams_uncork(&inner->outgoing);
         }
     }
     if (!inner->closing && inner->wake_at != NEVER && !uv_is_active((uv_handle_t *)timer)) {

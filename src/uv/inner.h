@@ -5,6 +5,7 @@
 #include "selkie/uv.h"
 
 #include "uv/advertise.h"
+#include "uv/datagrams.h"
 #include "uv/lan.h"
 #include "uv/lookup.h"
 #include "uv/snapshot_file.h"
@@ -34,6 +35,8 @@ struct selkie_uv_inner {
     selkie_uv_close_cb closed;
     char complaint[512];
     enum selkie_uv_cause start_cause;
+    struct send_batch outgoing;
+    struct receive_batch incoming;
 };
 
 /* Formats a line as printf does, and passes it to the application's log callback. */

@@ -77,6 +77,7 @@ static int open_socket(struct selkie_uv_inner *inner, const char *bind, struct s
     }
     (void)selkie_inet_hear_refusals(inner->socket); /* optional: ICMP errors speed up crash detection */
     inner->family = selkie_inet_is_v4(&at) ? AF_INET : AF_INET6;
+    datagrams_init(&inner->outgoing, inner->socket, inner->family);
     inner->bound = at;
     return 0;
 }
