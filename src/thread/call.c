@@ -1,11 +1,11 @@
 #include "thread/call.h"
 
-#include <unistd.h>
-
+#include "thread/fork.h"
 #include "thread/inner.h"
+#include "thread/loop.h"
 
 bool call_is_possible(const selkie_thread *thread) {
-    return thread->process == getpid();
+    return thread->process == fork_process_id();
 }
 
 selkie_node *call_begin(selkie_thread *thread) {
@@ -20,5 +20,14 @@ selkie_node *call_begin(selkie_thread *thread) {
 int call_end(selkie_thread *thread, int result) {
     ticket_lock_release(&thread->lock);
     (void)uv_async_send(&thread->wake); /* the call may have set an earlier timer, or queued notifications */
+    return result;
+}
+
+int call_end_message(selkie_thread *thread, int result) {
+    bool must_wake = loop_claim_wakeup(thread);
+    ticket_lock_release(&thread->lock);
+    if (must_wake) {
+        (void)uv_async_send(&thread->wake);
+    }
     return result;
 }

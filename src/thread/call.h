@@ -16,4 +16,8 @@ selkie_node *call_begin(selkie_thread *thread);
 /* Unlocks the node, wakes its thread, and returns `result`. */
 int call_end(selkie_thread *thread, int result);
 
+/* Like call_end, for calls that send or settle a message. These come in streams, so the node's thread is woken only if
+ * the call has queued a notification or set an earlier timer. */
+int call_end_message(selkie_thread *thread, int result);
+
 #endif

@@ -1,6 +1,7 @@
 #include "thread/fork.h"
 
 #include <pthread.h>
+#include <stdatomic.h>
 #include <unistd.h>
 
 #include "thread/inner.h"
@@ -9,11 +10,25 @@ static pthread_mutex_t registry_lock = PTHREAD_MUTEX_INITIALIZER;
 static selkie_thread *registry; /* linked by next_registered */
 static int handlers_error;      /* of pthread_atfork */
 
+/* 0 during a fork, because the program's own fork handlers may call a node before ours have run. */
+static _Atomic pid_t cached_process_id;
+
+pid_t fork_process_id(void) {
+    pid_t id = atomic_load_explicit(&cached_process_id, memory_order_relaxed);
+    return id != 0 ? id : getpid();
+}
+
 static void lock_registry(void) {
     pthread_mutex_lock(&registry_lock);
 }
 
+static void prepare_fork(void) {
+    lock_registry();
+    cached_process_id = 0;
+}
+
 void fork_unblock(void) {
+    cached_process_id = getpid();
     pthread_mutex_unlock(&registry_lock);
 }
 
@@ -26,7 +41,7 @@ static void close_sockets_in_child(void) {
 }
 
 static void install_handlers(void) {
-    handlers_error = pthread_atfork(lock_registry, fork_unblock, close_sockets_in_child);
+    handlers_error = pthread_atfork(prepare_fork, fork_unblock, close_sockets_in_child);
 }
 
 int fork_block(void) {

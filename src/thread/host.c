@@ -118,27 +118,43 @@ static void on_replied(void *ctx, const struct selkie_node_reply *reply) {
 
 enum { MESSAGE_TEXT_SIZE = 200, MESSAGE_NAME_SHOWN = 128 };
 
+_Static_assert(sizeof "message  from " + MESSAGE_NAME_SHOWN + SELKIE_INET_TEXT_SIZE <= MESSAGE_TEXT_SIZE,
+               "the text of a message fits");
+
 /* Returns how many bytes of a message's name fit into its text, without splitting a character. */
-static int shown_size(const char *name) {
+static size_t shown_size(const char *name) {
     size_t size = strnlen(name, MESSAGE_NAME_SHOWN);
     while (((unsigned char)name[size] & 0xc0) == 0x80) {
         size--;
     }
-    return (int)size;
+    return size;
+}
+
+/* "message NAME from ADDRESS", without printf, which would cost as much as the rest of a small message. */
+static void describe_message(selkie_thread *thread, struct notification *item) {
+    const struct selkie_node_message *message = &item->message;
+    const char *kind = item->news.kind == SELKIE_NEWS_REQUEST ? "request " : "message ";
+    char *cursor = item->bytes;
+    if (!selkie_inet_same_address(&message->sender, &thread->last_sender) || thread->last_sender_text[0] == '\0') {
+        thread->last_sender = message->sender;
+        (void)selkie_inet_format(&message->sender, thread->last_sender_text);
+    }
+    (void)copy_bytes(&cursor, kind, strlen(kind));
+    (void)copy_bytes(&cursor, message->name, shown_size(message->name));
+    (void)copy_bytes(&cursor, " from ", strlen(" from "));
+    (void)copy_bytes(&cursor, thread->last_sender_text, strlen(thread->last_sender_text) + 1);
 }
 
 /* The notification lives in the message's scratch space, which the node keeps until the message is settled. So it
  * counts towards max_incoming_bytes, needs no allocation that could fail, and is never dropped. */
 static void add_message(selkie_thread *thread, enum selkie_news_kind kind, const struct selkie_node_message *message) {
-    char sender[SELKIE_INET_TEXT_SIZE];
     struct notification *item = message->scratch;
     *item = (struct notification){
         .news = {.kind = kind, .level = SELKIE_LOG_INFO, .text = item->bytes, .message = &item->message},
         .thread = thread,
         .message = *message};
     item->message.scratch = NULL;
-    snprintf(item->bytes, MESSAGE_TEXT_SIZE, "%s %.*s from %s", kind == SELKIE_NEWS_REQUEST ? "request" : "message",
-             shown_size(message->name), message->name, selkie_inet_format(&message->sender, sender));
+    describe_message(thread, item);
     notifications_add(&thread->queue, item);
 }
 

@@ -17,12 +17,15 @@ struct selkie_thread {
     struct ticket_lock lock; /* protects the loop, the member, and everything without a lock of its own */
     uv_loop_t loop;
     uv_async_t wake;
+    uint64_t wakes_at_ms; /* when the thread runs its loop at the latest, on the loop's clock */
     selkie_uv member;
     int socket;                     /* the member's UDP socket */
     selkie_thread *next_registered; /* see fork.h */
     uint64_t
         stop_us; /* deadline for stopping, on the node's clock; UINT64_MAX: selkie_thread_stop has not been called */
-    uint64_t undelivered; /* selkie_node_undelivered when the node stopped */
+    uint64_t undelivered;           /* selkie_node_undelivered when the node stopped */
+    struct selkie_inet last_sender; /* of a message, and its text */
+    char last_sender_text[SELKIE_INET_TEXT_SIZE];
     struct stall stall;
     struct member_cache member_cache;
     struct notification_queue queue;

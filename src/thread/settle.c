@@ -47,7 +47,7 @@ static int settle(struct selkie_news *news, struct outcome outcome) {
     int error = 0;
     if (thread != NULL) {
         selkie_node *node = call_begin(thread);
-        error = node != NULL ? call_end(thread, tell_sender(node, item, outcome)) : SELKIE_NODE_E_FORKED;
+        error = node != NULL ? call_end_message(thread, tell_sender(node, item, outcome)) : SELKIE_NODE_E_FORKED;
     }
     if (is_ours) {
         free(item);

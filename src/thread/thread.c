@@ -71,25 +71,26 @@ int selkie_thread_answer(selkie_thread *thread, uint64_t query, const void *answ
 
 int selkie_thread_send(selkie_thread *thread, const struct selkie_inet *to, const struct selkie_node_message *message) {
     selkie_node *node = call_begin(thread);
-    return node != NULL ? call_end(thread, selkie_node_send(node, to, message)) : SELKIE_NODE_E_FORKED;
+    return node != NULL ? call_end_message(thread, selkie_node_send(node, to, message)) : SELKIE_NODE_E_FORKED;
 }
 
 int selkie_thread_send_to_owner(selkie_thread *thread, const void *key, size_t key_size, const char *among,
                                 const struct selkie_node_message *message) {
     selkie_node *node = call_begin(thread);
-    return node != NULL ? call_end(thread, selkie_node_send_to_owner(node, key, key_size, among, message))
+    return node != NULL ? call_end_message(thread, selkie_node_send_to_owner(node, key, key_size, among, message))
                         : SELKIE_NODE_E_FORKED;
 }
 
 int selkie_thread_send_to_all(selkie_thread *thread, const struct selkie_node_message *message) {
     selkie_node *node = call_begin(thread);
-    return node != NULL ? call_end(thread, selkie_node_send_to_all(node, message)) : SELKIE_NODE_E_FORKED;
+    return node != NULL ? call_end_message(thread, selkie_node_send_to_all(node, message)) : SELKIE_NODE_E_FORKED;
 }
 
 int selkie_thread_send_to_all_among(selkie_thread *thread, const char *among,
                                     const struct selkie_node_message *message) {
     selkie_node *node = call_begin(thread);
-    return node != NULL ? call_end(thread, selkie_node_send_to_all_among(node, among, message)) : SELKIE_NODE_E_FORKED;
+    return node != NULL ? call_end_message(thread, selkie_node_send_to_all_among(node, among, message))
+                        : SELKIE_NODE_E_FORKED;
 }
 
 size_t selkie_thread_owners(selkie_thread *thread, const void *key, size_t key_size, const char *among,

@@ -9,7 +9,8 @@ import _tree
 NEEDS = {"memcpy", "memmove", "memset", "memcmp", "selkie_panic", "_GLOBAL_OFFSET_TABLE_"}
 FREESTANDING = ["base", "engine", "codec"]
 # pthread_atfork passes no context to its handlers, so they find the running members through these.
-FOR_FORK = re.compile(r"thread: \.bss\.(\w+\.)?(once|handlers_error|registry|registry_lock)(\.\d+)? is writable")
+FORK_STATICS = "once|handlers_error|registry|registry_lock|cached_process_id"
+FOR_FORK = re.compile(rf"thread: \.bss\.(\w+\.)?({FORK_STATICS})(\.\d+)? is writable")
 LIBRARIES = ["libselkie", "libselkie-sim", "libselkie-node", "libselkie-sim-node", "libselkie-uv", "libselkie-thread"]
 
 
