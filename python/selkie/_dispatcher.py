@@ -24,6 +24,7 @@ from selkie._news import (
     Request,
     StateChange,
     attach_receipt,
+    incoming_message_of,
     news_of,
     receipt_of,
 )
@@ -88,6 +89,9 @@ class Dispatcher:
 
     def _receive(self, native: Any) -> None:
         kind = native.kind
+        if kind == lib.SELKIE_NEWS_MESSAGE:
+            self._receive_message(native)
+            return
         if kind == lib.SELKIE_NEWS_RESPONSE:
             self.pending.on_response(native.response)
         elif kind == lib.SELKIE_NEWS_REPLY:
@@ -108,6 +112,14 @@ class Dispatcher:
                 self._on_change()
             self._dispatch(news, 0)
         lib.selkie_news_free(native)
+
+    def _receive_message(self, native: Any) -> None:
+        """Messages come in streams, so they skip the checks for other kinds."""
+        news = incoming_message_of(native)
+        if log.isEnabledFor(logging.DEBUG):
+            log.debug("%s", news.text)
+        attach_receipt(news, Receipt(self._handle, native, self._unsettled))
+        self._dispatch(news, 0)
 
     def _dispatch(self, news: News, request_id: int) -> None:
         if self.runner.is_leaving and self._is_new_work(news):

@@ -34,20 +34,21 @@ class Handler:
 class Registry:
     def __init__(self) -> None:
         self.handlers: list[Handler] = []
+        self._by_name: dict[tuple[type[News], Optional[str]], Handler] = {}
 
     def add(self, handler: Handler) -> None:
-        is_taken = any((other.kind, other.name) == (handler.kind, handler.name) for other in self.handlers)
-        if is_taken and issubclass(handler.kind, Incoming):
+        if (handler.kind, handler.name) in self._by_name and issubclass(handler.kind, Incoming):
             raise ValueError(f"{handler.kind.__name__} {handler.name or '(any name)'} already has a handler")
         self.handlers.append(handler)
+        self._by_name[handler.kind, handler.name] = handler
 
     def find(self, news: News) -> list[Handler]:
         """What has one outcome gets one handler, preferably the handler for its name."""
-        names = (getattr(news, "name", None), None)
-        found = [handler for handler in self.handlers if handler.name in names and isinstance(news, handler.kind)]
-        if not isinstance(news, Incoming):
-            return found
-        return sorted((one for one in found if one.kind is type(news)), key=lambda one: one.name is None)[:1]
+        name = getattr(news, "name", None)
+        if isinstance(news, Incoming):
+            found = self._by_name.get((type(news), name)) or self._by_name.get((type(news), None))
+            return [found] if found is not None else []
+        return [handler for handler in self.handlers if handler.name in (name, None) and isinstance(news, handler.kind)]
 
 
 async def invoke_on_loop(function: Callable[[Any], Any], news: News) -> Any:

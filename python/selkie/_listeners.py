@@ -68,9 +68,7 @@ class Queue:
         return not self.iterators and not self.is_waiting
 
     def put(self, item: Item) -> None:
-        is_lost = isinstance(item.news, Lost)
-        is_full = self._bytes[is_lost] + item.size > (LOST_BYTES_MAX if is_lost else QUEUE_BYTES_MAX)
-        if item.is_droppable and (is_full or (self._gap is not None and not is_lost)):
+        if item.is_droppable and not self._admits(item):
             if self._gap is None:
                 self._gap = Gap()
                 self.entries.append(self._gap)
@@ -99,6 +97,11 @@ class Queue:
         if item is not None:
             item.is_handled = True
             item.release()
+
+    def _admits(self, item: Item) -> bool:
+        if isinstance(item.news, Lost):
+            return self._bytes[True] + item.size <= LOST_BYTES_MAX
+        return self._gap is None and self._bytes[False] + item.size <= QUEUE_BYTES_MAX
 
     def _count(self, item: Item, sign: int) -> None:
         if item.is_droppable:
@@ -161,7 +164,8 @@ class Listeners:
         return Iterator(self, queue)
 
     def put(self, news: News) -> None:
-        self._remove_abandoned()
+        if len(self.queues) > 1:
+            self._remove_abandoned()
         item = Item(news, holders=len(self.queues))
         for queue in self.queues:
             queue.put(item)

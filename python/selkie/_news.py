@@ -173,22 +173,35 @@ class OwnersChange(News):
 LEVELS = {lib.SELKIE_LOG_ERROR: LogLevel.ERROR, lib.SELKIE_LOG_WARNING: LogLevel.WARNING}
 
 
+def incoming_message_of(news: Any) -> Message:
+    """Fills in the fields directly, because the constructor of a frozen dataclass takes three times as long."""
+    message, result = news.message, object.__new__(Message)
+    result.__dict__.update(
+        text=text_of(news.text),
+        name=text_of(message.name),
+        payload=bytes_of(message.payload, message.payload_size),
+        number=message.number,
+        sender=Address.of(message.sender),
+        is_for_all=message.is_for_all,
+        redeliveries=message.redeliveries,
+    )
+    return result
+
+
 def message_of(text: str, news: Any) -> News:
     message = news.message
     content = (text, text_of(message.name), bytes_of(message.payload, message.payload_size), message.number)
     if news.kind == lib.SELKIE_NEWS_LOST:
         return Lost(*content, Address.of(news.receiver[0]), Error.of(news.error))
     sender = Address.of(message.sender)
-    if news.kind == lib.SELKIE_NEWS_MESSAGE:
-        return Message(*content, sender, message.is_for_all, message.redeliveries)
     key = bytes_of(message.key, message.key_size)
     return Request(*content, sender, key, message.timeout_us / 1e6, message.redeliveries)
 
 
 def news_of(news: Any) -> News:
-    """Converts a C notification."""
+    """Converts a C notification other than an incoming message."""
     text, kind = text_of(news.text), news.kind
-    if kind in (lib.SELKIE_NEWS_MESSAGE, lib.SELKIE_NEWS_REQUEST, lib.SELKIE_NEWS_LOST):
+    if kind in (lib.SELKIE_NEWS_REQUEST, lib.SELKIE_NEWS_LOST):
         return message_of(text, news)
     if kind == lib.SELKIE_NEWS_LOG:
         return Log(text, LEVELS.get(news.level, LogLevel.INFO))

@@ -55,7 +55,7 @@ class Address(bytes):
 
     @classmethod
     def of(cls, inet: Any) -> Address:
-        return cls(ffi.buffer(ffi.addressof(inet)))
+        return bytes.__new__(cls, ffi.buffer(ffi.addressof(inet))[:])  # each message has one, so skip the checks
 
 
 def c_address(address: Address) -> Any:

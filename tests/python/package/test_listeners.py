@@ -69,6 +69,16 @@ class Listeners(Case):
         (await next_news(second, selkie.Message)).acknowledge()
         await until(lambda: first.counters["messages_handled"] == handled + 1)
 
+    async def test_a_received_message_equals_one_from_the_constructor(self):
+        first, second = await self.start_two()
+        sender = address_of(first)
+        with self.assertLogs("selkie", "DEBUG") as logs:
+            first.send(address_of(second), "job", b"payload", 7)
+            message = await next_news(second, selkie.Message)
+        expected = selkie.Message(f"message job from {sender}", "job", b"payload", 7, sender, False)
+        self.assertEqual((message, vars(message), type(message.sender)), (expected, vars(expected), selkie.Address))
+        self.assertIn(f"DEBUG:selkie:{expected.text}", logs.output)
+
     async def test_after_a_break_everything_waits_for_the_next_loop(self):
         first, second = await self.start_two()
         first.send(address_of(second), "last")
