@@ -2,7 +2,6 @@
 
 #include "thread/fork.h"
 #include "thread/inner.h"
-#include "thread/loop.h"
 
 bool call_is_possible(const selkie_thread *thread) {
     return thread->process == fork_process_id();
@@ -23,11 +22,20 @@ int call_end(selkie_thread *thread, int result) {
     return result;
 }
 
-int call_end_message(selkie_thread *thread, int result) {
-    bool must_wake = loop_claim_wakeup(thread);
-    ticket_lock_release(&thread->lock);
-    if (must_wake) {
-        (void)uv_async_send(&thread->wake);
+/* Returns when the node's thread has work, on the loop's clock. */
+static uint64_t next_work_ms(const selkie_thread *thread) {
+    if (thread->queue.added.first != NULL || thread->queue.failed > 0) {
+        return 0;
     }
+    int wait_ms = uv_backend_timeout(&thread->loop);
+    return wait_ms < 0 ? UINT64_MAX : uv_now(&thread->loop) + (uint64_t)wait_ms;
+}
+
+int call_end_message(selkie_thread *thread, int result) {
+    if (next_work_ms(thread) < thread->wakes_at_ms) {
+        thread->wakes_at_ms = 0;
+        return call_end(thread, result);
+    }
+    ticket_lock_release(&thread->lock);
     return result;
 }

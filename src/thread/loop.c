@@ -56,20 +56,6 @@ static int poll_timeout(int loop_ms, uint64_t wait_us) {
     return loop_ms >= 0 && (uint64_t)loop_ms < wait_ms ? loop_ms : (int)wait_ms;
 }
 
-static uint64_t end_of_wait_ms(const selkie_thread *thread, int wait_ms) {
-    return wait_ms < 0 ? UINT64_MAX : uv_now(&thread->loop) + (uint64_t)wait_ms;
-}
-
-bool loop_claim_wakeup(selkie_thread *thread) {
-    bool has_work = thread->queue.added.first != NULL || thread->queue.failed > 0;
-    uint64_t due_ms = has_work ? 0 : end_of_wait_ms(thread, uv_backend_timeout(&thread->loop));
-    if (due_ms >= thread->wakes_at_ms) {
-        return false;
-    }
-    thread->wakes_at_ms = 0;
-    return true;
-}
-
 /* uv_run would block with the lock held, so we poll the loop's file descriptor ourselves. */
 void *loop_run(void *argument) {
     selkie_thread *thread = (selkie_thread *)argument;
@@ -79,7 +65,7 @@ void *loop_run(void *argument) {
         is_running = uv_run(&thread->loop, UV_RUN_NOWAIT) != 0;
         uint64_t wait_us = thread->member.node != NULL ? run_steps(thread) : UINT64_MAX;
         int wait_ms = poll_timeout(uv_backend_timeout(&thread->loop), wait_us);
-        thread->wakes_at_ms = end_of_wait_ms(thread, wait_ms);
+        thread->wakes_at_ms = wait_ms < 0 ? UINT64_MAX : uv_now(&thread->loop) + (uint64_t)wait_ms;
         ticket_lock_release(&thread->lock);
         if (is_running) {
             (void)poll(&events, 1, wait_ms);

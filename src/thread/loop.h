@@ -2,8 +2,6 @@
 #ifndef SELKIE_THREAD_LOOP_H
 #define SELKIE_THREAD_LOOP_H
 
-#include <stdbool.h>
-
 struct selkie_thread;
 
 /* The thread's main function; `argument` is the selkie_thread. Runs the loop until all handles are closed. */
@@ -11,9 +9,5 @@ void *loop_run(void *argument);
 
 /* Stops the node, and then the loop. The caller holds the node's lock, or no other thread knows `thread` yet. */
 void loop_close(struct selkie_thread *thread);
-
-/* Returns true if the thread would sleep past a timer or a notification. Then the caller, which holds the lock, has to
- * wake it. */
-bool loop_claim_wakeup(struct selkie_thread *thread);
 
 #endif

@@ -1,8 +1,8 @@
 /* The shortcuts that keep a stream of messages cheap: no wakeup, no getpid and no printf for each message. */
 #define _POSIX_C_SOURCE 200809L
 #include "nodes.h"
+#include "thread/call.h"
 #include "thread/inner.h"
-#include "thread/loop.h"
 
 #include <stdio.h>
 #include <sys/wait.h>
@@ -41,6 +41,12 @@ static void pretend_sleep(selkie_thread *thread, uint64_t sleep_ms) {
     thread->wakes_at_ms = uv_now(&thread->loop) + sleep_ms;
 }
 
+static bool empty_call_wakes(selkie_thread *thread) {
+    ticket_lock_acquire(&thread->lock);
+    (void)call_end_message(thread, 0);
+    return thread->wakes_at_ms == 0;
+}
+
 static int check_wakeups(selkie_node *node, void *ctx) {
     selkie_thread *thread = ctx;
     const struct selkie_node_message message = message_with("", "");
@@ -48,10 +54,9 @@ static int check_wakeups(selkie_node *node, void *ctx) {
     const uint64_t timer_ms = (uint64_t)uv_backend_timeout(&thread->loop);
     (void)node;
     pretend_sleep(thread, timer_ms);
-    assert_false(loop_claim_wakeup(thread));
+    assert_false(empty_call_wakes(thread));
     pretend_sleep(thread, timer_ms + 1);
-    assert_true(loop_claim_wakeup(thread));
-    assert_false(loop_claim_wakeup(thread)); /* one is enough */
+    assert_true(empty_call_wakes(thread));
     pretend_sleep(thread, 0);
     assert_int_equal(selkie_thread_send(thread, &self, &message), 0);
     assert_int_equal(thread->wakes_at_ms, 0);
