@@ -274,10 +274,9 @@ class Agents(Api):
 
     def test_each_script_works(self):
         program = self.prefix / "bin" / "selkie"
-        for version in VERSIONS:
-            for script in sorted(version.glob("agent/*.py")):
-                with self.subTest(version=version.name, script=script.name):
-                    must(sys.executable, script, environment={**os.environ, "SELKIE": str(program)})
+        for script in sorted(FOLDER.glob("*/agent/*.py")):
+            with self.subTest(version=script.parents[1].name, script=script.name):
+                must(sys.executable, script, environment={**os.environ, "SELKIE": str(program)})
 
 
 if __name__ == "__main__":
