@@ -38,6 +38,7 @@ MAY = {
     "contrib": (PUBLIC, None),
     "fuzz": (PUBLIC | {"fuzz", "node", "uv", "cli", "agent", "tests/agent"}, None),
     "bench": (PUBLIC | {"common"}, None),
+    "bench/query.c": (PUBLIC | {"node"}, None),
     "bench/dns": (PUBLIC | {"agent"}, None),
     "tests/base": ({"base"} | PUBLIC, None),
     "tests/engine": ({"engine", "base"} | PUBLIC, None),

@@ -7,6 +7,8 @@
 
 #define BACKOFF_FIRST SELKIE_MS(200)
 #define BACKOFF_MAX SELKIE_MS(800)
+#define ANSWER_INTERVAL_US                                                                                             \
+    UINT64_C(250) /* between answers at the asker, on average: over ten times what each costs it */
 
 /* ---- Incoming queries ---- */
 
@@ -159,9 +161,20 @@ static void send_answer(selkie_node *node, struct incoming_query *query) {
                may_send_datagram(node, query)) {
         send_datagram(node, query);
     }
-    query->retransmit_at = node->now + query->backoff_us;
+    query->transmit_at = node->now + query->backoff_us;
     query->backoff_us = query->backoff_us < BACKOFF_MAX ? 2 * query->backoff_us : query->backoff_us;
-    node_lower_deadline(node, DEADLINE_QUERY, query->retransmit_at);
+    node_lower_deadline(node, DEADLINE_QUERY, query->transmit_at);
+}
+
+/* Half of the query's remaining time is left for retransmissions. */
+static uint64_t draw_delay(const selkie_node *node, const struct incoming_query *query) {
+    if (query->target_count <= ANSWERS_AT_ONCE || query->ends_at <= node->now) {
+        return 0;
+    }
+    uint64_t spread_us = (query->target_count - ANSWERS_AT_ONCE) * ANSWER_INTERVAL_US;
+    uint64_t limit_us = (query->ends_at - node->now) / 2, random;
+    node_random(node, &random, sizeof random);
+    return random % (1 + (spread_us < limit_us ? spread_us : limit_us));
 }
 
 int answers_send(selkie_node *node, struct incoming_query *query, const void *bytes, size_t size, unsigned flags) {
@@ -170,8 +183,21 @@ int answers_send(selkie_node *node, struct incoming_query *query, const void *by
         return SELKIE_NODE_E_NO_MEMORY;
     }
     query->backoff_us = BACKOFF_FIRST;
-    send_answer(node, query);
+    query->transmit_at = node->now + draw_delay(node, query);
+    if (query->transmit_at == node->now) {
+        send_answer(node, query);
+    } else {
+        node_lower_deadline(node, DEADLINE_QUERY, query->transmit_at);
+    }
     return 0;
+}
+
+void answers_flush(selkie_node *node) {
+    for (struct incoming_query *query = node->queries.incoming; query != NULL; query = query->next) {
+        if (query->answer != NULL && query->backoff_us == BACKOFF_FIRST) {
+            send_answer(node, query);
+        }
+    }
 }
 
 void answers_retransmit(selkie_node *node) {
@@ -181,10 +207,10 @@ void answers_retransmit(selkie_node *node) {
         next = query->next;
         if (query->ends_at <= node->now || (answer != NULL && answer->is_handled)) {
             answers_remove_query(node, query);
-        } else if (answer != NULL && query->retransmit_at <= node->now) {
+        } else if (answer != NULL && query->transmit_at <= node->now) {
             send_answer(node, query);
         } else {
-            node_lower_deadline(node, DEADLINE_QUERY, answer != NULL ? query->retransmit_at : query->ends_at);
+            node_lower_deadline(node, DEADLINE_QUERY, answer != NULL ? query->transmit_at : query->ends_at);
         }
     }
 }

@@ -2,7 +2,11 @@
  *
  * An answer is kept until the asker has it or the query times out. It normally travels in the channel for answers. If
  * the asker does not announce that channel in its member data, or that data has not arrived yet, the answer is sent as
- * a datagram and retransmitted until a receipt arrives. Sections 31 and 34 of docs/protocol.md have the formats. */
+ * a datagram and retransmitted until a receipt arrives. Sections 31 and 34 of docs/protocol.md have the formats.
+ *
+ * A query reaches all members within milliseconds. In a large cluster their answers would overflow the asker's socket
+ * buffer, and so would their retransmissions, whose timers all started together. So each answer waits for a random time,
+ * as in IGMP and mDNS. */
 #ifndef SELKIE_NODE_QUERIES_ANSWERS_H
 #define SELKIE_NODE_QUERIES_ANSWERS_H
 
@@ -10,6 +14,7 @@
 
 enum {
     INCOMING_QUERIES_MAX = 64,
+    ANSWERS_AT_ONCE = 128,           /* short answers that fill half of a socket's receive buffer on Linux */
     ANSWER_DATAGRAM_MAX = 1024,      /* bytes of an answer in a datagram, if max_datagram_size allows */
     ANSWER_HEAD_MAX = 1 + 1 + 8 + 24 /* the header before these bytes */
 };
@@ -21,9 +26,11 @@ struct incoming_query {
     struct incoming_query *next;
     uint64_t id, ends_at;
     struct selkie_inet asker;
-    struct message *answer;             /* NULL: not answered yet */
-    bool waits_for_reach;               /* queries/builtin/reach_query.h will supply the answer */
-    uint64_t retransmit_at, backoff_us; /* once answered: the retransmission timer, and its backoff */
+    uint32_t
+        target_count; /* how many members answer, as far as we know; only needs to be exact above ANSWERS_AT_ONCE */
+    struct message *answer;           /* NULL: not answered yet */
+    bool waits_for_reach;             /* queries/builtin/reach_query.h will supply the answer */
+    uint64_t transmit_at, backoff_us; /* once answered: the time of the next transmission, and the backoff after it */
 };
 
 /* Records an incoming query. Returns NULL if too many are open, or if out of memory. */
@@ -39,11 +46,14 @@ void answers_remove_query(selkie_node *node, struct incoming_query *query);
  * assume that it accepts only datagrams. */
 size_t answers_capacity(const selkie_node *node, const struct selkie_inet *asker, bool assume_datagram);
 
-/* Sends an answer, with these flags, to another member. Returns 0 or NO_MEMORY. */
+/* Sends an answer, with these flags, to another member, now or after its random delay. Returns 0 or NO_MEMORY. */
 int answers_send(selkie_node *node, struct incoming_query *query, const void *bytes, size_t size, unsigned flags);
 
 /* Retransmits unacknowledged answers, and removes queries that have timed out. */
 void answers_retransmit(selkie_node *node);
+
+/* Sends the answers that still wait for their random delay. */
+void answers_flush(selkie_node *node);
 
 /* The asker has acknowledged an answer that was sent as a datagram. */
 void answers_receive_receipt(selkie_node *node, uint64_t id);

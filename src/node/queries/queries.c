@@ -17,6 +17,8 @@
 
 #define LIFETIME_DEFAULT SELKIE_S(5)
 
+enum { SILENT_PER_MS = 256 }; /* silent members that are reported before the host's loop may do something else */
+
 /* ---- Outgoing queries ---- */
 
 struct query {
@@ -24,10 +26,11 @@ struct query {
     uint64_t id, ends_at;
     uint32_t count, pending; /* targets, and how many of them have not answered */
     uint32_t reported;       /* index of the next target to report as silent, unless it has answered */
+    uint32_t silent;         /* targets that were reported as silent */
     struct query_target {
         struct selkie_inet address;
         uint32_t slot; /* in ascending order */
-        bool answered;
+        bool answered; /* or was reported as silent */
     } targets[];
 };
 
@@ -198,7 +201,22 @@ static void remove_query(selkie_node *node, struct query *query) {
     node_release(node, query, allocation_size(query->count));
 }
 
+/* An answer that arrives between two batches counts, unless its sender has been reported. */
+static struct selkie_inet take_silent_target(selkie_node *node, struct query *query) {
+    struct query_target *target = &query->targets[query->reported++];
+    target->answered = true;
+    query->pending--;
+    if (++query->silent % SILENT_PER_MS == 0) {
+        query->ends_at = node->now + SELKIE_MS(1);
+        node_lower_deadline(node, DEADLINE_QUERY, query->ends_at);
+    }
+    return target->address;
+}
+
 bool queries_deliver(selkie_node *node) {
+    if (node_is_leaving(node)) { /* the program may exit soon */
+        answers_flush(node);
+    }
     struct received *received = intake_next_undelivered(node, FRAME_ANSWER);
     if (received != NULL) {
         receive_channel_answer(node, received);
@@ -218,7 +236,7 @@ bool queries_deliver(selkie_node *node) {
     }
     if (query->reported < query->count) {
         reply.kind = SELKIE_REPLY_SILENT;
-        reply.member = query->targets[query->reported++].address;
+        reply.member = take_silent_target(node, query);
     } else {
         remove_query(node, query);
     }
@@ -273,6 +291,13 @@ static void answer_builtin(selkie_node *node, const struct selkie_node_question 
     node_release(node, bytes, limit);
 }
 
+/* Reads the member list only if a filter may have reduced a large number. */
+static uint32_t count_targets(const selkie_node *node, const struct query_text *text) {
+    uint32_t members = selkie_active_count(node->engine) + 1;
+    bool has_filter = text->names[0] != '\0' || text->tags[0] != '\0';
+    return members > ANSWERS_AT_ONCE && has_filter ? list_targets(node, text, NULL) : members;
+}
+
 void queries_receive(selkie_node *node, const struct event_header *head, uint64_t ends_at) {
     struct query_text text;
     struct selkie_cursor cursor = {0};
@@ -285,6 +310,7 @@ void queries_receive(selkie_node *node, const struct event_header *head, uint64_
     if (question == NULL) {
         return;
     }
+    question->target_count = count_targets(node, &text);
     const struct selkie_node_question incoming = {.struct_size = sizeof incoming,
                                                   .query = text.id,
                                                   .name = text.name,

@@ -3,8 +3,10 @@
 
 #include "node/core/state.h"
 #include "node/earlier.h"
+#include "node/incast.h"
 #include "node/messages/outbox.h"
 #include "node/newcomer.h"
+#include "node/queries/answers.h"
 #include "node/transport/envelope.h"
 
 #include <setjmp.h>
@@ -317,6 +319,91 @@ static void a_new_member_gets_long_answers_once_its_data_has_arrived(void **stat
     }
 }
 
+/* ---- Large clusters ---- */
+
+enum { CROWD = 300, SPREAD_US = (CROWD + 1 - ANSWERS_AT_ONCE) * 250 };
+
+static struct incast incast;
+
+static void ask_with_small_buffer(bool spreads_answers) {
+    incast_init(&incast, CROWD, NULL, 1);
+    incast.crowd.buffer = 16;
+    incast.crowd.read_us = 100;
+    incast.spreads_answers = spreads_answers;
+    incast_query(&incast, SELKIE_MS(400));
+    incast_free(&incast);
+}
+
+/* Rules: P32.41 */
+static void many_answers_do_not_overflow_a_small_socket_buffer(void **state) {
+    (void)state;
+    ask_with_small_buffer(true);
+    assert_int_equal(incast.answers, CROWD + 1);
+    assert_in_range(incast.crowd.dropped, 0, CROWD / 20);
+    ask_with_small_buffer(false); /* shows that the buffer is too small otherwise */
+    assert_in_range(incast.silent, 1, CROWD);
+}
+
+static bool hub_holds_answer(uint64_t id) {
+    const struct incoming_query *query = incast.crowd.hub->queries.incoming;
+    assert_true(query != NULL && query->id == id && query->answer != NULL);
+    return query->answer->references == 1; /* otherwise an outbox has it, too */
+}
+
+/* The hub answers here, because it has the member list. Returns the longest delay of its answers. */
+static uint64_t longest_delay(const char *names, const char *tags, uint64_t timeout_us) {
+    static uint64_t id;
+    uint64_t longest_us = 0;
+    for (unsigned i = 0; i < 10; i++) {
+        uint64_t asked_at = incast.crowd.now;
+        incast_deliver(incast.crowd.hub, &incast.crowd.members[i].address, ++id, names, tags, timeout_us);
+        while (hub_holds_answer(id)) {
+            crowd_step(&incast.crowd);
+        }
+        longest_us = incast.crowd.now - asked_at > longest_us ? incast.crowd.now - asked_at : longest_us;
+    }
+    return longest_us;
+}
+
+/* Rules: P32.41 */
+static void an_answer_waits_only_if_many_members_answer(void **state) {
+    (void)state;
+    incast_init(&incast, CROWD, NULL, 2);
+    assert_int_equal(selkie_node_set_tag(incast.crowd.hub, "role", "cache"), 0);
+    assert_int_equal(selkie_node_set_tag(incast.crowd.hub, "rare", "yes"), 0);
+    assert_in_range(longest_delay("", "", SELKIE_S(5)), SPREAD_US / 2, SPREAD_US + SELKIE_MS(1));
+    assert_in_range(longest_delay("", "role=cache\0", SELKIE_S(5)), SPREAD_US / 2, SPREAD_US + SELKIE_MS(1));
+    assert_in_range(longest_delay("", "", SELKIE_MS(10)), 1, SELKIE_MS(5 + 1));
+    assert_int_equal(longest_delay("", "rare\0", SELKIE_S(5)), 0);
+    assert_int_equal(longest_delay("hub\0web-00001\0", "", SELKIE_S(5)), 0);
+
+    incast_deliver(incast.crowd.hub, &incast.crowd.members[0].address, UINT64_MAX, "", "", SELKIE_S(5));
+    assert_true(hub_holds_answer(UINT64_MAX));
+    assert_int_equal(selkie_node_leave(incast.crowd.hub, SELKIE_S(1)), 0);
+    assert_false(hub_holds_answer(UINT64_MAX));
+    incast_free(&incast);
+}
+
+/* Rules: P32.28 P32.42 */
+static void silent_members_are_reported_in_batches(void **state) {
+    (void)state;
+    const struct selkie_node_query query = {.struct_size = sizeof query, .name = "load", .timeout_us = SELKIE_MS(10)};
+    uint64_t id;
+    incast_init(&incast, CROWD, NULL, 3);
+    incast.crowd.buffer = 1; /* the hub receives next to nothing */
+    incast.crowd.read_us = 1000000;
+    assert_int_equal(selkie_node_send_query(incast.crowd.hub, &query, &id), 0);
+    while (incast.silent == 0) {
+        crowd_step(&incast.crowd);
+    }
+    assert_int_equal(incast.silent, 256);
+    assert_false(incast.has_ended);
+    crowd_run(&incast.crowd, SELKIE_MS(1));
+    assert_true(incast.has_ended);
+    assert_int_equal(incast.answers + incast.silent, CROWD + 1);
+    incast_free(&incast);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(answers_of_all_sizes_arrive_whole),
@@ -330,6 +417,9 @@ int main(void) {
         cmocka_unit_test(acknowledged_answers_free_their_slots),
         cmocka_unit_test(an_asker_without_a_channel_gets_a_truncated_answer),
         cmocka_unit_test(a_new_member_gets_long_answers_once_its_data_has_arrived),
+        cmocka_unit_test(many_answers_do_not_overflow_a_small_socket_buffer),
+        cmocka_unit_test(an_answer_waits_only_if_many_members_answer),
+        cmocka_unit_test(silent_members_are_reported_in_batches),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
