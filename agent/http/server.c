@@ -1,7 +1,6 @@
 #include "agent/http/server.h"
 
 #include "agent/http/connection.h"
-#include "agent/http/slices.h"
 
 enum {
     CONNECTIONS_MAX = 64, /* a further client takes the slot of an idle connection, or waits */
@@ -78,7 +77,8 @@ void http_server_stop(struct http_server *server) {
     server->has_stopped = true;
     acceptor_stop(&server->clients);
     uv_close((uv_handle_t *)&server->retry, NULL);
-    http_slices_stop(server);
-    uv_close((uv_handle_t *)&server->next_slice, NULL);
+    if (server->productions == NULL) { /* otherwise slices.c closes it, when it has refused them all */
+        uv_close((uv_handle_t *)&server->next_slice, NULL);
+    }
     for_each_connection(server, http_connection_stop);
 }

@@ -45,7 +45,9 @@ static void enqueue(struct http_server *server, struct http_production *producti
 static struct http_production *dequeue(struct http_server *server) {
     struct http_production *production = server->productions;
     server->productions = production->next;
-    if (server->productions == NULL) {
+    if (server->productions == NULL && server->has_stopped) {
+        uv_close((uv_handle_t *)&server->next_slice, NULL);
+    } else if (server->productions == NULL) {
         (void)uv_idle_stop(&server->next_slice);
     }
     return production;
@@ -89,11 +91,5 @@ void http_respond_in_slices(struct http_request *request, const char *type, stru
         enqueue(server, production);
     } else {
         run_slice(production);
-    }
-}
-
-void http_slices_stop(struct http_server *server) {
-    while (server->productions != NULL) {
-        finish_production(dequeue(server), stopping);
     }
 }

@@ -23,7 +23,4 @@ struct http_producer {
 /* Responds with status 200, or with 503 if memory runs out or the server stops first. `type` is a static string. */
 void http_respond_in_slices(struct http_request *request, const char *type, struct http_producer producer);
 
-/* For server.c: refuses the responses that are still being produced. */
-void http_slices_stop(struct http_server *server);
-
 #endif
