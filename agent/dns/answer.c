@@ -1,6 +1,7 @@
 #include "agent/dns/answer.h"
 
 #include "agent/dns/names.h"
+#include "agent/dns/selection.h"
 #include "base/fnv.h"
 
 #include <stdio.h>
@@ -42,8 +43,8 @@ static bool asks_for(const struct task *task, enum dns_type type) {
 
 /* Returns false if a record of this type with the same data was already added. */
 static bool is_new(struct task *task, enum dns_type type, const void *data, size_t size) {
-    uint64_t hash = fnv64_add(fnv64_add(FNV64_INIT, &type, sizeof type), data, size);
-    size_t at = (size_t)(hash >> 32) % SEEN;
+    uint64_t hash = fnv64_add(FNV64_INIT ^ (uint64_t)type << 8, data, size);
+    size_t at = (size_t)(hash * UINT64_C(0x9e3779b97f4a7c15) >> 48) % SEEN; /* FNV alone clusters adjacent addresses */
     while (task->seen[at] != 0 && task->seen[at] != hash) {
         at = (at + 1) % SEEN;
     }
@@ -76,7 +77,8 @@ static void add_address(struct task *task, enum dns_section section, size_t owne
 
 static void answer_address(struct task *task, const struct selkie_inet *address) {
     enum dns_type type = selkie_inet_is_v4(address) ? DNS_A : DNS_AAAA;
-    if (asks_for(task, type) && is_new(task, type, address->ip, sizeof address->ip)) {
+    size_t first = type == DNS_A ? IPV4_AT : 0;
+    if (asks_for(task, type) && is_new(task, type, address->ip + first, sizeof address->ip - first)) {
         add_address(task, DNS_ANSWER, DNS_QUESTION_AT, address);
     }
 }
@@ -248,6 +250,47 @@ static bool answer_hosts(struct task *task) {
     return true;
 }
 
+/* Resolvers ask for both A and AAAA. The empty one of the two responses must not visit all instances again. */
+static void drop_other_family(struct task *task) {
+    struct host_list *list = &task->responder->hosts;
+    uint16_t type = task->question->type;
+    if (type != DNS_A && type != DNS_AAAA) {
+        return;
+    }
+    size_t kept = 0;
+    for (size_t i = 0; i < list->count; i++) {
+        struct selkie_inet address = find_client_address(task, list->hosts[i].listing);
+        if (selkie_inet_is_v4(&address) == (type == DNS_A)) {
+            list->hosts[kept++] = list->hosts[i];
+        }
+    }
+    list->count = kept;
+}
+
+/* Returns false if the client gets no instance of the service, whatever type it asks for. */
+static bool answer_selected_hosts(struct task *task, struct directory_entry *entry) {
+    struct host_list *list = &task->responder->hosts;
+    const struct directory *directory = &task->responder->directory;
+    const struct selection_key key = {.tag = task->name.tag,
+                                      .space = task->answer.capacity - task->answer.size,
+                                      .at = task->client->at,
+                                      .type = task->question->type,
+                                      .is_client_local = task->client->is_local};
+    struct selection_outcome outcome;
+    if (selection_load(list, directory, entry, &key, &outcome)) {
+        task->is_partial = outcome.is_partial;
+        (void)add_hosts(task);
+        task->answer.is_cut = task->answer.is_cut || outcome.is_partial;
+        return outcome.has_instances;
+    }
+    hosts_list(list, directory, entry, task->name.tag);
+    outcome.has_instances = answer_hosts(task);
+    outcome.is_partial = task->is_partial;
+    drop_other_family(task);
+    selection_store(list, directory, entry, &key, outcome);
+    return outcome.has_instances;
+}
+
 /* ---- Queries ----
  *
  * These functions return the result that applies if they have added no record. */
@@ -282,9 +325,9 @@ static enum dns_result answer_instances(struct task *task, struct dns_reply *rep
     if (responder->is_joining || entry == NULL) {
         return responder->is_joining ? DNS_WAS_NOT_READY : DNS_WAS_MISSING;
     }
-    hosts_list(&responder->hosts, &responder->directory, entry, task->name.tag);
+    bool has_instances = answer_selected_hosts(task, entry);
     reply->failing = responder->hosts.all_fail ? entry : NULL;
-    return answer_hosts(task) ? DNS_WAS_EMPTY : responder->hosts.has_unchecked ? DNS_WAS_NOT_READY : DNS_WAS_MISSING;
+    return has_instances ? DNS_WAS_EMPTY : responder->hosts.has_unchecked ? DNS_WAS_NOT_READY : DNS_WAS_MISSING;
 }
 
 static enum dns_result answer_leader(struct task *task) {

@@ -49,7 +49,18 @@ static struct directory_entry *find_or_add_entry(struct directory *directory, co
     return entry;
 }
 
-static void link_listing(struct listing *listing) {
+static void free_entry(struct directory_entry *entry) {
+    for (size_t i = 0; entry->selections != NULL && i < ENTRY_SELECTIONS; i++) {
+        free(entry->selections[i]);
+    }
+    free(entry->selections);
+    free(entry->key);
+    free(entry->listings);
+    free(entry);
+}
+
+static void link_listing(struct directory *directory, struct listing *listing) {
+    directory->version++;
     struct directory_entry *entry = listing->entry;
     entry->listings = memory_for_one_more(entry->listings, entry->count, &entry->capacity, sizeof(struct listing *));
     listing->index = entry->count++;
@@ -59,14 +70,13 @@ static void link_listing(struct listing *listing) {
 static void unlink_listing(struct directory *directory, const struct listing *listing) {
     struct directory_entry *entry = listing->entry;
     SELKIE_ASSERT(entry->listings[listing->index] == listing);
+    directory->version++;
     struct listing *last = entry->listings[--entry->count];
     last->index = listing->index;
     entry->listings[last->index] = last;
     if (entry->count == 0) {
         (void)tdelete(entry, &directory->entries, compare_entries);
-        free(entry->key);
-        free(entry->listings);
-        free(entry);
+        free_entry(entry);
     }
 }
 
@@ -171,7 +181,7 @@ static void replace_listings(struct directory *directory, struct directory_membe
     member->listings = memory_resize(member->listings, member->count, sizeof *member->listings);
     member->capacity = member->count;
     for (size_t i = 0; i < member->count; i++) {
-        link_listing(&member->listings[i]);
+        link_listing(directory, &member->listings[i]);
     }
     free_listings(directory, old_listings, old_count);
 }

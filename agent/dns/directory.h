@@ -13,6 +13,7 @@ struct directory {
     uint64_t seed;         /* differs between agents, so that their ranks differ */
     void *entries;         /* struct directory_entry, by key */
     void *members;         /* struct directory_member, by address */
+    uint64_t version;      /* rises whenever a listing is added or removed */
     size_t routable_count; /* of the members whose address is not a loopback address */
 };
 
@@ -47,12 +48,15 @@ struct directory_member {
     uint64_t distance_expires_ms; /* when to recompute the distance */
 };
 
+enum { ENTRY_SELECTIONS = 32 };
+
 /* The listings that share a key. */
 struct directory_entry {
     char *key;
     struct listing **listings;
     size_t count, capacity;
-    uint64_t warned_at_ms; /* when the log last warned that all of them are failing; 0: never */
+    uint64_t warned_at_ms;         /* when the log last warned that all of them are failing; 0: never */
+    struct selection **selections; /* NULL, or ENTRY_SELECTIONS slots: the cache of selection.h */
 };
 
 /* Reads a member from the node. Returns false unless it is alive or suspect. */

@@ -142,7 +142,7 @@ static void sort(struct host_list *list) {
     for (size_t i = list->count; i > 1; i--) {
         swap(&list->hosts[i - 1], &list->hosts[random_below(list, i)]);
     }
-    for (unsigned distance = 0; distance < DISTANCES; distance++) {
+    for (unsigned distance = 0; distance < DISTANCES && sorted < list->count; distance++) {
         for (size_t i = sorted; i < list->count; i++) {
             if (list->hosts[i].distance == distance) {
                 swap(&list->hosts[i], &list->hosts[sorted++]);

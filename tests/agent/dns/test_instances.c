@@ -135,6 +135,86 @@ static void a_loopback_instance_is_only_for_its_own_machine(void **state) {
     assert_string_equal(addresses("7f000002.addr.selkie"), "NXDOMAIN");
 }
 
+/* ---- Large services, whose selections are cached ---- */
+
+enum { MANY = 40 };
+
+static struct selkie_node_member *many[MANY];
+
+/* Every tenth instance has the tag canary. */
+static void offer_many(void) {
+    for (unsigned i = 0; i < MANY; i++) {
+        char address[30];
+        snprintf(address, sizeof address, "10.0.1.%u:7946", 100 + i);
+        many[i] = add("", address, "");
+        offer(many[i], "web", "0.0.0.0:80", WITH(.health = SELKIE_HEALTH_PASSING, .tags = i % 10 == 0 ? "canary" : ""));
+    }
+}
+
+static void repeated_queries_of_different_kinds_get_their_own_answers(void **state) {
+    struct selkie_node_member *self = add("self", "10.0.0.1:7946", "");
+    (void)state;
+    self->is_self = true;
+    offer_many();
+    offer(self, "web", "127.0.0.4:80", PASSING);
+    offer(self, "web", "[fd00::1]:80", PASSING);
+    for (unsigned i = 0; i < 3; i++) {
+        ask_as(LOCAL, "web.service.selkie", A, 0);
+        assert_int_equal(count(" A "), 29);
+        assert_true((reply.bytes[2] & 2) != 0); /* truncated */
+        ask("web.service.selkie", A);
+        assert_int_equal(count(" A "), MANY + 1);
+        assert_true((reply.bytes[2] & 2) == 0);
+        ask_as(PRIVATE, "web.service.selkie", A, 8192);
+        assert_int_equal(count(" A "), MANY);
+        assert_string_equal(ask("web.service.selkie", AAAA), "NOERROR\nweb.service.selkie AAAA fd00::1\n");
+        ask("canary.web.service.selkie", A);
+        assert_int_equal(count(" A "), MANY / 10);
+        assert_string_equal(ask("canary.web.service.selkie", AAAA), "NOERROR\n" AUTHORITY);
+        assert_string_equal(ask("stable.web.service.selkie", A), "NXDOMAIN\n" AUTHORITY);
+        ask("web.service.selkie", SRV);
+        assert_int_equal(count(" SRV "), MANY + 2);
+        assert_int_equal(count("additional"), MANY + 2);
+        ask_as(LOCAL, "web.service.selkie", SRV, 0);
+        assert_int_equal(count("additional"), 0);
+    }
+}
+
+static void a_change_shows_in_the_next_answer_of_a_large_service(void **state) {
+    (void)state;
+    offer_many();
+    assert_non_null(strstr(ask("web.service.selkie", A), "10.0.1.105\n"));
+    offer(many[5], "web", "0.0.0.0:80", WITH(.health = SELKIE_HEALTH_FAILING));
+    assert_null(strstr(ask("web.service.selkie", A), "10.0.1.105\n"));
+    many[6]->status = SELKIE_MEMBER_FAILED;
+    directory_follow(&responder.directory, &many[6]->address);
+    assert_null(strstr(ask("web.service.selkie", A), "10.0.1.106\n"));
+    offer(add("new", "10.0.2.1:7946", ""), "web", "0.0.0.0:80", PASSING);
+    assert_non_null(strstr(ask("web.service.selkie", A), "10.0.2.1\n"));
+
+    many[7]->round_trip_us = SELKIE_MS(100);
+    ask("web.service.selkie", SRV);
+    assert_int_equal(count(" SRV 1 "), MANY - 1);
+    responder.hosts.now_ms += 1000;
+    ask("web.service.selkie", SRV);
+    assert_int_equal(count(" SRV 1 "), MANY - 2);
+}
+
+static void each_instance_of_a_truncated_answer_comes_first_equally_often(void **state) {
+    enum { FITTING = 29, EACH = 100, FIRST_ADDRESS_END = 12 + 24 + 16 };
+    unsigned firsts[256] = {0}, different = 0;
+    (void)state;
+    offer_many();
+    for (unsigned i = 0; i < FITTING * EACH; i++) {
+        ask_as(LOCAL, "web.service.selkie", A, 0);
+        different += firsts[reply.bytes[FIRST_ADDRESS_END - 1]]++ == 0;
+    }
+    assert_int_equal(different, FITTING);
+    for (unsigned i = 0; i < 256; i++) {
+        assert_true(firsts[i] == 0 || (firsts[i] > EACH * 6 / 10 && firsts[i] < EACH * 14 / 10));
+    }
+}
+
 /* ---- Leaders ---- */
 
 static const struct selkie_node_member *leader;
@@ -177,6 +257,9 @@ int main(void) {
         TEST(a_tag_selects_instances),
         TEST(the_states_of_all_instances_decide),
         TEST(a_loopback_instance_is_only_for_its_own_machine),
+        TEST(repeated_queries_of_different_kinds_get_their_own_answers),
+        TEST(a_change_shows_in_the_next_answer_of_a_large_service),
+        TEST(each_instance_of_a_truncated_answer_comes_first_equally_often),
         TEST(the_name_of_an_election_leads_to_the_leader_and_is_never_cached),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
