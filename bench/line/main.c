@@ -115,14 +115,17 @@ static double measure_detection(const struct flood_case *flood, unsigned senders
 }
 
 static void run_floods(void) {
-    printf("members senders RTT ms Mbit/s queue KB loss %%     MB/s  dropped %%  suspicions  failures\n");
+    printf("members senders RTT ms Mbit/s queue KB loss %%     MB/s  dropped %%  second half  suspicions  failures\n");
     for (const struct flood_case *at = floods; at < floods + sizeof floods / sizeof *floods; at++) {
         const struct line_load load = {.senders = at->senders, .is_for_all = at->senders == 1, .size = MESSAGE_SIZE};
         init_flood(at, 1);
-        const struct line_result result = line_stream(&load, SELKIE_S(at->seconds));
-        printf("%7u %7u %6g %6g %8u %6g %8.2f %10.1f %11u %9u\n", at->members, at->senders, at->rtt_ms, at->mbit,
-               at->queue_kb, at->loss_percent, result.mb_per_s, 100 * result.dropped, result.suspicions,
-               result.failures);
+        const struct line_result first = line_stream(&load, SELKIE_S(at->seconds) / 2);
+        const struct line_result second = line_stream(&load, SELKIE_S(at->seconds) / 2);
+        double dropped = (double)(first.dropped + second.dropped) / (double)(first.offered + second.offered);
+        printf("%7u %7u %6g %6g %8u %6g %8.2f %10.1f %12.1f %11u %9u\n", at->members, at->senders, at->rtt_ms, at->mbit,
+               at->queue_kb, at->loss_percent, (first.mb_per_s + second.mb_per_s) / 2, 100 * dropped,
+               100 * (double)second.dropped / (double)second.offered, first.suspicions + second.suspicions,
+               first.failures + second.failures);
         line_free();
     }
     printf("all know of a crash after %.1f s in the second flood, and after %.1f s without it\n",

@@ -89,6 +89,8 @@ static deadline_handler *handler_of(enum deadline deadline) {
         return wake_only;
     case DEADLINE_LEADER:
         return leader_run;
+    case DEADLINE_ACKS:
+        return messages_send_acks;
     case DEADLINE_MESSAGES:
         return messages_run;
     case DEADLINE_STORE:

@@ -1,4 +1,4 @@
-#include "common/line.h"
+#include "line.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -196,7 +196,8 @@ struct line_result line_stream(const struct line_load *load, uint64_t duration_u
         network_run(&line_network, SELKIE_MS(10));
     }
     line.result.mb_per_s = (double)line.received_bytes / (double)duration_us;
-    line.result.dropped = busiest->offered > 0 ? (double)busiest->dropped / (double)busiest->offered : 0;
+    line.result.offered = busiest->offered;
+    line.result.dropped = busiest->dropped;
     line.result.retransmits = count_retransmits(load) - retransmits;
     return line.result;
 }

@@ -3,7 +3,7 @@
 #ifndef LINE_H
 #define LINE_H
 
-#include "common/network.h"
+#include "network.h"
 
 struct line_options {
     unsigned members;
@@ -19,14 +19,14 @@ struct line_options {
 
 /* What happened in line_stream. */
 struct line_result {
-    double mb_per_s;       /* payload that all receivers got together */
-    double dropped;        /* the share of the datagrams that the busiest link dropped */
-    uint64_t overflowed;   /* datagrams that did not fit into a socket's buffer */
-    uint64_t datagrams;    /* of all members */
-    uint64_t retransmits;  /* segments */
-    unsigned suspicions;   /* of members that run, counted at each member that reports one */
-    unsigned failures;     /* likewise */
-    uint64_t detection_us; /* from line_crash until all members had reported the failure; 0: they have not */
+    double mb_per_s;           /* payload that all receivers got together */
+    uint64_t offered, dropped; /* datagrams at the busiest link */
+    uint64_t overflowed;       /* datagrams that did not fit into a socket's buffer */
+    uint64_t datagrams;        /* of all members */
+    uint64_t retransmits;      /* segments */
+    unsigned suspicions;       /* of members that run, counted at each member that reports one */
+    unsigned failures;         /* likewise */
+    uint64_t detection_us;     /* from line_crash until all members had reported the failure; 0: they have not */
 };
 
 /* Who sends to whom. */

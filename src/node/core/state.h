@@ -52,7 +52,8 @@ enum deadline {
     DEADLINE_REACH,         /* probe more members for selkie:reach */
     DEADLINE_ORDER,         /* publish queued events, or stop waiting for a missing one */
     DEADLINE_LEADER,        /* run the timers of the elections */
-    DEADLINE_MESSAGES,      /* send, retransmit and acknowledge segments */
+    DEADLINE_ACKS,          /* acknowledge segments */
+    DEADLINE_MESSAGES,      /* send and retransmit segments */
     DEADLINE_REQUESTS,      /* end overdue requests, and retry waiting requests and responses */
     DEADLINE_STORE,         /* store the snapshot, when the call ends */
     DEADLINE_COUNT

@@ -10,9 +10,16 @@
 #define GUESSED_RTT_MAX SELKIE_MS(333)
 #define GRANULARITY SELKIE_MS(1)    /* of timers */
 #define MAX_ACK_DELAY SELKIE_MS(25) /* on a busy machine */
+#define USUAL_ACK_DELAY SELKIE_MS(12)
 #define PTO_MAX SELKIE_S(1)
 
-enum { WINDOW_INITIAL = 10, WINDOW_MIN = 4, PTO_COUNT_TO_COLLAPSE = 2, DOUBLINGS_MAX = 10 };
+/* A receiver is expected to read its socket this often. Its buffer lasts for almost three times as long. Timers count
+ * milliseconds, so a sender could not pace at much shorter intervals anyway. */
+#define SHARE_US SELKIE_MS(2)
+
+#define CURVE_END_US SELKIE_S(60) /* CUBIC's curve is far above any window by then */
+
+enum { WINDOW_INITIAL = 10, WINDOW_MIN = 4, PTO_COUNT_TO_COLLAPSE = 2, BLIND_TIMEOUTS_MAX = 6, DOUBLINGS_MAX = 10 };
 
 static uint64_t max_u64(uint64_t a, uint64_t b) {
     return a > b ? a : b;
@@ -21,6 +28,8 @@ static uint64_t max_u64(uint64_t a, uint64_t b) {
 static uint64_t min_u64(uint64_t a, uint64_t b) {
     return a < b ? a : b;
 }
+
+/* ---- The RTT ---- */
 
 static void set_rtt(struct congestion *cc, uint64_t rtt_us) {
     cc->smoothed_rtt = (uint32_t)rtt_us;
@@ -39,65 +48,133 @@ void congestion_sample_rtt(struct congestion *cc, uint64_t sample_us) {
     if (sample_us > max_u64(timeout_us, PTO_MAX)) {
         return;
     }
+    cc->blind_timeouts = 0;
+    if (!cc->is_measured || cc->min_rtt == 0 || sample_us < cc->min_rtt) {
+        cc->min_rtt = (uint32_t)max_u64(sample_us, 1);
+    }
     if (!cc->is_measured) {
         cc->is_measured = true;
-        cc->min_rtt = (uint32_t)sample_us;
         set_rtt(cc, sample_us);
         return;
     }
-    cc->min_rtt = (uint32_t)min_u64(cc->min_rtt, sample_us);
     uint32_t sample = (uint32_t)min_u64(sample_us, timeout_us);
     uint32_t error = sample > cc->smoothed_rtt ? sample - cc->smoothed_rtt : cc->smoothed_rtt - sample;
     cc->rttvar = (3 * cc->rttvar + error) / 4;
     cc->smoothed_rtt = (7 * cc->smoothed_rtt + sample) / 8;
 }
 
-void congestion_on_ack(struct congestion *cc, uint32_t segments, bool is_cwnd_limited) {
-    cc->pto_count = 0;
-    if (!is_cwnd_limited) {
+/* ---- The receiver's share, and pacing ---- */
+
+/* The smoothed RTT would not do here: it includes the time in the socket's buffer, and so would grow with the limit. */
+static uint64_t share_limit(const struct congestion *cc) {
+    uint64_t limit = cc->share * max_u64(cc->min_rtt, SHARE_US) / SHARE_US;
+    return cc->share != 0 ? min_u64(limit, SEGMENTS_MAX) : SEGMENTS_MAX;
+}
+
+uint32_t congestion_limit(const struct congestion *cc) {
+    return (uint32_t)min_u64(cc->window, share_limit(cc));
+}
+
+/* A token bucket that holds one share. It fills faster than a window per RTT, so that the window can still grow
+ * (RFC 9002, section 7.7). */
+void congestion_on_send(struct congestion *cc, uint64_t now) {
+    uint64_t burst = cc->share != 0 ? cc->share : SHARE_MAX, limit = congestion_limit(cc);
+    if (limit <= burst) {
+        cc->paced_until = 0;
         return;
     }
-    if (cc->window < cc->ssthresh) {
-        cc->window += segments;
-    } else {
-        cc->acked += segments;
-        if (cc->acked >= cc->window) {
-            cc->acked -= cc->window;
-            cc->window++;
+    uint64_t gain_percent = cc->window < cc->ssthresh ? 200 : 125;
+    uint64_t interval_us = max_u64(UINT64_C(100) * cc->smoothed_rtt / (gain_percent * limit), SHARE_US / burst);
+    uint64_t full_since = now - min_u64(now, (burst - 1) * interval_us);
+    cc->paced_until = max_u64(cc->paced_until, full_since) + interval_us;
+}
+
+/* ---- The congestion window ---- */
+
+/* Returns by how many segments CUBIC's curve is above `window_max`: C * t^3, with C = 0.4 and t in seconds. */
+static int64_t cubic_offset(int64_t curve_us) {
+    int64_t ms = curve_us / 1000;
+    return ms * ms * ms / INT64_C(2500000000);
+}
+
+/* Many senders with small shares may also share a link. */
+static uint16_t minimum_window(const struct congestion *cc) {
+    return cc->share >= 2 && cc->share < WINDOW_MIN ? cc->share : WINDOW_MIN;
+}
+
+/* Sets the threshold to 70 % of the window, and starts the curve there. */
+static void reduce_threshold(struct congestion *cc, uint64_t now) {
+    cc->window_max = cc->window;
+    cc->ssthresh = (uint16_t)max_u64(cc->window * UINT64_C(7) / 10, minimum_window(cc));
+    cc->credit = 0;
+    cc->recovery_start = now;
+    cc->curve_us = 0;
+    for (int32_t step_us = 1 << 24; step_us >= 1000; step_us /= 2) { /* the cube root, by bisection */
+        if (cc->window_max + cubic_offset(cc->curve_us - step_us) >= cc->ssthresh) {
+            cc->curve_us -= step_us;
         }
     }
-    cc->window = cc->window < SEGMENTS_MAX ? cc->window : SEGMENTS_MAX;
+}
+
+/* Time on the curve passes with the acks, so it stands still while the window is not used. The minimum growth is twice
+ * that of RFC 9438, which gives about TCP's rate in bytes: a segment holds a fifth less than one of TCP. */
+static uint32_t avoid_congestion(struct congestion *cc, uint32_t segments) {
+    int64_t curve_us = cc->curve_us + (int64_t)cc->smoothed_rtt * segments / cc->window;
+    cc->curve_us = (int32_t)(curve_us < (int64_t)CURVE_END_US ? curve_us : (int64_t)CURVE_END_US);
+    int64_t gap = cc->window_max + cubic_offset((int64_t)cc->curve_us + cc->smoothed_rtt) - cc->window;
+    uint32_t growth_per_rtt = gap > 1 ? (uint32_t)min_u64((uint64_t)gap, cc->window / 2) : 1;
+    cc->credit += segments * growth_per_rtt;
+    uint32_t growth = cc->credit / cc->window;
+    cc->credit %= cc->window;
+    return growth;
+}
+
+void congestion_on_ack(struct congestion *cc, uint32_t segments, bool is_cwnd_limited) {
+    uint64_t max = share_limit(cc);
+    cc->pto_count = 0;
+    if (is_cwnd_limited && cc->window < max) {
+        uint32_t growth = cc->window < cc->ssthresh ? segments : avoid_congestion(cc, segments);
+        cc->window = (uint16_t)min_u64(cc->window + growth, max);
+    }
 }
 
 void congestion_on_loss(struct congestion *cc, uint64_t sent_at, uint64_t now) {
-    if (sent_at <= cc->recovery_start) {
-        return;
+    if (sent_at > cc->recovery_start) {
+        reduce_threshold(cc, now);
+        cc->window = cc->ssthresh;
     }
-    cc->window = (uint32_t)max_u64(cc->window / 2, WINDOW_MIN);
-    cc->ssthresh = cc->window;
-    cc->acked = 0;
-    cc->recovery_start = now;
 }
 
 /* Before the first sample, a timeout is no sign of congestion: the guess was too low, or the receiver was not ready. The
- * guess backs off instead of the timer, because the ack of a retransmission resets the timer and gives no sample. */
+ * guess backs off instead of the timer, because the ack of a retransmission resets the timer and gives no sample.
+ * The same helps when the RTT has grown so much that every segment is retransmitted before its ack arrives. */
 void congestion_on_timeout(struct congestion *cc, uint64_t now) {
     if (!cc->is_measured) {
-        set_rtt(cc, min_u64(max_u64(cc->smoothed_rtt + cc->smoothed_rtt / 2, INITIAL_RTT), GUESSED_RTT_MAX));
+        uint64_t guess_us = max_u64(cc->smoothed_rtt + (uint64_t)cc->smoothed_rtt / 2, INITIAL_RTT);
+        set_rtt(cc, min_u64(guess_us, max_u64(cc->smoothed_rtt, GUESSED_RTT_MAX)));
         cc->recovery_start = now;
-    } else if (++cc->pto_count == PTO_COUNT_TO_COLLAPSE) {
-        cc->ssthresh = (uint32_t)max_u64(cc->window / 2, WINDOW_MIN);
-        cc->window = WINDOW_MIN;
+        return;
+    }
+    cc->is_measured = ++cc->blind_timeouts < BLIND_TIMEOUTS_MAX;
+    if (++cc->pto_count == PTO_COUNT_TO_COLLAPSE) {
+        reduce_threshold(cc, now);
+        cc->window = minimum_window(cc);
+        cc->min_rtt = 0; /* the path may have changed */
     }
 }
+
+/* ---- Timeouts ---- */
 
 /* Reordering raises the RTT variance, and with it this delay. */
 uint64_t congestion_loss_delay(const struct congestion *cc) {
     return cc->smoothed_rtt + max_u64(max_u64(UINT64_C(4) * cc->rttvar, cc->smoothed_rtt / 8), GRANULARITY);
 }
 
+/* When losses have made the window small, a timeout is usually the only way to detect the next one, and a spurious
+ * timeout has little to destroy. So it need not allow for a busy receiver. */
 uint64_t congestion_probe_timeout(const struct congestion *cc) {
-    uint64_t first = cc->smoothed_rtt + max_u64(UINT64_C(4) * cc->rttvar, GRANULARITY) + MAX_ACK_DELAY;
+    uint64_t ack_delay_us = cc->window_max != 0 && cc->window < WINDOW_INITIAL ? USUAL_ACK_DELAY : MAX_ACK_DELAY;
+    uint64_t first = cc->smoothed_rtt + max_u64(UINT64_C(4) * cc->rttvar, GRANULARITY) + ack_delay_us;
     uint64_t backed_off = first << (cc->pto_count < DOUBLINGS_MAX ? cc->pto_count : DOUBLINGS_MAX);
     return backed_off < PTO_MAX ? backed_off : max_u64(first, PTO_MAX);
 }

@@ -1,7 +1,12 @@
-/* Congestion control and RTT estimation for one channel: the parts of RFC 9002 (QUIC's NewReno) that a cluster needs.
+/* Congestion control, pacing and RTT estimation for one channel: the parts of RFC 9002 (QUIC) and RFC 9438 (CUBIC) that
+ * a cluster needs.
  *
- * The congestion window counts segments. It doubles per RTT in slow start, then grows by one segment per RTT, and is
- * halved on loss. outbox.c detects losses and retransmits, pacer.c paces, and inbox.c does the flow control. */
+ * The congestion window counts segments. It doubles per RTT in slow start, and shrinks to 70 % on loss. Then it follows
+ * CUBIC's curve, and grows by at least one segment per RTT.
+ *
+ * The receiver grants a share of its socket's buffer (receive_window.h). The sender sends at most one share at once,
+ * and at most one in SHARE_US. So on a LAN one share is in flight and acks alone clock it out. On a longer path the
+ * window can grow with the bandwidth-delay product, and is paced. */
 #ifndef SELKIE_NODE_MESSAGES_CONGESTION_H
 #define SELKIE_NODE_MESSAGES_CONGESTION_H
 
@@ -9,15 +14,20 @@
 #include <stdint.h>
 
 struct congestion {
-    uint32_t window;         /* congestion window: the maximum number of segments in flight */
-    uint32_t ssthresh;       /* slow start threshold */
-    uint32_t acked;          /* segments acked since the window last grew, in congestion avoidance */
     uint64_t recovery_start; /* when the window was last reduced; losses of earlier segments are ignored */
+    uint64_t paced_until;    /* the next segment may be sent at this time */
     uint32_t smoothed_rtt;   /* microseconds */
     uint32_t rttvar;         /* mean deviation of the RTT, in microseconds */
-    uint32_t min_rtt;        /* the lowest sample; 0 before the first one */
+    uint32_t min_rtt;        /* the lowest sample; 0: none */
+    uint32_t credit;         /* in congestion avoidance: the window grows by a segment when this reaches the window */
+    int32_t curve_us;        /* the position on CUBIC's curve, t - K: negative until it is back at `window_max` */
+    uint16_t window;         /* congestion window */
+    uint16_t window_max;     /* before the last reduction */
+    uint16_t ssthresh;       /* slow start threshold */
+    uint8_t share;           /* 0: none, because no ack has arrived or the receiver has version 0.2 */
     bool is_measured;
-    unsigned pto_count; /* consecutive probe timeouts */
+    uint8_t blind_timeouts; /* probe timeouts since the last RTT sample */
+    unsigned pto_count;     /* consecutive probe timeouts */
 };
 
 /* `round_trip_us` is the RTT of the engine's probes, or 0 if it is not known. */
@@ -25,6 +35,12 @@ void congestion_init(struct congestion *cc, uint64_t round_trip_us);
 
 /* Updates the RTT estimate. */
 void congestion_sample_rtt(struct congestion *cc, uint64_t sample_us);
+
+/* Returns how many segments may be in flight. */
+uint32_t congestion_limit(const struct congestion *cc);
+
+/* A segment is being sent. Advances `paced_until`. */
+void congestion_on_send(struct congestion *cc, uint64_t now);
 
 /* New segments were acked. The window grows only if it was what limited the sender. */
 void congestion_on_ack(struct congestion *cc, uint32_t segments, bool is_cwnd_limited);

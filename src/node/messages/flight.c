@@ -75,6 +75,7 @@ static void mark_acked(struct flight *flight, uint64_t number, uint64_t echo_bef
     flight->lost -= segment->state == SEGMENT_LOST;
     segment->state = SEGMENT_ACKED;
     newly->count++;
+    newly->bytes += segment->size;
     if (is_after_newest_acked(flight, number) && (!segment->is_retransmit || segment->sent_at <= echo_before)) {
         flight->newest_acked = number;
         flight->newest_sent_at = segment->sent_at;
@@ -93,7 +94,9 @@ struct newly_acked flight_apply_ack(struct flight *flight, const struct ack *ack
         mark_acked(flight, ++flight->acked, echo_before, &newly);
     }
     for (unsigned i = 0; i < SEGMENTS_MAX && flight->acked + 1 + i <= flight->sent; i++) {
-        if (wire_ack_has(ack, i)) {
+        if (ack->sack[i / 8] == 0) {
+            i += 7; /* most acks have no bits at all */
+        } else if (wire_ack_has(ack, i)) {
             mark_acked(flight, flight->acked + 1 + i, echo_before, &newly);
         }
     }
@@ -101,7 +104,8 @@ struct newly_acked flight_apply_ack(struct flight *flight, const struct ack *ack
 }
 
 /* A segment is lost if a later segment was acked and the loss delay has passed (RFC 9002, section 6.1.2). */
-void flight_detect_losses(struct flight *flight, struct congestion *cc, uint64_t now) {
+struct newly_lost flight_detect_losses(struct flight *flight, const struct congestion *cc, uint64_t now) {
+    struct newly_lost newly = {0};
     uint64_t after = congestion_loss_delay(cc);
     flight->loss_time = NEVER;
     for (uint64_t number = flight->acked + 1; number <= flight->sent; number++) {
@@ -117,9 +121,11 @@ void flight_detect_losses(struct flight *flight, struct congestion *cc, uint64_t
             segment->state = SEGMENT_LOST;
             flight->in_flight--;
             flight->lost++;
-            congestion_on_loss(cc, segment->sent_at, now);
+            newly.count++;
+            newly.sent_at = segment->sent_at > newly.sent_at ? segment->sent_at : newly.sent_at;
         } else if (segment->sent_at + after < flight->loss_time) {
             flight->loss_time = segment->sent_at + after;
         }
     }
+    return newly;
 }

@@ -33,8 +33,14 @@ struct flight {
 /* The segments that an ack is the first to acknowledge. */
 struct newly_acked {
     uint32_t count;
+    uint32_t bytes;     /* of their contents */
     uint64_t sent_at;   /* when the newest of them was sent */
     bool is_retransmit; /* then the ack is ambiguous, and gives no RTT sample */
+};
+
+struct newly_lost {
+    uint32_t count;
+    uint64_t sent_at; /* when the newest of them was sent */
 };
 
 static inline struct segment *flight_at(const struct flight *flight, uint64_t number) {
@@ -60,7 +66,7 @@ struct segment *flight_retransmit(struct flight *flight, uint64_t number, uint64
 struct newly_acked flight_apply_ack(struct flight *flight, const struct ack *ack, const struct congestion *cc,
                                     uint64_t now);
 
-/* Marks the segments that are overdue as lost, reports them to the congestion control, and sets `loss_time`. */
-void flight_detect_losses(struct flight *flight, struct congestion *cc, uint64_t now);
+/* Marks the segments that are overdue as lost, and sets `loss_time`. */
+struct newly_lost flight_detect_losses(struct flight *flight, const struct congestion *cc, uint64_t now);
 
 #endif

@@ -6,21 +6,18 @@
 #include "node/core/state.h"
 #include "node/members/tags.h"
 #include "node/messages/outcome.h"
-#include "node/messages/wire.h"
+#include "node/messages/receive_window.h"
 #include "node/transport/envelope.h"
 
-#define ACK_DELAY SELKIE_MS(10) /* an ack is delayed by this time, or until ACK_EVERY segments have arrived */
+#define ACK_DELAY SELKIE_MS(10) /* of the ack for a single segment */
 #define STALE_US SELKIE_S(60)   /* how long datagrams of a former process may be on the network */
 #define RECEIPT_OVERDUE_US SELKIE_S(2)
-#define ROUND_US SELKIE_MS(100)
-#define RTT_STEP_US SELKIE_MS(20)
 
 enum {
-    ACK_EVERY = 2,
-    SOCKET_SEGMENTS = 32,    /* these fill half of a socket's receive buffer on Linux */
-    CLOSED_MAX = 4,          /* former channels of a sender without epochs, whose segments may still be in flight */
-    CAPACITY_FIRST = 1024,   /* bytes of a message */
-    SEGMENTS_TO_FINISH = 192 /* the largest message in the smallest datagrams */
+    ACK_EVERY = 2,              /* segments: then the ack waits only for the datagrams that are already in the socket */
+    ACK_LATEST = SHARE_MAX / 2, /* and then not even for those, so that the sender works while we do */
+    CLOSED_MAX = 4,             /* former channels of a sender without epochs, whose segments may still be in flight */
+    CAPACITY_FIRST = 1024       /* bytes of a message */
 };
 
 /* An out-of-order segment, or a segment that is waiting for memory. */
@@ -55,7 +52,7 @@ struct inbox {
     uint64_t handled;              /* messages */
     uint64_t rejected;             /* as in struct ack, until the sender's receipt arrives */
     uint64_t counted_at;           /* when `handled` last grew */
-    bool knows_rejections;         /* the sender does; version 0.2 does not */
+    bool is_version_0_2;           /* the sender knows neither rejections nor shares */
     uint32_t unacked;              /* segments since the last ack */
     uint64_t received_at;          /* when the last new segment arrived */
     uint64_t round;                /* the last interval in which it sent segments */
@@ -158,38 +155,7 @@ static enum progress process_bytes(selkie_node *node, struct inbox *inbox, const
     return PROCESSED;
 }
 
-/* ---- Acks and flow control ---- */
-
-static void count_sender(struct messages *messages, struct inbox *inbox, uint64_t now) {
-    uint64_t round = now / ROUND_US;
-    if (round != messages->round) {
-        messages->senders_before = round == messages->round + 1 ? messages->senders : 0;
-        messages->senders = 0;
-        messages->round = round;
-    }
-    messages->senders += inbox->round != round;
-    inbox->round = round;
-}
-
-/* Senders share our socket's receive buffer. Otherwise they would crowd out the acks of the engine's probes while this
- * process waits for the CPU. A distant sender gets more, because most of its segments are still in the network. */
-static size_t socket_share(const selkie_node *node, const struct inbox *inbox) {
-    const struct messages *messages = &node->messages;
-    uint32_t senders = messages->senders > messages->senders_before ? messages->senders : messages->senders_before;
-    size_t segments = SOCKET_SEGMENTS * (1 + rtt_of(node, inbox->slot) / RTT_STEP_US);
-    size_t share = senders > 0 ? segments / senders : segments;
-    return share > ACK_EVERY ? share : ACK_EVERY;
-}
-
-static uint16_t receive_window(const selkie_node *node, const struct inbox *inbox) {
-    size_t max = node->messages.incoming_max, bytes = node->messages.intakes[inbox->kind].bytes;
-    size_t window = bytes < max ? (max - bytes) / PAYLOAD_MAX + 1 : 0;
-    size_t min = inbox->unfinished != NULL ? SEGMENTS_TO_FINISH : 0;
-    size_t share = socket_share(node, inbox);
-    window = window > min ? window : min;
-    window = window < share ? window : share;
-    return (uint16_t)(window < SEGMENTS_MAX ? window : SEGMENTS_MAX);
-}
+/* ---- Acks ---- */
 
 static void transmit_ack(selkie_node *node, const struct inbox *inbox, const struct ack *ack) {
     unsigned char payload[PAYLOAD_MAX];
@@ -207,7 +173,12 @@ static void send_ack(selkie_node *node, struct inbox *inbox) {
                       .is_leaving = node_is_leaving(node),
                       .handled = inbox->handled,
                       .rejected = inbox->rejected,
-                      .window = receive_window(node, inbox)};
+                      .window = receive_window_size(node, inbox->kind, inbox->unfinished != NULL)};
+    if (inbox->is_version_0_2) {
+        ack.window = receive_window_without_share(node, inbox->slot, ack.window);
+    } else {
+        ack.share = receive_window_share(node);
+    }
     uint64_t delay_us = node->now - inbox->received_at;
     inbox->ack_at = NEVER;
     inbox->unacked = 0;
@@ -229,7 +200,7 @@ static void schedule_ack(selkie_node *node, struct inbox *inbox, uint64_t delay_
     struct messages *messages = &node->messages;
     uint64_t at = node->now + delay_us;
     inbox->ack_at = at < inbox->ack_at ? at : inbox->ack_at;
-    node_lower_deadline(node, DEADLINE_MESSAGES, inbox->ack_at);
+    node_lower_deadline(node, DEADLINE_ACKS, inbox->ack_at);
     if (!inbox->is_delayed) {
         inbox->is_delayed = true;
         inbox->next_delayed = messages->delayed_acks;
@@ -248,7 +219,7 @@ void inbox_ack_all(selkie_node *node, bool at_once) {
             inbox->is_delayed = false;
             *at = inbox->next_delayed;
         } else {
-            node_lower_deadline(node, DEADLINE_MESSAGES, inbox->ack_at);
+            node_lower_deadline(node, DEADLINE_ACKS, inbox->ack_at);
             at = &inbox->next_delayed;
         }
     }
@@ -319,7 +290,7 @@ static void open_channel(selkie_node *node, struct inbox *inbox, const struct se
     inbox->own_generation = selkie_inet_generation(node_self(node));
     inbox->hash = wire_hash_init(node_self(node));
     inbox->up_to = inbox->handled = inbox->rejected = 0;
-    inbox->knows_rejections = head->has_epoch;
+    inbox->is_version_0_2 = !head->has_epoch;
     inbox->processed = inbox->head_size = inbox->unacked = 0;
     if (inbox->kind == CHANNEL_MESSAGES && !messages->has_received) {
         messages->has_received = true;
@@ -479,10 +450,10 @@ static void receive_segment(selkie_node *node, struct inbox *inbox, const struct
     }
     if (progress == INVALID) {
         reset_channel(node, inbox);
-    } else if (++inbox->unacked >= ACK_EVERY || !is_next || has_gap) {
+    } else if (++inbox->unacked >= ACK_LATEST) {
         send_ack(node, inbox);
     } else {
-        schedule_ack(node, inbox, ACK_DELAY);
+        schedule_ack(node, inbox, inbox->unacked >= ACK_EVERY || !is_next || has_gap ? 0 : ACK_DELAY);
     }
     inbox_reclaim(node, inbox->kind);
 }
@@ -553,7 +524,7 @@ static void remove_handled(selkie_node *node, struct inbox *inbox) {
         inbox->first = received->next_in_inbox;
         inbox->handled++;
         inbox->counted_at = node->now;
-        inbox->rejected = inbox->rejected << 1 | (received->is_rejected && inbox->knows_rejections);
+        inbox->rejected = inbox->rejected << 1 | (received->is_rejected && !inbox->is_version_0_2);
         intake_remove(node, received);
     }
 }
@@ -613,7 +584,7 @@ void inbox_receive(selkie_node *node, const unsigned char *payload, size_t size)
     if (inbox == NULL || !accept_sender(node, inbox, &head.sender)) {
         return;
     }
-    count_sender(&node->messages, inbox, node->now);
+    receive_window_count_sender(node, &inbox->round);
     if (!find_channel(node, inbox, &head)) {
         return;
     }

@@ -295,8 +295,11 @@ void messages_notify(selkie_node *node, const struct selkie_notification *notifi
 
 void messages_run(selkie_node *node) {
     outbox_run_all(node);
-    inbox_ack_all(node, false);
     inbox_reclaim(node, CHANNEL_MESSAGES);
+}
+
+void messages_send_acks(selkie_node *node) {
+    inbox_ack_all(node, false);
 }
 
 /* ---- Moving and leaving ---- */

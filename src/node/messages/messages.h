@@ -32,8 +32,11 @@ void messages_receive_ack(selkie_node *node, const struct selkie_inet *from, con
 /* Handles a notification of the engine. */
 void messages_notify(selkie_node *node, const struct selkie_notification *notification);
 
-/* Timer: retransmissions, pacing and delayed acks. */
+/* Timer: retransmissions and pacing. */
 void messages_run(selkie_node *node);
+
+/* Timer: delayed acks. It is due after most batches of datagrams, and must not have to visit every outbox. */
+void messages_send_acks(selkie_node *node);
 
 /* This node has changed its address, so its receivers see a new sender. */
 void messages_moved(selkie_node *node);

@@ -10,6 +10,8 @@
 #define LEFT_US SELKIE_MS(100) /* wait for the last acks of a member that left */
 #define RENAME_US SELKIE_S(10) /* how long the update that a member has restarted may take */
 
+enum { COALESCE_FROM = 3 }; /* segments in flight */
+
 /* An asker controls how large the segment table gets, so a table that has grown is charged to the limit for answers. */
 static size_t table_cost(const struct outbox *outbox) {
     return outbox->kind == CHANNEL_ANSWERS && outbox->flight.capacity > FLIGHT_CAPACITY_FIRST
@@ -64,7 +66,7 @@ static void begin_channel(selkie_node *node, struct outbox *outbox) {
     outbox->hash_sent = wire_hash_init(&outbox->to);
     flight_restart(&outbox->flight);
     outbox->handled = outbox->unsent_from = 0;
-    outbox->peer_window = SEGMENTS_MAX;
+    outbox->peer_window = SEGMENTS_MAX_0_2;
     outbox->closes_at = NEVER;
     outbox->active_at = node->now;
     stall_restart(&outbox->stall, node->now);
@@ -233,6 +235,7 @@ static void send_new(selkie_node *node, struct outbox *outbox) {
     copy_stream(&writer, &outbox->unsent, &outbox->unsent_from);
     segment->size = (uint16_t)(writer.next - contents);
     outbox->hash_sent = wire_hash(segment->before, contents, segment->size);
+    throttle_on_send(&node->messages.pacer.throttle, segment->size, node->now);
     transmit(node, outbox, payload, &writer);
 }
 
@@ -246,6 +249,7 @@ static void retransmit(selkie_node *node, struct outbox *outbox, uint64_t number
     copy_stream(&writer, &delivery, &from);
     SELKIE_ASSERT(writer.left == 0);
     node->stats.message_parts_repeated++;
+    throttle_on_send(&node->messages.pacer.throttle, segment->size, node->now);
     transmit(node, outbox, payload, &writer);
 }
 
@@ -288,13 +292,30 @@ static void arm_timer(selkie_node *node, const struct outbox *outbox) {
     node_lower_deadline(node, DEADLINE_MESSAGES, due > soon ? due : soon);
 }
 
+/* Returns true if congestion control and pacing let the outbox send a segment now, and then counts the segment. */
+static bool admit_segment(selkie_node *node, struct outbox *outbox) {
+    struct congestion *cc = &outbox->congestion;
+    if (outbox->flight.in_flight >= congestion_limit(cc)) {
+        return false;
+    }
+    if (cc->paced_until > node->now) {
+        node_lower_deadline(node, DEADLINE_MESSAGES, cc->paced_until);
+        return false;
+    }
+    if (!pacer_consume(node)) {
+        return false;
+    }
+    congestion_on_send(cc, node->now);
+    return true;
+}
+
 static void retransmit_lost(selkie_node *node, struct outbox *outbox) {
     for (uint64_t number = outbox->flight.acked + 1; outbox->flight.lost > 0 && number <= outbox->flight.sent;
          number++) {
         if (flight_at(&outbox->flight, number)->state != SEGMENT_LOST) {
             continue;
         }
-        if (outbox->flight.in_flight >= outbox->congestion.window || !pacer_consume(node)) {
+        if (!admit_segment(node, outbox)) {
             return;
         }
         retransmit(node, outbox, number);
@@ -318,11 +339,10 @@ static void send_segments(selkie_node *node, struct outbox *outbox) {
     open_if_ready(node, outbox);
     if (outbox->state == OUTBOX_OPEN) {
         retransmit_lost(node, outbox);
-        while (may_send_new(outbox) && outbox->flight.in_flight < outbox->congestion.window &&
-               reserve_segment(node, outbox) && pacer_consume(node)) {
+        while (may_send_new(outbox) && reserve_segment(node, outbox) && admit_segment(node, outbox)) {
             send_new(node, outbox);
         }
-        outbox->is_cwnd_limited = outbox->flight.in_flight >= outbox->congestion.window;
+        outbox->is_cwnd_limited = outbox->unsent != NULL && 2 * outbox->flight.in_flight >= outbox->congestion.window;
     }
     SELKIE_ASSERT(outbox->flight.acked <= outbox->flight.sent &&
                   outbox->flight.in_flight + outbox->flight.lost <= outbox->flight.sent - outbox->flight.acked);
@@ -340,6 +360,8 @@ bool outbox_has_capacity(const selkie_node *node, const struct outbox *outbox, s
     return outbox->queue.first == NULL || outbox->queue.bytes + cost <= messages->outgoing_max;
 }
 
+/* In a stream, a message waits for the next turn of the host's loop, or for an ack if the window is full. So the messages
+ * of one turn share segments. */
 void outbox_push(selkie_node *node, struct outbox *outbox, struct delivery *delivery) {
     if (outbox->queue.first == NULL) {
         stall_restart(&outbox->stall, node->now);
@@ -349,7 +371,11 @@ void outbox_push(selkie_node *node, struct outbox *outbox, struct delivery *deli
         outbox->unsent = delivery;
         outbox->unsent_from = 0;
     }
-    send_segments(node, outbox);
+    if (outbox->flight.in_flight < COALESCE_FROM) {
+        send_segments(node, outbox);
+    } else if (outbox->flight.in_flight < congestion_limit(&outbox->congestion)) {
+        node_lower_deadline(node, DEADLINE_MESSAGES, node->now);
+    }
 }
 
 int outbox_add(selkie_node *node, struct outbox *outbox, struct message *message) {
@@ -376,6 +402,21 @@ void outbox_offer(selkie_node *node, struct outbox *outbox, struct delivery *del
 }
 
 /* ---- Acks ---- */
+
+/* Only a channel with a backlog can be part of a flood. Before its first RTT sample, the receiver may not be ready. */
+static void report_to_throttle(selkie_node *node, const struct outbox *outbox, struct newly_lost lost) {
+    if (outbox->unsent != NULL && outbox->congestion.is_measured) {
+        throttle_on_loss(&node->messages.pacer.throttle, outbox->slot, lost.count, lost.sent_at, node->now);
+    }
+}
+
+static void detect_losses(selkie_node *node, struct outbox *outbox) {
+    struct newly_lost lost = flight_detect_losses(&outbox->flight, &outbox->congestion, node->now);
+    if (lost.count > 0) {
+        congestion_on_loss(&outbox->congestion, lost.sent_at, node->now);
+        report_to_throttle(node, outbox, lost);
+    }
+}
 
 /* Returns the hash of the channel after this segment. */
 static uint32_t hash_after(const struct outbox *outbox, uint64_t number) {
@@ -404,7 +445,7 @@ static void free_handled(selkie_node *node, struct outbox *outbox, const struct 
         }
     }
     report_missed_if_due(node, outbox);
-    if (outbox->queue.first == NULL && table_cost(outbox) > 0) {
+    if (outbox->queue.first == NULL && outbox->flight.capacity > FLIGHT_CAPACITY_FIRST) {
         SELKIE_ASSERT(outbox->flight.acked == outbox->flight.sent);
         free_table(node, outbox);
     }
@@ -479,6 +520,7 @@ void outbox_receive_ack(selkie_node *node, const unsigned char *payload, size_t 
         receive_reset(node, outbox, true);
         return;
     }
+    outbox->congestion.share = ack.share < SHARE_MAX ? ack.share : SHARE_MAX;
     bool has_advanced = ack.up_to > outbox->flight.acked;
     struct newly_acked newly = flight_apply_ack(&outbox->flight, &ack, &outbox->congestion, node->now);
     uint64_t rtt_us = node->now - newly.sent_at;
@@ -487,6 +529,7 @@ void outbox_receive_ack(selkie_node *node, const unsigned char *payload, size_t 
     }
     if (newly.count > 0) {
         congestion_on_ack(&outbox->congestion, newly.count, outbox->is_cwnd_limited);
+        throttle_on_ack(&node->messages.pacer.throttle, newly.count, newly.bytes, newly.sent_at, node->now);
     }
     free_handled(node, outbox, &ack);
     if (ack.rejected != 0) {
@@ -494,7 +537,7 @@ void outbox_receive_ack(selkie_node *node, const unsigned char *payload, size_t 
     }
     outbox->peer_window = ack.window;
     note_ack(node, outbox, has_advanced);
-    flight_detect_losses(&outbox->flight, &outbox->congestion, node->now);
+    detect_losses(node, outbox);
     send_segments(node, outbox);
     if (ack.is_leaving && node_is_leaving(node)) {
         skip_leaving_member(node, outbox);
@@ -515,6 +558,7 @@ static void on_probe_timeout(selkie_node *node, struct outbox *outbox) {
     while (flight_at(&outbox->flight, number)->state == SEGMENT_ACKED) {
         number++;
     }
+    report_to_throttle(node, outbox, (struct newly_lost){1, flight_at(&outbox->flight, number)->sent_at});
     congestion_on_timeout(&outbox->congestion, node->now);
     retransmit(node, outbox, number);
     if (stall_wants_probe(&outbox->stall)) {
@@ -556,7 +600,10 @@ static void run_timers(selkie_node *node, struct outbox *outbox) {
         return;
     }
     if (outbox->flight.loss_time <= node->now) {
-        flight_detect_losses(&outbox->flight, &outbox->congestion, node->now);
+        detect_losses(node, outbox);
+    }
+    if (outbox->flight.in_flight == 0) { /* if it has only waited for its turn, it needs no probe */
+        send_segments(node, outbox);
     }
     bool awaits_ack = outbox->state == OUTBOX_OPEN && outbox->queue.first != NULL;
     if (awaits_ack && (outbox->flight.in_flight > 0 || outbox->flight.lost == 0) &&
@@ -570,6 +617,7 @@ static void run_timers(selkie_node *node, struct outbox *outbox) {
 void outbox_run_all(selkie_node *node) {
     struct messages *messages = &node->messages;
     const struct outbox *last = messages->outboxes_end;
+    pacer_begin_round(node);
     for (bool more = true; more && messages->outboxes != NULL && pacer_allows(node);) {
         struct outbox *outbox = messages->outboxes;
         more = outbox != last;

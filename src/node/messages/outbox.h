@@ -44,7 +44,7 @@ struct outbox {
 
     struct congestion congestion;
     uint64_t active_at;   /* time of the last transmission */
-    bool is_cwnd_limited; /* the congestion window is full */
+    bool is_cwnd_limited; /* segments wait, and most of the congestion window is in use */
 
     struct stall stall;
     uint64_t closes_at; /* when REFUSED or CLOSING ends */

@@ -4,20 +4,30 @@
 
 enum { PACING_BURST = 64 }; /* segments per interval */
 
+void pacer_begin_round(selkie_node *node) {
+    node->messages.pacer.has_queue = false;
+}
+
 bool pacer_allows(selkie_node *node) {
-    struct messages *messages = &node->messages;
-    if (node->now - messages->burst_began >= PACING_US) {
-        messages->burst_began = node->now;
-        messages->burst_left = PACING_BURST;
+    struct pacer *pacer = &node->messages.pacer;
+    uint64_t ready_at = throttle_ready_at(&pacer->throttle);
+    if (pacer->has_queue || ready_at > node->now) {
+        pacer->has_queue = true;
+        node_lower_deadline(node, DEADLINE_MESSAGES, ready_at > node->now ? ready_at : node->now);
+        return false;
     }
-    if (messages->burst_left == 0) {
-        node_lower_deadline(node, DEADLINE_MESSAGES, messages->burst_began + PACING_US);
+    if (node->now - pacer->burst_began >= PACING_US) {
+        pacer->burst_began = node->now;
+        pacer->burst_left = PACING_BURST;
     }
-    return messages->burst_left > 0;
+    if (pacer->burst_left == 0) {
+        node_lower_deadline(node, DEADLINE_MESSAGES, pacer->burst_began + PACING_US);
+    }
+    return pacer->burst_left > 0;
 }
 
 bool pacer_consume(selkie_node *node) {
     bool is_allowed = pacer_allows(node);
-    node->messages.burst_left -= is_allowed;
+    node->messages.pacer.burst_left -= is_allowed;
     return is_allowed;
 }

@@ -1,13 +1,25 @@
-/* Pacing: limits how many segments all outboxes together send per interval. Otherwise messages would fill the buffers
- * of the kernel and the network, which the engine's probes need too. */
+/* Limits what all outboxes send together: a fixed number of segments per interval, and the rate of throttle.h. Otherwise
+ * messages would fill the buffers of the kernel and the network, which the engine's probes need too. */
 #ifndef SELKIE_NODE_MESSAGES_PACER_H
 #define SELKIE_NODE_MESSAGES_PACER_H
 
 #include "selkie/node.h"
 
+#include "node/messages/throttle.h"
+
 #define PACING_US SELKIE_MS(1)
 
-/* Returns true if a segment may be sent now. Otherwise sets the timer for the next interval. */
+struct pacer {
+    uint64_t burst_began; /* the current interval, and its remaining segments */
+    uint32_t burst_left;
+    bool has_queue; /* the throttle has refused an outbox. Until the timer fires, no other one may overtake it */
+    struct throttle throttle;
+};
+
+/* The timer has fired, and the outboxes are served in turn. */
+void pacer_begin_round(selkie_node *node);
+
+/* Returns true if a segment may be sent now. Otherwise sets the timer. */
 bool pacer_allows(selkie_node *node);
 
 /* Like pacer_allows, and counts the segment. */

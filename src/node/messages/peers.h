@@ -2,6 +2,7 @@
 #ifndef SELKIE_NODE_MESSAGES_PEERS_H
 #define SELKIE_NODE_MESSAGES_PEERS_H
 
+#include "node/messages/pacer.h"
 #include "node/messages/route_table.h"
 #include "node/messages/wire.h"
 
@@ -24,8 +25,7 @@ struct messages {
     size_t queued[FRAME_ANSWER + 1];        /* frames in all outboxes, by kind */
     uint64_t lost_count;                    /* messages, requests and responses: selkie_node_undelivered */
     struct delivery_queue early;            /* messages to owners and to all, until this node has joined */
-    uint64_t burst_began;                   /* pacing: the current interval, and its remaining segments */
-    uint32_t burst_left;
+    struct pacer pacer;
 
     /* To the owners of keys: routes.h. */
     struct routes routes;

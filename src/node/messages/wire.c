@@ -5,7 +5,7 @@
 #include "node/core/codec.h"
 #include "node/transport/envelope.h"
 
-enum { ACK_RESET = 1, ACK_IS_LEAVING = 2, ACK_HAS_REJECTED = 4 };
+enum { ACK_RESET = 1, ACK_IS_LEAVING = 2, ACK_HAS_REJECTED = 4, ACK_HAS_SHARE = 8 };
 enum {
     FRAME_FOR_ALL = 1,
     FRAME_MAY_BE_RENAMED = 2,
@@ -51,8 +51,9 @@ void wire_put_ack(struct selkie_writer *writer, const struct ack *ack) {
         size--;
     }
     selkie_put_u8(writer, PAYLOAD_SEGMENT_ACK);
-    selkie_put_u8(writer, (uint8_t)((ack->is_reset ? ACK_RESET : 0) | (ack->is_leaving ? ACK_IS_LEAVING : 0) |
-                                    (ack->rejected != 0 ? ACK_HAS_REJECTED : 0)));
+    selkie_put_u8(writer,
+                  (uint8_t)((ack->is_reset ? ACK_RESET : 0) | (ack->is_leaving ? ACK_IS_LEAVING : 0) |
+                            (ack->rejected != 0 ? ACK_HAS_REJECTED : 0) | (ack->share != 0 ? ACK_HAS_SHARE : 0)));
     selkie_put_u64(writer, ack->channel);
     selkie_put_u64(writer, ack->up_to);
     selkie_put_u32(writer, ack->hash);
@@ -61,6 +62,9 @@ void wire_put_ack(struct selkie_writer *writer, const struct ack *ack) {
     selkie_put_u32(writer, ack->delay_us);
     if (ack->rejected != 0) {
         selkie_put_u64(writer, ack->rejected);
+    }
+    if (ack->share != 0) {
+        selkie_put_u8(writer, ack->share);
     }
     selkie_put(writer, ack->sack, size);
 }
@@ -80,6 +84,7 @@ bool wire_get_ack(struct selkie_reader *reader, struct ack *ack) {
     selkie_get_u16(reader, &ack->window);
     return selkie_get_u32(reader, &ack->delay_us) &&
            ((flags & ACK_HAS_REJECTED) == 0 || selkie_get_u64(reader, &ack->rejected)) &&
+           ((flags & ACK_HAS_SHARE) == 0 || selkie_get_u8(reader, &ack->share)) &&
            selkie_get(reader, ack->sack, reader->left < sizeof ack->sack ? reader->left : sizeof ack->sack);
 }
 

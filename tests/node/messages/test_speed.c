@@ -1,6 +1,10 @@
 /* How fast channels are, on simulated lines with real limits. bench/line measures more cases, and for longer. */
 #include "common/line.h"
 
+#include "node/core/state.h"
+#include "node/messages/congestion.h"
+#include "node/messages/wire.h"
+
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -9,6 +13,10 @@
 #include <cmocka.h>
 
 static const struct line_load one_stream = {.senders = 1, .size = 1024};
+
+static unsigned kb_per_s(const struct line_load *load, uint64_t duration_us) {
+    return (unsigned)(1000 * line_stream(load, duration_us).mb_per_s);
+}
 
 /* Two members, and a queue that holds the bandwidth-delay product. */
 static struct line_options line_of(unsigned mbit, uint64_t rtt_us) {
@@ -41,10 +49,197 @@ static void a_delayed_ack_is_not_taken_for_a_loss(void **state) {
     line_free();
 }
 
+/* ---- One channel ---- */
+
+/* Rules: P34.23, P34.30 */
+static void one_channel_fills_a_long_line(void **state) {
+    (void)state;
+    for (uint64_t rtt_us = SELKIE_MS(20); rtt_us <= SELKIE_MS(100); rtt_us *= 5) {
+        const struct line_options options = line_of(100, rtt_us);
+        line_init(&options);
+        (void)line_stream(&one_stream, 12 * rtt_us);
+        assert_in_range(kb_per_s(&one_stream, SELKIE_MS(200)), 10500, 12000);
+        line_free();
+    }
+}
+
+/* The link is too fast to spread a burst, and the window holds several times as much as the socket. */
+/* Rules: P34.30 */
+static void no_burst_overflows_the_socket_of_the_receiver(void **state) {
+    struct line_options options = line_of(10000, SELKIE_MS(40));
+    (void)state;
+    options.read_us = SELKIE_MS(3);
+    line_init(&options);
+    assert_int_equal(line_stream(&one_stream, SELKIE_MS(500)).overflowed, 0);
+    assert_in_range(kb_per_s(&one_stream, SELKIE_MS(100)), 15000, 20000);
+    line_free();
+}
+
+/* Rules: P34.30 */
+static void a_lan_is_not_paced(void **state) {
+    struct line_options options = line_of(10000, 50);
+    (void)state;
+    options.queue_bytes = 1000000;
+    line_init(&options);
+    assert_in_range(kb_per_s(&one_stream, SELKIE_MS(50)), 60000, 75000); /* 64 segments per millisecond */
+    line_free();
+}
+
+/* Rules: P34.30 */
+static void a_channel_follows_a_path_that_becomes_longer(void **state) {
+    struct line_options options = line_of(20, SELKIE_MS(100));
+    (void)state;
+    options.rtt_us = SELKIE_MS(1);
+    options.queue_bytes = 50000;
+    line_init(&options);
+    (void)line_stream(&one_stream, SELKIE_MS(200));
+    options = line_of(20, SELKIE_MS(200));
+    line_change(&options);
+    (void)line_stream(&one_stream, SELKIE_S(10));
+    assert_in_range(kb_per_s(&one_stream, SELKIE_S(1)), 400, 2500); /* one share per RTT is 180 */
+    line_free();
+}
+
+/* TCP with CUBIC carries about 700 KB/s here. */
+/* Rules: P34.23 */
+static void a_lossy_line_carries_as_much_as_with_tcp(void **state) {
+    struct line_options options = line_of(100, SELKIE_MS(20));
+    (void)state;
+    options.loss = 0.01;
+    line_init(&options);
+    (void)line_stream(&one_stream, SELKIE_S(1));
+    assert_in_range(kb_per_s(&one_stream, SELKIE_S(6)), 650, 1000);
+    line_free();
+}
+
+/* With one more segment per RTT, it would take 30 s. */
+/* Rules: P34.23 */
+static void a_large_window_recovers_from_a_loss_within_ten_seconds(void **state) {
+    struct congestion cc;
+    unsigned round_trips = 0;
+    (void)state;
+    congestion_init(&cc, SELKIE_MS(100));
+    congestion_on_ack(&cc, 990, true);
+    congestion_on_loss(&cc, 2, 3);
+    assert_int_equal(cc.window, 700);
+    for (; cc.window < 1000; round_trips++) {
+        congestion_on_ack(&cc, cc.window, true);
+    }
+    assert_in_range(round_trips, 60, 100);
+}
+
+/* Rules: P34.12, P34.31 */
+static void messages_of_one_turn_share_segments_and_acks(void **state) {
+    const struct selkie_node_message message = {.struct_size = sizeof message, .payload = "small", .payload_size = 5};
+    struct line_options options = line_of(10000, SELKIE_MS(1));
+    (void)state;
+    options.read_us = SELKIE_MS(1);
+    line_init(&options);
+    struct member *receiver = &line_network.members[0], *sender = &line_network.members[1];
+    network_run(&line_network, SELKIE_MS(123)); /* between the packets of the engine */
+    receiver->sent = sender->sent = 0;
+    for (unsigned i = 0; i < 100; i++) {
+        assert_int_equal(selkie_node_send(sender->node, &receiver->address, &message), 0);
+    }
+    network_run(&line_network, SELKIE_MS(5));
+    assert_in_range(sender->sent, 5, 6);
+    assert_int_equal(receiver->sent, 1);
+    line_free();
+}
+
+/* ---- Floods ---- */
+
+static const struct line_load flood = {.senders = 1, .is_for_all = true, .size = 1024};
+
+static const struct line_options narrow_uplink = {
+    .members = 30, .seed = 1, .rtt_us = SELKIE_MS(1), .mbit = 5, .queue_bytes = 16000, .is_plaintext = true};
+
+/* Rules: P34.32 */
+static void a_flood_to_all_leaves_room_for_the_failure_detector(void **state) {
+    (void)state;
+    line_init(&narrow_uplink);
+    (void)line_stream(&flood, SELKIE_S(1));
+    line_crash();
+    const struct line_result result = line_stream(&flood, SELKIE_S(8));
+    assert_in_range(result.dropped, 0, result.offered / 10);
+    assert_in_range((unsigned)(1000 * result.mb_per_s), 480, 600);
+    assert_int_equal(result.suspicions, 0);
+    assert_int_not_equal(result.detection_us, 0);
+    line_free();
+}
+
+/* Rules: P34.32 */
+static void the_throttle_ends_with_its_cause(void **state) {
+    struct line_options options = narrow_uplink;
+    (void)state;
+    options.members = 15;
+    line_init(&options);
+    (void)line_stream(&flood, SELKIE_S(1));
+    options.mbit = 50;
+    options.queue_bytes = 1000000;
+    line_change(&options);
+    (void)line_stream(&flood, SELKIE_MS(3600));
+    assert_in_range(kb_per_s(&flood, SELKIE_MS(200)), 5000, 6000);
+    line_free();
+}
+
+/* Rules: P34.32 */
+static void random_loss_does_not_throttle_a_flood(void **state) {
+    struct line_options options = line_of(1000, SELKIE_MS(50));
+    (void)state;
+    options.members = 15;
+    options.loss = 0.15;
+    line_init(&options);
+    (void)line_stream(&flood, SELKIE_S(3));
+    assert_in_range(kb_per_s(&flood, SELKIE_S(2)), 700, 2000);
+    line_free();
+}
+
+/* ---- Version 0.2 ---- */
+
+static unsigned largest_window;
+
+static bool speak_version_0_2(struct network *network, struct datagram *datagram) {
+    unsigned char *payload = datagram->bytes + SELKIE_CLUSTER_PREFIX;
+    struct selkie_reader reader = {payload, datagram->size - SELKIE_CLUSTER_PREFIX, false};
+    struct ack ack;
+    (void)network;
+    if (payload[0] == PAYLOAD_SEGMENT) {
+        payload[1] &= (unsigned char)~SEGMENT_HAS_EPOCH;
+    } else if (payload[0] == PAYLOAD_SEGMENT_ACK) {
+        assert_true(wire_get_ack(&reader, &ack));
+        assert_int_equal(ack.share, 0); /* it would take the share for selective acks */
+        largest_window = ack.window > largest_window ? ack.window : largest_window;
+    }
+    return true;
+}
+
+/* Rules: P34.24 */
+static void a_sender_of_version_0_2_gets_a_small_window_and_no_share(void **state) {
+    const struct line_options options = line_of(100, SELKIE_MS(5));
+    (void)state;
+    line_init(&options);
+    line_network.on_datagram = speak_version_0_2;
+    assert_int_not_equal(kb_per_s(&one_stream, SELKIE_MS(50)), 0);
+    assert_int_equal(largest_window, 32);
+    line_free();
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_first_messages_after_a_join_do_not_stall),
         cmocka_unit_test(a_delayed_ack_is_not_taken_for_a_loss),
+        cmocka_unit_test(one_channel_fills_a_long_line),
+        cmocka_unit_test(no_burst_overflows_the_socket_of_the_receiver),
+        cmocka_unit_test(a_lan_is_not_paced),
+        cmocka_unit_test(a_channel_follows_a_path_that_becomes_longer),
+        cmocka_unit_test(a_lossy_line_carries_as_much_as_with_tcp),
+        cmocka_unit_test(a_large_window_recovers_from_a_loss_within_ten_seconds),
+        cmocka_unit_test(messages_of_one_turn_share_segments_and_acks),
+        cmocka_unit_test(a_flood_to_all_leaves_room_for_the_failure_detector),
+        cmocka_unit_test(the_throttle_ends_with_its_cause),
+        cmocka_unit_test(random_loss_does_not_throttle_a_flood),
+        cmocka_unit_test(a_sender_of_version_0_2_gets_a_small_window_and_no_share),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -71,6 +71,15 @@ static void acks_have_their_format(void **state) {
     assert_true(wire_ack_has(&read, 1) && wire_ack_has(&read, 8) && !wire_ack_has(&read, 0));
     reader = (struct selkie_reader){report_sample, 35, false};
     assert_false(wire_get_ack(&reader, &read));
+
+    ack.share = 16;
+    writer = (struct selkie_writer){bytes, sizeof bytes, false};
+    wire_put_ack(&writer, &ack);
+    assert_int_equal(bytes[1], 8);
+    assert_memory_equal(bytes + 36, "\x10\x02\x01", 3);
+    reader = (struct selkie_reader){bytes, sizeof bytes - writer.left, false};
+    assert_true(wire_get_ack(&reader, &read));
+    assert_memory_equal(&read, &ack, sizeof read);
 }
 
 static void messages_and_hashes_have_their_format(void **state) {
