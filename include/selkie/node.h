@@ -26,6 +26,7 @@
 
 #include "selkie/election.h"
 #include "selkie/inet.h"
+#include "selkie/kv.h"
 #include "selkie/leader.h"
 #include "selkie/life_cycle.h"
 #include "selkie/messages.h"
@@ -82,7 +83,12 @@ typedef struct selkie_node selkie_node;
     X(NO_KEY, -30, "the seed lan needs a key, which keeps clusters on one network apart")                              \
     X(UNKNOWN_ELECTION, -34, "there is no such election, or this node does not vote in it")                            \
     X(NO_LEADER, -35, "the election has no leader")                                                                    \
-    X(NOT_CANDIDATE, -36, "there is no such candidate to hand over to")
+    X(NOT_CANDIDATE, -36, "there is no such candidate to hand over to")                                                \
+    X(NO_KV, -38, "this member has no key-value store")                                                                \
+    X(KV_TOO_LARGE, -39, "a key takes more than 255 bytes, or a value more than 16 KiB")                               \
+    X(KV_FULL, -40, "the key-value store is full")                                                                     \
+    X(KV_NOT_STORED, -41, "the file of the key-value store could not be written")                                      \
+    X(KV_UNCONFIRMED, -42, "some members did not confirm the write in time")
 
 enum selkie_node_error {
     SELKIE_NODE_OK = 0,
@@ -389,6 +395,12 @@ struct selkie_host {
     /* Keys may have other owners now (selkie/owners.h). While this node is joining, it is called only at the end. It may
      * call any function. */
     void (*owners_changed)(void *ctx);
+
+    /* The callbacks of the key-value store: see selkie/kv.h. */
+    void (*kv_changed)(void *ctx, const struct selkie_kv_entry *entry);
+    void (*kv_synced)(void *ctx);
+    void (*kv_write)(void *ctx, const struct selkie_kv_write *write);
+    void (*kv_waited)(void *ctx, const struct selkie_kv_wait_result *result);
 };
 
 /* ---- 4 Life ------------------------------------------------------------------------------------------------------ */
@@ -479,6 +491,8 @@ struct selkie_node_options {
     /* How long this node waits for its seeds before it acts alone (selkie/life_cycle.h). Up to
      * SELKIE_NODE_JOIN_TIMEOUT_MAX. 0: 3 s. */
     uint64_t join_timeout_us;
+
+    uint64_t kv_size; /* the limit of the key-value store (selkie/kv.h) in bytes. 0: this node has no store */
 };
 
 #define SELKIE_NODE_FAILED_AFTER_MAX SELKIE_S(3600)

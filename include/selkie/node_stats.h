@@ -50,7 +50,16 @@
     X(requests_sent, "requests that this node made")                                                                   \
     X(requests_failed, "requests of this node that ended with an error")                                               \
     X(requests_received, "requests delivered to the program")                                                          \
-    X(owner_id_warnings, "checks that found a member of version 0.2, which ignores this node's tag owner-id")
+    X(owner_id_warnings, "checks that found a member of version 0.2, which ignores this node's tag owner-id")          \
+    X(kv_writes, "sets and deletes of this node in the key-value store")                                               \
+    X(kv_writes_refused, "sets that this node refused because the store was full")                                     \
+    X(kv_writes_received, "sets and deletes of other members that this node applied")                                  \
+    X(kv_entries_repaired, "entries that anti-entropy removed because this node had missed their delete")              \
+    X(kv_links_opened, "times that this node opened a link of the store to another member")                            \
+    X(kv_repairs, "links that this node opened because the digest of another member differed")                         \
+    X(kv_stalls, "times that the store refused writes of other members because it was at twice its limit")             \
+    X(kv_file_errors, "failed writes of the file of the store")                                                        \
+    X(kv_restores, "times that the store found that this machine was restored from a VM snapshot")
 
 struct selkie_node_stats {
     size_t struct_size;

@@ -3,6 +3,7 @@
 #include "node/core/state.h"
 #include "node/create.h"
 #include "node/deadlines.h"
+#include "node/kv/kv.h"
 #include "node/leader/leader.h"
 #include "node/messages/messages.h"
 #include "node/messages/owner_changes.h"
@@ -35,7 +36,7 @@ static bool deliver_next(selkie_node *node) {
     requests_reroute(node);
     return snapshot_deliver(node) || leader_deliver(node) || changes_deliver(node) || life_cycle_deliver(node) ||
            owner_changes_deliver(node) || deliver_event(node) || queries_deliver(node) || messages_deliver(node) ||
-           requests_deliver(node) || leave_deliver(node);
+           requests_deliver(node) || kv_deliver(node) || leave_deliver(node);
 }
 
 int call_end(selkie_node *node, int result) {

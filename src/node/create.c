@@ -10,6 +10,7 @@
 #include "node/core/state.h"
 #include "node/events/gossip.h"
 #include "node/join/absent.h"
+#include "node/kv/kv.h"
 #include "node/leader/leader.h"
 #include "node/messages/messages.h"
 #include "node/options.h"
@@ -21,6 +22,7 @@
 
 void node_destroy(selkie_node *node) {
     struct selkie_allocator allocator = node->allocator;
+    kv_free(node); /* it needs the engine and the channels */
     if (node->engine != NULL) {
         (void)selkie_free(node->engine);
     }
@@ -87,6 +89,9 @@ static int init_modules(selkie_node *node, const struct options *options) {
     int error = created ? tags_init(node, given->name, given->runs_jobs) : SELKIE_NODE_E_NO_MEMORY;
     if (error == 0) {
         error = own_services_init(node);
+    }
+    if (error == 0) {
+        error = kv_init(node, given);
     }
     for (size_t i = 0; i < given->key_count && error == 0; i++) {
         error = keys_add(&node->keys, given->keys + i * SELKIE_KEY_SIZE);

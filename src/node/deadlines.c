@@ -8,6 +8,7 @@
 #include "node/events/gossip.h"
 #include "node/events/repair.h"
 #include "node/join/absent.h"
+#include "node/kv/kv.h"
 #include "node/leader/leader.h"
 #include "node/messages/messages.h"
 
@@ -38,6 +39,7 @@ void deadlines_detect_pause(selkie_node *node) {
         problem_report(node, PROBLEM_PAUSE, NULL, length);
         node_check(node, selkie_paused(node->engine, node->now - since));
         leader_paused(node, node->now - since);
+        kv_paused(node, node->now - since);
     }
 }
 
@@ -93,6 +95,8 @@ static deadline_handler *handler_of(enum deadline deadline) {
         return messages_send_acks;
     case DEADLINE_MESSAGES:
         return messages_run;
+    case DEADLINE_KV:
+        return kv_mark_due;
     case DEADLINE_STORE:
         return snapshot_mark_due;
     case DEADLINE_COUNT:

@@ -166,12 +166,36 @@ static void print_propagation(struct text *text, const struct selkie_node_propag
     print(text, "selkie_propagation_seconds_count %" PRIu64 "\n", count);
 }
 
+static void print_kv(struct text *text, const selkie_node *node) {
+    struct selkie_kv_status status;
+    selkie_node_kv_get_status(node, &status);
+    const struct {
+        const char *name, *help;
+        uint64_t value;
+    } gauges[] = {
+        {"kv_entries", "entries in the key-value store", status.entries},
+        {"kv_size_bytes", "the size of the store, as counted against its limit", status.size},
+        {"kv_limit_bytes", "the size at which this node refuses writes that enlarge the store", status.limit},
+        {"kv_tombstones", "recent deletes that the store keeps", status.tombstones},
+        {"kv_writers", "writers in the version vector of the store", status.writers},
+        {"kv_links", "links of the store to other members", status.links},
+        {"kv_file_size_bytes", "the size of the file of the store, once this node has written it", status.file_size},
+        {"kv_synced", "1 once the store has caught up with the cluster", status.is_synced},
+        {"kv_stalled", "1 while the store refuses writes of other members, at twice its limit", status.is_stalled},
+        {"kv_file_failing", "1 while the file of the store cannot be written", status.is_file_failing}};
+    for (size_t i = 0; status.limit > 0 && i < sizeof gauges / sizeof *gauges; i++) {
+        print_header(text, gauges[i].name, "", gauges[i].help, "gauge");
+        print(text, "selkie_%s %" PRIu64 "\n", gauges[i].name, gauges[i].value);
+    }
+}
+
 size_t selkie_node_metrics(const selkie_node *node, char *bytes, size_t size) {
     struct text text = {.bytes = bytes, .capacity = size};
     struct selkie_stats engine;
     selkie_get_stats(node->engine, &engine);
     print_members(&text, node);
     print_services(&text, node);
+    print_kv(&text, node);
     print_propagation(&text, &node->propagation.histogram);
     print_counters(&text, node_counters, sizeof node_counters / sizeof *node_counters, &node->stats);
     print_counters(&text, engine_counters, sizeof engine_counters / sizeof *engine_counters, &engine);

@@ -125,6 +125,10 @@ static const char *validate(struct options *options) {
     if (options->given.join_timeout_us > SELKIE_NODE_JOIN_TIMEOUT_MAX) {
         return "join_timeout_us: expected up to an hour";
     }
+    if (options->given.kv_size != 0 &&
+        (options->given.kv_size < SELKIE_KV_SIZE_MIN || options->given.kv_size > SELKIE_KV_SIZE_MAX)) {
+        return "kv_size: expected 1 KiB to 16 GiB, or 0";
+    }
     uint64_t every_us = options->given.propagation_every_us;
     if (every_us != 0 && (every_us < SELKIE_PROPAGATION_EVERY_MIN || every_us > SELKIE_PROPAGATION_EVERY_MAX)) {
         return "propagation_every_us: expected a second to an hour, or 0";

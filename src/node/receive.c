@@ -6,6 +6,8 @@
 #include "node/events/repair.h"
 #include "node/join/absent.h"
 #include "node/join/lan.h"
+#include "node/kv/repair.h"
+#include "node/kv/waits.h"
 #include "node/leader/leader.h"
 #include "node/messages/messages.h"
 #include "node/queries/builtin/reach_query.h"

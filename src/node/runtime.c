@@ -2,6 +2,7 @@
 
 #include "node/core/state.h"
 #include "node/join/absent.h"
+#include "node/kv/kv.h"
 #include "node/leader/leader.h"
 #include "node/messages/messages.h"
 #include "node/requests/requests.h"
@@ -30,6 +31,7 @@ static void on_notify(void *ctx, const struct selkie_notification *notification)
     leader_notify(node, notification);
     messages_notify(node, notification);
     requests_notify(node, notification);
+    kv_notify(node, notification);
     members_finish_notify(node, notification);
     candidate_cache_invalidate(node); /* again, because remembered data has only changed now */
     absent_notify(node, notification);

@@ -126,9 +126,25 @@ static void owners_changed(void *ctx) {
     program_of(ctx)->owners_changed(program_of(ctx)->ctx);
 }
 
+static void kv_changed(void *ctx, const struct selkie_kv_entry *entry) {
+    program_of(ctx)->kv_changed(program_of(ctx)->ctx, entry);
+}
+
+static void kv_synced(void *ctx) {
+    program_of(ctx)->kv_synced(program_of(ctx)->ctx);
+}
+
+static void kv_write(void *ctx, const struct selkie_kv_write *write) {
+    program_of(ctx)->kv_write(program_of(ctx)->ctx, write);
+}
+
+static void kv_waited(void *ctx, const struct selkie_kv_wait_result *result) {
+    program_of(ctx)->kv_waited(program_of(ctx)->ctx, result);
+}
+
 /* ---- The host ---- */
 
-_Static_assert(sizeof(struct selkie_host) == offsetof(struct selkie_host, owners_changed) + sizeof(void *),
+_Static_assert(sizeof(struct selkie_host) == offsetof(struct selkie_host, kv_waited) + sizeof(void *),
                "struct selkie_host has a new field: pass it on below");
 
 /* A node sees from a missing function what its program does not do. */
@@ -163,7 +179,11 @@ static struct selkie_host host_of(selkie_sim_machine *machine) {
                                 .request = program->request != NULL ? on_request : NULL,
                                 .response = program->response != NULL ? on_response : NULL,
                                 .cancelled = program->cancelled != NULL ? cancelled : NULL,
-                                .owners_changed = program->owners_changed != NULL ? owners_changed : NULL};
+                                .owners_changed = program->owners_changed != NULL ? owners_changed : NULL,
+                                .kv_changed = program->kv_changed != NULL ? kv_changed : NULL,
+                                .kv_synced = program->kv_synced != NULL ? kv_synced : NULL,
+                                .kv_write = program->kv_write != NULL ? kv_write : NULL,
+                                .kv_waited = program->kv_waited != NULL ? kv_waited : NULL};
 }
 
 int selkie_sim_start_node(selkie_sim_machine *machine, selkie_node **node, const struct selkie_node_options *options) {

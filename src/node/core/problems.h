@@ -29,6 +29,10 @@
     X(STALL, message_stalls, WARNING, "messages are not acknowledged by")                                              \
     X(OWNER_ID, owner_id_warnings, WARNING, "the tag owner-id is ignored by the member")                               \
     X(ELECTION, elections_timed_out, WARNING, "an election timed out")                                                 \
+    X(KV_STALL, kv_stalls, ERROR, "the key-value store refuses the writes of other members")                           \
+    X(KV_FILE, kv_file_errors, ERROR, "cannot write the file of the key-value store")                                  \
+    X(KV_RESTORE, kv_restores, WARNING,                                                                                \
+      "this machine was restored from a VM snapshot: its latest writes to the key-value store may be lost")            \
     X(QUORUM, quorum_warnings, WARNING, "the quorum is not a majority, so a network partition can cause two leaders")
 
 enum problem {

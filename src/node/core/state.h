@@ -55,6 +55,7 @@ enum deadline {
     DEADLINE_ACKS,          /* acknowledge segments */
     DEADLINE_MESSAGES,      /* send and retransmit segments */
     DEADLINE_REQUESTS,      /* end overdue requests, and retry waiting requests and responses */
+    DEADLINE_KV,            /* run the timers of the key-value store */
     DEADLINE_STORE,         /* store the snapshot, when the call ends */
     DEADLINE_COUNT
 };
@@ -104,6 +105,7 @@ struct selkie_node {
     struct messages messages;
     struct candidate_cache candidate_cache;
     struct requests requests;
+    struct kv *kv; /* the key-value store; NULL: this node has none */
     struct seeds seeds;
     struct joining joining;
     uint64_t ping_secret;

@@ -4,6 +4,7 @@
 
 #include "base/panic.h"
 #include "node/core/state.h"
+#include "node/kv/kv.h"
 #include "node/messages/availability.h"
 #include "node/messages/inbox.h"
 #include "node/messages/messages.h"
@@ -107,7 +108,7 @@ void leave_receive(selkie_node *node, const struct notice *notice) {
 static bool has_work_in_flight(const selkie_node *node) {
     bool has_early_events = node_is_joining(node) && node->events.queue.count > 0;
     return messages_are_in_flight(node) || requests_count_pending(node) > 0 || events_are_in_flight(node) ||
-           has_early_events;
+           has_early_events || kv_is_in_flight(node);
 }
 
 uint64_t selkie_node_undelivered(const selkie_node *node) {
@@ -140,6 +141,7 @@ int leave_start(selkie_node *node, uint64_t timeout_us) {
     node->leave.delays_farewell = true;
     node->leave.lost_before = node->messages.lost_count;
     messages_hand_over(node);
+    kv_hand_over(node);
     if (has_work_in_flight(node)) {
         if (!node->messages.is_unavailable) { /* if this fails, the others learn it from the farewell */
             (void)availability_publish(node, AVAILABILITY_LEAVING);

@@ -6,7 +6,8 @@ enum data_section {
     SECTION_INSTANCES = 1, /* instance_list.h */
     SECTION_ELECTIONS = 2,
     SECTION_AVAILABILITY = 3, /* messages/availability.h */
-    SECTION_LAST = SECTION_AVAILABILITY
+    SECTION_KV = 4,           /* kv/topology.h */
+    SECTION_LAST = SECTION_KV
 };
 
 enum { SECTION_HEADER_SIZE = 3 };

@@ -95,13 +95,16 @@ static bool was_renamed(const selkie_node *node) {
 
 /* Returns the size of a frame without name, key and payload. */
 static uint32_t empty_size_of(enum frame_kind kind) {
+    if (kind == FRAME_LINK) {
+        return 1;
+    }
     return kind == FRAME_MESSAGE ? 1 : kind == FRAME_REQUEST ? 1 + FRAME_REQUEST_FIELDS : 1 + FRAME_QUERY;
 }
 
 static enum progress begin_message(selkie_node *node, struct inbox *inbox) {
     struct frame_header head = wire_get_frame(inbox->head);
-    if (inbox->kind == CHANNEL_ANSWERS && head.kind == FRAME_MESSAGE) {
-        head.kind = FRAME_ANSWER;
+    if (inbox->kind != CHANNEL_MESSAGES && head.kind == FRAME_MESSAGE) {
+        head.kind = inbox->kind == CHANNEL_ANSWERS ? FRAME_ANSWER : FRAME_LINK;
     }
     uint32_t min = empty_size_of(head.kind);
     if (head.size < min || head.size - min > SELKIE_NODE_MESSAGE_MAX || wire_channel_of(head.kind) != inbox->kind) {
@@ -577,7 +580,8 @@ void inbox_confirm(selkie_node *node, uint64_t id, bool is_rejected) {
 void inbox_receive(selkie_node *node, const unsigned char *payload, size_t size) {
     struct selkie_reader reader = {payload, size, false};
     struct segment_header head;
-    if (!wire_get_segment(&reader, &head) || (head.kind == CHANNEL_MESSAGES && !node_accepts_messages(node))) {
+    if (!wire_get_segment(&reader, &head) || (head.kind == CHANNEL_MESSAGES && !node_accepts_messages(node)) ||
+        (head.kind == CHANNEL_LINKS && node->kv == NULL)) {
         return;
     }
     struct inbox *inbox = find_inbox(node, &head.sender, head.kind);

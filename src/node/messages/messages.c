@@ -434,6 +434,7 @@ void messages_free(selkie_node *node) {
     inbox_free_all(node);
     routes_free(node);
     delivery_queue_free(node, &node->messages.dropped);
+    delivery_queue_free(node, &node->messages.dropped_links);
     delivery_queue_free(node, &node->messages.early);
     delivery_queue_free(node, &node->messages.lost);
     node_release(node, node->messages.peers, node->messages.peer_capacity * sizeof *node->messages.peers);

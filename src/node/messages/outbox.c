@@ -61,7 +61,7 @@ static uint32_t next_epoch(selkie_node *node) {
 
 /* The channel's ID contains the slot, with which an ack finds its outbox. */
 static void begin_channel(selkie_node *node, struct outbox *outbox) {
-    outbox->state = outbox->kind == CHANNEL_ANSWERS ? OUTBOX_OPEN : OUTBOX_WAITING;
+    outbox->state = outbox->kind != CHANNEL_MESSAGES ? OUTBOX_OPEN : OUTBOX_WAITING;
     outbox->channel = (uint64_t)next_epoch(node) << 32 | outbox->slot;
     outbox->hash_sent = wire_hash_init(&outbox->to);
     flight_restart(&outbox->flight);
@@ -485,7 +485,7 @@ static void receive_reset(selkie_node *node, struct outbox *outbox, bool is_same
     if (outbox->state != OUTBOX_OPEN) {
         return;
     }
-    if (is_same_process || outbox->kind == CHANNEL_ANSWERS) {
+    if (is_same_process || outbox->kind != CHANNEL_MESSAGES) {
         reset_channel(node, outbox);
     } else {
         stop_sending(node, outbox, OUTBOX_REFUSED, RENAME_US);

@@ -27,6 +27,7 @@ struct delivery *outcome_dequeue(selkie_node *node, struct delivery_queue *queue
 
 void outcome_handled(selkie_node *node, struct delivery *delivery) {
     delivery->message->is_handled = true;
+    node->messages.has_link_progress |= delivery->message->kind == FRAME_LINK;
     node->stats.messages_handled += delivery->message->kind == FRAME_MESSAGE;
     if (delivery->message->route != NULL) {
         routes_finish(node, delivery->message);
@@ -51,6 +52,8 @@ void outcome_lost(selkie_node *node, struct delivery *delivery, int why, bool ma
         delivery->why = why;
         delivery->may_have_arrived = may_have_arrived;
         delivery_queue_push(&node->messages.dropped, delivery);
+    } else if (message->kind == FRAME_LINK) {
+        delivery_queue_push(&node->messages.dropped_links, delivery);
     } else if (message->kind != FRAME_MESSAGE || (message->is_for_all && why == SELKIE_NODE_E_NO_MESSAGES)) {
         delivery_free(node, delivery);
     } else {

@@ -22,7 +22,9 @@ struct messages {
     uint32_t epoch;                         /* of the latest channel; 0: none yet */
     struct delivery_queue lost;             /* until the host is notified */
     struct delivery_queue dropped;          /* requests and responses that left an outbox unconfirmed */
-    size_t queued[FRAME_ANSWER + 1];        /* frames in all outboxes, by kind */
+    struct delivery_queue dropped_links;    /* the same for frames of links: link_channel.h */
+    bool has_link_progress;                 /* a frame of a link was handled */
+    size_t queued[FRAME_LINK + 1];          /* frames in all outboxes, by kind */
     uint64_t lost_count;                    /* messages, requests and responses: selkie_node_undelivered */
     struct delivery_queue early;            /* messages to owners and to all, until this node has joined */
     struct pacer pacer;

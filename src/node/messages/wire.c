@@ -22,6 +22,7 @@ void wire_put_segment(struct selkie_writer *writer, const struct segment_header 
     unsigned flags =
         (selkie_inet_is_v4(&head->sender) ? 0u : SEGMENT_V6) | (head->is_at_start ? SEGMENT_AT_START : 0u) |
         (head->kind == CHANNEL_ANSWERS ? SEGMENT_OF_ANSWERS : 0u) | (head->has_epoch ? SEGMENT_HAS_EPOCH : 0u);
+    flags |= head->kind == CHANNEL_LINKS ? SEGMENT_OF_LINKS : 0u;
     selkie_put_u8(writer, PAYLOAD_SEGMENT);
     selkie_put_u8(writer, (uint8_t)flags);
     codec_put_identity(writer, &head->sender);
@@ -38,6 +39,7 @@ bool wire_get_segment(struct selkie_reader *reader, struct segment_header *head)
     head->is_at_start = (flags & SEGMENT_AT_START) != 0;
     head->has_epoch = (flags & SEGMENT_HAS_EPOCH) != 0;
     head->kind = (flags & SEGMENT_OF_ANSWERS) != 0 ? CHANNEL_ANSWERS : CHANNEL_MESSAGES;
+    head->kind = (flags & SEGMENT_OF_LINKS) != 0 ? CHANNEL_LINKS : head->kind;
     return codec_get_identity(reader, &head->sender, (flags & SEGMENT_V6) != 0) &&
            selkie_get_u64(reader, &head->channel) && selkie_get_u64(reader, &head->number) &&
            selkie_get_u32(reader, &head->before);

@@ -11,7 +11,7 @@
 
 #include "node/transport/payloads.h"
 
-enum channel_kind { CHANNEL_MESSAGES, CHANNEL_ANSWERS, CHANNEL_KINDS };
+enum channel_kind { CHANNEL_MESSAGES, CHANNEL_ANSWERS, CHANNEL_LINKS, CHANNEL_KINDS };
 
 enum {
     SEGMENTS_MAX = 2048,    /* sent and not acknowledged cumulatively, per channel */
@@ -49,6 +49,7 @@ struct ack {
 };
 
 enum { SEGMENT_V6 = 1, SEGMENT_AT_START = PAYLOAD_AT_START, SEGMENT_OF_ANSWERS = 4, SEGMENT_HAS_EPOCH = 8 };
+enum { SEGMENT_OF_LINKS = 16 }; /* link_channel.h */
 
 /* A channel's ID is its epoch, followed by the slot that the receiver has at the sender. */
 static inline uint32_t wire_epoch(uint64_t channel) {
@@ -81,13 +82,16 @@ uint32_t wire_hash_init(const struct selkie_inet *receiver);
  * ID. */
 enum { FRAME_HEAD = 4 + 1 + 4, FRAME_QUERY = 8 };
 
-/* The first four are values on the wire, and requests/frames.h has the formats of three of them. An answer is sent as a
- * FRAME_MESSAGE. */
-enum frame_kind { FRAME_MESSAGE, FRAME_REQUEST, FRAME_CANCEL, FRAME_RESPONSE, FRAME_ANSWER };
+/* The first four are values on the wire, and requests/frames.h has the formats of three of them. An answer and a frame
+ * of a link are sent as a FRAME_MESSAGE. */
+enum frame_kind { FRAME_MESSAGE, FRAME_REQUEST, FRAME_CANCEL, FRAME_RESPONSE, FRAME_ANSWER, FRAME_LINK };
 
 enum { FRAME_REQUEST_FIELDS = 8 + 8 + 4 + 1 }; /* the bytes of a request besides its name, key and payload */
 
 static inline enum channel_kind wire_channel_of(enum frame_kind kind) {
+    if (kind == FRAME_LINK) {
+        return CHANNEL_LINKS;
+    }
     return kind == FRAME_RESPONSE || kind == FRAME_ANSWER ? CHANNEL_ANSWERS : CHANNEL_MESSAGES;
 }
 

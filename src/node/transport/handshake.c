@@ -139,6 +139,7 @@ static void accept_counter(const selkie_node *node, struct session *session, uin
  * and all its datagrams would look like replays. */
 static void receive_used_counters(selkie_node *node, const struct handshake *handshake) {
     if (handshake->challenge == node->sent.session && handshake->missed > node->sent.counter) {
+        node->sent.restores++;
         sent_new_session(node, 0);
     }
 }

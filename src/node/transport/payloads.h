@@ -31,7 +31,9 @@
     X(LEGACY_LEADER_REPLY,   44, leader_receive_legacy_reply,   true,  false, RESEND_ALWAYS) \
     X(CONFIRMATION,          45, propagation_receive,           true,  true,  RESEND_ALWAYS) \
     X(VOTE_REQUEST,          46, leader_receive_request,        true,  false, RESEND_ALWAYS) \
-    X(VOTE_REPLY,            47, leader_receive_reply,          true,  false, RESEND_ALWAYS)
+    X(VOTE_REPLY,            47, leader_receive_reply,          true,  false, RESEND_ALWAYS) \
+    X(KV_DIGEST,             48, kv_repair_receive_digest,      true,  true,  RESEND_ALWAYS) \
+    X(KV_TIMES,              49, kv_waits_receive_times,        true,  false, RESEND_ALWAYS)
 /* clang-format on */
 
 enum payload_kind {

@@ -10,6 +10,7 @@ struct sent {
     uint64_t session;                /* drawn at random */
     uint64_t counter;                /* of the last packet */
     uint64_t started_at;             /* when the session started */
+    uint64_t restores;               /* times that a peer knew later counters: a VM snapshot was restored */
     unsigned char bytes[SENT_BYTES]; /* a ring buffer of payloads */
     uint64_t written;                /* total bytes, including those skipped at the end of the ring */
     struct sent_packet {

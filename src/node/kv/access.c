@@ -1,0 +1,199 @@
+#include "node/kv/access.h"
+
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+
+#include "base/versioned.h"
+#include "node/kv/store.h"
+
+/* ---- Validation. `text` is NULL unless the caller wants the error message. ---- */
+
+__attribute__((format(printf, 3, 4))) static int refuse_entry(char *text, int error, const char *format, ...) {
+    va_list arguments;
+    va_start(arguments, format);
+    if (text != NULL) {
+        vsnprintf(text, SELKIE_KV_COMPLAINT_SIZE, format, arguments);
+    }
+    va_end(arguments);
+    return error;
+}
+
+static int validate_kv_key(const char *key, char *text) {
+    if (key != NULL && strlen(key) > SELKIE_KV_KEY_MAX) {
+        return refuse_entry(text, SELKIE_NODE_E_KV_TOO_LARGE, "the key has %zu bytes, and the limit is %u", strlen(key),
+                            SELKIE_KV_KEY_MAX);
+    }
+    if (key == NULL || key[0] == '\0' || !tags_is_text(key)) {
+        return refuse_entry(text, SELKIE_NODE_E_INVALID,
+                            "the key is not valid: expected 1 to %u bytes of UTF-8 without control characters",
+                            SELKIE_KV_KEY_MAX);
+    }
+    return 0;
+}
+
+static int validate_kv_entry(const struct selkie_kv_entry *entry, char *text) {
+    const int error = validate_kv_key(entry->key, text);
+    if (error != 0) {
+        return error;
+    }
+    if (!entry->may_be_reserved &&
+        strncmp(entry->key, SELKIE_KV_RESERVED_PREFIX, sizeof SELKIE_KV_RESERVED_PREFIX - 1) == 0) {
+        return refuse_entry(text, SELKIE_NODE_E_INVALID, "keys that begin with %s are reserved",
+                            SELKIE_KV_RESERVED_PREFIX);
+    }
+    if (entry->value_size > SELKIE_KV_VALUE_MAX) {
+        return refuse_entry(text, SELKIE_NODE_E_KV_TOO_LARGE, "the value has %zu bytes, and the limit is %u (16 KiB)",
+                            entry->value_size, SELKIE_KV_VALUE_MAX);
+    }
+    if (entry->value == NULL && entry->value_size > 0) {
+        return refuse_entry(text, SELKIE_NODE_E_INVALID, "the value is NULL, but its size is not 0");
+    }
+    if (entry->ttl_us > SELKIE_KV_TTL_MAX) {
+        return refuse_entry(text, SELKIE_NODE_E_INVALID, "the TTL is too long: the limit is %" PRIu64 " days",
+                            (uint64_t)(SELKIE_KV_TTL_MAX / SELKIE_S(86400)));
+    }
+    return 0;
+}
+
+static int read_given_entry(const struct selkie_kv_entry *given, struct kv_item *item, bool *is_ephemeral, char *text) {
+    struct selkie_kv_entry entry;
+    if (given == NULL || !versioned_take(&entry, sizeof entry, given, VERSIONED_ANY)) {
+        return refuse_entry(text, SELKIE_NODE_E_INVALID,
+                            "entry: struct_size is not set, or a field that this version does not know is set");
+    }
+    const int error = validate_kv_entry(&entry, text);
+    if (error == 0) {
+        *item = (struct kv_item){.key = entry.key,
+                                 .key_size = strlen(entry.key),
+                                 .value = entry.value,
+                                 .value_size = entry.value_size,
+                                 .ttl_us = entry.ttl_us};
+        *is_ephemeral = entry.is_ephemeral;
+    }
+    return error;
+}
+
+const char *selkie_node_kv_complaint(const selkie_node *node, const struct selkie_kv_entry *entry,
+                                     char text[SELKIE_KV_COMPLAINT_SIZE]) {
+    struct kv_item item = {0};
+    bool is_ephemeral = false;
+    int error = read_given_entry(entry, &item, &is_ephemeral, text);
+    if (error != 0 || node == NULL) {
+        return error != 0 ? text : NULL;
+    }
+    if (node->kv == NULL) {
+        error = refuse_entry(text, SELKIE_NODE_E_NO_KV, "this member has no key-value store");
+    } else if (!kv_own_has_writer_room(node, is_ephemeral)) {
+        error = refuse_entry(text, SELKIE_NODE_E_KV_FULL,
+                             "the store is full: its entries come from too many processes, and the limit is %" PRIu64,
+                             kv_writers_limit(node));
+    } else if (!kv_own_has_room(node, &item, is_ephemeral)) {
+        error = refuse_entry(text, SELKIE_NODE_E_KV_FULL,
+                             "the store is full: it has %" PRIu64 " bytes, the entry counts %" PRIu64
+                             ", and the limit is %" PRIu64,
+                             node->kv->entries.size, kv_cost(item.key_size, item.value_size), node->kv->limit);
+    }
+    return error != 0 ? text : NULL;
+}
+
+/* ---- Writing ---- */
+
+static int write_valid_item(selkie_node *node, struct kv_item *item, bool is_ephemeral) {
+    if (node->kv == NULL || node_is_leaving(node)) {
+        return node->kv == NULL ? SELKIE_NODE_E_NO_KV : SELKIE_NODE_E_LEAVING;
+    }
+    const int error = kv_own_write(node, item, is_ephemeral);
+    node->stats.kv_writes += error == 0;
+    node->stats.kv_writes_refused += error == SELKIE_NODE_E_KV_FULL;
+    kv_wake(node);
+    return error;
+}
+
+int kv_set_entry(selkie_node *node, const struct selkie_kv_entry *given) {
+    struct kv_item item = {0};
+    bool is_ephemeral = false;
+    const int error = read_given_entry(given, &item, &is_ephemeral, NULL);
+    return error != 0 ? error : write_valid_item(node, &item, is_ephemeral);
+}
+
+/* Also for a key that we do not have, because an earlier write of it may still be on its way. */
+int kv_delete_entry(selkie_node *node, const char *key, bool is_ephemeral) {
+    const int error = validate_kv_key(key, NULL);
+    if (error != 0) {
+        return error;
+    }
+    struct kv_item tombstone = {.key = key, .key_size = strlen(key), .is_tombstone = true};
+    return write_valid_item(node, &tombstone, is_ephemeral);
+}
+
+/* ---- Reading ---- */
+
+/* Returns false if the entry has expired, which the timer may not have noticed yet. */
+static bool give_entry(const selkie_node *node, const struct kv_entry *found, struct selkie_kv_entry *entry,
+                       size_t struct_size) {
+    const uint64_t now = found->expires_at != NEVER ? selkie_node_now(node) : 0;
+    if (kv_entry_end(node, found) <= now) {
+        return false;
+    }
+    const struct selkie_kv_entry described = kv_entry_describe(node, found, now);
+    versioned_give(entry, struct_size, &described, sizeof described);
+    return true;
+}
+
+bool selkie_node_kv_get_(const selkie_node *node, const char *key, struct selkie_kv_entry *entry, size_t struct_size) {
+    if (node->kv == NULL || key == NULL) {
+        return false;
+    }
+    const struct kv_entry *found = kv_entries_find(node, &(struct kv_name){key, strlen(key), NULL});
+    return found != NULL && kv_entry_is_visible(found) && give_entry(node, found, entry, struct_size);
+}
+
+static const struct kv_entry *first_entry_from(const selkie_node *node, const char *prefix,
+                                               const struct selkie_kv_entry *after) {
+    if (after != NULL && after->key != NULL && strcmp(after->key, prefix) >= 0) {
+        const struct kv_name name = {after->key, strlen(after->key), after->is_ephemeral ? &after->member : NULL};
+        return kv_entries_next_visible(node, &name);
+    }
+    const struct kv_name name = {prefix, strlen(prefix), NULL};
+    const struct kv_entry *found = kv_entries_find(node, &name);
+    return found != NULL && kv_entry_is_visible(found) ? found : kv_entries_next_visible(node, &name);
+}
+
+bool selkie_node_kv_next_(const selkie_node *node, const char *prefix, const struct selkie_kv_entry *after,
+                          struct selkie_kv_entry *entry, size_t struct_size) {
+    prefix = prefix != NULL ? prefix : "";
+    const struct kv_entry *found = node->kv != NULL ? first_entry_from(node, prefix, after) : NULL;
+    while (found != NULL && strncmp(found->bytes, prefix, strlen(prefix)) == 0) {
+        if (give_entry(node, found, entry, struct_size)) {
+            return true;
+        }
+        const struct kv_name name = kv_entry_name(found);
+        found = kv_entries_next_visible(node, &name);
+    }
+    return false;
+}
+
+bool selkie_node_kv_is_synced(const selkie_node *node) {
+    return node->kv != NULL && node->kv->sync_state != KV_CATCHING_UP;
+}
+
+void selkie_node_kv_get_status_(const selkie_node *node, struct selkie_kv_status *status, size_t struct_size) {
+    struct selkie_kv_status known = {0};
+    const struct kv *kv = node->kv;
+    if (kv != NULL) {
+        known = (struct selkie_kv_status){.entries = kv->entries.visible_count,
+                                          .size = kv->entries.size,
+                                          .limit = kv->limit,
+                                          .tombstones = kv->entries.tombstone_count,
+                                          .writers = kv->writers.count,
+                                          .links = kv->links.count,
+                                          .digest = kv->entries.digest,
+                                          .file_size = kv->file.size,
+                                          .is_synced = selkie_node_kv_is_synced(node),
+                                          .is_stalled = node->now < kv->links.stalled_until,
+                                          .is_file_failing = kv->file.is_failing,
+                                          .is_flushed = !kv->file.exists || kv->file.synced_revision == kv->revision};
+    }
+    versioned_give(status, struct_size, &known, sizeof known);
+}

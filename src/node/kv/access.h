@@ -1,0 +1,11 @@
+/* The program's access to entries: validates its writes, and has the public calls that only read. */
+#ifndef SELKIE_NODE_KV_ACCESS_H
+#define SELKIE_NODE_KV_ACCESS_H
+
+#include "selkie/node.h"
+
+/* See selkie_node_kv_set and selkie_node_kv_delete. */
+int kv_set_entry(selkie_node *node, const struct selkie_kv_entry *given);
+int kv_delete_entry(selkie_node *node, const char *key, bool is_ephemeral);
+
+#endif

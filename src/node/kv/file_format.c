@@ -1,0 +1,96 @@
+#include "node/kv/file_format.h"
+
+#include <sodium.h>
+#include <string.h>
+
+#include "node/kv/records.h"
+
+#define KV_MAGIC "selkiekv"
+
+enum { KV_MAGIC_SIZE = sizeof KV_MAGIC - 1, KV_FILE_VERSION = 1, KV_CHECKSUM_SIZE = 8 };
+
+/* SipHash-2-4. */
+static uint64_t salted_checksum(uint64_t salt, const void *bytes, size_t size) {
+    unsigned char key[crypto_shorthash_KEYBYTES] = {0}, hash[crypto_shorthash_BYTES];
+    uint64_t checksum = 0;
+    selkie_put_u64(&(struct selkie_writer){key, sizeof key, false}, salt);
+    crypto_shorthash(hash, bytes, size, key);
+    selkie_get_u64(&(struct selkie_reader){hash, sizeof hash, false}, &checksum);
+    return checksum;
+}
+
+/* It leaves out the magic, so that a file with a damaged magic is still recognised as ours. */
+static uint64_t file_header_checksum(const unsigned char *header) {
+    return salted_checksum(0, header + KV_MAGIC_SIZE, KV_FILE_HEADER_SIZE - KV_MAGIC_SIZE - KV_CHECKSUM_SIZE);
+}
+
+void kv_file_header_write(unsigned char *header, uint64_t salt) {
+    struct selkie_writer out = {header, KV_FILE_HEADER_SIZE, false};
+    selkie_put(&out, KV_MAGIC, KV_MAGIC_SIZE);
+    selkie_put_u32(&out, KV_FILE_VERSION);
+    selkie_put_u64(&out, salt);
+    selkie_put_u64(&out, file_header_checksum(header));
+}
+
+enum selkie_kv_file kv_file_header_read(struct selkie_reader *in, uint64_t *salt) {
+    const unsigned char *header = in->next;
+    const bool has_magic = memcmp(header, KV_MAGIC, in->left < KV_MAGIC_SIZE ? in->left : KV_MAGIC_SIZE) == 0;
+    uint64_t magic, checksum;
+    uint32_t version;
+    if (!selkie_get_u64(in, &magic) || !selkie_get_u32(in, &version) || !selkie_get_u64(in, salt) ||
+        !selkie_get_u64(in, &checksum)) {
+        return has_magic ? SELKIE_KV_FILE_TORN : SELKIE_KV_FILE_FOREIGN;
+    }
+    const bool has_checksum = checksum == file_header_checksum(header);
+    if (!has_magic || !has_checksum) {
+        return has_magic || has_checksum ? SELKIE_KV_FILE_DAMAGED : SELKIE_KV_FILE_FOREIGN;
+    }
+    return version == KV_FILE_VERSION ? SELKIE_KV_FILE_INTACT : SELKIE_KV_FILE_NEWER;
+}
+
+void kv_block_header_write(unsigned char *header, uint64_t salt, const struct kv_block *block) {
+    struct selkie_writer out = {header, KV_BLOCK_HEADER_SIZE, false};
+    selkie_put_u32(&out, block->number);
+    selkie_put_u32(&out, (uint32_t)block->records.left);
+    selkie_put_u64(&out, block->date);
+    selkie_put_u64(&out, salted_checksum(salt, block->records.next, block->records.left));
+    selkie_put_u64(&out, salted_checksum(salt, header, KV_BLOCK_HEADER_SIZE - KV_CHECKSUM_SIZE));
+}
+
+/* The header has a checksum of its own, so that looking for a block takes constant time at each position. */
+static bool read_block_header(struct selkie_reader in, uint64_t salt, struct kv_block *block, uint64_t *checksum) {
+    const unsigned char *header = in.next;
+    uint32_t size = 0;
+    uint64_t header_checksum;
+    selkie_get_u32(&in, &block->number);
+    selkie_get_u32(&in, &size);
+    selkie_get_u64(&in, &block->date);
+    selkie_get_u64(&in, checksum);
+    if (!selkie_get_u64(&in, &header_checksum) || block->date >= KV_TIME_END || size > in.left) {
+        return false;
+    }
+    block->records = (struct selkie_reader){in.next, size, false};
+    return header_checksum == salted_checksum(salt, header, KV_BLOCK_HEADER_SIZE - KV_CHECKSUM_SIZE);
+}
+
+bool kv_block_read(struct selkie_reader *in, uint64_t salt, uint32_t number, struct kv_block *block) {
+    uint64_t checksum;
+    if (!read_block_header(*in, salt, block, &checksum) || block->number != number ||
+        checksum != salted_checksum(salt, block->records.next, block->records.left)) {
+        return false;
+    }
+    in->next += KV_BLOCK_HEADER_SIZE + block->records.left;
+    in->left -= KV_BLOCK_HEADER_SIZE + block->records.left;
+    return true;
+}
+
+bool kv_has_later_block(struct selkie_reader in, uint64_t salt, uint32_t number) {
+    struct kv_block block;
+    uint64_t checksum;
+    for (; in.left >= KV_BLOCK_HEADER_SIZE; in.next++, in.left--) {
+        if (read_block_header(in, salt, &block, &checksum) && block.number > number) {
+            return true;
+        }
+    }
+    return false;
+}

@@ -1,0 +1,30 @@
+/* The file: a header, and then blocks of records. Section 39 of docs/protocol.md has the format. The checksums are
+ * keyed with a random salt, so a block of an earlier file that the file system leaves behind is not valid. */
+#ifndef SELKIE_NODE_KV_FILE_FORMAT_H
+#define SELKIE_NODE_KV_FILE_FORMAT_H
+
+#include "selkie/bytes.h"
+#include "selkie/kv.h"
+
+enum { KV_FILE_HEADER_SIZE = 8 + 4 + 8 + 8, KV_BLOCK_HEADER_SIZE = 4 + 4 + 8 + 8 + 8 };
+
+struct kv_block {
+    uint32_t number; /* from 0 */
+    uint64_t date;   /* the wall-clock time at which it was written */
+    struct selkie_reader records;
+};
+
+/* These fill in headers of the sizes above. */
+void kv_file_header_write(unsigned char *header, uint64_t salt);
+void kv_block_header_write(unsigned char *header, uint64_t salt, const struct kv_block *block);
+
+/* Reads the header of a file. Returns INTACT if it is valid, and then sets *salt. */
+enum selkie_kv_file kv_file_header_read(struct selkie_reader *in, uint64_t *salt);
+
+/* Reads the block with this number. Returns false, and leaves the reader unchanged, if that is not next or not valid. */
+bool kv_block_read(struct selkie_reader *in, uint64_t salt, uint32_t number, struct kv_block *block);
+
+/* Returns true if these bytes contain the header of a block with a higher number. */
+bool kv_has_later_block(struct selkie_reader in, uint64_t salt, uint32_t number);
+
+#endif

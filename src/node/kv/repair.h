@@ -1,0 +1,25 @@
+/* Covers the paths that fail while both their members are alive. Every few seconds a member sends its digest to a
+ * random member, which opens a temporary link if its own digest differs. */
+#ifndef SELKIE_NODE_KV_REPAIR_H
+#define SELKIE_NODE_KV_REPAIR_H
+
+#include "selkie/node.h"
+
+struct kv_repair {
+    uint64_t send_at;
+    uint64_t repaired_at; /* when we last opened a link because of a digest */
+};
+
+void kv_repair_init(selkie_node *node);
+
+/* Timer. */
+void kv_repair_run(selkie_node *node);
+
+/* A handler of payloads: see transport/payloads.h. */
+void kv_repair_receive_digest(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,
+                              size_t size);
+
+/* A temporary link has brought something that our parent should have brought. */
+void kv_repair_doubt_parent(selkie_node *node);
+
+#endif

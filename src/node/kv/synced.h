@@ -1,0 +1,13 @@
+/* Decides when this node has caught up. An empty store must not pass for the truth. */
+#ifndef SELKIE_NODE_KV_SYNCED_H
+#define SELKIE_NODE_KV_SYNCED_H
+
+#include "selkie/node.h"
+
+/* Timer. */
+void kv_synced_run(selkie_node *node);
+
+/* Calls host.kv_synced if that is due. Returns false otherwise. */
+bool kv_synced_deliver(selkie_node *node);
+
+#endif

@@ -1,0 +1,79 @@
+#include "node/kv/tree.h"
+
+#include "base/panic.h"
+
+static uint64_t treap_priority(const struct kv_tree *node) {
+    return kv_mix((uint64_t)(uintptr_t)node);
+}
+
+/* The node takes the place of the first node with a lower priority, whose subtree is split at the key. */
+void kv_tree_insert(struct kv_tree **root, struct kv_tree *node, const void *key, kv_order *order) {
+    const uint64_t priority = treap_priority(node);
+    while (*root != NULL && treap_priority(*root) > priority) {
+        root = &(*root)->children[order(key, *root) > 0];
+    }
+    struct kv_tree *rest = *root, **ends[2] = {&node->children[0], &node->children[1]};
+    while (rest != NULL) {
+        const int side = order(key, rest) < 0;
+        *ends[side] = rest;
+        ends[side] = &rest->children[!side];
+        rest = rest->children[!side];
+    }
+    *ends[0] = *ends[1] = NULL;
+    *root = node;
+}
+
+/* The two subtrees of the node are merged in its place. */
+void kv_tree_remove(struct kv_tree **root, struct kv_tree *node, const void *key, kv_order *order) {
+    while (*root != node) {
+        SELKIE_ASSERT(*root != NULL);
+        root = &(*root)->children[order(key, *root) > 0];
+    }
+    struct kv_tree *parts[2] = {node->children[0], node->children[1]};
+    while (parts[0] != NULL && parts[1] != NULL) {
+        const int side = treap_priority(parts[1]) > treap_priority(parts[0]);
+        *root = parts[side];
+        root = &parts[side]->children[!side];
+        parts[side] = *root;
+    }
+    *root = parts[0] != NULL ? parts[0] : parts[1];
+}
+
+struct kv_tree *kv_tree_find(struct kv_tree *root, const void *key, kv_order *order) {
+    for (int side; root != NULL && (side = order(key, root)) != 0;) {
+        root = root->children[side > 0];
+    }
+    return root;
+}
+
+struct kv_tree *kv_tree_after(struct kv_tree *root, const void *key, kv_order *order) {
+    struct kv_tree *found = NULL;
+    while (root != NULL) {
+        const bool is_after = order(key, root) < 0;
+        found = is_after ? root : found;
+        root = root->children[!is_after];
+    }
+    return found;
+}
+
+struct kv_tree *kv_tree_first(struct kv_tree *root) {
+    while (root != NULL && root->children[0] != NULL) {
+        root = root->children[0];
+    }
+    return root;
+}
+
+struct kv_tree *kv_tree_dismantle(struct kv_tree **root) {
+    struct kv_tree *top = *root;
+    if (top == NULL) {
+        return NULL;
+    }
+    while (top->children[0] != NULL) {
+        struct kv_tree *lower = top->children[0];
+        top->children[0] = lower->children[1];
+        lower->children[1] = top;
+        top = lower;
+    }
+    *root = top->children[1];
+    return top;
+}
