@@ -9,19 +9,14 @@
 #include <poll.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
+
+#include "base/files.h"
 
 enum { LINKS_MAX = 40, TEMPORARY_MAX = 8, BUSY_WAIT_MS = 5, BUSY_ATTEMPTS = 1000 };
 
 /* ---- Paths ---- */
-
-/* The length of the directory in a path, with the slash. */
-static size_t directory_length(const char *path) {
-    const char *slash = strrchr(path, '/');
-    return slash != NULL ? (size_t)(slash + 1 - path) : 0;
-}
 
 /* Writes where a path leads in the end. The file may not exist. */
 static int follow_links(const char *path, char target[PATH_MAX]) {
@@ -36,7 +31,7 @@ static int follow_links(const char *path, char target[PATH_MAX]) {
         if (size < 0) {
             return 0;
         }
-        size_t kept = link[0] == '/' ? 0 : directory_length(target);
+        size_t kept = link[0] == '/' ? 0 : file_directory_length(target);
         if (kept + (size_t)size >= PATH_MAX) {
             return -ENAMETOOLONG;
         }
@@ -46,35 +41,10 @@ static int follow_links(const char *path, char target[PATH_MAX]) {
     return -ELOOP;
 }
 
-/* So that the new name of the file survives a power failure. */
-static void sync_directory(const char *path) {
-    char directory[PATH_MAX];
-    size_t length = directory_length(path);
-    memcpy(directory, length > 0 ? path : ".", length > 0 ? length : 1);
-    directory[length > 0 ? length : 1] = '\0';
-    int file = open(directory, O_RDONLY | O_CLOEXEC);
-    if (file >= 0) {
-        (void)fsync(file);
-        close(file);
-    }
-}
-
 /* ---- Writing ---- */
 
-static int write_fully(int file, const char *bytes, size_t size) {
-    while (size > 0) {
-        ssize_t count = write(file, bytes, size);
-        if (count < 0 && errno != EINTR) {
-            return -errno;
-        }
-        bytes += count > 0 ? count : 0;
-        size -= count > 0 ? (size_t)count : 0;
-    }
-    return 0;
-}
-
 static int write_at(int file, size_t offset, const char *bytes, size_t size) {
-    return lseek(file, (off_t)offset, SEEK_SET) >= 0 ? write_fully(file, bytes, size) : -errno;
+    return lseek(file, (off_t)offset, SEEK_SET) >= 0 ? file_write_fully(file, bytes, size) : -errno;
 }
 
 /* What needs more space goes first. If there is none, the file stays as it was. */
@@ -108,25 +78,6 @@ struct temporary {
     int file;
 };
 
-/* Returns false if another writer holds the lock. The lock belongs to the open file, because the locks of F_SETLK belong
- * to the process and so do not exclude its threads. It still conflicts with F_SETLK, which version 0.2 uses. */
-static bool try_lock(int file) {
-#ifdef F_OFD_SETLK
-    struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
-    int result = fcntl(file, F_OFD_SETLK, &lock);
-#else
-    int result = flock(file, LOCK_EX | LOCK_NB);
-#endif
-    return result == 0 || (errno != EACCES && errno != EAGAIN); /* some file systems have no locks */
-}
-
-/* Another writer may be using the file, or may have renamed it since it was opened here. */
-static bool is_free(const struct temporary *temporary) {
-    struct stat opened, named;
-    return try_lock(temporary->file) && fstat(temporary->file, &opened) == 0 && lstat(temporary->path, &named) == 0 &&
-           opened.st_ino == named.st_ino && opened.st_dev == named.st_dev;
-}
-
 /* The names are fixed, so that a file that a killed process left is used again. EAGAIN: other writers use them all. */
 static int open_temporary(struct temporary *temporary, const char *target) {
     int error = -EACCES;
@@ -139,7 +90,7 @@ static int open_temporary(struct temporary *temporary, const char *target) {
             return -ENAMETOOLONG;
         }
         temporary->file = open(temporary->path, O_WRONLY | O_CREAT | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, 0600);
-        if (temporary->file >= 0 && is_free(temporary)) {
+        if (temporary->file >= 0 && file_try_lock(temporary->file, temporary->path)) {
             return 0;
         }
         if (temporary->file >= 0) {
@@ -165,7 +116,7 @@ static int fill(int file, const struct stat *old, const void *bytes, size_t size
     if (fchmod(file, old != NULL ? old->st_mode & 0777 : 0600) != 0) {
         return -errno;
     }
-    int error = write_fully(file, bytes, size);
+    int error = file_write_fully(file, bytes, size);
     return error == 0 && fsync(file) != 0 ? -errno : error;
 }
 
@@ -186,7 +137,7 @@ static int replace(const char *target, const struct stat *old, const void *bytes
     if (error != 0) {
         (void)unlink(temporary.path);
     } else {
-        sync_directory(target);
+        (void)file_sync_directory(target);
     }
     close(temporary.file);
     return error;

@@ -1,61 +1,12 @@
 #include "uv/snapshot_file.h"
 
-#include <errno.h>
-#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "selkie/file.h"
 #include "uv/inner.h"
 
-enum {
-    TOTAL_MAX = 1 << 20, /* a snapshot is much smaller */
-    RETRY_MS = 10000     /* delay after a failed write */
-};
-
-/* ---- Reading ---- */
-
-/* Reads up to `size` bytes. The file may shrink during the read. */
-static int read_fully(int file, size_t size, struct snapshot_content *content) {
-    content->bytes = malloc(size + 1); /* avoids malloc(0) */
-    if (content->bytes == NULL) {
-        return UV_ENOMEM;
-    }
-    ssize_t count = 1;
-    while (content->size < size && count > 0) {
-        count = read(file, (char *)content->bytes + content->size, size - content->size);
-        content->size += count > 0 ? (size_t)count : 0;
-    }
-    return count < 0 ? -errno : 0;
-}
-
-static int read_open(int file, struct snapshot_content *content) {
-    struct stat info;
-    if (fstat(file, &info) != 0) {
-        return -errno;
-    }
-    if (!S_ISREG(info.st_mode)) {
-        return S_ISDIR(info.st_mode) ? UV_EISDIR : UV_EINVAL;
-    }
-    return info.st_size <= TOTAL_MAX ? read_fully(file, (size_t)info.st_size, content) : UV_EFBIG;
-}
-
-int snapshot_file_read(const char *path, struct snapshot_content *content) {
-    *content = (struct snapshot_content){NULL, 0};
-    int file = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK); /* do not block on a FIFO */
-    if (file < 0) {
-        return errno == ENOENT ? 0 : -errno;
-    }
-    int error = read_open(file, content);
-    close(file);
-    if (error != 0) {
-        free(content->bytes);
-        *content = (struct snapshot_content){NULL, 0};
-    }
-    return error;
-}
+enum { RETRY_MS = 10000 }; /* delay after a failed write */
 
 /* ---- Writing, on the thread pool ---- */
 
@@ -96,7 +47,7 @@ static void keep_for_retry(struct selkie_uv_inner *inner) {
     struct snapshot_file *file = &inner->snapshot;
     if (file->next.bytes == NULL) {
         file->next = file->writing;
-        file->writing = (struct snapshot_content){NULL, 0};
+        file->writing = (struct file_content){NULL, 0};
     }
     (void)uv_timer_start(&inner->retry, on_retry, RETRY_MS, 0);
 }
@@ -120,7 +71,7 @@ static void on_written(uv_work_t *work, int status) {
         keep_for_retry(inner);
     }
     free(file->writing.bytes);
-    file->writing = (struct snapshot_content){NULL, 0};
+    file->writing = (struct file_content){NULL, 0};
     if (!is_retried) {
         start_next_write(inner);
     }
@@ -136,7 +87,7 @@ static void start_next_write(struct selkie_uv_inner *inner) {
         return;
     }
     file->writing = file->next;
-    file->next = (struct snapshot_content){NULL, 0};
+    file->next = (struct file_content){NULL, 0};
     file->work.data = inner;
     file->busy = true;
     (void)uv_queue_work(inner->handle->loop, &file->work, write_snapshot, on_written); /* cannot fail */
@@ -152,6 +103,6 @@ void snapshot_file_store(struct selkie_uv_inner *inner, const void *bytes, size_
     }
     memcpy(copy, bytes, size);
     free(file->next.bytes);
-    file->next = (struct snapshot_content){copy, size};
+    file->next = (struct file_content){copy, size};
     start_next_write(inner);
 }

@@ -139,8 +139,8 @@ static int uv_error_of(int node_error) {
 }
 
 static int make_node(struct selkie_uv_inner *inner, struct selkie_node_options *options, const char *snapshot_path) {
-    struct snapshot_content snapshot = {NULL, 0};
-    int error = snapshot_path != NULL ? snapshot_file_read(snapshot_path, &snapshot) : 0;
+    struct file_content snapshot = {NULL, 0};
+    int error = snapshot_path != NULL ? file_content_read(snapshot_path, SNAPSHOT_FILE_MAX, &snapshot) : 0;
     if (error != 0) {
         return set_error(inner, error, "snapshot %s: %s", snapshot_path, uv_strerror(error));
     }

@@ -64,6 +64,7 @@ USERS = (PUBLIC | {"common"}, None)
 # The doors through which a folder sees more of the system than others of its kind.
 DOORS = {
     "src/base/allocator.h": {"stdlib.h"},
+    "src/base/files.h": {"errno.h", "fcntl.h", "string.h", "sys/file.h", "sys/stat.h", "unistd.h"},
     "src/base/memory.h": {"string.h"},
     "include/selkie/inet.h": {"sys/socket.h"},
     "include/selkie/sim.h": {"stdio.h"},
