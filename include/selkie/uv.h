@@ -75,6 +75,13 @@ struct selkie_uv_options {
     /* As for selkie_node_join, which selkie_uv_start then calls. NULL: the program calls it, for example after it has
      * set its tags; until then, other members can join this node. */
     const char *seeds;
+
+    /* The file of the key-value store (selkie/kv.h), which needs kv_size in `node`. NULL: none. selkie_uv_start loads or
+     * creates it, and a background thread writes it. It gets mode 0600, and its directory must be writable, for
+     * PATH.lock and PATH.new. The start fails if another node uses the file (UV_EBUSY), if it is not the file of a store
+     * (UV_EINVAL), or if a later version wrote it (UV_ENOTSUP). A damaged file is loaded up to the damage, and kept as
+     * PATH.damaged. */
+    const char *kv_path;
 };
 
 /* Prepares a handle. After success selkie_uv_close is required, even if selkie_uv_start fails. UV_ENOMEM, UV_EMFILE. */
@@ -94,7 +101,8 @@ enum selkie_uv_cause {
     SELKIE_UV_CAUSE_OTHER,    /* none of the following, or no failure */
     SELKIE_UV_CAUSE_INSECURE, /* the node would accept plaintext from a network that is not declared trusted */
     SELKIE_UV_CAUSE_BIND,     /* the operating system refused to open or bind the socket */
-    SELKIE_UV_CAUSE_KEY_FILE  /* the key file cannot be read, or is not valid */
+    SELKIE_UV_CAUSE_KEY_FILE, /* the key file cannot be read, or is not valid */
+    SELKIE_UV_CAUSE_KV_FILE   /* the file of the key-value store cannot be used */
 };
 
 /* Returns the cause of the failure of the last selkie_uv_start. */
@@ -113,9 +121,13 @@ SELKIE_API uint64_t selkie_uv_snapshot_errors(const selkie_uv *handle);
 /* Returns 1 while the snapshot is being written, and otherwise the result of the last write: 0 or a libuv error. */
 SELKIE_API int selkie_uv_snapshot_status(const selkie_uv *handle);
 
+/* Returns the file descriptor that locks kv_path, or -1. A child of fork that does not exec must close its copy, or the
+ * file stays locked until the child has ended, too. */
+SELKIE_API int selkie_uv_kv_lock_fd(const selkie_uv *handle);
+
 /* Stops the node. Other members will consider it failed, unless selkie_node_leave has finished. The callback, which may
- * be NULL, runs after the last snapshot has been written. Pending DNS lookups delay neither the loop nor the program's
- * exit. */
+ * be NULL, runs after the last snapshot and the last changes of the key-value store have been written. Pending DNS
+ * lookups delay neither the loop nor the program's exit. */
 SELKIE_API void selkie_uv_close(selkie_uv *handle, selkie_uv_close_cb closed);
 
 #ifdef __cplusplus

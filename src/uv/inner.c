@@ -16,7 +16,7 @@ void inner_log(const struct selkie_uv_inner *inner, enum selkie_log_level level,
 }
 
 void inner_finish_close(struct selkie_uv_inner *inner) {
-    if (!inner->closing || inner->open_handles > 0 || inner->snapshot.busy) {
+    if (!inner->closing || inner->open_handles > 0 || inner->snapshot.busy || inner->kv.first != NULL) {
         return;
     }
     selkie_uv *handle = inner->handle;
@@ -25,6 +25,7 @@ void inner_finish_close(struct selkie_uv_inner *inner) {
     free(inner->key_file);
     free(inner->snapshot.path);
     free(inner->snapshot.next.bytes);
+    kv_disk_close(&inner->kv.disk);
     free(inner);
     handle->inner = NULL;
     if (closed != NULL) {

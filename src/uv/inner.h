@@ -6,6 +6,7 @@
 
 #include "uv/advertise.h"
 #include "uv/datagrams.h"
+#include "uv/kv_storage.h"
 #include "uv/lan.h"
 #include "uv/lookup.h"
 #include "uv/snapshot_file.h"
@@ -28,6 +29,7 @@ struct selkie_uv_inner {
     struct lookups *lookups;
     void (*find)(void *ctx, uint32_t lookup, const char *name); /* the application's host.look_up, or NULL */
     struct snapshot_file snapshot;
+    struct kv_storage kv;
     char *key_file;                                                        /* NULL: none */
     void (*log)(void *ctx, enum selkie_log_level level, const char *line); /* may be NULL */
     bool closing;

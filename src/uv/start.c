@@ -210,6 +210,18 @@ static int copy_struct(struct selkie_uv_inner *inner, void *to, size_t size, con
                            "%s: struct_size is not set, or a field that this version does not know is set", name);
 }
 
+static int open_kv_file(struct selkie_uv_inner *inner, const char *path, const struct selkie_node_options *node,
+                        struct selkie_host *host) {
+    if (node->kv_size == 0) {
+        return set_error(inner, UV_EINVAL, "kv_path: the node has no key-value store: set kv_size");
+    }
+    if (host->kv_write != NULL) {
+        return set_error(inner, UV_EINVAL, "kv_path: `host` has kv_write, too: give one of them");
+    }
+    host->kv_write = kv_storage_write;
+    return kv_storage_open(inner, path);
+}
+
 static int start(struct selkie_uv_inner *inner, const struct selkie_uv_options *options, struct selkie_keys *keys) {
     struct selkie_node_options node = {.struct_size = sizeof node};
     struct selkie_host host = {.struct_size = sizeof host};
@@ -235,8 +247,14 @@ static int start(struct selkie_uv_inner *inner, const struct selkie_uv_options *
     if (error == 0) {
         error = choose_address(inner, options, &node.address);
     }
+    if (error == 0 && options->kv_path != NULL) {
+        error = open_kv_file(inner, options->kv_path, &node, &host);
+    }
     if (error == 0) {
         error = make_node(inner, &node, options->snapshot_path);
+    }
+    if (error == 0 && options->kv_path != NULL) {
+        error = kv_storage_load(inner);
     }
     return error == 0 ? watch_socket(inner) : error;
 }
@@ -248,6 +266,7 @@ static void free_handle(uv_handle_t *handle) {
 static void undo_start(struct selkie_uv_inner *inner) {
     selkie_node_free(inner->handle->node);
     inner->handle->node = NULL;
+    kv_storage_abandon(inner);
     inner->wake_at = NEVER;
     (void)uv_timer_stop(&inner->timer);
     (void)uv_timer_stop(&inner->address_timer);
@@ -282,6 +301,8 @@ int selkie_uv_start(selkie_uv *handle, const struct selkie_uv_options *given) {
     }
     if (error != 0) {
         undo_start(inner);
+    } else {
+        kv_storage_run(inner);
     }
     return error;
 }

@@ -50,6 +50,10 @@ int selkie_uv_snapshot_status(const selkie_uv *handle) {
     return handle->inner->snapshot.busy ? 1 : handle->inner->snapshot.reported;
 }
 
+int selkie_uv_kv_lock_fd(const selkie_uv *handle) {
+    return handle->inner != NULL && handle->inner->kv.disk.path != NULL ? handle->inner->kv.disk.lock : -1;
+}
+
 struct selkie_inet selkie_uv_bound(const selkie_uv *handle) {
     return handle->inner->bound;
 }
@@ -69,6 +73,7 @@ void selkie_uv_close(selkie_uv *handle, selkie_uv_close_cb closed) {
     inner->closing = true;
     inner->closed = closed;
     lookups_close(inner);
+    kv_storage_drain(inner);
     selkie_node_free(handle->node);
     handle->node = NULL;
     uv_close((uv_handle_t *)&inner->found, on_closed);

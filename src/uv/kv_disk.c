@@ -1,0 +1,186 @@
+#define _GNU_SOURCE /* for F_OFD_SETLK and realpath */
+
+#include "uv/kv_disk.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <uv.h>
+
+#include "base/files.h"
+#include "selkie/file.h"
+
+enum {
+    PRIVATE_MODE = 0600,                              /* values may be secrets */
+    OPEN_FLAGS = O_CLOEXEC | O_NONBLOCK | O_NOFOLLOW, /* do not block on a FIFO */
+    SUFFIX_SIZE = 32,
+    ASIDE_MAX = 1000,
+    CHANGED_BY_ANOTHER = -ESTALE
+};
+
+/* kv_disk_open has checked that the suffix fits. */
+static const char *path_with(const struct kv_disk *disk, const char *suffix, char path[KV_PATH_SIZE]) {
+    snprintf(path, KV_PATH_SIZE, "%s%s", disk->path, suffix);
+    return path;
+}
+
+/* Otherwise a single run as root would lock the service's user out. Only root succeeds. */
+static void copy_owner(const struct kv_disk *disk, int file) {
+    (void)!fchown(file, disk->current.st_uid, disk->current.st_gid);
+}
+
+/* ---- Opening ---- */
+
+static int find_or_create(struct kv_disk *disk, const char *path) {
+    if (stat(path, &disk->current) != 0) {
+        int file = open(path, O_WRONLY | O_CREAT | O_CLOEXEC | O_NONBLOCK, PRIVATE_MODE);
+        if (file < 0 || close(file) != 0 || stat(path, &disk->current) != 0) {
+            return -errno;
+        }
+    }
+    if (!S_ISREG(disk->current.st_mode)) {
+        return S_ISDIR(disk->current.st_mode) ? UV_EISDIR : UV_EINVAL;
+    }
+    disk->path = realpath(path, NULL); /* the program may change its directory later */
+    if (disk->path == NULL) {
+        return -errno;
+    }
+    return strlen(disk->path) + SUFFIX_SIZE <= KV_PATH_SIZE ? 0 : UV_ENAMETOOLONG;
+}
+
+static int take_lock(struct kv_disk *disk) {
+    char path[KV_PATH_SIZE];
+    disk->lock = open(path_with(disk, ".lock", path), O_WRONLY | O_CREAT | O_EXCL | OPEN_FLAGS, PRIVATE_MODE);
+    if (disk->lock >= 0) {
+        copy_owner(disk, disk->lock);
+    } else if (errno == EEXIST) {
+        disk->lock = open(path, O_WRONLY | OPEN_FLAGS);
+    }
+    if (disk->lock < 0) {
+        return -errno;
+    }
+    return file_try_lock(disk->lock, path) ? 0 : UV_EBUSY;
+}
+
+int kv_disk_open(struct kv_disk *disk, const char *path) {
+    *disk = (struct kv_disk){.lock = -1};
+    int error = find_or_create(disk, path);
+    if (error == 0) {
+        error = take_lock(disk);
+    }
+    if (error != 0) {
+        kv_disk_close(disk);
+    }
+    return error;
+}
+
+/* The lock file stays, so that the next start needs no space on the disk. */
+void kv_disk_close(struct kv_disk *disk) {
+    if (disk->path != NULL && disk->lock >= 0) {
+        close(disk->lock);
+    }
+    free(disk->path);
+    disk->path = NULL;
+}
+
+void kv_disk_remove_lock(const struct kv_disk *disk) {
+    char path[KV_PATH_SIZE];
+    struct stat lock;
+    if (fstat(disk->lock, &lock) == 0 && lock.st_size == 0) { /* otherwise it is another program's */
+        (void)unlink(path_with(disk, ".lock", path));
+    }
+}
+
+int kv_disk_restrict(const struct kv_disk *disk) {
+    return (disk->current.st_mode & 0777) == PRIVATE_MODE || chmod(disk->path, PRIVATE_MODE) == 0 ? 0 : -errno;
+}
+
+/* A hard link needs no space, and leaves the intact part in place until the first rewrite has replaced the file. */
+int kv_disk_keep_aside(const struct kv_disk *disk, const void *bytes, size_t size, char aside[KV_PATH_SIZE]) {
+    char suffix[SUFFIX_SIZE] = ".damaged";
+    for (unsigned number = 1; number <= ASIDE_MAX; number++) {
+        struct stat earlier;
+        if (number > 1) {
+            snprintf(suffix, sizeof suffix, ".damaged%u", number);
+        }
+        if (lstat(path_with(disk, suffix, aside), &earlier) != 0) {
+            return link(disk->path, aside) == 0 ? 0 : selkie_file_replace(aside, bytes, size, NULL);
+        }
+        if (file_is_same(&earlier, &disk->current)) {
+            return 0; /* from a run that ended before its first rewrite */
+        }
+    }
+    return UV_EEXIST;
+}
+
+/* ---- Writing ----
+ *
+ * Each write opens its file by name. Bytes for a file that was deleted or replaced would otherwise count as stored. */
+
+/* Closes the file, and describes it in *after. */
+static int write_and_close(int file, const struct selkie_kv_write *write, struct stat *after) {
+    int error = file_write_fully(file, write->bytes, write->size);
+    if (error == 0 && ((write->must_sync && fsync(file) != 0) || fstat(file, after) != 0)) {
+        error = -errno;
+    }
+    return close(file) == 0 || error != 0 ? error : -errno;
+}
+
+static int append_to_file(struct kv_disk *disk, const struct selkie_kv_write *write) {
+    struct stat found;
+    int file = open(disk->path, O_WRONLY | O_APPEND | OPEN_FLAGS);
+    if (file < 0) {
+        return errno == ENOENT ? CHANGED_BY_ANOTHER : -errno;
+    }
+    if (fstat(file, &found) != 0 || !file_is_same(&found, &disk->current) || found.st_size != disk->current.st_size) {
+        close(file);
+        return CHANGED_BY_ANOTHER;
+    }
+    return write_and_close(file, write, &disk->current);
+}
+
+static int open_rewrite(const struct kv_disk *disk, const char *temporary, bool is_first) {
+    if (!is_first) {
+        return open(temporary, O_WRONLY | O_APPEND | OPEN_FLAGS);
+    }
+    (void)unlink(temporary); /* a file from an earlier run may have another mode, or other readers */
+    int file = open(temporary, O_WRONLY | O_CREAT | O_EXCL | OPEN_FLAGS, PRIVATE_MODE);
+    if (file >= 0) {
+        copy_owner(disk, file);
+        (void)fchmod(file, PRIVATE_MODE); /* whatever the umask is */
+    }
+    return file;
+}
+
+static int continue_rewrite(struct kv_disk *disk, const struct selkie_kv_write *write) {
+    char temporary[KV_PATH_SIZE];
+    struct stat written;
+    int file = open_rewrite(disk, path_with(disk, ".new", temporary), write->is_first);
+    int error = file >= 0 ? write_and_close(file, write, &written) : -errno;
+    if (error == 0 && write->is_last && rename(temporary, disk->path) != 0) {
+        error = -errno;
+    }
+    if (error != 0) {
+        (void)unlink(temporary); /* it may be what fills the disk */
+    } else if (write->is_last) {
+        disk->current = written;
+        error = file_sync_directory(disk->path);
+    }
+    return error;
+}
+
+int kv_disk_write(struct kv_disk *disk, const struct selkie_kv_write *write) {
+    return write->is_rewrite ? continue_rewrite(disk, write) : append_to_file(disk, write);
+}
+
+const char *kv_disk_strerror(int error) {
+    switch (error) {
+    case CHANGED_BY_ANOTHER:
+        return "another program has changed or removed it";
+    case UV_EBUSY:
+        return "it cannot be replaced: mount its directory instead of the file";
+    case -EDQUOT: /* libuv has no text for it */
+        return "disk quota exceeded";
+    default:
+        return uv_strerror(error);
+    }
+}

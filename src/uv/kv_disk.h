@@ -1,0 +1,37 @@
+/* The system calls for the file of the key-value store. They block. Functions that return int return 0 or a libuv
+ * error. */
+#ifndef SELKIE_UV_KV_DISK_H
+#define SELKIE_UV_KV_DISK_H
+
+#include <sys/stat.h>
+
+#include "selkie/node.h"
+
+enum { KV_PATH_SIZE = 4096 };
+
+struct kv_disk {
+    char *path;          /* absolute, and without symbolic links. NULL: not open */
+    int lock;            /* of PATH.lock. The file itself cannot hold the lock, because rewrites replace it */
+    struct stat current; /* the file, as it was after the latest write */
+};
+
+/* Creates an empty file if there is none, and locks it. UV_EBUSY: another node has the lock. */
+int kv_disk_open(struct kv_disk *disk, const char *path);
+void kv_disk_close(struct kv_disk *disk);
+
+/* For a file that turns out not to be ours: leaves no lock file next to it. */
+void kv_disk_remove_lock(const struct kv_disk *disk);
+
+/* Gives the file mode 0600. */
+int kv_disk_restrict(const struct kv_disk *disk);
+
+/* Keeps the file, which has these bytes, under a second name, and writes that name to `aside`. */
+int kv_disk_keep_aside(const struct kv_disk *disk, const void *bytes, size_t size, char aside[KV_PATH_SIZE]);
+
+/* Carries out a write of the node. */
+int kv_disk_write(struct kv_disk *disk, const struct selkie_kv_write *write);
+
+/* Describes an error of kv_disk_write. */
+const char *kv_disk_strerror(int error);
+
+#endif
