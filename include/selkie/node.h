@@ -88,7 +88,8 @@ typedef struct selkie_node selkie_node;
     X(KV_TOO_LARGE, -39, "a key takes more than 255 bytes, or a value more than 16 KiB")                               \
     X(KV_FULL, -40, "the key-value store is full")                                                                     \
     X(KV_NOT_STORED, -41, "the file of the key-value store could not be written")                                      \
-    X(KV_UNCONFIRMED, -42, "some members did not confirm the write in time")
+    X(KV_UNCONFIRMED, -42, "some members did not confirm the write in time")                                           \
+    X(BAD_KV_FILE, -43, "the file of the key-value store is in use, unreadable, or not valid")
 
 enum selkie_node_error {
     SELKIE_NODE_OK = 0,

@@ -15,8 +15,9 @@
  *   The node stays a member even if the program never reads them.
  * - The thread blocks all signals.
  * - The node does not survive fork; a child that needs a node starts its own. The fork closes the child's copy of the
- *   socket. In the child, calls on the parent's node return FORKED, or else no notification, member, owner or leader,
- *   and selkie_thread_stop only closes the other file descriptors. A daemon starts the node after it has detached.
+ *   socket and of the lock of kv_path. In the child, calls on the parent's node return FORKED, or else no notification,
+ *   member, owner or leader, and selkie_thread_stop only closes the other file descriptors. A daemon starts the node
+ *   after it has detached.
  * - Functions that return int return 0 on success, or a negative enum selkie_node_error. */
 #ifndef SELKIE_THREAD_H
 #define SELKIE_THREAD_H
@@ -53,6 +54,9 @@ struct selkie_thread_options {
     /* A stalled program gives up its keys and leadership until it reads again. Any unread notification then counts, and
      * an idle program gets SELKIE_NEWS_HEARTBEAT four times per stall_timeout_us. */
     bool release_when_stalled;
+
+    uint64_t kv_size;    /* the limit of the key-value store, such as SELKIE_KV_SIZE_DEFAULT. 0: kv_size in `node` */
+    const char *kv_path; /* the store's file, as in selkie/uv.h */
 };
 
 /* Starts a node, which then joins the cluster. If there is no network yet, it waits for one. On failure, returns NULL
@@ -61,8 +65,8 @@ struct selkie_thread_options {
 SELKIE_API selkie_thread *selkie_thread_start(const struct selkie_thread_options *options,
                                               char complaint[SELKIE_THREAD_COMPLAINT_SIZE]) SELKIE_CHECK;
 
-/* Like selkie_thread_start, but also returns an error code: ADDRESS_IN_USE, BAD_KEY_FILE, INSECURE, INVALID, SYSTEM,
- * NO_MEMORY, or an error of selkie_node_set_tag or selkie_node_join. After an error, *thread is NULL. */
+/* Like selkie_thread_start, but also returns an error code: ADDRESS_IN_USE, BAD_KEY_FILE, BAD_KV_FILE, INSECURE, INVALID,
+ * SYSTEM, NO_MEMORY, or an error of selkie_node_set_tag or selkie_node_join. After an error, *thread is NULL. */
 SELKIE_API int selkie_thread_new(selkie_thread **thread, const struct selkie_thread_options *options,
                                  char message[SELKIE_THREAD_COMPLAINT_SIZE]) SELKIE_CHECK;
 
@@ -100,10 +104,13 @@ enum selkie_news_kind {
     SELKIE_NEWS_STATE,   /* the state of this node changed: state */
     SELKIE_NEWS_OWNERS,  /* keys may have moved to other owners */
     SELKIE_NEWS_REQUEST, /* a request arrived: message. Respond to it or reject it, now or later */
-    SELKIE_NEWS_RESPONSE,  /* a request of this node has ended, with a response or an error: response */
-    SELKIE_NEWS_CANCELLED, /* the requester cancelled, or its deadline passed: cancelled. Still free that request */
-    SELKIE_NEWS_ELECTION,  /* an election changed, as in `election` of the host: election */
-    SELKIE_NEWS_HEARTBEAT  /* see release_when_stalled */
+    SELKIE_NEWS_RESPONSE,   /* a request of this node has ended, with a response or an error: response */
+    SELKIE_NEWS_CANCELLED,  /* the requester cancelled, or its deadline passed: cancelled. Still free that request */
+    SELKIE_NEWS_ELECTION,   /* an election changed, as in `election` of the host: election */
+    SELKIE_NEWS_HEARTBEAT,  /* see release_when_stalled */
+    SELKIE_NEWS_KV_CHANGED, /* a watch of the key-value store has changes: see selkie_thread_kv_watch */
+    SELKIE_NEWS_KV_SYNCED, /* the key-value store has caught up with the cluster. It comes once, and is never dropped */
+    SELKIE_NEWS_KV_WAITED  /* a selkie_thread_kv_wait has ended: kv_wait. It is never dropped */
 };
 
 /* A notification. Newer libraries may add kinds: ignore unknown kinds, or log their text. */
@@ -125,6 +132,7 @@ struct selkie_news {
     const struct selkie_node_response *response;
     uint64_t cancelled; /* the `id` of the request's message */
     const struct selkie_node_election *election;
+    const struct selkie_kv_wait_result *kv_wait;
 };
 
 /* Returns the next notification, which you free with selkie_news_free, or NULL if the queue is empty. */
@@ -240,6 +248,62 @@ SELKIE_API bool selkie_thread_election_(selkie_thread *thread, const char *name,
 /* Calls `function` with the node, for everything else in selkie/node.h, and returns its result. The node's thread is
  * stopped meanwhile, so the function must not block. */
 SELKIE_API int selkie_thread_call(selkie_thread *thread, int (*function)(selkie_node *node, void *ctx), void *ctx);
+
+/* ---- The key-value store ----------------------------------------------------------------------------------------- */
+
+/* selkie/kv.h describes the store and its errors. Without kv_size, these functions return NO_KV. */
+
+/* On failure, writes an error message that names the limit to `message`, which may be NULL. */
+SELKIE_API int selkie_thread_kv_set(selkie_thread *thread, const struct selkie_kv_entry *entry,
+                                    char message[SELKIE_KV_COMPLAINT_SIZE]) SELKIE_CHECK;
+SELKIE_API int selkie_thread_kv_delete(selkie_thread *thread, const char *key, bool is_ephemeral) SELKIE_CHECK;
+
+/* Sets *entry to a copy of the shared entry of a key, or to NULL if there is none or the call fails. */
+SELKIE_API int selkie_thread_kv_get(selkie_thread *thread, const char *key,
+                                    struct selkie_kv_entry **entry) SELKIE_CHECK;
+
+struct selkie_kv_list {
+    size_t count;
+    const struct selkie_kv_entry *entries; /* in the order of selkie_node_kv_next */
+};
+
+/* Sets *list to a copy of the shared and ephemeral entries whose keys begin with `prefix` (NULL: all), as they were at
+ * one moment. After an error, *list is NULL. */
+SELKIE_API int selkie_thread_kv_list(selkie_thread *thread, const char *prefix,
+                                     struct selkie_kv_list **list) SELKIE_CHECK;
+
+/* Free the copies, also after selkie_thread_stop. NULL is allowed. */
+SELKIE_API void selkie_kv_entry_free(struct selkie_kv_entry *entry);
+SELKIE_API void selkie_kv_list_free(struct selkie_kv_list *list);
+
+#define selkie_thread_kv_get_status(thread, status) selkie_thread_kv_get_status_((thread), (status), sizeof *(status))
+SELKIE_API int selkie_thread_kv_get_status_(selkie_thread *thread, struct selkie_kv_status *status, size_t struct_size);
+
+/* Blocks until the store is synced, for up to timeout_us (UINT64_MAX: no limit). TIMEOUT, LEAVING. */
+SELKIE_API int selkie_thread_kv_wait_synced(selkie_thread *thread, uint64_t timeout_us) SELKIE_CHECK;
+
+/* Both wait as selkie_node_kv_wait does, until this node's writes are in its file and on all live members.
+ * selkie_thread_kv_confirm blocks, and returns the outcome. selkie_thread_kv_wait returns at once, and the outcome is a
+ * SELKIE_NEWS_KV_WAITED, which also names the missing members. BUSY also means that 16 MiB of responses and outcomes are
+ * unread. */
+SELKIE_API int selkie_thread_kv_confirm(selkie_thread *thread, uint64_t timeout_us) SELKIE_CHECK;
+SELKIE_API int selkie_thread_kv_wait(selkie_thread *thread, uint64_t timeout_us, uint64_t *id) SELKIE_CHECK;
+
+/* A watch reports the entries whose keys begin with `prefix` (NULL: all), and then their changes. After each
+ * SELKIE_NEWS_KV_CHANGED and SELKIE_NEWS_MISSED, read all your watches until they have no change left.
+ *
+ * A watch never misses the latest state of an entry, however slowly you read: it skips the values that were replaced
+ * meanwhile, and the entries that came and went. It takes about 150 bytes and the key for each entry. */
+typedef struct selkie_kv_watch selkie_kv_watch;
+SELKIE_API int selkie_thread_kv_watch(selkie_thread *thread, const char *prefix, selkie_kv_watch **watch) SELKIE_CHECK;
+
+/* Sets *change to a copy of the next changed entry, or to NULL if there is none or the call fails. Its `value` is NULL
+ * if the entry is gone. After NO_MEMORY, start a new watch. */
+SELKIE_API int selkie_thread_kv_next_change(selkie_thread *thread, selkie_kv_watch *watch,
+                                            struct selkie_kv_entry **change) SELKIE_CHECK;
+
+/* Frees a watch. NULL is allowed. selkie_thread_stop frees the remaining watches. */
+SELKIE_API void selkie_thread_kv_unwatch(selkie_thread *thread, selkie_kv_watch *watch);
 
 #ifdef __cplusplus
 }

@@ -35,6 +35,9 @@ void fork_unblock(void) {
 static void close_sockets_in_child(void) {
     for (; registry != NULL; registry = registry->next_registered) {
         close(registry->socket);
+        if (selkie_uv_kv_lock_fd(&registry->member) >= 0) {
+            close(selkie_uv_kv_lock_fd(&registry->member));
+        }
         registry->process = 0; /* in a new PID namespace, the child can have the ID of its parent */
     }
     fork_unblock();

@@ -299,6 +299,9 @@ const struct selkie_host host_of_thread = {
     .request = on_request,
     .response = on_response,
     .cancelled = on_cancelled,
+    .kv_changed = kv_on_changed,
+    .kv_synced = kv_on_synced,
+    .kv_waited = kv_on_waited,
     .confirms_messages = true,
     .message_scratch_size = sizeof(struct notification) + MESSAGE_TEXT_SIZE,
 };

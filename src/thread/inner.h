@@ -6,6 +6,7 @@
 
 #include "selkie/uv.h"
 
+#include "thread/kv.h"
 #include "thread/lock.h"
 #include "thread/member_cache.h"
 #include "thread/notifications.h"
@@ -27,6 +28,7 @@ struct selkie_thread {
     struct selkie_inet last_sender; /* of a message, and its text */
     char last_sender_text[SELKIE_INET_TEXT_SIZE];
     struct stall stall;
+    struct thread_kv kv;
     struct member_cache member_cache;
     struct notification_queue queue;
 };

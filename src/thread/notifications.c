@@ -130,8 +130,12 @@ static void count_dropped(struct notification_queue *queue, uint64_t count) {
     queue->missed += count;
 }
 
+static bool is_response(const struct notification *item) {
+    return item->news.kind == SELKIE_NEWS_RESPONSE || item->news.kind == SELKIE_NEWS_KV_WAITED;
+}
+
 static size_t *size_for(struct notification_queue *queue, const struct notification *item) {
-    if (item->news.kind == SELKIE_NEWS_RESPONSE) {
+    if (is_response(item)) {
         return &queue->response_size;
     }
     return item->news.kind == SELKIE_NEWS_LOST ? &queue->lost_size : &queue->size;
@@ -151,7 +155,7 @@ struct notification *notifications_publish(struct notification_queue *queue) {
         bool fits = item->news.kind == SELKIE_NEWS_LOST
                         ? admits_lost
                         : queue->missed == 0 && item->size <= queue->size_max - queue->size;
-        if (fits || item->size == 0 || item->news.kind == SELKIE_NEWS_RESPONSE) {
+        if (fits || item->size == 0 || is_response(item)) {
             queue->messages += notification_is_in_node(item);
             *size_for(queue, item) += item->size;
             queue->published++;

@@ -24,6 +24,7 @@ struct notification {
         struct selkie_node_response response;
         struct selkie_node_leader leader;
         struct selkie_node_election election;
+        struct selkie_kv_wait_result kv_wait;
     };
     struct selkie_inet receiver; /* of a lost message */
     char bytes[];                /* storage for the strings and payloads */

@@ -33,6 +33,9 @@ static int node_error_of(int uv_error, enum selkie_uv_cause cause) {
     if (cause == SELKIE_UV_CAUSE_KEY_FILE) {
         return SELKIE_NODE_E_BAD_KEY_FILE;
     }
+    if (cause == SELKIE_UV_CAUSE_KV_FILE && uv_error != UV_ENOMEM) {
+        return SELKIE_NODE_E_BAD_KV_FILE;
+    }
     switch (uv_error) {
     case UV_EINVAL:
     case UV_EAFNOSUPPORT:
@@ -80,6 +83,7 @@ static int open_loop(selkie_thread *thread) {
 
 /* The loop must be closed. */
 static void free_thread(selkie_thread *thread) {
+    kv_free_watches(&thread->kv);
     member_cache_free(&thread->member_cache);
     notifications_free(&thread->queue);
     ticket_lock_free(&thread->lock);
@@ -126,13 +130,16 @@ static int start_member(selkie_thread *thread, const struct selkie_thread_option
     }
     node.host = &host;
     node.name = options->name != NULL ? options->name : node.name;
+    node.kv_size = options->kv_size != 0 ? options->kv_size : node.kv_size;
+    thread->kv.is_enabled = node.kv_size != 0;
     struct selkie_uv_options uv = {.struct_size = sizeof uv,
                                    .bind = options->bind,
                                    .advertise = options->advertise,
                                    .snapshot_path = options->snapshot_path,
                                    .node = &node,
                                    .wait_for_address = true,
-                                   .key_file = options->key_file};
+                                   .key_file = options->key_file,
+                                   .kv_path = options->kv_path};
     int error = fork_block();
     if (error != 0) {
         return fail_in_system(message, "prepare for fork", -error);

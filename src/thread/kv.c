@@ -1,0 +1,143 @@
+/* Reads and writes of the key-value store. Reads return copies, because the node's thread changes the entries. */
+#include "thread/kv.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "thread/call.h"
+#include "thread/inner.h"
+
+int kv_call_begin(selkie_thread *thread, selkie_node **node) {
+    *node = call_begin(thread);
+    if (*node == NULL) {
+        return SELKIE_NODE_E_FORKED;
+    }
+    if (!thread->kv.is_enabled) {
+        ticket_lock_release(&thread->lock);
+        return SELKIE_NODE_E_NO_KV;
+    }
+    return 0;
+}
+
+/* ---- Copies ---- */
+
+static size_t content_size(const struct selkie_kv_entry *entry) {
+    return strlen(entry->key) + 1 + (entry->value != NULL ? entry->value_size + 1 : 0);
+}
+
+/* Puts the key and the value at `content`, and returns their end. */
+static char *copy_entry_to(struct selkie_kv_entry *copy, const struct selkie_kv_entry *entry, char *content) {
+    size_t key_size = strlen(entry->key) + 1;
+    *copy = *entry;
+    copy->key = memcpy(content, entry->key, key_size);
+    if (entry->value != NULL) {
+        copy->value = memcpy(content + key_size, entry->value, entry->value_size + 1);
+    }
+    return content + content_size(entry);
+}
+
+struct selkie_kv_entry *kv_entry_copy(const struct selkie_kv_entry *entry) {
+    struct selkie_kv_entry *copy = malloc(sizeof *copy + content_size(entry));
+    if (copy != NULL) {
+        (void)copy_entry_to(copy, entry, (char *)(copy + 1));
+    }
+    return copy;
+}
+
+struct list_copy {
+    struct selkie_kv_list list;       /* must be first: selkie_kv_list_free frees it */
+    struct selkie_kv_entry entries[]; /* followed by the keys and values */
+};
+
+static struct selkie_kv_list *copy_list(const selkie_node *node, const char *prefix) {
+    struct selkie_kv_entry entry;
+    size_t count = 0, size = sizeof(struct list_copy);
+    for (; selkie_node_kv_next(node, prefix, count > 0 ? &entry : NULL, &entry); count++) {
+        size += sizeof entry + content_size(&entry);
+    }
+    struct list_copy *copy = malloc(size);
+    if (copy == NULL) {
+        return NULL;
+    }
+    char *content = (char *)(copy->entries + count);
+    size_t copied = 0;
+    for (; copied < count && selkie_node_kv_next(node, prefix, copied > 0 ? &entry : NULL, &entry); copied++) {
+        content = copy_entry_to(&copy->entries[copied], &entry, content);
+    }
+    copy->list = (struct selkie_kv_list){copied, copy->entries};
+    return &copy->list;
+}
+
+void selkie_kv_entry_free(struct selkie_kv_entry *entry) {
+    free(entry);
+}
+
+void selkie_kv_list_free(struct selkie_kv_list *list) {
+    free(list);
+}
+
+/* ---- Reading ---- */
+
+int selkie_thread_kv_get(selkie_thread *thread, const char *key, struct selkie_kv_entry **entry) {
+    selkie_node *node;
+    struct selkie_kv_entry found;
+    *entry = NULL;
+    int error = kv_call_begin(thread, &node);
+    if (error != 0) {
+        return error;
+    }
+    if (selkie_node_kv_get(node, key, &found)) {
+        *entry = kv_entry_copy(&found);
+        error = *entry != NULL ? 0 : SELKIE_NODE_E_NO_MEMORY;
+    }
+    ticket_lock_release(&thread->lock);
+    return error;
+}
+
+int selkie_thread_kv_list(selkie_thread *thread, const char *prefix, struct selkie_kv_list **list) {
+    selkie_node *node;
+    *list = NULL;
+    int error = kv_call_begin(thread, &node);
+    if (error != 0) {
+        return error;
+    }
+    *list = copy_list(node, prefix);
+    ticket_lock_release(&thread->lock);
+    return *list != NULL ? 0 : SELKIE_NODE_E_NO_MEMORY;
+}
+
+int selkie_thread_kv_get_status_(selkie_thread *thread, struct selkie_kv_status *status, size_t struct_size) {
+    selkie_node *node;
+    int error = kv_call_begin(thread, &node);
+    if (error == 0) {
+        selkie_node_kv_get_status_(node, status, struct_size);
+        ticket_lock_release(&thread->lock);
+    }
+    return error;
+}
+
+/* ---- Writing ---- */
+
+int selkie_thread_kv_set(selkie_thread *thread, const struct selkie_kv_entry *entry,
+                         char message[SELKIE_KV_COMPLAINT_SIZE]) {
+    selkie_node *node;
+    char text[SELKIE_KV_COMPLAINT_SIZE];
+    const char *complaint = NULL;
+    int error = kv_call_begin(thread, &node);
+    if (error == 0) {
+        error = selkie_node_kv_set(node, entry);
+        complaint = error != 0 ? selkie_node_kv_complaint(node, entry, text) : NULL;
+        (void)call_end(thread, 0);
+    }
+    if (error != 0 && message != NULL) {
+        snprintf(message, SELKIE_KV_COMPLAINT_SIZE, "%s", complaint != NULL ? complaint : selkie_node_strerror(error));
+    }
+    return error;
+}
+
+int selkie_thread_kv_delete(selkie_thread *thread, const char *key, bool is_ephemeral) {
+    selkie_node *node;
+    int error = kv_call_begin(thread, &node);
+    return error == 0 ? call_end(thread, selkie_node_kv_delete(node, key, is_ephemeral)) : error;
+}

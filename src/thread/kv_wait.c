@@ -1,0 +1,125 @@
+/* Waits until the key-value store is synced, and until writes are confirmed. */
+#include "thread/kv.h"
+
+#include <inttypes.h>
+#include <poll.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "thread/call.h"
+#include "thread/inner.h"
+
+enum { SYNCED_POLL_MS = 10 };
+
+/* ---- Synced ---- */
+
+void kv_on_synced(void *ctx) {
+    selkie_thread *thread = ((selkie_uv *)ctx)->data;
+    struct notification *item =
+        notification_new(SELKIE_NEWS_KV_SYNCED, SELKIE_LOG_INFO, "the key-value store is synced", 0);
+    if (item != NULL) {
+        item->size = 0; /* programs wait for it, and it comes once */
+    }
+    notifications_add(&thread->queue, item);
+}
+
+/* Programs wait for this once, at their start, so polling is good enough. */
+int selkie_thread_kv_wait_synced(selkie_thread *thread, uint64_t timeout_us) {
+    for (uint64_t start_us = selkie_clock_us();; (void)poll(NULL, 0, SYNCED_POLL_MS)) {
+        struct selkie_kv_status status;
+        int error = selkie_thread_kv_get_status(thread, &status);
+        if (error != 0 || status.is_synced) {
+            return error;
+        }
+        enum selkie_node_state state = selkie_thread_get_state(thread);
+        if (state == SELKIE_NODE_STATE_LEAVING || state == SELKIE_NODE_STATE_LEFT) {
+            return SELKIE_NODE_E_LEAVING;
+        }
+        if (selkie_clock_us() - start_us >= timeout_us) {
+            return SELKIE_NODE_E_TIMEOUT;
+        }
+    }
+}
+
+/* ---- Writes ---- */
+
+struct kv_waiter {
+    struct kv_waiter *next;
+    uint64_t wait;
+    pthread_mutex_t mutex; /* protects the following fields */
+    pthread_cond_t ended;
+    bool has_ended;
+    int error;
+};
+
+/* Returns false if no thread is blocked in this wait. */
+static bool release_waiter(struct thread_kv *kv, const struct selkie_kv_wait_result *result) {
+    struct kv_waiter **link = &kv->waiters;
+    while (*link != NULL && (*link)->wait != result->wait) {
+        link = &(*link)->next;
+    }
+    struct kv_waiter *waiter = *link;
+    if (waiter == NULL) {
+        return false;
+    }
+    *link = waiter->next;
+    pthread_mutex_lock(&waiter->mutex);
+    waiter->has_ended = true;
+    waiter->error = result->error;
+    pthread_cond_signal(&waiter->ended);
+    pthread_mutex_unlock(&waiter->mutex);
+    return true;
+}
+
+void kv_on_waited(void *ctx, const struct selkie_kv_wait_result *result) {
+    selkie_thread *thread = ((selkie_uv *)ctx)->data;
+    if (release_waiter(&thread->kv, result)) {
+        return;
+    }
+    char text[200];
+    size_t missing_size = result->missing_count * sizeof *result->missing;
+    snprintf(text, sizeof text, "wait %" PRIu64 " for the key-value store: %s", result->wait,
+             result->error == 0 ? "confirmed" : selkie_node_strerror(result->error));
+    struct notification *item = notification_new(
+        SELKIE_NEWS_KV_WAITED, result->error == 0 ? SELKIE_LOG_INFO : SELKIE_LOG_WARNING, text, missing_size);
+    if (item != NULL) {
+        item->kv_wait = *result;
+        item->kv_wait.missing = missing_size > 0 ? memcpy(item->bytes, result->missing, missing_size) : NULL;
+        item->news.kv_wait = &item->kv_wait;
+    }
+    notifications_add(&thread->queue, item);
+}
+
+int selkie_thread_kv_wait(selkie_thread *thread, uint64_t timeout_us, uint64_t *id) {
+    selkie_node *node;
+    int error = kv_call_begin(thread, &node);
+    if (error != 0) {
+        return error;
+    }
+    bool is_full = notifications_status(&thread->queue).is_full_of_responses; /* outcomes are never dropped */
+    return call_end(thread, is_full ? SELKIE_NODE_E_BUSY : selkie_node_kv_wait(node, timeout_us, id));
+}
+
+int selkie_thread_kv_confirm(selkie_thread *thread, uint64_t timeout_us) {
+    selkie_node *node;
+    int error = kv_call_begin(thread, &node);
+    if (error != 0) {
+        return error;
+    }
+    struct kv_waiter waiter = {.mutex = PTHREAD_MUTEX_INITIALIZER, .ended = PTHREAD_COND_INITIALIZER};
+    error = selkie_node_kv_wait(node, timeout_us, &waiter.wait);
+    if (error != 0) {
+        return call_end(thread, error);
+    }
+    waiter.next = thread->kv.waiters;
+    thread->kv.waiters = &waiter;
+    (void)call_end(thread, 0);
+    pthread_mutex_lock(&waiter.mutex);
+    while (!waiter.has_ended) { /* the node keeps the timeout */
+        pthread_cond_wait(&waiter.ended, &waiter.mutex);
+    }
+    pthread_mutex_unlock(&waiter.mutex);
+    pthread_cond_destroy(&waiter.ended);
+    pthread_mutex_destroy(&waiter.mutex);
+    return waiter.error;
+}

@@ -1,0 +1,247 @@
+/* Watches of the key-value store. A watch queues the names of changed entries, each at most once, and reads the value
+ * when the program asks. It also remembers which entries the program knows, so an entry that comes and goes unread
+ * leaves nothing behind. So its memory depends on the size of the store, and not on how slowly the program reads. */
+#define _XOPEN_SOURCE 700 /* for tsearch */
+
+#include "thread/kv.h"
+
+#include <search.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "thread/call.h"
+#include "thread/inner.h"
+
+/* What tells an entry from all others. */
+struct entry_name {
+    const char *key;
+    bool is_ephemeral;
+    struct selkie_inet member; /* zero for a shared entry */
+};
+
+struct watched {
+    struct entry_name name;          /* must be first: compare_names gets both */
+    struct watched *previous, *next; /* in the queue */
+    bool is_queued;
+    bool is_known;         /* the program has read a value, and has not read its deletion */
+    uint64_t time, writer; /* the version of that value */
+    char key[];
+};
+
+struct selkie_kv_watch {
+    selkie_kv_watch *next;
+    void *entries;                /* a tree of search.h, with each struct watched that is queued or known */
+    struct watched *first, *last; /* the queue, oldest change first */
+    bool is_announced;            /* a notification was sent, and the program has not read to the end since */
+    bool has_failed;              /* a change was lost for lack of memory */
+    char prefix[];
+};
+
+/* ---- The entries of a watch ---- */
+
+static struct entry_name name_of(const struct selkie_kv_entry *entry) {
+    struct entry_name name = {.key = entry->key, .is_ephemeral = entry->is_ephemeral};
+    if (entry->is_ephemeral) {
+        name.member = entry->member;
+    }
+    return name;
+}
+
+static int compare_names(const void *left, const void *right) {
+    const struct entry_name *a = left, *b = right;
+    int order = strcmp(a->key, b->key);
+    order = order != 0 ? order : a->is_ephemeral - b->is_ephemeral;
+    return order != 0 ? order : memcmp(&a->member, &b->member, sizeof a->member);
+}
+
+static void enqueue(selkie_kv_watch *watch, struct watched *item) {
+    if (!item->is_queued) {
+        item->is_queued = true;
+        item->previous = watch->last;
+        item->next = NULL;
+        *(watch->last != NULL ? &watch->last->next : &watch->first) = item;
+        watch->last = item;
+    }
+}
+
+static void dequeue(selkie_kv_watch *watch, struct watched *item) {
+    if (item->is_queued) {
+        item->is_queued = false;
+        *(item->previous != NULL ? &item->previous->next : &watch->first) = item->next;
+        *(item->next != NULL ? &item->next->previous : &watch->last) = item->previous;
+    }
+}
+
+static struct watched *add_watched(selkie_kv_watch *watch, struct entry_name name) {
+    size_t key_size = strlen(name.key) + 1;
+    struct watched *item = calloc(1, sizeof *item + key_size);
+    if (item == NULL) {
+        return NULL;
+    }
+    item->name = name;
+    item->name.key = memcpy(item->key, name.key, key_size);
+    if (tsearch(item, &watch->entries, compare_names) == NULL) {
+        free(item);
+        return NULL;
+    }
+    return item;
+}
+
+static void remove_watched(selkie_kv_watch *watch, struct watched *item) {
+    dequeue(watch, item);
+    (void)tdelete(item, &watch->entries, compare_names);
+    free(item);
+}
+
+static void free_watch(selkie_kv_watch *watch) {
+    while (watch->entries != NULL) {
+        remove_watched(watch, *(struct watched **)watch->entries);
+    }
+    free(watch);
+}
+
+/* ---- Changes ---- */
+
+static void record_change(selkie_kv_watch *watch, const struct selkie_kv_entry *entry) {
+    struct entry_name name = name_of(entry);
+    struct watched **found = tfind(&name, &watch->entries, compare_names), *item = found != NULL ? *found : NULL;
+    if (item == NULL && entry->value != NULL) {
+        item = add_watched(watch, name);
+        watch->has_failed |= item == NULL;
+    }
+    if (item != NULL && entry->value == NULL && !item->is_known) {
+        remove_watched(watch, item);
+    } else if (item != NULL) {
+        enqueue(watch, item);
+    }
+}
+
+static void announce(selkie_thread *thread, selkie_kv_watch *watch) {
+    if (!watch->is_announced && (watch->first != NULL || watch->has_failed)) {
+        watch->is_announced = true;
+        notifications_add(&thread->queue, notification_new(SELKIE_NEWS_KV_CHANGED, SELKIE_LOG_INFO,
+                                                           "a watch of the key-value store has changes", 0));
+    }
+}
+
+void kv_on_changed(void *ctx, const struct selkie_kv_entry *entry) {
+    selkie_thread *thread = ((selkie_uv *)ctx)->data;
+    for (selkie_kv_watch *watch = thread->kv.watches; watch != NULL; watch = watch->next) {
+        if (!watch->has_failed && strncmp(entry->key, watch->prefix, strlen(watch->prefix)) == 0) {
+            record_change(watch, entry);
+            announce(thread, watch);
+        }
+    }
+}
+
+/* Returns the entry as it is now, without a value if it is gone. */
+static struct selkie_kv_entry read_entry(const selkie_node *node, const struct entry_name *name) {
+    struct selkie_kv_entry entry;
+    for (bool has = selkie_node_kv_next(node, name->key, NULL, &entry); has && strcmp(entry.key, name->key) == 0;
+         has = selkie_node_kv_next(node, name->key, &entry, &entry)) {
+        struct entry_name found = name_of(&entry);
+        if (compare_names(&found, name) == 0) {
+            return entry;
+        }
+    }
+    return (struct selkie_kv_entry){
+        .struct_size = sizeof entry, .key = name->key, .is_ephemeral = name->is_ephemeral, .member = name->member};
+}
+
+/* Takes the first entry from the queue. Sets *change unless the program already knows the entry as it is now. */
+static int take_change(const selkie_node *node, selkie_kv_watch *watch, struct selkie_kv_entry **change) {
+    struct watched *item = watch->first;
+    struct selkie_kv_entry entry = read_entry(node, &item->name);
+    bool exists = entry.value != NULL;
+    bool is_same =
+        exists ? item->is_known && item->time == entry.time && item->writer == entry.writer : !item->is_known;
+    if (!is_same && (*change = kv_entry_copy(&entry)) == NULL) {
+        return SELKIE_NODE_E_NO_MEMORY;
+    }
+    if (exists) {
+        dequeue(watch, item);
+        item->is_known = true;
+        item->time = entry.time;
+        item->writer = entry.writer;
+    } else {
+        remove_watched(watch, item);
+    }
+    return 0;
+}
+
+/* ---- Calls ---- */
+
+/* Returns a watch that has all current entries in its queue, or NULL. */
+static selkie_kv_watch *make_watch(const selkie_node *node, const char *prefix) {
+    size_t prefix_size = strlen(prefix) + 1;
+    selkie_kv_watch *watch = calloc(1, sizeof *watch + prefix_size);
+    if (watch == NULL) {
+        return NULL;
+    }
+    memcpy(watch->prefix, prefix, prefix_size);
+    struct selkie_kv_entry entry;
+    for (bool has = selkie_node_kv_next(node, prefix, NULL, &entry); has && !watch->has_failed;
+         has = selkie_node_kv_next(node, prefix, &entry, &entry)) {
+        record_change(watch, &entry);
+    }
+    if (watch->has_failed) {
+        free_watch(watch);
+        return NULL;
+    }
+    return watch;
+}
+
+int selkie_thread_kv_watch(selkie_thread *thread, const char *prefix, selkie_kv_watch **watch) {
+    selkie_node *node;
+    *watch = NULL;
+    int error = kv_call_begin(thread, &node);
+    if (error != 0) {
+        return error;
+    }
+    *watch = make_watch(node, prefix != NULL ? prefix : "");
+    if (*watch == NULL) {
+        return call_end(thread, SELKIE_NODE_E_NO_MEMORY);
+    }
+    (*watch)->next = thread->kv.watches;
+    thread->kv.watches = *watch;
+    announce(thread, *watch);
+    return call_end(thread, 0);
+}
+
+int selkie_thread_kv_next_change(selkie_thread *thread, selkie_kv_watch *watch, struct selkie_kv_entry **change) {
+    selkie_node *node;
+    *change = NULL;
+    int error = kv_call_begin(thread, &node);
+    if (error != 0) {
+        return error;
+    }
+    error = watch->has_failed ? SELKIE_NODE_E_NO_MEMORY : 0;
+    while (error == 0 && *change == NULL && watch->first != NULL) {
+        error = take_change(node, watch, change);
+    }
+    if (*change == NULL) {
+        watch->is_announced = false;
+    }
+    ticket_lock_release(&thread->lock);
+    return error;
+}
+
+void selkie_thread_kv_unwatch(selkie_thread *thread, selkie_kv_watch *watch) {
+    if (watch == NULL || call_begin(thread) == NULL) {
+        return;
+    }
+    selkie_kv_watch **link = &thread->kv.watches;
+    while (*link != watch) {
+        link = &(*link)->next;
+    }
+    *link = watch->next;
+    ticket_lock_release(&thread->lock);
+    free_watch(watch);
+}
+
+void kv_free_watches(struct thread_kv *kv) {
+    for (selkie_kv_watch *watch; (watch = kv->watches) != NULL;) {
+        kv->watches = watch->next;
+        free_watch(watch);
+    }
+}

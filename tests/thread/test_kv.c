@@ -1,0 +1,570 @@
+/* The key-value store of nodes in threads, and its file. The system calls that change files come here first, so that
+ * the disk can be full or slow, and so that we know what a power failure would lose. */
+#define _GNU_SOURCE
+#include "nodes.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "selkie/uv.h"
+
+#define SIZE SELKIE_KV_SIZE_DEFAULT
+
+static char directory[100], path[120];
+
+/* ---- The disk ---- */
+
+static struct {
+    atomic_bool is_full, is_stuck, fails_to_sync;
+    atomic_bool has_unsynced_data, has_unsynced_name, has_renamed_unsynced_data;
+} disk;
+
+static bool has_type(int file, mode_t type) {
+    struct stat about;
+    return file > STDERR_FILENO && fstat(file, &about) == 0 && (about.st_mode & S_IFMT) == type;
+}
+
+/* NOLINTBEGIN(readability-inconsistent-declaration-parameter-name) */
+
+ssize_t write(int file, const void *bytes, size_t size) {
+    if (has_type(file, S_IFREG)) {
+        while (disk.is_stuck) {
+            poll(NULL, 0, 1);
+        }
+        disk.has_unsynced_data = true;
+        if (disk.is_full) {
+            (void)syscall(SYS_write, file, bytes, size / 2);
+            errno = ENOSPC;
+            return -1;
+        }
+    }
+    return syscall(SYS_write, file, bytes, size);
+}
+
+int fsync(int file) {
+    if (disk.fails_to_sync) {
+        errno = EIO;
+        return -1;
+    }
+    *(has_type(file, S_IFDIR) ? &disk.has_unsynced_name : &disk.has_unsynced_data) = false;
+    return 0;
+}
+
+int rename(const char *from, const char *to) {
+    disk.has_renamed_unsynced_data |= disk.has_unsynced_data;
+    disk.has_unsynced_name = true;
+    return (int)syscall(SYS_renameat2, AT_FDCWD, from, AT_FDCWD, to, 0);
+}
+
+/* NOLINTEND(readability-inconsistent-declaration-parameter-name) */
+
+static void assert_all_is_synced(void) {
+    assert_false(disk.has_unsynced_data || disk.has_unsynced_name || disk.has_renamed_unsynced_data);
+}
+
+/* ---- Files ---- */
+
+static int make_directory(void **state) {
+    (void)state;
+    disk.is_full = disk.is_stuck = disk.fails_to_sync = false;
+    disk.has_unsynced_data = disk.has_unsynced_name = disk.has_renamed_unsynced_data = false;
+    snprintf(directory, sizeof directory, "/tmp/selkie-kv-XXXXXX");
+    assert_non_null(mkdtemp(directory));
+    snprintf(path, sizeof path, "%s/kv", directory);
+    return 0;
+}
+
+static int remove_directory(void **state) {
+    (void)state;
+    DIR *names = opendir(directory);
+    for (struct dirent *name; names != NULL && (name = readdir(names)) != NULL;) {
+        (void)unlinkat(dirfd(names), name->d_name, 0);
+    }
+    return names != NULL && closedir(names) == 0 ? rmdir(directory) : -1;
+}
+
+static const char *beside(const char *suffix) {
+    static char name[140];
+    snprintf(name, sizeof name, "%s%s", path, suffix);
+    return name;
+}
+
+struct content {
+    size_t size;
+    char bytes[8192];
+};
+
+static struct content read_file(const char *name) {
+    struct content content = {0};
+    FILE *file = fopen(name, "r");
+    assert_non_null(file);
+    content.size = fread(content.bytes, 1, sizeof content.bytes, file);
+    fclose(file);
+    assert_true(content.size < sizeof content.bytes);
+    return content;
+}
+
+static void write_file(const struct content *content) {
+    FILE *file = fopen(path, "w");
+    assert_non_null(file);
+    assert_int_equal(fwrite(content->bytes, 1, content->size, file), content->size);
+    assert_int_equal(fclose(file), 0);
+}
+
+static void assert_file_is(const char *name, const struct content *expected) {
+    struct content found = read_file(name);
+    assert_int_equal(found.size, expected->size);
+    assert_memory_equal(found.bytes, expected->bytes, expected->size);
+}
+
+static unsigned mode_of(const char *name) {
+    struct stat about;
+    assert_int_equal(stat(name, &about), 0);
+    return about.st_mode & 0777;
+}
+
+/* ---- Nodes ---- */
+
+static struct selkie_thread_options store_options(const char *seeds, const char *file) {
+    struct selkie_thread_options options = options_with(seeds);
+    options.kv_size = SIZE;
+    options.kv_path = file;
+    return options;
+}
+
+static selkie_thread *start_store(const char *seeds, const char *file) {
+    struct selkie_thread_options options = store_options(seeds, file);
+    return start_with(&options);
+}
+
+static void assert_refused(struct selkie_thread_options options, int error, const char *why) {
+    char message[SELKIE_THREAD_COMPLAINT_SIZE];
+    selkie_thread *thread;
+    assert_int_equal(selkie_thread_new(&thread, &options, message), error);
+    if (strstr(message, why) == NULL) {
+        fail_msg("%s", message);
+    }
+}
+
+static struct selkie_kv_entry entry_with(const char *key, const char *value) {
+    return (struct selkie_kv_entry){
+        .struct_size = sizeof(struct selkie_kv_entry), .key = key, .value = value, .value_size = strlen(value)};
+}
+
+static void set(selkie_thread *thread, const char *key, const char *value) {
+    struct selkie_kv_entry entry = entry_with(key, value);
+    assert_int_equal(selkie_thread_kv_set(thread, &entry, NULL), 0);
+}
+
+static void store(selkie_thread *thread, const char *key, const char *value) {
+    set(thread, key, value);
+    assert_int_equal(selkie_thread_kv_confirm(thread, DEADLINE), 0);
+}
+
+static void assert_value(selkie_thread *thread, const char *key, const char *value) {
+    struct selkie_kv_entry *entry;
+    assert_int_equal(selkie_thread_kv_get(thread, key, &entry), 0);
+    assert_string_equal(entry != NULL ? entry->value : "(none)", value != NULL ? value : "(none)");
+    selkie_kv_entry_free(entry);
+}
+
+static void stop(selkie_thread *thread) {
+    (void)selkie_thread_stop(thread, ENOUGH);
+}
+
+static void assert_stored(const char *key, const char *value) {
+    selkie_thread *thread = start_store(NULL, path);
+    assert_value(thread, key, value);
+    stop(thread);
+}
+
+static void await_log(selkie_thread *thread, const char *text) {
+    for (bool is_found = false; !is_found;) {
+        struct selkie_news *news = await(thread, SELKIE_NEWS_LOG);
+        is_found = strstr(news->text, text) != NULL;
+        selkie_news_free(news);
+    }
+}
+
+static void await_healing(selkie_thread *thread) {
+    for (uint64_t begin = selkie_clock_us(); selkie_thread_kv_confirm(thread, DEADLINE) != 0; poll(NULL, 0, 20)) {
+        assert_true(selkie_clock_us() - begin < DEADLINE);
+    }
+}
+
+/* ---- The file ---- */
+
+static void a_confirmed_write_survives_a_power_failure(void **state) {
+    (void)state;
+    static char value[SELKIE_KV_VALUE_MAX];
+    selkie_thread *thread = start_store(NULL, path);
+    for (unsigned i = 0; i < 40; i++) { /* enough for appends and rewrites */
+        memset(value, (int)('A' + i), sizeof value - 1);
+        store(thread, "key", value);
+    }
+    stop(thread);
+    assert_all_is_synced();
+    assert_int_equal(mode_of(path), 0600);
+    thread = start_store(NULL, path);
+    assert_value(thread, "key", value);
+    store(thread, "rewritten", "1");
+    assert_all_is_synced();
+    store(thread, "appended", "2");
+    assert_all_is_synced();
+    stop(thread);
+}
+
+static void closing_without_leaving_writes_the_rest(void **state) {
+    (void)state;
+    static char value[SELKIE_KV_VALUE_MAX];
+    char key[20];
+    uv_loop_t loop;
+    selkie_uv member;
+    struct selkie_node_options node = {.struct_size = sizeof node, .kv_size = SIZE};
+    struct selkie_uv_options options = {
+        .struct_size = sizeof options, .bind = "127.0.0.1:0", .node = &node, .kv_path = path, .seeds = "a:b:c"};
+    memset(value, 'v', sizeof value - 1);
+    assert_int_equal(uv_loop_init(&loop), 0);
+    assert_int_equal(selkie_uv_init(&loop, &member), 0);
+    assert_int_equal(selkie_uv_start(&member, &options), UV_EINVAL); /* which must not keep the lock */
+    options.seeds = NULL;
+    assert_int_equal(selkie_uv_start(&member, &options), 0);
+    for (unsigned i = 0; i < 50; i++) { /* more than fits into one write */
+        snprintf(key, sizeof key, "%u", i);
+        struct selkie_kv_entry entry = entry_with(key, value);
+        assert_int_equal(selkie_node_kv_set(member.node, &entry), 0);
+    }
+    selkie_uv_close(&member, NULL);
+    assert_int_equal(uv_run(&loop, UV_RUN_DEFAULT), 0);
+    assert_int_equal(uv_loop_close(&loop), 0);
+    assert_all_is_synced();
+    assert_stored(key, value);
+}
+
+/* Returns a file in which "first", "second" and "third" are in separate blocks. */
+static struct content make_file(void) {
+    selkie_thread *thread = start_store(NULL, path);
+    store(thread, "first", "1");
+    store(thread, "second", "2");
+    store(thread, "third", "3");
+    struct content content = read_file(path);
+    stop(thread);
+    return content;
+}
+
+static void writes_after_a_torn_end_are_not_lost(void **state) {
+    (void)state;
+    struct content content = make_file();
+    content.size = (size_t)((char *)memmem(content.bytes, content.size, "third", 5) - content.bytes);
+    write_file(&content);
+    assert_int_equal(chmod(path, 0644), 0);
+    selkie_thread *thread = start_store(NULL, path);
+    assert_int_equal(mode_of(path), 0600);
+    assert_value(thread, "second", "2");
+    assert_value(thread, "third", NULL);
+    set(thread, "fourth", "4");
+    stop(thread);
+    assert_stored("fourth", "4");
+    assert_int_not_equal(access(beside(".damaged"), F_OK), 0);
+}
+
+static void each_damaged_file_is_kept_aside(void **state) {
+    (void)state;
+    static const char *const suffixes[] = {".damaged", ".damaged2"};
+    struct content content = make_file();
+    *(char *)memmem(content.bytes, content.size, "second", 6) ^= 1;
+    for (unsigned i = 0; i < 2; i++) {
+        write_file(&content);
+        selkie_thread *thread = start_store(NULL, path);
+        await_log(thread, beside(suffixes[i]));
+        assert_value(thread, "first", "1");
+        assert_value(thread, "third", NULL);
+        store(thread, "fourth", "4");
+        stop(thread);
+        assert_file_is(beside(suffixes[i]), &content);
+        assert_stored("fourth", "4");
+    }
+}
+
+static void a_file_that_is_not_ours_stays_as_it_is(void **state) {
+    (void)state;
+    static const struct content foreign = {35, "root:x:0:0:root:/root:/usr/bin/bash"};
+    write_file(&foreign);
+    assert_int_equal(chmod(path, 0644), 0);
+    assert_refused(store_options(NULL, path), SELKIE_NODE_E_BAD_KV_FILE, "not the file of a key-value store");
+    assert_file_is(path, &foreign);
+    assert_int_equal(mode_of(path), 0644);
+    assert_int_not_equal(access(beside(".lock"), F_OK), 0);
+}
+
+static void a_file_of_a_later_version_stays_as_it_is(void **state) {
+    (void)state;
+    static const struct content later = {28, "selkiekv\0\0\0\377saltsalt\207\231\25\233\62\114\153\313"};
+    write_file(&later);
+    assert_refused(store_options(NULL, path), SELKIE_NODE_E_BAD_KV_FILE, "a later version");
+    assert_file_is(path, &later);
+}
+
+static void unusable_paths_are_refused(void **state) {
+    (void)state;
+    assert_refused(store_options(NULL, directory), SELKIE_NODE_E_BAD_KV_FILE, "directory");
+    assert_refused(store_options(NULL, beside("-missing/kv")), SELKIE_NODE_E_BAD_KV_FILE, "no such file");
+    assert_int_equal(mkfifo(beside(".fifo"), 0600), 0);
+    assert_refused(store_options(NULL, beside(".fifo")), SELKIE_NODE_E_BAD_KV_FILE, "expected a regular file");
+    struct selkie_thread_options options = store_options(NULL, path);
+    options.snapshot_path = path;
+    assert_refused(options, SELKIE_NODE_E_BAD_KV_FILE, "it is the snapshot");
+    options.kv_size = 0;
+    assert_refused(options, SELKIE_NODE_E_INVALID, "set kv_size");
+}
+
+static void a_second_node_cannot_use_the_file_under_any_name(void **state) {
+    (void)state;
+    assert_int_equal(symlink("kv", beside(".link")), 0);
+    selkie_thread *thread = start_store(NULL, beside(".link"));
+    store(thread, "key", "value"); /* replaces the file */
+    assert_refused(store_options(NULL, path), SELKIE_NODE_E_BAD_KV_FILE, "another member is using it");
+    assert_refused(store_options(NULL, beside(".link")), SELKIE_NODE_E_BAD_KV_FILE, "another member is using it");
+    stop(thread);
+    assert_stored("key", "value");
+}
+
+static void a_child_gets_errors_and_does_not_keep_the_lock(void **state) {
+    (void)state;
+    int ready[2], release[2], status;
+    char byte = 0;
+    struct selkie_kv_entry *entry;
+    selkie_thread *thread = start_store(NULL, path);
+    store(thread, "key", "value");
+    assert_true(pipe(ready) == 0 && pipe(release) == 0);
+    pid_t child = fork();
+    if (child == 0) {
+        bool is_refused = selkie_thread_kv_get(thread, "key", &entry) == SELKIE_NODE_E_FORKED &&
+                          selkie_thread_kv_confirm(thread, 0) == SELKIE_NODE_E_FORKED &&
+                          selkie_thread_kv_wait_synced(thread, UINT64_MAX) == SELKIE_NODE_E_FORKED;
+        close(release[1]);
+        _exit(write(ready[1], &byte, 1) == 1 && read(release[0], &byte, 1) == 0 && is_refused ? 0 : 1);
+    }
+    assert_int_equal(read(ready[0], &byte, 1), 1);
+    assert_refused(store_options(NULL, path), SELKIE_NODE_E_BAD_KV_FILE, "another member is using it");
+    stop(thread);
+    assert_stored("key", "value");
+    close(release[1]);
+    assert_int_equal(waitpid(child, &status, 0), child);
+    assert_int_equal(status, 0);
+}
+
+static void a_full_disk_fails_waits_until_it_has_space_again(void **state) {
+    (void)state;
+    struct selkie_kv_status status;
+    selkie_thread *thread = start_store(NULL, path);
+    store(thread, "before", "1");
+    disk.is_full = true;
+    set(thread, "during", "2");
+    assert_int_equal(selkie_thread_kv_confirm(thread, DEADLINE), SELKIE_NODE_E_KV_NOT_STORED);
+    await_log(thread, "no space left on device");
+    assert_int_equal(selkie_thread_kv_get_status(thread, &status), 0);
+    assert_true(status.is_file_failing);
+    disk.is_full = false;
+    await_healing(thread);
+    assert_all_is_synced();
+    assert_int_equal(selkie_thread_kv_get_status(thread, &status), 0);
+    assert_false(status.is_file_failing);
+    stop(thread);
+    assert_stored("during", "2");
+}
+
+static void a_run_on_a_full_disk_leaves_the_file_intact(void **state) {
+    (void)state;
+    struct content content = make_file();
+    write_file(&content);
+    disk.is_full = true;
+    selkie_thread *thread = start_store(NULL, path);
+    set(thread, "lost", "1");
+    assert_int_equal(selkie_thread_kv_confirm(thread, DEADLINE), SELKIE_NODE_E_KV_NOT_STORED);
+    (void)selkie_thread_stop(thread, SELKIE_MS(100));
+    assert_file_is(path, &content);
+    assert_int_not_equal(access(beside(".new"), F_OK), 0);
+}
+
+static void a_write_is_not_confirmed_if_the_sync_fails_or_the_file_is_gone(void **state) {
+    (void)state;
+    selkie_thread *thread = start_store(NULL, path);
+    store(thread, "first", "1");
+    assert_int_equal(unlink(path), 0);
+    set(thread, "second", "2");
+    await_healing(thread);
+    struct content content = read_file(path);
+    assert_non_null(memmem(content.bytes, content.size, "first", 5));
+    disk.fails_to_sync = true;
+    set(thread, "third", "3");
+    assert_int_equal(selkie_thread_kv_confirm(thread, DEADLINE), SELKIE_NODE_E_KV_NOT_STORED);
+    disk.fails_to_sync = false;
+    stop(thread);
+    assert_stored("third", "3");
+}
+
+static void a_stuck_disk_blocks_only_waits(void **state) {
+    (void)state;
+    selkie_thread *thread = start_store(NULL, path);
+    disk.is_stuck = true;
+    set(thread, "key", "old");
+    assert_int_equal(selkie_thread_kv_confirm(thread, SELKIE_MS(200)), SELKIE_NODE_E_KV_NOT_STORED);
+    set(thread, "key", "new");
+    assert_value(thread, "key", "new");
+    disk.is_stuck = false;
+    (void)selkie_thread_stop(thread, 0);
+    assert_stored("key", "new");
+}
+
+/* ---- Calls ---- */
+
+static void copies_outlive_the_node(void **state) {
+    (void)state;
+    struct selkie_kv_list *list;
+    struct selkie_kv_entry *entry, ephemeral = entry_with("a/2", "mine");
+    selkie_thread *thread = start_store(NULL, NULL);
+    struct selkie_inet self = inet_of(thread);
+    ephemeral.is_ephemeral = true;
+    assert_int_equal(selkie_thread_kv_set(thread, &ephemeral, NULL), 0);
+    set(thread, "a/2", "shared");
+    set(thread, "a/1", "");
+    set(thread, "b", "other");
+    assert_int_equal(selkie_thread_kv_get(thread, "a/2", &entry), 0);
+    assert_int_equal(selkie_thread_kv_list(thread, "a/", &list), 0);
+    stop(thread);
+    assert_string_equal(entry->value, "shared");
+    assert_int_equal(list->count, 3);
+    assert_string_equal(list->entries[0].value, "");
+    assert_string_equal(list->entries[1].value, "shared");
+    assert_string_equal(list->entries[2].value, "mine");
+    assert_memory_equal(&list->entries[2].member, &self, sizeof self);
+    selkie_kv_entry_free(entry);
+    selkie_kv_list_free(list);
+}
+
+static void errors_say_what_is_wrong(void **state) {
+    (void)state;
+    static char value[SELKIE_KV_VALUE_MAX + 2];
+    char message[SELKIE_KV_COMPLAINT_SIZE];
+    selkie_kv_watch *watch;
+    selkie_thread *without = start(NULL), *thread = start_store(NULL, NULL);
+    struct selkie_kv_entry entry = entry_with("key", memset(value, 'v', sizeof value - 1));
+    assert_int_equal(selkie_thread_kv_set(thread, &entry, message), SELKIE_NODE_E_KV_TOO_LARGE);
+    assert_non_null(strstr(message, "16"));
+    assert_int_equal(selkie_thread_kv_set(thread, NULL, message), SELKIE_NODE_E_INVALID);
+    assert_int_equal(selkie_thread_kv_set(without, &entry, message), SELKIE_NODE_E_NO_KV);
+    assert_string_equal(message, selkie_node_strerror(SELKIE_NODE_E_NO_KV));
+    assert_int_equal(selkie_thread_kv_watch(without, NULL, &watch), SELKIE_NODE_E_NO_KV);
+    assert_int_equal(selkie_thread_kv_wait_synced(without, UINT64_MAX), SELKIE_NODE_E_NO_KV);
+    assert_int_equal(selkie_thread_kv_wait_synced(thread, SELKIE_MS(20)), SELKIE_NODE_E_TIMEOUT);
+    assert_int_equal(selkie_thread_leave(thread, ENOUGH), 0);
+    assert_int_equal(selkie_thread_kv_wait_synced(thread, UINT64_MAX), SELKIE_NODE_E_LEAVING);
+    assert_int_equal(selkie_thread_kv_confirm(thread, 0), SELKIE_NODE_E_LEAVING);
+    stop(without);
+    stop(thread);
+}
+
+/* Reads all changes, and compares them with a text such as "a=1 b ", in which b was deleted. */
+static void assert_changes(selkie_thread *thread, selkie_kv_watch *watch, const char *expected) {
+    char text[200] = "";
+    struct selkie_kv_entry *change;
+    while (selkie_thread_kv_next_change(thread, watch, &change) == 0 && change != NULL) {
+        size_t length = strlen(text);
+        snprintf(text + length, sizeof text - length, change->value != NULL ? "%s=%s " : "%s%.0s ", change->key,
+                 change->value != NULL ? (const char *)change->value : "");
+        selkie_kv_entry_free(change);
+    }
+    assert_string_equal(text, expected);
+}
+
+static void a_slow_watcher_gets_only_the_latest_state(void **state) {
+    (void)state;
+    char key[20];
+    selkie_kv_watch *watch, *forgotten;
+    selkie_thread *thread = start_store(NULL, NULL);
+    set(thread, "w/b", "0");
+    set(thread, "w/a", "0");
+    assert_int_equal(selkie_thread_kv_watch(thread, NULL, &forgotten), 0);
+    assert_int_equal(selkie_thread_kv_watch(thread, "w/", &watch), 0);
+    assert_changes(thread, watch, "w/a=0 w/b=0 ");
+    for (unsigned i = 0; i < 1000; i++) {
+        snprintf(key, sizeof key, "w/%u", i);
+        set(thread, "w/a", key);
+        set(thread, key, "brief");
+        assert_int_equal(selkie_thread_kv_delete(thread, key, false), 0);
+    }
+    assert_int_equal(selkie_thread_kv_delete(thread, "w/b", false), 0);
+    set(thread, "x", "not watched");
+    uint64_t id;
+    unsigned announcements = 0;
+    assert_int_equal(selkie_thread_kv_wait(thread, DEADLINE, &id), 0);
+    struct selkie_news *news;
+    for (; (news = selkie_thread_wait(thread, DEADLINE))->kind != SELKIE_NEWS_KV_WAITED; selkie_news_free(news)) {
+        announcements += news->kind == SELKIE_NEWS_KV_CHANGED;
+    }
+    assert_true(news->kv_wait->wait == id && news->kv_wait->error == 0);
+    selkie_news_free(news);
+    assert_int_equal(announcements, 3); /* one for each new watch, and one after we had read to the end */
+    assert_changes(thread, watch, "w/a=w/999 w/b ");
+    selkie_thread_kv_unwatch(thread, watch);
+    set(thread, "w/a", "unwatched");
+    stop(thread);
+}
+
+static void a_newcomer_is_told_when_it_is_synced_and_what_changes(void **state) {
+    (void)state;
+    char seed[SELKIE_INET_TEXT_SIZE];
+    selkie_kv_watch *watch;
+    struct selkie_kv_entry ephemeral = entry_with("key", "mine");
+    selkie_thread *first = start_store(NULL, NULL);
+    ephemeral.is_ephemeral = true;
+    set(first, "key", "shared");
+    assert_int_equal(selkie_thread_kv_set(first, &ephemeral, NULL), 0);
+    selkie_thread *second = start_store(address_of(first, seed), NULL);
+    selkie_news_free(await(second, SELKIE_NEWS_KV_SYNCED));
+    assert_int_equal(selkie_thread_kv_wait_synced(second, 0), 0);
+    assert_int_equal(selkie_thread_kv_watch(second, "", &watch), 0);
+    selkie_news_free(await(second, SELKIE_NEWS_KV_CHANGED));
+    assert_changes(second, watch, "key=shared key=mine ");
+    stop(first);
+    selkie_news_free(await(second, SELKIE_NEWS_KV_CHANGED));
+    assert_changes(second, watch, "key ");
+    assert_value(second, "key", "shared");
+    stop(second);
+}
+
+#define WITH_DIRECTORY(test) cmocka_unit_test_setup_teardown(test, make_directory, remove_directory)
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        WITH_DIRECTORY(a_confirmed_write_survives_a_power_failure),
+        WITH_DIRECTORY(closing_without_leaving_writes_the_rest),
+        WITH_DIRECTORY(writes_after_a_torn_end_are_not_lost),
+        WITH_DIRECTORY(each_damaged_file_is_kept_aside),
+        WITH_DIRECTORY(a_file_that_is_not_ours_stays_as_it_is),
+        WITH_DIRECTORY(a_file_of_a_later_version_stays_as_it_is),
+        WITH_DIRECTORY(unusable_paths_are_refused),
+        WITH_DIRECTORY(a_second_node_cannot_use_the_file_under_any_name),
+        WITH_DIRECTORY(a_child_gets_errors_and_does_not_keep_the_lock),
+        WITH_DIRECTORY(a_full_disk_fails_waits_until_it_has_space_again),
+        WITH_DIRECTORY(a_run_on_a_full_disk_leaves_the_file_intact),
+        WITH_DIRECTORY(a_write_is_not_confirmed_if_the_sync_fails_or_the_file_is_gone),
+        WITH_DIRECTORY(a_stuck_disk_blocks_only_waits),
+        cmocka_unit_test(copies_outlive_the_node),
+        cmocka_unit_test(errors_say_what_is_wrong),
+        cmocka_unit_test(a_slow_watcher_gets_only_the_latest_state),
+        cmocka_unit_test(a_newcomer_is_told_when_it_is_synced_and_what_changes),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
