@@ -1,5 +1,5 @@
 /* Messages over simulated lines (tests/common/line.h): the first messages after a join, the throughput of one channel,
- * and floods. The time is simulated, so the figures are the same on every machine. bench/wan measures real sockets.
+ * and floods. The time is simulated, so the figures are the same on every machine. bench/long-lines uses real sockets.
  *
  *     bench_line [first | stream | flood] */
 #include "common/line.h"

@@ -14,6 +14,11 @@
 
 static volatile uint64_t *counter;
 
+const char *stream_address(const char *variable, const char *usual) {
+    const char *address = getenv(variable);
+    return address != NULL ? address : usual;
+}
+
 void stream_count_message(void) {
     ++*counter;
 }
