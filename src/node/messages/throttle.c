@@ -47,8 +47,12 @@ static void end_period(struct throttle *throttle, uint64_t now) {
         }
         break;
     case THROTTLE_TRIAL:
-        throttle->state = loss <= throttle->loss_max ? THROTTLE_ON : THROTTLE_OFF;
-        throttle->ignore_until = loss <= throttle->loss_max ? 0 : now + RETRY_AFTER;
+        if (loss <= throttle->loss_max) {
+            throttle->state = THROTTLE_ON;
+        } else {
+            throttle->state = THROTTLE_OFF;
+            throttle->ignore_until = now + RETRY_AFTER;
+        }
         break;
     case THROTTLE_ON:
         if (loss > throttle->loss_max) {
