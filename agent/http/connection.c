@@ -56,9 +56,10 @@ struct http_connection {
     enum phase phase;
     unsigned open_handles;
     bool is_closing;
-    bool is_half_closed;          /* the client sends no more, and may still read */
-    bool holds_slot;              /* counts towards the server's limit */
-    void (*ended)(void *context); /* set while the response is a stream; otherwise NULL */
+    bool is_half_closed;            /* the client sends no more, and may still read */
+    bool holds_slot;                /* counts towards the server's limit */
+    void (*ended)(void *context);   /* set while the response is a stream; otherwise NULL */
+    void (*drained)(void *context); /* set if the client paces the stream */
     void *ended_context;
     size_t unread_max;
     unsigned lines; /* writes in progress */
@@ -171,7 +172,8 @@ static void on_timeout(uv_timer_t *timer) {
 /* Runs while a half-closed client waits for its response, and while lines of a stream are unsent. */
 static void on_poll(uv_timer_t *timer) {
     struct http_connection *connection = timer->data;
-    bool is_stalled = connection->lines > 0 && measure_idle_ms(connection) >= RESPONSE_MS;
+    bool may_pause = connection->drained != NULL && !connection->server->is_tcp;
+    bool is_stalled = connection->lines > 0 && !may_pause && measure_idle_ms(connection) >= RESPONSE_MS;
     if (is_stalled || is_gone(connection)) {
         close_connection(connection);
     } else if (connection->lines == 0 && !connection->is_half_closed) {
@@ -278,6 +280,10 @@ void http_refuse(struct http_request *request, unsigned status, const char *reas
     http_respond(request, status, "application/json", copy, copy != NULL ? strlen(copy) : 0);
 }
 
+void http_defer(struct http_request *request) {
+    release_slot((struct http_connection *)(void *)request);
+}
+
 /* ---- Streaming responses ---- */
 
 struct line {
@@ -296,6 +302,8 @@ static void on_line_written(uv_write_t *write, int status) {
     } else if (connection->lines == 0 && connection->has_last_line) {
         leave_lines(connection);
         finish(connection, 0);
+    } else if (connection->lines == 0 && connection->ended != NULL && connection->drained != NULL) {
+        connection->drained(connection->ended_context);
     }
 }
 
@@ -337,6 +345,10 @@ void http_begin_lines(struct http_request *request, const char *type, const char
     connection->unread_max = UNREAD_MAX + strlen(text);
     release_slot(connection);
     write_line(connection, head, text);
+}
+
+void http_pace_lines(struct http_request *request, void (*drained)(void *context)) {
+    ((struct http_connection *)(void *)request)->drained = drained;
 }
 
 bool http_send_line(struct http_request *request, const char *line) {

@@ -17,8 +17,11 @@ static const char *reason_of(unsigned status) {
                    {413, "Content Too Large"},
                    {414, "URI Too Long"},
                    {431, "Request Header Fields Too Large"},
+                   {500, "Internal Server Error"},
                    {501, "Not Implemented"},
-                   {503, "Service Unavailable"}};
+                   {503, "Service Unavailable"},
+                   {504, "Gateway Timeout"},
+                   {507, "Insufficient Storage"}};
     for (size_t i = 0; i < sizeof reasons / sizeof *reasons; i++) {
         if (reasons[i].status == status) {
             return reasons[i].reason;

@@ -65,6 +65,10 @@ void http_respond(struct http_request *request, unsigned status, const char *typ
 /* The same with an error message. It needs little memory. */
 void http_refuse(struct http_request *request, unsigned status, const char *reason);
 
+/* The response will take seconds, so the request stops counting towards the server's limit. The caller limits how many
+ * such requests there are. */
+void http_defer(struct http_request *request);
+
 /* ---- Streaming responses, which consist of lines ----
  *
  * The caller limits how many are open at a time. A client that leaves lines unread for 10 s is disconnected. */
@@ -74,6 +78,11 @@ void http_refuse(struct http_request *request, unsigned status, const char *reas
  * stops. The request is invalid from then on. `ended` is not called after http_end_lines. */
 void http_begin_lines(struct http_request *request, const char *type, const char *text, void (*ended)(void *context),
                       void *context);
+
+/* Lets the client set the pace: `drained` gets the stream's context whenever all lines so far have been sent. Lines do
+ * not pile up that way, so a client of the control socket may pause for as long as it likes. Call it before
+ * http_begin_lines. */
+void http_pace_lines(struct http_request *request, void (*drained)(void *context));
 
 /* Sends a line and a newline. It may call `ended`. Returns false if the client has too much unread data. */
 bool http_send_line(struct http_request *request, const char *line);
