@@ -156,8 +156,13 @@ static void on_timeout(uv_timer_t *timer) {
 
 static void on_written(uv_write_t *write, int status) {
     struct program_run *run = write->data;
-    (void)status; /* it need not read its input */
-    close_handle((uv_handle_t *)&run->pipes[INPUT]);
+    bool wants_more =
+        status == 0 && run->is_running && run->program.more_input != NULL; /* it need not read its input */
+    const char *more = wants_more ? run->program.more_input(run->program.context) : NULL;
+    uv_buf_t input = uv_buf_init((char *)more, more != NULL ? (unsigned)strlen(more) : 0);
+    if (more == NULL || uv_write(write, (uv_stream_t *)&run->pipes[INPUT], &input, 1, on_written) != 0) {
+        close_handle((uv_handle_t *)&run->pipes[INPUT]);
+    }
 }
 
 static void provide_buffer(uv_handle_t *handle, size_t size, uv_buf_t *buffer) {

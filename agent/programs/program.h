@@ -35,6 +35,9 @@ struct program {
     char **environment; /* ends with NULL */
     const char *input;
     size_t input_size;
+    /* Optional: returns more input once the program has read the previous part, or NULL at the end. The text must stay
+     * valid until the next call, or until `ended`. */
+    const char *(*more_input)(void *context);
     uint64_t timeout_ms;      /* 0: no timeout */
     size_t answer_max;        /* how many bytes of the answer are kept; 0: OUTPUT_MAX */
     bool answers_with_errors; /* standard error is part of the answer */

@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define FILE_SIZE_MAX ((size_t)64 << 20)
+enum { USUAL_MAX_MIB = 64 };
 
 struct bytes {
     unsigned char *at; /* NUL-terminated */
@@ -18,14 +18,14 @@ struct bytes {
 
 /* ---- Reading ---- */
 
-static bool read_all(FILE *in, const char *path, struct bytes *bytes, struct error *error) {
+static bool read_all(FILE *in, const char *path, size_t max_mib, struct bytes *bytes, struct error *error) {
     size_t capacity = 4096, got;
     bytes->at = memory_resize(NULL, capacity, 1);
     errno = 0;
     while ((got = fread(bytes->at + bytes->count, 1, capacity - bytes->count - 1, in)) > 0) {
         bytes->count += got;
-        if (bytes->count > FILE_SIZE_MAX) {
-            return error_set(error, "%s: a text file has at most 64 MiB", path);
+        if (bytes->count > max_mib << 20) {
+            return error_set(error, "%s: a text file has at most %zu MiB", path, max_mib);
         }
         if (capacity - bytes->count < capacity / 2) {
             capacity *= 2;
@@ -99,9 +99,9 @@ static bool check_text(const struct bytes *bytes, const char *path, struct error
     return true;
 }
 
-char *text_file_read_from(FILE *in, const char *path, struct error *error) {
+static char *read_text(FILE *in, const char *path, size_t max_mib, struct error *error) {
     struct bytes bytes = {.count = 0};
-    bool good = read_all(in, path, &bytes, error);
+    bool good = read_all(in, path, max_mib, &bytes, error);
     if (good) {
         decode(&bytes);
         convert_line_ends(&bytes);
@@ -114,16 +114,24 @@ char *text_file_read_from(FILE *in, const char *path, struct error *error) {
     return (char *)bytes.at;
 }
 
-char *text_file_read(const char *path, struct error *error) {
+char *text_file_read_from(FILE *in, const char *path, struct error *error) {
+    return read_text(in, path, USUAL_MAX_MIB, error);
+}
+
+char *text_file_read_large(const char *path, size_t max_mib, struct error *error) {
     if (strcmp(path, "-") == 0) {
-        return text_file_read_from(stdin, path, error);
+        return read_text(stdin, path, max_mib, error);
     }
     FILE *in = fopen(path, "r");
     if (in == NULL) {
         error_set(error, "%s: %s", path, strerror(errno));
         return NULL;
     }
-    char *text = text_file_read_from(in, path, error);
+    char *text = read_text(in, path, max_mib, error);
     fclose(in);
     return text;
+}
+
+char *text_file_read(const char *path, struct error *error) {
+    return text_file_read_large(path, USUAL_MAX_MIB, error);
 }

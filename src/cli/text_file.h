@@ -11,6 +11,9 @@
  * result. */
 char *text_file_read(const char *path, struct error *error);
 
+/* Like text_file_read, with another limit than 64 MiB. */
+char *text_file_read_large(const char *path, size_t max_mib, struct error *error);
+
 /* Like text_file_read, for an open file. `path` is used only in error messages. */
 char *text_file_read_from(FILE *in, const char *path, struct error *error);
 
