@@ -8,6 +8,7 @@
 #include "agent/events/custom_events.h"
 #include "agent/handlers/handlers.h"
 #include "agent/http/server.h"
+#include "agent/kv/store.h"
 #include "agent/services/services.h"
 #include "agent/settings/key_file.h"
 #include "agent/settings/options.h"
@@ -61,6 +62,7 @@ struct agent {
     struct handlers handlers;
     struct elections elections;
     struct services services;
+    struct kv_readers kv;
     struct monitor *monitors; /* clients that stream events */
     uv_timer_t *heartbeat;    /* for server-sent event streams; NULL: there are none */
     struct history history;   /* recent events and log lines */

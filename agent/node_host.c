@@ -5,6 +5,8 @@
 #include "agent/dns/dns.h"
 #include "agent/events/notify.h"
 #include "agent/join/seed_search.h"
+#include "agent/kv/feed.h"
+#include "agent/kv/waits.h"
 #include "agent/member_keys.h"
 #include "agent/registry/registry.h"
 #include "agent/serve.h"
@@ -63,6 +65,19 @@ static void on_election(void *ctx, const struct selkie_node_election *election) 
     elections_notify(agent_of(ctx), election);
 }
 
+static void on_kv_changed(void *ctx, const struct selkie_kv_entry *entry) {
+    kv_feeds_record(agent_of(ctx), entry);
+}
+
+static void on_kv_synced(void *ctx) {
+    kv_feeds_notify_synced(agent_of(ctx));
+    kv_waits_notify_synced(agent_of(ctx));
+}
+
+static void on_kv_waited(void *ctx, const struct selkie_kv_wait_result *result) {
+    kv_waits_notify_confirmed(agent_of(ctx), result);
+}
+
 static void on_state_changed(void *ctx, enum selkie_node_state state) {
     struct agent *agent = agent_of(ctx);
     agent->has_joined = agent->has_joined || state == SELKIE_NODE_STATE_JOINED;
@@ -75,6 +90,7 @@ static void on_left(void *ctx, bool heard) {
     custom_events_flush(agent);
     api_notify_left(agent, heard);
     handlers_stop(agent);
+    kv_waits_stop(agent);
     elections_stop(&agent->elections);
     services_stop(agent);
     seed_search_stop(agent);
@@ -101,4 +117,7 @@ const struct selkie_host agent_host = {.struct_size = sizeof agent_host,
                                        .store_keys = member_store_keys,
                                        .explain_service = on_explain_service,
                                        .election = on_election,
+                                       .kv_changed = on_kv_changed,
+                                       .kv_synced = on_kv_synced,
+                                       .kv_waited = on_kv_waited,
                                        .wants_moves = true};

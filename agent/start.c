@@ -58,11 +58,13 @@ static bool start_node(struct agent *agent, const char *bind, struct error *erro
                                        .replay_events = options->replay,
                                        .failed_after_us = options->failed_after_us,
                                        .runs_jobs = true,
+                                       .kv_size = options->kv.is_on ? options->kv.size : 0,
                                        .propagation_every_us = options->propagation_every_us};
     struct selkie_uv_options member = {.struct_size = sizeof member,
                                        .bind = given(bind),
                                        .advertise = given(options->advertise),
                                        .snapshot_path = given(options->snapshot),
+                                       .kv_path = given(options->kv.file),
                                        .node = &node,
                                        .wait_for_address = true};
     profile_fill(options->profile, &config);

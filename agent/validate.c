@@ -1,7 +1,7 @@
 /* `selkie validate`: checks settings without an agent.
  *
  * It takes the first steps of the agent's own startup, so that the two cannot disagree. Its member gets a free port and
- * no snapshot, never joins, and the event loop never runs: nothing is sent, written or started. */
+ * no files, never joins, and the event loop never runs: nothing is sent, written or started. */
 #include "agent/commands.h"
 #include "agent/settings/address_text.h"
 #include "agent/settings/member.h"
@@ -88,15 +88,15 @@ static void bind_to_free_port(char bind[ADDRESS_SIZE + 4], const char *given) {
 
 /* ---- Files ---- */
 
-static bool check_snapshot(const char *path, struct error *error) {
+static bool check_state_file(const char *setting, const char *path, struct error *error) {
     struct stat about;
     if (path[0] == '\0' || (stat(path, &about) != 0 && errno == ENOENT)) {
         return true;
     }
     if (access(path, R_OK) != 0) {
-        return error_set(error, "--snapshot %s: %s", path, strerror(errno));
+        return error_set(error, "--%s %s: %s", setting, path, strerror(errno));
     }
-    return S_ISREG(about.st_mode) || error_set(error, "--snapshot %s: a regular file is expected", path);
+    return S_ISREG(about.st_mode) || error_set(error, "--%s %s: a regular file is expected", setting, path);
 }
 
 /* Only a notice: systemd or a container runtime may create the directory when it starts the agent. */
@@ -119,6 +119,7 @@ static void check_directories(const struct agent_options *options, struct origin
         check_directory("socket", options->socket, origins);
     }
     check_directory("snapshot", options->snapshot, origins);
+    check_directory("kv-file", options->kv.file, origins);
 }
 
 /* ---- All checks ---- */
@@ -128,8 +129,9 @@ static bool check_startup(struct agent *agent, struct origins *origins, struct e
     char bind[ADDRESS_SIZE + 4];
     options->log = (struct log){.level = SELKIE_LOG_WARNING, .format = LOG_TEXT};
     check_directories(options, origins);
-    bool good = check_snapshot(options->snapshot, error) && check_seeds(agent, error);
-    options->snapshot[0] = '\0';
+    bool good = check_state_file("snapshot", options->snapshot, error) &&
+                check_state_file("kv-file", options->kv.file, error) && check_seeds(agent, error);
+    options->snapshot[0] = options->kv.file[0] = '\0';
     bind_to_free_port(bind, options->bind);
     int failed = uv_loop_init(&agent->loop);
     if (failed != 0 || (failed = selkie_uv_init(&agent->loop, &agent->member)) != 0) {

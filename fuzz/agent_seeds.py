@@ -7,6 +7,8 @@ import json
 import struct
 from collections.abc import Iterator
 
+from kv_agent_seeds import kv_export, kv_requests
+
 Seeds = Iterator[tuple[str, bytes]]  # names, and what is in the files
 
 # ---- settings: files of an agent, after a byte that says which one it is ----
@@ -85,6 +87,8 @@ trusted-network no
     yield "keys-none", b"k#\n"
     yield "keys-binary", b"k" + bytes(range(32))
     yield "config-everything", b"c" + "\n".join(GOOD_SETTINGS).encode()
+    stores = ("on kv:a/=/tmp\nkv-size 1MiB", "on kv:*=a", "on kv,event=a", "kv off\nkv-file a\non kv=a")
+    yield "config-kv", b"c" + RESTART.join(stores).encode()
     yield "config-errors", b"c" + RESTART.join(WRONG_SETTINGS).encode()
     flags = ("--" + line.replace(" ", "\n", 1) for line in GOOD_SETTINGS)
     yield "flags", b"f" + "\n".join(flags).encode()
@@ -216,6 +220,7 @@ def requests() -> Seeds:
     while_leaving = [request("POST", path, body) for path, body in late] + [request("GET", "views")]
     yield "while-leaving", b"---\n".join((announce, b"6", *while_leaving))
     yield from requests_over_tcp()
+    yield from kv_requests()
     yield "continue", b"POST /v1/event HTTP/1.1\r\nExpect: 100-continue\r\nContent-Length: 2\r\n\r\n"
     refused = (b"EAT /v1 HTTP/1.1\r\n\r\n", b"POST / HTTP/1.1\r\nContent-Length: 99999\r\n\r\n")
     odd = (request("GET", "agent") + request("POST", "event", "{}"), b"GET http://a/v1/%61gent%00%zz HTTP/1.1\r\n\r\n")
@@ -315,5 +320,6 @@ def answers() -> Seeds:
 
 
 CORPORA = [
-    (seeds.__name__, seeds) for seeds in (settings, requests, dns, dns_tcp, http_check, program_output, answers)
+    (seeds.__name__, seeds)
+    for seeds in (settings, requests, dns, dns_tcp, http_check, program_output, answers, kv_export)
 ]

@@ -62,6 +62,9 @@ WHOLE_FILES = {
     "agent/settings/elections.c": "--election, and names of elections in requests",
     "agent/settings/services.c": "--service",
     "agent/settings/tag_list.c": "tags in settings and requests",
+    "agent/base/base64.c": "values of the store, and passwords",
+    "agent/kv/entry.c": "entries of the store in requests and exports",
+    "agent/client/kv_export_file.c": "exports of the store",
 }
 
 # Files that also do other work. Their parsers are the functions that PARSING finds, and those named here.
@@ -90,6 +93,8 @@ PARTLY = {
     "agent/settings/sources.c": "read_variable read_flags",
     "agent/api/change.c": "read_seeds change_tag",
     "agent/api/events.c": "send_event",
+    "agent/api/kv_read.c": "read_stale",
+    "agent/api/kv_write.c": "",
     "agent/api/leader.c": "read_count read_report",
     "agent/api/maintenance.c": "change_maintenance",
     "agent/api/members.c": "has_name_or_address",
@@ -113,7 +118,7 @@ PARTLY = {
     "agent/http/connection.c": "",
     "agent/http/target.c": "hexadecimal decode",
     "agent/registry/definition.c": "read_seconds format_value read_value read_field check_name read_spec read_switch",
-    "agent/settings/token.c": "is_key check is_same decode",
+    "agent/settings/token.c": "is_key check is_same",
     "agent/settings/key_file.c": "key_file_parse",
     "agent/programs/invocation.c": "",
     "agent/programs/program.c": "keep_last keep_error keep",
@@ -134,6 +139,7 @@ EXEMPT = {
     "agent/client/client.c": "responses of the local agent",
     "agent/client/containment.c": "the names in /proc",
     "agent/client/member_list.c": "responses of the local agent",
+    "agent/client/kv_read.c": "responses of the local agent",
     "agent/client/child.c": "environment variables that the wrapper has built",
     "agent/client/register.c": "the command's own arguments",
     "agent/registry/definition.c:describe_tags": "tags that instance.c has accepted",

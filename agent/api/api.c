@@ -12,8 +12,9 @@ struct route {
     void (*handle)(struct agent *agent, struct http_request *request);
     enum reserve_need need;
     enum { TAKES_NOTHING, TAKES_QUERY, TAKES_BODY } takes;
-    /* Readers may also use --http. None of their routes changes the cluster or reveals a key. */
-    enum { FOR_OWNER, FOR_READERS, FOR_ALL } who;
+    /* Readers may also use --http. None of their routes changes the cluster or reveals a key. Values of the store
+     * may be secrets, so they need the token on loopback, too. */
+    enum { FOR_OWNER, FOR_TOKEN_HOLDERS, FOR_READERS, FOR_ALL } who;
 };
 
 static const struct route routes[] = {
@@ -46,6 +47,12 @@ static const struct route routes[] = {
     {"POST", "/v1/event", post_event, NEEDS_LITTLE, TAKES_BODY, FOR_OWNER},
     {"POST", "/v1/query", post_query, NEEDS_LITTLE, TAKES_BODY, FOR_OWNER},
     {"POST", "/v1/monitor", post_monitor, NEEDS_HISTORY, TAKES_BODY, FOR_OWNER},
+    {"GET", "/v1/kv", get_kv, NEEDS_LITTLE, TAKES_QUERY, FOR_TOKEN_HOLDERS},
+    {"GET", "/v1/kv/get", get_kv_entry, NEEDS_LITTLE, TAKES_QUERY, FOR_TOKEN_HOLDERS},
+    {"GET", "/v1/kv/watch", get_kv_watch, NEEDS_LITTLE, TAKES_QUERY, FOR_TOKEN_HOLDERS},
+    {"POST", "/v1/kv/set", post_kv_set, NEEDS_LITTLE, TAKES_BODY, FOR_OWNER},
+    {"POST", "/v1/kv/delete", post_kv_delete, NEEDS_LITTLE, TAKES_BODY, FOR_OWNER},
+    {"POST", "/v1/kv/import", post_kv_import, NEEDS_LITTLE, TAKES_BODY, FOR_OWNER},
     {NULL, NULL, NULL, NEEDS_LITTLE, TAKES_NOTHING, FOR_OWNER},
 };
 
@@ -118,6 +125,8 @@ void api_handle_remote(void *agent, struct http_request *request) {
         refuse_unknown(request);
     } else if (route->who == FOR_OWNER) {
         respond_error(request, 403, "requests that change state are only accepted on the control socket");
+    } else if (route->who == FOR_TOKEN_HOLDERS && ((struct agent *)agent)->http_token[0] == '\0') {
+        respond_error(request, 403, "values of the store may be secrets: over TCP, they need --http-token");
     } else {
         handle(route, agent, request);
     }

@@ -238,6 +238,10 @@ static bool add_filter(struct monitor *monitor, const char *text, struct error *
     if (strncmp(text, "log:", 4) == 0) {
         return error_set(error, "\"%s\": log:error, log:warning or log:info is expected", text);
     }
+    char prefix[KV_KEY_SIZE];
+    if (handler_kv_prefix(text, prefix)) { /* the history must never hold values */
+        return error_set(error, "changes of the store are not events: use `selkie kv watch` or /v1/kv/watch");
+    }
     size_t size = strlen(text) + 3;
     char *handler = memory_resize(NULL, size, 1);
     snprintf(handler, size, "%s=-", text); /* as --on would have it */

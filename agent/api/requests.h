@@ -30,6 +30,14 @@ bool reachability_matrix_replied(struct agent *agent, const struct selkie_node_r
 /* The agent is stopping: responds to the pending requests. */
 void reachability_matrix_stop(struct agent *agent);
 
+/* The key-value store. */
+void get_kv(struct agent *agent, struct http_request *request);
+void get_kv_entry(struct agent *agent, struct http_request *request);
+void get_kv_watch(struct agent *agent, struct http_request *request);
+void post_kv_set(struct agent *agent, struct http_request *request);
+void post_kv_delete(struct agent *agent, struct http_request *request);
+void post_kv_import(struct agent *agent, struct http_request *request);
+
 /* Routes that change state or send something. */
 void post_join(struct agent *agent, struct http_request *request);
 void post_leave(struct agent *agent, struct http_request *request);

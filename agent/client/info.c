@@ -83,6 +83,31 @@ static void add_lists(struct table *table, const json_t *agent) {
     }
 }
 
+/* "synced, 12 entries, 1,400 of 33,554,432 bytes". An agent of version 0.2 has no such field. */
+static void add_store(struct table *table, const json_t *store) {
+    char text[200], entries[HUMAN_TEXT_SIZE], size[HUMAN_TEXT_SIZE], limit[HUMAN_TEXT_SIZE];
+    const json_t *file = json_object_get(store, "file");
+    json_int_t count = json_integer_value(json_object_get(store, "entries"));
+    if (!json_is_object(store)) {
+        add(table, "store", "off");
+        return;
+    }
+    snprintf(text, sizeof text, "%s, %s %s, %s of %s bytes",
+             json_is_true(json_object_get(store, "synced")) ? "synced" : "not synced",
+             human_count(entries, (uint64_t)count), count == 1 ? "entry" : "entries",
+             human_count(size, (uint64_t)json_integer_value(json_object_get(store, "size"))),
+             human_count(limit, (uint64_t)json_integer_value(json_object_get(store, "limit"))));
+    add(table, "store", text);
+    if (json_is_true(json_object_get(store, "stalled"))) {
+        add(table, "", "stalled: it is too full for the writes of other members");
+    }
+    if (!json_is_object(file)) {
+        add(table, "", "in memory only: there is no --kv-file");
+    } else if (json_is_true(json_object_get(file, "failing"))) {
+        add(table, "", "its file cannot be written: see the log");
+    }
+}
+
 static void print_table(const json_t *agent) {
     struct table table;
     char counts[200], time[HUMAN_TEXT_SIZE];
@@ -105,6 +130,7 @@ static void print_table(const json_t *agent) {
     if (json_is_string(json_object_get(agent, "http"))) {
         add(&table, "metrics at", member_text(agent, "http"));
     }
+    add_store(&table, json_object_get(agent, "kv"));
     add_lists(&table, agent);
     table_end(&table, stdout);
 }

@@ -32,6 +32,7 @@ static const char *const kind_names[] = {
     "event",
     "user",
     "query",
+    "kv",
     "*"};
 
 enum { KIND_NAMES = sizeof kind_names / sizeof *kind_names };
@@ -48,10 +49,15 @@ static bool is_of_leader(const struct item *item) {
     return is_text(item->kind, item->kind_length, "leader");
 }
 
-/* Returns true for custom events, queries, services and leaders, whose filter is a name. */
+static bool is_of_store(const struct item *item) {
+    return is_text(item->kind, item->kind_length, "kv");
+}
+
+/* Returns true for custom events, queries, services, leaders and the store, whose filter is a name or a prefix. */
 static bool has_name(const struct item *item) {
     return is_text(item->kind, item->kind_length, "event") || is_text(item->kind, item->kind_length, "user") ||
-           is_text(item->kind, item->kind_length, "query") || is_of_services(item) || is_of_leader(item);
+           is_text(item->kind, item->kind_length, "query") || is_of_services(item) || is_of_leader(item) ||
+           is_of_store(item);
 }
 
 /* Parses an item, and returns what follows it: a comma or an = if the text is valid. */
@@ -75,6 +81,13 @@ const char *handler_program(const char *text) {
         text = read_item(text, &item);
     } while (*text++ == ',');
     return text[-1] == '=' ? text : NULL;
+}
+
+bool handler_kv_prefix(const char *text, char prefix[KV_KEY_SIZE]) {
+    struct item item;
+    (void)read_item(text, &item);
+    snprintf(prefix, KV_KEY_SIZE, "%.*s", (int)item.filter_length, item.filter != NULL ? item.filter : "");
+    return is_of_store(&item);
 }
 
 /* ---- Reading ---- */
@@ -140,11 +153,26 @@ static bool check_kind(const struct item *item, struct error *error) {
     return is_known;
 }
 
+/* A handler of the store has another kind of input, so it cannot share its queue with events. */
+static bool check_store(const struct item *item, bool is_alone, struct error *error) {
+    if (!is_alone) {
+        return error_set(error, "kv takes one prefix, and cannot be combined with other events: repeat --on");
+    }
+    char *prefix = memory_copy_part(item->filter != NULL ? item->filter : "", item->filter_length);
+    bool is_pattern = item->filter_length > 0 && prefix[item->filter_length - 1] == '*';
+    bool good = is_pattern ? error_set(error, "kv takes a prefix, not a pattern: leave out the *")
+                           : kv_prefix_check(prefix, error);
+    free(prefix);
+    return good;
+}
+
 static bool check_kinds(const char *text, struct error *error) {
+    const char *first = text;
     struct item item;
     do {
         text = read_item(text, &item);
-        if (!check_kind(&item, error)) {
+        bool is_alone = item.kind == first && *text != ',';
+        if (!check_kind(&item, error) || (is_of_store(&item) && !check_store(&item, is_alone, error))) {
             return false;
         }
     } while (*text++ == ',');

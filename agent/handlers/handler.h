@@ -3,6 +3,7 @@
 #define SELKIE_AGENT_HANDLERS_HANDLER_H
 
 #include "agent/events/event.h"
+#include "agent/kv/entry.h"
 #include "cli/error.h"
 
 enum { HANDLERS_SIZE = 16384 };
@@ -18,6 +19,9 @@ char *handler_tidy(const char *text);
 
 /* Returns the program of a handler, with its arguments, or NULL if no = follows its events. */
 const char *handler_program(const char *text);
+
+/* Returns true for a handler of the store, `kv:ban/=./program`, and writes its prefix. It matches no event. */
+bool handler_kv_prefix(const char *text, char prefix[KV_KEY_SIZE]);
 
 /* Validates and appends a handler. */
 bool handler_list_add(struct handler_list *list, const char *text, struct error *error);

@@ -2,6 +2,7 @@
 
 #include "agent/agent_state.h"
 #include "agent/base/redact.h"
+#include "agent/handlers/kv_handlers.h"
 #include "agent/handlers/order.h"
 #include "agent/handlers/run.h"
 #include "agent/own_member.h"
@@ -177,16 +178,14 @@ static bool is_late(const struct agent *agent, const struct waiting *events) {
     return events->event.query != 0 && !agent->options.serf_handlers && events->ends_ms <= uv_now(&agent->loop);
 }
 
-/* Returns the timeout of a program; 0: none. */
-static uint64_t timeout_ms(const struct agent *agent, const struct waiting *events) {
+uint64_t handlers_timeout_ms(const struct agent *agent) {
     uint64_t chosen_ms = agent->options.handler_timeout_us / 1000;
-    if (agent->options.serf_handlers) {
-        return chosen_ms;
-    }
-    if (events->event.query != 0) {
-        return events->ends_ms - uv_now(&agent->loop);
-    }
-    return chosen_ms > 0 ? chosen_ms : TIMEOUT_MS;
+    return chosen_ms > 0 || agent->options.serf_handlers ? chosen_ms : TIMEOUT_MS;
+}
+
+static uint64_t timeout_ms(const struct agent *agent, const struct waiting *events) {
+    bool ends_with_query = events->event.query != 0 && !agent->options.serf_handlers;
+    return ends_with_query ? events->ends_ms - uv_now(&agent->loop) : handlers_timeout_ms(agent);
 }
 
 static struct run *start(struct agent *agent, struct handler *handler, struct waiting *events) {
@@ -425,11 +424,13 @@ void handlers_use_settings(struct agent *agent) {
         }
     }
     free_unused(handlers);
+    kv_handlers_use_settings(agent);
 }
 
 void handlers_stop(struct agent *agent) {
     struct handlers *handlers = &agent->handlers;
     handlers->has_stopped = true;
+    kv_handlers_stop(agent);
     for (struct handler *handler = handlers->first; handler != NULL; handler = handler->next) {
         handler->is_active = false;
         clear(agent, &handler->queue);

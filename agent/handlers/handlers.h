@@ -38,6 +38,9 @@ struct handlers {
  * programs are logged. */
 void handlers_use_settings(struct agent *agent);
 
+/* Returns the timeout of a handler's program, except for queries; 0: none. */
+uint64_t handlers_timeout_ms(const struct agent *agent);
+
 /* Queues the event for the matching handlers. Returns their number. */
 unsigned handlers_run(struct agent *agent, const struct agent_event *event);
 

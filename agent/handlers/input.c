@@ -57,12 +57,17 @@ static void put_leader(struct handler_input *input, const struct agent_event *ev
     put_number(input, "SELKIE_LEADER_TERM", event->term);
 }
 
-static void put_own(struct handler_input *input, const struct selkie_node_member *self,
-                    const struct agent_event *event) {
+void handler_input_put_self(struct environment *environment, const struct agent *agent) {
+    char address[SELKIE_INET_TEXT_SIZE];
+    struct selkie_node_member self = own_member(agent->member.node);
+    environment_put(environment, "SELKIE_SELF_NAME", self.name);
+    environment_put(environment, "SELKIE_SELF_ADDRESS", selkie_inet_format(&self.address, address));
+}
+
+static void put_own(struct handler_input *input, const struct agent *agent, const struct agent_event *event) {
     char address[SELKIE_INET_TEXT_SIZE];
     put(input, "SELKIE_EVENT", event->kind);
-    put(input, "SELKIE_SELF_NAME", self->name);
-    put(input, "SELKIE_SELF_ADDRESS", selkie_inet_format(&self->address, address));
+    handler_input_put_self(&input->environment, agent);
     put(input, "SELKIE_MEMBER_NAME", event->member.name);
     put(input, "SELKIE_MEMBER_ADDRESS",
         agent_event_has_member(event) ? selkie_inet_format(&event->member.address, address) : "");
@@ -132,13 +137,13 @@ static void write_for_serf(struct handler_input *input, const struct agent_event
 
 struct handler_input handler_input_make(const struct agent *agent, const struct agent_event *event, bool for_serf) {
     struct handler_input input = {.environment = environment_make(agent->options.socket)};
-    struct selkie_node_member self = own_member(agent->member.node);
     if (for_serf) {
+        struct selkie_node_member self = own_member(agent->member.node);
         put_for_serf(&input, &self, event);
         write_for_serf(&input, event);
     } else {
         char *line = json_line(agent_event_describe(event));
-        put_own(&input, &self, event);
+        put_own(&input, agent, event);
         append(&input, line, strlen(line));
         append(&input, "\n", 1);
         free(line);

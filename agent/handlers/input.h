@@ -18,6 +18,9 @@ struct handler_input {
 /* `for_serf` selects Serf's format. */
 struct handler_input handler_input_make(const struct agent *agent, const struct agent_event *event, bool for_serf);
 
+/* Adds SELKIE_SELF_NAME and SELKIE_SELF_ADDRESS. */
+void handler_input_put_self(struct environment *environment, const struct agent *agent);
+
 /* For Serf: adds another member with the same event type. */
 void handler_input_add_member(struct handler_input *input, const struct selkie_node_member *member);
 

@@ -2,6 +2,7 @@
 #ifndef SELKIE_AGENT_HANDLERS_RUN_H
 #define SELKIE_AGENT_HANDLERS_RUN_H
 
+#include "agent/base/log.h"
 #include "agent/handlers/input.h"
 #include "agent/handlers/queue.h"
 #include "agent/programs/invocation.h"
@@ -30,7 +31,10 @@ void run_start(struct run *run, const char *text, uint64_t timeout_ms,
                void (*ended)(struct run *run, const struct program_end *end));
 void run_free(struct run *run);
 
-/* Logs why the program of a run failed, with the last lines of its output. */
+/* Logs why the program of a handler failed. */
+void run_log_end(const struct log *log, const struct invocation *invocation, const struct program_end *end);
+
+/* The same for a run, with the last lines of its output. */
 void run_log_failure(const struct run *run, const struct program_end *end);
 
 #endif

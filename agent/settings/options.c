@@ -284,13 +284,22 @@ static const struct setting leader_settings[] = {
      SETTING_READ(SETTING_TEXT_FUNCTION, read_election, ON_RELOAD)},
     SETTING_END};
 
+static const struct setting store_settings[] = {
+    {"kv", "MODE", "on or off: whether this agent takes part in the replicated key-value store (on)",
+     SWITCH(kv.is_on, ON_RESTART)},
+    {"kv-file", "FILE", "keep the store in this file, so that it survives a restart of all agents",
+     TEXT(kv.file, ON_RESTART)},
+    {"kv-size", "SIZE", "the limit of the store; use the same value on all members (32MiB)",
+     NUMBER(kv.size, SETTING_BYTES, SELKIE_KV_SIZE_MIN, SELKIE_KV_SIZE_MAX, ON_RESTART)},
+    SETTING_END};
+
 static const struct setting handler_settings[] = {
     {"on", "EVENT=PROGRAM",
      "run a handler on an event. Event types: member-join, member-update, member-left, member-failed, member-suspect, "
      "member-recover, member-forgotten, event and query, or * for all of these; service-passing, service-failing, "
      "service-draining and service-removed, or service for all four; service-starting; and leader. Filter by name with "
-     "event:NAME, query:NAME, leader:NAME or service-failing:NAME, and by tag with member-join:KEY=VALUE. Can be "
-     "repeated",
+     "event:NAME, query:NAME, leader:NAME or service-failing:NAME, and by tag with member-join:KEY=VALUE. "
+     "kv:PREFIX runs it on changes of the key-value store. Can be repeated",
      SETTING_READ(SETTING_COMMAND_FUNCTION, read_handler, ON_RELOAD)},
     {"handler-timeout", "TIME", "stop a handler that runs for longer than this (1m; no limit with --serf-handlers)",
      DURATION(handler_timeout_us, 1000, DURATION_MAX_US, ON_RELOAD)},
@@ -317,6 +326,7 @@ static const struct setting_group groups[] = {
     {"This member", member_settings, 0, false, NULL},
     {"Services and health checks", service_settings, 0, false, NULL},
     {"Leader election", leader_settings, 0, false, NULL},
+    {"Key-value store", store_settings, 0, false, NULL},
     {"Event handlers", handler_settings, 0, false, NULL},
     {"Logging, to standard error", log_settings, 0, false, NULL},
     {"Other", other_settings, 0, true, NULL},
@@ -350,11 +360,11 @@ static bool check_propagation(const struct agent_options *options, struct error 
                      format_duration(given, us), format_duration(min, SELKIE_PROPAGATION_EVERY_MIN));
 }
 
-static bool check_all(const struct agent_options *options, struct origins *origins, struct error *error) {
+static bool check_all(struct agent_options *options, struct origins *origins, struct error *error) {
     bool good = check_key(options, error) && profile_check(options, error) &&
                 handler_list_check(&options->handlers, options->serf_handlers, error) && check_checks(options, error) &&
                 check_quorum(options, error) && election_settings_check(options, error) &&
-                check_propagation(options, error);
+                check_propagation(options, error) && kv_settings_complete(options, origins, error);
     if (good) {
         settings_warn(options, origins);
     } else {
@@ -366,8 +376,10 @@ static bool check_all(const struct agent_options *options, struct origins *origi
 bool agent_options_read(struct agent_options *options, int argc, char **argv, struct origins *origins,
                         struct error *error) {
     struct arguments arguments;
-    *options = (struct agent_options){
-        .log = {.level = SELKIE_LOG_INFO}, .check_every_us = SELKIE_S(10), .propagation_every_us = SELKIE_S(60)};
+    *options = (struct agent_options){.log = {.level = SELKIE_LOG_INFO},
+                                      .check_every_us = SELKIE_S(10),
+                                      .propagation_every_us = SELKIE_S(60),
+                                      .kv = {.is_on = true, .size = SELKIE_KV_SIZE_DEFAULT}};
     size_t name_size = sizeof options->name;
     memcpy(options->cluster, "selkie", sizeof "selkie");
     memcpy(options->dns_settings.domain, DNS_DEFAULT_DOMAIN, sizeof DNS_DEFAULT_DOMAIN);

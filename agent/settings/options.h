@@ -8,6 +8,7 @@
 #include "agent/handlers/handler.h"
 #include "agent/http/control_socket.h"
 #include "agent/join/seed_commands.h"
+#include "agent/kv/settings.h"
 #include "agent/settings/elections.h"
 #include "agent/settings/origins.h"
 #include "agent/settings/services.h"
@@ -44,6 +45,7 @@ struct agent_options {
     bool lead;
     uint32_t quorum; /* votes that a leader needs; 0: none */
     struct election_settings elections;
+    struct kv_settings kv;
     struct handler_list handlers;
     bool serf_handlers;
     uint64_t handler_timeout_us;

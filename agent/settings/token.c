@@ -1,5 +1,6 @@
 #include "agent/settings/token.h"
 
+#include "agent/base/base64.h"
 #include "cli/plain_text.h"
 #include "cli/text_file.h"
 
@@ -74,22 +75,6 @@ static bool is_same(const char *token, const char *given) {
     return difference == 0;
 }
 
-/* Decodes base64 up to the first invalid character. */
-static void decode(const char *from, char *to) {
-    static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-    unsigned bits = 0, count = 0;
-    const char *digit;
-    for (; *from != '\0' && (digit = strchr(digits, *from)) != NULL; from++) {
-        bits = (bits << 6 | (unsigned)(digit - digits)) & 0xffffu;
-        count += 6;
-        if (count >= 8) {
-            count -= 8;
-            *to++ = (char)(bits >> count & 0xffu);
-        }
-    }
-    *to = '\0';
-}
-
 bool http_token_matches(const char *token, const char *authorization) {
     char pair[512];
     const char *value = authorization + strcspn(authorization, " ");
@@ -100,7 +85,8 @@ bool http_token_matches(const char *token, const char *authorization) {
     if (strncasecmp(authorization, "Bearer ", strlen("Bearer ")) == 0) {
         return is_same(token, value);
     }
-    decode(value, pair);
+    size_t size;
+    pair[base64_decode(value, pair, sizeof pair - 1, &size) ? size : 0] = '\0';
     const char *colon = strchr(pair, ':');
     return strncasecmp(authorization, "Basic ", strlen("Basic ")) == 0 && colon != NULL && is_same(token, colon + 1);
 }

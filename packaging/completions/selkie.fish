@@ -9,7 +9,7 @@ end
 
 function __selkie_actions
     set -l words (commandline -opc)
-    selkie help $words[2] | sed -nE 's/^  ([a-z]+)( [A-Z=.]+)? +(.*)/\1\t\3/p'
+    selkie help $words[2] | sed -nE 's/^  ([a-z]+)( [][A-Z=.]+)*  +(.*)/\1\t\3/p'
 end
 
 function __selkie_flags
@@ -19,5 +19,5 @@ end
 
 complete -c selkie -n __fish_is_first_arg -f -a '(__selkie_commands)'
 complete -c selkie -n '__fish_seen_subcommand_from help' -f -a '(__selkie_topics)'
-complete -c selkie -n '__fish_seen_subcommand_from tags keys' -f -a '(__selkie_actions)'
+complete -c selkie -n '__fish_seen_subcommand_from tags keys kv' -f -a '(__selkie_actions)'
 complete -c selkie -n 'not __fish_is_first_arg; and string match -q -- "-*" (commandline -ct)' -f -a '(__selkie_flags)'

@@ -99,9 +99,9 @@ static const struct unit duration_units[] = {
 };
 static const struct unit percentage_units[] = {{"%", 10000}, {"ppm", 1}, {"percent", 10000}, {"pct", 10000}, {NULL, 0}};
 /* Case-sensitive, because Mb and kb are commonly read as bits. */
-static const struct unit byte_units[] = {{"MB", 1000000}, {"kB", 1000},     {"", 1},      {"B", 1},
-                                         {"byte", 1},     {"bytes", 1},     {"KB", 1000}, {"GB", 1000000000},
-                                         {"KiB", 1024},   {"MiB", 1048576}, {NULL, 0}};
+static const struct unit byte_units[] = {
+    {"MB", 1000000}, {"kB", 1000},       {"", 1},       {"B", 1},         {"byte", 1},         {"bytes", 1},
+    {"KB", 1000},    {"GB", 1000000000}, {"KiB", 1024}, {"MiB", 1048576}, {"GiB", 1073741824}, {NULL, 0}};
 
 struct amount_kind {
     const struct unit *units;

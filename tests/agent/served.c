@@ -53,8 +53,11 @@ static void replace_answer(void *ctx, const struct selkie_node_reply *reply) {
 
 static void start_node(struct served *served) {
     struct selkie_host host = agent_host;
-    struct selkie_node_options options = {
-        .struct_size = sizeof options, .host = &host, .name = "node", .trusted_network = true};
+    struct selkie_node_options options = {.struct_size = sizeof options,
+                                          .host = &host,
+                                          .name = "node",
+                                          .trusted_network = true,
+                                          .kv_size = SELKIE_KV_SIZE_MIN};
     served->agent.host = &agent_host;
     host.ctx = &served->agent.member;
     host.now = now;
@@ -82,6 +85,7 @@ void served_init(struct served *served) {
     reserve_init();
     served->now = SELKIE_S(1000);
     agent->options.log.level = SELKIE_LOG_ERROR;
+    agent->options.kv = (struct kv_settings){.is_on = true, .size = SELKIE_KV_SIZE_MIN};
     demand(uv_loop_init(&agent->loop) == 0 && selkie_uv_init(&agent->loop, &agent->member) == 0, "the loop");
     agent->member.data = agent; /* the first field of *served */
     history_init(&agent->history);

@@ -73,6 +73,7 @@ class InBrowser(unittest.TestCase):
         token.write_text(TOKEN)
 
         def start(name, *flags, **options):
+            flags += ("--kv-size", "2KiB")
             return agents.start("--profile", "local", "--propagation-every", "1s", "--name", name, *flags, **options)
 
         first = start("web-1", "--http", "127.0.0.1:0", "--http-token", token, "--tag", "zone=a", "--service", "web:80")
@@ -85,6 +86,13 @@ class InBrowser(unittest.TestCase):
         browser.wait_for_text("Healthy: all 5 members are alive and agree on the member list.")
         browser.wait_for_text(MARKUP, f"zone={MARKUP}", selector="#table")
         browser.wait_for_text("web: 2 of 2", selector="#services")
+        first.run("kv", "set", "password", "hunter2 " * 230)
+        browser.wait_for_text("synced", "1 entry, 1.9 KiB of 2 KiB", selector="#store")
+        browser.wait_for_text("The store is 94 % full")
+        until(lambda: browser.value("document.getElementById('store-state').innerText") == "synced", first)
+        self.assertNotRegex(browser.value("document.body.innerText"), "hunter2|password")
+        first.run("kv", "delete", "password")
+        browser.wait_for_text("0 entries", selector="#store")
         first.run("drain", "web")
         browser.wait_for_text("web: 1 of 2", "web-1 draining", selector="#services")
         first.run("event", "deploy", MARKUP)

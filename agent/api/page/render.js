@@ -50,6 +50,7 @@ function draw() {
   drawOverview(all, diagnoseAll(present, services));
   drawServices(services);
   drawElections();
+  drawStore();
   drawGroups(all);
   drawTable(all);
   drawEvents();

@@ -1,0 +1,267 @@
+/* The routes that read the store: one entry, a listing, and a watch. Listings and watches produce the next chunk only
+ * when the client has taken the previous one. */
+#include "agent/api/requests.h"
+#include "agent/http/target.h"
+#include "agent/kv/feed.h"
+#include "agent/kv/lines.h"
+#include "agent/kv/waits.h"
+#include "cli/memory.h"
+#include "cli/suggestion.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+enum { STREAMS_MAX = 64 }; /* of each kind */
+
+/* ---- Parameters ---- */
+
+struct kv_query {
+    char text[KV_KEY_SIZE]; /* the key or the prefix */
+    bool allows_stale;
+};
+
+static bool read_stale(struct kv_query *query, const char *value, struct error *error) {
+    query->allows_stale = strcmp(value, "true") == 0;
+    return query->allows_stale || strcmp(value, "false") == 0 ||
+           error_set(error, "stale=%s: true or false is expected", value);
+}
+
+/* `subject` is "key" or "prefix". Responds if it returns false. */
+static bool read_kv_query(struct kv_query *query, struct http_request *request, const char *subject) {
+    const char *const names[] = {subject, "stale", NULL};
+    const char *name, *value, *text = "";
+    char *copy = memory_copy(request->query), *rest = copy;
+    struct error error;
+    bool good = true;
+    query->allows_stale = false;
+    while (good && http_target_next(&rest, &name, &value)) {
+        if (strcmp(name, subject) == 0) {
+            text = value;
+        } else if (strcmp(name, "stale") == 0) {
+            good = read_stale(query, value, &error);
+        } else {
+            good = suggestion_refuse("parameter", name, names, &error);
+        }
+    }
+    good = good && (strcmp(subject, "key") == 0 ? kv_key_check(text, &error) : kv_prefix_check(text, &error));
+    snprintf(query->text, sizeof query->text, "%s", text);
+    free(copy);
+    if (!good) {
+        respond_error(request, 400, error.text);
+    }
+    return good;
+}
+
+/* `ready` reads the query again. Reading it here refuses a bad one at once. */
+static void read_when_allowed(struct agent *agent, struct http_request *request, const char *subject,
+                              void (*ready)(struct agent *agent, struct http_request *request)) {
+    struct kv_query query;
+    if (!kv_require_store(agent, request) || !read_kv_query(&query, request, subject)) {
+        return;
+    }
+    if (query.allows_stale) {
+        ready(agent, request);
+    } else {
+        kv_when_synced(agent, request, ready);
+    }
+}
+
+/* ---- One entry ---- */
+
+static void respond_with_entry(struct agent *agent, struct http_request *request) {
+    const selkie_node *node = agent->member.node;
+    struct kv_query query;
+    struct selkie_kv_entry entry;
+    struct error error;
+    if (!read_kv_query(&query, request, "key")) {
+        return;
+    }
+    if (selkie_node_kv_get(node, query.text, &entry)) {
+        respond(request, 200, kv_describe_entry(node, NULL, &entry));
+        return;
+    }
+    bool has_ephemeral = selkie_node_kv_next(node, query.text, NULL, &entry) && strcmp(entry.key, query.text) == 0;
+    error_set(&error, "the key \"%s\" %s", query.text,
+              has_ephemeral ? "has only ephemeral entries: `selkie kv list` shows them" : "does not exist");
+    respond_error(request, 404, error.text);
+}
+
+void get_kv_entry(struct agent *agent, struct http_request *request) {
+    read_when_allowed(agent, request, "key", respond_with_entry);
+}
+
+/* ---- Streams ---- */
+
+/* Responds if it returns false. */
+static bool may_stream(struct http_request *request, const char *type, unsigned count, const char *plural) {
+    struct error error;
+    if (strcmp(request->method, "HEAD") == 0) {
+        http_respond(request, 200, type, NULL, 0);
+        return false;
+    }
+    if (count == STREAMS_MAX) {
+        error_set(&error, "the agent serves %d %s, which is the limit: try again later", STREAMS_MAX, plural);
+        respond_error(request, 503, error.text);
+    }
+    return count < STREAMS_MAX;
+}
+
+/* The chunk has whole lines. The stream may end during the call. */
+static void send_chunk(struct http_request *request, struct kv_chunk chunk, bool is_last) {
+    chunk.text[chunk.size - 1] = '\0';
+    if (is_last) {
+        http_send_last_line(request, chunk.text);
+    } else {
+        (void)http_send_line(request, chunk.text); /* nothing is unread */
+    }
+    free(chunk.text);
+}
+
+/* ---- Listings ---- */
+
+/* One JSON object, with each entry on a line of its own. A response that is cut short is not valid JSON. */
+struct kv_listing {
+    struct agent *agent;
+    struct http_request *request;
+    struct kv_walk walk;
+    char *held_line; /* the latest entry, until it is known whether a comma follows; NULL: none yet */
+};
+
+static void continue_listing(void *context) {
+    struct kv_listing *listing = context;
+    const selkie_node *node = listing->agent->member.node;
+    struct kv_chunk chunk = {.size = 0};
+    struct selkie_kv_entry entry;
+    bool has_more = true;
+    while (has_more && !kv_chunk_is_full(&chunk)) {
+        has_more = kv_walk_next(&listing->walk, node, &entry);
+        if (listing->held_line != NULL) {
+            kv_chunk_append(&chunk, listing->held_line);
+            kv_chunk_append(&chunk, has_more ? ",\n" : "\n");
+        }
+        free(listing->held_line);
+        listing->held_line = has_more ? json_line(kv_describe_entry(node, NULL, &entry)) : NULL;
+    }
+    kv_chunk_append(&chunk, has_more ? "" : "]}\n");
+    send_chunk(listing->request, chunk, !has_more);
+}
+
+static void on_listing_ended(void *context) {
+    struct kv_listing *listing = context;
+    listing->agent->kv.listing_count--;
+    free(listing->held_line);
+    free(listing);
+}
+
+static void start_listing(struct agent *agent, struct http_request *request) {
+    static const char type[] = "application/json";
+    struct kv_query query;
+    if (!read_kv_query(&query, request, "prefix") || !may_stream(request, type, agent->kv.listing_count, "listings")) {
+        return;
+    }
+    struct kv_listing *listing = memory_zeroed(1, sizeof *listing);
+    *listing = (struct kv_listing){.agent = agent, .request = request};
+    memcpy(listing->walk.prefix, query.text, sizeof query.text);
+    agent->kv.listing_count++;
+    http_pace_lines(request, continue_listing);
+    http_begin_lines(request, type, "{\"entries\":[\n", on_listing_ended, listing);
+}
+
+void get_kv(struct agent *agent, struct http_request *request) {
+    read_when_allowed(agent, request, "prefix", start_listing);
+}
+
+/* ---- Watches ---- */
+
+struct kv_watch {
+    struct agent *agent;
+    struct http_request *request;
+    struct kv_walk walk;
+    struct kv_feed feed;
+    bool allows_stale;
+    bool began_synced; /* the store was synced when the walk began */
+    bool has_sent_synced;
+    bool is_sending; /* the client has not taken the latest chunk yet */
+};
+
+/* After a stale start, the client is up to date only when it has the changes that followed, too. */
+static bool is_synced_due(const struct kv_watch *watch) {
+    return !watch->has_sent_synced && watch->walk.position == KV_WALK_AT_END &&
+           (watch->began_synced ||
+            (watch->feed.changes.first == NULL && selkie_node_kv_is_synced(watch->agent->member.node)));
+}
+
+static void fill_watch_chunk(struct kv_watch *watch, struct kv_chunk *chunk) {
+    const selkie_node *node = watch->agent->member.node;
+    struct kv_change_set *changes = &watch->feed.changes;
+    kv_chunk_add_walk(chunk, &watch->walk, node);
+    while (!kv_chunk_is_full(chunk)) {
+        if (is_synced_due(watch)) {
+            watch->has_sent_synced = true;
+            kv_chunk_append(chunk, "{\"kind\":\"synced\"}\n");
+        } else if (changes->first != NULL) {
+            kv_chunk_add_line(chunk, kv_describe_change(node, changes->first));
+            kv_change_set_remove_first(changes);
+        } else {
+            break;
+        }
+    }
+}
+
+static void continue_watch(void *context) {
+    struct kv_watch *watch = context;
+    struct kv_chunk chunk = {.size = 0};
+    if (watch->is_sending) {
+        return;
+    }
+    if (watch->feed.state == KV_FEED_WAITING) {
+        watch->began_synced = selkie_node_kv_is_synced(watch->agent->member.node);
+        if (!watch->began_synced && !watch->allows_stale) {
+            return;
+        }
+        kv_feed_restart(&watch->feed);
+    }
+    bool is_lost = watch->feed.state == KV_FEED_LOST;
+    if (is_lost) {
+        kv_chunk_append(&chunk, "{\"kind\":\"lost\"}\n");
+    } else {
+        fill_watch_chunk(watch, &chunk);
+    }
+    if (chunk.size > 0) {
+        watch->is_sending = true;
+        send_chunk(watch->request, chunk, is_lost);
+    }
+}
+
+static void on_watch_drained(void *context) {
+    struct kv_watch *watch = context;
+    watch->is_sending = false;
+    continue_watch(watch);
+}
+
+static void on_watch_ended(void *context) {
+    struct kv_watch *watch = context;
+    kv_feed_close(watch->agent, &watch->feed);
+    watch->agent->kv.watch_count--;
+    free(watch);
+}
+
+void get_kv_watch(struct agent *agent, struct http_request *request) {
+    static const char type[] = "application/x-ndjson";
+    struct kv_query query;
+    if (!kv_require_store(agent, request) || !read_kv_query(&query, request, "prefix") ||
+        !may_stream(request, type, agent->kv.watch_count, "watches")) {
+        return;
+    }
+    struct kv_watch *watch = memory_zeroed(1, sizeof *watch);
+    *watch = (struct kv_watch){.agent = agent,
+                               .request = request,
+                               .feed = {.prefix = watch->walk.prefix, .notify = continue_watch, .context = watch},
+                               .allows_stale = query.allows_stale,
+                               .is_sending = true /* the head of the response */};
+    memcpy(watch->walk.prefix, query.text, sizeof query.text);
+    kv_feed_open(agent, &watch->feed);
+    agent->kv.watch_count++;
+    http_pace_lines(request, on_watch_drained);
+    http_begin_lines(request, type, "", on_watch_ended, watch);
+}

@@ -1,0 +1,105 @@
+/* `selkie kv`: its actions, and which flags each of them takes. */
+#include "agent/client/kv.h"
+
+#include "agent/commands.h"
+#include "agent/kv/waits.h"
+#include "cli/suggestion.h"
+
+#include <string.h>
+
+enum { WORDS_MAX = 2, RESPONSE_MARGIN_S = 15 };
+
+/* The `id` of each flag. */
+enum { FLAG_TTL = 1, FLAG_EPHEMERAL = 2, FLAG_WAIT = 4, FLAG_STALE = 8 };
+
+static const struct kv_action_row {
+    const char *name, *words;
+    size_t least_words, most_words;
+    unsigned flags;
+    kv_action *run;
+} kv_actions[] = {{"set", "KEY VALUE", 2, 2, FLAG_TTL | FLAG_EPHEMERAL | FLAG_WAIT, kv_action_set},
+                  {"get", "KEY", 1, 1, FLAG_STALE, kv_action_get},
+                  {"delete", "KEY", 1, 1, FLAG_EPHEMERAL | FLAG_WAIT, kv_action_delete},
+                  {"list", "[PREFIX]", 0, 1, FLAG_STALE, kv_action_list},
+                  {"watch", "[PREFIX]", 0, 1, FLAG_STALE, kv_action_watch},
+                  {"export", "[PREFIX]", 0, 1, FLAG_STALE, kv_action_export},
+                  {"import", "FILE", 1, 1, FLAG_WAIT, kv_action_import}};
+
+#define KV_FLAG(field, kind, least, most, id)                                                                          \
+    (kind), (least), (most), offsetof(struct kv_options, field), sizeof(((struct kv_options *)0)->field), NULL, NULL,  \
+        (id)
+
+static const struct setting kv_flags[] = {
+    {"ttl", "TIME", "set: delete the entry after this time",
+     KV_FLAG(ttl_us, SETTING_DURATION, SELKIE_MS(1), DURATION_MAX_US, FLAG_TTL)},
+    {"ephemeral", NULL, "set, delete: use this member's own entry, which exists only while the member is alive",
+     KV_FLAG(ephemeral, SETTING_SWITCH, 0, 1, FLAG_EPHEMERAL)},
+    {"wait", NULL, "set, delete, import: wait up to 5 s until the write is in the agent's file and on all live members",
+     KV_FLAG(wait, SETTING_SWITCH, 0, 1, FLAG_WAIT)},
+    {"stale", NULL, "get, list, watch, export: do not wait until the agent is synced",
+     KV_FLAG(stale, SETTING_SWITCH, 0, 1, FLAG_STALE)},
+    SETTING_END};
+
+static const struct kv_action_row *find_action(const char *name, struct error *error) {
+    struct suggestion suggestion = suggestion_for(name);
+    for (size_t i = 0; i < sizeof kv_actions / sizeof *kv_actions; i++) {
+        if (strcmp(kv_actions[i].name, name) == 0) {
+            return &kv_actions[i];
+        }
+        suggestion_add(&suggestion, kv_actions[i].name);
+    }
+    error_set(error, "unknown action \"%s\"", name);
+    suggestion_complete(&suggestion, "", "set, get, delete, list, watch, export or import is expected", error);
+    return NULL;
+}
+
+/* A word too many is not quoted, since it may be a part of a secret. */
+static bool check_usage(const struct kv_action_row *action, const struct arguments *arguments, struct error *error) {
+    size_t count = arguments->word_count - 1;
+    if (count < action->least_words || count > action->most_words) {
+        return error_set(error, "too %s arguments: `selkie kv %s %s` is expected",
+                         count < action->least_words ? "few" : "many", action->name, action->words);
+    }
+    for (size_t i = 0; i < arguments->flag_count; i++) {
+        const struct setting *flag = arguments->flags[i].found.setting;
+        if ((flag->id & ~action->flags) != 0) {
+            return error_set(error, "--%s does not apply to %s: see `selkie help kv`", flag->name, action->name);
+        }
+    }
+    return true;
+}
+
+static int run_action(void *options, const struct arguments *arguments, struct error *error) {
+    const char *words[WORDS_MAX + 1] = {NULL};
+    const struct kv_action_row *action = find_action(arguments->words[0].text, error);
+    if (action == NULL || !check_usage(action, arguments, error)) {
+        return EXIT_USAGE;
+    }
+    for (size_t i = 1; i < arguments->word_count; i++) {
+        words[i - 1] = arguments->words[i].text;
+    }
+    return action->run(options, words, error);
+}
+
+const struct command kv_command = {
+    .name = "kv",
+    .summary = "read, change or watch the key-value store",
+    .main = client_main,
+    .words = "ACTION",
+    .description =
+        "Uses the key-value store that all members replicate. It is eventually consistent: of two concurrent writes,\n"
+        "the later one wins. A key has up to 255 bytes, and a value up to 16 KiB. Put -- before a key or a value that\n"
+        "begins with a dash.\n\n"
+        "Actions\n"
+        "  set KEY VALUE               write an entry; the value - reads standard input\n"
+        "  get KEY                     print the shared value, or exit with status 1\n"
+        "  delete KEY                  delete an entry\n"
+        "  list [PREFIX]               list the entries, sorted by key\n"
+        "  watch [PREFIX]              print the entries, then `synced`, then each change\n"
+        "  export [PREFIX]             print the shared entries as JSON\n"
+        "  import FILE                 write the entries of an export; the file - is standard input\n",
+    .flags = {.title = "Flags of actions", .settings = kv_flags},
+    .least_words = 1,
+    .most_words = SIZE_MAX,
+    .options = &(struct kv_options){.common.wait_s = KV_SYNC_TIMEOUT_S + RESPONSE_MARGIN_S},
+    .run = run_action};

@@ -1,0 +1,92 @@
+#include "agent/client/kv_export_file.h"
+
+#include "agent/kv/entry.h"
+
+#include <string.h>
+
+#define JSON_BLANKS " \t\r\n"
+
+/* jansson's message ends with a quote from the text, which may be a secret. */
+static void set_syntax_error(const char *text, const char *start, const json_error_t *invalid, struct error *error) {
+    const char *quote = strstr(invalid->text, " near '");
+    int line = invalid->line, length = quote != NULL ? (int)(quote - invalid->text) : (int)strlen(invalid->text);
+    for (; text < start; text++) {
+        line += *text == '\n';
+    }
+    error_set(error, "line %d, column %d: not valid JSON in UTF-8: %.*s", line, invalid->column, length, invalid->text);
+}
+
+static bool collect_entries(json_t *entries, json_t *value, struct error *error) {
+    json_t *list = json_object_size(value) == 1 ? json_object_get(value, "entries") : value;
+    if (json_is_array(list)) {
+        for (size_t i = 0; i < json_array_size(list); i++) {
+            json_append(entries, json_incref(json_array_get(list, i)));
+        }
+    } else if (json_object_get(value, "key") != NULL) {
+        json_append(entries, json_incref(value));
+    } else {
+        return error_set(error, "this is not an export: {\"entries\": [{\"key\": ..., \"value\": ...}]} is expected");
+    }
+    return true;
+}
+
+static bool parse_values(json_t *entries, const char *text, struct error *error) {
+    const char *at = text + strspn(text, JSON_BLANKS), *end = text + strlen(text);
+    bool good = at < end || error_set(error, "the file is empty: the output of `selkie kv export` is expected");
+    while (good && at < end) {
+        json_error_t invalid;
+        size_t flags = JSON_DISABLE_EOF_CHECK | JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL;
+        json_t *value = json_loadb(at, (size_t)(end - at), flags, &invalid);
+        if (value == NULL) {
+            set_syntax_error(text, at, &invalid, error);
+            return false;
+        }
+        good = collect_entries(entries, value, error);
+        json_decref(value);
+        at += invalid.position;
+        at += strspn(at, JSON_BLANKS);
+    }
+    return good;
+}
+
+/* `seen` has the number of the entry for each shared key so far. */
+static bool check_entry(json_t *entry, size_t number, json_t *seen, struct error *error) {
+    struct kv_write write;
+    if (!kv_write_read_exported(&write, entry, error)) {
+        return false;
+    }
+    if (write.is_ephemeral) {
+        return true;
+    }
+    const json_t *earlier = json_object_get(seen, write.key);
+    if (earlier != NULL) {
+        return error_set(error, "entry %" JSON_INTEGER_FORMAT " has the same key", json_integer_value(earlier));
+    }
+    json_put(seen, write.key, json_count(number));
+    return true;
+}
+
+static bool check_entries(const json_t *entries, struct error *error) {
+    json_t *seen = json_object();
+    bool good = true;
+    for (size_t i = 0; good && i < json_array_size(entries); i++) {
+        struct error ignored;
+        json_t *entry = json_array_get(entries, i);
+        good = check_entry(entry, i + 1, seen, error);
+        if (!good) {
+            const char *key = kv_key_read(entry, &ignored);
+            error_prefix(error, "entry %zu%s%s: ", i + 1, key != NULL ? ", key " : "", key != NULL ? key : "");
+        }
+    }
+    json_decref(seen);
+    return good;
+}
+
+json_t *kv_export_parse(const char *text, struct error *error) {
+    json_t *entries = json_array();
+    if (!parse_values(entries, text, error) || !check_entries(entries, error)) {
+        json_decref(entries);
+        return NULL;
+    }
+    return entries;
+}

@@ -1,0 +1,12 @@
+/* Reads what `selkie kv export` wrote, or a person in its image. */
+#ifndef SELKIE_AGENT_CLIENT_KV_EXPORT_FILE_H
+#define SELKIE_AGENT_CLIENT_KV_EXPORT_FILE_H
+
+#include "cli/error.h"
+#include "cli/json.h"
+
+/* Accepts {"entries": [...]}, a bare list, and one entry per line. Returns the list, in which each entry is valid and no
+ * shared key occurs twice, or NULL after an error. */
+json_t *kv_export_parse(const char *text, struct error *error);
+
+#endif

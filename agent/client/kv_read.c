@@ -1,0 +1,248 @@
+/* `selkie kv get`, `list`, `export` and `watch`. */
+#include "agent/client/kv.h"
+#include "agent/client/member_list.h"
+#include "agent/http/target.h"
+#include "agent/kv/entry.h"
+#include "cli/memory.h"
+#include "cli/printable.h"
+#include "cli/table.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+/* The caller frees the target. */
+static char *make_read_target(const struct kv_options *options, const char *path, const char *name, const char *text) {
+    char *target = http_target_add(memory_copy(path), name, text);
+    return options->stale ? http_target_add(target, "stale", "true") : target;
+}
+
+/* ---- Text for terminals ---- */
+
+/* Escapes the whole value, also what follows a NUL. The caller frees the text. */
+static char *escape_value(const json_t *entry, bool keeps_lines) {
+    static struct kv_value value;
+    struct error ignored;
+    char *text = NULL;
+    size_t size = 0;
+    FILE *out = open_memstream(&text, &size);
+    size_t value_size = kv_value_read(&value, entry, &ignored) ? value.size : 0;
+    for (size_t at = 0; out != NULL && at < value_size; at++) {
+        size_t length = strcspn(value.bytes + at, keeps_lines ? "\n\t" : "");
+        char *part = memory_copy_part(value.bytes + at, length), *shown = printable_copy(part);
+        fputs(shown, out);
+        free(shown);
+        free(part);
+        at += length;
+        if (at < value_size) {
+            fputs(value.bytes[at] == '\0' ? "\\x00" : value.bytes[at] == '\n' ? "\n" : "\t", out);
+        }
+    }
+    if (out == NULL || fclose(out) != 0) {
+        memory_exhausted();
+    }
+    return text;
+}
+
+/* Returns the name or else the address of an ephemeral entry's member, and "" for a shared entry. */
+static const char *owner_of(const json_t *entry) {
+    const json_t *member = json_object_get(entry, "member");
+    return member_text(member, *member_text(member, "name") != '\0' ? "name" : "address");
+}
+
+/* ---- get ---- */
+
+/* Programs get exactly the bytes that were stored. A terminal must not interpret them. */
+static bool print_value(const json_t *entry, struct error *error) {
+    static struct kv_value value;
+    if (!kv_value_read(&value, entry, error)) {
+        return false;
+    }
+    if (isatty(STDOUT_FILENO)) {
+        char *text = escape_value(entry, true);
+        printf("%s%s", text, value.size > 0 && value.bytes[value.size - 1] == '\n' ? "" : "\n");
+        free(text);
+    } else {
+        (void)fwrite(value.bytes, 1, value.size, stdout); /* main checks standard output */
+    }
+    return true;
+}
+
+static void print_json_line(const json_t *object, const char *before, const char *after) {
+    char *line = json_line(json_incref((json_t *)object));
+    printf("%s%s%s", before, line, after);
+    free(line);
+}
+
+int kv_action_get(const struct kv_options *options, const char *const *words, struct error *error) {
+    int code = EXIT_USAGE;
+    if (!kv_key_check(words[0], error)) {
+        return code;
+    }
+    char *target = make_read_target(options, "/v1/kv/get", "key", words[0]);
+    json_t *entry = client_request(&options->common, "GET", target, NULL, &code, error);
+    free(target);
+    if (entry != NULL && options->common.json) {
+        print_json_line(entry, "", "\n");
+        code = EXIT_SUCCESS;
+    } else if (entry != NULL) {
+        code = print_value(entry, error) ? EXIT_SUCCESS : EXIT_FAILURE;
+    }
+    json_decref(entry);
+    return code;
+}
+
+/* ---- list and export ---- */
+
+struct listing {
+    enum { AS_TABLE, AS_JSON, AS_EXPORT } format;
+    size_t count; /* of the entries so far */
+    struct table table;
+};
+
+static void add_entry_row(struct listing *listing, const json_t *entry) {
+    static const char *const titles[] = {"KEY", "MEMBER", "TTL", "VALUE"};
+    const json_t *ttl = json_object_get(entry, "ttl_s");
+    char time[HUMAN_TEXT_SIZE], *value = escape_value(entry, false);
+    for (size_t i = 0; listing->count == 0 && i < sizeof titles / sizeof *titles; i++) {
+        table_add(&listing->table, titles[i]);
+    }
+    table_add(&listing->table, member_text(entry, "key"));
+    table_add(&listing->table, *owner_of(entry) != '\0' ? owner_of(entry) : "-");
+    table_add(&listing->table, json_is_number(ttl) ? human_duration(time, json_number_value(ttl) * 1e6) : "-");
+    table_add(&listing->table, value);
+    free(value);
+}
+
+/* An export has one entry per line, for `diff` and `grep`. */
+static void list_entry(struct listing *listing, json_t *entry) {
+    if (listing->format == AS_EXPORT) {
+        if (json_is_true(json_object_get(entry, "ephemeral"))) {
+            return;
+        }
+        (void)json_object_del(entry, "ephemeral");
+        (void)json_object_del(entry, "member");
+        if (json_is_null(json_object_get(entry, "ttl_s"))) {
+            (void)json_object_del(entry, "ttl_s");
+        }
+    }
+    if (listing->format == AS_TABLE) {
+        add_entry_row(listing, entry);
+    } else {
+        print_json_line(entry, listing->count == 0 ? "{\"entries\":[\n" : ",\n", "");
+    }
+    listing->count++;
+}
+
+/* The agent puts each entry on a line of its own, so a large store need not be parsed at once. Returns false if the
+ * response is incomplete. */
+static bool read_listing(struct listing *listing, FILE *response) {
+    char *line = NULL;
+    size_t capacity = 0;
+    bool is_complete = false, goes_on = getline(&line, &capacity, response) > 0; /* {"entries":[ */
+    while (goes_on && getline(&line, &capacity, response) > 0) {
+        json_error_t invalid;
+        json_t *entry = json_loads(line, JSON_DISABLE_EOF_CHECK, &invalid); /* a comma may follow */
+        is_complete = strcmp(line, "]}\n") == 0;
+        goes_on = entry != NULL && !ferror(stdout);
+        if (goes_on) {
+            list_entry(listing, entry);
+        }
+        json_decref(entry);
+    }
+    free(line);
+    return is_complete;
+}
+
+/* Incomplete output lacks its closing brackets, so that it cannot pass for a whole export. */
+static int print_listing(const struct kv_options *options, const char *prefix, struct listing *listing,
+                         struct error *error) {
+    int code = EXIT_USAGE;
+    if (!kv_prefix_check(prefix, error)) {
+        return code;
+    }
+    char *target = make_read_target(options, "/v1/kv", "prefix", prefix);
+    int file = client_stream_open(&options->common, "GET", target, NULL, &code, error);
+    free(target);
+    if (file < 0) {
+        return code;
+    }
+    FILE *response = fdopen(file, "r");
+    if (response == NULL) {
+        memory_exhausted();
+    }
+    table_begin(&listing->table, 4, 4);
+    bool is_complete = read_listing(listing, response);
+    (void)fclose(response);
+    table_end(&listing->table, stdout);
+    if (is_complete && listing->format != AS_TABLE) {
+        fputs(listing->count == 0 ? "{\"entries\":[\n]}\n" : "\n]}\n", stdout);
+    } else if (!is_complete && !ferror(stdout)) {
+        error_set(error, "the output is incomplete: the agent stopped responding");
+    }
+    return is_complete ? EXIT_SUCCESS : EXIT_FAILURE;
+}
+
+int kv_action_list(const struct kv_options *options, const char *const *words, struct error *error) {
+    struct listing listing = {.format = options->common.json ? AS_JSON : AS_TABLE};
+    return print_listing(options, words[0] != NULL ? words[0] : "", &listing, error);
+}
+
+int kv_action_export(const struct kv_options *options, const char *const *words, struct error *error) {
+    struct listing listing = {.format = AS_EXPORT};
+    return print_listing(options, words[0] != NULL ? words[0] : "", &listing, error);
+}
+
+/* ---- watch ---- */
+
+struct watching {
+    bool as_json;
+    bool is_lost; /* the agent said that this command read too slowly */
+};
+
+static void print_word(const char *before, const char *text) {
+    char *shown = printable_copy(text);
+    printf("%s%s", *shown != '\0' ? before : "", shown);
+    free(shown);
+}
+
+/* "set ban/203.0.113.9 ssh", "delete@web-1 room/lobby/alice" or "synced" */
+static void print_change(const json_t *change) {
+    char *value = escape_value(change, false);
+    print_word("", member_text(change, "kind"));
+    print_word("@", owner_of(change));
+    print_word(" ", member_text(change, "key"));
+    print_word(" ", value);
+    printf("\n");
+    free(value);
+}
+
+static bool on_change(void *context, const json_t *change) {
+    struct watching *watching = context;
+    watching->is_lost = strcmp(member_text(change, "kind"), "lost") == 0;
+    if (watching->as_json) {
+        print_json_line(change, "", "\n");
+    } else if (!watching->is_lost) {
+        print_change(change);
+    }
+    fflush(stdout);
+    return !ferror(stdout);
+}
+
+int kv_action_watch(const struct kv_options *options, const char *const *words, struct error *error) {
+    const char *prefix = words[0] != NULL ? words[0] : "";
+    struct watching watching = {.as_json = options->common.json};
+    int code = EXIT_USAGE;
+    if (!kv_prefix_check(prefix, error)) {
+        return code;
+    }
+    char *target = make_read_target(options, "/v1/kv/watch", "prefix", prefix);
+    if (client_request_lines(&options->common, "GET", target, NULL, on_change, &watching, &code, error)) {
+        code = EXIT_FAILURE;
+        if (!ferror(stdout)) {
+            error_set(error, "%s", watching.is_lost ? "fell behind: changes were lost" : "the agent exited");
+        }
+    }
+    free(target);
+    return code;
+}

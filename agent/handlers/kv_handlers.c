@@ -1,0 +1,262 @@
+#include "agent/handlers/kv_handlers.h"
+
+#include "agent/agent_state.h"
+#include "agent/handlers/run.h"
+#include "agent/kv/feed.h"
+#include "agent/kv/lines.h"
+#include "cli/memory.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { RETRY_MIN_MS = 1000, RETRY_MAX_MS = 60000 };
+
+enum kv_handler_state {
+    KV_HANDLER_IDLE,      /* there is nothing to deliver, or the handler may not start yet */
+    KV_HANDLER_SCHEDULED, /* the timer starts the next run */
+    KV_HANDLER_RUNNING,
+    KV_HANDLER_RETIRED /* removed from the settings while it was running. It is freed when that run ends */
+};
+
+struct kv_run {
+    struct program_run *program;
+    struct invocation invocation;
+    struct environment environment;
+    struct kv_chunk chunk; /* the part of the input that is being written */
+    bool is_full;
+    uint64_t last_number;                /* of the latest change before the start */
+    const struct kv_change *next_change; /* invalid once the feed is lost */
+    size_t changes_left;
+};
+
+struct kv_handler {
+    struct kv_handler *next;
+    struct agent *agent;
+    char *text; /* the value of --on */
+    enum kv_handler_state state;
+    struct kv_walk walk;
+    struct kv_feed feed;
+    bool has_all_entries; /* a full run has succeeded */
+    uint64_t retry_ms;    /* the latest delay; 0: the latest run succeeded */
+    uv_timer_t timer;
+    struct kv_run run;
+};
+
+/* ---- Input ---- */
+
+static void add_changes(struct kv_handler *handler) {
+    struct kv_run *run = &handler->run;
+    while (run->changes_left > 0 && handler->feed.state == KV_FEED_RECORDING && !kv_chunk_is_full(&run->chunk)) {
+        kv_chunk_add_line(&run->chunk, kv_describe_change(handler->agent->member.node, run->next_change));
+        run->next_change = run->next_change->next;
+        run->changes_left--;
+    }
+}
+
+/* A full run gets all entries even if the feed is lost meanwhile: the handler takes what is missing for deleted. */
+static const char *next_input(void *context) {
+    struct kv_handler *handler = context;
+    struct kv_run *run = &handler->run;
+    run->chunk.size = 0;
+    if (handler->agent->handlers.has_stopped) {
+        return NULL;
+    }
+    if (run->is_full) {
+        kv_chunk_add_walk(&run->chunk, &handler->walk, handler->agent->member.node);
+    } else {
+        add_changes(handler);
+    }
+    return run->chunk.size > 0 ? run->chunk.text : NULL;
+}
+
+static struct environment make_kv_environment(const struct kv_handler *handler) {
+    struct environment environment = environment_make(handler->agent->options.socket);
+    environment_put(&environment, "SELKIE_EVENT", "kv");
+    environment_put(&environment, "SELKIE_KV_PREFIX", handler->walk.prefix);
+    environment_put(&environment, "SELKIE_KV_FULL", handler->run.is_full ? "yes" : "no");
+    handler_input_put_self(&environment, handler->agent);
+    return environment;
+}
+
+/* ---- Scheduling ---- */
+
+static void on_time_to_run(uv_timer_t *timer);
+
+static bool needs_full_run(const struct kv_handler *handler) {
+    return !handler->has_all_entries || handler->feed.state != KV_FEED_RECORDING;
+}
+
+/* A reload may have changed only the arguments of a handler, and its old and new runs must not overlap. */
+static bool waits_for_predecessor(const struct kv_handler *handler) {
+    const struct kv_handler *other = handler->agent->kv.handlers;
+    while (other != NULL && other->state != KV_HANDLER_RETIRED) {
+        other = other->next;
+    }
+    return other != NULL && handler->feed.state == KV_FEED_WAITING;
+}
+
+/* Even without a delay the run starts later, so that it gets all changes that arrive together. */
+static void schedule_run(void *context) {
+    struct kv_handler *handler = context;
+    bool has_work = needs_full_run(handler) || handler->feed.changes.first != NULL;
+    if (handler->state == KV_HANDLER_IDLE && has_work && selkie_node_kv_is_synced(handler->agent->member.node) &&
+        !waits_for_predecessor(handler)) {
+        handler->state = KV_HANDLER_SCHEDULED;
+        (void)uv_timer_start(&handler->timer, on_time_to_run, handler->retry_ms, 0);
+    }
+}
+
+static void schedule_runs(const struct agent *agent) {
+    for (struct kv_handler *handler = agent->kv.handlers; handler != NULL; handler = handler->next) {
+        schedule_run(handler);
+    }
+}
+
+/* ---- Life cycle ---- */
+
+static struct kv_handler *new_kv_handler(struct agent *agent, const char *text) {
+    struct kv_handler *handler = memory_zeroed(1, sizeof *handler);
+    handler->agent = agent;
+    handler->text = memory_copy(text);
+    (void)handler_kv_prefix(text, handler->walk.prefix);
+    handler->feed = (struct kv_feed){.prefix = handler->walk.prefix, .notify = schedule_run, .context = handler};
+    kv_feed_open(agent, &handler->feed);
+    (void)uv_timer_init(&agent->loop, &handler->timer);
+    handler->timer.data = handler;
+    return handler;
+}
+
+static void free_kv_handler(uv_handle_t *timer) {
+    struct kv_handler *handler = timer->data;
+    free(handler->text);
+    free(handler);
+}
+
+static void remove_kv_handler(struct kv_handler *handler) {
+    struct kv_handler **at = &handler->agent->kv.handlers;
+    while (*at != handler) {
+        at = &(*at)->next;
+    }
+    *at = handler->next;
+    kv_feed_close(handler->agent, &handler->feed);
+    uv_close((uv_handle_t *)&handler->timer, free_kv_handler);
+}
+
+/* Retires this handler and those after it. */
+static void retire_kv_handlers(struct kv_handler *handler) {
+    for (struct kv_handler *next; handler != NULL; handler = next) {
+        next = handler->next;
+        if (handler->state == KV_HANDLER_IDLE || handler->state == KV_HANDLER_SCHEDULED) {
+            remove_kv_handler(handler);
+        } else {
+            handler->state = KV_HANDLER_RETIRED;
+        }
+    }
+}
+
+/* ---- Runs ---- */
+
+/* The program's output is not logged, because it may quote values. */
+static void record_result(struct kv_handler *handler, const struct program_end *end) {
+    if (end->error == 0 && end->exit_code == 0 && end->signal == 0 && !end->was_stopped) {
+        kv_change_set_remove_up_to(&handler->feed.changes, handler->run.last_number);
+        handler->has_all_entries = true;
+        handler->retry_ms = 0;
+        return;
+    }
+    uint64_t retry_ms = handler->retry_ms > 0 ? 2 * handler->retry_ms : RETRY_MIN_MS;
+    handler->retry_ms = retry_ms < RETRY_MAX_MS ? retry_ms : RETRY_MAX_MS;
+    handler->agent->handlers.counts.failed++;
+    run_log_end(&handler->agent->options.log, &handler->run.invocation, end);
+}
+
+static void on_run_ended(void *context, const struct program_end *end) {
+    struct kv_handler *handler = context;
+    struct agent *agent = handler->agent;
+    assert(handler->state == KV_HANDLER_RUNNING || handler->state == KV_HANDLER_RETIRED);
+    if (!agent->handlers.has_stopped) {
+        record_result(handler, end);
+    }
+    invocation_free(&handler->run.invocation);
+    environment_free(&handler->run.environment);
+    free(handler->run.chunk.text);
+    if (handler->state == KV_HANDLER_RETIRED) {
+        remove_kv_handler(handler);
+    } else {
+        handler->state = KV_HANDLER_IDLE;
+    }
+    schedule_runs(agent);
+}
+
+static void begin_full_run(struct kv_handler *handler) {
+    if (handler->feed.state == KV_FEED_LOST) {
+        log_write(&handler->agent->options.log, SELKIE_LOG_WARNING,
+                  "the handler %s fell too far behind the store, and gets all entries again",
+                  handler->run.invocation.name);
+    }
+    handler->has_all_entries = false;
+    handler->walk.position = KV_WALK_AT_START;
+    kv_feed_restart(&handler->feed);
+}
+
+static void on_time_to_run(uv_timer_t *timer) {
+    struct kv_handler *handler = timer->data;
+    struct agent *agent = handler->agent;
+    struct kv_run *run = &handler->run;
+    assert(handler->state == KV_HANDLER_SCHEDULED);
+    handler->state = KV_HANDLER_RUNNING;
+    *run = (struct kv_run){.invocation = invocation_make(handler_program(handler->text), agent->options.serf_handlers),
+                           .is_full = needs_full_run(handler)};
+    if (run->is_full) {
+        begin_full_run(handler);
+    }
+    run->environment = make_kv_environment(handler);
+    run->last_number = handler->feed.changes.number;
+    run->next_change = handler->feed.changes.first;
+    run->changes_left = handler->feed.changes.count;
+    const struct program program = {.arguments = run->invocation.words,
+                                    .environment = run->environment.variables,
+                                    .input = "",
+                                    .more_input = next_input,
+                                    .timeout_ms = handlers_timeout_ms(agent),
+                                    .ended = on_run_ended,
+                                    .context = handler};
+    run->program = program_start(&agent->loop, &program);
+}
+
+/* ---- Settings ---- */
+
+/* Removes the handler with this text from a list, or creates it. */
+static struct kv_handler *claim_kv_handler(struct agent *agent, struct kv_handler **list, const char *text) {
+    while (*list != NULL && ((*list)->state == KV_HANDLER_RETIRED || strcmp((*list)->text, text) != 0)) {
+        list = &(*list)->next;
+    }
+    struct kv_handler *handler = *list;
+    if (handler == NULL) {
+        return new_kv_handler(agent, text);
+    }
+    *list = handler->next;
+    return handler;
+}
+
+void kv_handlers_use_settings(struct agent *agent) {
+    struct kv_handler *unclaimed = agent->kv.handlers, **end = &agent->kv.handlers;
+    char prefix[KV_KEY_SIZE];
+    for (const char *text = agent->options.handlers.texts; *text != '\0'; text += strlen(text) + 1) {
+        if (handler_kv_prefix(text, prefix)) {
+            *end = claim_kv_handler(agent, &unclaimed, text);
+            end = &(*end)->next;
+        }
+    }
+    *end = unclaimed;
+    retire_kv_handlers(unclaimed);
+    schedule_runs(agent);
+}
+
+void kv_handlers_stop(struct agent *agent) {
+    retire_kv_handlers(agent->kv.handlers);
+    for (const struct kv_handler *handler = agent->kv.handlers; handler != NULL; handler = handler->next) {
+        program_stop(handler->run.program);
+    }
+}

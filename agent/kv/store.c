@@ -1,0 +1,33 @@
+#include "agent/kv/store.h"
+
+#include "agent/agent_state.h"
+
+bool kv_is_on(const struct agent *agent) {
+    return agent->options.kv.is_on;
+}
+
+static json_t *describe_kv_file(const struct agent *agent, const struct selkie_kv_status *status) {
+    if (agent->options.kv.file[0] == '\0') {
+        return json_null();
+    }
+    json_t *file = json_object();
+    json_put(file, "size", json_count(status->file_size));
+    json_put(file, "failing", json_boolean(status->is_file_failing));
+    return file;
+}
+
+json_t *kv_describe_status(const struct agent *agent) {
+    struct selkie_kv_status status;
+    if (!kv_is_on(agent)) {
+        return json_null();
+    }
+    selkie_node_kv_get_status(agent->member.node, &status);
+    json_t *object = json_object();
+    json_put(object, "entries", json_count(status.entries));
+    json_put(object, "size", json_count(status.size));
+    json_put(object, "limit", json_count(status.limit));
+    json_put(object, "synced", json_boolean(status.is_synced));
+    json_put(object, "stalled", json_boolean(status.is_stalled));
+    json_put(object, "file", describe_kv_file(agent, &status));
+    return object;
+}

@@ -1,0 +1,26 @@
+/* The agent's side of the key-value store. The node holds the entries; the agent adds their readers. */
+#ifndef SELKIE_AGENT_KV_STORE_H
+#define SELKIE_AGENT_KV_STORE_H
+
+#include "cli/json.h"
+#include "selkie/node.h"
+
+struct agent;
+struct kv_feed;
+struct kv_handler;
+struct kv_wait;
+
+/* All zeros at the start. */
+struct kv_readers {
+    struct kv_feed *feeds;       /* feed.h */
+    struct kv_wait *waits;       /* waits.h */
+    struct kv_handler *handlers; /* handlers/kv_handlers.h */
+    unsigned wait_count, watch_count, listing_count;
+};
+
+bool kv_is_on(const struct agent *agent);
+
+/* Returns the size and the state of the store, without any key or value; null if it is off. */
+json_t *kv_describe_status(const struct agent *agent);
+
+#endif

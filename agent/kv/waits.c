@@ -1,0 +1,197 @@
+#include "agent/kv/waits.h"
+
+#include "agent/agent_state.h"
+#include "agent/api/respond.h"
+#include "cli/memory.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+enum { WAITS_MAX = 256, NAMES_IN_MESSAGE = 5, SHOWN_NAME_MAX = 48 };
+
+#define NOT_UNDONE "the write was made, but is not confirmed: "
+
+struct kv_wait {
+    struct kv_wait *next;
+    struct agent *agent;
+    struct http_request *request;
+    void (*ready)(struct agent *agent, struct http_request *request); /* for a read; NULL for a write */
+    uv_timer_t timeout;                                               /* for a read; the node times writes */
+    uint64_t id;                                                      /* for a write: the node's ID of the wait */
+    json_t *result;                                                   /* for a write: the response */
+};
+
+bool kv_require_store(const struct agent *agent, struct http_request *request) {
+    if (!kv_is_on(agent)) {
+        respond_error(request, 409, "this agent has no key-value store: it runs with --kv off");
+    }
+    return kv_is_on(agent);
+}
+
+bool kv_require_wait_slot(const struct agent *agent, struct http_request *request) {
+    struct error error;
+    if (agent->kv.wait_count == WAITS_MAX) {
+        error_set(&error, "%d requests are waiting for the store, which is the limit: try again later", WAITS_MAX);
+        respond_error(request, 503, error.text);
+    }
+    return agent->kv.wait_count < WAITS_MAX;
+}
+
+/* ---- The list ---- */
+
+static struct kv_wait *add_wait(struct agent *agent, struct http_request *request) {
+    struct kv_wait *wait = memory_zeroed(1, sizeof *wait);
+    *wait = (struct kv_wait){.next = agent->kv.waits, .agent = agent, .request = request};
+    (void)uv_timer_init(&agent->loop, &wait->timeout);
+    wait->timeout.data = wait;
+    agent->kv.waits = wait;
+    agent->kv.wait_count++;
+    http_defer(request);
+    return wait;
+}
+
+static void free_wait(uv_handle_t *timeout) {
+    struct kv_wait *wait = timeout->data;
+    json_decref(wait->result);
+    free(wait);
+}
+
+/* The wait stays readable until the next iteration of the loop. */
+static void remove_wait(struct kv_wait *wait) {
+    struct kv_wait **at = &wait->agent->kv.waits;
+    while (*at != wait) {
+        at = &(*at)->next;
+    }
+    *at = wait->next;
+    wait->agent->kv.wait_count--;
+    uv_close((uv_handle_t *)&wait->timeout, free_wait);
+}
+
+void kv_waits_stop(struct agent *agent) {
+    while (agent->kv.waits != NULL) {
+        struct kv_wait *wait = agent->kv.waits;
+        remove_wait(wait);
+        respond_error(wait->request, 503,
+                      wait->ready != NULL ? "the agent has stopped" : NOT_UNDONE "the agent has stopped");
+    }
+}
+
+/* ---- Reads ---- */
+
+static void on_sync_timeout(uv_timer_t *timer) {
+    struct kv_wait *wait = timer->data;
+    struct error error;
+    remove_wait(wait);
+    error_set(&error,
+              "the store is not synced after %d s: check that the agent reaches the other members, or read what it has "
+              "with --stale",
+              KV_SYNC_TIMEOUT_S);
+    respond_error(wait->request, 503, error.text);
+}
+
+void kv_when_synced(struct agent *agent, struct http_request *request,
+                    void (*ready)(struct agent *agent, struct http_request *request)) {
+    if (!kv_require_store(agent, request)) {
+        return;
+    }
+    if (selkie_node_kv_is_synced(agent->member.node)) {
+        ready(agent, request);
+    } else if (kv_require_wait_slot(agent, request)) {
+        struct kv_wait *wait = add_wait(agent, request);
+        wait->ready = ready;
+        (void)uv_timer_start(&wait->timeout, on_sync_timeout, KV_SYNC_TIMEOUT_S * UINT64_C(1000), 0);
+    }
+}
+
+void kv_waits_notify_synced(struct agent *agent) {
+    for (struct kv_wait *wait = agent->kv.waits, *next; wait != NULL; wait = next) {
+        next = wait->next;
+        if (wait->ready != NULL) {
+            remove_wait(wait);
+            wait->ready(agent, wait->request);
+        }
+    }
+}
+
+/* ---- Writes ---- */
+
+static void respond_unconfirmed(struct http_request *request, unsigned status, const char *reason, json_t *missing) {
+    struct error error;
+    json_t *object = json_object();
+    error_set(&error, NOT_UNDONE "%s", reason);
+    json_put(object, "error", json_text(error.text));
+    json_put(object, "missing", missing);
+    respond(request, status, object);
+}
+
+void kv_respond_when_confirmed(struct agent *agent, struct http_request *request, json_t *result) {
+    uint64_t id;
+    int failed = selkie_node_kv_wait(agent->member.node, SELKIE_S(KV_CONFIRM_TIMEOUT_S), &id);
+    if (failed != 0) {
+        json_decref(result);
+        respond_unconfirmed(request, status_of(failed), selkie_node_strerror(failed), json_array());
+        return;
+    }
+    struct kv_wait *wait = add_wait(agent, request);
+    wait->id = id;
+    wait->result = result;
+}
+
+/* A member whose name is not known goes by its address. */
+static json_t *list_missing(const selkie_node *node, const struct selkie_kv_wait_result *result) {
+    json_t *names = json_array();
+    for (size_t i = 0; i < result->missing_count; i++) {
+        char address[SELKIE_INET_TEXT_SIZE];
+        struct selkie_node_member member;
+        bool has_name = selkie_node_find(node, &result->missing[i], &member) && member.name[0] != '\0';
+        json_append(names, json_text(has_name ? member.name : selkie_inet_format(&result->missing[i], address)));
+    }
+    return names;
+}
+
+/* "no confirmation within 5 s from web-1, web-2 and 7 more" */
+static void explain_missing(const json_t *names, size_t total, struct error *reason) {
+    size_t shown = json_array_size(names) < NAMES_IN_MESSAGE ? json_array_size(names) : NAMES_IN_MESSAGE;
+    reason->text[0] = '\0';
+    if (total > shown) {
+        error_set(reason, " and %zu more", total - shown);
+    }
+    for (size_t i = shown; i-- > 0;) {
+        error_prefix(reason, "%s%.*s", i > 0 ? ", " : "", SHOWN_NAME_MAX, json_string_value(json_array_get(names, i)));
+    }
+    error_prefix(reason, "no confirmation within %d s from ", KV_CONFIRM_TIMEOUT_S);
+}
+
+static void respond_to_failed_wait(const struct kv_wait *wait, const struct selkie_kv_wait_result *result) {
+    json_t *missing = list_missing(wait->agent->member.node, result);
+    struct error reason;
+    unsigned status = 504;
+    if (result->error == SELKIE_NODE_E_KV_NOT_STORED) {
+        status = 500;
+        error_set(&reason, "cannot write the file %s: see the agent's log", wait->agent->options.kv.file);
+    } else if (result->error != SELKIE_NODE_E_KV_UNCONFIRMED) {
+        status = 503;
+        error_set(&reason, "%s", selkie_node_strerror(result->error));
+    } else if (result->missing_total == 0) {
+        error_set(&reason, "the agent has not joined its cluster yet");
+    } else {
+        explain_missing(missing, result->missing_total, &reason);
+    }
+    respond_unconfirmed(wait->request, status, reason.text, missing);
+}
+
+void kv_waits_notify_confirmed(struct agent *agent, const struct selkie_kv_wait_result *result) {
+    struct kv_wait *wait = agent->kv.waits;
+    while (wait != NULL && wait->id != result->wait) {
+        wait = wait->next;
+    }
+    if (wait == NULL) { /* the agent has stopped, or the wait is not a request's */
+        return;
+    }
+    remove_wait(wait);
+    if (result->error == 0) {
+        respond(wait->request, 200, json_incref(wait->result));
+    } else {
+        respond_to_failed_wait(wait, result);
+    }
+}

@@ -1,0 +1,32 @@
+/* Requests that wait for the store: reads until it is synced, and writes until they are confirmed. They do not count
+ * towards the server's limit, so that they cannot block other requests. */
+#ifndef SELKIE_AGENT_KV_WAITS_H
+#define SELKIE_AGENT_KV_WAITS_H
+
+#include "agent/http/server.h"
+#include "cli/json.h"
+#include "selkie/node.h"
+
+enum { KV_SYNC_TIMEOUT_S = 20, KV_CONFIRM_TIMEOUT_S = 5 };
+
+struct agent;
+
+/* Each of these responds with an error if it returns false: the store is off, or too many requests wait. */
+bool kv_require_store(const struct agent *agent, struct http_request *request);
+bool kv_require_wait_slot(const struct agent *agent, struct http_request *request);
+
+/* Calls `ready` now, or when the store is synced. Responds with an error instead if the store is off, if that takes too
+ * long, or if the agent stops. */
+void kv_when_synced(struct agent *agent, struct http_request *request,
+                    void (*ready)(struct agent *agent, struct http_request *request));
+
+/* Responds with `result`, which it frees, once this agent's writes so far are confirmed, or else with an error. Call
+ * kv_require_wait_slot before writing. */
+void kv_respond_when_confirmed(struct agent *agent, struct http_request *request, json_t *result);
+
+/* For the node's callbacks. */
+void kv_waits_notify_synced(struct agent *agent);
+void kv_waits_notify_confirmed(struct agent *agent, const struct selkie_kv_wait_result *result);
+void kv_waits_stop(struct agent *agent);
+
+#endif

@@ -1,0 +1,47 @@
+/* Fuzzes the files of `selkie kv import`. What is refused gets one line that says why. Each entry that is accepted is
+ * one that the node accepts, and its value is the same after another export. */
+#include <string.h>
+
+#include "agent/client/kv_export_file.h"
+#include "agent/kv/entry.h"
+#include "fuzz/input.h"
+
+static void must_survive_export(json_t *object) {
+    static struct kv_write write;
+    static struct kv_value again;
+    char complaint[SELKIE_KV_COMPLAINT_SIZE];
+    struct error error;
+    FUZZ_MUST(kv_write_read_exported(&write, object, &error));
+    const struct selkie_kv_entry entry = {.struct_size = sizeof entry,
+                                          .key = write.key,
+                                          .value = write.value.bytes,
+                                          .value_size = write.value.size,
+                                          .ttl_us = write.ttl_us,
+                                          .may_be_reserved = true};
+    FUZZ_MUST(selkie_node_kv_complaint(NULL, &entry, complaint) == NULL);
+    json_t *exported = json_object();
+    kv_value_put(exported, write.value.bytes, write.value.size);
+    FUZZ_MUST(kv_value_read(&again, exported, &error));
+    FUZZ_MUST(again.size == write.value.size && memcmp(again.bytes, write.value.bytes, again.size) == 0);
+    json_decref(exported);
+}
+
+/* The parser ends at the first error, so a zero byte starts another file. */
+int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size) {
+    char *texts = calloc(size + 1, 1);
+    FUZZ_MUST(texts);
+    if (size > 0) {
+        memcpy(texts, bytes, size);
+    }
+    for (const char *text = texts; text <= texts + size; text += strlen(text) + 1) {
+        struct error error = {""};
+        json_t *entries = kv_export_parse(text, &error);
+        FUZZ_MUST(entries != NULL || (error.text[0] != '\0' && strpbrk(error.text, "\n\x1b") == NULL));
+        for (size_t i = 0; i < json_array_size(entries); i++) {
+            must_survive_export(json_array_get(entries, i));
+        }
+        json_decref(entries);
+    }
+    free(texts);
+    return 0;
+}

@@ -1,0 +1,56 @@
+"""Seeds for the agent's side of the key-value store: requests to /v1/kv, and the files of `selkie kv import`."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator
+
+Seeds = Iterator[tuple[str, bytes]]  # names, and what is in the files
+
+GOOD_ENTRIES: list[dict[str, object]] = [
+    {"key": "flags/\u00e4", "value": "on"},
+    {"key": "binary", "value_base64": "AP8\r\nB/w==\n", "ttl_s": 1e-9},
+    {"key": "selkie/jobs/a", "value": "", "ttl_s": 60},
+    {"key": "room", "value": "here", "ephemeral": True},
+]
+WRONG_ENTRIES: list[object] = [
+    *({"key": key, "value": ""} for key in (1, "", "k" * 256, "a\x9b", "a\0")),
+    *({"key": "a", "value_base64": text} for text in (1, "A", "A!", "AA=A", "AA\0")),
+    *({"key": "a", "value": "", name: 0} for name in ("ttl_s", "ephemeral", "flags", "x")),
+    {"key": "a"},
+    [],
+]
+
+
+def kv_export() -> Seeds:
+    yield "export", json.dumps({"entries": GOOD_ENTRIES}, indent=1).encode()
+    yield "lines", "\n".join(map(json.dumps, [*GOOD_ENTRIES, {"key": "nul", "value": "\0"}])).encode()
+    yield "wrong-entries", "\0".join(json.dumps([entry]) for entry in WRONG_ENTRIES).encode()
+    yield "wrong-files", "\0".join((" ", "{}", '[]\n[{"key" 1', '["', json.dumps(2 * GOOD_ENTRIES))).encode()
+    yield "large", json.dumps({"key": "a", "value_base64": "A" * 21848}).encode()
+
+
+def kv_requests() -> Seeds:
+    """Part of the corpus `requests`."""
+
+    def get(path: str) -> bytes:
+        return f"GET /v1/kv{path} HTTP/1.1\r\nHost: localhost\r\n\r\n".encode()
+
+    def post(action: str, body: object) -> bytes:
+        text = json.dumps(body)
+        return f"POST /v1/kv/{action} HTTP/1.1\r\nContent-Length: {len(text)}\r\n\r\n{text}".encode()
+
+    reads = [get("?stale=true"), get("/get?key=binary&stale=true"), get("/get?key=room&stale=true")]
+    writes = [post("set", entry) for entry in GOOD_ENTRIES]
+    imports = [post("import", {"entries": GOOD_ENTRIES, name: True}) for name in ("dry_run", "wait")]
+    deletes = [post("delete", {"key": "room", "ephemeral": value, "wait": True}) for value in (True, 1)]
+    wrong = ("/get", "?stale=1", "?x", "?prefix=%ff", "/watch?prefix=%0a")
+    groups = {
+        "write": [get("/watch?stale=true"), *writes, *reads],
+        "import": [*imports, post("import", {"entries": 1}), post("import", {"entries": [1]}), *deletes],
+        "full": [post("set", {"key": "a", "value": "v" * 1000}), post("set", {"key": "a", "wait": 1})],
+        "unsynced": [get("/watch"), get(""), get("/get?key=a"), b"6", writes[0]],
+        "wrong": [*map(get, wrong), b"2" + get(""), b"HEAD" + get("?stale=true")[3:]],
+    }
+    for name, parts in groups.items():
+        yield f"kv-{name}", b"---\n".join(parts)

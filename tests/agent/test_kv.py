@@ -1,0 +1,270 @@
+"""`selkie kv` and /v1/kv in a cluster of two: reading, writing, watching, limits, and export and import."""
+
+import base64
+import http.client
+import json
+import os
+import pty
+import subprocess
+import unittest
+
+import _agents
+import _kv
+from _agents import DEADLINE, until
+from _kv import entries, post, put, request, run, values
+
+TOKEN = "0123456789abcdef"
+BINARY = bytes(range(256)) * 64  # as large as a value can be
+HOSTILE = "a\x1b[2J\nb\u202e\x9b"
+
+
+def setUpModule():
+    global agents, one, two
+    agents = unittest.enterModuleContext(_agents.Agents())
+    (agents.folder / "token").write_text(TOKEN)
+    flags = ("--http", "127.0.0.1:0", "--kv-size", "1MiB", "--failed-after", "1m")
+    one = agents.start("--name", "one", *flags)
+    two = agents.start("--name", "two", *flags, "--http-token", agents.folder / "token", join=one)
+    _kv.until_synced(one, two)
+
+
+class Case(unittest.TestCase):
+    def assertRefused(self, result, code, message):
+        self.assertEqual(result[:2], (code, b""), result[2])
+        self.assertIn(message, result[2])
+
+
+class Commands(Case):
+    def test_a_confirmed_write_is_on_the_other_member(self):
+        self.assertEqual(run(one, "set", "--wait", "flags/checkout", "on"), (0, b"", ""))
+        self.assertEqual(run(two, "get", "flags/checkout"), (0, b"on", ""))
+        entry = {"key": "flags/checkout", "value": "on", "ttl_s": None, "ephemeral": False, "member": None}
+        self.assertEqual(json.loads(run(two, "get", "--json", "flags/checkout")[1]), entry)
+        self.assertEqual(run(two, "delete", "--wait", "flags/checkout"), (0, b"", ""))
+        self.assertRefused(run(one, "get", "flags/checkout"), 1, 'the key "flags/checkout" does not exist')
+        post(one, "delete", key="flags/checkout")
+
+    def test_values_are_bytes_and_keys_are_any_text(self):
+        key = "bytes/../ \u00e4?a=b&c+%41#"
+        for value in (BINARY, b"\x01" * len(BINARY), b"", b"line\n"):
+            self.assertEqual(run(one, "set", key, "-", data=value)[0], 0)
+            self.assertEqual(run(one, "get", key)[:2], (0, value))
+        self.assertEqual(values(one, "bytes/"), {key: "line\n"})
+        self.assertEqual(run(one, "set", "--", "offset", "-5")[0], 0)
+        self.assertEqual(values(one, "offset"), {"offset": "-5"})
+
+    def test_only_values_that_are_not_text_are_in_base64(self):
+        for number, value in enumerate((b"\xff", b"a\0b", "\u00e4".encode())):
+            post(one, "set", key=f"base64/{number}", value_base64=base64.b64encode(value).decode())
+        found = [(entry.get("value"), entry.get("value_base64")) for entry in entries(one, "base64/")]
+        self.assertEqual(found, [(None, "/w=="), (None, "YQBi"), ("\u00e4", None)])
+
+    def test_a_ttl_deletes_the_entry_everywhere_unless_a_write_removes_it(self):
+        self.assertEqual(run(one, "set", "--ttl", "1h", "ttl/long", "x")[0], 0)
+        self.assertTrue(3600 - DEADLINE < entries(one, "ttl/long")[0]["ttl_s"] <= 3600)
+        put(one, "ttl/long", "y")
+        put(one, "ttl/short", "x", ttl_s=0.2, wait=True)
+        until(lambda: values(one, "ttl/") == values(two, "ttl/") == {"ttl/long": "y"})
+        self.assertIsNone(entries(two, "ttl/long")[0]["ttl_s"])
+
+    def test_ephemeral_entries_belong_to_their_members(self):
+        self.assertEqual(run(one, "set", "--ephemeral", "--wait", "room/a", "1")[0], 0)
+        put(two, "room/a", "2", ephemeral=True, wait=True)
+        self.assertRefused(run(one, "get", "room/a"), 1, "has only ephemeral entries")
+        put(one, "room/a", "shared")
+        until(lambda: all(entry["member"]["name"] for entry in entries(one, "room/")[1:]))
+        rows = [line.split() for line in run(one, "list", "room/")[1].decode().splitlines()]
+        self.assertEqual(rows[:2], [["KEY", "MEMBER", "TTL", "VALUE"], ["room/a", "-", "-", "shared"]])
+        self.assertEqual(sorted(rows[2:]), [["room/a", "one", "-", "1"], ["room/a", "two", "-", "2"]])
+        self.assertEqual(json.loads(run(one, "export", "room/")[1])["entries"], [{"key": "room/a", "value": "shared"}])
+        self.assertEqual(run(one, "delete", "--ephemeral", "--wait", "room/a")[0], 0)
+        self.assertEqual([entry["value"] for entry in entries(two, "room/")], ["shared", "2"])
+
+    def test_a_listing_of_many_chunks_is_sorted_and_complete(self):
+        keys = [f"many/{number * 7919 % 1000}" for number in range(1000)]
+        for start in range(0, len(keys), 250):
+            post(one, "import", entries=[{"key": key, "value": key} for key in keys[start:][:250]])
+        listed = json.loads(run(one, "list", "--json", "many/")[1])["entries"]
+        self.assertEqual([entry["value"] for entry in listed], sorted(keys))
+        self.assertEqual(listed, entries(one, "many/"))
+        self.assertEqual(json.loads(run(one, "list", "--json", "nothing/")[1]), {"entries": []})
+
+    def test_tables_and_terminals_show_text(self):
+        put(one, "hostile/\u202e", HOSTILE)
+        post(one, "set", key="hostile/binary", value_base64="YQD/G2I=")
+        rows = [line.split() for line in run(one, "list", "hostile/")[1].decode("ascii").splitlines()[1:]]
+        self.assertEqual(rows[0], ["hostile/binary", "-", "-", r"a\x00\xff\x1bb"])
+        self.assertEqual(rows[1:], [[r"hostile/\u{202e}", "-", "-", r"a\x1b[2J\nb\u{202e}\u{9b}"]])
+        ours, theirs = pty.openpty()
+        self.addCleanup(os.close, ours)
+        self.addCleanup(os.close, theirs)
+        subprocess.run(_kv.command(one, "get", "hostile/\u202e"), stdout=theirs, check=True, timeout=DEADLINE)
+        shown = b""
+        while shown.count(b"\n") < 2:
+            shown += os.read(ours, 100)
+        self.assertEqual(shown, b"a\\x1b[2J\r\nb\\u{202e}\\u{9b}\r\n")
+
+    def test_watch_prints_the_entries_then_synced_then_changes(self):
+        put(one, "watch/b", HOSTILE)
+        put(one, "watch/a", "1", wait=True)
+        watch = self.enterContext(_kv.start(two, "watch", "watch/"))
+        self.addCleanup(watch.kill)
+        for change, line in (
+            (None, "set watch/a 1"),
+            (None, r"set watch/b a\x1b[2J\nb\u{202e}\u{9b}"),
+            (None, "synced"),
+            (lambda: (put(one, "watcher"), put(one, "watch/a", "2")), "set watch/a 2"),
+            (lambda: post(one, "delete", key="watch/b"), "delete watch/b"),
+            (lambda: put(two, "watch/a", "3", ephemeral=True), "set@two watch/a 3"),
+            (lambda: post(two, "delete", key="watch/a", ephemeral=True), "delete@two watch/a"),
+            (lambda: put(two, "watch/c", "4", ttl_s=0.3), "set watch/c 4"),
+            (None, "delete watch/c"),
+        ):
+            if change:
+                change()
+            self.assertEqual(watch.stdout.readline().decode(), line + "\n")
+
+
+class Limits(Case):
+    def test_commands_refuse_with_the_limit(self):
+        for arguments, message in (
+            (("set", "k" * 256, "v"), "the key has 256 bytes, and the limit is 255"),
+            (("set", "k", "v" * 16385), "the limit of 16384 bytes"),
+            (("get", "a\nb"), "control character U+000A"),
+            (("list", "\udcff"), "the prefix is not UTF-8"),
+            (("delete", "selkie/jobs"), "reserved"),
+            (("set", "--ttl", "0", "k", "v"), "--ttl"),
+            (("get", "--wait", "k"), "--wait does not apply to get"),
+            (("set", "k", "two", "words"), "`selkie kv set KEY VALUE` is expected"),
+            (("delte", "k"), "did you mean delete?"),
+        ):
+            self.assertRefused(run(one, *arguments), 2, message)
+        put(one, "k" * 255)
+
+    def test_endless_input_is_refused_at_once(self):
+        with open("/dev/zero", "rb") as zeros:
+            done = subprocess.run(_kv.command(one, "set", "k", "-"), stdin=zeros, capture_output=True, timeout=DEADLINE)
+        self.assertRefused((done.returncode, done.stdout, done.stderr.decode()), 2, "the limit of 16384 bytes")
+
+    def test_the_api_refuses_with_the_limit(self):
+        for fields, message in (
+            ({"key": ""}, "1 to 255 bytes"),
+            ({"key": "k" * 256}, "255"),
+            ({"key": 1}, '"key" is expected'),
+            ({"key": "selkie/x"}, "reserved"),
+            ({"value": "v" * 16385}, "16384"),
+            ({"value": None, "value_base64": "QUFB" * 5462}, "16384"),
+            ({"value": None, "value_base64": "Q"}, "not base64"),
+            ({"value": None, "value_base64": "QQ==QQ=="}, "not base64"),
+            ({"value_base64": "QQ=="}, "either"),
+            ({"value": None}, "either"),
+            ({"value": True}, "must be a string"),
+            *(({"ttl_s": ttl}, "above 0 and up to 315360000") for ttl in (0, -1, 1e30, "1h")),
+            ({"wait": "yes"}, "true or false"),
+            ({"ephemeral": 1}, "true or false"),
+            ({"ttl": 1}, "ttl_s"),
+        ):
+            status, answer = request(one, "/v1/kv/set", **{"key": "refused", "value": "v", **fields})
+            self.assertEqual(status, 400, fields)
+            self.assertIn(message, answer["error"])
+        self.assertEqual(request(one, "/v1/kv/delete", key="selkie/x")[0], 400)
+        for batch in ([{"key": "refused", "value": ""}] * 257, [{"key": "refused", "value": ""}, {}]):
+            self.assertEqual(request(one, "/v1/kv/import", entries=batch)[0], 400)
+        self.assertEqual(values(one, "refused"), {})
+        for target in ("/v1/kv/get", "/v1/kv?key=a", "/v1/kv?stale=1", "/v1/kv/watch?prefix=" + "p" * 256):
+            self.assertEqual(request(one, target)[0], 400, target)
+
+    def test_watches_are_limited_and_do_not_block_other_requests(self):
+        def open_watch():
+            return self.enterContext(_kv.open_stream(one, "/v1/kv/watch?prefix=none/"))
+
+        watches = [open_watch() for _ in range(64)]
+        self.assertEqual({watch.status for watch in watches}, {200})
+        self.assertRefused(run(one, "watch"), 1, "64 watches, which is the limit")
+        watches[0].close()
+        until(lambda: open_watch().status == 200)
+
+
+class Secrets(Case):
+    def over_tcp(self, agent, method, target, body=None, **headers):
+        connection = http.client.HTTPConnection(request(agent, "/v1/agent")[1]["http"], timeout=DEADLINE)
+        self.addCleanup(connection.close)
+        connection.request(method, target, body, headers)
+        return self.enterContext(connection.getresponse())
+
+    def test_tcp_needs_the_token_on_loopback_and_cannot_write(self):
+        put(one, "secret", "hunter2", wait=True)
+        bearer = {"Authorization": f"Bearer {TOKEN}"}
+        for target in ("/v1/kv?prefix=secret", "/v1/kv/get?key=secret", "/v1/kv/watch?prefix=secret"):
+            self.assertEqual(self.over_tcp(one, "GET", target).status, 403)
+            self.assertEqual(self.over_tcp(one, "GET", target, **bearer).status, 403)
+            self.assertEqual(self.over_tcp(two, "GET", target).status, 401)
+            response = self.over_tcp(two, "GET", target, **bearer)
+            self.assertIn(b"hunter2", response.readline() if "watch" in target else response.read())
+        for action in ("set", "delete", "import"):
+            self.assertEqual(self.over_tcp(two, "POST", f"/v1/kv/{action}", '{"key": "secret"}', **bearer).status, 403)
+
+    def test_values_are_in_no_log_metric_or_history(self):
+        put(one, "secret", "hunter2", wait=True)
+        self.assertNotIn("hunter2", str(request(one, "/v1/kv/set", key="secret", value="hunter2" * 3000)))
+        paths = ("/", "/metrics", "/v1/agent", "/v1/stats")
+        texts = [self.over_tcp(one, "GET", path).read().decode() for path in paths]
+        for text in (*texts, one.run("monitor", "--last", "2000")[1], one.text(), two.text()):
+            self.assertNotIn("hunter2", text)
+        self.assertRegex(texts[1], r"(?m)^selkie_kv_limit_bytes 1048576$")
+        self.assertRegex(texts[1], r"(?m)^selkie_kv_synced 1$")
+        self.assertRegex(texts[1], r"(?m)^selkie_kv_size_bytes [1-9]")
+        self.assertIn("use `selkie kv watch`", one.run("monitor", "kv:secret")[2])
+
+
+class Backup(Case):
+    def test_an_export_restores_binary_values_ttls_and_reserved_keys(self):
+        source, target = (agents.start(), agents.start())
+        post(source, "import", entries=[{"key": "selkie/jobs/a", "value": "old"}])
+        for number in range(5):  # more than one request holds
+            post(source, "set", key=f"binary/{number}", value_base64=base64.b64encode(BINARY).decode())
+        put(source, "text/\u00e4\"", HOSTILE + "\U0001f9ad")
+        put(source, "ban", "ssh", ttl_s=3600)
+        put(source, "presence", ephemeral=True)
+        code, export, _ = run(source, "export", "--stale")
+        self.assertEqual((code, len(export.splitlines())), (0, 10))
+        self.assertEqual(run(target, "import", "--wait", "-", data=export), (0, b"imported 8 entries\n", ""))
+        before, after = (json.loads(text)["entries"] for text in (export, run(target, "export", "--stale")[1]))
+        self.assertTrue(3600 - DEADLINE < after[0].pop("ttl_s") <= before[0].pop("ttl_s"))
+        self.assertEqual(after, before)
+
+        other = export.replace(b'"old"', b'"older"').replace(b'"ssh"', b'"smtp"')
+        self.assertEqual(json.loads(run(source, "import", "--json", "-", data=other)[1]), {"imported": 7, "skipped": 1})
+        self.assertEqual([values(source)[key] for key in ("selkie/jobs/a", "ban", "presence")], ["old", "smtp", ""])
+
+    def test_import_takes_files_as_editors_and_jq_save_them(self):
+        listed = [{"key": "saved/a", "value": "\u00e4\r\n\0"}, {"key": "saved/e", "value": "", "ephemeral": True}]
+        text = json.dumps({"entries": listed}, indent=2, ensure_ascii=False).replace("\n", "\r\n")
+        lines = "".join(json.dumps(entry) + "\n" for entry in listed)
+        for data in (text.encode("utf-8-sig"), text.encode("utf-16"), json.dumps(listed).encode(), lines.encode()):
+            (agents.folder / "saved.json").write_bytes(data)
+            post(one, "delete", key="saved/a")
+            self.assertIn(b"imported 1 entry\nskipped 1", run(one, "import", agents.folder / "saved.json")[1])
+            self.assertEqual([entry["value_base64"] for entry in entries(one, "saved/")], ["w6QNCgA="])
+
+    def test_import_writes_nothing_unless_all_is_valid_and_fits(self):
+        good = [{"key": f"import/{number}", "value": "hunter2"} for number in range(300)]  # more than one request
+        large = [{"key": f"import/large/{number}", "value": "v" * 16384} for number in range(64)]
+        for text, code, message in (
+            (json.dumps([*good, {"key": "import/x", "value": "v" * 16385}]), 2, "entry 301, key import/x: the value"),
+            (json.dumps([*good, good[1]]), 2, "entry 301, key import/1: entry 2 has the same key"),
+            (json.dumps([*good, {"key": "a\0b", "value": ""}]), 2, "U+0000"),
+            (json.dumps([{"key": "import/x", "flags": 0, "value": "b24="}]), 2, "Consul"),
+            (json.dumps(good, indent=0)[:-6], 2, "standard input: line 1200"),
+            (json.dumps({"import/x": "on"}), 2, "this is not an export"),
+            ("", 2, "the file is empty"),
+            (json.dumps(good + large), 1, "below its limit of 1,048,576"),
+        ):
+            result = run(one, "import", "-", data=text.encode())
+            self.assertRefused(result, code, message)
+            self.assertNotIn("hunter", result[2])
+            self.assertEqual(values(one, "import/"), {})
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,137 @@
+"""Handlers of the key-value store: what they get, also when they are slow, fail or are reloaded."""
+
+import os
+import signal
+import unittest
+
+import _agents
+import _kv
+from _agents import until
+from _kv import post, put
+
+
+class Handlers(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.agents = cls.enterClassContext(_agents.Agents())
+        cls.config = cls.agents.folder / "agent.conf"
+        cls.config.write_text("log-level info\n")
+        cls.other = cls.agents.start("--kv-size", "400kB")
+        cls.agent = cls.agents.start("--kv-size", "400kB", "--name", "one", "--config", cls.config, join=cls.other)
+        _kv.until_synced(cls.agent)
+
+    def setUp(self):
+        self.handler = _kv.Handler(self.agents.folder, self._testMethodName)
+        self.addCleanup(self.handler.hold.unlink, missing_ok=True)
+
+    def configure(self, *lines):
+        self.config.write_text("".join(f"{line}\n" for line in lines))
+        self.assertEqual(self.agent.run("reload")[0], 0)
+
+    def test_the_first_run_has_all_entries_of_the_cluster(self):
+        put(self.other, "first/a", "$(reboot)\n\x1b")
+        put(self.other, "first/b", "2")
+        put(self.other, "firstborn")
+        empty = _kv.Handler(self.agents.folder, "empty")
+        flags = ("--on", f"kv:first/={self.handler.program}", "--on", f"kv:nothing={empty.program}")
+        late = self.agents.start("--name", "late", *flags, join=self.other)
+        self.assertEqual(self.handler.changes(0), ("yes", [("first/a", "$(reboot)\n\x1b"), ("first/b", "2")]))
+        self.assertEqual(empty.changes(0), ("yes", []))
+        names = ("SELKIE_EVENT", "SELKIE_KV_PREFIX", "SELKIE_SELF_NAME", "SELKIE_SELF_ADDRESS")
+        self.assertEqual([self.handler.run(0)[name] for name in names], ["kv", "first/", "late", late.address])
+
+        self.handler.hold.touch()
+        post(self.other, "delete", key="first/a")
+        self.assertEqual(self.handler.changes(1), ("no", [("first/a", None)]))
+        late.signal(signal.SIGTERM)
+        self.assertEqual(late.exit_code(), 0)
+        self.assertRaises(ProcessLookupError, os.kill, self.handler.run(1)["pid"], 0)
+
+    def test_a_slow_handler_gets_what_changed_meanwhile_in_one_run(self):
+        put(self.agent, "slow/gone")
+        self.handler.hold.touch()
+        self.configure(f"on kv:slow/={self.handler.program}")
+        self.handler.run(0)
+        for number in range(20):
+            put(self.agent, "slow/counter", str(number))
+        post(self.agent, "delete", key="slow/gone")
+        put(self.agent, "slow/counter", "mine", ephemeral=True)
+        self.handler.hold.unlink()
+        changes = [("slow/counter", "19"), ("slow/gone", None), ("slow/counter", "mine")]
+        self.assertEqual(self.handler.changes(1), ("no", changes))
+
+    def test_a_change_of_a_key_that_the_current_run_has_read_is_not_lost(self):
+        self.configure(f"on kv:again={self.handler.program}")
+        self.handler.run(0)
+        self.handler.hold.touch()
+        put(self.agent, "again", "1")
+        self.assertEqual(self.handler.changes(1), ("no", [("again", "1")]))
+        put(self.agent, "again", "2")
+        self.handler.hold.unlink()
+        self.assertEqual(self.handler.changes(2), ("no", [("again", "2")]))
+
+    def test_a_failed_run_is_repeated_and_its_output_is_not_logged(self):
+        put(self.agent, "fail/a", "hunter2")
+        self.handler.fail.touch()
+        self.handler.hold.touch()
+        self.configure(f"on kv:fail/={self.handler.program}")
+        self.handler.run(0)
+        self.handler.fail.unlink()
+        self.handler.hold.unlink()
+        self.assertEqual(self.handler.changes(1), ("yes", [("fail/a", "hunter2")]))
+        self.handler.fail.touch()
+        self.handler.hold.touch()
+        post(self.agent, "delete", key="fail/a")
+        self.handler.hold.unlink()
+        self.handler.run(2)
+        self.handler.fail.unlink()
+        put(self.agent, "fail/b", "2")
+        until(lambda: self.handler.changes(-1) == ("no", [("fail/a", None), ("fail/b", "2")]), self.agent)
+        self.assertIn("failed with exit code 1", self.agent.text())
+        self.assertNotIn("hunter2", self.agent.text() + self.agent.run("monitor", "--last", "2000")[1])
+        self.assertRegex(_kv.open_stream(self.agent, "/v1/metrics").read(), rb"\nselkie_handlers_failed_total [1-9]")
+
+    def test_a_run_that_times_out_is_repeated_even_if_it_exits_with_0(self):
+        script = f"trap \"exit 0\" TERM; echo $SELKIE_KV_FULL >>{self.handler.path}; sleep 600 & wait"
+        self.configure("handler-timeout 200ms", f"on kv:none=sh -c '{script}'")
+        until(lambda: self.handler.path.exists() and self.handler.path.read_text().startswith("yes\nyes\n"), self.agent)
+
+    def test_a_handler_need_not_read_its_input(self):
+        for number in range(8):  # more than a pipe holds
+            put(self.agent, f"unread/{number}", "v" * 16000)
+        self.configure(f"on kv:unread/=sh -c 'echo $SELKIE_KV_FULL >>{self.handler.path}'")
+        until(self.handler.path.exists, self.agent)
+        for number in range(8):
+            post(self.agent, "delete", key=f"unread/{number}")
+        until(lambda: self.handler.path.read_text().startswith("yes\nno\n"), self.agent)
+
+    def test_a_reload_restarts_only_changed_handlers_and_never_overlaps_them(self):
+        kept = _kv.Handler(self.agents.folder, "kept")
+        put(self.agent, "reload/a", "1")
+        self.handler.hold.touch()
+        self.configure(f"on kv:reload/={self.handler.program}", f"on kv:reload/={kept.program}")
+        self.handler.run(0), kept.run(0)
+        logged = len(self.agent.text())
+        self.configure(f"on kv:reload/={kept.program}", f"on kv:reload/={self.handler.program} --changed")
+        put(self.agent, "reload/b", "2")
+        self.assertEqual(kept.changes(1), ("no", [("reload/b", "2")]))
+        self.handler.hold.unlink()
+        self.assertEqual(self.handler.changes(1), ("yes", [("reload/a", "1"), ("reload/b", "2")]))
+        self.assertNotIn("failed with", self.agent.text()[logged:])  # a second run at once cannot take the lock
+
+    def test_a_handler_that_falls_too_far_behind_gets_a_full_run(self):
+        self.handler.hold.touch()
+        self.configure(f"on kv:far/={self.handler.program}")
+        self.handler.run(0)
+        for number in range(20):
+            batch = [{"key": f"far/{number}/{key:0200}", "value": "", "ttl_s": 0.001} for key in range(220)]
+            until(lambda: _kv.request(self.agent, "/v1/kv/import", entries=batch)[0] == 200, self.agent)
+        until(lambda: not _kv.entries(self.agent, "far/"), self.agent)
+        put(self.agent, "far/last", "1")
+        self.handler.hold.unlink()
+        self.assertEqual(self.handler.changes(1), ("yes", [("far/last", "1")]))
+        self.assertIn("fell too far behind", self.agent.text())
+
+
+if __name__ == "__main__":
+    unittest.main()
