@@ -83,7 +83,7 @@ spec:
           hostPath:
             path: /run/selkie
             type: DirectoryOrCreate
-        - name: state # the snapshot, the registrations and maintenance survive a rollout
+        - name: state # the snapshot, the store (the image sets --kv-file), registrations and maintenance survive a rollout
           hostPath:
             path: /var/lib/selkie
             type: DirectoryOrCreate

@@ -102,5 +102,5 @@ spec:
             defaultMode: 0440
         - name: socket
           emptyDir: {}
-        - name: state # the snapshot and the registrations survive a restart of the container
+        - name: state # the snapshot, the store (the image sets --kv-file) and registrations survive a container restart
           emptyDir: {}

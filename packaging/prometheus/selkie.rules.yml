@@ -187,6 +187,41 @@ groups:
             The disk may be full, or the directory may belong to another user. Without its snapshot the agent needs a seed
             after a restart, and the terms of leaders depend on the wall clocks.
 
+      - alert: SelkieStoreNearlyFull
+        expr: max by (job) (selkie_kv_size_bytes / selkie_kv_limit_bytes) > 0.9
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'the key-value store of {{ $labels.job }} is {{ $value | humanizePercentage }} full'
+          description: At the limit, writes that enlarge the store are refused. Delete entries, or raise kv-size on all agents.
+
+      - alert: SelkieStoreNotSynced
+        expr: selkie_kv_synced == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'the key-value store of {{ $labels.instance }} is not synced'
+          description: >-
+            Reads fail, and its kv handlers do not run. The agent may be unable to reach the older members, or its kv-size
+            may be smaller than theirs: see its log.
+
+      - alert: SelkieStoreStalled
+        expr: selkie_kv_stalled == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: 'the key-value store of {{ $labels.instance }} is falling behind'
+          description: It is too full for the writes of other members, so it serves old values. Raise its kv-size.
+
+      - alert: SelkieStoreFileFails
+        expr: increase(selkie_kv_file_errors_total[15m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} cannot write the file of its key-value store'
+          description: >-
+            The disk may be full, or the directory may belong to another user. Writes with --wait fail, and recent changes
+            are lost if all agents stop.
+
       - alert: SelkieForeignPackets
         expr: increase(selkie_ignored_no_key_total[15m]) > 50
         labels: {severity: warning}

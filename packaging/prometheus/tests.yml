@@ -207,3 +207,27 @@ tests:
           - {labels: '{alertname="SelkieHandlersTooSlow"}', value: 1}
           - {labels: '{alertname="SelkieSnapshotFails"}', value: 1}
           - {labels: '{alertname="SelkieForeignPackets"}', value: 1}
+
+  - name: the store is nearly full, not synced, stalled, or without its file; a recent start is fine
+    interval: 1m
+    input_series:
+      - {series: 'selkie_kv_size_bytes{job="full", instance="a"}', values: 950x30}
+      - {series: 'selkie_kv_limit_bytes{job="full", instance="a"}', values: 1000x30}
+      - {series: 'selkie_kv_size_bytes{job="full", instance="b"}', values: 950x30}
+      - {series: 'selkie_kv_limit_bytes{job="full", instance="b"}', values: 1000x30}
+      - {series: 'selkie_kv_synced{job="full", instance="a"}', values: 0x30}
+      - {series: 'selkie_kv_synced{job="full", instance="b"}', values: 1x18 0x2}
+      - {series: 'selkie_kv_file_errors_total{job="full", instance="a"}', values: 3x30}
+      - {series: 'selkie_kv_file_errors_total{job="full", instance="b"}', values: 0x10 1x20}
+      - {series: 'selkie_kv_size_bytes{job="good", instance="c"}', values: 850x30}
+      - {series: 'selkie_kv_limit_bytes{job="good", instance="c"}', values: 1000x30}
+      - {series: 'selkie_kv_stalled{job="good", instance="c"}', values: 0x30}
+      - {series: 'selkie_kv_stalled{job="full", instance="b"}', values: 1x30}
+    promql_expr_test:
+      - expr: count by (alertname, job, instance) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="SelkieStoreNearlyFull", job="full"}', value: 1}
+          - {labels: '{alertname="SelkieStoreNotSynced", job="full", instance="a"}', value: 1}
+          - {labels: '{alertname="SelkieStoreStalled", job="full", instance="b"}', value: 1}
+          - {labels: '{alertname="SelkieStoreFileFails", job="full", instance="b"}', value: 1}
