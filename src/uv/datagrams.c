@@ -120,7 +120,7 @@ bool datagrams_receive(int socket, struct receive_batch *batch) {
                              .msg_control = &control,
                              .msg_controllen = sizeof control};
     ssize_t size = recvmsg(socket, &message, 0);
-    batch->count = 0;
+    batch->count = batch->size = 0;
     if (size < 0) {
         return errno != EAGAIN && errno != EWOULDBLOCK;
     }

@@ -69,14 +69,17 @@ static void deliver_batch(struct selkie_uv_inner *inner, const struct receive_ba
     }
 }
 
-/* Acks make the node send more segments, which leave together. */
+/* Whatever exceeds the socket's buffer has arrived meanwhile, and can wait: a stream must not hold up the loop. Acks
+ * make the node send more segments, which leave together. */
 static void receive(struct selkie_uv_inner *inner, unsigned limit) {
     struct receive_batch *batch = &inner->incoming;
     receive_refusals(inner, limit);
     datagrams_cork(&inner->outgoing);
-    for (size_t count = 0; count < limit && !inner->closing && datagrams_receive(inner->socket, batch);) {
+    for (size_t count = 0, size = 0;
+         count < limit && size <= inner->buffer_size && !inner->closing && datagrams_receive(inner->socket, batch);) {
         deliver_batch(inner, batch);
         count += batch->count > 0 ? batch->count : 1;
+        size += batch->size;
     }
     datagrams_uncork(&inner->outgoing);
 }
@@ -116,6 +119,9 @@ static void on_timer(uv_timer_t *timer) {
 
 static void wake_at(void *ctx, uint64_t time_us) {
     struct selkie_uv_inner *inner = inner_of(ctx);
+    if (time_us == inner->wake_at && uv_is_active((uv_handle_t *)&inner->timer)) {
+        return; /* the node repeats a time that is due after every call */
+    }
     inner->wake_at = time_us;
     if (time_us == NEVER) {
         (void)uv_timer_stop(&inner->timer);
@@ -125,6 +131,9 @@ static void wake_at(void *ctx, uint64_t time_us) {
 }
 
 void host_listen(struct selkie_uv_inner *inner) {
+    int size;
+    bool is_known = getsockopt(inner->socket, SOL_SOCKET, SO_RCVBUF, &size, &(socklen_t){sizeof size}) == 0;
+    inner->buffer_size = is_known ? (size_t)size : SIZE_MAX;
     inner->poll->data = inner;
     (void)uv_poll_start(inner->poll, UV_READABLE, on_readable); /* cannot fail for a valid handle */
     advertise_start_tracking(inner);

@@ -39,6 +39,7 @@ struct selkie_uv_inner {
     enum selkie_uv_cause start_cause;
     struct send_batch outgoing;
     struct receive_batch incoming;
+    size_t buffer_size; /* of the socket, for receiving */
 };
 
 /* Formats a line as printf does, and passes it to the application's log callback. */

@@ -242,6 +242,33 @@ static void a_member_receives_a_stream_and_closes_in_the_middle_of_it(void **sta
     assert_int_equal(received, MESSAGES / 2);
 }
 
+static uint64_t count_datagrams(const selkie_uv *member) {
+    struct selkie_node_stats stats;
+    selkie_node_get_stats(member->node, &stats);
+    return stats.datagrams_received;
+}
+
+/* A small `buffer_size` stands for a sender that refills the socket as fast as the member reads. */
+static void a_stream_does_not_hold_up_the_loop(void **state) {
+    selkie_uv member;
+    uv_loop_t loop;
+    (void)state;
+    uv_loop_init(&loop);
+    start_member(&member, &loop, NULL);
+    assert_in_range(member.inner->buffer_size, FULL, INT32_MAX);
+    member.inner->buffer_size = FULL;
+    receiver.address = selkie_uv_bound(&member);
+    send_many(&receiver, 20, FULL);
+    for (uint64_t count = 0; count < 20; count = count_datagrams(&member)) {
+        await_socket(member.inner->socket, POLLIN);
+        uv_run(&loop, UV_RUN_NOWAIT);
+        assert_in_range(count_datagrams(&member) - count, 1, 6); /* two at each timer, and two when it polls */
+    }
+    selkie_uv_close(&member, NULL);
+    assert_int_equal(uv_run(&loop, UV_RUN_DEFAULT), 0);
+    assert_int_equal(uv_loop_close(&loop), 0);
+}
+
 #define SOCKET_TEST(name) cmocka_unit_test_setup_teardown(name, open_ends, close_ends)
 
 int main(void) {
@@ -253,6 +280,7 @@ int main(void) {
         SOCKET_TEST(only_the_middle_of_a_corked_stream_waits),
         SOCKET_TEST(a_refused_batch_is_reported_and_does_not_harm_the_next),
         SOCKET_TEST(an_error_that_lasts_is_reported),
+        SOCKET_TEST(a_stream_does_not_hold_up_the_loop),
         cmocka_unit_test(a_member_receives_a_stream_and_closes_in_the_middle_of_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
