@@ -529,6 +529,7 @@ void outbox_receive_ack(selkie_node *node, const unsigned char *payload, size_t 
     }
     if (newly.count > 0) {
         congestion_on_ack(&outbox->congestion, newly.count, outbox->is_cwnd_limited);
+        pacer_on_ack(node, newly.count, newly.sent_at);
         throttle_on_ack(&node->messages.pacer.throttle, newly.count, newly.bytes, newly.sent_at, node->now);
     }
     free_handled(node, outbox, &ack);

@@ -31,3 +31,10 @@ bool pacer_consume(selkie_node *node) {
     node->messages.pacer.burst_left -= is_allowed;
     return is_allowed;
 }
+
+void pacer_on_ack(selkie_node *node, uint32_t segments, uint64_t sent_at) {
+    struct pacer *pacer = &node->messages.pacer;
+    if (sent_at >= pacer->burst_began) {
+        pacer->burst_left = pacer->burst_left + segments < PACING_BURST ? pacer->burst_left + segments : PACING_BURST;
+    }
+}

@@ -25,4 +25,8 @@ bool pacer_allows(selkie_node *node);
 /* Like pacer_allows, and counts the segment. */
 bool pacer_consume(selkie_node *node);
 
+/* Segments were acked, the newest of which was sent at `sent_at`. They have left all buffers, so if that was in this
+ * interval, others may take their place. */
+void pacer_on_ack(selkie_node *node, uint32_t segments, uint64_t sent_at);
+
 #endif

@@ -75,13 +75,13 @@ static void no_burst_overflows_the_socket_of_the_receiver(void **state) {
     line_free();
 }
 
-/* Rules: P34.30 */
+/* Rules: P34.24, P34.30 */
 static void a_lan_is_not_paced(void **state) {
     struct line_options options = line_of(10000, 50);
     (void)state;
     options.queue_bytes = 1000000;
     line_init(&options);
-    assert_in_range(kb_per_s(&one_stream, SELKIE_MS(50)), 60000, 75000); /* 64 segments per millisecond */
+    assert_true(kb_per_s(&one_stream, SELKIE_MS(10)) > 150000); /* twice as much as 64 segments per millisecond */
     line_free();
 }
 
