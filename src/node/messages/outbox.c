@@ -339,9 +339,11 @@ static void send_segments(selkie_node *node, struct outbox *outbox) {
     open_if_ready(node, outbox);
     if (outbox->state == OUTBOX_OPEN) {
         retransmit_lost(node, outbox);
+        sent_begin_burst(&node->sent);
         while (may_send_new(outbox) && reserve_segment(node, outbox) && admit_segment(node, outbox)) {
             send_new(node, outbox);
         }
+        sent_end_burst(&node->sent);
         outbox->is_cwnd_limited = outbox->unsent != NULL && 2 * outbox->flight.in_flight >= outbox->congestion.window;
     }
     SELKIE_ASSERT(outbox->flight.acked <= outbox->flight.sent &&

@@ -19,9 +19,24 @@ void sent_new_session(selkie_node *node, uint64_t age_us) {
 }
 
 struct nonce sent_next_nonce(selkie_node *node) {
-    struct nonce nonce = {.session = node->sent.session, .counter = ++node->sent.counter};
-    node_random(node, &nonce.random, sizeof nonce.random);
-    return nonce;
+    struct sent *sent = &node->sent;
+    if (sent->burst != BURST_HAS_RANDOM) {
+        node_random(node, &sent->random, sizeof sent->random);
+    }
+    if (sent->burst == BURST_BEGUN) {
+        sent->burst = BURST_HAS_RANDOM;
+    }
+    return (struct nonce){.session = sent->session, .counter = ++sent->counter, .random = sent->random};
+}
+
+void sent_begin_burst(struct sent *sent) {
+    SELKIE_ASSERT(sent->burst == BURST_NONE);
+    sent->burst = BURST_BEGUN;
+}
+
+void sent_end_burst(struct sent *sent) {
+    SELKIE_ASSERT(sent->burst != BURST_NONE);
+    sent->burst = BURST_NONE;
 }
 
 void sent_keep(struct sent *sent, uint64_t counter, const struct selkie_inet *to, const void *payload, size_t size) {

@@ -6,7 +6,11 @@
 
 enum { SENT_BYTES = 32768, SENT_PACKETS = 256 };
 
+enum burst { BURST_NONE, BURST_BEGUN, BURST_HAS_RANDOM };
+
 struct sent {
+    enum burst burst;
+    uint64_t random;                 /* of the last nonce */
     uint64_t session;                /* drawn at random */
     uint64_t counter;                /* of the last packet */
     uint64_t started_at;             /* when the session started */
@@ -26,6 +30,14 @@ void sent_new_session(selkie_node *node, uint64_t age_us);
 
 /* Returns the nonce of the next packet. */
 struct nonce sent_next_nonce(selkie_node *node);
+
+/* The datagrams between these calls share the random part of their nonces, which saves a system call for each.
+ *
+ * A virtual machine that is restored in the middle of a burst repeats those nonces, and so has to repeat the datagrams
+ * byte for byte. Therefore the node's memory at the start must determine all datagrams of the burst: do not read the
+ * clock, draw random numbers or let the program call the node. An error may only end the burst. */
+void sent_begin_burst(struct sent *sent);
+void sent_end_burst(struct sent *sent);
 
 void sent_keep(struct sent *sent, uint64_t counter, const struct selkie_inet *to, const void *payload, size_t size);
 
