@@ -156,3 +156,32 @@ static int write_elections(selkie_node *node, void *ctx) {
 static int read_elections(selkie_thread *thread, struct selkie_node_election *elections, size_t capacity) {
     return selkie_thread_call(thread, write_elections, &(struct output){elections, capacity});
 }
+
+/* ---- The key-value store ---- */
+
+static int set_entry(selkie_thread *thread, const char *key, const char *value, size_t size, uint64_t ttl_us,
+                     bool is_ephemeral, char *message) {
+    const struct selkie_kv_entry entry = {.struct_size = sizeof entry,
+                                          .key = key,
+                                          .value = value,
+                                          .value_size = size,
+                                          .ttl_us = ttl_us,
+                                          .is_ephemeral = is_ephemeral};
+    return selkie_thread_kv_set(thread, &entry, message);
+}
+
+static int write_shared_count(selkie_node *node, void *count) {
+    struct selkie_kv_entry entry;
+    for (bool has = selkie_node_kv_next(node, NULL, NULL, &entry); has;
+         has = selkie_node_kv_next(node, NULL, &entry, &entry)) {
+        *(size_t *)count += !entry.is_ephemeral;
+    }
+    return 0;
+}
+
+/* Adds to *count. */
+static int count_shared_entries(selkie_thread *thread, size_t *count) {
+    struct selkie_kv_status status;
+    int error = selkie_thread_kv_get_status(thread, &status);
+    return error != 0 ? error : selkie_thread_call(thread, write_shared_count, count);
+}

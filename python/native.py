@@ -102,18 +102,39 @@ ffi.cdef(
     struct selkie_thread_options {
         size_t struct_size;
         const char *bind, *advertise, *snapshot_path, *seeds, *key_file, *name, *tags;
-        uint64_t stall_timeout_us;
+        const char *kv_path;
+        uint64_t stall_timeout_us, kv_size;
         bool release_when_stalled;
         ...;
     };
     enum selkie_node_state { SELKIE_NODE_STATE_ALONE, ... };
     struct selkie_members { size_t count; const struct selkie_node_member *list; ...; };
 
+    typedef struct selkie_kv_watch selkie_kv_watch;
+    struct selkie_kv_entry {
+        const char *key;
+        const void *value;
+        size_t value_size;
+        uint64_t ttl_us;
+        bool is_ephemeral;
+        struct selkie_inet member;
+        ...;
+    };
+    struct selkie_kv_list { size_t count; const struct selkie_kv_entry *entries; ...; };
+    struct selkie_kv_status { uint64_t entries, size, limit; bool is_synced, is_stalled, is_file_failing; ...; };
+    struct selkie_kv_wait_result {
+        uint64_t wait;
+        int error;
+        const struct selkie_inet *missing;
+        size_t missing_count, missing_total;
+        ...;
+    };
+
     enum selkie_news_kind {
         SELKIE_NEWS_LOG, SELKIE_NEWS_MEMBER, SELKIE_NEWS_EVENT, SELKIE_NEWS_QUESTION, SELKIE_NEWS_REPLY,
         SELKIE_NEWS_MISSED, SELKIE_NEWS_MESSAGE, SELKIE_NEWS_LOST, SELKIE_NEWS_LEADER, SELKIE_NEWS_STATE,
         SELKIE_NEWS_OWNERS, SELKIE_NEWS_REQUEST, SELKIE_NEWS_RESPONSE, SELKIE_NEWS_CANCELLED, SELKIE_NEWS_ELECTION,
-        SELKIE_NEWS_HEARTBEAT, ...
+        SELKIE_NEWS_HEARTBEAT, SELKIE_NEWS_KV_CHANGED, SELKIE_NEWS_KV_SYNCED, SELKIE_NEWS_KV_WAITED, ...
     };
     enum selkie_log_level { SELKIE_LOG_ERROR, SELKIE_LOG_WARNING, SELKIE_LOG_INFO, ... };
     enum selkie_node_change { SELKIE_NODE_JOINED, ... };
@@ -135,6 +156,7 @@ ffi.cdef(
         const struct selkie_node_response *response;
         uint64_t cancelled;
         const struct selkie_node_election *election;
+        const struct selkie_kv_wait_result *kv_wait;
         ...;
     };
 
@@ -170,6 +192,17 @@ ffi.cdef(
     bool selkie_thread_election_(selkie_thread *, const char *name, struct selkie_node_election *, size_t struct_size);
     bool selkie_thread_leader_(selkie_thread *thread, struct selkie_node_leader *leader, size_t struct_size);
 
+    int selkie_thread_kv_delete(selkie_thread *thread, const char *key, bool is_ephemeral);
+    int selkie_thread_kv_get(selkie_thread *thread, const char *key, struct selkie_kv_entry **entry);
+    int selkie_thread_kv_list(selkie_thread *thread, const char *prefix, struct selkie_kv_list **list);
+    void selkie_kv_entry_free(struct selkie_kv_entry *entry);
+    void selkie_kv_list_free(struct selkie_kv_list *list);
+    int selkie_thread_kv_get_status_(selkie_thread *thread, struct selkie_kv_status *status, size_t struct_size);
+    int selkie_thread_kv_wait(selkie_thread *thread, uint64_t timeout_us, uint64_t *id);
+    int selkie_thread_kv_watch(selkie_thread *thread, const char *prefix, selkie_kv_watch **watch);
+    int selkie_thread_kv_next_change(selkie_thread *thread, selkie_kv_watch *watch, struct selkie_kv_entry **change);
+    void selkie_thread_kv_unwatch(selkie_thread *thread, selkie_kv_watch *watch);
+
     const char *selkie_node_strerror(int error);
     const char *selkie_node_error_name(int error);
     const char *selkie_member_status_name(enum selkie_member_status status);
@@ -188,6 +221,11 @@ ffi.cdef(
     #define SELKIE_NODE_OWNERS_MAX ...
     #define SELKIE_NODE_CLUSTER_ELECTIONS_MAX ...
     #define SELKIE_KEY_SIZE ...
+    #define SELKIE_KV_COMPLAINT_SIZE ...
+    #define SELKIE_KV_SIZE_DEFAULT ...
+    #define SELKIE_KV_SIZE_MIN ...
+    #define SELKIE_KV_SIZE_MAX ...
+    #define SELKIE_KV_WAIT_TIMEOUT_MAX ...
 
     /* Defined in calls.c. */
     enum profile { PROFILE_LAN, PROFILE_WAN, PROFILE_LOCAL };
@@ -212,6 +250,9 @@ ffi.cdef(
     bool has_delivered_all(selkie_thread *thread);
     int read_metrics(selkie_thread *thread, char *text, size_t size);
     int read_elections(selkie_thread *thread, struct selkie_node_election *elections, size_t capacity);
+    int set_entry(selkie_thread *thread, const char *key, const char *value, size_t size, uint64_t ttl_us,
+                  bool is_ephemeral, char *message);
+    int count_shared_entries(selkie_thread *thread, size_t *count);
     """
 )
 

@@ -1,4 +1,4 @@
-"""Cluster membership, requests, sharding and leader election:
+"""Cluster membership, requests, sharding, leader election and a replicated key-value store:
 
     async with selkie.Cluster("host1,host2", key_file="cluster.key") as cluster:
         async for news in cluster:
@@ -12,6 +12,8 @@ from selkie._blocking import BlockingCluster
 from selkie._cluster import Cluster
 from selkie._enums import Candidacy, ChangeKind, ErrorCode, LogLevel, State, Status
 from selkie._errors import Error, Rejected
+from selkie._kv import BlockingKv, Kv
+from selkie._kv_values import KvChange, KvEntry, KvStatus, Unconfirmed
 from selkie._news import (
     Change,
     ElectionChange,
@@ -35,6 +37,7 @@ __version__: str = _convert.text_of(_native.lib.selkie_version())
 __all__ = [
     "Address",
     "BlockingCluster",
+    "BlockingKv",
     "Candidacy",
     "Change",
     "ChangeKind",
@@ -44,6 +47,10 @@ __all__ = [
     "Error",
     "ErrorCode",
     "Event",
+    "Kv",
+    "KvChange",
+    "KvEntry",
+    "KvStatus",
     "Leader",
     "LeaderChange",
     "Log",
@@ -61,5 +68,6 @@ __all__ = [
     "State",
     "StateChange",
     "Status",
+    "Unconfirmed",
     "keygen",
 ]

@@ -30,7 +30,7 @@ from selkie._handlers import Handler, Registry
 from selkie._leadership import LeaderJob
 from selkie._native import ffi, lib
 from selkie._news import Event, Message, News, Question, Request
-from selkie._options import CLEAR, PROFILES, Keys, Options, Seeds, c_keys, c_seeds, choose
+from selkie._options import CLEAR, PROFILES, Keys, Options, Seeds, c_keys, c_kv, c_seeds, choose
 from selkie._pending import Call
 from selkie._session import Session
 from selkie._values import Address, Election, Leader, Member, c_address
@@ -121,6 +121,9 @@ class BaseCluster:
         seed_port: int = 0,
         replay_events: bool = False,
         propagation_every: Optional[float] = None,
+        kv: bool = False,
+        kv_file: Path = None,
+        kv_size: Optional[int] = None,
     ) -> None:
         """Checks the options, but does not start the member. Durations are in seconds.
 
@@ -141,6 +144,9 @@ class BaseCluster:
         release_when_stalled  such a program also gives up its keys and leadership until it reads again
         message_timeout       the time without an ack until a message is reported lost; at least 5. None means 60
         max_deliveries        the maximum number of successive owners that a message or request goes to, 1 to 16
+        kv                    take part in the replicated key-value store, which is then the attribute `kv`
+        kv_file               a file that keeps the store over restarts. Each member needs its own
+        kv_size               the limit of the store in bytes. Use the same value everywhere. None means 32 MiB
 
         The other options are those of struct selkie_node_options in selkie/node.h. 0 and None select its default."""
         if keys is not None and key_file is not None:
@@ -156,6 +162,7 @@ class BaseCluster:
             "tags": c_tags({} if tags is None else tags),
             "stall_timeout_us": c_duration("stall_timeout", stall_timeout, 0.1),
             "release_when_stalled": c_flag("release_when_stalled", release_when_stalled),
+            **c_kv(kv, kv_file, kv_size),
         }
         node = {
             "cluster": c_text("cluster", cluster),

@@ -14,6 +14,7 @@ from selkie._base import BaseCluster, TagFilter, c_election, member_request, own
 from selkie._convert import Content, c_duration
 from selkie._enums import State
 from selkie._handle import NotRunning
+from selkie._kv import BlockingKv
 from selkie._leadership import LeaderJob
 from selkie._native import lib
 from selkie._options import Seeds, c_seeds
@@ -192,6 +193,13 @@ class BlockingCluster(BaseCluster):
             return [reply async for reply in replies]
 
         return self._thread.run(collect())
+
+    # ---- The key-value store ----
+
+    @property
+    def kv(self) -> BlockingKv:
+        """As Cluster.kv."""
+        return BlockingKv(self._running, lambda coroutine: self._thread.run(coroutine))
 
     # ---- Leader election ----
 

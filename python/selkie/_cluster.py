@@ -12,6 +12,7 @@ from selkie._base import BaseCluster, TagFilter, c_election, member_request, own
 from selkie._convert import Content, c_duration
 from selkie._enums import State
 from selkie._handlers import invoke_on_loop
+from selkie._kv import Kv
 from selkie._leadership import LeaderJob
 from selkie._native import lib
 from selkie._news import News
@@ -132,6 +133,13 @@ class Cluster(BaseCluster):
                 yield reply
         finally:
             await replies.aclose()
+
+    # ---- The key-value store ----
+
+    @property
+    def kv(self) -> Kv:
+        """The replicated key-value store. Without the option kv=True, its calls fail with NO_KV."""
+        return Kv(self._started, self._on_this_loop)
 
     # ---- Leader election ----
 

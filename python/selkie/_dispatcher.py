@@ -10,6 +10,7 @@ from typing import Any
 from selkie._enums import LogLevel
 from selkie._handle import Handle
 from selkie._handlers import Invoke, Registry, Runner
+from selkie._kv_events import KV_NEWS, KvEvents
 from selkie._listeners import Listeners
 from selkie._native import ffi, lib
 from selkie._news import (
@@ -51,6 +52,7 @@ class Dispatcher:
         """`on_change` is called when the state or an election may have changed."""
         self._handle, self._registry, self._on_change = handle, registry, on_change
         self.listeners, self.runner, self.pending = Listeners(), Runner(invoke), Pending(handle)
+        self.kv = KvEvents(handle)
         self.expects_listener = True  # false: a program with handlers has had the time to start a loop
         self.has_lost_while_leaving = False
         self._unsettled: dict[Receipt, Any] = {}
@@ -84,6 +86,7 @@ class Dispatcher:
             self._loop.remove_reader(self._descriptor)
             self.close_listeners()
             self.pending.close()
+            self.kv.close()
         for receipt in list(self._unsettled):
             receipt.pass_on()
 
@@ -98,6 +101,8 @@ class Dispatcher:
             self.pending.on_reply(native.reply)
         elif kind == lib.SELKIE_NEWS_CANCELLED:
             self.runner.cancel_request(native.cancelled)
+        elif kind in KV_NEWS:
+            self.kv.on_news(native)
         elif kind != lib.SELKIE_NEWS_HEARTBEAT:
             news = news_of(native)
             log.log(level_of(news), "%s", news.text)
@@ -108,6 +113,7 @@ class Dispatcher:
             self.has_lost_while_leaving |= isinstance(news, Lost) and self.runner.is_leaving
             if isinstance(news, Missed):
                 self.pending.on_missed()
+                self.kv.notify()
             if isinstance(news, (Missed, StateChange, ElectionChange)):
                 self._on_change()
             self._dispatch(news, 0)

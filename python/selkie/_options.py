@@ -7,7 +7,7 @@ import os
 from collections.abc import Iterable
 from typing import Any, Optional, TypeVar, Union
 
-from selkie._convert import c_text, wrong_type
+from selkie._convert import Path, c_flag, c_number, c_path, c_text, wrong_type
 from selkie._native import ffi, lib
 from selkie._values import Address
 
@@ -56,6 +56,18 @@ def c_keys(keys: Keys) -> bytes:
     if not found or any(len(key) != lib.SELKIE_KEY_SIZE for key in found):
         raise ValueError(f"keys: expected one or more keys of {lib.SELKIE_KEY_SIZE} bytes, such as bytes.fromhex(text)")
     return b"".join(found)
+
+
+def c_kv(kv: bool, file: Path, size: Optional[int]) -> dict[str, Any]:
+    if not c_flag("kv", kv):
+        if file is not None or size is not None:
+            raise ValueError("kv_file and kv_size need kv=True")
+        return {}
+    size = lib.SELKIE_KV_SIZE_DEFAULT if size is None else size
+    return {
+        "kv_path": c_path("kv_file", file),
+        "kv_size": c_number("kv_size", size, lib.SELKIE_KV_SIZE_MIN, lib.SELKIE_KV_SIZE_MAX),
+    }
 
 
 def c_seeds(seeds: Seeds) -> Any:

@@ -105,6 +105,7 @@ class Arguments(Case):
             body = re.search(rf"^struct selkie_{name}_options {{(.*?)^}}", text, re.M | re.S)[1]
             fields |= set(re.findall(r"(\w+?)(?:_us)?[,;]", re.sub(r"/\*.*?\*/", "", body, flags=re.S)))
         only_for_c = "struct_size host address snapshot_size snapshot_path key_count config allocator runs_jobs node"
+        fields.remove("kv_path")  # kv_file
         self.assertEqual(fields - set(only_for_c.split()) - set(inspect.signature(selkie.Cluster).parameters), set())
 
     async def test_options_reach_the_member(self):

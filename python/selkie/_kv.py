@@ -1,0 +1,213 @@
+"""The key-value store of a member: `cluster.kv`."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+from collections.abc import AsyncIterator, Callable, Coroutine, ItemsView, Iterator, MutableMapping, ValuesView
+from typing import Any, Optional
+
+from selkie._convert import Content, bytes_of, c_bytes, c_duration, c_flag, c_text, c_timeout, text_of, wrong_type
+from selkie._errors import Error, code_of
+from selkie._handle import Handle, NotRunning
+from selkie._kv_events import read_status
+from selkie._kv_values import KvChange, KvEntry, KvStatus
+from selkie._native import ffi, lib
+from selkie._session import Session
+
+RESERVED_PREFIX = "selkie/"  # SELKIE_KV_RESERVED_PREFIX
+CHANGES_PER_TURN = 64  # of the event loop, so that a large store does not starve other tasks
+
+
+def c_key(key: str, what: str = "the key") -> Any:
+    if key is None:
+        raise wrong_type(what, key, "a str")
+    return c_text(what, key)
+
+
+def c_wait_timeout(seconds: float) -> int:
+    microseconds = c_timeout("timeout", seconds)
+    if microseconds > lib.SELKIE_KV_WAIT_TIMEOUT_MAX:
+        raise ValueError(f"timeout is {seconds!r}: expected at most {lib.SELKIE_KV_WAIT_TIMEOUT_MAX // 10**6} seconds")
+    return microseconds
+
+
+def synced_timeout(seconds: Optional[float]) -> Optional[float]:
+    return None if seconds is None else c_timeout("timeout", seconds) / 1e6
+
+
+@contextlib.contextmanager
+def open_watch(handle: Handle, prefix: Any) -> Iterator[Any]:
+    watch = ffi.new("selkie_kv_watch **")
+    handle.run(lib.selkie_thread_kv_watch, prefix, watch)
+    try:
+        yield watch[0]
+    finally:
+        with contextlib.suppress(NotRunning, Error):  # the watch was freed with the member, or is the parent's
+            handle.call(lib.selkie_thread_kv_unwatch, watch[0])
+
+
+def next_change(handle: Handle, watch: Any) -> Optional[KvChange]:
+    change = ffi.new("struct selkie_kv_entry **")
+    handle.run(lib.selkie_thread_kv_next_change, watch, change)
+    try:
+        return KvChange.of(change[0]) if change[0] != ffi.NULL else None
+    finally:
+        lib.selkie_kv_entry_free(change[0])
+
+
+class BaseKv(MutableMapping[str, bytes]):
+    """The calls that never wait. Any thread may use them."""
+
+    def __init__(self, started: Callable[[], Session]) -> None:
+        self._started = started
+
+    @property
+    def _handle(self) -> Handle:
+        return self._started().handle
+
+    # ---- Reading ----
+
+    def __getitem__(self, key: str) -> bytes:
+        if isinstance(key, str) and "\0" in key:
+            raise KeyError(key)
+        entry = ffi.new("struct selkie_kv_entry **")
+        self._handle.run(lib.selkie_thread_kv_get, c_key(key), entry)
+        if entry[0] == ffi.NULL:
+            raise KeyError(key)
+        try:
+            return bytes_of(entry[0].value, entry[0].value_size)
+        finally:
+            lib.selkie_kv_entry_free(entry[0])
+
+    def entries(self, prefix: str = "") -> list[KvEntry]:
+        """Returns the shared and the ephemeral entries whose keys begin with `prefix`, sorted by key."""
+        found = ffi.new("struct selkie_kv_list **")
+        self._handle.run(lib.selkie_thread_kv_list, c_key(prefix, "the prefix"), found)
+        try:
+            return [KvEntry.of(found[0].entries[index]) for index in range(found[0].count)]
+        finally:
+            lib.selkie_kv_list_free(found[0])
+
+    def copy(self, prefix: str = "") -> dict[str, bytes]:
+        """Returns the shared entries whose keys begin with `prefix`, as they were at one moment. Unlike dict(kv), it
+        cannot fail because another member deletes a key meanwhile."""
+        return {entry.key: entry.value for entry in self.entries(prefix) if entry.member is None}
+
+    def __iter__(self) -> Iterator[str]:
+        return iter(self.copy())
+
+    def items(self) -> ItemsView[str, bytes]:
+        """Returns the items of a copy."""
+        return self.copy().items()
+
+    def values(self) -> ValuesView[bytes]:
+        """Returns the values of a copy."""
+        return self.copy().values()
+
+    def __len__(self) -> int:
+        count = ffi.new("size_t *")
+        self._handle.run(lib.count_shared_entries, count)
+        return int(count[0])
+
+    @property
+    def status(self) -> KvStatus:
+        return read_status(self._handle)
+
+    # ---- Writing ----
+
+    def set(self, key: str, value: Content, *, ttl: Optional[float] = None, ephemeral: bool = False) -> None:
+        """Writes an entry, which expires after `ttl` seconds. A str is stored as UTF-8. An ephemeral entry belongs to
+        this member, disappears with it, and is not part of the mapping. Raises selkie.Error with the code KV_TOO_LARGE,
+        KV_FULL or INVALID, and a message that names the limit."""
+        content, message = c_bytes("the value", value), ffi.new("char[]", lib.SELKIE_KV_COMPLAINT_SIZE)
+        options = 0 if ttl is None else c_duration("ttl", ttl), c_flag("ephemeral", ephemeral)
+        error = self._handle.call(lib.set_entry, c_key(key), content, len(content), *options, message)
+        if error != 0:
+            raise Error(text_of(message), code_of(error).value)
+
+    def __setitem__(self, key: str, value: Content) -> None:
+        self.set(key, value)
+
+    def delete(self, key: str, *, ephemeral: bool = False) -> None:
+        """Deletes the shared entry, or this member's ephemeral entry. Unlike `del`, it accepts a missing key."""
+        arguments = c_key(key), c_flag("ephemeral", ephemeral)
+        if key.startswith(RESERVED_PREFIX):
+            raise Error(f"keys that begin with {RESERVED_PREFIX} are reserved", "INVALID")
+        self._handle.run(lib.selkie_thread_kv_delete, *arguments)
+
+    def __delitem__(self, key: str) -> None:
+        if key not in self:
+            raise KeyError(key)
+        self.delete(key)
+
+    def clear(self) -> None:
+        """Deletes all shared entries on all members, except those with reserved keys."""
+        for key in self:
+            if not key.startswith(RESERVED_PREFIX):
+                self.delete(key)
+
+
+class Kv(BaseKv):
+    """The key-value store of a Cluster, as a mapping of the shared entries. Keys are str, and values are bytes. Reads
+    and writes use this member's copy, and never wait for the network."""
+
+    def __init__(self, started: Callable[[], Session], on_this_loop: Callable[[], Session]) -> None:
+        super().__init__(started)
+        self._on_this_loop = on_this_loop
+
+    async def synced(self, *, timeout: Optional[float] = None) -> None:
+        """Waits until this member has caught up with the cluster, or has been alone for 15 s. Until then, entries may
+        be missing or outdated. Raises selkie.Error with the code TIMEOUT after the timeout."""
+        await self._on_this_loop().dispatcher.kv.synced(synced_timeout(timeout))
+
+    async def wait(self, *, timeout: float = 5) -> None:
+        """Waits until this member's writes so far are synced to its file, and all live members have them. Raises
+        selkie.Unconfirmed, or selkie.Error with the code KV_NOT_STORED. A failure does not undo the writes."""
+        await self._on_this_loop().dispatcher.kv.wait(c_wait_timeout(timeout))
+
+    async def watch(self, prefix: str = "") -> AsyncIterator[KvChange]:
+        """Yields the entries whose keys begin with `prefix`, and then their changes, until the member stops. A slow
+        loop skips values that were replaced meanwhile, but never misses the latest state of an entry."""
+        session = self._on_this_loop()
+        events, count = session.dispatcher.kv, 0
+        with open_watch(session.handle, c_key(prefix, "the prefix")) as watch:
+            while not events.is_closed:
+                changes = events.changes
+                change = next_change(session.handle, watch)
+                if change is None:
+                    await events.changed_since(changes)
+                    continue
+                yield change
+                count += 1
+                if count % CHANGES_PER_TURN == 0:
+                    await asyncio.sleep(0)
+
+
+class BlockingKv(BaseKv):
+    """The key-value store of a BlockingCluster. It is like selkie.Kv, without `await`."""
+
+    def __init__(self, running: Callable[[], Session], run: Callable[[Coroutine[Any, Any, None]], None]) -> None:
+        super().__init__(running)
+        self._run = run
+
+    def synced(self, *, timeout: Optional[float] = None) -> None:
+        """As Kv.synced."""
+        self._run(self._started().dispatcher.kv.synced(synced_timeout(timeout)))
+
+    def wait(self, *, timeout: float = 5) -> None:
+        """As Kv.wait."""
+        self._run(self._started().dispatcher.kv.wait(c_wait_timeout(timeout)))
+
+    def watch(self, prefix: str = "") -> Iterator[KvChange]:
+        """As Kv.watch, for a plain `for`."""
+        session = self._started()
+        events = session.dispatcher.kv
+        with open_watch(session.handle, c_key(prefix, "the prefix")) as watch, contextlib.suppress(NotRunning):
+            while not events.is_closed:
+                changes = events.changes
+                change = next_change(session.handle, watch)
+                if change is None:
+                    self._run(events.changed_since(changes))
+                else:
+                    yield change

@@ -1,0 +1,69 @@
+"""What the key-value store returns and raises. All values are copies of the C library's data."""
+
+from __future__ import annotations
+
+import dataclasses
+from collections.abc import Iterable
+from typing import Any, Optional
+
+from selkie._convert import bytes_of, text_of
+from selkie._errors import Error
+from selkie._native import ffi
+from selkie._values import Address
+
+
+def ttl_and_member_of(entry: Any) -> tuple[Optional[float], Optional[Address]]:
+    return entry.ttl_us / 1e6 or None, Address.of(entry.member) if entry.is_ephemeral else None
+
+
+@dataclasses.dataclass(frozen=True)
+class KvEntry:
+    """An entry of the key-value store. Its repr() omits the value, which may be a secret."""
+
+    key: str
+    value: bytes = dataclasses.field(repr=False)
+    ttl: Optional[float]  # the seconds that are left, or None
+    member: Optional[Address]  # of an ephemeral entry. None: the entry is shared
+
+    @classmethod
+    def of(cls, entry: Any) -> KvEntry:
+        return cls(text_of(entry.key), bytes_of(entry.value, entry.value_size), *ttl_and_member_of(entry))
+
+
+@dataclasses.dataclass(frozen=True)
+class KvChange:
+    """The new state of an entry, with the fields of KvEntry."""
+
+    key: str
+    value: Optional[bytes] = dataclasses.field(repr=False)  # None: it was deleted, has expired, or its member is gone
+    ttl: Optional[float]
+    member: Optional[Address]
+
+    @classmethod
+    def of(cls, entry: Any) -> KvChange:
+        value = bytes_of(entry.value, entry.value_size) if entry.value != ffi.NULL else None
+        return cls(text_of(entry.key), value, *ttl_and_member_of(entry))
+
+
+@dataclasses.dataclass(frozen=True)
+class KvStatus:
+    """The state of this member's copy of the store."""
+
+    entries: int  # including the ephemeral entries
+    size: int  # in bytes, as counted against the limit
+    limit: int
+    is_synced: bool  # it has caught up with the cluster
+    is_stalled: bool  # it is at twice its limit, and refuses the writes of other members
+    is_file_failing: bool  # the latest write of kv_file has failed
+
+    @classmethod
+    def of(cls, status: Any) -> KvStatus:
+        return cls(*(getattr(status, field.name) for field in dataclasses.fields(cls)))
+
+
+class Unconfirmed(Error):
+    """Some members did not confirm the writes in time. `missing` has up to 64 of them."""
+
+    def __init__(self, text: str, missing: Iterable[Address] = ()) -> None:
+        super().__init__(text, "KV_UNCONFIRMED")
+        self.missing = list(missing)
