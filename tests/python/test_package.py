@@ -42,6 +42,18 @@ class Package(unittest.TestCase):
             self.assertEqual(code, pathlib.Path(SOURCE, path).read_text())
 
 
+class Presence(unittest.TestCase):
+    def test_a_member_is_seen_until_it_ends(self):
+        key, seed = pathlib.Path(_install.make_directory(), "key"), test_cache.free_address()
+        key.write_text("1" * 64 + "\n")
+        alice = _terminal.start(self, python, f"{EXAMPLES}/presence.py", "alice", key, seed)
+        self.assertEqual(alice.output.readline(), "lobby/alice is here\n")
+        bob = _terminal.start(self, python, f"{EXAMPLES}/presence.py", "bob", key, "127.0.0.1:0", seed)
+        self.assertEqual(alice.output.readline(), "lobby/bob is here\n")
+        bob.terminate()
+        self.assertEqual(alice.output.readline(), "lobby/bob has gone\n")
+
+
 class Cache(test_cache.Cache):
     """The test of the cache in C, with one member of that and the others in Python."""
 

@@ -1,0 +1,15 @@
+"""Shows who is in a room. Start several: `presence.py alice cluster.key 127.0.0.1:7000`, and
+`presence.py bob cluster.key 127.0.0.1:7001 127.0.0.1:7000`."""
+import asyncio
+import sys
+import selkie
+
+
+async def main(name: str, key_file: str, bind: str, *seeds: str) -> None:
+    async with selkie.Cluster(seeds, key_file=key_file, bind=bind, kv=True) as cluster:
+        cluster.kv.set(f"lobby/{name}", "here", ephemeral=True)
+        async for change in cluster.kv.watch("lobby/"):
+            print(change.key, "has gone" if change.value is None else "is here", flush=True)
+
+
+asyncio.run(main(*sys.argv[1:]))
