@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #include "selkie/uv.h"
+#include "thread/notifications.h"
 
 #define SIZE SELKIE_KV_SIZE_DEFAULT
 
@@ -522,6 +523,27 @@ static void a_slow_watcher_gets_only_the_latest_state(void **state) {
     stop(thread);
 }
 
+static void a_full_queue_loses_neither_changes_nor_the_outcome_of_a_wait(void **state) {
+    (void)state;
+    selkie_kv_watch *watch;
+    selkie_thread *thread = start_store(NULL, NULL);
+    set(thread, "key", "old");
+    for (size_t size = 0; size <= QUEUE_BYTES_MAX; size += sizeof(struct notification)) {
+        assert_int_equal(selkie_thread_kv_watch(thread, "", &watch), 0); /* each is announced */
+        selkie_thread_kv_unwatch(thread, watch);
+    }
+    assert_int_equal(selkie_thread_kv_watch(thread, "", &watch), 0);
+    set(thread, "key", "new");
+    assert_int_equal(selkie_thread_kv_wait(thread, DEADLINE, NULL), 0);
+    store(thread, "later", "1"); /* by now the first wait has ended */
+    selkie_news_free(await(thread, SELKIE_NEWS_MISSED));
+    selkie_news_free(await(thread, SELKIE_NEWS_KV_WAITED));
+    assert_changes(thread, watch, "key=new later=1 ");
+    set(thread, "later", "2");
+    selkie_news_free(await(thread, SELKIE_NEWS_KV_CHANGED));
+    stop(thread);
+}
+
 static void a_newcomer_is_told_when_it_is_synced_and_what_changes(void **state) {
     (void)state;
     char seed[SELKIE_INET_TEXT_SIZE];
@@ -564,6 +586,7 @@ int main(void) {
         cmocka_unit_test(copies_outlive_the_node),
         cmocka_unit_test(errors_say_what_is_wrong),
         cmocka_unit_test(a_slow_watcher_gets_only_the_latest_state),
+        cmocka_unit_test(a_full_queue_loses_neither_changes_nor_the_outcome_of_a_wait),
         cmocka_unit_test(a_newcomer_is_told_when_it_is_synced_and_what_changes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
