@@ -13,6 +13,9 @@ static void *resize(void *ctx, void *old, size_t old_size, size_t new_size) {
         free(old);
         return NULL;
     }
+    if (host->allocations_until_failure > 0 && --host->allocations_until_failure == 0) {
+        return NULL;
+    }
     host->memory += new_size;
     FUZZ_MUST(host->memory <= HOST_MEMORY_MOST);
     return malloc(new_size);
@@ -139,6 +142,29 @@ static void lose(void *ctx, const struct selkie_inet *receiver, int why, const s
     must_be_plain(message->name);
 }
 
+static void must_be_entry(const struct selkie_kv_entry *entry) {
+    FUZZ_MUST(strlen(entry->key) > 0 && strlen(entry->key) <= SELKIE_KV_KEY_MAX);
+    FUZZ_MUST(entry->value_size <= SELKIE_KV_VALUE_MAX && entry->ttl_us <= SELKIE_KV_TTL_MAX);
+    FUZZ_MUST(entry->value == NULL || ((const char *)entry->value)[entry->value_size] == '\0');
+    FUZZ_MUST(!entry->is_ephemeral || selkie_inet_member_complaint(&entry->member) == NULL);
+    must_be_plain(entry->key);
+}
+
+static void kv_changed(void *ctx, const struct selkie_kv_entry *entry) {
+    (void)ctx;
+    must_be_entry(entry);
+}
+
+static void kv_waited(void *ctx, const struct selkie_kv_wait_result *result) {
+    (void)ctx;
+    FUZZ_MUST(result->wait != 0 && result->error <= 0 && result->missing_count <= result->missing_total);
+}
+
+static void kv_write(void *ctx, const struct selkie_kv_write *write) {
+    struct host *host = (struct host *)ctx;
+    host->kv_write(host, write);
+}
+
 static void write_log(void *ctx, enum selkie_log_level level, const char *line) {
     (void)ctx;
     (void)level;
@@ -174,6 +200,9 @@ void host_start(struct host *host, struct selkie_node_options *options) {
     given.request = host->requested;
     given.response = host->responded;
     given.lost = lose;
+    given.kv_changed = kv_changed;
+    given.kv_waited = kv_waited;
+    given.kv_write = host->kv_write != NULL ? kv_write : NULL;
     given.confirms_messages = true;
     allocator.resize = resize;
     options->host = &given;
@@ -192,6 +221,17 @@ static void look_at_elections(const selkie_node *node) {
     }
 }
 
+static void look_at_entries(const selkie_node *node) {
+    char previous[SELKIE_KV_KEY_MAX + 1] = "";
+    struct selkie_kv_entry entry;
+    for (bool has = selkie_node_kv_next(node, NULL, NULL, &entry); has;
+         has = selkie_node_kv_next(node, NULL, &entry, &entry)) {
+        must_be_entry(&entry);
+        FUZZ_MUST(strcmp(previous, entry.key) < (entry.is_ephemeral ? 1 : 0));
+        memcpy(previous, entry.key, strlen(entry.key) + 1);
+    }
+}
+
 void host_look(const struct host *host) {
     struct selkie_cursor cursor = {0};
     struct selkie_node_member member;
@@ -202,6 +242,7 @@ void host_look(const struct host *host) {
     }
     FUZZ_MUST(count <= 51);
     look_at_elections(host->node);
+    look_at_entries(host->node);
     FUZZ_MUST(selkie_node_wait_ms(host->node) >= -1);
     FUZZ_MUST(selkie_node_metrics(host->node, NULL, 0) > 1000);
 }

@@ -10,8 +10,9 @@ struct host {
     selkie_node *node;
     uint64_t now;
     uint64_t random;
-    uint32_t lookup; /* the last one that was asked for */
-    size_t memory;   /* in use */
+    uint32_t lookup;                    /* the last one that was asked for */
+    size_t memory;                      /* in use */
+    unsigned allocations_until_failure; /* 1: the next one fails; 0: none does */
     void *target;
 
     /* What the target wants to know of. NULL: it does not. */
@@ -23,6 +24,7 @@ struct host {
     void (*received)(struct host *host, const struct selkie_node_message *message); /* NULL: it takes no messages */
     void (*requested)(void *host, const struct selkie_node_message *request);
     void (*responded)(void *host, const struct selkie_node_response *response);
+    void (*kv_write)(struct host *host, const struct selkie_kv_write *write); /* NULL: the store has no file */
 };
 
 /* Give options this host and its memory, and make the node, which must be possible. */

@@ -21,6 +21,7 @@ sys.dont_write_bytecode = True  # keeps the source tree clean
 import agent_seeds  # noqa: E402
 import frame_seeds
 import instance_seeds  # noqa: E402
+import kv_seeds  # noqa: E402
 
 Seeds = Iterator[tuple[str, bytes]]  # names, and what is in the files
 Update = tuple[int, int, int]  # who, incarnation, bits
@@ -868,6 +869,8 @@ def all_seeds() -> Iterator[tuple[pathlib.Path, bytes]]:
         ("events", events),
         ("messages", messages),
         ("frames", frame_seeds.frames),
+        ("kv", kv_seeds.links),
+        ("kv_file", kv_seeds.files),
         ("snapshot", snapshot),
         ("tags", tags),
         ("payloads", payloads),
