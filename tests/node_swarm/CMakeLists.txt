@@ -1,5 +1,5 @@
 # The swarm for whole nodes: one program, and some of its seeds as tests. README.md describes it.
-file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.c)
+file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.c)
 add_executable(node_swarm ${sources} ../swarm/draw.c)
 selkie_compile_options(node_swarm)
 target_compile_definitions(node_swarm PRIVATE _POSIX_C_SOURCE=200809L)

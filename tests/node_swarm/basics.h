@@ -7,9 +7,11 @@
 
 #define NEVER UINT64_MAX
 #define COUNT_OF(array) (sizeof(array) / sizeof *(array))
+#define DRAW_ONE_OF(draw, ...)                                                                                         \
+    ((const uint32_t[]){__VA_ARGS__})[draw_below(draw, COUNT_OF(((const uint32_t[]){__VA_ARGS__})))]
 #define PRINTF_LIKE(format_index) __attribute__((format(printf, format_index, format_index + 1)))
 
-enum { MACHINES_MAX = 7, PROCESSES_MAX = 64, ADDRESSES_MAX = 64, KEY_COUNT = 6 };
+enum { MACHINES_MAX = 12, PROCESSES_MAX = 64, ADDRESSES_MAX = 64, KEY_COUNT = 6 };
 
 struct world;
 struct machine;

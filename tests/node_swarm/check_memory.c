@@ -2,7 +2,6 @@
 #include "check_memory.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
 
 #include "world.h"
 
@@ -38,7 +37,7 @@ static uint64_t request_limit(const struct process *process) {
 static void check_limit(struct process *process) {
     struct world *world = process->world;
     uint64_t limit = NODE_BYTES + (uint64_t)world->network.address_count * MEMBER_BYTES + event_limit(world) +
-                     message_limit(process) + request_limit(process);
+                     message_limit(process) + request_limit(process) + kv_memory_limit(process);
     count_check(world, MEMORY_LIMIT);
     if (process->memory.bytes > limit) {
         violate(world, MEMORY_LIMIT, NO_SUBJECTS, "%s uses %zu bytes, and the limit is %" PRIu64, process->name,
@@ -51,7 +50,7 @@ static void *resize(void *ctx, void *memory, size_t old_size, size_t new_size) {
     struct world *world = process->world;
     if (new_size == 0) {
         process->memory.bytes -= old_size;
-        free(memory);
+        vm_release(process, memory);
         return NULL;
     }
     if (memory != NULL || old_size != 0) {
@@ -65,7 +64,7 @@ static void *resize(void *ctx, void *memory, size_t old_size, size_t new_size) {
     }
     process->memory.bytes += new_size;
     check_limit(process);
-    return must_resize(NULL, new_size);
+    return vm_allocate(process, new_size);
 }
 
 struct selkie_allocator memory_allocator(struct process *process) {

@@ -42,7 +42,8 @@ static void draw_election(const struct plan *plan, struct election_plan *electio
 void elections_draw(struct plan *plan) {
     struct draw draw = draw_stream(plan->seed, STREAM_ELECTIONS);
     struct elections_plan *elections = &plan->elections;
-    elections->count = draw_chance(&draw, plan->stresses_elections ? 60 : 25) ? ELECTIONS_MAX : 1;
+    elections->count = draw_chance(&draw, plan->focus == FOCUS_ELECTIONS ? 60 : 25) ? ELECTIONS_MAX : 1;
+    elections->count = plan->focus == FOCUS_STORE ? 1 : elections->count;
     elections->disturb_every_us = draw_chance(&draw, 50) ? SELKIE_MS(700) : SELKIE_S(3);
     elections->of[UNNAMED].quorum = plan->quorum;
     for (unsigned i = 0; i < plan->machine_count; i++) {
@@ -81,10 +82,6 @@ static const struct election_plan *plan_of(const struct process *process, unsign
 
 static bool is_voter(const struct process *process, unsigned election) {
     return (plan_of(process, election)->voters & bit(process->machine->index)) != 0;
-}
-
-static bool can_be_called(const struct process *process) {
-    return process_is_responsive(process) && !process->is_leaving;
 }
 
 static int join(struct process *process, unsigned election) {
@@ -288,7 +285,7 @@ static void disturb(struct world *world, const struct action *action) {
     const struct process *leader = world->leaders.of[election].latest;
     struct process *process =
         (leader != NULL && draw_chance(draw, 50) ? leader->machine : draw_any_machine(world))->process;
-    if (can_be_called(process)) {
+    if (process_can_call(process)) {
         disturb_process(process, election);
     }
     uint64_t next_us = world->now_us + draw_between(draw, 0, 2 * world->plan->elections.disturb_every_us);

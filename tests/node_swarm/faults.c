@@ -5,6 +5,7 @@
 
 #include <inttypes.h>
 
+#include "kv/faults.h"
 #include "workload.h"
 #include "world.h"
 
@@ -12,21 +13,14 @@
  * count as right if they are within 3 s of each other. */
 enum { CLOCK_RATE_MIN = 970000, CLOCK_RATE_MAX = 1030000, WALL_CLOCK_TOLERANCE_MS = 1500 };
 
-/* A fault that is about to be injected. */
-struct fault {
-    struct world *world;
-    struct draw *draw;
-    struct machine *machine; /* the victim */
-    struct process *process; /* its process, or NULL */
-    uint64_t until_us;       /* for faults that last */
-};
+#define YEAR_MS (UINT64_C(365) * 86400000)
 
 /* ---- Dice ---- */
 
 static uint64_t draw_end(struct world *world) {
     static const uint32_t ranges_ms[][2] = {{1, 300}, {300, 2500}, {2500, 4500}, {4500, 10000}, {8000, 20000}};
     /* Elections need a quorum, which many long faults at once would never leave. */
-    uint32_t range_count = world->plan->stresses_elections ? 3 : COUNT_OF(ranges_ms);
+    uint32_t range_count = world->plan->focus == FOCUS_ELECTIONS ? 3 : COUNT_OF(ranges_ms);
     const uint32_t *range_ms = ranges_ms[draw_below(&world->fault_draw, range_count)];
     uint64_t end_us = world->now_us + draw_between(&world->fault_draw, SELKIE_MS(range_ms[0]), SELKIE_MS(range_ms[1]));
     uint64_t last_us =
@@ -72,18 +66,21 @@ void faults_schedule_restart(struct world *world, struct machine *machine) {
     process_start_at(world, machine, draw_end(world));
 }
 
-static bool end_process(const struct fault *fault, const char *how, bool machine_stays_up) {
+bool fault_end_process(const struct fault *fault, const char *how, bool machine_stays_up) {
     if (fault->process == NULL || !faults_can_end_process(fault->world)) {
         return false;
     }
     trace(fault->world, TOPIC_FAULTS, fault->process, "%s", how);
     fault->machine->refuses_datagrams = machine_stays_up;
     process_end(fault->process);
+    if (!machine_stays_up) {
+        kv_file_crash(fault->world, fault->machine);
+    }
     return true;
 }
 
-static bool restart_process(const struct fault *fault, const char *how, bool machine_stays_up) {
-    bool ended = end_process(fault, how, machine_stays_up);
+bool fault_restart_process(const struct fault *fault, const char *how, bool machine_stays_up) {
+    bool ended = fault_end_process(fault, how, machine_stays_up);
     if (ended) {
         faults_schedule_restart(fault->world, fault->machine);
     }
@@ -91,11 +88,13 @@ static bool restart_process(const struct fault *fault, const char *how, bool mac
 }
 
 static bool inject_crash(const struct fault *fault) {
-    return restart_process(fault, "crashes with its machine", false);
+    return fault_restart_process(fault, "crashes with its machine", false);
 }
 
 static bool inject_kill(const struct fault *fault) {
-    return restart_process(fault, "is killed", true);
+    bool drains = process_is_responsive(fault->process) && faults_can_end_process(fault->world) &&
+                  draw_chance(fault->draw, 30) && kv_file_drain(fault->process);
+    return fault_restart_process(fault, drains ? "writes its store's file, and stops" : "is killed", true);
 }
 
 static bool inject_mass_restart(const struct fault *fault) {
@@ -103,7 +102,7 @@ static bool inject_mass_restart(const struct fault *fault) {
     bool any = false;
     FOR_EACH_PROCESS(fault->world, process) {
         const struct fault one = {fault->world, fault->draw, process->machine, process, 0};
-        if ((spared & bit(one.machine->index)) == 0 && end_process(&one, "is killed in a mass restart", true)) {
+        if ((spared & bit(one.machine->index)) == 0 && fault_end_process(&one, "is killed in a mass restart", true)) {
             process_start_at(one.world, one.machine, one.world->now_us + draw_between(one.draw, 1000, SELKIE_MS(300)));
             any = true;
         }
@@ -112,7 +111,7 @@ static bool inject_mass_restart(const struct fault *fault) {
 }
 
 static bool inject_lost_snapshot(const struct fault *fault) {
-    if (!restart_process(fault, "is killed, and its snapshot is deleted", true)) {
+    if (!fault_restart_process(fault, "is killed, and its snapshot is deleted", true)) {
         return false;
     }
     fault->machine->snapshot.size = 0;
@@ -122,7 +121,8 @@ static bool inject_lost_snapshot(const struct fault *fault) {
 
 static bool inject_old_snapshot(const struct fault *fault) {
     struct machine *machine = fault->machine;
-    if (machine->backup.size == 0 || !restart_process(fault, "is killed, and an old snapshot is restored", true)) {
+    if (machine->backup.size == 0 ||
+        !fault_restart_process(fault, "is killed, and an old snapshot is restored", true)) {
         return false;
     }
     snapshot_set(&machine->snapshot, machine->backup.bytes, machine->backup.size);
@@ -135,7 +135,8 @@ static bool has_free_address(const struct fault *fault) {
 }
 
 static bool inject_new_address(const struct fault *fault) {
-    if (!has_free_address(fault) || !restart_process(fault, "is killed, and its machine gets a new address", true)) {
+    if (!has_free_address(fault) ||
+        !fault_restart_process(fault, "is killed, and its machine gets a new address", true)) {
         return false;
     }
     network_assign_address(fault->world, fault->machine);
@@ -152,19 +153,15 @@ static bool inject_lost_machine(const struct fault *fault) {
         candidates += remains && plan->machines[i].is_candidate;
     }
     if (machines < 2 || candidates == 0 || candidates < plan->quorum ||
-        !end_process(fault, "is gone for good", false)) {
+        !fault_end_process(fault, "is gone for good", false)) {
         return false;
     }
     fault->machine->is_lost = true;
     return true;
 }
 
-static bool can_be_called(const struct process *process) {
-    return process_is_responsive(process) && !process->is_leaving;
-}
-
 static bool inject_leave(const struct fault *fault) {
-    if (!can_be_called(fault->process) || !faults_can_end_process(fault->world)) {
+    if (!process_can_call(fault->process) || !faults_can_end_process(fault->world)) {
         return false;
     }
     trace(fault->world, TOPIC_FAULTS, fault->process, "leaves");
@@ -173,14 +170,14 @@ static bool inject_leave(const struct fault *fault) {
 }
 
 static bool inject_move(const struct fault *fault) {
-    if (!can_be_called(fault->process) || !has_free_address(fault)) {
+    if (!process_can_call(fault->process) || !has_free_address(fault)) {
         return false;
     }
     process_move(fault->process);
     return true;
 }
 
-static bool inject_pause(const struct fault *fault) {
+bool inject_pause(const struct fault *fault) {
     if (!process_is_responsive(fault->process)) {
         return false;
     }
@@ -194,7 +191,7 @@ static bool inject_pause(const struct fault *fault) {
 static bool inject_force_leave(const struct fault *fault) {
     struct process *caller = draw_other_machine(fault)->process;
     const struct selkie_inet victim = network_inet(fault->world, fault->machine->address);
-    if (!can_be_called(caller)) {
+    if (!process_can_call(caller)) {
         return false;
     }
     trace(fault->world, TOPIC_FAULTS, caller, "declares that %s left",
@@ -218,7 +215,7 @@ static void restore_candidate(struct world *world, const struct action *action) 
 }
 
 static bool inject_step_down(const struct fault *fault) {
-    if (!can_be_called(fault->process) || !fault->machine->plan->is_candidate) {
+    if (!process_can_call(fault->process) || !fault->machine->plan->is_candidate) {
         return false;
     }
     trace(fault->world, TOPIC_FAULTS, fault->process, "stops being a candidate");
@@ -230,7 +227,7 @@ static bool inject_step_down(const struct fault *fault) {
 
 static bool inject_raise_term(const struct fault *fault) {
     struct process *process = fault->process;
-    if (!can_be_called(process)) {
+    if (!process_can_call(process)) {
         return false;
     }
     /* A term in the future is as bad for later terms as a wall clock that is ahead. */
@@ -306,8 +303,7 @@ static const char *name_machines(uint64_t machines, char text[MACHINES_MAX + 1])
     return text;
 }
 
-/* Impairs the links from one set of machines to another. It never shortens an earlier fault. */
-static void impair(const struct fault *fault, uint64_t from, uint64_t to, enum impairment_kind kind, uint32_t amount) {
+void fault_impair(const struct fault *fault, uint64_t from, uint64_t to, enum impairment_kind kind, uint32_t amount) {
     static const char *const texts[] = {"cut", "loss in %", "duplicates in %", "delay in us up to", "MTU"};
     char from_text[MACHINES_MAX + 1], to_text[MACHINES_MAX + 1];
     trace(fault->world, TOPIC_FAULTS, NULL, "links %s -> %s until %.3f: %s %.0" PRIu32, name_machines(from, from_text),
@@ -324,8 +320,8 @@ static void impair(const struct fault *fault, uint64_t from, uint64_t to, enum i
 }
 
 static void cut_both_ways(const struct fault *fault, uint64_t one, uint64_t other) {
-    impair(fault, one, other, LINK_CUT, 1);
-    impair(fault, other, one, LINK_CUT, 1);
+    fault_impair(fault, one, other, LINK_CUT, 1);
+    fault_impair(fault, other, one, LINK_CUT, 1);
 }
 
 /* Impairs all links, those from the victim, or those to the victim. */
@@ -333,11 +329,11 @@ static bool impair_some_links(const struct fault *fault, enum impairment_kind ki
     uint64_t all = all_machines(fault), victim = bit(fault->machine->index);
     uint32_t choice = draw_below(fault->draw, 3);
     uint32_t amount = (uint32_t)draw_between(fault->draw, least, most);
-    impair(fault, choice == 1 ? victim : all, choice == 2 ? victim : all, kind, amount);
+    fault_impair(fault, choice == 1 ? victim : all, choice == 2 ? victim : all, kind, amount);
     return true;
 }
 
-static bool inject_partition(const struct fault *fault) {
+bool inject_partition(const struct fault *fault) {
     uint64_t side = draw_side(fault);
     cut_both_ways(fault, side, all_machines(fault) & ~side);
     return true;
@@ -346,7 +342,7 @@ static bool inject_partition(const struct fault *fault) {
 static bool inject_one_way_partition(const struct fault *fault) {
     uint64_t side = draw_side(fault);
     uint64_t from = draw_chance(fault->draw, 50) ? side : all_machines(fault) & ~side;
-    impair(fault, from, all_machines(fault) & ~from, LINK_CUT, 1);
+    fault_impair(fault, from, all_machines(fault) & ~from, LINK_CUT, 1);
     return true;
 }
 
@@ -399,23 +395,40 @@ static bool inject_replay(const struct fault *fault) {
 /* ---- Clocks ---- */
 
 /* A node reads the wall clock only when it starts or moves, so this fault usually comes with a restart. */
-static bool inject_wrong_clock(const struct fault *fault) {
-    static const uint32_t ranges_ms[] = {WALL_CLOCK_TOLERANCE_MS, WALL_CLOCK_TOLERANCE_MS, 60000, 86400000};
-    uint64_t range_ms = ranges_ms[draw_below(fault->draw, COUNT_OF(ranges_ms))];
+static bool set_wall_clock(const struct fault *fault, uint64_t range_ms) {
     int64_t error_ms = (int64_t)draw_between(fault->draw, 0, 2 * range_ms) - (int64_t)range_ms;
+    kv_on_wrong_clock(fault->world, fault->machine, SELKIE_MS(imaxabs(error_ms)));
     fault->machine->wall_clock_error_ms = error_ms;
     fault->world->leaders.wall_clock_was_wrong |= imaxabs(error_ms) > WALL_CLOCK_TOLERANCE_MS;
     trace(fault->world, TOPIC_FAULTS, NULL, "the wall clock of %s is off by %" PRId64 " ms", fault->machine->name,
           error_ms);
     if (draw_chance(fault->draw, 70)) {
-        (void)restart_process(fault, "is killed", true);
+        (void)fault_restart_process(fault, "is killed", true);
     }
     return true;
+}
+
+static bool inject_wrong_clock(const struct fault *fault) {
+    return set_wall_clock(fault,
+                          DRAW_ONE_OF(fault->draw, WALL_CLOCK_TOLERANCE_MS, WALL_CLOCK_TOLERANCE_MS, 60000, 86400000));
+}
+
+/* Often the clock of the same machine is set again, or corrected. */
+static bool inject_clock_off_by_years(const struct fault *fault) {
+    struct world *world = fault->world;
+    struct fault aimed = *fault;
+    if (world->kv.wrong_clocks != 0 && draw_chance(fault->draw, 80)) {
+        aimed.machine = &world->machines[__builtin_ctzll(world->kv.wrong_clocks)];
+        aimed.process = aimed.machine->process;
+    }
+    bool is_corrected = aimed.machine->wall_clock_error_ms != 0 && draw_chance(fault->draw, 50);
+    return set_wall_clock(&aimed, is_corrected ? 0 : 50 * YEAR_MS);
 }
 
 /* The worst case for a lease is a slow leader among fast voters. Clocks keep their rates when the faults end. */
 static bool inject_clock_drift(const struct fault *fault) {
     struct world *world = fault->world;
+    world->kv.clocks_drift = true;
     bool is_worst_case = draw_chance(fault->draw, 60);
     for (unsigned i = 0; i < world->plan->machine_count; i++) {
         struct clock *clock = &world->machines[i].clock;
@@ -452,7 +465,7 @@ static bool inject_full_queues(const struct fault *fault) {
     }
     bool any = false;
     FOR_EACH_PROCESS(fault->world, sender) {
-        if (can_be_called(sender) && draw_chance(fault->draw, 50)) {
+        if (process_can_call(sender) && draw_chance(fault->draw, 50)) {
             any |= workload_flood_messages(sender, fault->machine->address);
             fault->world->involved = sender->machine;
         }
@@ -461,11 +474,11 @@ static bool inject_full_queues(const struct fault *fault) {
 }
 
 static bool inject_event_storm(const struct fault *fault) {
-    return can_be_called(fault->process) && workload_flood_events(fault->process);
+    return process_can_call(fault->process) && workload_flood_events(fault->process);
 }
 
 static bool inject_poison_message(const struct fault *fault) {
-    return can_be_called(fault->process) && workload_send_poison(fault->process);
+    return process_can_call(fault->process) && workload_send_poison(fault->process);
 }
 
 static bool inject_failing_allocations(const struct fault *fault) {
@@ -481,38 +494,49 @@ static bool inject_failing_allocations(const struct fault *fault) {
 
 static const struct {
     const char *name;
-    unsigned weight, election_weight;          /* 0 to 4; the second counts if the plan stresses elections */
+    unsigned weights[FOCUS_COUNT];             /* 0 to 4 */
     bool (*inject)(const struct fault *fault); /* false: the fault is not possible now */
 } kinds[] = {
-    {"crash", 1, 1, inject_crash},
-    {"kill", 1, 1, inject_kill},
-    {"mass-restart", 1, 2, inject_mass_restart},
-    {"lost-snapshot", 1, 1, inject_lost_snapshot},
-    {"old-snapshot", 1, 0, inject_old_snapshot},
-    {"new-address", 1, 1, inject_new_address},
-    {"lost-machine", 1, 0, inject_lost_machine},
-    {"leave", 2, 1, inject_leave},
-    {"move", 1, 1, inject_move},
-    {"pause", 3, 2, inject_pause},
-    {"force-leave", 1, 4, inject_force_leave},
-    {"step-down", 1, 2, inject_step_down},
-    {"raise-term", 1, 0, inject_raise_term},
-    {"key-rotation", 1, 0, inject_key_rotation},
-    {"partition", 2, 3, inject_partition},
-    {"one-way-partition", 1, 2, inject_one_way_partition},
-    {"bridged-partition", 2, 4, inject_bridged_partition},
-    {"loss", 1, 2, inject_loss},
-    {"duplicates", 1, 1, inject_duplicates},
-    {"reordering", 1, 3, inject_reordering},
-    {"small-mtu", 1, 0, inject_small_mtu},
-    {"replay", 1, 0, inject_replay},
-    {"wrong-clock", 1, 3, inject_wrong_clock},
-    {"clock-drift", 1, 2, inject_clock_drift},
-    {"slow-receiver", 1, 0, inject_slow_receiver},
-    {"full-queues", 2, 0, inject_full_queues},
-    {"event-storm", 1, 0, inject_event_storm},
-    {"poison-message", 1, 0, inject_poison_message},
-    {"failing-allocations", 1, 1, inject_failing_allocations},
+    {"crash", {1, 1, 2}, inject_crash},
+    {"kill", {1, 1, 2}, inject_kill},
+    {"mass-restart", {1, 2, 1}, inject_mass_restart},
+    {"lost-snapshot", {1, 1, 1}, inject_lost_snapshot},
+    {"old-snapshot", {1, 0, 0}, inject_old_snapshot},
+    {"new-address", {1, 1, 1}, inject_new_address},
+    {"lost-machine", {1, 0, 1}, inject_lost_machine},
+    {"leave", {2, 1, 1}, inject_leave},
+    {"move", {1, 1, 1}, inject_move},
+    {"pause", {3, 2, 2}, inject_pause},
+    {"force-leave", {1, 4, 1}, inject_force_leave},
+    {"step-down", {1, 2, 0}, inject_step_down},
+    {"raise-term", {1, 0, 0}, inject_raise_term},
+    {"key-rotation", {1, 0, 0}, inject_key_rotation},
+    {"partition", {2, 3, 3}, inject_partition},
+    {"one-way-partition", {1, 2, 1}, inject_one_way_partition},
+    {"bridged-partition", {2, 4, 2}, inject_bridged_partition},
+    {"loss", {1, 2, 1}, inject_loss},
+    {"duplicates", {1, 1, 1}, inject_duplicates},
+    {"reordering", {1, 3, 1}, inject_reordering},
+    {"small-mtu", {1, 0, 1}, inject_small_mtu},
+    {"replay", {1, 0, 0}, inject_replay},
+    {"wrong-clock", {1, 3, 1}, inject_wrong_clock},
+    {"clock-drift", {1, 2, 1}, inject_clock_drift},
+    {"slow-receiver", {1, 0, 0}, inject_slow_receiver},
+    {"full-queues", {2, 0, 0}, inject_full_queues},
+    {"event-storm", {1, 0, 0}, inject_event_storm},
+    {"poison-message", {1, 0, 0}, inject_poison_message},
+    {"failing-allocations", {1, 1, 3}, inject_failing_allocations},
+    {"clock-off-by-years", {0, 0, 2}, inject_clock_off_by_years},
+    {"long-absence", {0, 0, 3}, inject_long_absence},
+    {"long-partition", {0, 0, 2}, inject_long_partition},
+    {"lost-file", {0, 0, 1}, inject_lost_file},
+    {"truncated-file", {0, 0, 2}, inject_truncated_file},
+    {"damaged-file", {0, 0, 1}, inject_damaged_file},
+    {"stale-file", {0, 0, 2}, inject_stale_file},
+    {"failing-writes", {0, 0, 2}, inject_failing_writes},
+    {"vm-restore", {0, 0, 1}, inject_vm_restore},
+    {"write-burst", {0, 0, 2}, inject_write_burst},
+    {"isolated-bursts", {0, 0, 1}, inject_isolated_bursts},
 };
 
 _Static_assert(COUNT_OF(kinds) == FAULT_KIND_COUNT, "FAULT_KIND_COUNT is the size of this table");
@@ -522,7 +546,7 @@ const char *fault_name(unsigned kind) {
 }
 
 unsigned fault_weight(const struct plan *plan, unsigned kind) {
-    return plan->stresses_elections ? kinds[kind].election_weight : kinds[kind].weight;
+    return kinds[kind].weights[plan->focus];
 }
 
 static unsigned draw_kind(struct world *world) {
@@ -557,7 +581,7 @@ void faults_start(struct world *world) {
 
 bool faults_have_ended(struct world *world) {
     for (unsigned i = 0; i < world->plan->machine_count; i++) {
-        if (!world->machines[i].is_lost && !can_be_called(world->machines[i].process)) {
+        if (!world->machines[i].is_lost && !process_can_call(world->machines[i].process)) {
             return false;
         }
     }

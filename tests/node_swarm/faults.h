@@ -2,9 +2,10 @@
 #ifndef NODE_SWARM_FAULTS_H
 #define NODE_SWARM_FAULTS_H
 
+#include "network.h"
 #include "plan.h"
 
-enum { FAULT_KIND_COUNT = 29 };
+enum { FAULT_KIND_COUNT = 40 };
 
 const char *fault_name(unsigned kind);
 
@@ -22,5 +23,26 @@ void faults_schedule_restart(struct world *world, struct machine *machine);
 
 /* Returns true if one more process may end, because there are numbers left for its successor. */
 bool faults_can_end_process(const struct world *world);
+
+/* ---- For the files that inject faults ---- */
+
+/* A fault that is about to be injected. */
+struct fault {
+    struct world *world;
+    struct draw *draw;
+    struct machine *machine; /* the victim */
+    struct process *process; /* its process, or NULL */
+    uint64_t until_us;       /* for faults that last */
+};
+
+/* Ends the victim's process, if that is possible. The second one also schedules the next process. */
+bool fault_end_process(const struct fault *fault, const char *how, bool machine_stays_up);
+bool fault_restart_process(const struct fault *fault, const char *how, bool machine_stays_up);
+
+/* Impairs the links from one set of machines to another. It never shortens an earlier fault. */
+void fault_impair(const struct fault *fault, uint64_t from, uint64_t to, enum impairment_kind kind, uint32_t amount);
+
+bool inject_pause(const struct fault *fault);
+bool inject_partition(const struct fault *fault);
 
 #endif

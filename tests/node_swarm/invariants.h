@@ -4,7 +4,7 @@
 
 #include "trace.h"
 
-/* Identifier, name, and the topics of the trace that explain a violation. The header check_FAMILY.h states each
+/* Identifier, name, and the topics of the trace that explain a violation. The headers check_*.h state each
  * invariant, apart from the last two:
  *
  *   node-contract  No assertion fails, calls fail only for lack of memory and finish, datagrams have a valid size and
@@ -46,6 +46,19 @@
     X(OWNERS_AGREE, "owners-agree", TOPIC_MEMBERS | TOPIC_TAGS)                                                        \
     X(OWNERS_STABLE, "owners-stable", TOPIC_MEMBERS | TOPIC_TAGS)                                                      \
     X(OWNERS_JOBS, "owners-jobs", TOPIC_MEMBERS | TOPIC_TAGS)                                                          \
+    X(KV_INTACT, "kv-intact", TOPIC_KV)                                                                                \
+    X(KV_FINAL, "kv-final", TOPIC_KV)                                                                                  \
+    X(KV_ORDER, "kv-order", TOPIC_KV)                                                                                  \
+    X(KV_SURVIVES, "kv-survives", TOPIC_KV)                                                                            \
+    X(KV_NO_GAP, "kv-no-gap", TOPIC_KV)                                                                                \
+    X(KV_TTL, "kv-ttl", TOPIC_KV)                                                                                      \
+    X(KV_CHANGES, "kv-changes", TOPIC_KV | TOPIC_EPHEMERAL)                                                            \
+    X(KV_CONVERGE, "kv-converge", TOPIC_KV | TOPIC_MEMBERS | TOPIC_LOG)                                                \
+    X(KV_EPHEMERAL, "kv-ephemeral", TOPIC_EPHEMERAL | TOPIC_MEMBERS)                                                   \
+    X(KV_SYNCED, "kv-synced", TOPIC_KV | TOPIC_MEMBERS)                                                                \
+    X(KV_WAIT, "kv-wait", TOPIC_KV | TOPIC_MEMBERS)                                                                    \
+    X(KV_FILE, "kv-file", TOPIC_KV | TOPIC_LOG)                                                                        \
+    X(KV_LIMIT, "kv-limit", TOPIC_KV)                                                                                  \
     X(MEMORY_LIMIT, "memory-limit", TOPIC_MEMBERS)                                                                     \
     X(MEMORY_FREED, "memory-freed", TOPIC_MEMBERS)                                                                     \
     X(NODE_CONTRACT, "node-contract", TOPIC_MEMBERS | TOPIC_LOG)                                                       \
@@ -77,6 +90,11 @@ enum invariant {
     X(REPLAY_TO_OTHER_PROCESS, "replay-to-other-process")                                                              \
     X(ALLOCATION_FAILED, "allocation-failed")                                                                          \
     X(DATAGRAM_OVER_MTU, "datagram-over-mtu")                                                                          \
+    X(KV_FULL, "kv-full")                                                                                              \
+    X(KV_STALLED, "kv-stalled")                                                                                        \
+    X(KV_WRITE_FAILED, "kv-write-failed")                                                                              \
+    X(KV_INNER_PARENT, "kv-inner-parent")                                                                              \
+    X(VM_RESTORED, "vm-restored")                                                                                      \
     X(KEY_ROTATED, "key-rotated")
 
 enum situation {

@@ -14,6 +14,7 @@ enum { EXIT_VIOLATION = 1, EXIT_USAGE = 2, LISTED_SEEDS_MAX = 8 };
 static const char usage[] =
     "usage: node_swarm (--seed N | --seeds FROM COUNT | --file FILE) [OPTION...]\n"
     "  --only PREFIX       report only the invariants whose names begin with PREFIX; may be repeated\n"
+    "  --store             let every seed stress the key-value store, without another workload\n"
     "  --trace             print everything that happens, apart from datagrams\n"
     "  --datagrams         print everything that happens\n"
     "  --quiet             print one line for each violation instead of a trace for the first, and no coverage\n"
@@ -25,7 +26,7 @@ struct arguments {
     const char *file;
     uint64_t invariants; /* the set of those that are reported */
     unsigned topics;
-    bool is_quiet, runs_twice, requires_coverage;
+    bool only_store, is_quiet, runs_twice, requires_coverage;
 };
 
 struct summary {
@@ -51,7 +52,8 @@ static void explain_violation(const struct plan *plan, enum invariant invariant,
     struct result result;
     plan_print(plan);
     run_plan(plan, &filter, &result);
-    printf("repeat with: node_swarm --seed %" PRIu64 " --only %s\n", plan->seed, invariant_name(invariant));
+    printf("repeat with: node_swarm --seed %" PRIu64 "%s --only %s\n", plan->seed,
+           plan->focus == FOCUS_STORE ? " --store" : "", invariant_name(invariant));
 }
 
 static void check_determinism(const struct plan *plan, struct result *result) {
@@ -104,7 +106,7 @@ static void run_seed(uint64_t seed, const struct arguments *arguments, struct su
     struct plan plan;
     struct result result;
     snprintf(crash_report, sizeof crash_report, "FAILED seed %" PRIu64 ": ended by a signal\n", seed);
-    plan_draw(&plan, seed);
+    plan_draw(&plan, seed, arguments->only_store);
     if (arguments->topics != 0) {
         plan_print(&plan);
     }
@@ -184,6 +186,8 @@ static bool parse_switch(const char *word, struct arguments *arguments) {
         arguments->topics |= TOPICS_ALL & ~TOPIC_DATAGRAMS;
     } else if (strcmp(word, "--datagrams") == 0) {
         arguments->topics = TOPICS_ALL;
+    } else if (strcmp(word, "--store") == 0) {
+        arguments->only_store = true;
     } else if (strcmp(word, "--quiet") == 0) {
         arguments->is_quiet = true;
     } else if (strcmp(word, "--twice") == 0) {

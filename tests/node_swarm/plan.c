@@ -7,11 +7,11 @@
 #include "faults.h"
 #include "trace.h"
 
-#define DRAW_ONE_OF(draw, ...)                                                                                         \
-    ((const uint32_t[]){__VA_ARGS__})[draw_below(draw, COUNT_OF(((const uint32_t[]){__VA_ARGS__})))]
-
 static void draw_machines(struct plan *plan, struct draw *draw) {
-    plan->machine_count = DRAW_ONE_OF(draw, 2, 3, 3, 3, 3, 4, 4, 5, 5, MACHINES_MAX);
+    plan->machine_count = DRAW_ONE_OF(draw, 2, 3, 3, 3, 3, 4, 4, 5, 5, 7);
+    if (plan->focus == FOCUS_STORE && draw_chance(draw, 10)) { /* from the tenth on, the root is not the parent */
+        plan->machine_count = (unsigned)draw_between(draw, 10, MACHINES_MAX);
+    }
     plan->candidate_count = draw_chance(draw, 60) ? plan->machine_count : 1 + draw_below(draw, plan->machine_count);
     unsigned receiver_percent = DRAW_ONE_OF(draw, 40, 80, 100, 100);
     unsigned first_candidate = draw_below(draw, plan->machine_count);
@@ -89,16 +89,35 @@ static void stress_elections(struct plan *plan, struct draw *draw) {
     plan->faults_until_us = plan->faults_from_us + SELKIE_S(90);
 }
 
-void plan_draw(struct plan *plan, uint64_t seed) {
+/* These runs have no elections and no other workload, which makes them cheap and allows VM snapshots. Some last longer
+ * than tombstones do. */
+static void stress_store(struct plan *plan, struct draw *draw) {
+    plan->candidate_count = plan->quorum = 0;
+    for (unsigned i = 0; i < plan->machine_count; i++) {
+        plan->machines[i].is_candidate = false;
+    }
+    plan->faults_until_us = plan->faults_from_us + SELKIE_S(DRAW_ONE_OF(draw, 15, 30, 30, 45, 100, 130));
+}
+
+static enum focus draw_focus(struct draw *draw) {
+    uint32_t percentile = draw_below(draw, 100);
+    return percentile < 25 ? FOCUS_ELECTIONS : percentile < 50 ? FOCUS_STORE : FOCUS_MESSAGES;
+}
+
+void plan_draw(struct plan *plan, uint64_t seed, bool only_store) {
     struct draw draw = draw_stream(seed, STREAM_PLAN);
     *plan = (struct plan){.seed = seed};
-    plan->stresses_elections = draw_chance(&draw, 30);
+    enum focus focus = draw_focus(&draw);
+    plan->focus = only_store ? FOCUS_STORE : focus;
     draw_machines(plan, &draw);
+    kv_workload_draw(plan);
     draw_options(plan, &draw);
     draw_workload(plan, &draw);
     draw_faults(plan, &draw);
-    if (plan->stresses_elections) {
+    if (plan->focus == FOCUS_ELECTIONS) {
         stress_elections(plan, &draw);
+    } else if (plan->focus == FOCUS_STORE) {
+        stress_store(plan, &draw);
     }
     elections_draw(plan);
     serving_draw(plan);
@@ -114,6 +133,9 @@ static void print_machine(const struct machine_plan *machine, unsigned index) {
     if (machine->confirm_within_us != 0) {
         printf(", confirms within %.3f s", seconds(machine->confirm_within_us));
     }
+    if (machine->has_store) {
+        printf(", has a store%s", machine->has_store_file ? " with a file" : "");
+    }
     putchar('\n');
 }
 
@@ -126,6 +148,7 @@ void plan_print(const struct plan *plan) {
     }
     elections_print(plan);
     serving_print(plan);
+    kv_workload_print(plan);
     printf("  options: max_datagram_size %" PRIu32 ", max_outgoing_bytes %" PRIu64 ", max_incoming_bytes %" PRIu64
            ", failed_after %.0f s\n",
            plan->max_datagram_size, plan->max_outgoing_bytes, plan->max_incoming_bytes, seconds(plan->failed_after_us));

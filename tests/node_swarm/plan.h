@@ -5,6 +5,7 @@
 #define NODE_SWARM_PLAN_H
 
 #include "elections.h"
+#include "kv/workload.h"
 #include "serving.h"
 
 /* The independent streams of random numbers of a seed. */
@@ -17,8 +18,13 @@ enum stream {
     STREAM_ELECTIONS,
     STREAM_OPERATORS,
     STREAM_SERVING_PLAN,
-    STREAM_SERVING
+    STREAM_SERVING,
+    STREAM_KV_PLAN,
+    STREAM_KV
 };
+
+/* What a run stresses. The store also takes part in some of the runs that stress messages. */
+enum focus { FOCUS_MESSAGES, FOCUS_ELECTIONS, FOCUS_STORE, FOCUS_COUNT };
 
 enum role {
     ROLE_RECEIVER, /* a program that takes messages */
@@ -32,17 +38,20 @@ struct machine_plan {
     bool wants_moves;
     uint64_t store_within_us;   /* 0: a snapshot is on disk when host.store returns */
     uint64_t confirm_within_us; /* 0: a message is handled when host.message returns */
+    bool has_store, has_store_file;
+    uint64_t write_within_us; /* 0: the store's file is written when host.kv_write returns */
 };
 
 struct plan {
     uint64_t seed;
-    bool stresses_elections;
+    enum focus focus;
 
     unsigned machine_count, candidate_count;
     struct machine_plan machines[MACHINES_MAX];
     uint32_t quorum;
     struct elections_plan elections;
     struct serving_plan serving;
+    struct kv_plan kv;
     bool is_encrypted, is_ipv6;
     uint32_t max_datagram_size;
     uint64_t max_outgoing_bytes, max_incoming_bytes;
@@ -61,7 +70,8 @@ struct plan {
     uint64_t fault_every_us, faults_from_us, faults_until_us;
 };
 
-void plan_draw(struct plan *plan, uint64_t seed);
+/* With `only_store`, the focus is on the store whatever the seed. */
+void plan_draw(struct plan *plan, uint64_t seed, bool only_store);
 void plan_print(const struct plan *plan);
 
 #endif

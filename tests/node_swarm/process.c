@@ -90,6 +90,10 @@ static void store_snapshot(void *ctx, const void *bytes, size_t size) {
     }
 }
 
+static void write_store_file(void *ctx, const struct selkie_kv_write *write) {
+    kv_file_write(ctx, write);
+}
+
 static void write_log(void *ctx, enum selkie_log_level level, const char *line) {
     const struct process *process = ctx;
     (void)level;
@@ -103,6 +107,7 @@ static void on_changed(void *ctx, enum selkie_node_change change, const struct s
     process->notifications++;
     members_on_change(process, change, member);
     events_on_change(process, change, member);
+    kv_ephemeral_on_member_change(process, change, member);
 }
 
 static void on_leader(void *ctx, const struct selkie_node_leader *leader) {
@@ -161,6 +166,25 @@ static void on_state_changed(void *ctx, enum selkie_node_state state) {
     messages_on_state(ctx, state);
 }
 
+static void on_kv_changed(void *ctx, const struct selkie_kv_entry *entry) {
+    struct process *process = ctx;
+    process->notifications++;
+    kv_on_change(process, entry);
+    kv_workload_call_from_callback(process);
+}
+
+static void on_kv_synced(void *ctx) {
+    struct process *process = ctx;
+    process->notifications++;
+    kv_on_synced(process);
+}
+
+static void on_kv_waited(void *ctx, const struct selkie_kv_wait_result *result) {
+    struct process *process = ctx;
+    process->notifications++;
+    kv_on_waited(process, result);
+}
+
 static void on_left(void *ctx, bool heard) {
     struct process *process = ctx;
     trace(process->world, TOPIC_FAULTS, process, "has left%s", heard ? "" : ", but nobody confirmed it");
@@ -193,7 +217,11 @@ static struct selkie_host host_of(struct process *process) {
                                 .response = on_response,
                                 .cancelled = on_cancelled,
                                 .state_changed = on_state_changed,
-                                .left = on_left};
+                                .left = on_left,
+                                .kv_changed = on_kv_changed,
+                                .kv_synced = on_kv_synced,
+                                .kv_write = plan->has_store_file ? write_store_file : NULL,
+                                .kv_waited = on_kv_waited};
 }
 
 /* ---- Starting ---- */
@@ -237,8 +265,17 @@ static int create_node(struct process *process) {
                                                 .max_incoming_bytes = plan->max_incoming_bytes,
                                                 .message_timeout_us = plan->message_timeout_us,
                                                 .max_deliveries = plan->max_deliveries,
-                                                .runs_jobs = machine->plan->role == ROLE_AGENT};
-    return selkie_node_new(&process->node, &options);
+                                                .runs_jobs = machine->plan->role == ROLE_AGENT,
+                                                .kv_size = machine->plan->has_store ? plan->kv.size : 0};
+    kv_before_start(process);
+    int error = selkie_node_new(&process->node, &options);
+    if (error == 0 && (error = kv_after_start(process)) != 0) {
+        selkie_node_free(process->node);
+    }
+    if (error != 0) {
+        kv_on_failed_start(process);
+    }
+    return error;
 }
 
 /* Repeats a call until the node has memory for it. */
@@ -308,6 +345,10 @@ bool process_is_responsive(const struct process *process) {
     return process != NULL && process->node != NULL && process->world->now_us >= process->paused_until_us;
 }
 
+bool process_can_call(const struct process *process) {
+    return process_is_responsive(process) && !process->is_leaving;
+}
+
 uint64_t process_wake_time(const struct process *process) {
     uint64_t due_us = clock_real_time(&process->machine->clock, process->wake_at_local_us);
     uint64_t earliest_us = process_is_responsive(process) ? process->world->now_us : process->paused_until_us;
@@ -321,7 +362,7 @@ void process_wake(struct process *process) {
 }
 
 void process_after_call(struct process *process) {
-    if (process->node != NULL) {
+    if (process->node != NULL && process->world->plan->focus != FOCUS_STORE) {
         leader_check_process(process);
     }
 }
@@ -349,6 +390,8 @@ void process_leave(struct process *process, uint64_t timeout_us) {
 void process_end(struct process *process) {
     selkie_node *node = process->node;
     events_on_end(process);
+    kv_on_end(process);
+    vm_drop_snapshot(process);
     process->node = NULL;
     process->machine->process = NULL;
     selkie_node_free(node);

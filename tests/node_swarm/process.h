@@ -8,6 +8,8 @@
 #include "check_memory.h"
 #include "check_messages.h"
 #include "check_replay.h"
+#include "kv/check_store.h"
+#include "vm.h"
 
 struct process {
     struct world *world;
@@ -30,7 +32,9 @@ struct process {
     struct leader_view leader;
     struct member_view members;
     struct message_view messages;
+    struct kv_view kv;
     struct memory_use memory;
+    struct vm vm;
 };
 
 /* Starts a process on a machine at this time. If the node has no memory to start, it is tried again. */
@@ -47,6 +51,9 @@ void process_move(struct process *process);
 
 /* Returns true if the process runs and is not paused. `process` may be NULL. */
 bool process_is_responsive(const struct process *process);
+
+/* Returns true if its program can make calls: it is responsive, and is not leaving. */
+bool process_can_call(const struct process *process);
 
 uint64_t process_wake_time(const struct process *process);
 void process_wake(struct process *process);

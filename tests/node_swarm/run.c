@@ -34,12 +34,20 @@ void selkie_panic(const char *what) {
 /* Checks what would be too expensive after every call. */
 static void sample_nodes(struct world *world, const struct action *action) {
     FOR_EACH_PROCESS(world, process) {
-        leader_check_idle_process(process);
         members_check_process(process);
+        kv_check_process(process);
     }
-    owners_check(world);
-    requests_check_deadlines(world);
-    events_sample_isolation(world, SAMPLE_EVERY_US);
+    if (world->plan->focus != FOCUS_STORE) {
+        FOR_EACH_PROCESS(world, process) {
+            leader_check_idle_process(process);
+        }
+        owners_check(world);
+        requests_check_deadlines(world);
+        events_sample_isolation(world, SAMPLE_EVERY_US);
+    }
+    if (world->phase != PHASE_FAULTS) {
+        kv_workload_make_room(world);
+    }
     world_schedule(world, world->now_us + SAMPLE_EVERY_US, *action);
 }
 
@@ -54,6 +62,7 @@ static bool has_settled(struct world *world) {
     messages_check_settled(world);
     requests_check_settled(world);
     events_check_settled(world);
+    kv_check_settled(world);
     return world->is_settled;
 }
 
@@ -81,7 +90,10 @@ static void run_phases(struct world *world) {
         process_start_at(world, &world->machines[i], draw_between(&world->fault_draw, 0, SELKIE_S(2)));
     }
     world_schedule(world, SAMPLE_EVERY_US, (struct action){.run = sample_nodes});
-    workload_start(world, plan->faults_until_us);
+    if (plan->focus != FOCUS_STORE) {
+        workload_start(world, plan->faults_until_us);
+    }
+    kv_workload_start(world);
     faults_start(world);
     elections_start(world);
     serving_start(world);
@@ -95,10 +107,13 @@ static void run_phases(struct world *world) {
 
     world->phase = PHASE_CALM;
     trace(world, TOPIC_FAULTS, NULL, "the cluster has settled; every member sends and changes its tags");
-    count_check(world, LEADER_STABLE);
-    workload_call_everything(world);
-    elections_call_calmly(world);
-    serving_call_calmly(world);
+    if (plan->focus != FOCUS_STORE) {
+        count_check(world, LEADER_STABLE);
+        workload_call_everything(world);
+        elections_call_calmly(world);
+        serving_call_calmly(world);
+    }
+    kv_workload_call_calmly(world);
     (void)settle(world, CALM_HOLD_US, CALM_LIMIT_US);
 }
 

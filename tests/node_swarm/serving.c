@@ -17,7 +17,7 @@ static uint32_t draw_of_four(struct draw *draw, uint32_t a, uint32_t b, uint32_t
 void serving_draw(struct plan *plan) {
     struct draw draw = draw_stream(plan->seed, STREAM_SERVING_PLAN);
     struct serving_plan *serving = &plan->serving;
-    serving->request_every_us = plan->stresses_elections ? 0 : SELKIE_MS(draw_of_four(&draw, 0, 80, 200, 600));
+    serving->request_every_us = plan->focus != FOCUS_MESSAGES ? 0 : SELKIE_MS(draw_of_four(&draw, 0, 80, 200, 600));
     serving->respond_within_us = SELKIE_MS(draw_of_four(&draw, 0, 20, 1000, 5000));
     serving->reject_percent = draw_of_four(&draw, 0, 0, 10, 70);
     serving->stall_percent = draw_of_four(&draw, 0, 0, 2, 6);
@@ -120,14 +120,10 @@ static void cancel(struct world *world, const struct action *action) {
     }
 }
 
-static bool can_ask(const struct process *process) {
-    return process_is_responsive(process) && !process->is_leaving;
-}
-
 static void ask_at_random(struct world *world, struct process *process) {
     struct draw *draw = &world->serving_draw;
     for (unsigned left = draw_chance(draw, 1) ? BURST : 1;
-         left > 0 && can_ask(process) && world->requests.count < REQUESTS_MAX; left--) {
+         left > 0 && process_can_call(process) && world->requests.count < REQUESTS_MAX; left--) {
         uint32_t number = ask(process, draw_request(world, world->plan->max_message_size));
         if (draw_chance(draw, 10)) {
             world_schedule(world, world->now_us + draw_between(draw, 0, SELKIE_MS(500)),
@@ -167,7 +163,7 @@ static void continue_serving(struct world *world, const struct action *action) {
     const struct plan *plan = world->plan;
     struct draw *draw = &world->serving_draw;
     struct process *process = world->machines[draw_below(draw, plan->machine_count)].process;
-    if (can_ask(process) && draw_chance(draw, plan->serving.stall_percent)) {
+    if (process_can_call(process) && draw_chance(draw, plan->serving.stall_percent)) {
         stall(world, process);
     } else {
         ask_at_random(world, process);

@@ -18,10 +18,12 @@ enum topic {
     TOPIC_LOG = 1 << 7,
     TOPIC_DATAGRAMS = 1 << 8,
     TOPIC_REQUESTS = 1 << 9,
-    TOPICS_ALL = (1 << 10) - 1
+    TOPIC_KV = 1 << 10,
+    TOPIC_EPHEMERAL = 1 << 11,
+    TOPICS_ALL = (1 << 12) - 1
 };
 
-/* The numbers of the messages or events that a violation is about. They count from 1; 0 stands for none. */
+/* The numbers of the messages, events or keys that a violation is about. They count from 1; 0 stands for none. */
 struct subjects {
     uint32_t first, second;
 };

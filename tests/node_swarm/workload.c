@@ -14,10 +14,6 @@ const char *workload_among(uint32_t key) {
     return among[key % COUNT_OF(among)];
 }
 
-static bool can_call(const struct process *process) {
-    return process_is_responsive(process) && !process->is_leaving;
-}
-
 /* Most sizes are far below the maximum. */
 static uint32_t draw_size(struct draw *draw, uint32_t most) {
     uint32_t limit = draw_chance(draw, 10) ? most : most / 16;
@@ -68,7 +64,7 @@ bool workload_flood_messages(struct process *sender, unsigned address) {
     bool is_mixed = draw_chance(draw, 60);
     trace(world, TOPIC_FAULTS, sender, "floods %s with messages of %" PRIu32 " bytes",
           is_mixed ? "the cluster" : network_name(world, address), size);
-    for (unsigned errors = 0; errors < 3 && has_flood_budget(world) && can_call(sender);) {
+    for (unsigned errors = 0; errors < 3 && has_flood_budget(world) && process_can_call(sender);) {
         struct message message = draw_message(world, is_mixed ? draw_below(draw, MESSAGE_KIND_COUNT) : MESSAGE_DIRECT);
         message.size = size;
         message.address = address;
@@ -151,7 +147,7 @@ static void send_event(struct process *sender, uint32_t size) {
 
 /* action.number events remain. They follow each other at the documented rate of 200 a second. */
 static void continue_event_flood(struct world *world, const struct action *action) {
-    if (action->number == 0 || world->phase != PHASE_FAULTS || !can_call(action->process)) {
+    if (action->number == 0 || world->phase != PHASE_FAULTS || !process_can_call(action->process)) {
         return;
     }
     struct action next = *action;
@@ -245,7 +241,7 @@ static void make_random_call(struct process *process) {
 
 void workload_call_from_callback(struct process *process) {
     struct world *world = process->world;
-    if (world->plan->sends_from_callbacks && world->phase == PHASE_FAULTS && can_call(process) &&
+    if (world->plan->sends_from_callbacks && world->phase == PHASE_FAULTS && process_can_call(process) &&
         has_flood_budget(world) && draw_chance(&world->workload_draw, 10)) {
         make_random_call(process);
     }
@@ -255,7 +251,7 @@ void workload_call_from_callback(struct process *process) {
 static void continue_workload(struct world *world, const struct action *action) {
     struct draw *draw = &world->workload_draw;
     struct process *process = world->machines[draw_below(draw, world->plan->machine_count)].process;
-    if (can_call(process)) {
+    if (process_can_call(process)) {
         make_random_call(process);
         process_after_call(process);
     }

@@ -125,7 +125,11 @@ struct world *world_new(const struct plan *plan, const struct trace_filter *filt
         machine->clock.rate = CLOCK_RATE_EXACT;
         machine->key_count = plan->is_encrypted ? 1 : 0;
         network_assign_address(world, machine);
+        if (machine->plan->has_store) {
+            kv_file_init(world, &machine->kv_file);
+        }
     }
+    kv_history_init(world);
     return world;
 }
 
@@ -137,7 +141,9 @@ void world_free(struct world *world) {
         free(world->machines[i].snapshot.bytes);
         free(world->machines[i].backup.bytes);
         free(world->machines[i].unwritten.bytes);
+        kv_file_free(&world->machines[i].kv_file);
     }
+    kv_history_free(world);
     free(world->actions);
     free(world->messages.items);
     free(world->requests.items);

@@ -7,6 +7,7 @@
 
 #include "check_owners.h"
 #include "check_requests.h"
+#include "kv/file.h"
 #include "network.h"
 #include "plan.h"
 #include "process.h"
@@ -44,6 +45,7 @@ struct machine {
     struct snapshot unwritten;        /* the latest one that host.store got */
     uint32_t keys[2];                 /* the numbers of its keys; the first one encrypts */
     unsigned key_count;
+    struct kv_file kv_file;
 
     uint64_t slow_until_us, slow_pace_us; /* until then, it confirms only one message in this time */
     uint64_t next_confirmation_us;
@@ -97,6 +99,7 @@ struct world {
     struct request_history requests;
     struct owner_history owners;
     struct event_history events;
+    struct kv_history kv;
     struct recordings recordings;
 };
 
