@@ -19,6 +19,7 @@ enum { SIGNAL_COUNT = 3, LEAVE_REQUESTS_MAX = 64 };
 
 struct reachability;
 struct registry;
+struct job_runs;
 struct reachability_matrix;
 struct query_request;
 struct survey;
@@ -46,6 +47,7 @@ struct agent {
     struct dns *dns;                          /* NULL: off */
     struct seed_search *searches;             /* the programs that list hosts to join */
     struct registry *registry;                /* NULL: not used yet */
+    struct job_runs *job_runs;                /* NULL: not used yet */
     struct watchdog *watchdog;                /* NULL: systemd does not watch the agent */
     uv_signal_t signals[SIGNAL_COUNT];
     bool is_leaving;

@@ -4,6 +4,7 @@
 #include "agent/base/watchdog.h"
 #include "agent/dns/dns.h"
 #include "agent/events/notify.h"
+#include "agent/jobs/runs.h"
 #include "agent/join/seed_search.h"
 #include "agent/kv/feed.h"
 #include "agent/kv/waits.h"
@@ -76,6 +77,7 @@ static void on_kv_synced(void *ctx) {
 
 static void on_kv_waited(void *ctx, const struct selkie_kv_wait_result *result) {
     kv_waits_notify_confirmed(agent_of(ctx), result);
+    job_runs_waited(agent_of(ctx), result);
 }
 
 static void on_state_changed(void *ctx, enum selkie_node_state state) {
@@ -96,6 +98,7 @@ static void on_left(void *ctx, bool heard) {
     seed_search_stop(agent);
     accusers_clear(&agent->accused);
     registry_stop(agent);
+    job_runs_stop(agent);
     serve_stop(agent);
     watchdog_stop(agent->watchdog);
     for (size_t i = 0; i < SIGNAL_COUNT; i++) {

@@ -154,6 +154,14 @@ BODIES = {
         *("", "{}", '{"enabled": true}', '{"enabled": true, "reason": "a"}', '{"enabled": false}'),
         *('{"enabled": true, "reason": %s}' % reason for reason in ("1", '"\\n"', '"%s"' % ("x" * 101))),
     ),
+    "jobs/announce": ("{}", '{"name": "a", "interval_s": -1}', '{"name": "a"}', '{"name": "a", "interval_s": 60}'),
+    "jobs/start": (
+        '{"name": "a", "id": "x"}',
+        *('{"name": "a", "id": "%016x", "no_overlap": %s}' % run for run in ((1, "false"), (1, "true"), (2, "true"))),
+        '{"name": "b", "id": "%016x", "resumed": true}' % 3,
+    ),
+    "jobs/finish": tuple('{"name": "a", "id": "%016x", "signal": %d}' % (run, run) for run in (0, 9, 9, 999)),
+    "jobs/forget": ("{}", '{"name": "a"}'),
     "tags": ("", '{"a": "\\n"}'),
 }
 
@@ -195,7 +203,13 @@ def requests() -> Seeds:
     for name, texts in BODIES.items():
         for first in range(0, len(texts), 8):
             parts = (request("PATCH" if name == "tags" else "POST", name, text) for text in texts[first : first + 8])
-            yield f"{name}-bodies-{first // 8}", b"---\n".join(parts)
+            yield f"{name.replace('/', '-')}-bodies-{first // 8}", b"---\n".join(parts)
+    for number, run in enumerate(('"state": "running", "address": "10.0.0.1:7946"', '"state": "lost"', '"state": 1')):
+        value = '{"id": "%016x", %s}' % (1, run)
+        entries = [{"key": "selkie/jobs/af63dc4c8601ec8c/last", "value": value}]  # of the job "a"
+        stored = request("POST", "kv/import", json.dumps({"entries": entries}))
+        listed = (request("POST", "jobs/announce", '{"name": "a"}'), request("GET", "jobs"), request("GET", "metrics"))
+        yield f"stored-job-{number}", b"---\n".join((stored, *listed))
     yield "filters", request("PATCH", "tags", '{"role": "web", "service": "web", "port": "80"}') + b"".join(
         b"---\n" + request("GET", path)
         for path in (

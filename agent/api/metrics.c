@@ -1,5 +1,6 @@
 /* Routes for Prometheus and load balancers: metrics, and the health of the agent. */
 #include "agent/api/election_metrics.h"
+#include "agent/api/jobs_metrics.h"
 #include "agent/api/requests.h"
 #include "agent/dns/dns.h"
 #include "agent/events/describe.h"
@@ -163,6 +164,7 @@ static void print_all(FILE *out, const struct agent *agent) {
     print_services(out, node);
     print_leader(out, agent);
     election_metrics_print(out, agent);
+    jobs_metrics_print(out, agent);
     print_agent(out, agent);
 }
 

@@ -15,15 +15,19 @@ enum { LINE_SIZE = 1000 };
 const char *const log_level_names[] = {"error", "warning", "info", NULL};
 const char *const log_format_names[] = {"text", "json", NULL};
 
+const char *log_time_at(char text[LOG_TIME_SIZE], uint64_t unix_ms) {
+    struct tm parts;
+    time_t seconds = (time_t)(unix_ms / 1000);
+    size_t length = strftime(text, LOG_TIME_SIZE, "%Y-%m-%dT%H:%M:%S", gmtime_r(&seconds, &parts));
+    snprintf(text + length, LOG_TIME_SIZE - length, ".%03dZ", (int)(unix_ms % 1000));
+    return text;
+}
+
 const char *log_time_ago(char text[LOG_TIME_SIZE], uint64_t ago_us) {
     struct timespec now;
-    struct tm parts;
     clock_gettime(CLOCK_REALTIME, &now);
-    int64_t ms = (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000 - (int64_t)(ago_us / 1000);
-    time_t seconds = (time_t)(ms / 1000);
-    size_t length = strftime(text, LOG_TIME_SIZE, "%Y-%m-%dT%H:%M:%S", gmtime_r(&seconds, &parts));
-    snprintf(text + length, LOG_TIME_SIZE - length, ".%03dZ", (int)(ms % 1000));
-    return text;
+    uint64_t now_ms = (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000, ago_ms = ago_us / 1000;
+    return log_time_at(text, now_ms > ago_ms ? now_ms - ago_ms : 0);
 }
 
 const char *log_time(char text[LOG_TIME_SIZE]) {

@@ -34,6 +34,7 @@ enum { LOG_TIME_SIZE = 40 };
 /* The current time: "2026-01-31T12:00:00.123Z". */
 const char *log_time(char text[LOG_TIME_SIZE]);
 const char *log_time_ago(char text[LOG_TIME_SIZE], uint64_t ago_us);
+const char *log_time_at(char text[LOG_TIME_SIZE], uint64_t unix_ms);
 
 /* Sets a function that is called for each line, including the lines below the log level. */
 typedef void log_listener(void *context, enum selkie_log_level level, const char *time, const char *message);

@@ -32,11 +32,11 @@ const char *member_rtt(const json_t *member, char text[HUMAN_TEXT_SIZE]) {
     return json_is_number(rtt) ? human_duration(text, json_number_value(rtt) * 1e6) : "-";
 }
 
-const char *member_since(const json_t *member, char text[SINCE_TEXT_SIZE]) {
+const char *time_since(const char *time_text, char text[SINCE_TEXT_SIZE]) {
     struct tm utc = {.tm_isdst = 0}, local;
     char duration[HUMAN_TEXT_SIZE];
-    if (sscanf(member_text(member, "since"), "%d-%d-%dT%d:%d:%d", &utc.tm_year, &utc.tm_mon, &utc.tm_mday, &utc.tm_hour,
-               &utc.tm_min, &utc.tm_sec) != 6) {
+    if (sscanf(time_text, "%d-%d-%dT%d:%d:%d", &utc.tm_year, &utc.tm_mon, &utc.tm_mday, &utc.tm_hour, &utc.tm_min,
+               &utc.tm_sec) != 6) {
         return "-";
     }
     utc.tm_year -= 1900;
@@ -47,4 +47,8 @@ const char *member_since(const json_t *member, char text[SINCE_TEXT_SIZE]) {
         strftime(text, SINCE_TEXT_SIZE, seconds < 86400 ? "%H:%M:%S" : "%Y-%m-%d %H:%M", localtime_r(&then, &local));
     snprintf(text + length, SINCE_TEXT_SIZE - length, ", %s", human_duration(duration, seconds * 1e6));
     return text;
+}
+
+const char *member_since(const json_t *member, char text[SINCE_TEXT_SIZE]) {
+    return time_since(member_text(member, "since"), text);
 }

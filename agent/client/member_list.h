@@ -21,4 +21,7 @@ const char *member_rtt(const json_t *member, char text[HUMAN_TEXT_SIZE]);
 enum { SINCE_TEXT_SIZE = 80 };
 const char *member_since(const json_t *member, char text[SINCE_TEXT_SIZE]);
 
+/* The same for any time of the API. */
+const char *time_since(const char *time_text, char text[SINCE_TEXT_SIZE]);
+
 #endif

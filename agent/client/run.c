@@ -1,33 +1,30 @@
 /* `selkie run`: with --one, a job in the crontab of all machines runs on one of them. supervisor.h describes --leader. */
+#include "agent/client/job_run.h"
 #include "agent/client/member_list.h"
 #include "agent/client/owner_request.h"
 #include "agent/client/supervisor.h"
 #include "agent/commands.h"
-#include "cli/memory.h"
+#include "selkie/selkie.h"
 
-#include <errno.h>
 #include <inttypes.h>
-#include <signal.h>
 #include <stdlib.h>
-#include <string.h>
 #include <time.h>
-#include <unistd.h>
 
 enum { POLL_NS = 50000000 };
-enum { JOB_SIZE = 1024, QUORUM_MAX = 16384, EXIT_CANNOT_RUN = 126, EXIT_NO_PROGRAM = 127 /* as in shells */ };
+enum { ELECTION_SIZE = 1024, QUORUM_MAX = 16384 };
 
 struct run_options {
     struct client_options common;
     struct owner_request request;
-    char job[JOB_SIZE];
-    char election[JOB_SIZE];
+    struct job_options job;
+    char election[ELECTION_SIZE];
     uint64_t quorum; /* 0: not given */
     bool verbose;
 };
 
 static const struct setting run_settings[] = {
     {"one", "JOB", "the name of the job; different jobs are spread across the machines",
-     SETTING_FIELD(struct run_options, job, SETTING_TEXT, 0, 0)},
+     SETTING_FIELD(struct run_options, job.name, SETTING_TEXT, 0, 0)},
     {"leader", "ELECTION", "instead of a job: keep the command running while this member leads the election",
      SETTING_FIELD(struct run_options, election, SETTING_TEXT, 0, 0)},
     {"service", "NAME", "only on machines where this service is passing and not draining",
@@ -36,6 +33,10 @@ static const struct setting run_settings[] = {
      SETTING_FIELD(struct run_options, request.tag, SETTING_TEXT, 0, 0)},
     {"quorum", "N", "only while at least N eligible machines are alive, including this one (1)",
      SETTING_FIELD(struct run_options, quorum, SETTING_COUNT, 1, QUORUM_MAX)},
+    {"no-overlap", NULL, "do not start while an earlier run of the job is still going on, on any machine",
+     SETTING_FIELD(struct run_options, job.no_overlap, SETTING_SWITCH, 0, 1)},
+    {"expect-every", "TIME", "the longest time between two scheduled runs, for the alert for missed runs",
+     SETTING_FIELD(struct run_options, job.interval_us, SETTING_DURATION, SELKIE_S(1), DURATION_MAX_US)},
     {"verbose", NULL, "if the job runs on another machine, print which one",
      SETTING_FIELD(struct run_options, verbose, SETTING_SWITCH, 0, 1)},
     SETTING_END};
@@ -45,7 +46,7 @@ static const struct setting run_settings[] = {
 static bool check_quorum(const struct run_options *options, const json_t *answer, struct error *error) {
     uint64_t alive = (uint64_t)json_integer_value(json_object_get(answer, "alive"));
     return alive >= options->quorum ||
-           error_set(error, "%s does not run: --quorum is %" PRIu64 ", and %" PRIu64 " %s", options->job,
+           error_set(error, "%s does not run: --quorum is %" PRIu64 ", and %" PRIu64 " %s", options->job.name,
                      options->quorum, alive, alive == 1 ? "eligible machine is alive" : "eligible machines are alive");
 }
 
@@ -53,7 +54,7 @@ static bool check_quorum(const struct run_options *options, const json_t *answer
 static json_t *find_owner(const struct run_options *options, int *code, struct error *error) {
     static const struct timespec pause = {.tv_nsec = POLL_NS};
     for (;;) {
-        json_t *answer = owner_request_send(&options->request, options->job, &options->common, code, error);
+        json_t *answer = owner_request_send(&options->request, options->job.name, &options->common, code, error);
         if (!json_is_true(json_object_get(answer, "joining"))) {
             return answer;
         }
@@ -68,55 +69,51 @@ static void warn_if_isolated(const struct run_options *options, const json_t *an
             stderr,
             "selkie run: warning: no seed answers this agent, so it runs %s although another machine may run it too: "
             "--quorum 2 would prevent that\n",
-            options->job);
+            options->job.name);
     }
 }
 
 /* Returns true if the job runs here. Otherwise *code becomes the exit code. */
-static bool runs_here(const struct run_options *options, int *code, struct error *error) {
-    json_t *answer = find_owner(options, code, error);
-    if (answer == NULL) {
-        return false;
-    }
+static bool runs_here(const struct run_options *options, const json_t *answer, int *code, struct error *error) {
     const json_t *owner = json_array_get(json_object_get(answer, "owners"), 0);
     bool is_self = json_is_true(json_object_get(owner, "self"));
-    bool is_possible =
-        owner != NULL || error_set(error, "no machine can run %s: `selkie members` lists their tags", options->job);
+    bool is_possible = owner != NULL ||
+                       error_set(error, "no machine can run %s: `selkie members` lists their tags", options->job.name);
     if (is_possible && is_self) {
         is_possible = check_quorum(options, answer, error);
         warn_if_isolated(options, answer);
     } else if (is_possible && options->verbose) {
-        error_set(error, "%s runs on %s %s", options->job, member_text(owner, "name"), member_text(owner, "address"));
+        error_set(error, "%s runs on %s %s", options->job.name, member_text(owner, "name"),
+                  member_text(owner, "address"));
     }
     *code = is_possible ? EXIT_SUCCESS : EXIT_FAILURE;
-    json_decref(answer);
     return is_self && is_possible;
 }
 
-/* ---- The program ---- */
+/* ---- The command ---- */
 
-/* Returns the exit code if it cannot be started. */
-static int exec_job(const struct arguments *arguments, struct error *error) {
-    char **words = memory_zeroed(arguments->word_count + 1, sizeof *words);
-    for (size_t i = 0; i < arguments->word_count; i++) {
-        words[i] = (char *)arguments->words[i].text;
+static int run_job(const struct run_options *options, const struct arguments *arguments, struct error *error) {
+    int code;
+    json_t *answer = find_owner(options, &code, error);
+    if (answer == NULL) {
+        return code;
     }
-    signal(SIGXFSZ, SIG_DFL); /* which this program ignored */
-    execvp(words[0], words);
-    bool is_missing = errno == ENOENT;
-    error_set(error, "%s: %s", words[0], strerror(errno));
-    free(words);
-    return is_missing ? EXIT_NO_PROGRAM : EXIT_CANNOT_RUN;
+    bool is_here = runs_here(options, answer, &code, error);
+    json_decref(answer);
+    if (is_here) {
+        return job_run(&options->common, &options->job, arguments, error);
+    }
+    job_announce(&options->common, &options->job);
+    return code;
 }
 
 static bool has_job_flags(const struct run_options *options) {
-    return options->job[0] != '\0' || options->request.service[0] != '\0' || options->request.tag[0] != '\0' ||
-           options->quorum != 0 || options->verbose;
+    return options->job.name[0] != '\0' || options->request.service[0] != '\0' || options->request.tag[0] != '\0' ||
+           options->quorum != 0 || options->verbose || options->job.no_overlap || options->job.interval_us != 0;
 }
 
 static int run(void *values, const struct arguments *arguments, struct error *error) {
     const struct run_options *options = values;
-    int code;
     if (options->election[0] != '\0' && has_job_flags(options)) {
         error_set(error,
                   "--leader takes none of the flags for jobs: the agent's --election has the quorum and the service");
@@ -125,24 +122,27 @@ static int run(void *values, const struct arguments *arguments, struct error *er
     if (options->election[0] != '\0') {
         return supervisor_run(&options->common, options->election, arguments, error);
     }
-    if (options->job[0] == '\0') {
+    if (options->job.name[0] == '\0') {
         error_set(error, "--one JOB is expected before the command, or --leader ELECTION");
         return EXIT_USAGE;
     }
-    return runs_here(options, &code, error) ? exec_job(arguments, error) : code;
+    return run_job(options, arguments, error);
 }
 
-/* ---- The command ---- */
+static int run_main(const struct command *command, int argc, char **argv) {
+    ((struct run_options *)command->options)->job.command_line = argv;
+    return client_main(command, argc, argv);
+}
 
 const struct command run_command = {
     .name = "run",
     .summary = "run a command on one machine of the cluster",
-    .main = client_main,
+    .main = run_main,
     .words = "COMMAND...",
     .description =
         "Runs a job on only one machine, even though it is in the crontab of every machine. The same machine runs\n"
         "it each time, until that machine leaves or fails. On the other machines, this command prints nothing and\n"
-        "exits with status 0.\n\n"
+        "exits with status 0. `selkie jobs` shows when and where each job last ran.\n\n"
         "With --leader, it supervises a long-running command, which runs only while this member leads the election.\n"
         "The command gets its term in SELKIE_LEADER_TERM. When the term ends, it gets SIGTERM, and SIGKILL before the\n"
         "lease expires. If it exits by itself, the member steps down and `selkie run` exits with the same status.\n",

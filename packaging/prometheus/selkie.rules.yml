@@ -137,6 +137,32 @@ groups:
           summary: '{{ $labels.instance }} stepped down as the leader of {{ $labels.election }} after a failure'
           description: Its service, its start handler or its command failed. The agent's log says which.
 
+      # Every agent reports all jobs of `selkie run`. Their label is `name`, because `job` belongs to Prometheus.
+      - alert: SelkieJobFailed
+        expr: max by (job, name) (selkie_job_failing) == 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: 'the last run of the job {{ $labels.name }} did not succeed'
+          description: Run `selkie jobs` to see its machine and exit status.
+
+      # The cases: it never ran; it has not started for its interval; it has not succeeded for two intervals.
+      - alert: SelkieJobMissed
+        expr: >-
+          (time() - min by (job, name) (selkie_job_first_seen_timestamp_seconds) > 600
+          and max by (job, name) (selkie_job_last_start_timestamp_seconds) == 0)
+          or time() - (max by (job, name) (selkie_job_last_start_timestamp_seconds) > 0)
+          > (max by (job, name) (selkie_job_interval_seconds) > 0) + 600
+          or time() - (max by (job, name) (selkie_job_last_success_timestamp_seconds) > 0
+          or min by (job, name) (selkie_job_first_seen_timestamp_seconds))
+          > 2 * (max by (job, name) (selkie_job_interval_seconds) > 0) + 600
+        labels: {severity: warning}
+        annotations:
+          summary: 'the job {{ $labels.name }} is overdue'
+          description: >-
+            Run `selkie jobs` to see its last run, and `selkie owner --job` to find the machine whose crontab must have
+            it. If the job no longer exists, run `selkie jobs forget`.
+
       - alert: SelkieMembersFlap
         expr: max by (job) (increase(selkie_members_flapped_total[1h])) > 3
         labels: {severity: warning}

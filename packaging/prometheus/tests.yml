@@ -24,6 +24,58 @@ tests:
                 The member does not respond to probes. Restart it. If its machine is gone for good, run
                 `selkie force-leave 10.0.0.5:7946`.
 
+  - name: jobs that run as expected, stop, hang, never run and fail
+    interval: 1m
+    input_series:
+      - {series: 'selkie_job_first_seen_timestamp_seconds{name="minutely", instance="a"}', values: 60x200}
+      - {series: 'selkie_job_last_start_timestamp_seconds{name="minutely", instance="a"}', values: 0+60x200}
+      - {series: 'selkie_job_last_success_timestamp_seconds{name="minutely", instance="a"}', values: 0+60x200}
+      - {series: 'selkie_job_interval_seconds{name="minutely", instance="a"}', values: 60x200}
+      # An agent that is cut off has outdated records.
+      - {series: 'selkie_job_last_start_timestamp_seconds{name="minutely", instance="b"}', values: 60x200}
+      - {series: 'selkie_job_last_success_timestamp_seconds{name="minutely", instance="b"}', values: 60x200}
+      - {series: 'selkie_job_first_seen_timestamp_seconds{name="stops", instance="a"}', values: 60x200}
+      - {series: 'selkie_job_last_start_timestamp_seconds{name="stops", instance="a"}', values: 60x200}
+      - {series: 'selkie_job_last_success_timestamp_seconds{name="stops", instance="a"}', values: 120x200}
+      - {series: 'selkie_job_interval_seconds{name="stops", instance="a"}', values: 3600x200}
+      - {series: 'selkie_job_first_seen_timestamp_seconds{name="hangs", instance="a"}', values: 60x200}
+      - {series: 'selkie_job_last_start_timestamp_seconds{name="hangs", instance="a"}', values: 0+60x200}
+      - {series: 'selkie_job_last_success_timestamp_seconds{name="hangs", instance="a"}', values: 0x200}
+      - {series: 'selkie_job_interval_seconds{name="hangs", instance="a"}', values: 3600x200}
+      - {series: 'selkie_job_first_seen_timestamp_seconds{name="nowhere", instance="a"}', values: 60x200}
+      - {series: 'selkie_job_last_start_timestamp_seconds{name="nowhere", instance="a"}', values: 0x200}
+      - {series: 'selkie_job_last_success_timestamp_seconds{name="nowhere", instance="a"}', values: 0x200}
+      - {series: 'selkie_job_interval_seconds{name="nowhere", instance="a"}', values: 0x200}
+      - {series: 'selkie_job_first_seen_timestamp_seconds{name="no-interval", instance="a"}', values: 60x200}
+      - {series: 'selkie_job_last_start_timestamp_seconds{name="no-interval", instance="a"}', values: 60x200}
+      - {series: 'selkie_job_last_success_timestamp_seconds{name="no-interval", instance="a"}', values: 60x200}
+      - {series: 'selkie_job_interval_seconds{name="no-interval", instance="a"}', values: 0x200}
+      - {series: 'selkie_job_failing{name="fails", instance="a"}', values: 0x9 1x29 0x160}
+      - {series: 'selkie_job_failing{name="fails", instance="b"}', values: 0x9 1x29 0x160}
+    promql_expr_test:
+      - expr: count by (alertname, name) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+      - expr: count by (alertname, name) (ALERTS{alertstate="firing"})
+        eval_time: 25m
+        exp_samples:
+          - {labels: '{alertname="SelkieJobMissed", name="nowhere"}', value: 1}
+          - {labels: '{alertname="SelkieJobFailed", name="fails"}', value: 1}
+      - expr: count by (alertname, name) (ALERTS{alertstate="firing"})
+        eval_time: 70m
+        exp_samples:
+          - {labels: '{alertname="SelkieJobMissed", name="nowhere"}', value: 1}
+      - expr: count by (alertname, name) (ALERTS{alertstate="firing"})
+        eval_time: 75m
+        exp_samples:
+          - {labels: '{alertname="SelkieJobMissed", name="nowhere"}', value: 1}
+          - {labels: '{alertname="SelkieJobMissed", name="stops"}', value: 1}
+      - expr: count by (alertname, name) (ALERTS{alertstate="firing"})
+        eval_time: 135m
+        exp_samples:
+          - {labels: '{alertname="SelkieJobMissed", name="nowhere"}', value: 1}
+          - {labels: '{alertname="SelkieJobMissed", name="stops"}', value: 1}
+          - {labels: '{alertname="SelkieJobMissed", name="hangs"}', value: 1}
+
   - name: a partition
     interval: 1m
     input_series:

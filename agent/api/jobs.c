@@ -1,0 +1,160 @@
+/* The routes of jobs: the list, and the reports of `selkie run`. */
+#include "agent/api/requests.h"
+#include "agent/jobs/catalog.h"
+#include "agent/jobs/runs.h"
+#include "agent/kv/waits.h"
+
+#include <string.h>
+
+/* ---- The list ---- */
+
+/* The last run can be going on without a claim, if the store is full. */
+static json_t *describe_running(const struct agent *agent, const struct job *job) {
+    json_t *list = json_array();
+    struct job_run run;
+    bool has_last = false;
+    for (struct selkie_kv_entry cursor = {0}; catalog_next_claim(agent, job->name, &cursor, &run);) {
+        if (run.state == JOB_RUNNING) {
+            json_append(list, job_run_describe(&run));
+            has_last = has_last || strcmp(run.id, job->last.id) == 0;
+        }
+    }
+    if (job->last.state == JOB_RUNNING && !has_last) {
+        json_append(list, job_run_describe(&job->last));
+    }
+    return list;
+}
+
+static json_t *describe_job(const struct agent *agent, const struct job *job) {
+    char time[LOG_TIME_SIZE];
+    json_t *object = json_object();
+    json_put(object, "name", json_text(job->name));
+    json_put(object, "state", json_text(job_state_names[job_get_state(job)]));
+    json_put(object, "failing", json_boolean(job_is_failing(job)));
+    json_put(object, "interval_s", job->interval_s != 0 ? json_count(job->interval_s) : json_null());
+    json_put(object, "first_seen", json_text(log_time_at(time, job->first_seen_ms)));
+    json_put(object, "last", job_run_describe(&job->last));
+    json_put(object, "last_success", job_run_describe(&job->success));
+    json_put(object, "running", describe_running(agent, job));
+    return object;
+}
+
+void get_jobs(struct agent *agent, struct http_request *request) {
+    struct job_list list;
+    if (!kv_require_store(agent, request)) {
+        return;
+    }
+    if (!catalog_list(agent, &list)) {
+        http_refuse(request, 503, "out of memory: try again later");
+        return;
+    }
+    json_t *object = json_object(), *jobs = json_array();
+    for (size_t i = 0; i < list.count; i++) {
+        json_append(jobs, describe_job(agent, &list.jobs[i]));
+    }
+    job_list_free(&list);
+    json_put(object, "jobs", jobs);
+    json_put(object, "synced", json_boolean(selkie_node_kv_is_synced(agent->member.node)));
+    respond(request, 200, object);
+}
+
+/* ---- Changes ---- */
+
+/* Returns the body, into which the name points, or NULL after an error response. */
+static json_t *read_job(const struct agent *agent, struct http_request *request, const char *const *fields,
+                        struct job_definition *job) {
+    struct error error;
+    if (agent->is_leaving) {
+        respond_error(request, 503, "the agent is leaving: try again when it has restarted");
+        return NULL;
+    }
+    json_t *body = read_object(request, fields);
+    if (body != NULL && !job_definition_read(job, body, &error)) {
+        respond_error(request, 400, error.text);
+        json_decref(body);
+        return NULL;
+    }
+    return body;
+}
+
+static json_t *read_report(const struct agent *agent, struct http_request *request, const char *const *fields,
+                           struct job_report *report) {
+    struct error error;
+    *report = (struct job_report){.no_overlap = false};
+    json_t *body = read_job(agent, request, fields, &report->job);
+    if (body != NULL && !job_run_read_report(&report->run, body, &error)) {
+        respond_error(request, 400, error.text);
+        json_decref(body);
+        return NULL;
+    }
+    report->no_overlap = json_is_true(json_object_get(body, "no_overlap"));
+    report->is_resumed = json_is_true(json_object_get(body, "resumed"));
+    return body;
+}
+
+/* A store that refuses a write is no fault of the request, and retrying would only hold up the job. */
+static void respond_with_warning(struct http_request *request, bool is_stored, const struct error *error) {
+    json_t *object = json_object();
+    json_put(object, "warning", is_stored ? json_null() : json_text(error->text));
+    respond(request, 200, object);
+}
+
+void post_jobs_announce(struct agent *agent, struct http_request *request) {
+    static const char *const fields[] = {"name", "interval_s", NULL};
+    struct job_definition job;
+    struct error error;
+    json_t *body = read_job(agent, request, fields, &job);
+    if (body != NULL) {
+        respond_with_warning(request, catalog_define(agent, job.name, job.interval_s, &error), &error);
+        json_decref(body);
+    }
+}
+
+void post_jobs_start(struct agent *agent, struct http_request *request) {
+    static const char *const fields[] = {"name", "interval_s", "id", "started_ms", "no_overlap", "resumed", NULL};
+    struct job_report report;
+    json_t *body = read_report(agent, request, fields, &report);
+    if (body != NULL) {
+        job_runs_start(agent, &report, request);
+        json_decref(body);
+    }
+}
+
+void post_jobs_finish(struct agent *agent, struct http_request *request) {
+    static const char *const fields[] = {"name",        "interval_s",  "id",     "started_ms",
+                                         "duration_ms", "exit_status", "signal", NULL};
+    struct job_report report;
+    struct error error;
+    json_t *body = read_report(agent, request, fields, &report);
+    if (body != NULL) {
+        respond_with_warning(request, job_runs_finish(agent, &report, &error), &error);
+        json_decref(body);
+    }
+}
+
+static void forget(struct agent *agent, struct http_request *request) {
+    static const char *const fields[] = {"name", NULL};
+    struct job_definition definition;
+    struct job job;
+    struct error error;
+    json_t *body = read_job(agent, request, fields, &definition);
+    if (body == NULL) {
+        return;
+    }
+    if (!catalog_find(agent, definition.name, &job)) {
+        error_set(&error, "there is no job %s: `selkie jobs` lists them", definition.name);
+        respond_error(request, 404, error.text);
+    } else if (job_get_state(&job) == JOB_RUNNING) {
+        error_set(&error, "%s is running: forget it when it has ended", definition.name);
+        respond_error(request, 409, error.text);
+    } else if (!catalog_forget(agent, definition.name, &error)) {
+        respond_error(request, 503, error.text);
+    } else {
+        respond(request, 200, json_object());
+    }
+    json_decref(body);
+}
+
+void post_jobs_forget(struct agent *agent, struct http_request *request) {
+    kv_when_synced(agent, request, forget);
+}

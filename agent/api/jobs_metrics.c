@@ -1,0 +1,51 @@
+#include "agent/api/jobs_metrics.h"
+
+#include "agent/jobs/catalog.h"
+#include "cli/printable.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+enum metric { FIRST_SEEN, LAST_START, LAST_SUCCESS, INTERVAL, RUNNING, FAILING, METRIC_COUNT };
+
+static const struct {
+    const char *name, *help;
+} metrics[METRIC_COUNT] = {
+    [FIRST_SEEN] = {"job_first_seen_timestamp_seconds", "when the job was first due on any machine"},
+    [LAST_START] = {"job_last_start_timestamp_seconds", "when the job's last run started; 0 if it never ran"},
+    [LAST_SUCCESS] = {"job_last_success_timestamp_seconds", "when the job's last successful run ended; 0 if none has"},
+    [INTERVAL] = {"job_interval_seconds", "the expected interval between runs of the job; 0 if it has none"},
+    [RUNNING] = {"job_running", "1 while a run of the job is going on"},
+    [FAILING] = {"job_failing", "1 if the job's last run that has ended failed or was lost"},
+};
+
+/* The label is not `job`, which Prometheus sets. */
+static void print_series(FILE *out, enum metric metric, const struct job *job) {
+    const uint64_t values[METRIC_COUNT] = {[FIRST_SEEN] = job->first_seen_ms / 1000,
+                                           [LAST_START] = job->last.started_ms / 1000,
+                                           [LAST_SUCCESS] = (job->success.started_ms + job->success.duration_ms) / 1000,
+                                           [INTERVAL] = job->interval_s,
+                                           [RUNNING] = job_get_state(job) == JOB_RUNNING,
+                                           [FAILING] = job_is_failing(job)};
+    char *shown = printable_copy(job->name);
+    fprintf(out, "selkie_%s{name=\"", metrics[metric].name);
+    for (const char *c = shown; *c != '\0'; c++) {
+        fprintf(out, "%s%c", *c == '\\' || *c == '"' ? "\\" : "", *c);
+    }
+    fprintf(out, "\"} %" PRIu64 "\n", values[metric]);
+    free(shown);
+}
+
+/* If memory is short, the other metrics matter more. */
+void jobs_metrics_print(FILE *out, const struct agent *agent) {
+    struct job_list list;
+    (void)catalog_list(agent, &list);
+    for (unsigned metric = 0; metric < METRIC_COUNT; metric++) {
+        const char *name = metrics[metric].name;
+        fprintf(out, "# HELP selkie_%s %s\n# TYPE selkie_%s gauge\n", name, metrics[metric].help, name);
+        for (size_t i = 0; i < list.count; i++) {
+            print_series(out, (enum metric)metric, &list.jobs[i]);
+        }
+    }
+    job_list_free(&list);
+}

@@ -1,0 +1,224 @@
+#include "agent/client/job_run.h"
+
+#include "agent/client/job_process.h"
+#include "agent/client/member_list.h"
+#include "agent/jobs/runs.h"
+#include "cli/memory.h"
+#include "cli/printable.h"
+#include "selkie/schedule.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+#include <uv.h>
+
+enum {
+    RESPONSE_SECONDS = 2,
+    ADMISSION_SECONDS = JOB_ADMISSION_MS / 1000 + RESPONSE_SECONDS,
+    RETRY_MS = 200,
+    FINISH_MS = 5000 /* how long a result waits for an agent that restarts */
+};
+
+struct wrapper {
+    struct client_options options;
+    const struct job_options *job;
+    char id[JOB_RUN_ID_SIZE];
+    uint64_t started_ms; /* wall-clock time */
+    uint64_t begin_us;   /* the same moment, on a clock that is never set */
+    int stream;          /* -1: not attached */
+};
+
+static void warn(const struct wrapper *wrapper, const char *what, const char *why) {
+    char *name = printable_copy(wrapper->job->name);
+    fprintf(stderr, "selkie run: warning: %s: %s: %s\n", name, what, why);
+    free(name);
+}
+
+/* ---- Requests. None of them has the command, whose words can be secrets. ---- */
+
+static json_t *describe_job(const struct job_options *job) {
+    json_t *body = json_object();
+    json_put(body, "name", json_text(job->name));
+    json_put(body, "interval_s", json_count(job->interval_us / SELKIE_S(1)));
+    return body;
+}
+
+static json_t *describe_run(const struct wrapper *wrapper) {
+    json_t *body = describe_job(wrapper->job);
+    json_put(body, "id", json_text(wrapper->id));
+    json_put(body, "started_ms", json_count(wrapper->started_ms));
+    return body;
+}
+
+void job_announce(const struct client_options *options, const struct job_options *job) {
+    struct client_options quick = *options;
+    struct error ignored;
+    int code;
+    quick.wait_s = RESPONSE_SECONDS;
+    json_decref(client_request(&quick, "POST", "/v1/jobs/announce", describe_job(job), &code, &ignored));
+}
+
+/* ---- Starting ---- */
+
+enum admission {
+    ADMITTED,
+    SKIPPED,
+    UNSUPPORTED /* by an agent of version 0.2 */
+};
+
+static void draw_id(struct wrapper *wrapper) {
+    uint64_t number = selkie_clock_us() ^ (uint64_t)getpid() << 40; /* in case there is no source of randomness */
+    (void)uv_random(NULL, NULL, &number, sizeof number, 0, NULL);
+    snprintf(wrapper->id, sizeof wrapper->id, "%016" PRIx64, number);
+}
+
+static void detach(struct wrapper *wrapper) {
+    if (wrapper->stream >= 0) {
+        close(wrapper->stream);
+        wrapper->stream = -1;
+    }
+}
+
+static void warn_of_overlap(const struct wrapper *wrapper, const char *why) {
+    if (wrapper->job->no_overlap && *why != '\0') {
+        warn(wrapper, "it may overlap with another run", why);
+    }
+}
+
+static enum admission read_admission(struct wrapper *wrapper, struct error *error) {
+    json_t *line = client_stream_read(wrapper->stream);
+    bool is_skipped = strcmp(member_text(line, "event"), "skipped") == 0;
+    if (is_skipped) {
+        const json_t *other = json_object_get(line, "other");
+        error_set(error, "%s does not run: its run of %s is still going on, on %s %s", wrapper->job->name,
+                  member_text(other, "started"), member_text(other, "member"), member_text(other, "address"));
+    } else {
+        warn_of_overlap(wrapper, line != NULL ? member_text(line, "warning") : "the agent does not respond");
+    }
+    if (is_skipped || line == NULL) {
+        detach(wrapper);
+    }
+    json_decref(line);
+    return is_skipped ? SKIPPED : ADMITTED;
+}
+
+static enum admission ask_to_start(struct wrapper *wrapper, struct error *error) {
+    struct client_options options = wrapper->options;
+    struct error problem;
+    int code;
+    json_t *body = describe_run(wrapper);
+    json_put(body, "no_overlap", json_boolean(wrapper->job->no_overlap));
+    options.wait_s = wrapper->job->no_overlap ? ADMISSION_SECONDS : RESPONSE_SECONDS;
+    wrapper->stream = client_stream_open(&options, "POST", "/v1/jobs/start", body, &code, &problem);
+    if (wrapper->stream >= 0) {
+        return read_admission(wrapper, error);
+    }
+    warn_of_overlap(wrapper, problem.text);
+    return code == EXIT_NO_AGENT ? ADMITTED : UNSUPPORTED;
+}
+
+/* ---- Staying attached ---- */
+
+/* Does not wait for the response, since signals must be forwarded meanwhile. */
+static void resume(struct wrapper *wrapper) {
+    struct error ignored;
+    int code;
+    json_t *body = describe_run(wrapper);
+    json_put(body, "resumed", json_true());
+    wrapper->stream = client_request_send(&wrapper->options, "POST", "/v1/jobs/start", body, &code, &ignored);
+}
+
+/* Only the end of the stream matters. */
+static void read_stream(struct wrapper *wrapper) {
+    char bytes[512];
+    ssize_t size = read(wrapper->stream, bytes, sizeof bytes);
+    if (size == 0 || (size < 0 && errno != EINTR)) {
+        detach(wrapper);
+    }
+}
+
+static void stay_attached(struct wrapper *wrapper, bool is_readable) {
+    if (is_readable) {
+        read_stream(wrapper);
+    } else if (wrapper->stream < 0) {
+        resume(wrapper);
+    }
+}
+
+/* The wrapper is dead and the command is not, so the guard keeps the run attached. */
+static void on_orphaned(void *context) {
+    struct wrapper *wrapper = context;
+    stay_attached(wrapper, poll(&(struct pollfd){.fd = wrapper->stream, .events = POLLIN}, 1, RETRY_MS) > 0);
+}
+
+static void supervise(struct wrapper *wrapper, struct job_process *process) {
+    enum job_process_event event;
+    while ((event = job_process_wait(process, wrapper->stream, wrapper->stream < 0 ? RETRY_MS : -1)) !=
+           JOB_PROCESS_EXITED) {
+        stay_attached(wrapper, event == JOB_PROCESS_READABLE);
+    }
+}
+
+/* ---- Finishing ---- */
+
+static void report_result(const struct wrapper *wrapper, int status) {
+    uint64_t end_us = selkie_clock_us();
+    struct error problem;
+    int code;
+    json_t *body = describe_run(wrapper), *answer;
+    json_put(body, "duration_ms", json_count((end_us - wrapper->begin_us) / 1000));
+    json_put(body, WIFEXITED(status) ? "exit_status" : "signal",
+             json_count((uint64_t)(WIFEXITED(status) ? WEXITSTATUS(status) : WTERMSIG(status))));
+    while ((answer = client_request(&wrapper->options, "POST", "/v1/jobs/finish", json_incref(body), &code,
+                                    &problem)) == NULL &&
+           selkie_clock_us() - end_us < SELKIE_MS(FINISH_MS)) {
+        (void)poll(NULL, 0, RETRY_MS);
+    }
+    const char *why = answer != NULL ? member_text(answer, "warning") : problem.text;
+    if (*why != '\0') {
+        warn(wrapper, "its result may be missing from `selkie jobs`", why);
+    }
+    json_decref(answer);
+    json_decref(body);
+}
+
+/* ---- The whole run ---- */
+
+static char **copy_words(const struct arguments *arguments) {
+    char **words = memory_zeroed(arguments->word_count + 1, sizeof *words);
+    for (size_t i = 0; i < arguments->word_count; i++) {
+        words[i] = (char *)arguments->words[i].text;
+    }
+    return words;
+}
+
+int job_run(const struct client_options *options, const struct job_options *job, const struct arguments *arguments,
+            struct error *error) {
+    struct wrapper wrapper = {
+        .options = *options, .job = job, .started_ms = job_clock_ms(), .begin_us = selkie_clock_us()};
+    wrapper.options.wait_s = RESPONSE_SECONDS;
+    wrapper.options.will_retry = true;
+    draw_id(&wrapper);
+    enum admission admission = ask_to_start(&wrapper, error);
+    if (admission == SKIPPED) {
+        return EXIT_FAILURE;
+    }
+    struct job_process process = {.words = copy_words(arguments),
+                                  .command_line = job->command_line,
+                                  .on_orphaned = on_orphaned,
+                                  .context = &wrapper};
+    if (admission == UNSUPPORTED || !job_process_start(&process)) {
+        int code = job_process_exec(process.words);
+        free(process.words);
+        return code;
+    }
+    supervise(&wrapper, &process);
+    report_result(&wrapper, process.status);
+    detach(&wrapper);
+    free(process.words);
+    return job_process_exit(&process);
+}

@@ -1,0 +1,25 @@
+/* `selkie run --one` on the job's owner: runs the command, and reports the run to the agent (agent/jobs/runs.h).
+ *
+ * The run is attached to a connection, so the agent notices at once if the wrapper dies. The command does not depend on
+ * the agent: unless the agent says that the run would overlap, it starts, and it keeps running without an agent. */
+#ifndef SELKIE_AGENT_CLIENT_JOB_RUN_H
+#define SELKIE_AGENT_CLIENT_JOB_RUN_H
+
+#include "agent/client/client.h"
+#include "agent/jobs/record.h"
+
+struct job_options {
+    char name[JOB_NAME_SIZE];
+    uint64_t interval_us; /* 0: not given */
+    bool no_overlap;
+    char **command_line; /* of this process; ends with NULL */
+};
+
+/* The words of the arguments are the command. Returns the exit status, unless a signal has killed the command. */
+int job_run(const struct client_options *options, const struct job_options *job, const struct arguments *arguments,
+            struct error *error);
+
+/* Makes a job known that does not run here, so that it is missed if it runs nowhere. Errors are ignored. */
+void job_announce(const struct client_options *options, const struct job_options *job);
+
+#endif

@@ -1,0 +1,134 @@
+/* `selkie jobs`: when and where each job last ran. */
+#include "agent/client/member_list.h"
+#include "agent/commands.h"
+#include "cli/table.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+enum { RESULT_TEXT_SIZE = 40 };
+
+/* ---- The table ---- */
+
+static const char *format_result(const json_t *job, char text[RESULT_TEXT_SIZE]) {
+    const json_t *run = json_object_get(job, "last"), *status = json_object_get(run, "exit_status"),
+                 *signal = json_object_get(run, "signal");
+    if (json_is_integer(signal)) {
+        snprintf(text, RESULT_TEXT_SIZE, "signal %" JSON_INTEGER_FORMAT, json_integer_value(signal));
+    } else if (json_is_integer(status)) {
+        snprintf(text, RESULT_TEXT_SIZE, "%" JSON_INTEGER_FORMAT, json_integer_value(status));
+    } else {
+        return "-";
+    }
+    return text;
+}
+
+static const char *format_seconds(const json_t *seconds, char text[HUMAN_TEXT_SIZE]) {
+    return json_is_number(seconds) ? human_duration(text, json_number_value(seconds) * 1e6) : "-";
+}
+
+static const char *format_start(const json_t *run, char text[SINCE_TEXT_SIZE]) {
+    return time_since(member_text(run, "started"), text);
+}
+
+static const char *format_member(const json_t *run) {
+    const char *name = member_text(run, "member"), *address = member_text(run, "address");
+    return *name != '\0' ? name : *address != '\0' ? address : "-";
+}
+
+static void add_row(struct table *table, const json_t *job, const json_t *run) {
+    char result[RESULT_TEXT_SIZE], since[SINCE_TEXT_SIZE], duration[HUMAN_TEXT_SIZE];
+    table_add(table, member_text(job, "name"));
+    table_add(table, member_text(job, "state"));
+    table_add(table, json_array_size(json_object_get(job, "running")) > 0 ? "-" : format_result(job, result));
+    table_add(table, format_member(run));
+    table_add(table, format_start(run, since));
+    table_add(table, format_seconds(json_object_get(run, "duration_s"), duration));
+    table_add(table, format_start(json_object_get(job, "last_success"), since));
+    table_add(table, format_seconds(json_object_get(job, "interval_s"), duration));
+}
+
+/* A job has a row for each run that is going on, or else one for its last run. */
+static void print_table(const json_t *jobs) {
+    static const char *const titles[] = {"JOB", "STATE", "EXIT", "MEMBER", "STARTED", "TOOK", "LAST SUCCESS", "EVERY"};
+    enum { COLUMNS = sizeof titles / sizeof *titles };
+    struct table table;
+    const json_t *job, *run;
+    size_t i, k;
+    table_begin(&table, COLUMNS, COLUMNS);
+    for (i = 0; i < COLUMNS; i++) {
+        table_add(&table, titles[i]);
+    }
+    json_array_foreach(jobs, i, job) {
+        const json_t *running = json_object_get(job, "running");
+        json_array_foreach(running, k, run) {
+            add_row(&table, job, run);
+        }
+        if (json_array_size(running) == 0) {
+            add_row(&table, job, json_object_get(job, "last"));
+        }
+    }
+    table_end(&table, stdout);
+}
+
+/* ---- The command ---- */
+
+static int list_jobs(const struct client_options *options, struct error *error) {
+    int code;
+    json_t *answer = client_request(options, "GET", "/v1/jobs", NULL, &code, error);
+    if (answer == NULL) {
+        return code;
+    }
+    if (options->json) {
+        json_print(stdout, answer);
+        return EXIT_SUCCESS;
+    }
+    print_table(json_object_get(answer, "jobs"));
+    if (json_is_false(json_object_get(answer, "synced"))) {
+        error_set(error, "warning: the agent's store is not synced yet, so this list may be incomplete or outdated");
+    }
+    json_decref(answer);
+    return EXIT_SUCCESS;
+}
+
+static int forget_job(const struct client_options *options, const char *name, struct error *error) {
+    int code;
+    json_t *body = json_object();
+    json_put(body, "name", json_text(name));
+    json_t *answer = client_request(options, "POST", "/v1/jobs/forget", body, &code, error);
+    if (answer == NULL) {
+        return code;
+    }
+    if (options->json) {
+        json_print(stdout, answer);
+    } else {
+        json_decref(answer);
+    }
+    return EXIT_SUCCESS;
+}
+
+static int run(void *values, const struct arguments *arguments, struct error *error) {
+    struct client_options *options = values;
+    if (arguments->word_count == 0) {
+        return list_jobs(options, error);
+    }
+    if (arguments->word_count != 2 || strcmp(arguments->words[0].text, "forget") != 0) {
+        error_set(error, "no argument is expected, or `forget JOB`");
+        return EXIT_USAGE;
+    }
+    options->takes_long = true; /* the agent waits until its store is synced */
+    return forget_job(options, arguments->words[1].text, error);
+}
+
+const struct command jobs_command = {
+    .name = "jobs",
+    .summary = "list when and where each job last ran",
+    .main = client_main,
+    .words = "[forget JOB]",
+    .description =
+        "Lists the jobs of `selkie run --one` in the whole cluster, with the last run of each: its member, start and\n"
+        "exit status. A run is `lost` if its machine, its agent or `selkie run` died before it had a result.\n\n"
+        "`selkie jobs forget JOB` removes a job that no longer exists, with its metrics and alerts.\n",
+    .most_words = 2,
+    .options = &(struct client_options){.socket = ""},
+    .run = run};

@@ -1,0 +1,281 @@
+#include "agent/jobs/catalog.h"
+
+#include "agent/agent_state.h"
+#include "agent/kv/store.h"
+#include "cli/memory.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+enum { RESERVE_PER_BYTE = 16 }; /* of a job's entries: for the list, and for the response that is made of it */
+
+/* ---- Entries ---- */
+
+/* Moves the cursor, which starts as zeros, to the next entry with the prefix. */
+static bool next_entry(const struct agent *agent, const char *prefix, struct selkie_kv_entry *cursor) {
+    return kv_is_on(agent) &&
+           selkie_node_kv_next(agent->member.node, prefix, cursor->key != NULL ? cursor : NULL, cursor);
+}
+
+static bool get_entry(const struct agent *agent, const char *name, const char *suffix, struct selkie_kv_entry *entry) {
+    char key[JOB_KEY_SIZE];
+    return kv_is_on(agent) && selkie_node_kv_get(agent->member.node, job_key(key, name, suffix), entry);
+}
+
+/* Frees the value. */
+static bool set_entry(struct agent *agent, const char *key, char *value, bool is_claim, struct error *error) {
+    const struct selkie_kv_entry entry = {.struct_size = sizeof entry,
+                                          .key = key,
+                                          .value = value,
+                                          .value_size = strlen(value),
+                                          .ttl_us = is_claim ? SELKIE_MS(JOB_CLAIM_TTL_MS) : 0,
+                                          .is_ephemeral = is_claim,
+                                          .may_be_reserved = true};
+    char text[SELKIE_KV_COMPLAINT_SIZE];
+    int failed = kv_is_on(agent) ? selkie_node_kv_set(agent->member.node, &entry) : 0;
+    const char *complaint = failed != 0 ? selkie_node_kv_complaint(agent->member.node, &entry, text) : NULL;
+    free(value);
+    return failed == 0 || error_set(error, "%s", complaint != NULL ? complaint : selkie_node_strerror(failed));
+}
+
+/* ---- Reading a job ---- */
+
+/* Sets the name, which the caller frees, and the other fields of the definition. */
+static bool parse_definition(const struct selkie_kv_entry *entry, struct job *job) {
+    char key[JOB_KEY_SIZE];
+    struct job_definition definition;
+    struct error ignored;
+    const char *suffix = strrchr(entry->key, '/');
+    if (entry->is_ephemeral || strcmp(suffix, "/job") != 0) {
+        return false;
+    }
+    json_t *object = json_loadb(entry->value, entry->value_size, 0, NULL);
+    bool is_valid = job_definition_read(&definition, object, &ignored) &&
+                    strcmp(job_key(key, definition.name, "job"), entry->key) == 0;
+    if (is_valid) {
+        *job = (struct job){.name = memory_copy(definition.name),
+                            .first_seen_ms = definition.first_seen_ms,
+                            .interval_s = definition.interval_s};
+    }
+    json_decref(object);
+    return is_valid;
+}
+
+static struct job_run get_run(const struct agent *agent, const char *name, const char *suffix) {
+    struct selkie_kv_entry entry;
+    struct job_run run;
+    bool is_there = get_entry(agent, name, suffix, &entry) && job_run_parse(&run, entry.value, entry.value_size) &&
+                    run.state != JOB_STARTING;
+    return is_there ? run : (struct job_run){.state = JOB_NEVER_RAN};
+}
+
+bool catalog_next_claim(const struct agent *agent, const char *name, struct selkie_kv_entry *cursor,
+                        struct job_run *run) {
+    char prefix[JOB_KEY_SIZE];
+    job_key(prefix, name, "run/");
+    while (next_entry(agent, prefix, cursor)) {
+        if (cursor->is_ephemeral && job_run_parse(run, cursor->value, cursor->value_size) &&
+            (run->state == JOB_STARTING || run->state == JOB_RUNNING)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* An agent records the end of each of its runs. So a run goes on while the process that recorded it is a member, even
+ * if a full store refused its claim. */
+static bool is_recorder_active(const struct agent *agent, const struct job_run *run) {
+    struct selkie_node_member member;
+    return selkie_node_find(agent->member.node, &run->address, &member) &&
+           selkie_inet_generation(&member.address) == selkie_inet_generation(&run->address) &&
+           (member.status == SELKIE_MEMBER_ALIVE || member.status == SELKIE_MEMBER_SUSPECT);
+}
+
+static void read_runs(const struct agent *agent, const char *name, struct job *job) {
+    struct job_run claim;
+    bool is_last_claimed = false;
+    job->last = get_run(agent, name, "last");
+    job->success = job->last.state == JOB_SUCCEEDED ? job->last : get_run(agent, name, "success");
+    for (struct selkie_kv_entry cursor = {0}; catalog_next_claim(agent, name, &cursor, &claim);) {
+        job->claim_count += claim.state == JOB_RUNNING;
+        is_last_claimed = is_last_claimed || strcmp(claim.id, job->last.id) == 0;
+    }
+    if (job->last.state == JOB_RUNNING && !is_last_claimed && !is_recorder_active(agent, &job->last)) {
+        job->last.state = JOB_LOST;
+    }
+}
+
+static bool find_definition(const struct agent *agent, const char *name, struct job *job) {
+    struct selkie_kv_entry entry;
+    *job = (struct job){.name = NULL};
+    bool is_known = get_entry(agent, name, "job", &entry) && parse_definition(&entry, job);
+    free(job->name);
+    job->name = NULL;
+    return is_known;
+}
+
+bool catalog_find(const struct agent *agent, const char *name, struct job *job) {
+    bool is_known = find_definition(agent, name, job);
+    read_runs(agent, name, job);
+    return is_known;
+}
+
+enum job_state job_get_state(const struct job *job) {
+    return job->claim_count > 0 ? JOB_RUNNING : job->last.state;
+}
+
+bool job_is_failing(const struct job *job) {
+    enum job_state state = job->last.state;
+    return state == JOB_FAILED || state == JOB_LOST || (state == JOB_RUNNING && job->last.follows_failure);
+}
+
+/* ---- The list ---- */
+
+static int compare_names(const void *a, const void *b) {
+    return strcmp(((const struct job *)a)->name, ((const struct job *)b)->name);
+}
+
+bool catalog_list(const struct agent *agent, struct job_list *list) {
+    size_t capacity = 0, size = 0;
+    struct job job;
+    *list = (struct job_list){.count = 0};
+    for (struct selkie_kv_entry cursor = {0}; next_entry(agent, JOB_KEY_PREFIX, &cursor);) {
+        size += cursor.value_size;
+    }
+    if (!memory_reserve(size * RESERVE_PER_BYTE)) {
+        return false;
+    }
+    for (struct selkie_kv_entry cursor = {0}; list->count < JOBS_MAX && next_entry(agent, JOB_KEY_PREFIX, &cursor);) {
+        if (parse_definition(&cursor, &job)) {
+            read_runs(agent, job.name, &job);
+            list->jobs = memory_for_one_more(list->jobs, list->count, &capacity, sizeof job);
+            list->jobs[list->count++] = job;
+        }
+    }
+    if (list->count > 0) {
+        qsort(list->jobs, list->count, sizeof job, compare_names);
+    }
+    return true;
+}
+
+void job_list_free(struct job_list *list) {
+    for (size_t i = 0; i < list->count; i++) {
+        free(list->jobs[i].name);
+    }
+    free(list->jobs);
+}
+
+/* ---- Adding and removing jobs ---- */
+
+/* The definition goes last, so a failure leaves no runs without a job. */
+bool catalog_forget(struct agent *agent, const char *name, struct error *error) {
+    static const char *const suffixes[] = {"success", "last", "job"};
+    char key[JOB_KEY_SIZE];
+    for (size_t i = 0; i < sizeof suffixes / sizeof *suffixes; i++) {
+        int failed = selkie_node_kv_delete(agent->member.node, job_key(key, name, suffixes[i]), false);
+        if (failed != 0) {
+            return error_set(error, "%s", selkie_node_strerror(failed));
+        }
+    }
+    return true;
+}
+
+static uint64_t last_seen_ms(const struct job *job) {
+    return job->last.started_ms > job->first_seen_ms ? job->last.started_ms : job->first_seen_ms;
+}
+
+/* A job with an interval is never evicted: that would silence its alert. NULL: there is no candidate. */
+static const struct job *choose_evicted(const struct job_list *list) {
+    const struct job *oldest = NULL;
+    for (size_t i = 0; i < list->count; i++) {
+        const struct job *job = &list->jobs[i];
+        if (job->interval_s == 0 && job_get_state(job) != JOB_RUNNING &&
+            (oldest == NULL || last_seen_ms(job) < last_seen_ms(oldest))) {
+            oldest = job;
+        }
+    }
+    return oldest;
+}
+
+static size_t count_jobs(const struct agent *agent) {
+    size_t count = 0;
+    for (struct selkie_kv_entry cursor = {0}; next_entry(agent, JOB_KEY_PREFIX, &cursor);) {
+        count += strcmp(strrchr(cursor.key, '/'), "/job") == 0;
+    }
+    return count;
+}
+
+/* Members that add jobs at the same moment can exceed the limit, so this may take several rounds. */
+static bool make_space(struct agent *agent, struct error *error) {
+    bool good = true, is_full = true;
+    while (good && is_full && count_jobs(agent) >= JOBS_MAX) {
+        struct job_list list;
+        good = catalog_list(agent, &list) || error_set(error, "out of memory");
+        is_full = list.count == JOBS_MAX;
+        const struct job *evicted = choose_evicted(&list);
+        if (is_full && evicted == NULL) {
+            good = error_set(error, "the limit of %d jobs is reached: see `selkie jobs forget`", JOBS_MAX);
+        } else if (is_full) {
+            log_write(&agent->options.log, SELKIE_LOG_WARNING, "forgetting the job %s: the limit is %d jobs",
+                      evicted->name, JOBS_MAX);
+            good = catalog_forget(agent, evicted->name, error);
+        }
+        job_list_free(&list);
+    }
+    return good;
+}
+
+bool catalog_define(struct agent *agent, const char *name, uint64_t interval_s, struct error *error) {
+    char key[JOB_KEY_SIZE];
+    struct job job;
+    bool is_known = find_definition(agent, name, &job);
+    if (is_known && (interval_s == 0 || interval_s == job.interval_s)) {
+        return true;
+    }
+    const struct job_definition definition = {
+        .name = name, .first_seen_ms = is_known ? job.first_seen_ms : job_clock_ms(), .interval_s = interval_s};
+    return (is_known || make_space(agent, error)) &&
+           set_entry(agent, job_key(key, name, "job"), job_definition_format(&definition), false, error);
+}
+
+/* ---- Writing runs ---- */
+
+bool catalog_record(struct agent *agent, const char *name, const struct job_run *run, struct error *error) {
+    char key[JOB_KEY_SIZE];
+    struct error ignored;
+    struct job_run recorded = *run;
+    struct job job;
+    (void)catalog_find(agent, name, &job);
+    bool is_same = strcmp(job.last.id, run->id) == 0;
+    if (is_same && job_run_has_result(&job.last)) { /* a slow agent can get the requests of a run in any order */
+        return true;
+    }
+    recorded.follows_failure = is_same ? job.last.follows_failure : job_is_failing(&job);
+    if (!set_entry(agent, job_key(key, name, "last"), job_run_format(&recorded), false, error)) {
+        return false;
+    }
+    if (run->state == JOB_SUCCEEDED) { /* `last` says the same, until the next run */
+        (void)set_entry(agent, job_key(key, name, "success"), job_run_format(&recorded), false, &ignored);
+    }
+    return true;
+}
+
+static const char *claim_key(char key[JOB_KEY_SIZE], const char *name, const struct job_run *run) {
+    char suffix[sizeof "run/" + JOB_RUN_ID_SIZE];
+    snprintf(suffix, sizeof suffix, "run/%s", run->id);
+    return job_key(key, name, suffix);
+}
+
+bool catalog_claim(struct agent *agent, const char *name, const struct job_run *run, struct error *error) {
+    char key[JOB_KEY_SIZE];
+    return set_entry(agent, claim_key(key, name, run), job_run_format(run), true, error);
+}
+
+/* If the delete fails, the claim expires. */
+void catalog_release(struct agent *agent, const char *name, const struct job_run *run) {
+    char key[JOB_KEY_SIZE];
+    if (kv_is_on(agent)) {
+        int ignored = selkie_node_kv_delete(agent->member.node, claim_key(key, name, run), true);
+        (void)ignored;
+    }
+}

@@ -1,0 +1,56 @@
+/* The jobs of the whole cluster, as this agent's store has them (record.h). With the store off there are none, and
+ * writes have no effect. */
+#ifndef SELKIE_AGENT_JOBS_CATALOG_H
+#define SELKIE_AGENT_JOBS_CATALOG_H
+
+#include "agent/jobs/record.h"
+#include "selkie/kv.h"
+
+struct agent;
+
+enum { JOBS_MAX = 1000 };
+
+/* Others drop a claim after this time unless it is renewed, so an outdated store cannot block a job for long. */
+enum { JOB_CLAIM_TTL_MS = 60000 };
+
+struct job {
+    char *name;
+    uint64_t first_seen_ms, interval_s;
+    struct job_run last;    /* RUNNING only while it is going on. NEVER_RAN: there is none */
+    struct job_run success; /* likewise NEVER_RAN, or SUCCEEDED */
+    size_t claim_count;     /* of runs that are going on */
+};
+
+struct job_list {
+    struct job *jobs; /* sorted by name */
+    size_t count;
+};
+
+/* Lists at most JOBS_MAX jobs. Returns false if memory is short. */
+bool catalog_list(const struct agent *agent, struct job_list *list);
+void job_list_free(struct job_list *list);
+
+/* Returns false if the job is not known. job->name is not set. */
+bool catalog_find(const struct agent *agent, const char *name, struct job *job);
+
+enum job_state job_get_state(const struct job *job);
+
+/* Returns true if the last run that has ended did not succeed. */
+bool job_is_failing(const struct job *job);
+
+/* Iterates over the claims of a job. Start with a cursor of zeros, and do not write meanwhile. */
+bool catalog_next_claim(const struct agent *agent, const char *name, struct selkie_kv_entry *cursor,
+                        struct job_run *run);
+
+/* Adds the job or updates its interval, if necessary. An interval of 0 changes nothing. */
+bool catalog_define(struct agent *agent, const char *name, uint64_t interval_s, struct error *error);
+
+/* Records the start or the end of a run. */
+bool catalog_record(struct agent *agent, const char *name, const struct job_run *run, struct error *error);
+
+bool catalog_claim(struct agent *agent, const char *name, const struct job_run *run, struct error *error);
+void catalog_release(struct agent *agent, const char *name, const struct job_run *run);
+
+bool catalog_forget(struct agent *agent, const char *name, struct error *error);
+
+#endif

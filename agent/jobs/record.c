@@ -1,0 +1,143 @@
+#include "agent/jobs/record.h"
+
+#include "base/fnv.h"
+#include "cli/memory.h"
+#include "cli/printable.h"
+#include "cli/value.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#define TIME_MAX_MS UINT64_C(253402300799999) /* the end of the year 9999 */
+
+enum {
+    STATUS_MAX = 255,
+    RUN_VALUE_SIZE = 320 /* of a run whose member has a name of up to 60 characters or so */
+};
+
+const char *const job_state_names[JOB_STATE_COUNT] = {"never-ran", "starting", "running",
+                                                      "succeeded", "failed",   "lost"};
+
+uint64_t job_clock_ms(void) {
+    struct timespec now;
+    clock_gettime(CLOCK_REALTIME, &now);
+    return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
+}
+
+bool job_run_has_result(const struct job_run *run) {
+    return run->state == JOB_SUCCEEDED || run->state == JOB_FAILED;
+}
+
+/* Hashes the name as it is shown, so that no two jobs have the same label in the metrics. */
+const char *job_key(char key[JOB_KEY_SIZE], const char *name, const char *suffix) {
+    char *shown = printable_copy(name);
+    snprintf(key, JOB_KEY_SIZE, JOB_KEY_PREFIX "%016" PRIx64 "/%s", fnv64_add(FNV64_INIT, shown, strlen(shown)),
+             suffix);
+    free(shown);
+    return key;
+}
+
+/* ---- Reading ---- */
+
+static bool read_number(const json_t *object, const char *field, uint64_t max, uint64_t *number, struct error *error) {
+    const json_t *value = json_object_get(object, field);
+    *number = (uint64_t)json_integer_value(value);
+    return value == NULL || (json_is_integer(value) && *number <= max) ||
+           error_set(error, "\"%s\": an integer from 0 to %" PRIu64 " is expected", field, max);
+}
+
+static const char *read_text(const json_t *object, const char *field) {
+    const char *text = json_string_value(json_object_get(object, field));
+    return text != NULL ? text : "";
+}
+
+bool job_definition_read(struct job_definition *definition, const json_t *object, struct error *error) {
+    definition->name = read_text(object, "name");
+    if (definition->name[0] == '\0' || strlen(definition->name) > JOB_ESCAPED_NAME_MAX) {
+        return error_set(error, "\"name\" is expected: the name of a job, of 1 to %d bytes", JOB_NAME_SIZE - 1);
+    }
+    return read_number(object, "first_seen_ms", TIME_MAX_MS, &definition->first_seen_ms, error) &&
+           read_number(object, "interval_s", DURATION_MAX_US / 1000000, &definition->interval_s, error);
+}
+
+bool job_run_read_report(struct job_run *run, const json_t *object, struct error *error) {
+    const char *id = read_text(object, "id");
+    if (strlen(id) != JOB_RUN_ID_SIZE - 1 || id[strspn(id, "0123456789abcdef")] != '\0') {
+        return error_set(error, "\"id\" is expected: %d hexadecimal digits in lower case", JOB_RUN_ID_SIZE - 1);
+    }
+    memcpy(run->id, id, JOB_RUN_ID_SIZE);
+    return read_number(object, "started_ms", TIME_MAX_MS, &run->started_ms, error) &&
+           read_number(object, "duration_ms", TIME_MAX_MS, &run->duration_ms, error) &&
+           read_number(object, "exit_status", STATUS_MAX, &run->exit_status, error) &&
+           read_number(object, "signal", STATUS_MAX, &run->signal, error);
+}
+
+static bool read_state(struct job_run *run, const char *name) {
+    for (enum job_state state = JOB_STARTING; state < JOB_STATE_COUNT; state++) {
+        if (strcmp(name, job_state_names[state]) == 0) {
+            run->state = state;
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool read_member(struct job_run *run, const json_t *object) {
+    struct error ignored;
+    uint64_t generation;
+    if (!selkie_inet_parse(&run->address, read_text(object, "address")) ||
+        !read_number(object, "generation", UINT64_MAX, &generation, &ignored)) {
+        return false;
+    }
+    selkie_inet_set_generation(&run->address, generation);
+    snprintf(run->member, sizeof run->member, "%s", read_text(object, "member"));
+    return true;
+}
+
+bool job_run_parse(struct job_run *run, const void *value, size_t size) {
+    struct error ignored;
+    json_t *object = json_loadb(value, size, 0, NULL);
+    *run = (struct job_run){.follows_failure = json_is_true(json_object_get(object, "follows_failure"))};
+    bool is_valid = job_run_read_report(run, object, &ignored) && read_state(run, read_text(object, "state")) &&
+                    read_member(run, object);
+    json_decref(object);
+    return is_valid;
+}
+
+/* ---- Writing ---- */
+
+char *job_definition_format(const struct job_definition *definition) {
+    json_t *object = json_object();
+    json_put(object, "name", json_text(definition->name));
+    json_put(object, "first_seen_ms", json_count(definition->first_seen_ms));
+    json_put(object, "interval_s", json_count(definition->interval_s));
+    return json_line(object);
+}
+
+/* A full store refuses only the writes that enlarge it. So spaces give all runs the same size, and a result can always
+ * replace its start. */
+static char *pad(char *text) {
+    size_t length = strlen(text), size = (length + RUN_VALUE_SIZE - 1) / RUN_VALUE_SIZE * RUN_VALUE_SIZE;
+    text = memory_resize(text, size + 1, 1);
+    memset(text + length, ' ', size - length);
+    text[size] = '\0';
+    return text;
+}
+
+char *job_run_format(const struct job_run *run) {
+    char address[SELKIE_INET_TEXT_SIZE];
+    json_t *object = json_object();
+    json_put(object, "id", json_text(run->id));
+    json_put(object, "state", json_text(job_state_names[run->state]));
+    json_put(object, "member", json_text(run->member));
+    json_put(object, "address", json_text(selkie_inet_format(&run->address, address)));
+    json_put(object, "generation", json_count(selkie_inet_generation(&run->address)));
+    json_put(object, "started_ms", json_count(run->started_ms));
+    json_put(object, "duration_ms", json_count(run->duration_ms));
+    json_put(object, "exit_status", json_count(run->exit_status));
+    json_put(object, "signal", json_count(run->signal));
+    json_put(object, "follows_failure", json_boolean(run->follows_failure));
+    return pad(json_line(object));
+}

@@ -1,0 +1,74 @@
+/* The entries that describe jobs in the key-value store. HASH is the hash of a job's name, which can be longer than a
+ * key and contain any character. The values are JSON objects; readers ignore fields that they do not know.
+ *
+ *     selkie/jobs/HASH/job       the definition: name, first_seen_ms, interval_s
+ *     selkie/jobs/HASH/last      the run that started or ended last
+ *     selkie/jobs/HASH/success   the run that succeeded last
+ *     selkie/jobs/HASH/run/ID    ephemeral: the claim of a run that is going on, or about to start
+ *
+ * A run has: id, state, member, address, generation, started_ms, duration_ms, exit_status, signal, follows_failure.
+ * Each key is written as a whole, so an agent that is not synced destroys nothing that it has not seen. */
+#ifndef SELKIE_AGENT_JOBS_RECORD_H
+#define SELKIE_AGENT_JOBS_RECORD_H
+
+#include "cli/error.h"
+#include "cli/json.h"
+#include "selkie/inet.h"
+
+#define JOB_KEY_PREFIX "selkie/jobs/"
+
+enum {
+    JOB_NAME_SIZE = 1024,
+    JOB_ESCAPED_NAME_MAX = 4 * (JOB_NAME_SIZE - 1), /* JSON has `\xff` for a byte that is not UTF-8 */
+    JOB_RUN_ID_SIZE = 17,
+    JOB_MEMBER_SIZE = 256,
+    JOB_KEY_SIZE = 64
+};
+
+enum job_state {
+    JOB_NEVER_RAN,
+    JOB_STARTING, /* only in claims: it waits to see whether another run starts at the same moment */
+    JOB_RUNNING,
+    JOB_SUCCEEDED,
+    JOB_FAILED,
+    JOB_LOST, /* its member or its wrapper died before it had a result */
+    JOB_STATE_COUNT
+};
+
+extern const char *const job_state_names[JOB_STATE_COUNT];
+
+struct job_definition {
+    const char *name;
+    uint64_t first_seen_ms; /* wall-clock time, like all times here */
+    uint64_t interval_s;    /* 0: not known */
+};
+
+struct job_run {
+    char id[JOB_RUN_ID_SIZE];
+    enum job_state state;
+    char member[JOB_MEMBER_SIZE];
+    struct selkie_inet address;
+    uint64_t started_ms;
+    uint64_t duration_ms, exit_status, signal; /* of a run that has a result. `signal`: 0, unless one killed it */
+    bool follows_failure;                      /* the last run that had ended before its start did not succeed */
+};
+
+uint64_t job_clock_ms(void);
+
+bool job_run_has_result(const struct job_run *run);
+
+/* Makes "selkie/jobs/HASH/SUFFIX". */
+const char *job_key(char key[JOB_KEY_SIZE], const char *name, const char *suffix);
+
+/* Read the fields that entries and requests share. A number that is missing is 0. The name points into the object. */
+bool job_definition_read(struct job_definition *definition, const json_t *object, struct error *error);
+bool job_run_read_report(struct job_run *run, const json_t *object, struct error *error);
+
+/* Any member can write any value, so this returns false if it is not valid. */
+bool job_run_parse(struct job_run *run, const void *value, size_t size);
+
+/* The caller frees the value. */
+char *job_definition_format(const struct job_definition *definition);
+char *job_run_format(const struct job_run *run);
+
+#endif

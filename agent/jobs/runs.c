@@ -1,0 +1,320 @@
+#include "agent/jobs/runs.h"
+
+#include "agent/agent_state.h"
+#include "agent/api/respond.h"
+#include "agent/jobs/catalog.h"
+#include "agent/kv/store.h"
+#include "agent/own_member.h"
+#include "cli/memory.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+enum {
+    POLL_MS = 20,
+    RESUME_MS = 1000, /* after the agent's start, runs that were going on have this long to attach again */
+    SYNC_MS = 3000,   /* the part of JOB_ADMISSION_MS that a run waits for the store to be synced */
+    RENEW_MS = JOB_CLAIM_TTL_MS / 3
+};
+
+enum run_phase { RUN_WAITING, RUN_CLAIMING, RUN_RUNNING };
+
+struct local_run {
+    struct local_run *next;
+    struct agent *agent;
+    struct http_request *request;
+    char *name;
+    uint64_t interval_s;
+    struct job_run run;
+    enum run_phase phase;
+    uint64_t asked_ms, claimed_ms; /* in loop time */
+    uint64_t wait;                 /* the node's wait until all members have the claim */
+    bool is_confirmed;
+    struct error warning; /* why it may overlap; "": it does not */
+};
+
+struct job_runs {
+    struct local_run *first; /* oldest first */
+    size_t count;
+    uv_timer_t timer;
+};
+
+static void on_timer(uv_timer_t *timer);
+
+/* ---- The list ---- */
+
+static struct job_runs *runs_of(struct agent *agent) {
+    if (agent->job_runs == NULL) {
+        agent->job_runs = memory_zeroed(1, sizeof *agent->job_runs);
+        (void)uv_timer_init(&agent->loop, &agent->job_runs->timer);
+        agent->job_runs->timer.data = agent;
+    }
+    return agent->job_runs;
+}
+
+/* Returns the link to the run, or else the end of the list. */
+static struct local_run **find_link(struct job_runs *runs, const char *id) {
+    struct local_run **at = &runs->first;
+    while (*at != NULL && strcmp((*at)->run.id, id) != 0) {
+        at = &(*at)->next;
+    }
+    return at;
+}
+
+static void schedule(struct job_runs *runs) {
+    bool is_admitting = false;
+    for (const struct local_run *each = runs->first; each != NULL; each = each->next) {
+        is_admitting = is_admitting || each->phase != RUN_RUNNING;
+    }
+    if (is_admitting) {
+        (void)uv_timer_start(&runs->timer, on_timer, POLL_MS, 0);
+    } else if (runs->first != NULL && !uv_is_active((uv_handle_t *)&runs->timer)) {
+        (void)uv_timer_start(&runs->timer, on_timer, RENEW_MS, 0);
+    }
+}
+
+static void remove_run(struct local_run *local) {
+    struct job_runs *runs = local->agent->job_runs;
+    *find_link(runs, local->run.id) = local->next;
+    runs->count--;
+    free(local->name);
+    free(local);
+}
+
+static void release_and_remove(struct local_run *local) {
+    if (local->phase != RUN_WAITING) {
+        catalog_release(local->agent, local->name, &local->run);
+    }
+    remove_run(local);
+}
+
+/* ---- Records ---- */
+
+static struct job_run complete_run(const struct agent *agent, const struct job_run *reported, enum job_state state) {
+    struct selkie_node_member self = own_member(agent->member.node);
+    struct job_run run = *reported;
+    run.state = state;
+    run.address = self.address;
+    snprintf(run.member, sizeof run.member, "%s", self.name);
+    return run;
+}
+
+static bool record(struct agent *agent, const char *name, uint64_t interval_s, const struct job_run *run,
+                   struct error *error) {
+    struct job ignored;
+    bool is_recorded = (catalog_define(agent, name, interval_s, error) || catalog_find(agent, name, &ignored)) &&
+                       catalog_record(agent, name, run, error);
+    if (!is_recorded) {
+        log_write(&agent->options.log, SELKIE_LOG_WARNING, "cannot record a run of the job %s: %s", name, error->text);
+    }
+    return is_recorded;
+}
+
+static bool claim(struct local_run *local) {
+    local->claimed_ms = uv_now(&local->agent->loop);
+    return catalog_claim(local->agent, local->name, &local->run, &local->warning);
+}
+
+json_t *job_run_describe(const struct job_run *run) {
+    char time[LOG_TIME_SIZE], address[SELKIE_INET_TEXT_SIZE];
+    bool has_result = job_run_has_result(run);
+    if (run->state == JOB_NEVER_RAN) {
+        return json_null();
+    }
+    json_t *object = json_object();
+    json_put(object, "id", json_text(run->id));
+    json_put(object, "state", json_text(job_state_names[run->state]));
+    json_put(object, "member", json_text(run->member));
+    json_put(object, "address", json_text(selkie_inet_format(&run->address, address)));
+    json_put(object, "started", json_text(log_time_at(time, run->started_ms)));
+    json_put(object, "duration_s", has_result ? json_seconds(run->duration_ms * 1000) : json_null());
+    json_put(object, "exit_status",
+             has_result ? json_count(run->signal != 0 ? 128 + run->signal : run->exit_status) : json_null());
+    json_put(object, "signal", has_result && run->signal != 0 ? json_count(run->signal) : json_null());
+    return object;
+}
+
+/* ---- The end of a run ---- */
+
+static void on_detached(void *context) {
+    struct local_run *local = context;
+    struct error ignored;
+    if (local->phase == RUN_RUNNING) {
+        local->run.state = JOB_LOST;
+        (void)record(local->agent, local->name, local->interval_s, &local->run, &ignored);
+    }
+    release_and_remove(local);
+}
+
+bool job_runs_finish(struct agent *agent, const struct job_report *report, struct error *error) {
+    bool has_succeeded = report->run.exit_status == 0 && report->run.signal == 0;
+    const struct job_run run = complete_run(agent, &report->run, has_succeeded ? JOB_SUCCEEDED : JOB_FAILED);
+    bool is_recorded = record(agent, report->job.name, report->job.interval_s, &run, error);
+    struct local_run *local = *find_link(runs_of(agent), run.id);
+    if (local != NULL) {
+        http_end_lines(local->request);
+        release_and_remove(local);
+    }
+    return is_recorded;
+}
+
+static void free_runs(uv_handle_t *timer) {
+    struct agent *agent = timer->data;
+    free(agent->job_runs);
+    agent->job_runs = NULL;
+}
+
+void job_runs_stop(struct agent *agent) {
+    if (agent->job_runs == NULL) {
+        return;
+    }
+    while (agent->job_runs->first != NULL) {
+        http_end_lines(agent->job_runs->first->request);
+        remove_run(agent->job_runs->first);
+    }
+    uv_close((uv_handle_t *)&agent->job_runs->timer, free_runs);
+}
+
+/* ---- Admission. Both outcomes may free the run. ---- */
+
+static void admit(struct local_run *local) {
+    struct error ignored;
+    local->phase = RUN_RUNNING;
+    local->run = complete_run(local->agent, &local->run, JOB_RUNNING);
+    (void)record(local->agent, local->name, local->interval_s, &local->run, &ignored);
+    (void)claim(local);
+    json_t *line = json_object();
+    json_put(line, "event", json_text("started"));
+    json_put(line, "warning", local->warning.text[0] != '\0' ? json_text(local->warning.text) : json_null());
+    char *text = json_line(line);
+    (void)http_send_line(local->request, text);
+    free(text);
+}
+
+static void skip(struct local_run *local, const struct job_run *other) {
+    json_t *line = json_object();
+    json_put(line, "event", json_text("skipped"));
+    json_put(line, "other", job_run_describe(other));
+    char *text = json_line(line);
+    log_write(&local->agent->options.log, SELKIE_LOG_WARNING, "the job %s does not start: it is still running on %s",
+              local->name, other->member);
+    struct job_runs *runs = local->agent->job_runs;
+    size_t count = runs->count;
+    (void)http_send_line(local->request, text);
+    free(text);
+    if (runs->count == count) { /* otherwise the client has gone, and on_detached has removed the run */
+        http_end_lines(local->request);
+        release_and_remove(local);
+    }
+}
+
+enum rival { RIVAL_NONE, RIVAL_YIELDS /* unless it has just been admitted */, RIVAL_WINS };
+
+/* Runs on this machine count whatever the state of the store. Of those that wait, the oldest wins. */
+static enum rival find_rival(const struct local_run *local, struct job_run *other) {
+    enum rival rival = RIVAL_NONE;
+    bool is_older = true;
+    for (const struct local_run *each = local->agent->job_runs->first; each != NULL; each = each->next) {
+        is_older = is_older && each != local;
+        if (strcmp(each->name, local->name) == 0 && (is_older || each->phase == RUN_RUNNING)) {
+            *other = each->run;
+            return RIVAL_WINS;
+        }
+    }
+    for (struct selkie_kv_entry cursor = {0}; catalog_next_claim(local->agent, local->name, &cursor, other);) {
+        if (selkie_inet_same_address(&cursor.member, &local->run.address)) {
+            continue;
+        }
+        if (other->state == JOB_RUNNING || strcmp(other->id, local->run.id) < 0) {
+            return RIVAL_WINS;
+        }
+        rival = RIVAL_YIELDS;
+    }
+    return rival;
+}
+
+/* A member that is alone is synced only after a long wait, and has nobody to learn from. */
+static bool is_informed(const struct agent *agent) {
+    const selkie_node *node = agent->member.node;
+    return !kv_is_on(agent) || selkie_node_kv_is_synced(node) || selkie_node_get_state(node) == SELKIE_NODE_STATE_ALONE;
+}
+
+static void begin_claiming(struct local_run *local) {
+    if (!is_informed(local->agent)) {
+        error_set(&local->warning, "the agent's store is not synced yet");
+    }
+    local->phase = RUN_CLAIMING;
+    if (!kv_is_on(local->agent)) {
+        error_set(&local->warning, "the agent has --kv off, and knows only the runs on this machine");
+        admit(local);
+    } else if (!claim(local)) {
+        admit(local);
+    } else if (selkie_node_kv_wait(local->agent->member.node, SELKIE_MS(JOB_ADMISSION_MS), &local->wait) != 0) {
+        local->wait = 0; /* the run is admitted at its deadline */
+    }
+}
+
+static void advance(struct local_run *local) {
+    struct job_run other;
+    const struct agent *agent = local->agent;
+    uint64_t now_ms = uv_now(&agent->loop), waited_ms = now_ms - local->asked_ms;
+    enum rival rival = find_rival(local, &other);
+    if (rival == RIVAL_WINS) {
+        skip(local, &other);
+    } else if (local->phase == RUN_WAITING) {
+        if (now_ms - agent->start_ms >= RESUME_MS && (is_informed(agent) || waited_ms >= SYNC_MS)) {
+            begin_claiming(local);
+        }
+    } else if (rival == RIVAL_NONE && local->is_confirmed) {
+        admit(local);
+    } else if (waited_ms >= JOB_ADMISSION_MS) {
+        error_set(&local->warning, "the store has not confirmed its start within %d s", JOB_ADMISSION_MS / 1000);
+        admit(local);
+    }
+}
+
+/* Renewing also retries a claim that the store has refused. */
+static void on_timer(uv_timer_t *timer) {
+    struct agent *agent = timer->data;
+    for (struct local_run *each = agent->job_runs->first, *next; each != NULL; each = next) {
+        next = each->next;
+        if (each->phase != RUN_RUNNING) {
+            advance(each);
+        } else if (uv_now(&agent->loop) - each->claimed_ms >= RENEW_MS / 2) {
+            (void)claim(each);
+        }
+    }
+    schedule(agent->job_runs);
+}
+
+void job_runs_waited(struct agent *agent, const struct selkie_kv_wait_result *result) {
+    for (struct local_run *each = agent->job_runs != NULL ? agent->job_runs->first : NULL; each != NULL;
+         each = each->next) {
+        each->is_confirmed = each->is_confirmed || (each->wait == result->wait && result->error == 0);
+    }
+}
+
+void job_runs_start(struct agent *agent, const struct job_report *report, struct http_request *request) {
+    struct job_runs *runs = runs_of(agent);
+    struct local_run **at = find_link(runs, report->run.id);
+    if (*at != NULL || runs->count == JOB_RUNS_MAX) {
+        respond_error(request, 503, *at != NULL ? "this run is attached already" : "too many jobs run on this machine");
+        return;
+    }
+    struct local_run *local = memory_zeroed(1, sizeof *local);
+    *local = (struct local_run){.agent = agent,
+                                .request = request,
+                                .name = memory_copy(report->job.name),
+                                .interval_s = report->job.interval_s,
+                                .run = complete_run(agent, &report->run, JOB_STARTING),
+                                .asked_ms = uv_now(&agent->loop)};
+    *at = local;
+    runs->count++;
+    http_begin_lines(request, "application/x-ndjson", "", on_detached, local); /* may call on_detached */
+    if (*at != NULL && report->no_overlap && !report->is_resumed) {
+        advance(local);
+    } else if (*at != NULL) {
+        admit(local);
+    }
+    schedule(runs);
+}

@@ -1,0 +1,136 @@
+"""`selkie jobs`, its metrics, and `selkie run --no-overlap`."""
+
+import datetime
+import os
+import time
+import unittest
+
+import _agents
+import _prometheus
+from _agents import until
+from _jobs import PATIENT, Run, jobs, on, start_cluster, stopped, until_state
+from _registration import request
+
+
+def metrics(agent, name):
+    """The metrics of a job, by the middle of their names."""
+    lines = (line.rpartition(" ") for line in agent.run("stats", "--prometheus")[1].splitlines())
+    return {
+        series[len("selkie_job_") : series.index("{")]: int(value)
+        for series, _, value in lines
+        if series.startswith("selkie_job_") and series.endswith(f'{{name="{name}"}}')
+    }
+
+
+class Cluster(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.agents = cls.enterClassContext(_agents.Agents())
+        cls.first, cls.second = start_cluster(cls.agents, 2, *PATIENT)
+
+    def row(self, name):
+        return next(line for line in self.second.run("jobs")[1].splitlines() if line.startswith(name + " "))
+
+    def test_every_agent_shows_when_and_where_a_job_last_ran(self):
+        began = time.time()
+        run = Run(self, self.first, "backup", *on(0), "--expect-every", "1d").started()
+        job = until_state(self.second, "backup", "running", interval_s=86400, last_success=None)
+        self.assertEqual([one["member"] for one in job["running"]], ["m0"])
+        self.assertRegex(self.row("backup"), r"^backup +running +- +m0 ")
+        self.assertEqual(metrics(self.second, "backup")["running"], 1)
+        self.assertEqual(run.end(), (0, ""))
+        self.assertEqual(jobs(self.first)["backup"]["state"], "succeeded")
+        success = until_state(self.second, "backup", "succeeded", running=[], failing=False)["last"]
+        started = datetime.datetime.fromisoformat(success["started"]).timestamp()
+        self.assertTrue(began - 0.01 <= started < started + success["duration_s"] <= time.time(), success)
+        self.assertEqual((success["address"], success["exit_status"]), (self.first.address, 0))
+
+        self.assertEqual(self.second.run("run", "--one", "backup", *on(1), "sh", "-c", "exit 3")[0], 3)
+        job = until_state(self.first, "backup", "failed", last_success=success, interval_s=86400, failing=True)
+        self.assertEqual((job["last"]["member"], job["last"]["exit_status"], job["last"]["signal"]), ("m1", 3, None))
+        self.assertRegex(self.row("backup"), r"^backup +failed +3 +m1 ")
+        self.assertEqual(self.second.json("jobs")["jobs"], list(jobs(self.second).values()))
+        shown = metrics(self.first, "backup")
+        self.assertEqual((shown["failing"], shown["running"], shown["interval_seconds"]), (1, 0, 86400))
+        for name in ("first_seen", "last_start", "last_success"):
+            self.assertTrue(began - 1 <= shown[f"{name}_timestamp_seconds"] <= time.time(), shown)
+
+        run = Run(self, self.first, "backup", *on(0)).started()
+        until_state(self.second, "backup", "running", failing=True)  # so that the alert does not flap
+        run.end()
+        until_state(self.second, "backup", "succeeded", failing=False)
+
+    def test_a_job_that_runs_nowhere_is_listed(self):
+        self.assertEqual(self.first.run("run", "--one", "not in its crontab", *on(1), "true"), (0, "", ""))
+        self.assertEqual(self.first.run("run", "--one", "no machine", *on(9), "true")[0], 1)
+        self.assertEqual(self.first.run("run", "--one", "no quorum", *on(0), "--quorum", 2, "true")[0], 1)
+        for name in ("not in its crontab", "no machine", "no quorum"):
+            until_state(self.second, name, "never-ran", last=None)
+        self.assertEqual(metrics(self.second, "no quorum")["last_start_timestamp_seconds"], 0)
+        self.assertRegex(self.row("no quorum"), r"never-ran +- +- +-")
+
+    def test_a_job_can_be_forgotten_unless_it_runs(self):
+        run = Run(self, self.first, "old", *on(0)).started()
+        until_state(self.second, "old", "running")
+        code, _, err = self.second.run("jobs", "forget", "old")
+        self.assertEqual((code, "old is running" in err), (1, True), err)
+        run.end()
+        until_state(self.second, "old", "succeeded")
+        self.assertEqual(self.second.run("jobs", "forget", "old"), (0, "", ""))
+        until(lambda: "old" not in jobs(self.first))
+        self.assertEqual(metrics(self.first, "old"), {})
+        self.assertIn("there is no job old", self.first.run("jobs", "forget", "old")[2])
+        self.assertEqual(self.first.run("jobs", "old")[0], 2)
+        self.first.run("run", "--one", "old", *on(1), "true")
+        until_state(self.first, "old", "never-ran", last_success=None)
+
+    def test_names_stay_text_and_commands_are_not_stored(self):
+        names = ['a"b\\\n\x1b[2J/job', "ü" * 511, os.fsdecode(b"\xff" * 1023), "line\n", "line\\n"]
+        for name in names:
+            self.assertEqual(self.first.run("run", "--one", name, *on(0), "true", "hunter2"), (0, "", ""))
+        self.assertLessEqual({*names[:2], "\\xff" * 1023}, set(jobs(self.first)))
+        table, text = self.first.run("jobs")[1], self.first.run("stats", "--prometheus")[1]
+        self.assertEqual(table.count("\n"), len(jobs(self.first)) + 1)
+        for shown in (table, text, self.first.run("kv", "export")[1], self.first.text()):
+            self.assertNotRegex(shown, "\x1b|hunter2")
+        series = [line.rpartition(" ")[0] for line in text.splitlines() if line.startswith("selkie_job_")]
+        self.assertEqual(len(series), len(set(series)))
+        self.assertEqual(_prometheus.promtool("check", "metrics", text=text), "")
+
+    def test_invalid_reports_are_refused(self):
+        good = {"name": "invalid", "id": "0" * 16}
+        for change in ({"name": ""}, {"id": "x" * 16}, {"started_ms": -1}, {"interval_s": "1"}, {"command": "x"}):
+            for route in ("jobs/start", "jobs/finish"):
+                status, answer = request(self.first, "POST", route, {**good, **change})
+                self.assertEqual((status, next(iter(change)) in answer["error"]), (400, True), answer)
+        self.assertNotIn("invalid", jobs(self.first))
+
+    def test_a_job_does_not_start_while_it_runs_here_or_elsewhere(self):
+        run = Run(self, self.first, "long", *on(0)).started()
+        until_state(self.second, "long", "running")
+        for number, agent in enumerate((self.first, self.second)):
+            code, out, err = agent.run("run", "--one", "long", "--no-overlap", *on(number), "echo", "x")
+            self.assertEqual((code, out), (1, ""))
+            self.assertRegex(err, r"^selkie run: long does not run: its run of 2\S+ is still going on, on m0 \S+\n$")
+        self.assertEqual(self.first.run("run", "--one", "short", "--no-overlap", *on(0), "echo", "x")[:2], (0, "x\n"))
+        other = Run(self, self.second, "long", *on(1)).started()  # it did not ask for --no-overlap
+        until(lambda: len(jobs(self.first)["long"]["running"]) == 2)
+        other.end()
+        until(lambda: len(jobs(self.first)["long"]["running"]) == 1)
+        self.assertEqual(jobs(self.first)["long"]["state"], "running")
+        run.kill()
+        until_state(self.second, "long", "lost")
+        self.assertEqual(self.second.run("run", "--one", "long", "--no-overlap", *on(1), "echo", "x")[:2], (0, "x\n"))
+
+    def test_one_of_simultaneous_starts_runs(self):
+        for attempt in range(3):
+            with stopped(self.first, self.second):  # so that their requests are handled together
+                starts = 2 * [*enumerate((self.first, self.second))]
+                runs = [Run(self, agent, f"race {attempt}", "--no-overlap", *on(number)) for number, agent in starts]
+                time.sleep(0.2)
+            self.assertEqual(sum(run.has_started() for run in runs), 1)
+            self.assertEqual(sorted(run.end()[0] for run in runs), [0, 1, 1, 1])
+
+
+if __name__ == "__main__":
+    unittest.main()
