@@ -114,7 +114,7 @@ struct selkie_kv_status {
     bool is_synced;
     bool is_stalled;      /* it refuses writes of others, and so falls behind: it is at twice its limit */
     bool is_file_failing; /* the latest write of the file has failed */
-    bool is_flushed;      /* all changes are synced to the file, or there is no file */
+    bool is_flushed;      /* all changes of this run are synced to the file, or there is no file */
 
     /* Reserved for future fields. Must be zero. */
     const void *reserved_pointers[2];

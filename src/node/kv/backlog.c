@@ -109,7 +109,15 @@ void kv_backlog_set(selkie_node *node, struct kv_backlog *backlog, const struct 
     mark_if_due(node, backlog, writer);
 }
 
+/* Our own writes go first, because we may have their only copy. If we crashed after other deltas that leave out the
+ * values which they replaced, those keys would be left without a value. */
 struct kv_writer *kv_backlog_first_due(const selkie_node *node, struct kv_backlog *backlog) {
+    for (unsigned role = KV_CURRENT; role <= KV_FORMER && backlog->due_count > 1; role++) {
+        struct kv_writer *own = kv_writer_find(node, node->kv->own.roles[role].id);
+        if (is_delta_due(backlog, own)) {
+            return own;
+        }
+    }
     for (; backlog->due_count > 0; backlog->due_count--) {
         struct kv_writer *writer = node->kv->writers.slots[backlog->first_due].writer;
         if (is_delta_due(backlog, writer)) {

@@ -48,7 +48,7 @@ void kv_backlog_restart(selkie_node *node, struct kv_backlog *backlog);
 /* Sets the receiver's time for a writer, which makes a delta due if ours is higher. */
 void kv_backlog_set(selkie_node *node, struct kv_backlog *backlog, const struct kv_writer *writer, uint64_t time);
 
-/* Returns the first writer for which a delta is due, or NULL. */
+/* Returns the next writer for which a delta is due, or NULL. */
 struct kv_writer *kv_backlog_first_due(const selkie_node *node, struct kv_backlog *backlog);
 
 /* Adds a range to one of the backlog's queues. If that is not possible, the backlog is broken. */

@@ -4,7 +4,8 @@
  *   the data       entries.h and writers.h (the version vector), indexed by tree.h; clock.h
  *   local changes  access.h, own_writers.h, expiry.h, ephemeral.h; reports.h tells the host
  *   replication    backlog.h is what a receiver lacks; deltas.h and anti_entropy.h exchange it as records.h
- *   neighbours     link.h, link_sender.h, link_receiver.h; topology.h and repair.h choose them; synced.h; waits.h
+ *   neighbours     link.h, link_sender.h, link_receiver.h; topology.h and repair.h choose them; synced.h
+ *   waiting        waits.h, settling.h
  *   the file       file_format.h, file_writer.h, file_loader.h
  *
  * A member that lacks an entry that its version vector covers deletes that entry everywhere. So no entry is ever dropped

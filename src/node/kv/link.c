@@ -88,6 +88,7 @@ void kv_link_free(selkie_node *node, struct kv_link *link) {
         i++;
     }
     links->all[i] = links->all[--links->count];
+    links->unsettled_count -= link->is_unsettled;
     if (links->parent == link) {
         links->parent = NULL;
         node->kv->topology.review_at = kv_min(node->kv->topology.review_at, node->now + KV_RETRY_US);

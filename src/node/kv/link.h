@@ -20,22 +20,26 @@ enum {
 
 enum kv_link_state { KV_LINK_OPENING, KV_LINK_OPEN, KV_LINK_BROKEN };
 
+/* Our part of anti-entropy, after a digest that differs. */
+enum kv_check_state { KV_CHECK_IDLE, KV_CHECK_SUMMING, KV_CHECK_AWAITING_LISTS };
+
 /* Starts zeroed at each opening. */
 struct kv_session {
     uint32_t id;
     enum kv_link_state state;
-    uint32_t sent, got;         /* the types of records, as bits */
-    uint64_t sent_count;        /* of frames */
-    uint64_t received_count;    /* of frames */
-    uint64_t pending_count;     /* frames that the neighbour had not handled when we last looked */
-    uint64_t vector_cursor;     /* the last writer whose time we have sent */
-    struct kv_range sum_cursor; /* with is_summing */
-    bool is_summing;
-    bool must_sum;       /* the neighbour's digest differed */
-    bool must_end_lists; /* the neighbour waits for LISTS_END */
-    bool is_checked;     /* we have dropped all that the neighbour knew to be dead */
-    bool is_stalled;     /* we have refused a delta, because the store is full */
-    bool is_urgent;      /* send without the usual pause */
+    uint32_t sent, got;      /* the types of records, as bits */
+    uint64_t sent_count;     /* of frames */
+    uint64_t received_count; /* of frames */
+    uint64_t pending_count;  /* frames that the neighbour had not handled when we last looked */
+    uint64_t vector_cursor;  /* the last writer whose time we have sent */
+    enum kv_check_state check_state;
+    struct kv_range sum_cursor; /* while SUMMING */
+    bool must_sum;              /* the neighbour's digest differed */
+    bool must_end_lists;        /* the neighbour waits for LISTS_END */
+    bool must_unsettle;         /* see settling.h */
+    bool is_checked;            /* we have dropped all that the neighbour knew to be dead */
+    bool is_stalled;            /* we have refused a delta, because the store is full */
+    bool is_urgent;             /* send without the usual pause */
     uint64_t sent_at, digest_sent_at;
     uint64_t heard_at;    /* when the last frame arrived */
     uint64_t progress_at; /* when a frame last arrived or was handled, or when we began to wait for that */
@@ -48,15 +52,16 @@ struct kv_session {
 
 struct kv_link {
     struct selkie_inet peer;
-    bool is_child;   /* we are the neighbour's parent */
-    bool was_active; /* a link can open before we learn of the neighbour */
+    bool is_child;     /* we are the neighbour's parent */
+    bool was_active;   /* a link can open before we learn of the neighbour */
+    bool is_unsettled; /* we have applied an unsettled delta from it: settling.h */
     struct kv_session session;
     struct kv_backlog backlog;
 };
 
 struct kv_links {
     struct kv_link *all[KV_LINKS_MAX];
-    unsigned count;
+    unsigned count, unsettled_count;
     struct kv_link *parent;      /* or NULL */
     struct selkie_inet identity; /* under which we opened them */
     uint32_t last_session;
@@ -78,6 +83,10 @@ static inline uint32_t kv_bit(enum kv_record_type type) {
 
 static inline bool kv_link_got(const struct kv_link *link, enum kv_record_type type) {
     return (link->session.got & kv_bit(type)) != 0;
+}
+
+static inline bool kv_link_sent(const struct kv_link *link, enum kv_record_type type) {
+    return (link->session.sent & kv_bit(type)) != 0;
 }
 
 /* Returns true if a link is not part of the tree, and so closes after anti-entropy. */

@@ -6,6 +6,7 @@
 #include "node/kv/anti_entropy.h"
 #include "node/kv/deltas.h"
 #include "node/kv/expiry.h"
+#include "node/kv/settling.h"
 #include "node/kv/store.h"
 
 #define KV_STALL_RETRY_US SELKIE_S(10)
@@ -30,7 +31,11 @@ static void stall_link(selkie_node *node, struct kv_link *link) {
 }
 
 static void receive_link_delta(selkie_node *node, struct kv_link *link, struct kv_record *delta) {
+    const uint64_t time_before = kv_writer_time(node, delta->range.writer);
     const int error = kv_delta_receive(node, &link->backlog, delta);
+    if (kv_writer_time(node, delta->range.writer) > time_before) {
+        kv_settling_note_delta(node, link);
+    }
     if (error == SELKIE_NODE_E_KV_FULL) {
         stall_link(node, link);
     } else if (error != 0) {
@@ -69,8 +74,12 @@ static void receive_link_record(selkie_node *node, struct kv_link *link, struct 
         node->stats.kv_entries_repaired += kv_list_receive(node, &link->backlog, record);
         return;
     case KV_LISTS_END:
+        session->check_state = KV_CHECK_IDLE;
         session->is_checked = true;
         break;
+    case KV_UNSETTLED:
+        session->got &= ~kv_bit(KV_SETTLED);
+        return;
     default:
         break;
     }
@@ -140,6 +149,7 @@ void kv_links_receive(selkie_node *node, const struct selkie_inet *sender, uint3
             kv_link_break(node, link, KV_INVALID_RETRY_US);
         }
     }
+    kv_settling_note_frame(node, link);
     if (node->stats.kv_writes_received + node->stats.kv_entries_repaired != news_before &&
         kv_link_is_temporary(node, link)) {
         kv_repair_doubt_parent(node);

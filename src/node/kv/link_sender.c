@@ -4,6 +4,7 @@
 #include "node/kv/anti_entropy.h"
 #include "node/kv/deltas.h"
 #include "node/kv/ephemeral.h"
+#include "node/kv/settling.h"
 #include "node/kv/store.h"
 #include "node/messages/link_channel.h"
 
@@ -16,17 +17,13 @@ enum { KV_PENDING_BYTES_MAX = 256 << 10, KV_FRAMES_PER_RUN = 4 };
 
 /* ---- The records of a frame ---- */
 
-static bool has_sent(const struct kv_link *link, enum kv_record_type type) {
-    return (link->session.sent & kv_bit(type)) != 0;
-}
-
 static void write_link_record(struct kv_link *link, struct selkie_writer *out, struct kv_record record) {
     kv_record_write(out, &record);
     link->session.sent |= kv_bit(record.type);
 }
 
 static void write_once(struct kv_link *link, struct selkie_writer *out, enum kv_record_type type) {
-    if (!has_sent(link, type)) {
+    if (!kv_link_sent(link, type)) {
         write_link_record(link, out, (struct kv_record){.type = type});
     }
 }
@@ -45,7 +42,7 @@ static bool write_opening(selkie_node *node, struct kv_link *link, struct selkie
                                              .is_child = link == node->kv->links.parent});
     }
     for (const struct kv_writer *writer;
-         !has_sent(link, KV_VECTOR_END) && (writer = kv_writer_after(node, session->vector_cursor)) != NULL;) {
+         !kv_link_sent(link, KV_VECTOR_END) && (writer = kv_writer_after(node, session->vector_cursor)) != NULL;) {
         if (kv_is_full(out)) {
             return false;
         }
@@ -68,14 +65,14 @@ static bool write_anti_entropy(selkie_node *node, struct kv_link *link, struct s
     struct kv_session *session = &link->session;
     const bool must_repeat =
         link->backlog.has_missed_delete && node->now >= session->digest_sent_at + KV_DIGEST_PAUSE_US;
-    if (kv_link_got(link, KV_DELTAS_END) && (!has_sent(link, KV_DIGEST) || must_repeat)) {
+    if (kv_link_got(link, KV_DELTAS_END) && (!kv_link_sent(link, KV_DIGEST) || must_repeat)) {
         write_link_record(link, out, (struct kv_record){.type = KV_DIGEST, .sum = node->kv->entries.digest});
         link->backlog.has_missed_delete = false;
         session->digest_sent_at = node->now;
     }
-    if (session->must_sum && !session->is_summing) {
+    if (session->must_sum && session->check_state == KV_CHECK_IDLE) {
         session->must_sum = false;
-        session->is_summing = true;
+        session->check_state = KV_CHECK_SUMMING;
         session->sum_cursor = (struct kv_range){0};
     }
     if (!kv_lists_write(node, &link->backlog, out)) {
@@ -85,14 +82,14 @@ static bool write_anti_entropy(selkie_node *node, struct kv_link *link, struct s
         session->must_end_lists = false;
         write_link_record(link, out, (struct kv_record){.type = KV_LISTS_END});
     }
-    if (session->is_summing) {
+    if (session->check_state == KV_CHECK_SUMMING) {
         if (!kv_sums_write(node, &session->sum_cursor, out)) {
             return false;
         }
-        session->is_summing = false;
+        session->check_state = KV_CHECK_AWAITING_LISTS;
         write_link_record(link, out, (struct kv_record){.type = KV_SUMS_END});
     }
-    return !session->must_sum;
+    return true;
 }
 
 /* Lists wait until no delta is due, so that a value is not dropped before the value that replaced it has arrived. */
@@ -103,6 +100,7 @@ static bool fill_frame(selkie_node *node, struct kv_link *link, struct selkie_wr
     if (!kv_link_got(link, KV_VECTOR_END)) {
         return true;
     }
+    kv_settling_write_start(link, out);
     if (!write_corrections(node, &link->backlog.corrections, out) || !kv_deltas_write(node, &link->backlog, out) ||
         kv_is_full(out)) {
         return false;
@@ -111,6 +109,7 @@ static bool fill_frame(selkie_node *node, struct kv_link *link, struct selkie_wr
     if (!write_anti_entropy(node, link, out)) {
         return false;
     }
+    kv_settling_write_end(node, link, out);
     if (node->kv->sync_state != KV_CATCHING_UP && node->now >= node->kv->links.stalled_until) {
         write_once(link, out, KV_SYNCED);
     }
@@ -172,11 +171,14 @@ static uint64_t sending_time(const selkie_node *node, const struct kv_link *link
     if (backlog->due_count > 0 && node->kv->entries.added_bytes - backlog->drained_bytes >= KV_FRAME_FULL) {
         return 0;
     }
-    if (backlog->due_count > 0 || backlog->lists.count > 0 || backlog->corrections.count > 0) {
+    if (backlog->due_count > 0 || backlog->lists.count > 0 || backlog->corrections.count > 0 ||
+        kv_settling_may_end(node, link)) {
         return session->sent_at + KV_BATCH_US;
     }
-    const bool must_check = backlog->has_missed_delete && has_sent(link, KV_DIGEST);
-    return must_check ? session->digest_sent_at + KV_DIGEST_PAUSE_US : NEVER;
+    const bool must_check = backlog->has_missed_delete && kv_link_sent(link, KV_DIGEST);
+    const bool must_tell_synced = node->kv->sync_state != KV_CATCHING_UP && !kv_link_sent(link, KV_SYNCED);
+    return kv_min(must_check ? session->digest_sent_at + KV_DIGEST_PAUSE_US : NEVER,
+                  must_tell_synced ? node->kv->links.stalled_until : NEVER);
 }
 
 /* ---- Progress ---- */
@@ -209,14 +211,15 @@ static void set_checkpoint(const selkie_node *node, struct kv_link *link) {
     }
 }
 
-/* A child that is merely slow keeps its link: it costs us little, and it is up to the child to find another parent. */
+/* A child that is merely slow keeps its link: it costs us little, and it is up to the child to find another parent. But
+ * a child that has left us unsettled holds up the waits of all members. */
 static uint64_t silence_deadline(const struct kv_link *link) {
     const struct kv_session *session = &link->session;
     if (session->state == KV_LINK_OPENING) {
         return session->progress_at + KV_OPENING_TIMEOUT_US;
     }
-    const bool is_waiting =
-        !session->is_checked || !kv_link_got(link, KV_CHECKED) || (session->pending_count > 0 && !link->is_child);
+    const bool is_waiting = !session->is_checked || !kv_link_got(link, KV_CHECKED) ||
+                            (link->is_child ? link->is_unsettled : session->pending_count > 0);
     return is_waiting ? session->progress_at + KV_SILENCE_US : NEVER;
 }
 

@@ -24,6 +24,8 @@ enum kv_record_type {
     KV_LISTS_END,       /* the sender has answered all sums */
     KV_CHECKED,         /* anti-entropy is over for the sender */
     KV_SYNCED,          /* the sender is synced, and has sent all that it has */
+    KV_UNSETTLED,       /* the next deltas may cover deletes without their tombstones: settling.h */
+    KV_SETTLED,         /* anti-entropy or lists for those have been sent */
     KV_RECORD_TYPES
 };
 

@@ -20,10 +20,11 @@ static bool is_parent_silent(const selkie_node *node, const struct kv_link *pare
     return node->now >= parent->session.heard_at + KV_DIGEST_EVERY_US;
 }
 
-/* A second link would bring everything twice. */
+/* A second link would bring everything twice, or bring again what we have refused. */
 static bool is_catching_up(const selkie_node *node) {
     const struct kv_link *parent = node->kv->links.parent;
-    return parent != NULL && !kv_link_got(parent, KV_DELTAS_END) && !is_parent_silent(node, parent);
+    return node->now < node->kv->links.stalled_until ||
+           (parent != NULL && !kv_link_got(parent, KV_DELTAS_END) && !is_parent_silent(node, parent));
 }
 
 static bool choose_digest_receiver(const selkie_node *node, struct selkie_inet *receiver) {
@@ -61,7 +62,7 @@ void kv_repair_run(selkie_node *node) {
 static bool may_repair(const selkie_node *node, const struct kv_link *link) {
     const struct kv *kv = node->kv;
     const uint64_t pause_us = node->now > kv->changed_at + KV_QUIET_US ? KV_REPAIR_PAUSE_US : KV_BUSY_REPAIR_PAUSE_US;
-    if (node->now < kv->repair.repaired_at + pause_us || is_catching_up(node) || node->now < kv->links.stalled_until) {
+    if (node->now < kv->repair.repaired_at + pause_us || is_catching_up(node)) {
         return false;
     }
     return link != NULL ? link->session.is_checked : kv->links.count + 1 < KV_LINKS_MAX; /* leave room for a parent */

@@ -31,9 +31,6 @@ void kv_synced_run(selkie_node *node) {
     struct kv *kv = node->kv;
     if (kv->sync_state == KV_CATCHING_UP && has_caught_up(node)) {
         kv->sync_state = KV_SYNCED_UNREPORTED;
-        for (unsigned i = 0; i < kv->links.count; i++) {
-            kv->links.all[i]->session.is_urgent = true;
-        }
     }
 }
 

@@ -23,6 +23,11 @@ bool kv_has_store(const selkie_node *node, const struct selkie_member *member) {
     return data != NULL && tags_read_section(data, size, SECTION_KV).left > 0;
 }
 
+bool kv_may_have_store(const selkie_node *node, const struct selkie_member *member) {
+    size_t size;
+    return kv_has_store(node, member) || selkie_member_data(node->engine, member->identity, &size) == NULL;
+}
+
 static int compare_ages(const void *one, const void *other) {
     const int order = kv_compare(selkie_inet_generation(one), selkie_inet_generation(other));
     return order != 0 ? order : memcmp(one, other, sizeof(struct selkie_inet));
@@ -84,14 +89,14 @@ static struct kv_ranks survey_members(selkie_node *node) {
     bool is_alone = true;
     topology->is_oldest = true;
     while (selkie_next(node->engine, &cursor, &member)) {
-        if (member.state == SELKIE_DOWN || !kv_has_store(node, &member)) {
+        if (member.state == SELKIE_DOWN || !kv_may_have_store(node, &member)) {
             continue;
         }
         const struct selkie_inet identity = node_identity_of(&member);
         const bool is_older = kv_is_older(&identity, node_self(node));
         is_alone = false;
         topology->is_oldest = topology->is_oldest && !is_older;
-        if (is_older && member.state == SELKIE_ALIVE) {
+        if (is_older && member.state == SELKIE_ALIVE && kv_has_store(node, &member)) {
             const int order = parent != NULL ? compare_ages(&identity, &parent->peer) : 1;
             ranks.own++;
             ranks.parent += order < 0;

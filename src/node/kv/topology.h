@@ -10,7 +10,7 @@ struct kv_topology {
     struct selkie_inet avoided; /* the last parent that refused us or was silent */
     uint64_t avoided_until;
 
-    /* About the other members with the store that are alive or suspect, as of the last review. */
+    /* About the other members that may have the store and are alive or suspect, as of the last review. */
     bool is_alone, is_oldest;
     uint64_t since; /* when is_alone last changed */
 };
@@ -19,6 +19,9 @@ struct kv_topology {
 int kv_topology_init(selkie_node *node);
 
 bool kv_has_store(const selkie_node *node, const struct selkie_member *member);
+
+/* Also returns true while the member's data has not arrived. */
+bool kv_may_have_store(const selkie_node *node, const struct selkie_member *member);
 
 bool kv_is_older(const struct selkie_inet *one, const struct selkie_inet *other);
 

@@ -2,6 +2,7 @@
 
 #include "node/core/codec.h"
 #include "node/kv/ephemeral.h"
+#include "node/kv/settling.h"
 #include "node/kv/store.h"
 #include "node/transport/envelope.h"
 
@@ -81,12 +82,9 @@ static bool covers_wait(const selkie_node *node, const uint64_t times[KV_ROLES],
     return true;
 }
 
-/* A member whose data has not arrived yet may have the store. */
 static bool next_awaited(const selkie_node *node, struct selkie_cursor *cursor, struct selkie_member *member) {
-    size_t size;
     while (selkie_next(node->engine, cursor, member)) {
-        if (member->state != SELKIE_DOWN &&
-            (kv_has_store(node, member) || selkie_member_data(node->engine, member->identity, &size) == NULL)) {
+        if (member->state != SELKIE_DOWN && kv_may_have_store(node, member)) {
             return true;
         }
     }
@@ -148,7 +146,7 @@ static void send_times(selkie_node *node, const struct selkie_inet *to, const ui
     codec_put_marked_identity(&out, node_self(node));
     for (unsigned role = 0; role < KV_ROLES; role++) {
         selkie_put_u64(&out, writers[role]);
-        selkie_put_u64(&out, is_answer ? kv_writer_time(node, writers[role]) : 0);
+        selkie_put_u64(&out, is_answer && kv_is_settled(node) ? kv_writer_time(node, writers[role]) : 0);
     }
     envelope_send(node, to, payload, (size_t)(out.next - payload));
 }
