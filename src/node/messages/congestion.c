@@ -11,6 +11,7 @@
 #define GRANULARITY SELKIE_MS(1)    /* of timers */
 #define MAX_ACK_DELAY SELKIE_MS(25) /* on a busy machine */
 #define USUAL_ACK_DELAY SELKIE_MS(12)
+#define RTT_MAX SELKIE_S(60) /* a receiver can delay its acks at will, and the arithmetic must not overflow */
 #define PTO_MAX SELKIE_S(1)
 
 /* A receiver is expected to read its socket this often. Its buffer lasts for almost three times as long. Timers count
@@ -45,7 +46,7 @@ void congestion_init(struct congestion *cc, uint64_t round_trip_us) {
  * follows it slowly, and not at all if it is too long for a queue. */
 void congestion_sample_rtt(struct congestion *cc, uint64_t sample_us) {
     uint64_t timeout_us = congestion_probe_timeout(cc);
-    if (sample_us > max_u64(timeout_us, PTO_MAX)) {
+    if (sample_us > max_u64(timeout_us, PTO_MAX) || sample_us > RTT_MAX) {
         return;
     }
     cc->blind_timeouts = 0;

@@ -128,6 +128,16 @@ static void a_large_window_recovers_from_a_loss_within_ten_seconds(void **state)
     assert_in_range(round_trips, 60, 100);
 }
 
+static void a_receiver_cannot_raise_the_rtt_without_limit(void **state) {
+    struct congestion cc;
+    (void)state;
+    congestion_init(&cc, 0);
+    for (unsigned i = 0; i < 100; i++) {
+        congestion_sample_rtt(&cc, congestion_probe_timeout(&cc));
+        assert_in_range(cc.smoothed_rtt, 1, SELKIE_S(60));
+    }
+}
+
 /* Rules: P34.12, P34.31 */
 static void messages_of_one_turn_share_segments_and_acks(void **state) {
     const struct selkie_node_message message = {.struct_size = sizeof message, .payload = "small", .payload_size = 5};
@@ -235,6 +245,7 @@ int main(void) {
         cmocka_unit_test(a_channel_follows_a_path_that_becomes_longer),
         cmocka_unit_test(a_lossy_line_carries_as_much_as_with_tcp),
         cmocka_unit_test(a_large_window_recovers_from_a_loss_within_ten_seconds),
+        cmocka_unit_test(a_receiver_cannot_raise_the_rtt_without_limit),
         cmocka_unit_test(messages_of_one_turn_share_segments_and_acks),
         cmocka_unit_test(a_flood_to_all_leaves_room_for_the_failure_detector),
         cmocka_unit_test(the_throttle_ends_with_its_cause),
