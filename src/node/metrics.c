@@ -104,36 +104,28 @@ static void print_counters(struct text *text, const struct counter *counters, si
     }
 }
 
+/* Also prints the services of active members, so that the member list is read only once. */
 static void print_members(struct text *text, const selkie_node *node) {
-    uint32_t counts[SELKIE_MEMBER_FAILED + 1] = {0};
+    uint32_t counts[SELKIE_MEMBER_FAILED + 1] = {0}, service_counts[SELKIE_SERVICE_DRAINING + 1] = {0};
     struct selkie_cursor cursor = {0};
     struct selkie_node_member member;
     while (selkie_node_next(node, &cursor, &member)) {
+        struct selkie_cursor service_cursor = {0};
+        struct selkie_node_service service;
         counts[member.status]++;
+        while (member.status <= SELKIE_MEMBER_SUSPECT && selkie_node_next_service(&member, &service_cursor, &service)) {
+            service_counts[service.state]++;
+        }
     }
     print_header(text, "members", "", "known members, including this one", "gauge");
     for (unsigned status = 0; status <= SELKIE_MEMBER_FAILED; status++) {
         print(text, "selkie_members{status=\"%s\"} %" PRIu32 "\n",
               selkie_member_status_name((enum selkie_member_status)status), counts[status]);
     }
-}
-
-/* Counts the services of active members. */
-static void print_services(struct text *text, const selkie_node *node) {
-    uint32_t counts[SELKIE_SERVICE_DRAINING + 1] = {0};
-    struct selkie_cursor cursor = {0};
-    struct selkie_node_member member;
-    while (selkie_node_next(node, &cursor, &member)) {
-        struct selkie_cursor service_cursor = {0};
-        struct selkie_node_service service;
-        while (member.status <= SELKIE_MEMBER_SUSPECT && selkie_node_next_service(&member, &service_cursor, &service)) {
-            counts[service.state]++;
-        }
-    }
     print_header(text, "services", "", "services of the members that are alive or suspect", "gauge");
     for (unsigned state = 0; state <= SELKIE_SERVICE_DRAINING; state++) {
         print(text, "selkie_services{state=\"%s\"} %" PRIu32 "\n",
-              selkie_service_state_name((enum selkie_service_state)state), counts[state]);
+              selkie_service_state_name((enum selkie_service_state)state), service_counts[state]);
     }
 }
 
@@ -194,7 +186,6 @@ size_t selkie_node_metrics(const selkie_node *node, char *bytes, size_t size) {
     struct selkie_stats engine;
     selkie_get_stats(node->engine, &engine);
     print_members(&text, node);
-    print_services(&text, node);
     print_kv(&text, node);
     print_propagation(&text, &node->propagation.histogram);
     print_counters(&text, node_counters, sizeof node_counters / sizeof *node_counters, &node->stats);

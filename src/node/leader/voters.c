@@ -49,6 +49,10 @@ struct voter_count voters_count(const selkie_node *node, const struct election *
     struct selkie_cursor cursor = {0};
     struct selkie_member member;
     while (selkie_next(node->engine, &cursor, &member)) {
+        const struct data_summary *summary = summary_of(node, member.slot);
+        if (summary != NULL && !summary->is_voter) {
+            continue;
+        }
         size_t size = 0;
         const void *data = may_be_running(node, &member) ? history_data(node, &member, &size) : NULL;
         const struct voter_entry entry = entry_find(data, size, election->name);

@@ -46,9 +46,11 @@ struct selkie_node_member member_describe(const selkie_node *node, const struct 
     const struct member_history *history = history_find(node, member->slot);
     described.round_trip_us = rtt_of(node, member->slot);
     described.since_us = history != NULL ? history->since_us : 0;
-    size_t size;
-    const void *data = history_data(node, member, &size);
-    set_labels(&described, data, size);
+    if (!summary_get_labels(node, member, &described)) {
+        size_t size;
+        const void *data = history_data(node, member, &size);
+        set_labels(&described, data, size);
+    }
     return described;
 }
 
@@ -157,6 +159,7 @@ size_t selkie_node_copy_member(struct selkie_node_member *copy, const struct sel
 /* ---- Following the engine ---- */
 
 void members_notify(selkie_node *node, const struct selkie_notification *notification) {
+    summary_notify(node, notification);
     history_update_status(node, notification);
     duplicate_names_notify(node, notification);
 }

@@ -7,12 +7,14 @@
 #include "node/members/history.h"
 #include "node/members/name_index.h"
 #include "node/members/rtt.h"
+#include "node/members/summary.h"
 
 struct member_slot {
     struct member_history history;
     struct member_rtt rtt;
     struct name_entry name;
     struct reported_member reported;
+    struct data_summary summary;
     bool is_replaced; /* see duplicate_names.h */
 };
 

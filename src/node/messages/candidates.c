@@ -93,8 +93,12 @@ static unsigned eligible_weight(const selkie_node *node, const struct selkie_nod
 
 static void describe_candidate(const selkie_node *node, const struct selkie_node_member *member,
                                const struct candidate_filter *filter, struct candidate *candidate) {
-    bool takes_messages = !filter->is_job && has_flag(node, member, tags_accept_messages);
-    bool is_ready = filter->is_job || is_available(node, member);
+    struct selkie_member found;
+    bool is_other = !member->is_self && selkie_find(node->engine, &member->address, &found);
+    const struct data_summary *summary = is_other ? summary_of(node, found.slot) : NULL;
+    bool takes_messages =
+        !filter->is_job && (summary != NULL ? summary->accepts_messages : has_flag(node, member, tags_accept_messages));
+    bool is_ready = filter->is_job || (summary != NULL && !summary->has_availability) || is_available(node, member);
     candidate->address = member->address;
     candidate->tier = (uint8_t)(2 * takes_messages + is_ready);
     candidate->is_alive = member->status == SELKIE_MEMBER_ALIVE;

@@ -38,28 +38,49 @@ static size_t allocation_size(uint32_t count) {
     return sizeof(struct query) + count * sizeof(struct query_target);
 }
 
-/* Lists the targets in `query`, or only counts them if it is NULL. This node comes last, because it has no slot. */
-static uint32_t list_targets(const selkie_node *node, const struct query_text *text, struct query *query) {
+static bool is_target(const struct query_text *text, const struct selkie_node_member *member) {
+    return (member->status == SELKIE_MEMBER_ALIVE || member->status == SELKIE_MEMBER_SUSPECT) &&
+           query_text_selects(text, member);
+}
+
+/* This node comes last, because it has no slot. */
+static void list_targets(const selkie_node *node, const struct query_text *text, struct query *query,
+                         uint32_t capacity) {
     struct selkie_cursor cursor = {0};
     struct selkie_node_member member, self;
     struct selkie_member found;
-    uint32_t count = 0;
     (void)selkie_node_next(node, &cursor, &self);
     for (bool more = true; more;) {
         more = selkie_node_next(node, &cursor, &member);
         const struct selkie_node_member *next = more ? &member : &self;
-        if ((next->status != SELKIE_MEMBER_ALIVE && next->status != SELKIE_MEMBER_SUSPECT) ||
-            !query_text_selects(text, next)) {
-            continue;
-        }
-        if (query != NULL) {
+        if (is_target(text, next)) {
             bool is_known = more && selkie_find(node->engine, &next->address, &found);
-            query->targets[count] =
+            SELKIE_ASSERT(query->count < capacity);
+            query->targets[query->count++] =
                 (struct query_target){.address = next->address, .slot = is_known ? found.slot : SELKIE_NO_SLOT};
         }
-        count++;
     }
-    return count;
+}
+
+/* Reads the member list only once, which takes milliseconds in a large cluster. Returns NULL if out of memory. */
+static struct query *new_query(const selkie_node *node, const struct query_text *text) {
+    uint32_t capacity = selkie_active_count(node->engine) + 1;
+    struct query *query = node_allocate(node, allocation_size(capacity));
+    if (query == NULL) {
+        return NULL;
+    }
+    *query = (struct query){0};
+    list_targets(node, text, query, capacity);
+    query->pending = query->count;
+    if (query->count == capacity) {
+        return query;
+    }
+    struct query *smaller = node_allocate(node, allocation_size(query->count));
+    if (smaller != NULL) {
+        memcpy(smaller, query, allocation_size(query->count));
+    }
+    node_release(node, query, allocation_size(capacity));
+    return smaller;
 }
 
 /* Reserved queries are never delivered to the host. */
@@ -83,20 +104,17 @@ static int start_query(selkie_node *node, struct query_text *text, uint64_t life
     if (node->queries.outgoing_count == QUERIES_MAX) {
         return SELKIE_NODE_E_BUSY;
     }
-    uint32_t count = list_targets(node, text, NULL);
-    struct query *query = node_allocate(node, allocation_size(count));
+    struct query *query = new_query(node, text);
     if (query == NULL) {
         return SELKIE_NODE_E_NO_MEMORY;
     }
-    *query = (struct query){.ends_at = node->now + lifetime_us, .count = count, .pending = count};
+    query->ends_at = node->now + lifetime_us;
     node_random(node, &query->id, sizeof query->id);
-    uint32_t listed = list_targets(node, text, query);
-    SELKIE_ASSERT(listed == count);
     text->id = query->id;
     text->lifetime_ms = (uint32_t)(lifetime_us / 1000);
     int error = query->pending > 0 ? send_query(node, text, lifetime_us) : 0;
     if (error != 0) {
-        node_release(node, query, allocation_size(count));
+        node_release(node, query, allocation_size(query->count));
         return error;
     }
     query->next = node->queries.outgoing;
@@ -295,7 +313,16 @@ static void answer_builtin(selkie_node *node, const struct selkie_node_question 
 static uint32_t count_targets(const selkie_node *node, const struct query_text *text) {
     uint32_t members = selkie_active_count(node->engine) + 1;
     bool has_filter = text->names[0] != '\0' || text->tags[0] != '\0';
-    return members > ANSWERS_AT_ONCE && has_filter ? list_targets(node, text, NULL) : members;
+    if (members <= ANSWERS_AT_ONCE || !has_filter) {
+        return members;
+    }
+    struct selkie_cursor cursor = {0};
+    struct selkie_node_member member;
+    uint32_t count = 0;
+    while (selkie_node_next(node, &cursor, &member)) {
+        count += is_target(text, &member);
+    }
+    return count;
 }
 
 void queries_receive(selkie_node *node, const struct event_header *head, uint64_t ends_at) {
@@ -310,7 +337,7 @@ void queries_receive(selkie_node *node, const struct event_header *head, uint64_
     if (question == NULL) {
         return;
     }
-    question->target_count = count_targets(node, &text);
+    question->target_count = selkie_inet_same_address(&head->sender, node_self(node)) ? 0 : count_targets(node, &text);
     const struct selkie_node_question incoming = {.struct_size = sizeof incoming,
                                                   .query = text.id,
                                                   .name = text.name,
