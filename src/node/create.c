@@ -28,6 +28,7 @@ void node_destroy(selkie_node *node) {
     }
     selkie_schedule_free(node->timers);
     seeds_free(node);
+    leave_free(node);
     events_free(node);
     queries_free(node);
     requests_free(node);

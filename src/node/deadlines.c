@@ -65,6 +65,8 @@ static deadline_handler *handler_of(enum deadline deadline) {
         return leave_repeat;
     case DEADLINE_LEFT:
         return leave_give_up;
+    case DEADLINE_FORCED:
+        return leave_notify_next;
     case DEADLINE_CHANGES:
         return changes_run;
     case DEADLINE_ABSENT:

@@ -48,6 +48,7 @@ static void transmit(struct crowd_member *member, bool is_for_hub, const void *b
 
 void crowd_send(struct crowd *crowd, const struct selkie_inet *to, const void *bytes, size_t size) {
     unsigned number = to->ip[14] * (unsigned)HOSTS_PER_NET + to->ip[15] - 1u;
+    crowd->sent++;
     if (number < crowd->count && selkie_inet_same_address(to, &crowd->members[number].address)) {
         transmit(&crowd->members[number], false, bytes, size);
     }
@@ -93,7 +94,7 @@ void crowd_step(struct crowd *crowd) {
     deliver_arrived(crowd);
     read_socket(crowd);
     unsigned phase = (unsigned)(crowd->now / CROWD_STEP_US % PHASES);
-    if (phase == 0 && selkie_node_wait_ms(crowd->hub) == 0) {
+    if (phase == 0 && !crowd->caller_wakes_hub && selkie_node_wait_ms(crowd->hub) == 0) {
         selkie_node_wake(crowd->hub);
     }
     for (unsigned i = phase; i < crowd->count; i += PHASES) {
@@ -142,6 +143,13 @@ static struct selkie_config quiet_config(void) {
     return config;
 }
 
+static void join_election(selkie_node *node, unsigned number) {
+    char name[20];
+    snprintf(name, sizeof name, "shard-%03u", number);
+    const struct selkie_node_election_options options = {.struct_size = sizeof options, .name = name, .quorum = 2};
+    require(selkie_node_join_election(node, &options) == 0, "joining an election");
+}
+
 static void start_member(struct crowd *crowd) {
     unsigned number = crowd->count++;
     struct crowd_member *member = &crowd->members[number];
@@ -169,10 +177,12 @@ static void start_member(struct crowd *crowd) {
                                                 .config = &config,
                                                 .max_members = 1};
     require(selkie_node_new(&member->node, &options) == 0, "creating a node");
+    if (number < crowd->elections) {
+        join_election(member->node, number);
+    }
     require(selkie_node_set_tag(member->node, "role", "cache") == 0 &&
                 selkie_node_set_tag(member->node, "zone", "eu-west-1a") == 0 &&
-                selkie_node_set_service(member->node, "web", 8080, true) == 0 &&
-                selkie_node_join(member->node, selkie_inet_format(&crowd->hub_address, address)) == 0,
+                selkie_node_set_service(member->node, "web", 8080, true) == 0,
             "starting a member");
 }
 
@@ -198,13 +208,16 @@ void crowd_form(struct crowd *crowd, unsigned count) {
     require(selkie_inet_parse(&crowd->hub_address, "10.0.0.1:7946"), "the hub's address");
     crowd->members = calloc(count, sizeof *crowd->members);
     require(crowd->members != NULL, "an allocation");
-    for (unsigned introduced = 0, ms = 0; introduced < count; ms++) {
+    while (crowd->count < count) { /* all first, so that their memory does not scatter the hub's */
+        start_member(crowd);
+    }
+    for (unsigned joining = 0, introduced = 0, ms = 0; introduced < count; ms++) {
         require(ms < count / JOINS_PER_MS + JOIN_TIMEOUT_MS, "joining");
-        for (unsigned i = 0; i < JOINS_PER_MS && crowd->count < count; i++) {
-            start_member(crowd);
+        for (unsigned i = 0; i < JOINS_PER_MS && joining < count; i++) {
+            require(selkie_node_join(crowd->members[joining++].node, "10.0.0.1:7946") == 0, "adding the seed");
         }
         crowd_run(crowd, SELKIE_MS(1));
-        while (introduced < crowd->count && is_introduced(crowd, &crowd->members[introduced])) {
+        while (introduced < joining && is_introduced(crowd, &crowd->members[introduced])) {
             stop_gossip(&crowd->members[introduced++]);
         }
     }

@@ -35,13 +35,16 @@ struct crowd {
     selkie_node *hub;         /* at 10.0.0.1:7946; its host uses `now`, crowd_send and crowd_random */
     const unsigned char *key; /* NULL: none */
     uint64_t now, seed;
+    unsigned elections; /* so many members are each the only voter of an election, shard-000 and so on */
     /* The members' callback, whose context is their struct crowd_member. May be NULL. */
     void (*asked)(void *member, const struct selkie_node_question *question);
 
     /* The caller may change these at any time. */
+    bool caller_wakes_hub;
     unsigned buffer;  /* the datagrams that the hub's socket holds; 0: no limit */
     unsigned read_us; /* with a limit: how long the hub takes for each */
 
+    uint64_t sent;    /* by the hub */
     uint64_t dropped; /* by the hub's socket */
     struct crowd_member *members;
     unsigned count;

@@ -40,6 +40,7 @@ enum deadline {
     DEADLINE_JOINING,       /* stop waiting for the seeds */
     DEADLINE_LEAVE,         /* retransmit the leave announcement */
     DEADLINE_LEFT,          /* give up waiting for its confirmations */
+    DEADLINE_FORCED,        /* notify more members of a force-leave */
     DEADLINE_CHANGES,       /* report members whose data has not arrived, and dropped changes */
     DEADLINE_ABSENT,        /* mark members of the previous run as failed if they are not back */
     DEADLINE_NAME,          /* check whether another member still has our name */

@@ -14,7 +14,7 @@
 #define SILENCE_US SELKIE_S(1)
 #define HANDOVER_MAX SELKIE_S(60)
 
-enum { FULL_WITNESS_REPEATS = 5 };
+enum { FULL_WITNESS_REPEATS = 5, NOTICES_PER_MS = 128 };
 
 /* Returns how many members must confirm the leave: several at first, and later one, because the others may have left
  * too. */
@@ -161,15 +161,39 @@ int leave_declare(selkie_node *node, const struct selkie_inet *identity, bool sp
     return selkie_apply_many(node->engine, &farewell, 1, spread);
 }
 
-/* Gossip occasionally misses a member, and anti-entropy covers only active members. */
-static void notify_all(selkie_node *node, const struct selkie_inet *who) {
-    struct selkie_cursor cursor = {0};
+struct forced_leave {
+    struct forced_leave *next;
+    struct selkie_inet who;
+    struct selkie_cursor cursor; /* the members before it have been notified */
+};
+
+static void remove_forced(selkie_node *node) {
+    struct forced_leave *forced = node->leave.forced;
+    node->leave.forced = forced->next;
+    node_release(node, forced, sizeof *forced);
+}
+
+/* Gossip occasionally misses a member, and anti-entropy covers only active members. So each member gets a notice. They are
+ * paced, because thousands at once would hold the host's loop. */
+void leave_notify_next(selkie_node *node) {
     struct selkie_member member;
-    while (selkie_next(node->engine, &cursor, &member)) {
-        struct selkie_inet to = node_identity_of(&member);
-        if (member.state != SELKIE_DOWN) {
-            notice_send_left(node, &to, who);
+    for (unsigned sent = 0; node->leave.forced != NULL && sent < NOTICES_PER_MS;) {
+        if (!selkie_next(node->engine, &node->leave.forced->cursor, &member)) {
+            remove_forced(node);
+        } else if (member.state != SELKIE_DOWN) {
+            struct selkie_inet to = node_identity_of(&member);
+            notice_send_left(node, &to, &node->leave.forced->who);
+            sent++;
         }
+    }
+    if (node->leave.forced != NULL) {
+        node_set_deadline(node, DEADLINE_FORCED, SELKIE_MS(1));
+    }
+}
+
+void leave_free(selkie_node *node) {
+    while (node->leave.forced != NULL) {
+        remove_forced(node);
     }
 }
 
@@ -182,11 +206,15 @@ int leave_force(selkie_node *node, const struct selkie_inet *address) {
         return SELKIE_NODE_E_UNKNOWN_MEMBER;
     }
     struct selkie_inet identity = node_identity_of(&member);
-    int error = leave_declare(node, &identity, true);
+    struct forced_leave *forced = node_allocate(node, sizeof *forced);
+    int error = forced != NULL ? leave_declare(node, &identity, true) : SELKIE_E_NO_MEMORY;
     node_check(node, error);
     if (error == SELKIE_E_NO_MEMORY) {
+        node_release(node, forced, sizeof *forced);
         return SELKIE_NODE_E_NO_MEMORY;
     }
-    notify_all(node, &identity);
+    *forced = (struct forced_leave){.next = node->leave.forced, .who = identity};
+    node->leave.forced = forced;
+    leave_notify_next(node);
     return 0;
 }

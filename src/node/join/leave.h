@@ -17,6 +17,7 @@ struct leave {
     uint32_t repeats;
     uint32_t witness_count;
     struct selkie_inet witnesses[LEAVE_WITNESSES]; /* members that have confirmed */
+    struct forced_leave *forced;                   /* force-leaves of which some members have yet to be notified */
 };
 
 /* See selkie_node_leave. */
@@ -38,5 +39,10 @@ int leave_declare(selkie_node *node, const struct selkie_inet *identity, bool sp
 
 /* See selkie_node_force_leave: an operator knows that the machine of this member is gone for good. */
 int leave_force(selkie_node *node, const struct selkie_inet *address);
+
+/* Handles DEADLINE_FORCED. */
+void leave_notify_next(selkie_node *node);
+
+void leave_free(selkie_node *node);
 
 #endif

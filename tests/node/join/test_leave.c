@@ -1,5 +1,6 @@
 /* Graceful leave: other members confirm it, and report the member as left. */
 #include "common/network.h"
+#include "node/incast.h"
 
 #include "node/core/codec.h"
 #include "node/core/state.h"
@@ -199,6 +200,21 @@ static void a_failed_member_can_be_declared_left(void **state) {
     }
 }
 
+static void the_members_of_a_large_cluster_are_notified_in_batches(void **state) {
+    enum { MEMBERS = 300 };
+    static struct incast incast;
+    (void)state;
+    incast_init(&incast, MEMBERS, NULL, 1);
+    struct crowd *crowd = &incast.crowd;
+    uint64_t before = crowd->sent;
+    assert_int_equal(selkie_node_force_leave(crowd->hub, &crowd->members[0].address), 0);
+    assert_in_range(crowd->sent - before, 128, 128 + 10);
+    crowd_run(crowd, SELKIE_MS(4));
+    assert_true(crowd->sent - before >= MEMBERS - 1);
+    assert_int_equal(selkie_node_force_leave(crowd->hub, &crowd->members[1].address), 0);
+    incast_free(&incast); /* with notices left to send */
+}
+
 static void a_member_that_still_runs_comes_back(void **state) {
     (void)state;
     network_init(&network, 10, 22);
@@ -235,6 +251,7 @@ int main(void) {
         cmocka_unit_test(a_node_that_was_evicted_reports_it),
         cmocka_unit_test(a_lone_node_leaves_at_once),
         cmocka_unit_test(a_failed_member_can_be_declared_left),
+        cmocka_unit_test(the_members_of_a_large_cluster_are_notified_in_batches),
         cmocka_unit_test(a_member_that_still_runs_comes_back),
         cmocka_unit_test(only_other_members_can_be_declared_left),
     };
