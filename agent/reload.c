@@ -83,7 +83,7 @@ static bool change_node(struct agent *agent, const struct agent_options *options
 /* ---- The HTTP token ---- */
 
 /* Every pending request was authorized by the old token, or by the lack of one. /metrics and /healthz need no token,
- * but are answered at once and so never pending. */
+ * but a scrape of a large cluster may be aborted, too. */
 static void set_http_token(struct agent *agent, const char *token) {
     if (strcmp(agent->http_token, token) != 0) {
         memcpy(agent->http_token, token, strlen(token) + 1);

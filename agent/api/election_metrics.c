@@ -45,24 +45,30 @@ static void print_series(FILE *out, const struct agent *agent, enum metric metri
     fprintf(out, "} %" PRIu64 "\n", values[metric]);
 }
 
-/* Reads each election once, since that takes time in proportion to the number of members. */
-void election_metrics_print(FILE *out, const struct agent *agent) {
-    struct selkie_cursor cursor = {0};
-    struct selkie_node_election state, *states = NULL;
-    size_t count = 0, capacity = 0;
-    while (selkie_node_next_election(agent->member.node, &cursor, &state)) {
-        if (state.name[0] != '\0') {
-            states = memory_for_one_more(states, count, &capacity, sizeof *states);
-            states[count++] = state;
-        }
+bool election_metrics_read_next(struct election_metrics *elections, const selkie_node *node) {
+    struct selkie_node_election state;
+    if (!election_cursor_next(node, &elections->cursor, &state)) {
+        return false;
     }
+    if (state.name[0] != '\0') {
+        elections->states =
+            memory_for_one_more(elections->states, elections->count, &elections->capacity, sizeof state);
+        elections->states[elections->count++] = state;
+    }
+    return true;
+}
+
+void election_metrics_print(FILE *out, const struct agent *agent, const struct election_metrics *elections) {
     for (unsigned metric = 0; metric < METRIC_COUNT; metric++) {
         const char *name = metrics[metric].name;
         fprintf(out, "# HELP selkie_%s %s\n# TYPE selkie_%s %s\n", name, metrics[metric].help, name,
                 metrics[metric].type);
-        for (size_t i = 0; i < count; i++) {
-            print_series(out, agent, (enum metric)metric, &states[i]);
+        for (size_t i = 0; i < elections->count; i++) {
+            print_series(out, agent, (enum metric)metric, &elections->states[i]);
         }
     }
-    free(states);
+}
+
+void election_metrics_free(struct election_metrics *elections) {
+    free(elections->states);
 }

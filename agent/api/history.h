@@ -8,8 +8,9 @@
 
 #include <stdbool.h>
 
-/* An event with the largest payload, names and tags takes about 3,500 bytes. Log lines are short. */
-enum { HISTORY_EVENTS_SIZE = RING_RECORDS * 3584, HISTORY_LINES_SIZE = RING_RECORDS * 512 };
+/* An event with the largest payload, names and tags takes about 3,500 bytes. A log line takes a struct past and its
+ * text. */
+enum { HISTORY_EVENTS_SIZE = RING_RECORDS * 3584, HISTORY_LINES_SIZE = RING_RECORDS * 768 };
 
 struct history {
     struct ring events, lines;

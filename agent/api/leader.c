@@ -1,4 +1,5 @@
 /* Leader election: who leads, handovers, raising the term, and the requests of supervisors. */
+#include "agent/api/election_cursor.h"
 #include "agent/api/requests.h"
 #include "agent/events/describe.h"
 #include "agent/http/target.h"
@@ -74,15 +75,25 @@ void get_leader(struct agent *agent, struct http_request *request) {
     free(query);
 }
 
-void get_elections(struct agent *agent, struct http_request *request) {
-    struct selkie_cursor cursor = {0};
+struct election_listing {
+    const struct agent *agent;
+    struct election_cursor cursor;
+};
+
+static bool list_next_election(void *context, json_t *list) {
+    struct election_listing *listing = context;
     struct selkie_node_election state;
-    json_t *object = json_object(), *list = json_array();
-    while (selkie_node_next_election(agent->member.node, &cursor, &state)) {
-        json_append(list, describe_election(agent, &state));
+    if (!election_cursor_next(listing->agent->member.node, &listing->cursor, &state)) {
+        return false;
     }
-    json_put(object, "elections", list);
-    respond(request, 200, object);
+    json_append(list, describe_election(listing->agent, &state));
+    return true;
+}
+
+void get_elections(struct agent *agent, struct http_request *request) {
+    struct election_listing *listing = memory_zeroed(1, sizeof *listing);
+    listing->agent = agent;
+    respond_list(request, json_object(), "elections", (struct list_source){list_next_election, free, listing});
 }
 
 /* ---- Changing ---- */

@@ -88,10 +88,22 @@ void get_members(struct agent *agent, struct http_request *request) {
 
 /* ---- GET /v1/why ---- */
 
+/* Formatting the address of every member would take most of the time. */
+static bool may_be_address(const struct selkie_inet *address, const char *text) {
+    if (!selkie_inet_is_v4(address)) {
+        return text[0] == '[';
+    }
+    const char *last_dot = strrchr(text, '.');
+    return last_dot != NULL && strtoul(last_dot + 1, NULL, 10) == address->ip[sizeof address->ip - 1];
+}
+
 /* Returns true if this is the member's name or address. The port may be omitted. */
 static bool has_name_or_address(const struct selkie_node_member *member, const char *text) {
     char address[SELKIE_INET_TEXT_SIZE];
     size_t length = strlen(text);
+    if (!may_be_address(&member->address, text)) {
+        return strcmp(member->name, text) == 0;
+    }
     selkie_inet_format(&member->address, address);
     return strcmp(member->name, text) == 0 || strcmp(address, text) == 0 ||
            (length > 0 && strncmp(address, text, length) == 0 && strrchr(address, ':') == address + length);

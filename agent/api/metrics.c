@@ -4,6 +4,7 @@
 #include "agent/api/requests.h"
 #include "agent/dns/dns.h"
 #include "agent/events/describe.h"
+#include "agent/http/slices.h"
 #include "agent/own_member.h"
 #include "cli/memory.h"
 #include "cli/printable.h"
@@ -13,6 +14,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+
+enum { MEMBERS_PER_STEP = 128, NODE_TEXT_SIZE = 64 << 10 };
 
 /* ---- Metrics ---- */
 
@@ -30,24 +33,32 @@ static void print_label(FILE *out, const char *before, const char *text) {
     char *shown = printable_copy(text);
     fprintf(out, "%s=\"", before);
     for (const char *c = shown; *c != '\0'; c++) {
-        fprintf(out, "%s%c", *c == '\\' || *c == '"' ? "\\" : "", *c);
+        if (*c == '\\' || *c == '"') {
+            fputc('\\', out);
+        }
+        fputc(*c, out);
     }
     fputc('"', out);
     free(shown);
 }
 
-/* One line for each member, whose value is 1. */
-static void print_members(FILE *out, const selkie_node *node) {
+/* One line for each of the next members, whose value is 1. Returns false after the last. */
+static bool print_members(FILE *out, const selkie_node *node, struct selkie_cursor *cursor, bool omits_alive) {
     char address[SELKIE_INET_TEXT_SIZE];
-    struct selkie_cursor cursor = {0};
     struct selkie_node_member member;
-    print_header(out, "member_status", "gauge", "1 for each member, labelled with its status");
-    while (selkie_node_next(node, &cursor, &member)) {
+    for (unsigned i = 0; i < MEMBERS_PER_STEP; i++) {
+        if (!selkie_node_next(node, cursor, &member)) {
+            return false;
+        }
+        if (omits_alive && member.status == SELKIE_MEMBER_ALIVE) {
+            continue;
+        }
         print_label(out, "selkie_member_status{name", member.name);
         print_label(out, ",address", selkie_inet_format(&member.address, address));
         print_label(out, ",status", selkie_member_status_name(member.status));
         fputs("} 1\n", out);
     }
+    return true;
 }
 
 static void print_seeds(FILE *out, const struct agent *agent) {
@@ -123,12 +134,13 @@ static void print_dns(FILE *out, const struct dns *dns) {
 static void print_leader(FILE *out, const struct agent *agent) {
     const selkie_node *node = agent->member.node;
     struct selkie_node_leader leader = {.term = 0};
+    struct selkie_node_election election = {.struct_size = sizeof election};
+    (void)selkie_node_election(node, "", &election); /* fails if there is no voter */
     bool is_there = selkie_node_leader(node, &leader);
     print_number(out, "leader", "gauge", is_there && leader.is_self, "1 if this member is the leader");
     print_number(out, "leader_term", "gauge", leader.term, "the term of the current leader; 0 if there is none");
-    print_number(out, "leader_candidates", "gauge", selkie_node_leader_candidates(node),
-                 "leader candidates that are alive");
-    print_number(out, "leader_voters", "gauge", selkie_node_leader_voters(node),
+    print_number(out, "leader_candidates", "gauge", election.candidates, "leader candidates that are alive");
+    print_number(out, "leader_voters", "gauge", election.voters,
                  "leader candidates, including suspect and failed ones");
     print_number(out, "leader_voter", "gauge", agent->options.lead, "1 if this member is a leader candidate and votes");
     print_number(out, "leader_quorum", "gauge", agent->options.quorum,
@@ -152,35 +164,84 @@ static void print_agent(FILE *out, const struct agent *agent) {
                  "when the agent started, in seconds since the Unix epoch");
 }
 
-static void print_all(FILE *out, const struct agent *agent) {
-    const selkie_node *node = agent->member.node;
-    size_t size = selkie_node_metrics(node, NULL, 0);
-    char *text = memory_resize(NULL, size + 1, 1);
-    (void)selkie_node_metrics(node, text, size + 1);
+/* The first guess is large enough, so the node reads its member list only once. */
+static void print_node(FILE *out, const selkie_node *node) {
+    char *text = NULL;
+    for (size_t capacity = 0, size = NODE_TEXT_SIZE; size >= capacity;) {
+        capacity = size + 1;
+        text = memory_resize(text, capacity, 1);
+        size = selkie_node_metrics(node, text, capacity);
+    }
     fputs(text, out);
     free(text);
-    print_members(out, node);
-    print_seeds(out, agent);
-    print_services(out, node);
-    print_leader(out, agent);
-    election_metrics_print(out, agent);
-    jobs_metrics_print(out, agent);
-    print_agent(out, agent);
 }
 
-void get_metrics(struct agent *agent, struct http_request *request) {
+/* A response in progress. No step reads the member list more than once. */
+struct scrape {
+    const struct agent *agent;
+    enum { SCRAPE_NODE, SCRAPE_MEMBERS, SCRAPE_LEADER, SCRAPE_ELECTIONS, SCRAPE_REST, SCRAPE_DONE } stage;
+    bool omits_alive;
+    struct selkie_cursor members;
+    struct election_metrics elections;
+};
+
+/* Returns true if the stage has more to do. */
+static bool print_stage(FILE *out, struct scrape *scrape) {
+    const struct agent *agent = scrape->agent;
+    const selkie_node *node = agent->member.node;
+    switch (scrape->stage) {
+    case SCRAPE_NODE:
+        print_node(out, node);
+        print_header(out, "member_status", "gauge", "1 for each member, labelled with its status");
+        return false;
+    case SCRAPE_MEMBERS:
+        return print_members(out, node, &scrape->members, scrape->omits_alive);
+    case SCRAPE_LEADER:
+        print_seeds(out, agent);
+        print_services(out, node);
+        print_leader(out, agent);
+        return false;
+    case SCRAPE_ELECTIONS:
+        return election_metrics_read_next(&scrape->elections, node);
+    case SCRAPE_REST:
+    case SCRAPE_DONE:
+    default:
+        election_metrics_print(out, agent, &scrape->elections);
+        jobs_metrics_print(out, agent);
+        print_agent(out, agent);
+        return false;
+    }
+}
+
+static bool continue_scrape(void *context, struct http_body *body) {
+    struct scrape *scrape = context;
     char *text = NULL;
     size_t size = 0;
     FILE *out = open_memstream(&text, &size);
-    if (out != NULL) {
-        print_all(out, agent);
+    if (out != NULL && !print_stage(out, scrape)) {
+        scrape->stage++;
     }
     if (out == NULL || fclose(out) != 0) {
-        free(text);
-        respond_error(request, 503, "out of memory: try again later");
-        return;
+        body->is_out_of_memory = true;
+    } else {
+        http_body_append(body, text, size);
     }
-    http_respond(request, 200, "text/plain; version=0.0.4; charset=utf-8", text, size);
+    free(text);
+    return scrape->stage != SCRAPE_DONE;
+}
+
+static void free_scrape(void *context) {
+    struct scrape *scrape = context;
+    election_metrics_free(&scrape->elections);
+    free(scrape);
+}
+
+void get_metrics(struct agent *agent, struct http_request *request) {
+    struct scrape *scrape = memory_zeroed(1, sizeof *scrape);
+    scrape->agent = agent;
+    scrape->omits_alive = agent->options.metrics_omit_alive;
+    http_respond_in_slices(request, "text/plain; version=0.0.4; charset=utf-8",
+                           (struct http_producer){.step = continue_scrape, .release = free_scrape, .context = scrape});
 }
 
 /* ---- Health ---- */

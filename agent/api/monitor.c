@@ -1,6 +1,7 @@
 /* Streams events and log lines to clients, live and from the history. */
 #include "agent/api/api.h"
 #include "agent/api/requests.h"
+#include "agent/http/slices.h"
 #include "agent/http/target.h"
 #include "cli/memory.h"
 #include "cli/suggestion.h"
@@ -11,10 +12,32 @@
 
 enum {
     MONITORS_MAX = 64, /* per kind, so that web UIs cannot lock out `selkie monitor` */
-    HEARTBEAT_MS = 10000
+    HEARTBEAT_MS = 10000,
+    PAST_PER_STEP = 32
 };
 
 #define NO_NUMBER UINT64_MAX
+
+/* How much of the history a client wants. */
+struct history_range {
+    size_t last;
+    uint64_t from; /* the lowest sequence number */
+    bool follows;  /* it also wants live events */
+};
+
+struct lines {
+    char **texts;
+    size_t count, capacity;
+};
+
+/* The start of a stream, which is prepared in time slices. The history is read from its end, so that only the oldest
+ * entries can be overwritten meanwhile, and the stream has no gap. */
+struct backlog {
+    struct history_range range;
+    uint64_t before;   /* the entries from this sequence number on have been read */
+    struct lines past; /* newest first */
+    struct lines live; /* what was published meanwhile, oldest first */
+};
 
 /* A streaming client. */
 struct monitor {
@@ -24,6 +47,7 @@ struct monitor {
     struct handler_list events; /* its event filter: `event:deploy=-` */
     int log_level;              /* the log level that it wants; -1: no log lines */
     bool is_stream;             /* server-sent events; otherwise one JSON object per line */
+    struct backlog *backlog;    /* NULL: the stream has begun */
     bool is_over;               /* the stream has ended, but the client has not read all of it yet */
 };
 
@@ -35,7 +59,29 @@ static unsigned count_monitors(const struct agent *agent, bool are_streams) {
     return count;
 }
 
+/* Takes ownership of the text. */
+static void add_line(struct lines *lines, char *text) {
+    lines->texts = memory_for_one_more(lines->texts, lines->count, &lines->capacity, sizeof *lines->texts);
+    lines->texts[lines->count++] = text;
+}
+
 /* ---- Closing ---- */
+
+static void free_lines(struct lines *lines) {
+    for (size_t i = 0; i < lines->count; i++) {
+        free(lines->texts[i]);
+    }
+    free(lines->texts);
+}
+
+static void free_backlog(struct monitor *monitor) {
+    if (monitor->backlog != NULL) {
+        free_lines(&monitor->backlog->past);
+        free_lines(&monitor->backlog->live);
+        free(monitor->backlog);
+        monitor->backlog = NULL;
+    }
+}
 
 static void free_timer(uv_handle_t *timer) {
     free(timer);
@@ -48,6 +94,7 @@ static void on_client_left(void *context) {
         at = &(*at)->next;
     }
     *at = monitor->next;
+    free_backlog(monitor);
     free(monitor);
     if (agent->heartbeat != NULL && count_monitors(agent, true) == 0) {
         uv_close((uv_handle_t *)agent->heartbeat, free_timer);
@@ -96,6 +143,10 @@ static char *frame_line(const struct monitor *monitor, uint64_t number, bool is_
 /* A client that falls behind gets one final line instead of everything that it misses. */
 static void send_text(struct monitor *monitor, const char *text) {
     char time[LOG_TIME_SIZE];
+    if (!monitor->is_over && monitor->backlog != NULL) {
+        add_line(&monitor->backlog->live, memory_copy(text));
+        return;
+    }
     if (monitor->is_over || http_send_line(monitor->request, text)) {
         return;
     }
@@ -165,13 +216,6 @@ static void start_heartbeat(struct agent *agent) {
 
 /* ---- History ---- */
 
-/* How much of the history a client wants. */
-struct history_range {
-    size_t last;
-    uint64_t from; /* the lowest sequence number */
-    bool follows;  /* it also wants live events */
-};
-
 static bool wants(const struct monitor *monitor, const struct past *past) {
     return past->is_line ? wants_line(monitor, past->level) : wants_event(monitor, &past->event);
 }
@@ -185,32 +229,46 @@ static json_t *describe_past(const struct past *past) {
     return object;
 }
 
-/* The oldest comes first. The caller frees the text. */
-static char *describe_history(const struct monitor *monitor, const struct history_range *history_range) {
+static bool read_more_history(void *context, struct http_body *unused) {
+    struct monitor *monitor = context;
+    struct backlog *backlog = monitor->backlog;
     const struct history *history = &monitor->agent->history;
     struct history_position position = history_end(history);
-    const struct past *past, **chosen = memory_zeroed((size_t)2 * RING_RECORDS, sizeof *chosen);
-    size_t count = 0, size = 0, capacity = 0;
-    char *text = memory_copy("");
-    while (count < history_range->last && (past = history_previous(history, &position)) != NULL &&
-           past->number >= history_range->from) {
-        if (wants(monitor, past)) {
-            chosen[count++] = past;
+    (void)unused;
+    for (unsigned count = 0; count < PAST_PER_STEP;) {
+        const struct past *past = history_previous(history, &position);
+        if (past == NULL || past->number < backlog->range.from || backlog->past.count >= backlog->range.last) {
+            return false;
+        }
+        if (past->number < backlog->before && wants(monitor, past)) {
+            char *json = json_line(describe_past(past));
+            add_line(&backlog->past, frame_line(monitor, past->number, true, json));
+            free(json);
+            backlog->before = past->number;
+            count++;
         }
     }
-    while (count > 0) {
-        past = chosen[--count];
-        char *json = json_line(describe_past(past)), *line = frame_line(monitor, past->number, true, json);
-        size_t needed = size + strlen(line) + 2;
-        if (needed > capacity) {
-            capacity = 2 * needed;
-            text = memory_resize(text, capacity, 1);
-        }
-        size += (size_t)snprintf(text + size, capacity - size, "%s\n", line);
-        free(line);
-        free(json);
+    return true;
+}
+
+/* Returns the line at this position of the stream. */
+static const char *line_at(const struct backlog *backlog, size_t index) {
+    size_t past_count = backlog->past.count;
+    return index < past_count ? backlog->past.texts[past_count - 1 - index] : backlog->live.texts[index - past_count];
+}
+
+/* The caller frees the text. */
+static char *join_lines(const struct backlog *backlog) {
+    size_t count = backlog->past.count + backlog->live.count, size = 1;
+    for (size_t i = 0; i < count; i++) {
+        size += strlen(line_at(backlog, i)) + 1;
     }
-    free(chosen);
+    char *text = memory_resize(NULL, size, 1), *end = text;
+    for (size_t i = 0; i < count; i++) {
+        end = stpcpy(end, line_at(backlog, i));
+        *end++ = '\n';
+    }
+    *end = '\0';
     return text;
 }
 
@@ -264,23 +322,43 @@ static struct monitor *new_monitor(struct agent *agent, struct http_request *req
     return monitor;
 }
 
+static bool is_connected(const struct agent *agent, const struct monitor *monitor) {
+    const struct monitor *other = agent->monitors;
+    while (other != NULL && other != monitor) {
+        other = other->next;
+    }
+    return other != NULL;
+}
+
 /* The client may disconnect at any time, which frees the monitor. */
+static void begin_stream(void *context) {
+    struct monitor *monitor = context;
+    const struct agent *agent = monitor->agent;
+    bool follows = monitor->backlog->range.follows;
+    char *text = join_lines(monitor->backlog);
+    free_backlog(monitor);
+    http_begin_lines(monitor->request, monitor->is_stream ? "text/event-stream" : "application/x-ndjson", text,
+                     on_client_left, monitor);
+    if (!follows && is_connected(agent, monitor)) {
+        http_send_last_line(monitor->request, NULL);
+    }
+    free(text);
+}
+
 static void start_monitor(struct monitor *monitor, const struct history_range *history_range) {
     struct agent *agent = monitor->agent;
-    struct http_request *request = monitor->request;
-    char *text = describe_history(monitor, history_range);
+    monitor->backlog = memory_zeroed(1, sizeof *monitor->backlog);
+    *monitor->backlog = (struct backlog){.range = *history_range, .before = agent->history.count};
     monitor->next = agent->monitors;
     agent->monitors = monitor;
     monitor->is_over = !history_range->follows;
     if (monitor->is_stream) {
         start_heartbeat(agent);
     }
-    http_begin_lines(request, monitor->is_stream ? "text/event-stream" : "application/x-ndjson", text, on_client_left,
-                     monitor);
-    if (!history_range->follows && agent->monitors == monitor) {
-        http_send_last_line(request, NULL);
-    }
-    free(text);
+    http_respond_in_slices(
+        monitor->request, NULL,
+        (struct http_producer){
+            .step = read_more_history, .release = on_client_left, .context = monitor, .respond = begin_stream});
 }
 
 /* ---- POST /v1/monitor ---- */

@@ -1,6 +1,6 @@
 /* Tests which members this agent reaches. It pings all live members, and retries those that did not answer. */
+#include "agent/api/member_table.h"
 #include "agent/api/requests.h"
-#include "agent/events/describe.h"
 #include "agent/http/target.h"
 #include "cli/memory.h"
 #include "cli/suggestion.h"
@@ -16,17 +16,11 @@ enum {
     REQUESTS_MAX = 16
 };
 
-struct target {
-    struct selkie_inet address;
-    json_t *description;
-    bool answered;
-};
-
 /* One test, and the requests that wait for it. */
 struct reachability {
     uv_timer_t timer;
-    struct target *targets;
-    size_t count, answered;
+    struct member_table *targets; /* the result of each is its round-trip time */
+    size_t answered;
     size_t next; /* the next member to ping in this round */
     unsigned round, ticks;
     struct http_request *requests[REQUESTS_MAX];
@@ -39,39 +33,47 @@ static void free_check(uv_handle_t *timer) {
     free(timer->data);
 }
 
+static void describe_target(const struct member_table *targets, const struct member_row *target, json_t *object) {
+    (void)targets;
+    json_put(object, "status", json_string(selkie_member_status_name(target->status)));
+    json_put(object, "reachable", json_boolean(target->answered));
+    json_put(object, "rtt_s", json_incref(target->result));
+}
+
 static void finish(struct agent *agent) {
     struct reachability *check = agent->reachability;
-    json_t *members = json_array();
-    for (size_t i = 0; i < check->count; i++) {
-        json_append(members, check->targets[i].description);
-    }
     for (size_t i = 0; i < check->request_count; i++) {
         if (agent->is_leaving) {
             respond_error(check->requests[i], 503, "the agent is leaving the cluster");
-            continue;
+        } else {
+            member_table_respond(check->targets, check->requests[i], describe_target);
         }
-        json_t *object = json_object();
-        json_put(object, "members", json_incref(members));
-        respond(check->requests[i], 200, object);
     }
-    json_decref(members);
-    free(check->targets);
+    member_table_release(check->targets);
     agent->reachability = NULL;
     check->timer.data = check;
     uv_close((uv_handle_t *)&check->timer, free_check);
 }
 
+/* Answers belong to the latest pings, so the search goes backwards from there. Returns NULL for other addresses. */
+static struct member_row *find_target(const struct reachability *check, const struct selkie_inet *address) {
+    size_t count = check->targets->count;
+    for (size_t i = 1; i <= count; i++) {
+        struct member_row *target = &check->targets->rows[(check->next + count - i) % count];
+        if (selkie_inet_same_address(&target->address, address)) {
+            return target;
+        }
+    }
+    return NULL;
+}
+
 void reachability_answered(struct agent *agent, const struct selkie_inet *address, uint64_t round_trip_us) {
     struct reachability *check = agent->reachability;
-    for (size_t i = 0; check != NULL && i < check->count; i++) {
-        struct target *target = &check->targets[i];
-        if (!target->answered && selkie_inet_same_address(&target->address, address)) {
-            target->answered = true;
-            check->answered++;
-            json_put(target->description, "reachable", json_true());
-            json_put(target->description, "rtt_s", json_seconds(round_trip_us));
-            return;
-        }
+    struct member_row *target = check != NULL ? find_target(check, address) : NULL;
+    if (target != NULL && !target->answered) {
+        target->answered = true;
+        target->result = json_seconds(round_trip_us);
+        check->answered++;
     }
 }
 
@@ -79,9 +81,9 @@ void reachability_answered(struct agent *agent, const struct selkie_inet *addres
 
 static void query_batch(struct agent *agent) {
     struct reachability *check = agent->reachability;
-    for (unsigned asked = 0; asked < PINGS_PER_TICK && check->next < check->count; check->next++) {
-        if (!check->targets[check->next].answered) {
-            (void)selkie_node_ping(agent->member.node, &check->targets[check->next].address);
+    for (unsigned asked = 0; asked < PINGS_PER_TICK && check->next < check->targets->count; check->next++) {
+        if (!check->targets->rows[check->next].answered) {
+            (void)selkie_node_ping(agent->member.node, &check->targets->rows[check->next].address);
             asked++;
         }
     }
@@ -90,8 +92,8 @@ static void query_batch(struct agent *agent) {
 static void on_tick(uv_timer_t *timer) {
     struct agent *agent = timer->data;
     struct reachability *check = agent->reachability;
-    bool is_round_over = check->next == check->count && check->ticks >= ROUND_TICKS;
-    if (check->answered == check->count || agent->is_leaving || (is_round_over && check->round == ROUNDS)) {
+    bool is_round_over = check->next == check->targets->count && check->ticks >= ROUND_TICKS;
+    if (check->answered == check->targets->count || agent->is_leaving || (is_round_over && check->round == ROUNDS)) {
         finish(agent);
         return;
     }
@@ -100,28 +102,17 @@ static void on_tick(uv_timer_t *timer) {
         check->next = check->ticks = 0;
     }
     query_batch(agent);
-    check->ticks += check->next == check->count;
-}
-
-static void add_target(struct reachability *check, size_t *capacity, const struct selkie_node_member *member) {
-    check->targets = memory_for_one_more(check->targets, check->count, capacity, sizeof *check->targets);
-    struct target *target = &check->targets[check->count++];
-    *target = (struct target){.address = member->address, .description = json_object()};
-    json_put(target->description, "name", json_text(member->name));
-    json_put(target->description, "address", describe_address(&member->address));
-    json_put(target->description, "status", json_string(selkie_member_status_name(member->status)));
-    json_put(target->description, "reachable", json_false());
-    json_put(target->description, "rtt_s", json_null());
+    check->ticks += check->next == check->targets->count;
 }
 
 static struct reachability *begin(struct agent *agent) {
     struct reachability *check = memory_zeroed(1, sizeof *check);
     struct selkie_cursor cursor = {0};
     struct selkie_node_member member;
-    size_t capacity = 0;
+    check->targets = member_table_new();
     while (selkie_node_next(agent->member.node, &cursor, &member)) {
         if (!member.is_self && (member.status == SELKIE_MEMBER_ALIVE || member.status == SELKIE_MEMBER_SUSPECT)) {
-            add_target(check, &capacity, &member);
+            (void)member_table_add(check->targets, &member);
         }
     }
     check->round = 1;

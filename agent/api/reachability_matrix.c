@@ -1,8 +1,8 @@
 /* The reachability matrix: which member reaches which. Each member runs a test when it receives the query
  * `selkie:reach`; see src/node/queries/builtin/reach_query.h. */
 #include "agent/api/api.h"
+#include "agent/api/member_table.h"
 #include "agent/api/requests.h"
-#include "agent/events/describe.h"
 #include "cli/memory.h"
 
 #include <stdlib.h>
@@ -13,7 +13,9 @@ enum { REQUESTS_MAX = 16 };
 /* One query, and the requests that wait for its end. */
 struct reachability_matrix {
     uint64_t query;
-    json_t *members; /* by address. "misses" is an object, too: whether packets of the missed member arrive */
+    /* The result of a row is an object: for each missed address, whether its packets arrive. The index has the results that
+     * are not empty, by address. */
+    struct member_table *members;
     struct http_request *requests[REQUESTS_MAX];
     size_t request_count;
 };
@@ -22,47 +24,36 @@ struct reachability_matrix {
 
 /* Returns the members that this member does not reach. If a path is broken in one direction, pings fail at both ends,
  * but one end still receives the other's packets. */
-static json_t *list_misses(const json_t *members, const json_t *member) {
-    const char *self = json_string_value(json_object_get(member, "address")), *address;
+static json_t *list_misses(const struct member_table *members, const struct member_row *row) {
+    char self[SELKIE_INET_TEXT_SIZE];
+    const char *address;
     json_t *misses = json_array(), *is_heard;
-    json_object_foreach(json_object_get(member, "misses"), address, is_heard) {
-        const json_t *other = json_object_get(members, address);
-        if (!json_is_true(json_object_get(json_object_get(other, "misses"), self))) {
-            json_append(misses, other != NULL ? json_incref(json_object_get(other, "address")) : json_text(address));
+    selkie_inet_format(&row->address, self);
+    json_object_foreach(row->result, address, is_heard) {
+        if (!json_is_true(json_object_get(json_object_get(members->index, address), self))) {
+            json_append(misses, json_text(address));
         }
     }
     return misses;
 }
 
-static json_t *describe_all(json_t *members) {
-    json_t *list = json_array(), *member;
-    const char *address;
-    json_object_foreach(members, address, member) {
-        json_t *described = json_copy(member);
-        if (json_is_object(json_object_get(member, "misses"))) {
-            json_put(described, "misses", list_misses(members, member));
-        }
-        json_append(list, described);
-    }
-    return list;
+static void describe_row(const struct member_table *members, const struct member_row *row, json_t *object) {
+    json_put(object, "answered", json_boolean(row->answered));
+    json_put(object, "misses", json_is_object(row->result) ? list_misses(members, row) : json_null());
 }
 
 static void end(struct agent *agent) {
     struct reachability_matrix *check = agent->reachability_matrix;
     agent->reachability_matrix = NULL;
-    json_decref(check->members);
+    member_table_release(check->members);
     free(check);
 }
 
 static void answer(struct agent *agent) {
     struct reachability_matrix *check = agent->reachability_matrix;
-    json_t *members = describe_all(check->members);
     for (size_t i = 0; i < check->request_count; i++) {
-        json_t *object = json_object();
-        json_put(object, "members", json_incref(members));
-        respond(check->requests[i], 200, object);
+        member_table_respond(check->members, check->requests[i], describe_row);
     }
-    json_decref(members);
     end(agent);
 }
 
@@ -110,7 +101,6 @@ static json_t *read_misses(const struct agent *agent, const struct selkie_node_r
 
 bool reachability_matrix_replied(struct agent *agent, const struct selkie_node_reply *reply) {
     struct reachability_matrix *check = agent->reachability_matrix;
-    struct selkie_node_member member;
     char address[SELKIE_INET_TEXT_SIZE];
     if (check == NULL || check->query != reply->query) {
         return false;
@@ -119,13 +109,13 @@ bool reachability_matrix_replied(struct agent *agent, const struct selkie_node_r
         answer(agent);
         return true;
     }
-    bool is_known = selkie_node_find(agent->member.node, &reply->member, &member);
-    json_t *object = json_object();
-    json_put(object, "name", json_text(is_known ? member.name : ""));
-    json_put(object, "address", describe_address(&reply->member));
-    json_put(object, "answered", json_boolean(reply->kind != SELKIE_REPLY_SILENT));
-    json_put(object, "misses", reply->kind == SELKIE_REPLY_ANSWER ? read_misses(agent, reply) : json_null());
-    json_put(check->members, selkie_inet_format(&reply->member, address), object);
+    struct member_row *row = member_table_add_reply(check->members, agent->member.node, reply);
+    if (reply->kind == SELKIE_REPLY_ANSWER) {
+        row->result = read_misses(agent, reply);
+    }
+    if (json_object_size(row->result) > 0) {
+        json_put(check->members->index, selkie_inet_format(&reply->member, address), json_incref(row->result));
+    }
     return true;
 }
 
@@ -143,7 +133,7 @@ void get_reachability_matrix(struct agent *agent, struct http_request *request) 
         struct reachability_matrix *check = memory_zeroed(1, sizeof *check);
         struct selkie_node_query query = {
             .struct_size = sizeof query, .name = "selkie:reach", .timeout_us = choose_timeout(agent)};
-        check->members = json_object();
+        check->members = member_table_new();
         agent->reachability_matrix = check;
         int failed = selkie_node_send_query(agent->member.node, &query, &check->query);
         if (failed != 0) {

@@ -98,7 +98,8 @@ void respond_list(struct http_request *request, json_t *object, const char *fiel
     *list = (struct list_response){.source = source, .start = serialize(object), .items = json_array()};
     json_decref(object);
     *strrchr(list->start, ']') = '\0';
-    http_respond_in_slices(request, "application/json", (struct http_producer){write_items, free_list_response, list});
+    http_respond_in_slices(request, "application/json",
+                           (struct http_producer){.step = write_items, .release = free_list_response, .context = list});
 }
 
 /* ---- Requests ---- */

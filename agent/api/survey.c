@@ -1,8 +1,8 @@
 /* Routes that ask all members the same built-in query: for their views of the membership, and for the reasons why their
  * instances fail. The answers are cached for a few seconds, so that many clients cause no more traffic than one. */
 #include "agent/api/api.h"
+#include "agent/api/member_table.h"
 #include "agent/api/requests.h"
-#include "agent/events/describe.h"
 #include "cli/memory.h"
 
 #include <stdlib.h>
@@ -19,8 +19,8 @@ enum {
 
 struct survey_kind {
     const char *query;
-    const char *field; /* of each member in the response */
-    json_t *(*describe)(const struct selkie_node_reply *reply);
+    json_t *(*read)(const struct selkie_node_reply *reply);
+    member_row_describer *describe;
 };
 
 struct survey {
@@ -29,7 +29,7 @@ struct survey {
     const struct survey_kind *kind;
     uv_timer_t timer;
     uint64_t query;
-    json_t *members;
+    struct member_table *members;
     struct http_request *requests[REQUESTS_MAX]; /* pending */
     size_t request_count;
     unsigned ticks;
@@ -40,7 +40,7 @@ struct survey {
 
 static void free_survey(uv_handle_t *timer) {
     struct survey *survey = timer->data;
-    json_decref(survey->members);
+    member_table_release(survey->members);
     free(survey);
 }
 
@@ -53,17 +53,11 @@ static void end_survey(struct survey *survey) {
     uv_close((uv_handle_t *)&survey->timer, free_survey);
 }
 
-static void respond_with_answers(const struct survey *survey, struct http_request *request) {
-    json_t *object = json_object();
-    json_put(object, "members", json_incref(survey->members));
-    respond(request, 200, object);
-}
-
 static void complete_survey(struct survey *survey) {
     survey->is_complete = true;
     survey->ticks = 0;
     for (size_t i = 0; i < survey->request_count; i++) {
-        respond_with_answers(survey, survey->requests[i]);
+        member_table_respond(survey->members, survey->requests[i], survey->kind->describe);
     }
     survey->request_count = 0;
 }
@@ -85,7 +79,7 @@ static int start_survey(struct agent *agent, const struct survey_kind *kind, str
     struct selkie_node_query query = {
         .struct_size = sizeof query, .name = kind->query, .timeout_us = SELKIE_MS(ANSWER_MS)};
     struct survey *survey = memory_zeroed(1, sizeof *survey);
-    *survey = (struct survey){.next = agent->surveys, .agent = agent, .kind = kind, .members = json_array()};
+    *survey = (struct survey){.next = agent->surveys, .agent = agent, .kind = kind, .members = member_table_new()};
     *started = agent->surveys = survey;
     (void)uv_timer_init(&agent->loop, &survey->timer);
     survey->timer.data = survey;
@@ -99,7 +93,6 @@ static int start_survey(struct agent *agent, const struct survey_kind *kind, str
 
 bool survey_replied(struct agent *agent, const struct selkie_node_reply *reply) {
     struct survey *survey = agent->surveys;
-    struct selkie_node_member member;
     while (survey != NULL && (survey->is_complete || survey->query != reply->query)) {
         survey = survey->next;
     }
@@ -110,14 +103,10 @@ bool survey_replied(struct agent *agent, const struct selkie_node_reply *reply) 
         complete_survey(survey);
         return true;
     }
-    bool is_known = selkie_node_find(agent->member.node, &reply->member, &member);
-    json_t *object = json_object();
-    json_put(object, "name", json_text(is_known ? member.name : ""));
-    json_put(object, "address", describe_address(&reply->member));
-    json_put(object, survey->kind->field,
-             reply->kind == SELKIE_REPLY_ANSWER ? survey->kind->describe(reply) : json_null());
-    json_put(object, "answered", json_boolean(reply->kind != SELKIE_REPLY_SILENT));
-    json_append(survey->members, object);
+    struct member_row *row = member_table_add_reply(survey->members, agent->member.node, reply);
+    if (reply->kind == SELKIE_REPLY_ANSWER) {
+        row->result = survey->kind->read(reply);
+    }
     return true;
 }
 
@@ -130,7 +119,7 @@ static void serve_survey(struct agent *agent, const struct survey_kind *kind, st
     if (failed != 0) {
         respond_error(request, status_of(failed), selkie_node_strerror(failed));
     } else if (survey->is_complete) {
-        respond_with_answers(survey, request);
+        member_table_respond(survey->members, request, kind->describe);
     } else if (survey->request_count < REQUESTS_MAX) {
         survey->requests[survey->request_count++] = request;
     } else {
@@ -142,18 +131,24 @@ static void serve_survey(struct agent *agent, const struct survey_kind *kind, st
  *
  * A member whose version is not known yet may pass the query to its handlers, which may answer anything. */
 
-static json_t *describe_view(const struct selkie_node_reply *reply) {
+static json_t *read_view(const struct selkie_node_reply *reply) {
     bool is_view = reply->answer_size == VIEW_LENGTH && strspn(reply->answer, "0123456789abcdef") == VIEW_LENGTH;
     return is_view ? json_bytes(reply->answer, reply->answer_size) : json_null();
 }
 
+static void describe_view(const struct member_table *table, const struct member_row *row, json_t *object) {
+    (void)table;
+    json_put(object, "view", json_incref(row->result));
+    json_put(object, "answered", json_boolean(row->answered));
+}
+
 void get_views(struct agent *agent, struct http_request *request) {
-    static const struct survey_kind views = {"selkie:view", "view", describe_view};
+    static const struct survey_kind views = {"selkie:view", read_view, describe_view};
     serve_survey(agent, &views, request);
 }
 
 /* Each line is "web: connection refused", or starts with "web:8080" if the member has several instances of web. */
-static json_t *describe_reasons(const struct selkie_node_reply *reply) {
+static json_t *read_reasons(const struct selkie_node_reply *reply) {
     json_t *reasons = json_object();
     char *text = memory_copy_part(reply->answer_size > 0 ? reply->answer : "", reply->answer_size), *rest;
     for (char *line = strtok_r(text, "\n", &rest); line != NULL; line = strtok_r(NULL, "\n", &rest)) {
@@ -167,7 +162,13 @@ static json_t *describe_reasons(const struct selkie_node_reply *reply) {
     return reasons;
 }
 
+static void describe_reasons(const struct member_table *table, const struct member_row *row, json_t *object) {
+    (void)table;
+    json_put(object, "reasons", json_incref(row->result));
+    json_put(object, "answered", json_boolean(row->answered));
+}
+
 void get_reasons(struct agent *agent, struct http_request *request) {
-    static const struct survey_kind reasons = {"selkie:services", "reasons", describe_reasons};
+    static const struct survey_kind reasons = {"selkie:services", read_reasons, describe_reasons};
     serve_survey(agent, &reasons, request);
 }

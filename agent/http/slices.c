@@ -20,11 +20,16 @@ static const char stopping[] = "the agent is stopping";
 
 /* `refusal`: NULL if the body is complete. */
 static void finish_production(struct http_production *production, const char *refusal) {
-    production->producer.release(production->producer.context);
+    const struct http_producer *producer = &production->producer;
     if (refusal != NULL) {
+        producer->release(producer->context);
         http_body_free(&production->body);
         http_refuse(production->request, 503, refusal);
+    } else if (producer->respond != NULL) {
+        http_body_free(&production->body);
+        producer->respond(producer->context);
     } else {
+        producer->release(producer->context);
         http_respond_with_body(production->request, production->type, production->body);
     }
     free(production);
@@ -63,7 +68,7 @@ static void run_slice(struct http_production *production) {
     bool has_more;
     do {
         has_more = production->producer.step(production->producer.context, &production->body);
-    } while (has_more && uv_hrtime() < ends_ns);
+    } while (has_more && !production->body.is_out_of_memory && uv_hrtime() < ends_ns);
     if (production->body.is_out_of_memory) {
         finish_production(production, out_of_memory);
     } else if (has_more) {

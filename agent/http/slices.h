@@ -18,6 +18,9 @@ struct http_producer {
     bool (*step)(void *context, struct http_body *body);
     void (*release)(void *context); /* called exactly once, also if the client leaves or the server stops */
     void *context;
+
+    /* If not NULL, this is called at the end instead of `release`, and responds itself: for the start of a stream. */
+    void (*respond)(void *context);
 };
 
 /* Responds with status 200, or with 503 if memory runs out or the server stops first. `type` is a static string. */

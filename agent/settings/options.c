@@ -246,6 +246,9 @@ static const struct setting member_settings[] = {
      "require the token in this file for the API on --http; without a token, the API is only served on loopback "
      "addresses",
      TEXT(http_token, ON_RELOAD)},
+    {"metrics-omit-alive", NULL,
+     "export selkie_member_status only for members that are not alive; recommended for more than 100 members",
+     SWITCH(metrics_omit_alive, ON_RELOAD)},
     {"dns", "ADDRESS",
      "answer DNS queries for members and services on this address and port, such as 127.0.0.1:8600; can be repeated, "
      "or separated by commas (off)",

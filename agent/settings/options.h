@@ -35,6 +35,7 @@ struct agent_options {
     char key[PATH_SIZE], snapshot[PATH_SIZE], config[PATH_SIZE];
     char socket[SOCKET_PATH_SIZE];
     char http[ADDRESS_SIZE], http_token[PATH_SIZE];
+    bool metrics_omit_alive;
     char dns[DNS_SIZE]; /* addresses, separated by commas */
     struct dns_settings dns_settings;
     enum agent_profile profile;

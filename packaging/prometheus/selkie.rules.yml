@@ -2,11 +2,8 @@
 # Use one job per cluster, with a name that starts with "selkie", and scrape it at least once a minute.
 # A rolling restart fires no alert if each agent leaves gracefully (SIGTERM) and is back within ten minutes.
 #
-# Every agent exports one selkie_member_status series per member. To limit the cardinality in a large cluster, keep
-# these series from only a few agents:
-#
-#     metric_relabel_configs:
-#       - {source_labels: [__name__, instance], regex: 'selkie_member_status;host[3-9].*', action: drop}
+# Every agent exports one selkie_member_status series per member. To limit the cardinality in a large cluster, give the
+# agents the setting metrics-omit-alive. These rules work with it.
 groups:
   - name: selkie
     rules:

@@ -26,11 +26,14 @@ static void demand(bool holds, const char *what) {
 /* ---- The network that is not there ---- */
 
 static uint64_t now(void *ctx) {
-    return ((struct served *)((selkie_uv *)ctx)->data)->now;
+    return *((struct served *)((selkie_uv *)ctx)->data)->clock;
 }
 
-static int send_nothing(void *ctx, const struct selkie_inet *to, const void *bytes, size_t size) {
-    (void)ctx, (void)to, (void)bytes, (void)size;
+static int send_datagram(void *ctx, const struct selkie_inet *to, const void *bytes, size_t size) {
+    const struct served *served = ((selkie_uv *)ctx)->data;
+    if (served->send != NULL) {
+        served->send(to, bytes, size);
+    }
     return 0;
 }
 
@@ -61,7 +64,7 @@ static void start_node(struct served *served) {
     served->agent.host = &agent_host;
     host.ctx = &served->agent.member;
     host.now = now;
-    host.send = send_nothing;
+    host.send = send_datagram;
     host.look_up = find_nothing;
     host.replied = replace_answer;
     demand(selkie_inet_parse(&options.address, "10.0.0.1:7946"), "the address");
@@ -84,6 +87,7 @@ void served_init(struct served *served) {
     memset(served, 0, sizeof *served);
     reserve_init();
     served->now = SELKIE_S(1000);
+    served->clock = &served->now;
     agent->options.log.level = SELKIE_LOG_ERROR;
     agent->options.kv = (struct kv_settings){.is_on = true, .size = SELKIE_KV_SIZE_MIN};
     demand(uv_loop_init(&agent->loop) == 0 && selkie_uv_init(&agent->loop, &agent->member) == 0, "the loop");
@@ -128,7 +132,7 @@ void served_free(struct served *served) {
 
 /* ---- Clients ---- */
 
-static int connect_to(const struct served *served) {
+int served_connect(const struct served *served) {
     struct error error;
     bool no_agent;
     int file = control_socket_connect(served->path, &no_agent, &error);
@@ -150,7 +154,7 @@ static bool read_some(int file, char *response, size_t room, size_t *size) {
 size_t served_ask(struct served *served, const void *bytes, size_t size, char *response, size_t room) {
     const char *from = bytes;
     size_t answered = 0;
-    int file = connect_to(served);
+    int file = served_connect(served);
     bool goes_on = file >= 0;
     for (unsigned idle = 0; goes_on && idle < 3; idle++) {
         ssize_t sent = size > 0 ? send(file, from, size, MSG_NOSIGNAL) : 0;

@@ -10,6 +10,9 @@ enum { SERVED_CLIENTS = 16 };
 struct served {
     struct agent agent;
     uint64_t now; /* of the node */
+    /* A test may give the node a network and its clock, instead of `now`. */
+    void (*send)(const struct selkie_inet *to, const void *bytes, size_t size);
+    const uint64_t *clock;
     char path[64];
     int clients[SERVED_CLIENTS]; /* whose responses did not end */
     size_t client_count;
@@ -20,6 +23,9 @@ void served_init(struct served *served);
 
 /* Let the agent leave, if it did not yet, and check that nothing is left open. */
 void served_free(struct served *served);
+
+/* Returns the non-blocking socket of a new client, or -1. */
+int served_connect(const struct served *served);
 
 /* Send bytes as a client, and read what comes back within 6 s of the node's clock. Returns how many bytes that are,
  * with a zero behind them; what does not fit is dropped. A client whose response did not end stays, but reads no

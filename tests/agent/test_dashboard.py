@@ -40,6 +40,7 @@ class Dashboard(unittest.TestCase):
         dashboard = json.loads((_selkie.SOURCE / "packaging/grafana/selkie.json").read_text())
         agents = self.enterContext(_agents.Agents())
         flags = ("--profile", "local", "--http", "127.0.0.1:0", "--lead", "--service", "web:80")
+        flags += ("--metrics-omit-alive",)  # the default has the same series, and more
         flags += ("--election", "db")
         agent = agents.start(*flags, name="one")
         other = agents.start("--profile", "local", join=agent, name="two")

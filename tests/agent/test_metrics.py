@@ -2,6 +2,7 @@
 
 import contextlib
 import http.client
+import json
 import re
 import signal
 import socket
@@ -81,6 +82,42 @@ class Metrics(unittest.TestCase):
         started = int(re.search(r"\nselkie_start_time_seconds (\d+)\n", text)[1])
         self.assertTrue(before - 1 <= started <= time.time())
 
+    def test_members_that_are_alive_can_be_omitted(self):
+        config = self.agents.folder / "selkie.conf"
+        config.write_text("metrics-omit-alive yes\n")
+        agent = self.agents.start("--profile", "local", "--http", "127.0.0.1:0", "--config", config)
+        failing = self.agents.start("--profile", "local", "--name", "failing", join=agent)
+        leaving = self.agents.start("--profile", "local", "--name", "leaving", join=agent)
+        until(lambda: all(name in agent.run("members")[1] for name in ("failing", "leaving")), agent)
+        leaving.run("leave")
+        failing.signal(signal.SIGKILL)
+
+        def series():
+            return re.findall(r"^selkie_member_status{.*} 1$", get(agent, "/metrics")[2], re.M)
+
+        def statuses():
+            return sorted(re.findall(r'status="(\w+)"', "".join(series())))
+
+        until(lambda: statuses() == ["failed", "left"], agent)
+        text = get(agent, "/metrics")[2]
+        self.assertIn('\nselkie_members{status="alive"} 1\n', text)
+        self.assertEqual(_prometheus.promtool("check", "metrics", text=text), "")
+
+        expected = [{"labels": '{alertname="SelkieMemberFailed", name="failing"}', "value": 1}]
+        query = {"expr": 'count by (alertname, name) (ALERTS{alertstate="firing"})', "eval_time": "3m"}
+        test = {
+            "interval": "1m",
+            "input_series": [{"series": line.removesuffix(" 1"), "values": "1x5"} for line in series()],
+            "promql_expr_test": [{**query, "exp_samples": expected}],
+        }
+        path = self.agents.folder / "tests.json"
+        path.write_text(json.dumps({"rule_files": [str(Rules.FOLDER / "selkie.rules.yml")], "tests": [test]}))
+        self.assertEqual(_prometheus.promtool("test", "rules", path), "")
+
+        config.write_text("metrics-omit-alive no\n")
+        self.assertEqual(agent.json("reload"), {"waiting_for_restart": []})
+        self.assertEqual(statuses(), ["alive", "failed", "left"])
+
     def test_all_agents_know_the_propagation_latency(self):
         first = self.agents.start("--propagation-every", "1s")
         second = self.agents.start("--propagation-every", "0", join=first)
@@ -131,6 +168,15 @@ class Rules(unittest.TestCase):
     def test_alerts_fire_when_they_should(self):
         self.assertEqual(_prometheus.promtool("check", "rules", self.FOLDER / "selkie.rules.yml"), "")
         self.assertEqual(_prometheus.promtool("test", "rules", self.FOLDER / "tests.yml"), "")
+
+    def test_alerts_and_panels_need_no_series_of_members_that_are_alive(self):
+        """Otherwise metrics-omit-alive would break them."""
+        texts = [(self.FOLDER / "selkie.rules.yml").read_text(), (self.FOLDER / "../grafana/selkie.json").read_text()]
+        for text in texts:
+            uses = re.findall(r"selkie_member_status\b(.*)", re.sub(r"(?m)^ *#.*", "", text).replace("\\", ""))
+            self.assertTrue(uses)
+            for use in uses:
+                self.assertRegex(use, r'^{[^}]*status=~?"(suspect|failed|left)(\|(suspect|failed|left))*"')
 
     def test_alerts_use_metrics_that_exist(self):
         rules = (self.FOLDER / "selkie.rules.yml").read_text()

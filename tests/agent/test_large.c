@@ -1,0 +1,313 @@
+/* Responses that are produced in time slices: on their own, and from an agent with hundreds of members. No test depends on
+ * the speed of the machine: steps that take a whole slice force the loop to run in between. */
+#define _POSIX_C_SOURCE 200809L
+#include "agent/api/api.h"
+#include "agent/api/election_cursor.h"
+#include "agent/api/respond.h"
+#include "agent/http/slices.h"
+#include "common/crowd.h"
+#include "served.h"
+
+#include <errno.h>
+#include <setjmp.h>
+#include <signal.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include <cmocka.h>
+
+enum { MEMBERS = 300, ITEMS = 5 };
+
+static struct served served;
+static struct crowd crowd;
+static char response[1 << 20];
+
+/* ---- Clients ---- */
+
+static void run_once(void) {
+    (void)uv_run(&served.agent.loop, UV_RUN_NOWAIT);
+}
+
+static int send_request(const char *method, const char *path, const char *body) {
+    int client = served_connect(&served);
+    assert_true(dprintf(client, "%s %s HTTP/1.1\r\nContent-Length: %zu\r\n\r\n%s", method, path, strlen(body), body) >
+                0);
+    return client;
+}
+
+/* Calls `meanwhile`, if not NULL, after each iteration of the loop. Returns the body. */
+static const char *read_response(int client, void (*meanwhile)(void)) {
+    size_t size = 0;
+    for (ssize_t got = -1; got != 0; size += got > 0 ? (size_t)got : 0) {
+        run_once();
+        if (meanwhile != NULL) {
+            meanwhile();
+        }
+        got = read(client, response + size, sizeof response - 1 - size);
+        assert_true(got >= 0 || errno == EAGAIN);
+    }
+    close(client);
+    response[size] = '\0';
+    assert_non_null(strstr(response, "\r\n\r\n"));
+    return strstr(response, "\r\n\r\n") + 4;
+}
+
+static const char *get(const char *path) {
+    return read_response(send_request("GET", path, ""), NULL);
+}
+
+static size_t content_length(void) {
+    return strtoul(strstr(response, "Content-Length: ") + strlen("Content-Length: "), NULL, 10);
+}
+
+static size_t count(const char *text, const char *what) {
+    size_t found = 0, length = strlen(what);
+    for (; *text != '\0'; text++) {
+        found += *text == *what && strncmp(text, what, length) == 0;
+    }
+    return found;
+}
+
+/* ---- A slow list ---- */
+
+static unsigned steps, releases;
+
+static json_t *make_item(unsigned number) {
+    static char padding[HTTP_BLOCK_SIZE / 2]; /* so that the body has several blocks */
+    memset(padding, 'x', sizeof padding - 1);
+    return json_pack("{si ss s[] s{s[f]} ss}", "n", number, "text", "a\n]\xc3\xa4", "none", "in", "side", 0.1, "x",
+                     padding);
+}
+
+static bool list_slowly(void *context, json_t *items) {
+    unsigned *number = context;
+    for (uint64_t end = uv_hrtime() + 1000000; uv_hrtime() < end;) {
+    }
+    steps++;
+    json_append(items, make_item(*number));
+    return ++*number < ITEMS;
+}
+
+static void release_list(void *number) {
+    releases++;
+    free(number);
+}
+
+static void handle_slowly(void *agent, struct http_request *request) {
+    if (strcmp(request->path, "/slow") == 0) {
+        respond_list(request, json_pack("{s[i]}", "first", 1), "items",
+                     (struct list_source){list_slowly, release_list, calloc(1, sizeof(unsigned))});
+    } else {
+        api_handle(agent, request);
+    }
+}
+
+static int set_up(void **state) {
+    (void)state;
+    served_init(&served);
+    served.agent.server.handler = handle_slowly;
+    steps = releases = 0;
+    return 0;
+}
+
+static int tear_down(void **state) {
+    (void)state;
+    served_free(&served);
+    return 0;
+}
+
+static void a_list_has_the_same_bytes_as_a_whole_object(void **state) {
+    (void)state;
+    json_t *items = json_array();
+    for (unsigned i = 0; i < ITEMS; i++) {
+        json_append(items, make_item(i));
+    }
+    json_t *whole = json_pack("{s[i] so}", "first", 1, "items", items);
+    char *expected = json_dumps(whole, JSON_INDENT(1) | JSON_ENSURE_ASCII | JSON_REAL_PRECISION(12));
+    size_t size = strlen(expected);
+    const char *body = get("/slow");
+    assert_memory_equal(body, expected, size);
+    assert_string_equal(body + size, "\n");
+    assert_int_equal(content_length(), size + 1);
+    assert_string_equal(read_response(send_request("HEAD", "/slow", ""), NULL), "");
+    assert_int_equal(content_length(), size + 1);
+    assert_string_equal(get("/v1/members?name=nobody"), "{\n \"members\": []\n}\n");
+    assert_int_equal(releases, 2);
+    free(expected);
+    json_decref(whole);
+}
+
+static void many_requests_share_one_slice_per_iteration(void **state) {
+    (void)state;
+    int clients[8];
+    for (size_t i = 0; i < 8; i++) {
+        clients[i] = send_request("GET", "/slow", "");
+    }
+    while (releases < 8) {
+        unsigned before = steps;
+        run_once();
+        assert_in_range(steps - before, 0, 2); /* the queue's turn, and a new request if the queue is empty */
+    }
+    for (size_t i = 0; i < 8; i++) {
+        assert_int_equal(count(read_response(clients[i], NULL), "\"n\""), ITEMS);
+    }
+}
+
+static void the_work_ends_when_the_client_leaves(void **state) {
+    (void)state;
+    int client = send_request("GET", "/slow", "");
+    while (steps == 0) {
+        run_once();
+    }
+    close(client);
+    while (releases == 0) {
+        run_once();
+    }
+    assert_in_range(steps, 1, ITEMS - 1);
+}
+
+static void a_stopping_agent_refuses_what_is_unfinished(void **state) {
+    (void)state;
+    int client = send_request("GET", "/slow", "");
+    while (steps == 0) {
+        run_once();
+    }
+    assert_int_equal(selkie_node_leave(served.agent.member.node, SELKIE_S(1)), 0); /* it is alone, and stops at once */
+    served.agent.is_leaving = true;
+    assert_string_equal(read_response(client, NULL), "{\"error\": \"the agent is stopping\"}\n");
+    assert_int_equal(steps, 1);
+    assert_int_equal(releases, 1);
+}
+
+/* ---- Changes between slices ---- */
+
+static unsigned logged;
+
+static void log_line(void) {
+    char text[20];
+    snprintf(text, sizeof text, "line %u.", logged++);
+    api_publish_log_line(&served.agent, SELKIE_LOG_INFO, "2026-01-31T12:00:00.123Z", text);
+}
+
+/* The slow list makes the monitor wait for its turn, while the history is overwritten. */
+static void a_stream_has_no_gap_between_its_history_and_live_lines(void **state) {
+    (void)state;
+    char last[20];
+    size_t size = 0;
+    for (logged = 0; logged < RING_RECORDS;) {
+        log_line();
+    }
+    int slow = send_request("GET", "/slow", "");
+    int client = send_request("POST", "/v1/monitor", "{\"last\": 2000, \"follow\": true}");
+    while (served.agent.monitors == NULL || served.agent.server.productions != NULL) {
+        run_once();
+        log_line();
+    }
+    snprintf(last, sizeof last, "line %u.", logged - 1);
+    for (response[0] = '\0'; strstr(response, last) == NULL; response[size] = '\0') {
+        run_once();
+        ssize_t got = read(client, response + size, sizeof response - 1 - size);
+        size += got > 0 ? (size_t)got : 0;
+    }
+    char *at = strstr(response, "\"line ");
+    unsigned long first = strtoul(at + 6, NULL, 10), next = first;
+    for (; at != NULL; at = strstr(at + 1, "\"line ")) {
+        assert_int_equal(strtoul(at + 6, NULL, 10), next++);
+    }
+    assert_in_range(next - first, RING_RECORDS, logged);
+    close(client);
+    close(slow);
+}
+
+static void send_to_crowd(const struct selkie_inet *to, const void *bytes, size_t size) {
+    crowd_send(&crowd, to, bytes, size);
+}
+
+static void pass_one_ms(void) {
+    crowd_run(&crowd, SELKIE_MS(1));
+}
+
+/* Each new election comes first in the node's list, and shifts the others. */
+static void join_election(void) {
+    static unsigned joined;
+    char name[10];
+    snprintf(name, sizeof name, "a%u", 9 - joined);
+    const struct selkie_node_election_options options = {.struct_size = sizeof options, .name = name, .quorum = 2};
+    assert_int_equal(selkie_node_join_election(crowd.hub, &options), 0);
+    joined++;
+}
+
+static void check_elections(void) {
+    struct election_cursor cursor = {0};
+    struct selkie_node_election election;
+    for (unsigned i = 0; i < crowd.elections; i++) {
+        char name[20];
+        snprintf(name, sizeof name, "shard-%03u", i);
+        assert_true(election_cursor_next(crowd.hub, &cursor, &election));
+        assert_string_equal(election.name, name);
+        join_election();
+    }
+    assert_false(election_cursor_next(crowd.hub, &cursor, &election));
+    assert_int_equal(count(get("/v1/elections"), "\"voters\": 1,"), 2 * crowd.elections);
+    assert_int_equal(count(get("/v1/metrics"), "\nselkie_election_voters{"), 2 * crowd.elections);
+}
+
+static unsigned forced;
+
+static void force_one_to_leave(void) {
+    if (served.agent.server.productions != NULL && forced < 10) {
+        assert_int_equal(selkie_node_force_leave(crowd.hub, &crowd.members[29 * forced++].address), 0);
+    }
+}
+
+static void each_member_is_listed_once_while_others_change(void **state) {
+    (void)state;
+    crowd = (struct crowd){.hub = served.agent.member.node, .now = served.now, .elections = 3};
+    served.clock = &crowd.now;
+    served.send = send_to_crowd;
+    crowd_form(&crowd, MEMBERS);
+    check_elections();
+    assert_int_equal(count(get("/v1/services"), "\"member\": \"web-"), MEMBERS);
+    assert_int_equal(count(get("/v1/metrics"), "\nselkie_member_status{name=\"web-"), MEMBERS);
+    assert_int_equal(count(get("/v1/why?member=10.1.1.7"), "\"members\": [\n  {\n   \"name\": \"web-00256\""), 1);
+    const char *body = read_response(send_request("GET", "/v1/reachability", ""), pass_one_ms);
+    assert_int_equal(count(body, "\"reachable\": true"), MEMBERS);
+
+    int slow = send_request("GET", "/slow", "");
+    body = read_response(send_request("GET", "/v1/members?tag=role=cache", ""), force_one_to_leave);
+    json_t *list = json_loads(body, 0, NULL), *names = json_object(), *member;
+    size_t i;
+    json_array_foreach(json_object_get(list, "members"), i, member) {
+        json_put(names, json_string_value(json_object_get(member, "name")), json_null());
+    }
+    assert_int_equal(i, MEMBERS);
+    assert_int_equal(json_object_size(names), MEMBERS);
+    assert_in_range(count(body, "\"status\": \"left\""), 1, forced);
+    json_decref(list);
+    json_decref(names);
+    close(slow);
+    served.now = crowd.now;
+    served.clock = &served.now;
+    served.send = NULL;
+    crowd_free(&crowd);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        TEST(a_list_has_the_same_bytes_as_a_whole_object),
+        TEST(many_requests_share_one_slice_per_iteration),
+        TEST(the_work_ends_when_the_client_leaves),
+        TEST(a_stopping_agent_refuses_what_is_unfinished),
+        TEST(a_stream_has_no_gap_between_its_history_and_live_lines),
+        TEST(each_member_is_listed_once_while_others_change),
+    };
+    (void)signal(SIGPIPE, SIG_IGN);
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
