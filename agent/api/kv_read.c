@@ -219,7 +219,7 @@ static void continue_watch(void *context) {
         if (!watch->began_synced && !watch->allows_stale) {
             return;
         }
-        kv_feed_restart(&watch->feed);
+        kv_feed_restart(watch->agent, &watch->feed);
     }
     bool is_lost = watch->feed.state == KV_FEED_LOST;
     if (is_lost) {

@@ -16,7 +16,8 @@ enum kv_handler_state {
     KV_HANDLER_IDLE,      /* there is nothing to deliver, or the handler may not start yet */
     KV_HANDLER_SCHEDULED, /* the timer starts the next run */
     KV_HANDLER_RUNNING,
-    KV_HANDLER_RETIRED /* removed from the settings while it was running. It is freed when that run ends */
+    KV_HANDLER_SETTLING, /* a run has succeeded, and the timer removes its changes step by step */
+    KV_HANDLER_RETIRED   /* removed from the settings while it was running. It is freed when that run ends */
 };
 
 struct kv_run {
@@ -27,7 +28,8 @@ struct kv_run {
     bool is_full;
     uint64_t last_number;                /* of the latest change before the start */
     const struct kv_change *next_change; /* invalid once the feed is lost */
-    size_t changes_left;
+    size_t changes_left;                 /* to read */
+    size_t unsettled;                    /* the first changes of the feed, which were there at the start */
 };
 
 struct kv_handler {
@@ -147,7 +149,7 @@ static void remove_kv_handler(struct kv_handler *handler) {
 static void retire_kv_handlers(struct kv_handler *handler) {
     for (struct kv_handler *next; handler != NULL; handler = next) {
         next = handler->next;
-        if (handler->state == KV_HANDLER_IDLE || handler->state == KV_HANDLER_SCHEDULED) {
+        if (handler->state != KV_HANDLER_RUNNING && handler->state != KV_HANDLER_RETIRED) {
             remove_kv_handler(handler);
         } else {
             handler->state = KV_HANDLER_RETIRED;
@@ -160,15 +162,37 @@ static void retire_kv_handlers(struct kv_handler *handler) {
 /* The program's output is not logged, because it may quote values. */
 static void record_result(struct kv_handler *handler, const struct program_end *end) {
     if (end->error == 0 && end->exit_code == 0 && end->signal == 0 && !end->was_stopped) {
-        kv_change_set_remove_up_to(&handler->feed.changes, handler->run.last_number);
         handler->has_all_entries = true;
         handler->retry_ms = 0;
         return;
     }
+    handler->run.unsettled = 0; /* the next run gets them again */
     uint64_t retry_ms = handler->retry_ms > 0 ? 2 * handler->retry_ms : RETRY_MIN_MS;
     handler->retry_ms = retry_ms < RETRY_MAX_MS ? retry_ms : RETRY_MAX_MS;
     handler->agent->handlers.counts.failed++;
     run_log_end(&handler->agent->options.log, &handler->run.invocation, end);
+}
+
+/* Removes what the run has delivered. An entry that has changed again since the start of the run stays. */
+static void settle_changes(uv_timer_t *timer) {
+    struct kv_handler *handler = timer->data;
+    struct kv_change_set *changes = &handler->feed.changes;
+    struct kv_run *run = &handler->run;
+    assert(handler->state == KV_HANDLER_SETTLING);
+    run->unsettled = handler->feed.state == KV_FEED_RECORDING ? run->unsettled : 0;
+    for (unsigned i = 0; i < KV_CHANGES_PER_STEP && run->unsettled > 0; i++, run->unsettled--) {
+        if (changes->first->number <= run->last_number) {
+            kv_change_set_remove_first(changes);
+        } else {
+            kv_change_set_rotate(changes);
+        }
+    }
+    if (run->unsettled > 0) {
+        (void)uv_timer_start(timer, settle_changes, 1, 0); /* with 0, libuv would not poll in between */
+    } else {
+        handler->state = KV_HANDLER_IDLE;
+        schedule_run(handler);
+    }
 }
 
 static void on_run_ended(void *context, const struct program_end *end) {
@@ -183,10 +207,11 @@ static void on_run_ended(void *context, const struct program_end *end) {
     free(handler->run.chunk.text);
     if (handler->state == KV_HANDLER_RETIRED) {
         remove_kv_handler(handler);
+        schedule_runs(agent);
     } else {
-        handler->state = KV_HANDLER_IDLE;
+        handler->state = KV_HANDLER_SETTLING;
+        settle_changes(&handler->timer);
     }
-    schedule_runs(agent);
 }
 
 static void begin_full_run(struct kv_handler *handler) {
@@ -197,7 +222,7 @@ static void begin_full_run(struct kv_handler *handler) {
     }
     handler->has_all_entries = false;
     handler->walk.position = KV_WALK_AT_START;
-    kv_feed_restart(&handler->feed);
+    kv_feed_restart(handler->agent, &handler->feed);
 }
 
 static void on_time_to_run(uv_timer_t *timer) {
@@ -214,7 +239,7 @@ static void on_time_to_run(uv_timer_t *timer) {
     run->environment = make_kv_environment(handler);
     run->last_number = handler->feed.changes.number;
     run->next_change = handler->feed.changes.first;
-    run->changes_left = handler->feed.changes.count;
+    run->changes_left = run->unsettled = handler->feed.changes.count;
     const struct program program = {.arguments = run->invocation.words,
                                     .environment = run->environment.variables,
                                     .input = "",

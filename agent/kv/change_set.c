@@ -2,6 +2,7 @@
 #include "agent/kv/change_set.h"
 
 #include "base/fnv.h"
+#include "cli/memory.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -73,50 +74,75 @@ bool kv_change_set_add(struct kv_change_set *set, const char *key, const struct 
     return true;
 }
 
-/* The caller has removed it from the queue. */
-static void free_change(struct kv_change_set *set, struct kv_change *change) {
-    struct kv_change **at = bucket_of(set, change->hash);
-    while (*at != change) {
-        at = &(*at)->next_in_bucket;
-    }
-    *at = change->next_in_bucket;
-    set->count--;
-    set->size -= change_size(change->key);
-    free(change);
+static void reset_set(struct kv_change_set *set) {
+    free(set->buckets);
+    *set = (struct kv_change_set){.number = set->number};
 }
 
 void kv_change_set_remove_first(struct kv_change_set *set) {
     struct kv_change *change = set->first;
     assert(change != NULL);
+    struct kv_change **at = bucket_of(set, change->hash);
+    while (*at != change) {
+        at = &(*at)->next_in_bucket;
+    }
+    *at = change->next_in_bucket;
     set->first = change->next;
-    free_change(set, change);
+    set->count--;
+    set->size -= change_size(change->key);
+    free(change);
     if (set->first == NULL) {
-        kv_change_set_clear(set);
+        reset_set(set);
     }
 }
 
-void kv_change_set_remove_up_to(struct kv_change_set *set, uint64_t number) {
-    set->last = NULL;
-    for (struct kv_change **at = &set->first; *at != NULL;) {
-        struct kv_change *change = *at;
-        if (change->number <= number) {
-            *at = change->next;
-            free_change(set, change);
-        } else {
-            set->last = change;
-            at = &change->next;
-        }
-    }
-    if (set->first == NULL) {
-        kv_change_set_clear(set);
-    }
+void kv_change_set_rotate(struct kv_change_set *set) {
+    struct kv_change *change = set->first;
+    assert(change != NULL);
+    set->last->next = change;
+    set->last = change;
+    set->first = change->next;
+    change->next = NULL;
 }
 
-void kv_change_set_clear(struct kv_change_set *set) {
-    for (struct kv_change *change = set->first, *next; change != NULL; change = next) {
-        next = change->next;
+/* ---- Clearing ---- */
+
+/* Changes that belong to no set any more. It frees itself when they are freed. */
+struct discarded_changes {
+    uv_idle_t idle;
+    struct kv_change *first;
+};
+
+/* Returns the rest of the queue. */
+static struct kv_change *free_some_changes(struct kv_change *change) {
+    for (unsigned i = 0; i < KV_CHANGES_PER_STEP && change != NULL; i++) {
+        struct kv_change *next = change->next;
         free(change);
+        change = next;
     }
-    free(set->buckets);
-    *set = (struct kv_change_set){.number = set->number};
+    return change;
+}
+
+static void free_discarded(uv_handle_t *idle) {
+    free(idle->data);
+}
+
+static void on_time_to_free(uv_idle_t *idle) {
+    struct discarded_changes *discarded = idle->data;
+    discarded->first = free_some_changes(discarded->first);
+    if (discarded->first == NULL) {
+        uv_close((uv_handle_t *)idle, free_discarded);
+    }
+}
+
+void kv_change_set_clear(struct kv_change_set *set, uv_loop_t *loop) {
+    struct kv_change *rest = free_some_changes(set->first);
+    reset_set(set);
+    if (rest != NULL) {
+        struct discarded_changes *discarded = memory_zeroed(1, sizeof *discarded);
+        discarded->first = rest;
+        (void)uv_idle_init(loop, &discarded->idle);
+        discarded->idle.data = discarded;
+        (void)uv_idle_start(&discarded->idle, on_time_to_free);
+    }
 }

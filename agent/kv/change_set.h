@@ -10,6 +10,9 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <uv.h>
+
+enum { KV_CHANGES_PER_STEP = 4096 }; /* freeing this many takes about a millisecond */
 
 struct kv_change {
     struct kv_change *next; /* in the order of arrival */
@@ -35,9 +38,10 @@ bool kv_change_set_add(struct kv_change_set *set, const char *key, const struct 
 
 void kv_change_set_remove_first(struct kv_change_set *set);
 
-/* Removes the entries that have not changed since the change with this number. */
-void kv_change_set_remove_up_to(struct kv_change_set *set, uint64_t number);
+/* Moves the first change to the end. */
+void kv_change_set_rotate(struct kv_change_set *set);
 
-void kv_change_set_clear(struct kv_change_set *set);
+/* Empties the set at once. A large set is freed over several iterations of the loop. */
+void kv_change_set_clear(struct kv_change_set *set, uv_loop_t *loop);
 
 #endif

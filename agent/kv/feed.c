@@ -20,22 +20,22 @@ void kv_feed_close(struct agent *agent, struct kv_feed *feed) {
         at = &(*at)->next;
     }
     *at = feed->next;
-    kv_change_set_clear(&feed->changes);
+    kv_change_set_clear(&feed->changes, &agent->loop);
 }
 
-void kv_feed_restart(struct kv_feed *feed) {
-    kv_change_set_clear(&feed->changes);
+void kv_feed_restart(struct agent *agent, struct kv_feed *feed) {
+    kv_change_set_clear(&feed->changes, &agent->loop);
     feed->state = KV_FEED_RECORDING;
 }
 
-static void lose_changes(struct kv_feed *feed) {
-    kv_change_set_clear(&feed->changes);
+static void lose_changes(struct agent *agent, struct kv_feed *feed) {
+    kv_change_set_clear(&feed->changes, &agent->loop);
     feed->state = KV_FEED_LOST;
     feed->needs_notification = true;
 }
 
 /* A change takes less than its entry counts, so one reader can fall behind by a whole store that is replaced. */
-static void enforce_budget(const struct agent *agent) {
+static void enforce_budget(struct agent *agent) {
     uint64_t size = 0, budget = 2 * agent->options.kv.size;
     struct kv_feed *largest = agent->kv.feeds;
     for (struct kv_feed *feed = agent->kv.feeds; feed != NULL; feed = feed->next) {
@@ -43,7 +43,7 @@ static void enforce_budget(const struct agent *agent) {
         largest = feed->changes.size > largest->changes.size ? feed : largest;
     }
     if (largest != NULL && size > budget && size > BUDGET_MIN) {
-        lose_changes(largest);
+        lose_changes(agent, largest);
     }
 }
 
@@ -62,7 +62,7 @@ void kv_feeds_record(struct agent *agent, const struct selkie_kv_entry *entry) {
         if (feed->state == KV_FEED_RECORDING && strncmp(entry->key, feed->prefix, strlen(feed->prefix)) == 0) {
             feed->needs_notification = true;
             if (!kv_change_set_add(&feed->changes, entry->key, entry->is_ephemeral ? &entry->member : NULL)) {
-                lose_changes(feed);
+                lose_changes(agent, feed);
             }
         }
     }

@@ -33,7 +33,7 @@ void kv_feed_open(struct agent *agent, struct kv_feed *feed);
 void kv_feed_close(struct agent *agent, struct kv_feed *feed);
 
 /* The reader begins to read all entries: drops the changes so far, and records from now on. */
-void kv_feed_restart(struct kv_feed *feed);
+void kv_feed_restart(struct agent *agent, struct kv_feed *feed);
 
 /* For the node's callbacks. */
 void kv_feeds_record(struct agent *agent, const struct selkie_kv_entry *entry);

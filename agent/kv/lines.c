@@ -6,7 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { CHUNK_SIZE = 32 << 10 }; /* its last line can take a chunk beyond this */
+/* Small, because libuv completes up to nine writes in a row before it polls. The last line can exceed it. */
+enum { CHUNK_SIZE = 8 << 10 };
 
 /* ---- Walking ---- */
 

@@ -1,5 +1,5 @@
 /* Entries and changes of the store as lines of JSON. Readers take them in chunks, so that a store of any size needs
- * little memory, and holds up the agent's loop for about a millisecond at a time. */
+ * little memory, and holds up the agent's loop only briefly. */
 #ifndef SELKIE_AGENT_KV_LINES_H
 #define SELKIE_AGENT_KV_LINES_H
 

@@ -16,8 +16,8 @@ class Handlers(unittest.TestCase):
         cls.agents = cls.enterClassContext(_agents.Agents())
         cls.config = cls.agents.folder / "agent.conf"
         cls.config.write_text("log-level info\n")
-        cls.other = cls.agents.start("--kv-size", "400kB")
-        cls.agent = cls.agents.start("--kv-size", "400kB", "--name", "one", "--config", cls.config, join=cls.other)
+        cls.other = cls.agents.start("--kv-size", "700kB")
+        cls.agent = cls.agents.start("--kv-size", "700kB", "--name", "one", "--config", cls.config, join=cls.other)
         _kv.until_synced(cls.agent)
 
     def setUp(self):
@@ -59,6 +59,17 @@ class Handlers(unittest.TestCase):
         self.handler.hold.unlink()
         changes = [("slow/counter", "19"), ("slow/gone", None), ("slow/counter", "mine")]
         self.assertEqual(self.handler.changes(1), ("no", changes))
+
+    def test_thousands_of_changes_are_delivered_once(self):
+        self.handler.hold.touch()
+        self.configure(f"on kv:n/={self.handler.program}")
+        self.handler.run(0)
+        for number in range(17):  # more than the agent frees in one step
+            post(self.agent, "import", entries=[{"key": f"n/{number}/{key}", "value": ""} for key in range(250)])
+        self.handler.hold.unlink()
+        self.assertEqual(len(self.handler.run(1)["changes"]), 4250)
+        put(self.agent, "n/0/0", "1")
+        self.assertEqual(self.handler.changes(2), ("no", [("n/0/0", "1")]))
 
     def test_a_change_of_a_key_that_the_current_run_has_read_is_not_lost(self):
         self.configure(f"on kv:again={self.handler.program}")
@@ -123,7 +134,7 @@ class Handlers(unittest.TestCase):
         self.handler.hold.touch()
         self.configure(f"on kv:far/={self.handler.program}")
         self.handler.run(0)
-        for number in range(20):
+        for number in range(26):
             batch = [{"key": f"far/{number}/{key:0200}", "value": "", "ttl_s": 0.001} for key in range(220)]
             until(lambda: _kv.request(self.agent, "/v1/kv/import", entries=batch)[0] == 200, self.agent)
         until(lambda: not _kv.entries(self.agent, "far/"), self.agent)
