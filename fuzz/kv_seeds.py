@@ -10,7 +10,7 @@ Seeds = Iterator[tuple[str, bytes]]
 # ---- Records ----
 
 OPEN, ACCEPT, CLOSE, VECTOR, VECTOR_END, DELTA, EPHEMERAL_DELTA, DELTAS_END, DIGEST, SUM = range(1, 11)
-SUMS_END, LIST, LISTS_END, CHECKED, SYNCED = range(11, 16)
+SUMS_END, LIST, LISTS_END, CHECKED, SYNCED, UNSETTLED, SETTLED = range(11, 18)
 TOMBSTONE, TTL, DATE = 1, 2, 4
 CURRENT, FORMER, EPHEMERAL = range(3)
 LATE = 2**40  # a time after all writes of the nodes
@@ -53,7 +53,7 @@ def range_sum(source: bytes) -> bytes:
 ITEMS = item(b"a", b"value"), item(b"b", b"", TTL), item(b"c", b"", TOMBSTONE), item(b"a", b"again")
 INVALID = (
     b"\0",
-    bytes([SYNCED + 1]),
+    bytes([SETTLED + 1]),
     bytes([VECTOR]) + writer(0) + number(1),
     bytes([VECTOR]) + writer(2) + number(2**62),
     bytes([VECTOR]) + writer(2) + b"\x80" * 10,
@@ -99,6 +99,7 @@ def links() -> Seeds:
     yield "honest", writes + run(8192) + bytes([PARTITION, 31]) + writes + run(65536)
     yield "dropped-tombstones", many + bytes([WRITE_MANY + SECOND_NODE, 1]) + run(4096)
     yield "deltas", b"".join(frame(delta(source, 0, *ITEMS)) for source in (writer(2), writer(4), identity(3)) * 2)
+    yield "unsettled", frame(bytes([UNSETTLED]) + delta(writer(2), 0, *ITEMS)) + frame(bytes([SETTLED])) + run(2048)
     yield "gap", frame(delta(writer(2), 9, *ITEMS) * 2) + run(256)
     yield "own-writers", writes + b"".join(
         frame(record) + run(512)
