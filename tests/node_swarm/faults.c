@@ -536,7 +536,7 @@ static const struct {
     {"failing-writes", {0, 0, 2}, inject_failing_writes},
     {"vm-restore", {0, 0, 1}, inject_vm_restore},
     {"write-burst", {0, 0, 2}, inject_write_burst},
-    {"isolated-bursts", {0, 0, 1}, inject_isolated_bursts},
+    {"full-stores", {0, 0, 3}, inject_full_stores},
 };
 
 _Static_assert(COUNT_OF(kinds) == FAULT_KIND_COUNT, "FAULT_KIND_COUNT is the size of this table");

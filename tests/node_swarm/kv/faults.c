@@ -93,12 +93,14 @@ bool inject_write_burst(const struct fault *fault) {
 }
 
 /* Every member fills its store alone, so that together they may exceed twice the limit. */
-bool inject_isolated_bursts(const struct fault *fault) {
+bool inject_full_stores(const struct fault *fault) {
     uint64_t all = bit(fault->world->plan->machine_count) - 1;
-    bool any = false;
+    if (fault->world->plan->kv.size > SELKIE_KV_VALUE_MAX) {
+        return false;
+    }
     fault_impair(fault, all, all, LINK_CUT, 1);
     FOR_EACH_PROCESS(fault->world, process) {
-        any |= process_can_call(process) && kv_workload_burst(process);
+        kv_workload_fill(process);
     }
-    return any;
+    return true;
 }

@@ -13,6 +13,6 @@ bool inject_stale_file(const struct fault *fault);
 bool inject_failing_writes(const struct fault *fault);
 bool inject_vm_restore(const struct fault *fault);
 bool inject_write_burst(const struct fault *fault);
-bool inject_isolated_bursts(const struct fault *fault);
+bool inject_full_stores(const struct fault *fault);
 
 #endif

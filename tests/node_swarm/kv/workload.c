@@ -133,6 +133,26 @@ bool kv_workload_burst(struct process *process) {
     return true;
 }
 
+void kv_workload_fill(struct process *process) {
+    const struct world *world = process->world;
+    if (process->kv.keys == NULL || !process_can_call(process)) {
+        return;
+    }
+    for (unsigned key = 0; key < world->plan->kv.key_count; key++) {
+        if (process->kv.keys[key].shown != KV_NO_WRITE) {
+            write_at_random(process, key, 100);
+        }
+    }
+    struct selkie_kv_status status;
+    selkie_node_kv_get_status(process->node, &status);
+    uint64_t taken = status.size + SELKIE_KV_ENTRY_COST + KV_KEY_TEXT_SIZE;
+    unsigned key = process->machine->index % world->plan->kv.key_count;
+    if (taken < status.limit && world->kv.keys[key].count < RANDOM_WRITES_MAX) {
+        kv_write_shared(process, key, (struct kv_write){.size = (uint32_t)(status.limit - taken)});
+    }
+    process_after_call(process);
+}
+
 /* ---- After the faults ---- */
 
 static bool has_writes_left(const struct world *world, unsigned key) {

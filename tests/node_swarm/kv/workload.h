@@ -27,6 +27,9 @@ void kv_workload_call_from_callback(struct process *process);
 /* Sets or deletes most keys at once. Returns false if the run has had its share of such load. */
 bool kv_workload_burst(struct process *process);
 
+/* Deletes all shared entries of a small store, and fills it with one value under a key of this machine. */
+void kv_workload_fill(struct process *process);
+
 /* Does what an operator has to do if the stores are too large to merge: deletes entries. */
 void kv_workload_make_room(struct world *world);
 
