@@ -111,6 +111,18 @@ static int apply_delta(selkie_node *node, struct kv_writer *writer, struct kv_re
     return error;
 }
 
+/* A delta that passes over our time without an entry there may come from a machine that was restored to an earlier
+ * state. Applying it would erase the evidence, which is our time. */
+static bool passes_over(struct kv_record delta, uint64_t time) {
+    struct kv_item item = {0};
+    if (time <= delta.range.from || time >= delta.range.to) {
+        return false;
+    }
+    while (item.time < time && kv_delta_next(&delta, &item)) {
+    }
+    return item.time != time;
+}
+
 int kv_delta_receive(selkie_node *node, struct kv_backlog *backlog, struct kv_record *delta) {
     const struct kv_range *range = &delta->range;
     kv_clock_observe(node, range->to);
@@ -125,8 +137,9 @@ int kv_delta_receive(selkie_node *node, struct kv_backlog *backlog, struct kv_re
     }
     struct kv_cell *cell = &backlog->cells[writer->index];
     cell->time = kv_max(cell->time, range->to); /* first, so that the delta is not sent back */
-    if (range->from > writer->time) {
-        if (!cell->is_corrected) {
+    const bool is_doubtful = passes_over(*delta, writer->time);
+    if (range->from > writer->time || is_doubtful) {
+        if (!cell->is_corrected || is_doubtful) {
             kv_backlog_enqueue(node, backlog, &backlog->corrections, *range);
         }
         cell->is_corrected = true;

@@ -167,17 +167,26 @@ void kv_own_reissue_ephemeral(selkie_node *node) {
     kv_backlogs_check_links(node);
 }
 
-/* The two histories agree up to the confirmed time. What we wrote after that is dropped: if it dates from before the
- * snapshot, the other history has it or has deleted it. The writer then counts as that of another member. */
-static void rewind_writer(selkie_node *node, enum kv_role role) {
+/* Returns the time up to which our history agrees with that of a neighbour. The neighbour may have acknowledged a frame
+ * whose delta it has ignored. */
+static uint64_t common_time(const struct kv_history *history, uint64_t foreign_time) {
+    uint64_t before = history->floor;
+    for (unsigned i = 0; i < KV_HISTORY_TIMES; i++) {
+        before = history->issued[i] < foreign_time ? kv_max(before, history->issued[i]) : before;
+    }
+    return kv_min(before, history->confirmed);
+}
+
+/* What we wrote after the common time is dropped: if it dates from before the snapshot, the other history has it or has
+ * deleted it. The writer then counts as that of another member. */
+static void rewind_writer(selkie_node *node, enum kv_role role, uint64_t time) {
     struct kv_own *own = &node->kv->own;
-    const struct kv_history *history = &own->roles[role];
-    struct kv_writer *writer = kv_writer_find(node, history->id);
-    if (writer != NULL && writer->time > history->confirmed) {
-        for (struct kv_entry *entry; (entry = kv_entries_after(writer, history->confirmed)) != NULL;) {
+    struct kv_writer *writer = kv_writer_find(node, own->roles[role].id);
+    if (writer != NULL && writer->time > time) {
+        for (struct kv_entry *entry; (entry = kv_entries_after(writer, time)) != NULL;) {
             kv_entries_remove(node, entry);
         }
-        kv_writer_set_time(node, writer, history->confirmed);
+        kv_writer_set_time(node, writer, time);
         kv_backlogs_break(node, true);
         own->void_time = node->kv->clock.latest;
     }
@@ -210,7 +219,7 @@ void kv_own_verify(selkie_node *node, uint64_t writer, uint64_t time) {
         if (role == KV_EPHEMERAL) {
             kv_own_reissue_ephemeral(node);
         } else {
-            rewind_writer(node, (enum kv_role)role);
+            rewind_writer(node, (enum kv_role)role, common_time(history, time));
         }
     }
 }

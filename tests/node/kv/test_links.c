@@ -172,6 +172,16 @@ static void a_delta_after_a_gap_is_ignored_and_the_sender_is_corrected_once(void
     stores_expect_everywhere("a=1 b=2");
 }
 
+/* Rules: P39.15 */
+static void a_delta_that_passes_over_our_time_is_ignored(void **state) {
+    (void)state;
+    stores_form(2, LIMIT);
+    stores_inject_delta(1, 0, (struct kv_range){2, 0, 5}, "a", "1");
+    stores_inject_delta(1, 0, (struct kv_range){2, 3, 9}, "b", "2");
+    assert_string_equal(stores_list(1), "a=1");
+    assert_int_equal(stores_link(1, 0)->backlog.corrections.count, 1);
+}
+
 /* Rules: P39.17 */
 static void digests_repair_a_path_that_fails_while_both_members_are_alive(void **state) {
     (void)state;
@@ -356,6 +366,7 @@ int main(void) {
         cmocka_unit_test_teardown(a_link_starts_again_after_a_lost_frame_or_an_invalid_record, stores_free),
         cmocka_unit_test_teardown(links_do_not_wait_for_a_program_that_handles_no_messages, stores_free),
         cmocka_unit_test_teardown(a_delta_after_a_gap_is_ignored_and_the_sender_is_corrected_once, stores_free),
+        cmocka_unit_test_teardown(a_delta_that_passes_over_our_time_is_ignored, stores_free),
         cmocka_unit_test_teardown(digests_repair_a_path_that_fails_while_both_members_are_alive, stores_free),
         cmocka_unit_test_teardown(an_empty_store_does_not_pass_for_the_truth, stores_free),
         cmocka_unit_test_teardown(the_oldest_of_a_new_cluster_is_synced_after_a_short_wait, stores_free),
