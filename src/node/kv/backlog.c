@@ -97,6 +97,7 @@ void kv_backlog_restart(selkie_node *node, struct kv_backlog *backlog) {
     free_range_queue(node, &backlog->lists);
     free_range_queue(node, &backlog->corrections);
     backlog->due_count = 0;
+    backlog->ignored = (struct kv_range){0};
     backlog->has_missed_delete = backlog->is_broken = false;
     backlog->started_at = node->now;
     for (uint32_t index = 0; index < writers->used; index++) {

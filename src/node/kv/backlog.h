@@ -29,6 +29,7 @@ struct kv_backlog {
     uint32_t due_count, first_due, last_due; /* the writers that may have a delta for the receiver */
     struct kv_queue lists;                   /* ranges to list */
     struct kv_queue corrections;             /* writers for which the neighbour assumes too high a time */
+    struct kv_range ignored;                 /* the last delta from the neighbour that we have ignored */
     uint64_t started_at;
     uint64_t drained_bytes; /* kv_entries.added_bytes when no delta was due */
     bool is_file;           /* the file gets no ephemeral entries */

@@ -143,6 +143,7 @@ int kv_delta_receive(selkie_node *node, struct kv_backlog *backlog, struct kv_re
             kv_backlog_enqueue(node, backlog, &backlog->corrections, *range);
         }
         cell->is_corrected = true;
+        backlog->ignored = *range;
         return 0;
     }
     error = apply_delta(node, writer, delta);

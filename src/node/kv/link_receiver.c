@@ -44,6 +44,17 @@ static void receive_link_delta(selkie_node *node, struct kv_link *link, struct k
     }
 }
 
+/* A delta that we have ignored may have the values that replaced those which are not listed. A new session brings both
+ * in the right order. */
+static void receive_link_list(selkie_node *node, struct kv_link *link, struct kv_record *list) {
+    const struct kv_range *ignored = &link->backlog.ignored;
+    if (!link->session.is_stalled && kv_writer_time(node, ignored->writer) < ignored->to) {
+        kv_link_break(node, link, KV_RETRY_US);
+    } else {
+        node->stats.kv_entries_repaired += kv_list_receive(node, &link->backlog, list);
+    }
+}
+
 static void receive_link_record(selkie_node *node, struct kv_link *link, struct kv_record *record) {
     struct kv_session *session = &link->session;
     session->got |= kv_bit(record->type);
@@ -71,7 +82,7 @@ static void receive_link_record(selkie_node *node, struct kv_link *link, struct 
         session->must_end_lists = true;
         break;
     case KV_LIST:
-        node->stats.kv_entries_repaired += kv_list_receive(node, &link->backlog, record);
+        receive_link_list(node, link, record);
         return;
     case KV_LISTS_END:
         session->check_state = KV_CHECK_IDLE;

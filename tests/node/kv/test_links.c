@@ -180,6 +180,8 @@ static void a_delta_that_passes_over_our_time_is_ignored(void **state) {
     stores_inject_delta(1, 0, (struct kv_range){2, 3, 9}, "b", "2");
     assert_string_equal(stores_list(1), "a=1");
     assert_int_equal(stores_link(1, 0)->backlog.corrections.count, 1);
+    stores_inject(1, 0, "\x0c\x02\0\0\0\0\0\0\0\0\0\x09", 12); /* an empty list */
+    assert_string_equal(stores_list(1), "a=1");
 }
 
 /* Rules: P39.17 */
