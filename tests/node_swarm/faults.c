@@ -563,6 +563,7 @@ static void inject_fault(struct world *world, const struct action *action) {
     struct draw *draw = &world->fault_draw;
     struct fault fault = {.world = world, .draw = draw, .machine = draw_victim(world)};
     world->involved = fault.machine;
+    world->kv.interrupted_us = world->now_us;
     fault.process = fault.machine->process;
     fault.until_us = draw_end(world);
     unsigned kind = draw_kind(world);

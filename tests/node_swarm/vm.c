@@ -137,6 +137,8 @@ static void restore_checks(struct process *process, const struct vm_snapshot *sn
     selkie_node_get_stats(process->node, &stats);
     process->kv.restores_noticed = stats.kv_restores;
     process->kv.restored_us = world->now_us;
+    world->kv.has_restored = true;
+    world->kv.interrupted_us = world->now_us;
     process->kv.latest_delete = NULL;
     process->kv.unreported_since_us = 0;
     process->kv.wait.started_us = world->now_us;

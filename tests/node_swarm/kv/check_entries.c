@@ -86,7 +86,7 @@ static enum invariant judge_change(const struct process *process, unsigned key, 
         return KV_ORDER;
     }
     if (rivals != 0) {
-        return KV_NO_GAP;
+        return kv_may_have_gaps(process->world) ? INVARIANT_COUNT : KV_NO_GAP;
     }
     return write_of(world, key, value)->ttl_us != 0 ? KV_TTL : KV_SURVIVES;
 }

@@ -12,6 +12,8 @@
  *   kv-survives  A process stops showing a value only if that is fragile, has expired, or has a rival. Together with
  *                kv-converge: a write survives while one process or one file has it.
  *   kv-no-gap    If all its rivals are lasting values, one of them follows directly: the key is not missing in between.
+ *                As section 39 of docs/protocol.md says, this does not hold once a member has been at twice its limit,
+ *                nor after an interrupted catch-up, which any fault or torn file of the last 10 s may have caused.
  *   kv-ttl       No process shows a value for longer than its TTL. It does not expire early, except on machines with
  *                wrong clocks, or if there are several of those.
  *   kv-changes   The calls of host.kv_changed add up to the entries. They may wait while allocations fail.

@@ -10,6 +10,7 @@
 #define ALONE_MIN_US SELKIE_MS(14500) /* 15 s on a fast clock */
 #define WAIT_MAX_US SELKIE_MS(5500)   /* 5 s on a slow clock */
 #define REPORT_DELAY_MAX_US SELKIE_MS(1400)
+#define CATCH_UP_MAX_US SELKIE_S(10)
 #define FULL_SCAN_EVERY_US SELKIE_S(5)
 
 /* What a store takes apart from its entries, and for each link. */
@@ -56,6 +57,14 @@ static struct selkie_kv_status status_of(const struct process *process) {
     struct selkie_kv_status status;
     selkie_node_kv_get_status(process->node, &status);
     return status;
+}
+
+bool kv_may_have_gaps(struct world *world) {
+    FOR_EACH_PROCESS(world, process) {
+        world->kv.has_stalled |= status_of(process).is_stalled;
+    }
+    return world->kv.has_stalled ||
+           (world->kv.interrupted_us != 0 && world->now_us < world->kv.interrupted_us + CATCH_UP_MAX_US);
 }
 
 bool kv_is_restored_unawares(const struct process *process) {
@@ -247,7 +256,7 @@ void kv_wait(struct process *process) {
         return;
     }
     *wait = (struct kv_wait){.started_us = world->now_us,
-                             .must_succeed = world->phase == PHASE_CALM && process->kv.restored_us == 0};
+                             .must_succeed = world->phase == PHASE_CALM && !world->kv.has_restored};
     FOR_EACH_PROCESS(world, other) {
         wait->members |= lists_store(process, other) ? bit(other->index) : 0;
         wait->generations[other->machine->index] = generation_of(other);
@@ -336,6 +345,7 @@ static void check_status(struct process *process, const struct selkie_kv_status 
     }
     if (status->is_stalled) {
         count_situation(world, KV_STALLED);
+        world->kv.has_stalled = true;
     }
 }
 

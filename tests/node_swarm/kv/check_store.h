@@ -5,7 +5,8 @@
  *              them must have been reliable. A process that knows no other member is not synced for 15 s. The host is
  *              told once. After the faults, all are synced.
  *   kv-wait    When a wait succeeds, each member that was listed as live throughout has the writes before it, and so
- *              has the synced part of the file. A wait ends once and in time, and succeeds in a settled cluster.
+ *              has the synced part of the file. A wait ends once and in time, and succeeds in a settled cluster,
+ *              unless a machine was restored: its idle links notice that only at the next write.
  *   kv-file    A file loads as intact unless it was cut or damaged. It holds what its process showed half a second
  *              earlier while the disk worked, or when it was drained or the status said that it was flushed.
  *   kv-limit   A set that enlarges the store fails exactly if the store would exceed its limit, and a delete never
@@ -23,7 +24,8 @@ struct kv_history {
     uint32_t ephemeral_writes;
     uint64_t wrong_clocks;   /* the set of machines whose wall clock was wrong at some time */
     uint64_t clock_error_us; /* the largest such error */
-    bool clocks_drift;
+    uint64_t interrupted_us; /* the latest fault, or start with a torn file; 0: none */
+    bool clocks_drift, has_stalled, has_restored;
 };
 
 struct kv_wait {
@@ -58,6 +60,9 @@ void kv_on_wrong_clock(struct world *world, const struct machine *machine, uint6
 
 /* Returns how far two monotonic clocks can have drifted apart. */
 uint64_t kv_clock_drift_us(const struct world *world);
+
+/* Returns true if the precondition of kv-no-gap does not hold. */
+bool kv_may_have_gaps(struct world *world);
 
 bool kv_is_restored_unawares(const struct process *process);
 

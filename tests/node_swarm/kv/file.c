@@ -70,6 +70,7 @@ int kv_file_load(struct process *process) {
     if (!is_expected && !file->is_damaged) {
         violate(world, KV_FILE, NO_SUBJECTS, "%s finds its file in state %d", process->name, state);
     }
+    world->kv.interrupted_us = state != SELKIE_KV_FILE_INTACT ? world->now_us : world->kv.interrupted_us;
     kv_entries_inherit(process, file->written);
     return 0;
 }
