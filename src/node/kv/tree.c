@@ -25,10 +25,10 @@ void kv_tree_insert(struct kv_tree **root, struct kv_tree *node, const void *key
 
 /* The two subtrees of the node are merged in its place. */
 void kv_tree_remove(struct kv_tree **root, struct kv_tree *node, const void *key, kv_order *order) {
-    while (*root != node) {
-        SELKIE_ASSERT(*root != NULL);
+    while (*root != NULL && *root != node) {
         root = &(*root)->children[order(key, *root) > 0];
     }
+    SELKIE_ASSERT(*root == node);
     struct kv_tree *parts[2] = {node->children[0], node->children[1]};
     while (parts[0] != NULL && parts[1] != NULL) {
         const int side = treap_priority(parts[1]) > treap_priority(parts[0]);

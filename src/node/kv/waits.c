@@ -172,7 +172,7 @@ static void ask_members(selkie_node *node) {
     waits->ask_at = node->now + waits->backoff_us;
 }
 
-static void note_answer(selkie_node *node, const struct selkie_member *member, const uint64_t times[KV_ROLES]) {
+static void note_member_times(selkie_node *node, const struct selkie_member *member, const uint64_t times[KV_ROLES]) {
     struct kv_waits *waits = &node->kv->waits;
     struct kv_answer answer = {.member = node_identity_of(member)};
     for (unsigned role = 0; role < KV_ROLES; role++) {
@@ -210,7 +210,7 @@ void kv_waits_receive_times(selkie_node *node, const struct selkie_inet *from, c
         for (unsigned role = 0; role < KV_ROLES; role++) { /* a time from another history confirms nothing */
             kv_own_verify(node, writers[role], kv_min(times[role], KV_TIME_END - 1));
         }
-        note_answer(node, &member, times);
+        note_member_times(node, &member, times);
     }
 }
 
