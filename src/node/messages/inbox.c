@@ -387,7 +387,10 @@ static bool buffer_segment(selkie_node *node, struct inbox *inbox, const struct 
     if (*at != NULL && (*at)->number == head->number) {
         return false;
     }
-    if (intake->buffered_bytes + buffered_cost(size) > node->messages.incoming_max / 4) {
+    /* Senders that wait for the queue leave some of the limit to those whose messages will free it. Otherwise each
+     * reordered segment of these would cost a timeout. */
+    size_t limit = node->messages.incoming_max / 4;
+    if (intake->buffered_bytes + buffered_cost(size) > (inbox->unfinished != NULL ? limit : limit - limit / 4)) {
         return false;
     }
     struct buffered_segment *segment = node_allocate(node, sizeof *segment + size);

@@ -188,7 +188,7 @@ static void many_long_answers_take_bounded_memory(void **state) {
     network_start_all(&network, "10.0.0.1");
     assert_true(network_until_agreed(&network, SELKIE_S(10)) <= SELKIE_S(10));
     network_run(&network, SELKIE_S(10));
-    ask(0, MOST, SELKIE_S(60));
+    ask(0, MOST, SELKIE_S(5));
     while (ended == 0) {
         const struct intake *intake = &network.members[0].node->messages.intakes[CHANNEL_ANSWERS];
         size_t now = intake->bytes + intake->buffered_bytes;
