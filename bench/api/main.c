@@ -48,7 +48,8 @@ enum { ELECTIONS = 64, AFTERMATH_MS = 200, CACHED_MS = 6000 };
 
 static struct served served;
 static struct crowd crowd = {.now = SELKIE_S(1000), .seed = 1, .elections = ELECTIONS};
-static int sink; /* a UDP socket that is connected to itself, and never read */
+static uint64_t clock_offset_us; /* of the crowd's clock from the real one */
+static int sink;                 /* a UDP socket that is connected to itself, and never read */
 
 static void require(bool holds, const char *what) {
     if (!holds) {
@@ -104,7 +105,6 @@ static void add_hold(struct cost *cost, double started_ms) {
 
 /* The agent's own timers run in real time, so the crowd keeps pace with that. */
 static void run_one_turn(struct cost *cost) {
-    uint64_t started_us = selkie_clock_us();
     double started_ms = cpu_ms();
     (void)uv_run(&served.agent.loop, UV_RUN_NOWAIT);
     if (selkie_node_wait_ms(crowd.hub) == 0) {
@@ -112,7 +112,9 @@ static void run_one_turn(struct cost *cost) {
     }
     add_hold(cost, started_ms);
     usleep(1000);
-    crowd_run(&crowd, selkie_clock_us() - started_us);
+    for (uint64_t due = selkie_clock_us() + clock_offset_us; crowd.now < due;) {
+        crowd_step(&crowd);
+    }
 }
 
 /* Returns false at the end of the response. */
@@ -130,6 +132,7 @@ static bool read_response(int client, struct cost *cost) {
 
 static void measure(const struct request *request) {
     struct cost cost = {0};
+    clock_offset_us = crowd.now - selkie_clock_us();
     int client = served_connect(&served);
     require(client >= 0 && dprintf(client, "%s /v1/%s HTTP/1.1\r\nContent-Length: %zu\r\n\r\n%s", request->method,
                                    request->path, strlen(request->body), request->body) > 0,
