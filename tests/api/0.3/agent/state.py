@@ -1,8 +1,13 @@
 """The files that are new in version 0.3 open whole. The variable SELKIE names the program.
 
 An agent of this version wrote the files in state/. With agent.conf, it had raised the term of the election db above
-TERM, registered cache, plain and queue, drained web:8081, and begun maintenance."""
+TERM, registered cache, plain and queue, drained web:8081, and begun maintenance.
 
+outdated.kv and store.kv are the store's file of one agent, at two times. In between, the agent was off while another
+member deleted a key and dropped the tombstone, so store.kv has a list from anti-entropy. Both files also saw an
+ephemeral entry and an entry with a TTL of 1 s. export.json is the export of store.kv."""
+
+import base64
 import http.client
 import json
 import os
@@ -32,13 +37,14 @@ def until(condition, what):
 class Case(unittest.TestCase):
     def setUp(self):
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.socket = self.folder / "sock"
         for path in STATE.iterdir():
             shutil.copy(path, self.folder)
             (self.folder / path.name).chmod(0o600)
 
     def start(self, *flags):
         with open(self.folder / "log", "ab") as log:
-            command = [SELKIE, "agent", "--socket", "sock", *flags]
+            command = [SELKIE, "agent", "--socket", self.socket, *flags]
             agent = subprocess.Popen(command, cwd=self.folder, stdout=log, stderr=log)
         self.addCleanup(agent.wait)
         self.addCleanup(agent.kill)
@@ -46,7 +52,7 @@ class Case(unittest.TestCase):
         self.assertIsNone(agent.poll(), (self.folder / "log").read_text())
 
     def run_command(self, name, *words):
-        command = [SELKIE, name, "--socket", self.folder / "sock", *words]
+        command = [SELKIE, name, "--socket", self.socket, *words]
         return subprocess.run(command, capture_output=True, timeout=SECONDS, check=False)
 
     def prints(self, *words):
@@ -60,7 +66,7 @@ class Case(unittest.TestCase):
     def post(self, route, body):
         connection = http.client.HTTPConnection("agent")
         connection.sock = self.enterContext(socket.socket(socket.AF_UNIX))
-        connection.sock.connect(str(self.folder / "sock"))
+        connection.sock.connect(str(self.socket))
         connection.request("POST", route, json.dumps(body))
         self.assertEqual(connection.getresponse().status, 200)
 
@@ -90,6 +96,51 @@ class SettingsAndSnapshot(Case):
         self.post("/v1/maintenance", {"enabled": False})
         leader = until(lambda: json.loads(self.run_command("leader", "db", "--json").stdout)["leader"], "a leader")
         self.assertGreater(leader["term"], TERM + 2)
+
+
+class Store(Case):
+    ENTRIES = {
+        "binary": bytes(range(256)),
+        "empty": b"",
+        "flags/checkout": b"on",
+        "grüße": "€".encode(),
+        "k" * 255: b"v" * 16384,
+        "replaced": b"new",
+    }
+
+    def entries(self):
+        listed = self.json("kv", "list", "--stale")["entries"]
+        return {
+            entry["key"]: entry["value"].encode() if "value" in entry else base64.b64decode(entry["value_base64"])
+            for entry in listed
+            if not entry["key"].startswith("selkie/")
+        }
+
+    def check_contents(self):
+        self.assertEqual(self.entries(), self.ENTRIES)
+        (job,) = self.json("jobs")["jobs"]
+        self.assertEqual((job["name"], job["state"], job["interval_s"]), ("backup", "failed", 86400))
+        self.assertEqual((job["last"]["member"], job["last"]["exit_status"]), ("one", 3))
+        self.assertEqual(job["last_success"]["started"], "2026-12-26T06:39:56.088Z")
+
+    def test_the_file_opens_whole(self):
+        self.start("--bind", "127.0.0.1:0", "--kv", "on", "--kv-file", "store.kv", "--kv-size", "1MiB")
+        self.check_contents()
+
+    def test_its_version_vector_keeps_deletes_final(self):
+        self.start("--bind", "127.0.0.1:0", "--kv-file", "store.kv")
+        address, self.socket = self.json("info")["address"], self.folder / "outdated.sock"
+        self.start("--bind", "127.0.0.1:0", "--kv-file", "outdated.kv")
+        old = dict.fromkeys(("deleted/here", "deleted/while-off", "replaced"), b"old")
+        self.assertEqual(self.entries(), {**self.ENTRIES, **old})
+        self.prints("join", address)
+        until(lambda: self.entries() == self.ENTRIES and self.json("jobs")["jobs"][0]["failing"], "the same entries")
+        self.check_contents()
+
+    def test_the_export_can_be_imported(self):
+        self.start("--bind", "127.0.0.1:0")
+        self.prints("kv", "import", self.folder / "export.json")
+        self.check_contents()
 
 
 if __name__ == "__main__":
