@@ -24,11 +24,25 @@ static const char *format_result(const json_t *job, char text[RESULT_TEXT_SIZE])
 }
 
 static const char *format_seconds(const json_t *seconds, char text[HUMAN_TEXT_SIZE]) {
-    return json_is_number(seconds) ? human_duration(text, json_number_value(seconds) * 1e6) : "-";
+    enum { HOUR_S = 3600, DAY_S = 24 * HOUR_S };
+    double value = json_number_value(seconds);
+    if (value < 2 * HOUR_S) {
+        return json_is_number(seconds) ? human_duration(text, value * 1e6) : "-";
+    }
+    snprintf(text, HUMAN_TEXT_SIZE, value < 2 * DAY_S ? "%.3g h" : "%.3g d",
+             value / (value < 2 * DAY_S ? HOUR_S : DAY_S));
+    return text;
 }
 
+/* Without the age, which time_since counts in minutes. */
 static const char *format_start(const json_t *run, char text[SINCE_TEXT_SIZE]) {
-    return time_since(member_text(run, "started"), text);
+    char with_age[SINCE_TEXT_SIZE];
+    snprintf(text, SINCE_TEXT_SIZE, "%s", time_since(member_text(run, "started"), with_age));
+    char *comma = strchr(text, ',');
+    if (comma != NULL) {
+        *comma = '\0';
+    }
+    return text;
 }
 
 static const char *format_member(const json_t *run) {

@@ -1,6 +1,9 @@
 """Jobs while agents crash, restart or hang, and with a store that is off or full."""
 
+import json
 import signal
+import socket
+import types
 import unittest
 
 import _agents
@@ -45,6 +48,20 @@ class Faults(unittest.TestCase):
                 self.assertEqual(run.process.wait(_agents.DEADLINE), -signal.SIGTERM)
                 self.assertIn("backup: its result may be missing from `selkie jobs`", run.process.stderr.read())
         self.assertEqual(until_state(slow, "backup", "failed")["last"]["signal"], signal.SIGTERM)
+
+    def test_an_agent_that_hangs_after_naming_the_owner_only_delays_a_job(self):
+        agent = types.SimpleNamespace(socket=self.agents.folder / "hangs.sock")
+        listener = self.enterContext(socket.socket(socket.AF_UNIX))
+        listener.bind(str(agent.socket))
+        listener.listen()
+        run = Run(self, agent, "backup")
+        body = json.dumps({"owners": [{"self": True}], "alive": 1})
+        with listener.accept()[0] as client:
+            client.recv(1000)
+            client.sendall(f"HTTP/1.1 200 OK\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode())
+        run.started()
+        listener.close()
+        self.assertEqual(run.end(7)[0], 7)
 
     def test_a_member_that_does_not_respond_only_delays_a_job(self):
         first, second = start_cluster(self.agents, 2, *PATIENT)

@@ -48,7 +48,7 @@ class Cluster(unittest.TestCase):
         self.assertEqual(self.second.run("run", "--one", "backup", *on(1), "sh", "-c", "exit 3")[0], 3)
         job = until_state(self.first, "backup", "failed", last_success=success, interval_s=86400, failing=True)
         self.assertEqual((job["last"]["member"], job["last"]["exit_status"], job["last"]["signal"]), ("m1", 3, None))
-        self.assertRegex(self.row("backup"), r"^backup +failed +3 +m1 ")
+        self.assertRegex(self.row("backup"), r"^backup +failed +3 +m1 +[\d:]{8} +[\d.]+ m?s +[\d:]{8} +24 h$")
         self.assertEqual(self.second.json("jobs")["jobs"], list(jobs(self.second).values()))
         shown = metrics(self.first, "backup")
         self.assertEqual((shown["failing"], shown["running"], shown["interval_seconds"]), (1, 0, 86400))
@@ -121,6 +121,14 @@ class Cluster(unittest.TestCase):
         run.kill()
         until_state(self.second, "long", "lost")
         self.assertEqual(self.second.run("run", "--one", "long", "--no-overlap", *on(1), "echo", "x")[:2], (0, "x\n"))
+
+    def test_the_claim_of_a_long_run_does_not_expire(self):
+        def ttl():
+            return [one["ttl_s"] for one in request(self.second, "GET", "kv")[1]["entries"] if one["ephemeral"]]
+
+        Run(self, self.first, "very long", *on(0)).started()
+        until(lambda: time.sleep(0.5) or max(ttl(), default=60) < 55)
+        until(lambda: time.sleep(0.5) or max(ttl(), default=0) >= 55)
 
     def test_one_of_simultaneous_starts_runs(self):
         for attempt in range(3):
