@@ -51,6 +51,7 @@ def kv_requests() -> Seeds:
         "full": [post("set", {"key": "a", "value": "v" * 1000}), post("set", {"key": "a", "wait": 1})],
         "unsynced": [get("/watch"), get(""), get("/get?key=a"), b"6", writes[0]],
         "wrong": [*map(get, wrong), b"2" + get(""), b"HEAD" + get("?stale=true")[3:]],
+        "refused": [post("set", []), post("set", {"x": 1}), post("", {"events": ["kv"]}).replace(b"kv/", b"monitor")],
     }
     for name, parts in groups.items():
         yield f"kv-{name}", b"---\n".join(parts)
