@@ -107,11 +107,11 @@ class File(Case):
 
 
 class Waiting(Case):
-    def test_wait_names_the_missing_member_and_does_not_block_other_requests(self):
+    def test_wait_names_the_missing_member(self):
         one, two = self.start_pair("--failed-after", "5m")
         until(lambda: "two" in one.run("members")[1], one)
         two.signal(signal.SIGSTOP)
-        connections = [self.enterContext(contextlib.closing(_kv.Connection(one))) for _ in range(100)]
+        connections = [self.enterContext(contextlib.closing(_kv.Connection(one))) for _ in range(3)]
         for number, connection in enumerate(connections):
             connection.request("POST", "/v1/kv/set", json.dumps({"key": str(number), "value": "", "wait": True}))
         code, _, err = run(one, "set", "--wait", "a", "1")
@@ -121,7 +121,7 @@ class Waiting(Case):
             response = connection.getresponse()
             self.assertEqual((response.status, json.load(response)["missing"]), (504, ["two"]))
         two.signal(signal.SIGCONT)
-        until(lambda: len(values(two)) == 101, two)
+        until(lambda: len(values(two)) == 4, two)
 
     def test_reads_wait_until_the_agent_is_synced_unless_they_are_stale(self):
         first = self.agents.start()
@@ -139,16 +139,19 @@ class Waiting(Case):
         self.assertEqual([json.loads(watch.readline()).get("key") for _ in range(3)], ["a", "b", None])
         self.assertEqual([json.loads(stale.readline()).get("key") for _ in range(3)], ["b", "a", None])
 
-    def test_an_agent_that_stops_answers_its_readers(self):
+    def test_waiting_reads_block_no_other_request_and_are_answered_when_the_agent_stops(self):
         agent = self.agents.start()
-        reader = self.enterContext(contextlib.closing(_kv.Connection(agent)))
-        reader.request("GET", "/v1/kv/get?key=a")
+        readers = []
+        for _ in range(80):  # more than the server has slots
+            readers.append(self.enterContext(contextlib.closing(_kv.Connection(agent))))
+            readers[-1].request("GET", "/v1/kv/get?key=a")
+        self.assertFalse(_kv.status(agent)["synced"])
         put(agent, "a")
         watch = _kv.start(agent, "watch", "--stale")
         self.assertEqual(watch.stdout.readline(), b"set a\n")
         agent.signal(signal.SIGTERM)
         self.assertEqual(agent.exit_code(), 0)
-        self.assertIn(reader.getresponse().status, (503, 200))  # 200: it was alone for 15 s
+        self.assertLessEqual({reader.getresponse().status for reader in readers}, {503, 200})  # 200: it was alone for 15 s
         self.assertEqual(watch.communicate(timeout=DEADLINE)[1], b"selkie kv: the agent exited\n")
         self.assertEqual(watch.returncode, 1)
 
