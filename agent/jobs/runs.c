@@ -168,9 +168,10 @@ void job_runs_stop(struct agent *agent) {
     if (agent->job_runs == NULL) {
         return;
     }
-    while (agent->job_runs->first != NULL) {
-        http_end_lines(agent->job_runs->first->request);
-        remove_run(agent->job_runs->first);
+    for (struct local_run *each = agent->job_runs->first, *next; each != NULL; each = next) {
+        next = each->next;
+        http_end_lines(each->request);
+        remove_run(each);
     }
     uv_close((uv_handle_t *)&agent->job_runs->timer, free_runs);
 }
