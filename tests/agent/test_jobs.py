@@ -1,11 +1,14 @@
 """`selkie jobs`, its metrics, and `selkie run --no-overlap`."""
 
+import contextlib
 import datetime
+import json
 import os
 import time
 import unittest
 
 import _agents
+import _kv
 import _prometheus
 from _agents import until
 from _jobs import PATIENT, Run, jobs, on, start_cluster, stopped, until_state
@@ -131,13 +134,23 @@ class Cluster(unittest.TestCase):
         until(lambda: time.sleep(0.5) or max(ttl(), default=0) >= 55)
 
     def test_one_of_simultaneous_starts_runs(self):
-        for attempt in range(3):
-            with stopped(self.first, self.second):  # so that their requests are handled together
-                starts = 2 * [*enumerate((self.first, self.second))]
-                runs = [Run(self, agent, f"race {attempt}", "--no-overlap", *on(number)) for number, agent in starts]
-                time.sleep(0.2)
-            self.assertEqual(sum(run.has_started() for run in runs), 1)
-            self.assertEqual(sorted(run.end()[0] for run in runs), [0, 1, 1, 1])
+        starts = 2 * [*enumerate((self.first, self.second))]
+        runs = [Run(self, agent, "race", "--no-overlap", *on(number)) for number, agent in starts]
+        self.assertEqual(sum(run.has_started() for run in runs), 1)
+        self.assertEqual(sorted(run.end()[0] for run in runs), [0, 1, 1, 1])
+
+    def test_one_of_two_claims_that_cross_on_the_network_wins(self):
+        agents = self.first, self.second
+        for attempt in range(20):
+            with contextlib.ExitStack() as stack:
+                clients = [stack.enter_context(contextlib.closing(_kv.Connection(agent))) for agent in agents]
+                with stopped(*agents):  # so that both have their request before either has a claim
+                    for client in clients:
+                        body = {"name": f"race {attempt}", "id": os.urandom(8).hex(), "no_overlap": True}
+                        client.request("POST", "/v1/jobs/start", json.dumps(body))
+                responses = [stack.enter_context(client.getresponse()) for client in clients]
+                events = [json.loads(response.readline())["event"] for response in responses]
+                self.assertEqual(sorted(events), ["skipped", "started"])
 
 
 if __name__ == "__main__":
