@@ -12,7 +12,7 @@
  *   kv-survives  A process stops showing a value only if that is fragile, has expired, or has a rival. Together with
  *                kv-converge: a write survives while one process or one file has it.
  *   kv-no-gap    If all its rivals are lasting values, one of them follows directly: the key is not missing in between.
- *                As section 39 of docs/protocol.md says, this does not hold once a member has been at twice its limit,
+ *                As docs/kv.md says, this does not hold once a member has been at twice its limit,
  *                nor after an interrupted catch-up, which any fault or torn file of the last 10 s may have caused.
  *   kv-ttl       No process shows a value for longer than its TTL. It does not expire early, except on machines with
  *                wrong clocks, or if there are several of those.
@@ -54,18 +54,18 @@ struct kv_key_view {
 /* Keys are "k/000" and so on. */
 const char *kv_key_text(unsigned key, char text[KV_KEY_TEXT_SIZE]);
 
-/* Sets or deletes a key, and returns the node's error. `write` needs only size, ttl_us and is_delete. */
-int kv_entries_write(struct process *process, unsigned key, struct kv_write write);
+/* Sets or deletes a key, and returns the node's error. `plan` needs only size, ttl_us and is_delete. */
+int kv_entries_write(struct process *process, unsigned key, struct kv_write plan);
 
 /* Reads one key, or all keys, and checks what has changed. */
 void kv_entries_observe(struct process *process, unsigned key);
 void kv_entries_observe_all(struct process *process);
 
 /* Returns true if a process shows this write of a key, or a state that can follow it. */
-bool kv_entries_has(struct process *process, unsigned key, unsigned write);
+bool kv_entries_has(struct process *process, unsigned key, unsigned number);
 
 /* Adds a write to a view that is known to have it. */
-void kv_entries_assume(const struct world *world, struct kv_key_view *view, unsigned key, unsigned write);
+void kv_entries_assume(const struct world *world, struct kv_key_view *view, unsigned key, unsigned number);
 
 /* Starts the view of a process from what its file is known to hold, and checks what it has loaded. */
 void kv_entries_inherit(struct process *process, const struct kv_key_view *of_file);
