@@ -105,12 +105,17 @@ static bool is_intact(const struct world *world, unsigned key, const struct selk
            (entry->ttl_us != 0) == (write->ttl_us != 0) && entry->ttl_us <= write->ttl_us + TTL_ROUNDING_US;
 }
 
+/* A restored process may take its own writes back, and then gets them from a neighbour again. */
+static bool may_be_rewound(const struct process *process, const struct kv_write *write) {
+    return write->process == process && write->at_us < process->kv.restored_us;
+}
+
 static void end_value(struct process *process, unsigned key, unsigned next) {
     struct world *world = process->world;
     struct kv_key_view *view = &process->kv.keys[key];
     const struct kv_write *write = write_of(world, key, view->shown);
-    if (write->process == process && write->at_us < process->kv.restored_us) {
-        return; /* it may take its own writes back, and get them from a neighbour again */
+    if (may_be_rewound(process, write)) {
+        return;
     }
     enum invariant violated = judge_change(process, key, view->shown, next);
     count_check(world, next != KV_NO_WRITE ? KV_NO_GAP : write->ttl_us != 0 ? KV_TTL : KV_SURVIVES);
@@ -128,7 +133,7 @@ static void begin_value(struct process *process, unsigned key, const struct selk
     struct kv_key_view *view = &process->kv.keys[key];
     struct kv_write *write = write_of(process->world, key, write_in(entry));
     count_check(process->world, KV_FINAL);
-    if ((view->dead & bit(write_in(entry))) != 0) {
+    if ((view->dead & bit(write_in(entry))) != 0 && !may_be_rewound(process, write)) {
         violate(process->world, KV_FINAL, about(key), "%s shows write %u of k/%03u, which it knew to be dead",
                 process->name, write_in(entry), key);
     }

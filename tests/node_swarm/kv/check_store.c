@@ -193,8 +193,9 @@ static bool must_have_asked(const struct process *process, const struct process 
     uint64_t since_us = process->kv.created_us;
     const struct machine *ours = process->machine, *theirs = other->machine;
     bool is_reliable = network_was_reliable_since(process->world, ours->address, theirs->address, since_us) &&
-                       other->paused_until_us <= since_us && process->paused_until_us <= since_us &&
-                       ours->allocations_fail_until_us <= since_us && theirs->allocations_fail_until_us <= since_us;
+                       other->started_us <= since_us && other->paused_until_us <= since_us &&
+                       process->paused_until_us <= since_us && ours->allocations_fail_until_us <= since_us &&
+                       theirs->allocations_fail_until_us <= since_us;
     return other->kv.synced_us <= since_us && lists_store(process, other) &&
            (is_reliable || generation_of(other) < generation_of(process));
 }
