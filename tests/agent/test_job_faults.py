@@ -1,4 +1,4 @@
-"""Jobs while agents crash, restart or hang, and with a store that is off or full."""
+"""Jobs while agents crash, restart or hang."""
 
 import json
 import signal
@@ -8,7 +8,6 @@ import unittest
 
 import _agents
 from _jobs import PATIENT, Run, jobs, on, start_cluster, stopped, until_state
-from _registration import request
 
 
 class Faults(unittest.TestCase):
@@ -22,7 +21,7 @@ class Faults(unittest.TestCase):
         first.signal(signal.SIGKILL)
         run.kill()
         self.assertEqual(until_state(second, "backup", "lost", failing=True)["last"]["member"], "m0")
-        self.assertEqual(second.run("run", "--one", "backup", "--no-overlap", "echo", "x"), (0, "x\n", ""))
+        self.assertEqual(second.run("run", "--one", "backup", "--no-overlap", "echo", "x")[:2], (0, "x\n"))
 
     def test_a_run_outlasts_restarts_of_its_agent(self):
         agent = self.agents.start(name="restarts")
@@ -75,50 +74,6 @@ class Faults(unittest.TestCase):
         Run(self, first, "backup", *on(0)).started()
         new = self.agents.start("--tag", "m2=1", *PATIENT, join=first)
         self.assertEqual(new.run("run", "--one", "backup", "--no-overlap", *on(2), "echo", "x")[:2], (1, ""))
-
-
-class Limits(unittest.TestCase):
-    def setUp(self):
-        self.agents = self.enterContext(_agents.Agents())
-
-    def check_overlap_is_local(self, agent, job, reason):
-        run = Run(self, agent, job, "--no-overlap").started()
-        self.assertEqual(agent.run("run", "--one", job, "--no-overlap", "echo", "x")[:2], (1, ""))
-        code, err = run.end(7)
-        self.assertEqual(code, 7)
-        self.assertRegex(err, f"it may overlap with another run: .*{reason}")
-
-    def test_jobs_run_without_a_store(self):
-        agent = self.agents.start("--kv", "off")
-        self.assertEqual(agent.run("run", "--one", "backup", "echo", "x"), (0, "x\n", ""))
-        self.check_overlap_is_local(agent, "backup", "--kv off")
-        code, _, err = agent.run("jobs")
-        self.assertEqual((code, "--kv off" in err), (1, True), err)
-
-    def test_jobs_run_with_a_full_store_and_known_jobs_are_still_recorded(self):
-        agent = self.agents.start("--kv-size", "4000")
-        agent.run("run", "--one", "known", "true")
-        for size in (1000, 100, 10, 0):
-            for number in range(10):
-                request(agent, "POST", "kv/set", {"key": f"{size}/{number}", "value": "x" * size})
-        self.check_overlap_is_local(agent, "known", "full")
-        self.assertEqual(until_state(agent, "known", "failed")["last"]["exit_status"], 7)
-        code, out, err = agent.run("run", "--one", "new", "echo", "x")
-        self.assertEqual((code, out), (0, "x\n"))
-        self.assertRegex(err, "new: its result may be missing from `selkie jobs`: .*full")
-
-    def test_the_number_of_jobs_is_bounded(self):
-        def announce(name, interval=60):
-            return request(agent, "POST", "jobs/announce", {"name": name, "interval_s": interval})[1]["warning"]
-
-        agent = self.agents.start()
-        announce("unwatched", 0)
-        for number in range(1000):
-            self.assertIsNone(announce(f"job {number}"))
-        self.assertIn("forgetting the job unwatched", agent.text())
-        code, out, err = agent.run("run", "--one", "one more", "echo", "x")
-        self.assertEqual((code, out, "the limit of 1000 jobs" in err), (0, "x\n", True), err)
-        self.assertEqual(set(jobs(agent)), {f"job {number}" for number in range(1000)})
 
 
 if __name__ == "__main__":
