@@ -24,7 +24,7 @@ static bool has_caught_up(selkie_node *node) {
         return kv_has_come(node, topology->since + KV_ALONE_US) && topology->review_at == NEVER;
     }
     return topology->is_oldest && kv_has_come(node, topology->since + KV_OLDEST_US) && complete > 0 &&
-           complete == links->count;
+           complete == links->count && topology->review_at == NEVER; /* an older member may just have appeared */
 }
 
 void kv_synced_run(selkie_node *node) {
