@@ -151,6 +151,7 @@ bool vm_restore(struct process *process, bool clock_continues) {
     }
     struct world *world = process->world;
     struct machine *machine = process->machine;
+    kv_entries_on_restore(process, snapshot->at_us);
     restore_blocks(&process->vm);
     restore_checks(process, snapshot);
     kv_file_copy_set(world, &machine->kv_file.current, &snapshot->file);

@@ -48,7 +48,8 @@ static bool has_wrong_clock(const struct process *process) {
 
 static bool may_have_expired(const struct process *process, const struct kv_write *write) {
     const struct world *world = process->world;
-    bool trusts_wrong_clock = has_wrong_clock(process) || __builtin_popcountll(world->kv.wrong_clocks) > 1;
+    bool trusts_wrong_clock = has_wrong_clock(process) || __builtin_popcountll(world->kv.wrong_clocks) > 1 ||
+                              world->kv.has_loaded_wrong_dates;
     uint64_t early_us = write->ttl_us / TTL_DRIFT_DIVISOR + TTL_ROUNDING_US + kv_clock_drift_us(world) +
                         (trusts_wrong_clock ? 2 * world->kv.clock_error_us : 0);
     return write->ttl_us != 0 && world->now_us + early_us >= write->at_us + write->ttl_us;
@@ -322,6 +323,29 @@ void kv_entries_inherit(struct process *process, const struct kv_key_view *of_fi
         }
     }
     kv_entries_observe_all(process);
+}
+
+static bool is_everywhere(const struct world *world, unsigned key, unsigned number) {
+    for (const struct machine *machine = world->machines; machine < world->machines + world->plan->machine_count;
+         machine++) {
+        const struct kv_key_view *keys = machine->process != NULL ? machine->process->kv.keys : NULL;
+        if (machine->plan->has_store &&
+            (keys == NULL || ((keys[key].dead | bit(keys[key].shown)) & bit(number)) == 0)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+void kv_entries_on_restore(struct process *process, uint64_t snapshot_us) {
+    const struct world *world = process->world;
+    for (unsigned key = 0; key < world->plan->kv.key_count; key++) {
+        for (unsigned i = 1; i <= world->kv.keys[key].count; i++) {
+            struct kv_write *write = write_of(world, key, i);
+            write->is_fragile |=
+                write->process == process && write->at_us >= snapshot_us && !is_everywhere(world, key, i);
+        }
+    }
 }
 
 /* ---- Liveness ---- */

@@ -3,7 +3,8 @@
  * A write *replaces* every write of its key that its process had seen, and all that those replaced. Any other write is
  * a *rival* of a value, unless its version is lower, or it came earlier by more than the errors of the clocks. A write
  * is *fragile* if its process was restored from a VM snapshot and has not noticed that yet. When it notices,
- * it may lack its own earlier writes for a moment.
+ * it may lack its own earlier writes for a moment. The writes that a restore makes it forget are fragile, too, unless
+ * every machine has them: a member without them cannot tell the restored process that it has forgotten them.
  *
  *   kv-intact    What a process shows was written like this. selkie_node_kv_next is sorted and agrees with get.
  *   kv-final     No process shows a value again that it has seen deleted or replaced, nor one that was replaced by a
@@ -15,7 +16,7 @@
  *                As docs/kv.md says, this does not hold once a member has been at twice its limit,
  *                nor after an interrupted catch-up, which any fault or torn file of the last 10 s may have caused.
  *   kv-ttl       No process shows a value for longer than its TTL. It does not expire early, except on machines with
- *                wrong clocks, or if there are several of those.
+ *                wrong clocks, if there are several of those, or if one of them loads a file that it wrote alone.
  *   kv-changes   The calls of host.kv_changed add up to the entries. They may wait while allocations fail.
  *   kv-converge  After the faults, all processes with a store show the same entries, and have the same digest. */
 #ifndef NODE_SWARM_KV_CHECK_ENTRIES_H
@@ -69,6 +70,9 @@ void kv_entries_assume(const struct world *world, struct kv_key_view *view, unsi
 
 /* Starts the view of a process from what its file is known to hold, and checks what it has loaded. */
 void kv_entries_inherit(struct process *process, const struct kv_key_view *of_file);
+
+/* A process is about to be restored to this time. */
+void kv_entries_on_restore(struct process *process, uint64_t snapshot_us);
 
 void kv_entries_on_change(struct process *process, const struct selkie_kv_entry *entry);
 

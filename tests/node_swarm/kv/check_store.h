@@ -25,7 +25,7 @@ struct kv_history {
     uint64_t wrong_clocks;   /* the set of machines whose wall clock was wrong at some time */
     uint64_t clock_error_us; /* the largest such error */
     uint64_t interrupted_us; /* the latest fault, or start with a torn file; 0: none */
-    bool clocks_drift, has_stalled, has_restored;
+    bool clocks_drift, has_stalled, has_restored, has_loaded_wrong_dates;
 };
 
 struct kv_wait {

@@ -36,6 +36,7 @@ void kv_file_copy_set(const struct world *world, struct kv_file_copy *to, const 
     to->synced_size = from->synced_size;
     to->may_be_torn = from->may_be_torn;
     to->is_damaged = from->is_damaged;
+    to->has_wrong_dates = from->has_wrong_dates;
     kv_key_views_copy(world, to->written, from->written);
     kv_key_views_copy(world, to->synced, from->synced);
 }
@@ -71,6 +72,7 @@ int kv_file_load(struct process *process) {
         violate(world, KV_FILE, NO_SUBJECTS, "%s finds its file in state %d", process->name, state);
     }
     world->kv.interrupted_us = state != SELKIE_KV_FILE_INTACT ? world->now_us : world->kv.interrupted_us;
+    world->kv.has_loaded_wrong_dates |= file->has_wrong_dates;
     kv_entries_inherit(process, file->written);
     return 0;
 }
@@ -107,6 +109,12 @@ static void write_in_part(struct world *world, struct kv_file *file) {
     write_to_disk(world, file, draw_between(&world->kv.draw, 0, file->write.size), false);
 }
 
+static bool has_uncorrected_clock(const struct process *process) {
+    struct selkie_kv_status status;
+    selkie_node_kv_get_status(process->node, &status);
+    return (process->world->kv.wrong_clocks & bit(process->machine->index)) != 0 && status.links == 0;
+}
+
 static void finish_write(struct process *process) {
     struct world *world = process->world;
     struct kv_file *file = &process->machine->kv_file;
@@ -116,6 +124,8 @@ static void finish_write(struct process *process) {
         write_in_part(world, file);
     } else {
         write_to_disk(world, file, file->write.size, true);
+        file->current.has_wrong_dates =
+            file->write.is_last ? has_uncorrected_clock(process) : file->current.has_wrong_dates;
     }
     trace(world, TOPIC_LOG, process, "%s %zu bytes%s%s", file->write.is_rewrite ? "rewrites" : "appends",
           file->write.size, file->write.must_sync ? " and syncs" : "", fails ? ": fails" : "");

@@ -8,6 +8,7 @@ struct kv_file_copy {
     unsigned char *bytes;
     size_t size, synced_size;
     bool may_be_torn, is_damaged;
+    bool has_wrong_dates; /* it was last rewritten with a wrong wall clock, and without a neighbour to correct that */
 
     /* The least that the file holds, and the least that its synced part holds. */
     struct kv_key_view *written, *synced;
