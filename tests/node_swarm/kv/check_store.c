@@ -189,15 +189,23 @@ static bool lists_store(const struct process *process, const struct process *oth
            selkie_inet_generation(&member.address) == generation_of(other);
 }
 
+/* The oldest member depends on the others to open their links, and a member may be behind any of them in the tree. */
+static bool could_reach_all(const struct process *process) {
+    uint64_t since_us = process->kv.created_us;
+    FOR_EACH_PROCESS(process->world, other) {
+        if (!network_was_reliable_since(process->world, process->machine->address, other->machine->address, since_us) ||
+            other->paused_until_us > since_us || other->machine->allocations_fail_until_us > since_us) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static bool must_have_asked(const struct process *process, const struct process *other) {
     uint64_t since_us = process->kv.created_us;
-    const struct machine *ours = process->machine, *theirs = other->machine;
-    bool is_reliable = network_was_reliable_since(process->world, ours->address, theirs->address, since_us) &&
-                       other->started_us <= since_us && other->paused_until_us <= since_us &&
-                       process->paused_until_us <= since_us && ours->allocations_fail_until_us <= since_us &&
-                       theirs->allocations_fail_until_us <= since_us;
     return other->kv.synced_us <= since_us && lists_store(process, other) &&
-           (is_reliable || generation_of(other) < generation_of(process));
+           (generation_of(other) < generation_of(process) ||
+            (other->started_us <= since_us && could_reach_all(process)));
 }
 
 /* Returns true if every other process that was synced in the life of this one has shown a write all that time. */

@@ -1,8 +1,8 @@
 /* The invariants of the store as a whole, and the state that all checks of the store share.
  *
  *   kv-synced  A process that lists a member which was synced before it started is not synced until it has every
- *              undisputed value that all synced processes have had since then. If it is the older one, the path between
- *              them must have been reliable, and the member must not have moved. A process that knows no other member
+ *              undisputed value that all synced processes have had since then. If it is the older one, its paths to
+ *              all must have been reliable, and the member must not have moved. A process that knows no other member
  *              is not synced for 15 s. The host is told once. After the faults, all are synced.
  *   kv-wait    When a wait succeeds, each member that was listed as live throughout has the writes before it, and so
  *              has the synced part of the file. A wait ends once and in time, and succeeds in a settled cluster,
