@@ -1,6 +1,7 @@
 """Programs written against earlier versions build and work with the library as it is now: see README.md in this
 folder."""
 
+import concurrent.futures
 import os
 import pathlib
 import pty
@@ -18,8 +19,9 @@ from _loopback import free_address
 
 FOLDER = pathlib.Path(__file__).resolve().parent
 VERSIONS = sorted(path for path in FOLDER.iterdir() if (path / "headers").is_dir())
-FLAGS = ["-std=c11", "-O2", "-Wall", "-Wextra", "-Werror", "-Wno-error=deprecated-declarations"]
+FLAGS = ["-std=c11", "-O0", "-pipe", "-Wall", "-Wextra", "-Werror", "-Wno-error=deprecated-declarations"]
 SECONDS = 120  # far more than anything here takes
+AT_ONCE = 4  # programs, most of which wait for each other or for timers
 
 # What a program links because it includes a header.
 LIBRARIES = {
@@ -33,7 +35,7 @@ LIBRARIES = {
     '"selkie/': "selkie",
 }
 SYSTEM_LIBRARIES = {"selkie-uv": "-luv -lresolv -pthread", "selkie": "-lsodium"}  # what ours need
-SONAMES = {"86b5a87": "0.1", "cf4a4946": "0.2"}  # of versions whose headers are in include/
+SONAMES = {"86b5a87": "0.1", "cf4a4946": "0.2", "0.3": "0.2"}  # of versions whose headers are in include/
 ONLY_BUILT = {"simulated_cache"}  # takes 10 s, and headers/ covers its calls
 
 
@@ -48,61 +50,62 @@ def must(*command, environment=None, cwd=None):
     return done.stdout
 
 
+def setUpModule():
+    Api.work = pathlib.Path(tempfile.mkdtemp())
+    unittest.addModuleCleanup(shutil.rmtree, Api.work)
+    Api.prefix = Api.work / "prefix"
+    must("cmake", "--install", os.environ["SELKIE_BUILD_DIR"], "--prefix", Api.prefix)
+    Api.libdir = next(Api.prefix.rglob("libselkie.so")).parent
+
+
 class Api(unittest.TestCase):
-    """Installs the library once, and builds each program against it."""
+    """Builds programs against the installed library."""
 
-    @classmethod
-    def setUpClass(cls):
-        cls.work = pathlib.Path(tempfile.mkdtemp())
-        cls.addClassCleanup(shutil.rmtree, cls.work)
-        cls.prefix = cls.work / "prefix"
-        must("cmake", "--install", os.environ["SELKIE_BUILD_DIR"], "--prefix", cls.prefix)
-
-    def build(self, source, headers=None):
-        """The program of this source, linked with what its includes ask for. With headers of an earlier version it is
-        linked with the shared libraries."""
+    def build(self, source, headers=None, is_shared=True):
+        """The program of this source, linked with what its includes ask for. The shared libraries link much faster."""
         program = self.work / f"{source.parent.parent.name}_{source.parent.name}_{source.stem}"
         text = source.read_text()
         text += "".join(path.read_text() for path in source.parent.glob("*.h") if f'"{path.name}"' in text)
         names = " ".join(name for header, name in LIBRARIES.items() if header in text).split()
         names = list(dict.fromkeys(reversed(names)))[::-1]  # each library after those that need it
-        libraries = [next(self.prefix.rglob(f"lib{name}.{'so' if headers else 'a'}")) for name in names]
+        libraries = [self.libdir / f"lib{name}.{'so' if is_shared else 'a'}" for name in names]
+        libraries += [f"-Wl,-rpath,{self.libdir}"] * is_shared
         libraries += " ".join(flags for name, flags in SYSTEM_LIBRARIES.items() if name in names).split()
         headers = headers or self.prefix / "include"
         must(os.environ.get("SELKIE_CC", "cc"), *FLAGS, "-I", headers, source, *libraries, "-o", program)
         return program
 
-    def for_each(self, pattern, check):
-        """Build each program of this name, of all versions, and call `check` with it and its source."""
-        for version in VERSIONS:
-            sources = sorted(version.glob(pattern))
-            self.assertTrue(sources, f"{version.name}/{pattern}")
-            for source in sources:
-                with self.subTest(version=version.name, source=source.name):
-                    check(self.build(source), source)
+    def for_each(self, pattern, check, versions=VERSIONS):
+        """Call `check` with each file of this name, several at a time."""
+        for version in versions:
+            self.assertTrue(any(version.glob(pattern)), f"{version.name}/{pattern}")
+        sources = [source for version in versions for source in sorted(version.glob(pattern))]
+        with concurrent.futures.ThreadPoolExecutor(AT_ONCE) as pool:
+            for source, run in [(source, pool.submit(check, source)) for source in sources]:
+                with self.subTest(source=str(source.relative_to(FOLDER))):
+                    run.result()
 
 
 class Headers(Api):
     def test_all_that_the_headers_declared_works(self):
-        self.for_each("headers/*.c", lambda program, source: must(program, cwd=source.parents[1]))
+        self.for_each("headers/*.c", lambda source: must(self.build(source, is_shared=False), cwd=source.parents[1]))
 
 
 class Binaries(Api):
     """A linked program asks the loader for the SONAME of its version. A SONAME that is gone is no longer promised."""
 
     def setUp(self):
-        self.libdir = next(self.prefix.rglob("libselkie.so")).parent
         kept = [name for name, soname in SONAMES.items() if (self.libdir / f"libselkie.so.{soname}").exists()]
         self.versions = [FOLDER / name for name in kept]
         if not self.versions:
             self.skipTest("no earlier version has this SONAME")
 
     def test_programs_that_were_compiled_before_run(self):
-        for version in self.versions:
-            for source in sorted(version.glob("headers/*.c")):
-                with self.subTest(version=version.name, source=source.name):
-                    program = self.build(source, version / "include")
-                    must(program, environment={**os.environ, "LD_LIBRARY_PATH": str(self.libdir)}, cwd=version)
+        def check(source):
+            version = source.parents[1]
+            must(self.build(source, version / "include"), cwd=version)
+
+        self.for_each("headers/*.c", check, self.versions)
 
     def test_fields_and_constants_keep_their_offsets_and_values(self):
         for version in self.versions:
@@ -135,6 +138,9 @@ class Examples(Api):
         agent.output, agent.printed = ours, ""
         return agent
 
+    def file_of(self, program, suffix):
+        return self.work / f"{program.name}.{suffix}"
+
     def read_output(self, agent):
         try:
             agent.printed += os.read(agent.output, 65536).decode(errors="replace")
@@ -157,7 +163,7 @@ class Examples(Api):
         self.until_printed(first, f"^member-down {b}")
 
     def drive_authenticated(self, program):
-        key = self.work / "key"
+        key = self.file_of(program, "key")
         key.write_bytes(os.urandom(32))
         a, b = free_address(), free_address()
         first = self.start(program, key, a, b)
@@ -182,7 +188,7 @@ class Examples(Api):
 
     def start_pair(self, program):
         """Start two members that take a key file, an address and a seed. Returns both, and the second's address."""
-        key = self.work / "cluster.key"
+        key = self.file_of(program, "key")
         key.write_text(os.urandom(32).hex() + "\n")
         a, b = free_address(), free_address()
         return self.start(program, key, a), self.start(program, key, b, a), b
@@ -198,8 +204,9 @@ class Examples(Api):
     def drive_cache(self, program):
         first, second, address = self.start_pair(program)
         self.until_printed(first, address)
+        answer = "colour=blue" if program.name.startswith("cf4a4946") else "^blue"
         end = time.monotonic() + SECONDS
-        while "colour=blue" not in second.printed:  # the members may still disagree on the owner
+        while not re.search(answer, second.printed, re.M):  # the members may still disagree on the owner
             self.assertLess(time.monotonic(), end, second.printed)
             for member, line in ((first, b"colour=blue\n"), (second, b"colour\n")):
                 member.stdin.write(line)
@@ -209,10 +216,17 @@ class Examples(Api):
         second.stdin.close()
         self.assertEqual(second.wait(SECONDS), 0)
 
+    def drive_feature_flags(self, program):
+        key, address = self.file_of(program, "key"), free_address()
+        key.write_text(os.urandom(32).hex() + "\n")
+        first = self.start(program, key, address)
+        self.start(program, key, free_address(), address, "flags/checkout", "on")
+        self.until_printed(first, "^flags/checkout is on")
+
     def drive_keyed_node(self, program):
         """An agent installs a key, and the program stores it."""
-        selkie, socket = self.prefix / "bin" / "selkie", ("--socket", self.work / "agent.sock")
-        own, agents, new = (self.work / f"{name}.key" for name in ("own", "agent", "new"))
+        selkie, socket = self.prefix / "bin" / "selkie", ("--socket", self.file_of(program, "sock"))
+        own, agents, new = (self.file_of(program, name) for name in ("own", "agent", "new"))
         for path, digit in ((own, "1"), (agents, "1"), (new, "2")):
             path.write_text(digit * 64 + "\n")
         address = free_address()
@@ -241,7 +255,7 @@ class Examples(Api):
         first = self.start(program, "127.0.0.1:0")
         self.until_printed(first, r" listening \S+ as \S+\s")
         address = re.search(r" as (\S+)", first.printed).group(1)
-        members = self.work / "members"
+        members = self.file_of(program, "members")
         second = self.start(program, "127.0.0.1:0", "--join", address, "--file", str(members), "--codec", "packed")
         self.until_printed(second, f" up {address} ")
         self.until_printed(second, f" heard {address} .*hello, I know 1 others")
@@ -258,7 +272,8 @@ class Examples(Api):
         for pattern in patterns:
             self.assertTrue(any(re.fullmatch(pattern, line) for line in lines), f"no {pattern} in its place in\n{text}")
 
-    def check_example(self, program, source):
+    def check_example(self, source):
+        program = self.build(source)
         expected = source.parent.parent / "output" / f"{source.stem}.txt"
         if expected.exists():
             self.compare_output(program, expected)
@@ -273,10 +288,9 @@ class Agents(Api):
     """Scripts of earlier versions, which use the program of now."""
 
     def test_each_script_works(self):
-        program = self.prefix / "bin" / "selkie"
-        for script in sorted(FOLDER.glob("*/agent/*.py")):
-            with self.subTest(version=script.parents[1].name, script=script.name):
-                must(sys.executable, script, environment={**os.environ, "SELKIE": str(program)})
+        environment = {**os.environ, "SELKIE": str(self.prefix / "bin" / "selkie")}
+        versions = [version for version in VERSIONS if (version / "agent").is_dir()]
+        self.for_each("agent/*.py", lambda script: must(sys.executable, script, environment=environment), versions)
 
 
 if __name__ == "__main__":

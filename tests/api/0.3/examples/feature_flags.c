@@ -1,0 +1,54 @@
+/* Prints the feature flags of a cluster, and their changes: `feature_flags cluster.key 127.0.0.1:7000`. A second member
+ * sets a flag: `feature_flags cluster.key 127.0.0.1:7001 127.0.0.1:7000 flags/checkout on`. */
+#include "selkie/thread.h"
+#include <err.h>
+#include <stdio.h>
+#include <string.h>
+
+/* example: set */
+static void set_flag(selkie_thread *cluster, const char *key, const char *value) {
+    char message[SELKIE_KV_COMPLAINT_SIZE];
+    struct selkie_kv_entry flag = {.struct_size = sizeof flag, .key = key, .value = value, .value_size = strlen(value)};
+    if (selkie_thread_kv_set(cluster, &flag, message) != 0)
+        errx(1, "%s", message);
+    int error = selkie_thread_kv_confirm(cluster, SELKIE_S(30)); /* optional */
+    if (error != 0)
+        errx(1, "%s", selkie_node_strerror(error));
+}
+/* end: set */
+
+/* example: watch */
+static void print_flags(selkie_thread *cluster) {
+    selkie_kv_watch *watch;
+    struct selkie_kv_entry *flag;
+    int error = selkie_thread_kv_watch(cluster, "flags/", &watch);
+    while (error == 0) {
+        selkie_news_free(selkie_thread_wait(cluster, UINT64_MAX));
+        while ((error = selkie_thread_kv_next_change(cluster, watch, &flag)) == 0 && flag != NULL) {
+            printf("%s is %s\n", flag->key, flag->value != NULL ? (const char *)flag->value : "deleted");
+            selkie_kv_entry_free(flag);
+        }
+    }
+    errx(1, "%s", selkie_node_strerror(error));
+}
+/* end: watch */
+
+int main(int argc, char **argv) {
+    char complaint[SELKIE_THREAD_COMPLAINT_SIZE];
+    if (argc != 3 && argc != 4 && argc != 6)
+        errx(2, "usage: feature_flags KEY_FILE ADDRESS [SEEDS [KEY VALUE]]");
+    struct selkie_thread_options options = {
+        .struct_size = sizeof options, .key_file = argv[1], .bind = argv[2], .seeds = argv[3]};
+    options.kv_size = SELKIE_KV_SIZE_DEFAULT;
+    selkie_thread *cluster = selkie_thread_start(&options, complaint);
+    if (cluster == NULL)
+        errx(1, "%s", complaint);
+    setvbuf(stdout, NULL, _IOLBF, 0);
+    if (argc < 6)
+        print_flags(cluster);
+    else if (selkie_thread_kv_wait_synced(cluster, SELKIE_S(30)) == 0)
+        set_flag(cluster, argv[4], argv[5]);
+    else
+        errx(1, "the store is not synced after 30 s");
+    return selkie_thread_stop(cluster, SELKIE_S(5)) != 0;
+}

@@ -1,0 +1,208 @@
+/* The replicated key-value store. selkie/node.h includes this file.
+ *
+ * A node has the store if selkie_node_options.kv_size is not 0. It then holds all entries, reads them from its own
+ * memory, and can always write:
+ *
+ *     struct selkie_kv_entry entry = {.struct_size = sizeof entry, .key = "flags/new", .value = "on", .value_size = 2};
+ *     int error = selkie_node_kv_set(node, &entry);
+ *
+ * The store is eventually consistent: it is not a database and not a lock. Members that can reach each other converge.
+ * A write replaces everything that its member has seen for the key, the later of two concurrent writes wins, and a
+ * deleted or replaced value does not come back. docs/kv.md has the limits of these guarantees.
+ *
+ * The callbacks in struct selkie_host are optional, and may call any function:
+ *   kv_changed  an entry has a new value, whoever wrote or loaded it. `value` NULL: it was deleted, has expired, or its
+ *               member is gone. Values that were replaced at once may be skipped. *entry is valid during the call
+ *   kv_synced   selkie_node_kv_is_synced has become true. Called once, after kv_changed for the entries so far
+ *   kv_write    writes to the store's file: see struct selkie_kv_write. NULL: the store has no file
+ *   kv_waited   ends a selkie_node_kv_wait. *result is valid during the call */
+#ifndef SELKIE_KV_H
+#define SELKIE_KV_H
+
+#include "selkie/inet.h"
+#include "selkie/selkie.h"
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+struct selkie_node;
+
+#define SELKIE_KV_KEY_MAX 255u     /* bytes of UTF-8 without control characters; at least 1 */
+#define SELKIE_KV_VALUE_MAX 16384u /* bytes */
+#define SELKIE_KV_TTL_MAX SELKIE_S(UINT64_C(3650) * 86400)
+#define SELKIE_KV_ENTRY_COST 96u /* an entry counts this many bytes more than its key and value */
+#define SELKIE_KV_RESERVED_PREFIX "selkie/"
+
+/* For selkie_node_options.kv_size. Use the same size on all members. */
+#define SELKIE_KV_SIZE_DEFAULT (UINT64_C(32) << 20)
+#define SELKIE_KV_SIZE_MIN UINT64_C(1024)
+#define SELKIE_KV_SIZE_MAX (UINT64_C(16) << 30)
+
+/* ---- Entries ----------------------------------------------------------------------------------------------------- */
+
+/* A key has at most one shared entry, and one ephemeral entry per member. An ephemeral entry exists only while its
+ * member is alive or suspect, and is never stored in a file. */
+struct selkie_kv_entry {
+    size_t struct_size;
+    const char *key;
+    const void *value; /* binary data. When you read it, a zero byte follows */
+    size_t value_size;
+    uint64_t ttl_us; /* the time that is left; 0: no expiry */
+    bool is_ephemeral;
+    bool may_be_reserved; /* allows a key that begins with SELKIE_KV_RESERVED_PREFIX. Only for selkie's own programs */
+
+    /* Set when you read an entry, and ignored when you write it. */
+    struct selkie_inet member; /* of an ephemeral entry, with its generation */
+    uint64_t time, writer;     /* the version: the higher time wins, then the higher writer. Not a wall-clock time */
+
+    /* Reserved for future fields. Must be zero. */
+    const void *reserved_pointers[2];
+    uint64_t reserved_numbers[4];
+};
+
+/* Writes an entry. `value` may be NULL if value_size is 0. INVALID, KV_TOO_LARGE, KV_FULL and NO_KV, for which
+ * selkie_node_kv_complaint has a message. LEAVING, NO_MEMORY. */
+SELKIE_API int selkie_node_kv_set(struct selkie_node *node, const struct selkie_kv_entry *entry) SELKIE_CHECK;
+
+/* Deletes the shared entry, or this node's ephemeral entry. Also succeeds if there is no such entry, if the key is
+ * reserved, and if the store is full. INVALID, KV_TOO_LARGE, NO_KV, LEAVING, NO_MEMORY. */
+SELKIE_API int selkie_node_kv_delete(struct selkie_node *node, const char *key, bool is_ephemeral) SELKIE_CHECK;
+
+/* Returns why selkie_node_kv_set would refuse an entry, or NULL if it is acceptable. The error message ("complaint") is
+ * written to `text`, names the limit, and contains neither key nor value. `node` NULL: checks only the entry itself. */
+#define SELKIE_KV_COMPLAINT_SIZE 160u
+SELKIE_API const char *selkie_node_kv_complaint(const struct selkie_node *node, const struct selkie_kv_entry *entry,
+                                                char text[SELKIE_KV_COMPLAINT_SIZE]);
+
+/* Finds the shared entry of a key. Returns false and leaves *entry unchanged if there is none. What *entry points to is
+ * valid until the next call that changes the node. */
+#define selkie_node_kv_get(node, key, entry) selkie_node_kv_get_((node), (key), (entry), sizeof *(entry))
+SELKIE_API bool selkie_node_kv_get_(const struct selkie_node *node, const char *key, struct selkie_kv_entry *entry,
+                                    size_t struct_size);
+
+/* Like selkie_node_kv_get, but finds the first entry after `after` whose key begins with `prefix`. Both may be NULL.
+ * Entries are sorted by the bytes of their keys; the shared entry of a key comes first, then its ephemeral entries by
+ * the bytes of `member`. Only these fields of `after` are read. It need not exist, and may be `entry` itself:
+ *
+ *     for (const struct selkie_kv_entry *at = NULL; selkie_node_kv_next(node, "ban/", at, &entry); at = &entry) {
+ *
+ * To continue after the node has changed, keep a copy of the key. */
+#define selkie_node_kv_next(node, prefix, after, entry)                                                                \
+    selkie_node_kv_next_((node), (prefix), (after), (entry), sizeof *(entry))
+SELKIE_API bool selkie_node_kv_next_(const struct selkie_node *node, const char *prefix,
+                                     const struct selkie_kv_entry *after, struct selkie_kv_entry *entry,
+                                     size_t struct_size);
+
+/* ---- Status ------------------------------------------------------------------------------------------------------ */
+
+/* Returns true once this node has caught up with the cluster, or has been alone for 15 s. Until then, entries may be
+ * missing or outdated. It never becomes false again. */
+SELKIE_API bool selkie_node_kv_is_synced(const struct selkie_node *node);
+
+/* All zero if the node has no store. The counters kv_* are in selkie/node_stats.h. */
+struct selkie_kv_status {
+    size_t struct_size;
+    uint64_t entries;    /* that can be read, including the ephemeral entries */
+    uint64_t size;       /* in bytes, as counted against the limit. Writes of others can take it to twice the limit */
+    uint64_t limit;      /* selkie_node_options.kv_size */
+    uint64_t tombstones; /* recent deletes */
+    uint64_t writers;    /* in the version vector */
+    uint64_t links;      /* to other members */
+    uint64_t digest;     /* equal on members that have the same entries */
+    uint64_t file_size;  /* in bytes, once this node has written the file */
+    bool is_synced;
+    bool is_stalled;      /* it refuses writes of others, and so falls behind: it is at twice its limit */
+    bool is_file_failing; /* the latest write of the file has failed */
+    bool is_flushed;      /* all changes of this run are synced to the file, or there is no file */
+
+    /* Reserved for future fields. Must be zero. */
+    const void *reserved_pointers[2];
+    uint64_t reserved_numbers[8];
+};
+
+#define selkie_node_kv_get_status(node, status) selkie_node_kv_get_status_((node), (status), sizeof *(status))
+SELKIE_API void selkie_node_kv_get_status_(const struct selkie_node *node, struct selkie_kv_status *status,
+                                           size_t struct_size);
+
+/* ---- Waiting for writes ------------------------------------------------------------------------------------------ */
+
+/* The outcome of a wait. `error` is 0, or:
+ *   KV_NOT_STORED   writing the file has failed, or has not finished in time
+ *   KV_UNCONFIRMED  the `missing` members have not confirmed in time. There are none if this node is still joining
+ *   RESET           this machine was restored from a VM snapshot, and the writes may be lost
+ *   LEAVING         this node has left
+ * An error does not undo the writes, and they usually still reach all members. */
+struct selkie_kv_wait_result {
+    size_t struct_size;
+    uint64_t wait; /* the ID from selkie_node_kv_wait */
+    int error;
+    const struct selkie_inet *missing; /* the first SELKIE_KV_MISSING_MAX of the members that have not confirmed */
+    size_t missing_count;              /* in `missing` */
+    size_t missing_total;
+
+    /* Reserved for future fields. Must be zero. */
+    const void *reserved_pointers[2];
+    uint64_t reserved_numbers[4];
+};
+
+#define SELKIE_KV_MISSING_MAX 64u
+#define SELKIE_KV_WAITS_MAX 4096u
+#define SELKIE_KV_WAIT_TIMEOUT_MAX SELKIE_S(3600)
+
+/* Waits until all sets and deletes that this node has made so far are synced to its file, if it has one, and all live
+ * members with the store have them or something that replaced them. timeout_us 0: 5 s. Unless `id` is NULL, *id is set
+ * to the wait's ID, which is never 0. On success host.kv_waited is called exactly once, from a later call. INVALID,
+ * also if the host has no kv_waited. NO_KV, LEAVING, NO_MEMORY. BUSY: SELKIE_KV_WAITS_MAX waits are open. */
+SELKIE_API int selkie_node_kv_wait(struct selkie_node *node, uint64_t timeout_us, uint64_t *id) SELKIE_CHECK;
+
+/* ---- The file ---------------------------------------------------------------------------------------------------- */
+
+/* The argument of host.kv_write. Write the bytes, and call selkie_node_kv_written, in the callback or later. The node
+ * starts no other write before that, and the bytes stay valid until then, unless the node is freed.
+ *
+ * The node usually appends to the file. Sometimes it rewrites it, in one or more writes, and its first write is always
+ * such a rewrite. Give the file mode 0600, because values may be secrets. */
+struct selkie_kv_write {
+    size_t struct_size;
+    const void *bytes;
+    size_t size;     /* at most 300 KiB */
+    bool is_rewrite; /* append the bytes to a temporary file, and not to the store's file */
+    bool is_first;   /* of a rewrite: start with an empty temporary file. An earlier rewrite may be unfinished */
+    bool is_last;    /* of a rewrite: then sync the temporary file, rename it to the store's, and sync the directory */
+    bool must_sync;  /* sync the file before you report success. Always set with is_last */
+
+    /* Reserved for future fields. Must be zero. */
+    const void *reserved_pointers[2];
+    uint64_t reserved_numbers[4];
+};
+
+/* Ends the current write. `why` is NULL on success, or else an error message, which the node logs. After a failure the
+ * node retries with a rewrite, so the file never has a gap. */
+SELKIE_API void selkie_node_kv_written(struct selkie_node *node, const char *why);
+
+/* For a program that stops without selkie_node_leave, which syncs the file itself. Call it directly before
+ * selkie_node_free, also in a callback. It passes all that the file still lacks to `write`, as if each write had
+ * succeeded, including one in progress. So perform them in order, and stop at the first failure. The bytes are valid
+ * during `write`, which must not call the node. */
+SELKIE_API void selkie_node_kv_drain(struct selkie_node *node,
+                                     void (*write)(void *ctx, const struct selkie_kv_write *write), void *ctx);
+
+enum selkie_kv_file {
+    SELKIE_KV_FILE_INTACT,  /* or empty */
+    SELKIE_KV_FILE_TORN,    /* its end is incomplete, as is normal after a crash. The rest was loaded */
+    SELKIE_KV_FILE_DAMAGED, /* only the part before the damage was loaded. Keep the file aside, and log that */
+    SELKIE_KV_FILE_FOREIGN, /* it is not the file of a store, and nothing was loaded. Do not overwrite it */
+    SELKIE_KV_FILE_NEWER /* a later version wrote it in another format, and nothing was loaded. Do not overwrite it */
+};
+
+/* Loads the contents of the file, even if they exceed the limit, and sets *state. Call it directly after
+ * selkie_node_new; host.kv_changed gets the entries during the next call. NO_KV. INVALID: the store is already in use.
+ * NO_MEMORY: only a part was loaded, so free the node, or it would replace the file with that part. */
+SELKIE_API int selkie_node_kv_load(struct selkie_node *node, const void *bytes, size_t size,
+                                   enum selkie_kv_file *state) SELKIE_CHECK;
+
+#ifdef __cplusplus
+}
+#endif
+#endif
