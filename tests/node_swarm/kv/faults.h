@@ -1,4 +1,4 @@
-/* The faults that concern only the store, for the table in ../faults.c. They return false if they are not possible now. */
+/* The faults that concern only the store, for the table in ../faults.c. They return false if not possible now. */
 #ifndef NODE_SWARM_KV_FAULTS_H
 #define NODE_SWARM_KV_FAULTS_H
 
