@@ -97,7 +97,8 @@ SELKIE_API bool selkie_node_kv_next_(const struct selkie_node *node, const char 
 /* ---- Status ------------------------------------------------------------------------------------------------------ */
 
 /* Returns true once this node has caught up with the cluster, or has been alone for 15 s. Until then, entries may be
- * missing or outdated. It never becomes false again. */
+ * missing or outdated. It never becomes false again. A node that has no entries, apart from reserved keys, does not
+ * become synced by itself while its seeds are silent (selkie_kv_status.are_seeds_silent). */
 SELKIE_API bool selkie_node_kv_is_synced(const struct selkie_node *node);
 
 /* All zero if the node has no store. The counters kv_* are in selkie/node_stats.h. */
@@ -112,9 +113,10 @@ struct selkie_kv_status {
     uint64_t digest;     /* equal on members that have the same entries */
     uint64_t file_size;  /* in bytes, once this node has written the file */
     bool is_synced;
-    bool is_stalled;      /* it refuses writes of others, and so falls behind: it is at twice its limit */
-    bool is_file_failing; /* the latest write of the file has failed */
-    bool is_flushed;      /* all changes of this run are synced to the file, or there is no file */
+    bool is_stalled;       /* it refuses writes of others, and so falls behind: it is at twice its limit */
+    bool is_file_failing;  /* the latest write of the file has failed */
+    bool is_flushed;       /* all changes of this run are synced to the file, or there is no file */
+    bool are_seeds_silent; /* it has seeds other than itself and `lan`, and none has ever answered and been a member */
 
     /* Reserved for future fields. Must be zero. */
     const void *reserved_pointers[2];

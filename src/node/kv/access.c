@@ -6,6 +6,7 @@
 
 #include "base/versioned.h"
 #include "node/kv/store.h"
+#include "node/kv/synced.h"
 
 /* ---- Validation. `text` is NULL unless the caller wants the error message. ---- */
 
@@ -193,7 +194,8 @@ void selkie_node_kv_get_status_(const selkie_node *node, struct selkie_kv_status
                                           .is_synced = selkie_node_kv_is_synced(node),
                                           .is_stalled = node->now < kv->links.stalled_until,
                                           .is_file_failing = kv->file.is_failing,
-                                          .is_flushed = !kv->file.exists || kv->file.synced_revision == kv->revision};
+                                          .is_flushed = !kv->file.exists || kv->file.synced_revision == kv->revision,
+                                          .are_seeds_silent = kv_are_seeds_silent(node)};
     }
     versioned_give(status, struct_size, &known, sizeof known);
 }

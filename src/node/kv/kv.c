@@ -135,6 +135,7 @@ static bool run_kv_timers(selkie_node *node) {
         free_all_links(node);
     } else {
         kv_topology_run(node);
+        kv_stall_run(node);
         kv_synced_run(node);
         kv_links_run(node);
         kv_repair_run(node);

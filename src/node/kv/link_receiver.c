@@ -15,7 +15,7 @@
 #define KV_MEMORY_RETRY_US SELKIE_S(1)
 
 /* The link stays open, because the deletes of other writers and the lists can make room. */
-static void stall_link(selkie_node *node, struct kv_link *link) {
+static void stall_link(selkie_node *node, struct kv_link *link, bool is_writer_refused) {
     struct kv_session *session = &link->session;
     char details[160];
     if (session->is_stalled) {
@@ -25,9 +25,22 @@ static void stall_link(selkie_node *node, struct kv_link *link) {
     session->reopen_at = kv_min(session->reopen_at, node->now + KV_STALL_RETRY_US);
     node->kv->links.stalled_until = node->now + KV_STALL_RETRY_US + KV_STALL_MARGIN_US;
     snprintf(details, sizeof details,
-             "it is at twice its limit of %" PRIu64 " bytes or %" PRIu64 " writers. Delete entries, or raise the limit",
-             node->kv->limit, kv_writers_limit(node));
+             "it is at twice its limit of %" PRIu64 " %s. Delete entries, or raise the size of the store",
+             is_writer_refused ? kv_writers_limit(node) : node->kv->limit, is_writer_refused ? "writers" : "bytes");
     problem_report(node, PROBLEM_KV_STALL, NULL, details);
+    kv_wake_at(node, node->kv->links.stalled_until);
+}
+
+void kv_stall_run(selkie_node *node) {
+    struct kv_links *links = &node->kv->links;
+    if (links->stalled_until == 0 || !kv_has_come(node, links->stalled_until)) {
+        return;
+    }
+    links->stalled_until = 0;
+    if (node->host.log != NULL) {
+        node->host.log(node->host.ctx, SELKIE_LOG_INFO,
+                       "the key-value store no longer refuses the writes of other members");
+    }
 }
 
 static void receive_link_delta(selkie_node *node, struct kv_link *link, struct kv_record *delta) {
@@ -37,7 +50,7 @@ static void receive_link_delta(selkie_node *node, struct kv_link *link, struct k
         kv_settling_note_delta(node, link);
     }
     if (error == SELKIE_NODE_E_KV_FULL) {
-        stall_link(node, link);
+        stall_link(node, link, kv_writer_find(node, delta->range.writer) == NULL);
     } else if (error != 0) {
         problem_report(node, PROBLEM_MEMORY, NULL, "the key-value store falls behind");
         kv_link_break(node, link, KV_MEMORY_RETRY_US);

@@ -24,7 +24,9 @@ struct kv {
     uint64_t revision;   /* counts the changes that belong in the file */
     uint64_t changed_at; /* when an entry last came or went */
     enum kv_sync_state sync_state;
-    bool is_due; /* DEADLINE_KV has fired */
+    bool has_reached_seed;
+    uint64_t seed_reached_at; /* when a seed first was a member */
+    bool is_due;              /* DEADLINE_KV has fired */
     struct kv_clock clock;
     struct kv_entries entries;
     struct kv_writers writers;

@@ -4,6 +4,40 @@
 
 #define KV_ALONE_US SELKIE_S(15)
 #define KV_OLDEST_US SELKIE_MS(1500) /* the others open their links within this time */
+#define KV_SEED_POLL_US SELKIE_S(1)  /* seeds can change without a notification, as when a name resolves to us */
+
+/* ---- Seeds ---- */
+
+enum kv_seeds { KV_NO_SEEDS, KV_SEEDS_SILENT, KV_SEED_IS_MEMBER };
+
+/* An answer counts only if it makes the seed a member, since we can learn nothing from it otherwise. `lan` does not
+ * say that anybody is there. */
+static enum kv_seeds survey_seeds(const selkie_node *node) {
+    enum kv_seeds found = KV_NO_SEEDS;
+    struct selkie_cursor cursor = {0};
+    struct selkie_node_seed seed;
+    for (uint32_t i = 0; selkie_node_next_seed(node, &cursor, &seed); i++) {
+        if (seed.is_member) {
+            return KV_SEED_IS_MEMBER;
+        }
+        found = seed.is_self || node->seeds.list[i].is_lan ? found : KV_SEEDS_SILENT;
+    }
+    return found;
+}
+
+bool kv_are_seeds_silent(const selkie_node *node) {
+    return !node->kv->has_reached_seed && survey_seeds(node) == KV_SEEDS_SILENT;
+}
+
+/* ---- The decision ---- */
+
+/* Reserved keys do not count, because agents write them by themselves. No key has the byte 0xff. */
+static bool has_unreserved_entry(const selkie_node *node) {
+    static const char prefix[] = SELKIE_KV_RESERVED_PREFIX, end[] = SELKIE_KV_RESERVED_PREFIX "\xff";
+    const struct kv_entry *first = kv_entries_next_visible(node, &(struct kv_name){"", 0, NULL});
+    return first != NULL && (strncmp(first->bytes, prefix, sizeof prefix - 1) != 0 ||
+                             kv_entries_next_visible(node, &(struct kv_name){end, sizeof end - 1, NULL}) != NULL);
+}
 
 static bool is_link_complete(const struct kv_link *link) {
     return link->session.state == KV_LINK_OPEN && link->session.is_checked && !link->session.is_stalled;
@@ -20,17 +54,31 @@ static bool has_caught_up(selkie_node *node) {
         }
         complete += is_link_complete(links->all[i]);
     }
-    if (topology->is_alone) {
-        return kv_has_come(node, topology->since + KV_ALONE_US) && topology->review_at == NEVER;
+    if (kv_are_seeds_silent(node) && !has_unreserved_entry(node)) {
+        kv_wake_at(node, node->now + KV_SEED_POLL_US);
+        return false;
     }
-    return topology->is_oldest && kv_has_come(node, topology->since + KV_OLDEST_US) && complete > 0 &&
-           complete == links->count && topology->review_at == NEVER; /* an older member may just have appeared */
+    const uint64_t since = kv_max(topology->since, node->kv->seed_reached_at); /* the seed needs time for its link */
+    if (topology->is_alone) {
+        return kv_has_come(node, since + KV_ALONE_US) && topology->review_at == NEVER;
+    }
+    return topology->is_oldest && kv_has_come(node, since + KV_OLDEST_US) && complete > 0 && complete == links->count &&
+           topology->review_at == NEVER; /* an older member may just have appeared */
 }
 
 void kv_synced_run(selkie_node *node) {
     struct kv *kv = node->kv;
-    if (kv->sync_state == KV_CATCHING_UP && has_caught_up(node)) {
-        kv->sync_state = KV_SYNCED_UNREPORTED;
+    if (!kv->has_reached_seed && survey_seeds(node) == KV_SEED_IS_MEMBER) {
+        kv->has_reached_seed = true;
+        kv->seed_reached_at = node->now;
+    }
+    if (kv->sync_state != KV_CATCHING_UP || !has_caught_up(node)) {
+        return;
+    }
+    kv->sync_state = KV_SYNCED_UNREPORTED;
+    if (kv->topology.is_alone && kv_are_seeds_silent(node) && node->host.log != NULL) {
+        node->host.log(node->host.ctx, SELKIE_LOG_WARNING,
+                       "the key-value store counts as synced, but no seed has answered: its entries may be outdated");
     }
 }
 

@@ -4,6 +4,9 @@
 
 #include "selkie/node.h"
 
+/* Returns true if this node has seeds other than itself and `lan`, and none of them has ever been a member. */
+bool kv_are_seeds_silent(const selkie_node *node);
+
 /* Timer. */
 void kv_synced_run(selkie_node *node);
 

@@ -231,6 +231,58 @@ static void the_oldest_of_a_new_cluster_is_synced_after_a_short_wait(void **stat
     assert_in_range(stores_until_equal(SELKIE_S(5)), SELKIE_MS(1500), SELKIE_MS(2200));
 }
 
+static void start_with_seeds(unsigned member, const char *seeds) {
+    stores_start(member, 0);
+    assert_int_equal(selkie_node_join(stores_node(member), seeds), 0);
+}
+
+/* Rules: P39.18 */
+static void an_empty_store_waits_for_its_seeds(void **state) {
+    (void)state;
+    stores_init(3, LIMIT);
+    stores_start(0, 0);
+    stores_set(0, "a", "1");
+    stores_run(SELKIE_S(1));
+    stores_crash(0);
+    stores_start(1, 0);
+    const struct selkie_kv_entry reserved = {
+        .struct_size = sizeof reserved, .key = "selkie/a", .value = "", .may_be_reserved = true};
+    assert_int_equal(selkie_node_kv_set(stores_node(1), &reserved), 0);
+    stores_run(SELKIE_S(30));
+    assert_true(!stores_status(1).is_synced && stores_status(1).are_seeds_silent);
+    start_with_seeds(2, "10.0.0.2");
+    stores_run(SELKIE_S(30));
+    assert_false(stores_status(1).is_synced || stores_status(2).is_synced);
+    stores_start(0, 0); /* the youngest, so the oldest has to wait for its link */
+    for (unsigned step = 0; !stores_status(1).is_synced; step++) {
+        assert_true(step < 2000);
+        stores_run(SELKIE_MS(10));
+    }
+    assert_string_equal(stores_get(1, "a"), "1");
+    stores_crash(0);
+    stores_run(SELKIE_S(30));
+    assert_false(stores_status(1).are_seeds_silent);
+}
+
+/* Rules: P39.18 */
+static void silent_seeds_hold_up_only_an_empty_store(void **state) {
+    (void)state;
+    stores_init(4, LIMIT);
+    for (unsigned i = 1; i <= 3; i++) {
+        stores_start(i, 0);
+    }
+    stores_set(1, "a", "1"); /* before and after the reserved keys */
+    stores_set(2, "z", "1");
+    stores_run(SELKIE_S(16));
+    assert_true(stores_status(1).is_synced && stores_status(2).is_synced && !stores_status(3).is_synced);
+    assert_int_equal(selkie_node_join(stores_node(3), "10.0.0.4"), 0);
+    stores_run(SELKIE_S(2));
+    assert_true(stores_status(3).is_synced);
+    for (unsigned i = 1; i <= 3; i++) {
+        assert_int_equal(network_logged(&stores.network, i, "may be outdated"), i < 3);
+    }
+}
+
 static bool refuse_store_traffic(struct network *network, struct datagram *datagram) {
     const unsigned char *payload = datagram->bytes + SELKIE_CLUSTER_PREFIX;
     if (selkie_inet_same_address(&datagram->to, &network->members[0].address)) {
@@ -372,6 +424,8 @@ int main(void) {
         cmocka_unit_test_teardown(digests_repair_a_path_that_fails_while_both_members_are_alive, stores_free),
         cmocka_unit_test_teardown(an_empty_store_does_not_pass_for_the_truth, stores_free),
         cmocka_unit_test_teardown(the_oldest_of_a_new_cluster_is_synced_after_a_short_wait, stores_free),
+        cmocka_unit_test_teardown(an_empty_store_waits_for_its_seeds, stores_free),
+        cmocka_unit_test_teardown(silent_seeds_hold_up_only_an_empty_store, stores_free),
         cmocka_unit_test_teardown(a_member_without_the_store_gets_nothing, stores_free),
         cmocka_unit_test_teardown(a_wait_ends_when_the_file_and_all_members_have_the_writes, stores_free),
         cmocka_unit_test_teardown(a_wait_names_what_is_missing, stores_free),

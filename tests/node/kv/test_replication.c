@@ -319,9 +319,11 @@ static void a_member_accepts_twice_its_limit_and_then_stalls_without_harm(void *
     assert_int_equal(stores_status(0).entries, 9);
     stores_delete(0, stores_key(0));
     stores_delete(0, stores_key(1));
+    assert_int_equal(network_logged(&stores.network, 1, "no longer refuses"), 0);
     stores_until_equal(SELKIE_S(21));
     stores_run(SELKIE_S(3));
     assert_true(stores_status(1).entries == 7 && !stores_status(1).is_stalled);
+    assert_int_equal(network_logged(&stores.network, 1, "no longer refuses"), 1);
 }
 
 /* Writer 2n has the time n, and one entry or none. */
@@ -361,6 +363,7 @@ static void the_version_vector_is_bounded(void **state) {
     inject_writers(40000, 20000, true);
     assert_int_equal(stores_status(1).writers, 3 * 16384 + 2 * 2048);
     assert_true(stores_status(1).is_stalled);
+    assert_int_equal(network_logged(&stores.network, 1, "twice its limit of 18432 writers"), 1);
 }
 
 /* Rules: P39.23 */
