@@ -245,6 +245,7 @@ static void on_time_to_run(uv_timer_t *timer) {
                                     .input = "",
                                     .more_input = next_input,
                                     .timeout_ms = handlers_timeout_ms(agent),
+                                    .dies_with_agent = true, /* or it could undo the next start's full run */
                                     .ended = on_run_ended,
                                     .context = handler};
     run->program = program_start(&agent->loop, &program);

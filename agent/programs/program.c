@@ -1,5 +1,6 @@
 #include "agent/programs/program.h"
 
+#include "agent/programs/lifeline.h"
 #include "cli/memory.h"
 
 #include <signal.h>
@@ -18,6 +19,7 @@ struct program_run {
     struct output output;
     uv_process_t process;
     uv_pipe_t pipes[PIPES];
+    struct lifeline lifeline;
     uv_timer_t timer;
     uv_write_t write;
     unsigned open_handles;
@@ -125,6 +127,7 @@ static void on_exit(uv_process_t *process, int64_t exit_code, int signal) {
     run->end.exit_code = exit_code;
     run->end.signal = signal;
     run->is_running = false;
+    lifeline_close(&run->lifeline);
     close_handle((uv_handle_t *)process);
     close_handle((uv_handle_t *)&run->timer);
     close_handle((uv_handle_t *)&run->pipes[INPUT]);
@@ -204,12 +207,16 @@ static int open_pipes(struct program_run *run, uv_file ends[PIPES]) {
 
 static int spawn(struct program_run *run, uv_loop_t *loop) {
     const struct program *program = &run->program;
-    uv_stdio_container_t stdio[PIPES];
+    uv_stdio_container_t stdio[LIFELINE_FILE + 1] = {{.flags = UV_IGNORE}};
     uv_file ends[PIPES] = {-1, -1, -1};
     int error = open_pipes(run, ends);
     for (unsigned i = 0; i < PIPES; i++) {
         stdio[i].flags = UV_INHERIT_FD;
         stdio[i].data.fd = ends[i == ERRORS && program->answers_with_errors ? OUTPUT : i];
+    }
+    if (error == 0 && program->dies_with_agent) {
+        error = lifeline_open(&run->lifeline);
+        stdio[LIFELINE_FILE] = (uv_stdio_container_t){.flags = UV_INHERIT_FD, .data.fd = run->lifeline.ends[0]};
     }
     const uv_process_options_t options = {.exit_cb = on_exit,
                                           .file = program->arguments[0],
@@ -217,13 +224,16 @@ static int spawn(struct program_run *run, uv_loop_t *loop) {
                                           .env = program->environment,
                                           .flags = UV_PROCESS_DETACHED,
                                           .stdio = stdio,
-                                          .stdio_count = PIPES};
+                                          .stdio_count = program->dies_with_agent ? LIFELINE_FILE + 1 : PIPES};
     if (error == 0) {
         run->open_handles++;
         error = uv_spawn(loop, &run->process, &options);
         run->is_running = error == 0;
         if (error != 0) {
             close_handle((uv_handle_t *)&run->process);
+            lifeline_close(&run->lifeline);
+        } else if (program->dies_with_agent) {
+            lifeline_attach(&run->lifeline, run->process.pid);
         }
     }
     for (unsigned i = 0; i < PIPES; i++) {

@@ -42,6 +42,7 @@ struct program {
     size_t answer_max;        /* how many bytes of the answer are kept; 0: OUTPUT_MAX */
     bool answers_with_errors; /* standard error is part of the answer */
     bool ends_children;       /* kill its remaining children when it exits */
+    bool dies_with_agent;     /* if the agent dies while it runs, kill it and its process group (lifeline.h) */
     void (*ended)(void *context, const struct program_end *end); /* called once, also if it could not start */
     void *context;
 };
