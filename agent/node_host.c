@@ -71,6 +71,7 @@ static void on_kv_changed(void *ctx, const struct selkie_kv_entry *entry) {
 }
 
 static void on_kv_synced(void *ctx) {
+    log_write(&agent_of(ctx)->options.log, SELKIE_LOG_INFO, "the key-value store is synced");
     kv_feeds_notify_synced(agent_of(ctx));
     kv_waits_notify_synced(agent_of(ctx));
 }

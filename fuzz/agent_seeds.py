@@ -207,7 +207,7 @@ def requests() -> Seeds:
     for number, run in enumerate(('"state": "running", "address": "10.0.0.1:7946"', '"state": "lost"', '"state": 1')):
         value = '{"id": "%016x", %s}' % (1, run)
         entries = [{"key": "selkie/jobs/af63dc4c8601ec8c/last", "value": value}]  # of the job "a"
-        stored = request("POST", "kv/import", json.dumps({"entries": entries}))
+        stored = request("POST", "kv/import", json.dumps({"entries": entries, "stale": True}))
         listed = (request("POST", "jobs/announce", '{"name": "a"}'), request("GET", "jobs"), request("GET", "metrics"))
         yield f"stored-job-{number}", b"---\n".join((stored, *listed))
     yield "filters", request("PATCH", "tags", '{"role": "web", "service": "web", "port": "80"}') + b"".join(

@@ -42,12 +42,12 @@ def kv_requests() -> Seeds:
 
     reads = [get("?stale=true"), get("/get?key=binary&stale=true"), get("/get?key=room&stale=true")]
     writes = [post("set", entry) for entry in GOOD_ENTRIES]
-    imports = [post("import", {"entries": GOOD_ENTRIES, name: True}) for name in ("dry_run", "wait")]
+    imports = [post("import", {"entries": GOOD_ENTRIES, "stale": True, name: True}) for name in ("dry_run", "wait")]
     deletes = [post("delete", {"key": "room", "ephemeral": value, "wait": True}) for value in (True, 1)]
     wrong = ("/get", "?stale=1", "?x", "?prefix=%ff", "/watch?prefix=%0a")
     groups = {
         "write": [get("/watch?stale=true"), *writes, *reads],
-        "import": [*imports, post("import", {"entries": 1}), post("import", {"entries": [1]}), *deletes],
+        "import": [*imports, *(post("import", {"entries": bad, "stale": True}) for bad in (1, [1])), *deletes],
         "full": [post("set", {"key": "a", "value": "v" * 1000}), post("set", {"key": "a", "wait": 1})],
         "unsynced": [get("/watch"), get(""), get("/get?key=a"), b"6", writes[0]],
         "wrong": [*map(get, wrong), b"2" + get(""), b"HEAD" + get("?stale=true")[3:]],

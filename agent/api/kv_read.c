@@ -80,7 +80,7 @@ static void respond_with_entry(struct agent *agent, struct http_request *request
         respond(request, 200, kv_describe_entry(node, NULL, &entry));
         return;
     }
-    bool has_ephemeral = selkie_node_kv_next(node, query.text, NULL, &entry) && strcmp(entry.key, query.text) == 0;
+    bool has_ephemeral = kv_has_only_ephemeral(node, query.text);
     error_set(&error, "the key \"%s\" %s", query.text,
               has_ephemeral ? "has only ephemeral entries: `selkie kv list` shows them" : "does not exist");
     respond_error(request, 404, error.text);
@@ -181,6 +181,7 @@ struct kv_watch {
     bool allows_stale;
     bool began_synced; /* the store was synced when the walk began */
     bool has_sent_synced;
+    bool is_logged_as_lost;
     bool is_sending; /* the client has not taken the latest chunk yet */
 };
 
@@ -233,6 +234,18 @@ static void continue_watch(void *context) {
     }
 }
 
+/* Logs at once, because a client that does not read never gets the line that ends its watch. */
+static void on_feed_changed(void *context) {
+    struct kv_watch *watch = context;
+    if (watch->feed.state == KV_FEED_LOST && !watch->is_logged_as_lost) {
+        watch->is_logged_as_lost = true;
+        log_write(&watch->agent->options.log, SELKIE_LOG_WARNING,
+                  "dropped a watch of the key-value store with the prefix \"%s\": it fell too far behind",
+                  watch->walk.prefix);
+    }
+    continue_watch(watch);
+}
+
 static void on_watch_drained(void *context) {
     struct kv_watch *watch = context;
     watch->is_sending = false;
@@ -256,7 +269,7 @@ void get_kv_watch(struct agent *agent, struct http_request *request) {
     struct kv_watch *watch = memory_zeroed(1, sizeof *watch);
     *watch = (struct kv_watch){.agent = agent,
                                .request = request,
-                               .feed = {.prefix = watch->walk.prefix, .notify = continue_watch, .context = watch},
+                               .feed = {.prefix = watch->walk.prefix, .notify = on_feed_changed, .context = watch},
                                .allows_stale = query.allows_stale,
                                .is_sending = true /* the head of the response */};
     memcpy(watch->walk.prefix, query.text, sizeof query.text);

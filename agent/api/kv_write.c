@@ -1,5 +1,6 @@
 /* The routes that change the store: set, delete and import. */
 #include "agent/api/requests.h"
+#include "agent/jobs/record.h"
 #include "agent/kv/entry.h"
 #include "agent/kv/waits.h"
 
@@ -23,13 +24,14 @@ static void serve_write(struct agent *agent, struct http_request *request, const
         return;
     }
     json_t *result = json_object();
+    const bool was_synced = selkie_node_kv_is_synced(agent->member.node);
     if (!kv_switch_read(&waits, body, "wait", &refusal.error)) {
         respond_error(request, refusal.status, refusal.error.text);
     } else if (!waits || kv_require_wait_slot(agent, request)) {
         if (!operation(agent->member.node, body, result, &refusal)) {
             respond_error(request, refusal.status, refusal.error.text);
         } else if (waits) {
-            kv_respond_when_confirmed(agent, request, json_incref(result));
+            kv_respond_when_confirmed(agent, request, json_incref(result), was_synced);
         } else {
             respond(request, 200, json_incref(result));
         }
@@ -76,10 +78,17 @@ void post_kv_set(struct agent *agent, struct http_request *request) {
 static bool delete_entry(selkie_node *node, const json_t *body, json_t *result, struct refusal *refusal) {
     const char *key = kv_key_read(body, &refusal->error);
     bool is_ephemeral;
-    (void)result;
     if (key == NULL || !kv_key_check_writable(key, &refusal->error) ||
         !kv_switch_read(&is_ephemeral, body, "ephemeral", &refusal->error)) {
         return false;
+    }
+    if (!is_ephemeral && kv_has_only_ephemeral(node, key)) {
+        json_put(result, "warning",
+                 json_string("the key has only ephemeral entries, which stay: `selkie kv list` shows them, and each "
+                             "member can delete its own with --ephemeral"));
+    } else if (!is_ephemeral && json_is_true(json_object_get(body, "wait")) && !selkie_node_kv_is_synced(node)) {
+        json_put(result, "warning",
+                 json_string("the agent is not synced: a value that it has not seen can survive the delete"));
     }
     int failed = selkie_node_kv_delete(node, key, is_ephemeral);
     refusal->status = status_of(failed);
@@ -93,10 +102,38 @@ void post_kv_delete(struct agent *agent, struct http_request *request) {
 
 /* ---- import ---- */
 
-/* Ephemeral entries belong to their members. The store's own records are newer than those of a backup. */
-static bool is_skipped(const selkie_node *node, const struct kv_write *write) {
+/* The shared entries that jobs/record.h describes. */
+static bool is_record_of_job(const char *key) {
+    enum { HASH_DIGITS = 16 };
+    if (strncmp(key, JOB_KEY_PREFIX, strlen(JOB_KEY_PREFIX)) != 0) {
+        return false;
+    }
+    const char *hash = key + strlen(JOB_KEY_PREFIX), *suffix = hash + strspn(hash, "0123456789abcdef");
+    return suffix - hash == HASH_DIGITS &&
+           (strcmp(suffix, "/job") == 0 || strcmp(suffix, "/last") == 0 || strcmp(suffix, "/success") == 0);
+}
+
+/* Returns NULL if the entry is to be imported. Nothing could delete an unknown reserved key, and the store's own
+ * records are newer than those of a backup. */
+static const char *reason_to_skip(const selkie_node *node, const struct kv_write *write) {
     struct selkie_kv_entry present;
-    return write->is_ephemeral || (kv_key_is_reserved(write->key) && selkie_node_kv_get(node, write->key, &present));
+    if (write->is_ephemeral) {
+        return "an ephemeral entry belongs to its member";
+    }
+    if (!kv_key_is_reserved(write->key)) {
+        return NULL;
+    }
+    if (!is_record_of_job(write->key)) {
+        return "the key is reserved, and is not a record of a job";
+    }
+    return selkie_node_kv_get(node, write->key, &present) ? "the store has this record of a job already" : NULL;
+}
+
+static json_t *describe_skip(const char *key, const char *reason) {
+    json_t *skip = json_object();
+    json_put(skip, "key", json_string(key));
+    json_put(skip, "reason", json_string(reason));
+    return skip;
 }
 
 static uint64_t growth_of(const selkie_node *node, const struct kv_write *write) {
@@ -108,20 +145,23 @@ static uint64_t growth_of(const selkie_node *node, const struct kv_write *write)
 }
 
 struct import_totals {
-    uint64_t imported, skipped, growth;
+    uint64_t imported, growth;
+    json_t *skips; /* the list in the response */
 };
 
 static bool import_entries(selkie_node *node, const json_t *entries, bool is_dry_run, struct import_totals *totals,
                            struct refusal *refusal) {
-    *totals = (struct import_totals){.imported = 0};
+    *totals = (struct import_totals){.skips = totals->skips};
+    (void)json_array_clear(totals->skips);
     for (size_t i = 0; i < json_array_size(entries); i++) {
         struct kv_write write;
         if (!kv_write_read_exported(&write, json_array_get(entries, i), &refusal->error)) {
             error_prefix(&refusal->error, "entry %zu: ", i + 1);
             return false;
         }
-        if (is_skipped(node, &write)) {
-            totals->skipped++;
+        const char *reason = reason_to_skip(node, &write);
+        if (reason != NULL) {
+            json_append(totals->skips, describe_skip(write.key, reason));
             continue;
         }
         totals->imported++;
@@ -136,8 +176,9 @@ static bool import_entries(selkie_node *node, const json_t *entries, bool is_dry
 static bool import_batch(selkie_node *node, const json_t *body, json_t *result, struct refusal *refusal) {
     const json_t *entries = json_object_get(body, "entries");
     struct selkie_kv_status status;
-    struct import_totals totals;
+    struct import_totals totals = {.skips = json_array()};
     bool is_dry_run;
+    json_put(result, "skipped_entries", totals.skips);
     if (!json_is_array(entries) || json_array_size(entries) > KV_IMPORT_ENTRIES_MAX) {
         return error_set(&refusal->error, "\"entries\" is expected: a list of up to %d entries", KV_IMPORT_ENTRIES_MAX);
     }
@@ -158,13 +199,32 @@ static bool import_batch(selkie_node *node, const json_t *body, json_t *result, 
         return false;
     }
     json_put(result, "imported", json_count(totals.imported));
-    json_put(result, "skipped", json_count(totals.skipped));
+    json_put(result, "skipped", json_count(json_array_size(totals.skips)));
     json_put(result, "growth", json_count(totals.growth));
     json_put(result, "available", json_count(available));
     return true;
 }
 
+static const char *const import_fields[] = {"entries", "dry_run", "wait", "stale", NULL};
+
+static void serve_import(struct agent *agent, struct http_request *request) {
+    serve_write(agent, request, import_fields, import_batch);
+}
+
+/* Only a synced store knows which records exist, and how much room is left. */
 void post_kv_import(struct agent *agent, struct http_request *request) {
-    static const char *const fields[] = {"entries", "dry_run", "wait", NULL};
-    serve_write(agent, request, fields, import_batch);
+    struct error error;
+    bool allows_stale;
+    json_t *body = kv_require_store(agent, request) ? read_object(request, import_fields) : NULL;
+    if (body == NULL) {
+        return;
+    }
+    if (!kv_switch_read(&allows_stale, body, "stale", &error)) {
+        respond_error(request, 400, error.text);
+    } else if (allows_stale) {
+        serve_import(agent, request);
+    } else {
+        kv_when_synced(agent, request, serve_import);
+    }
+    json_decref(body);
 }

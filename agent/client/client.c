@@ -76,6 +76,8 @@ int client_main(const struct command *command, int argc, char **argv) {
             arguments_warn_of_overrides(&arguments, command->name);
             code = command->run(command->options, &arguments, &error);
         }
+    } else if (arguments.has_unknown_flag && command->explain_unknown_flag != NULL) {
+        command->explain_unknown_flag(&arguments, &error);
     }
     arguments_free(&arguments);
     if (error.text[0] != '\0') {

@@ -4,6 +4,7 @@
 #include "agent/commands.h"
 #include "agent/kv/waits.h"
 #include "cli/suggestion.h"
+#include "selkie/kv.h"
 
 #include <string.h>
 
@@ -23,20 +24,29 @@ static const struct kv_action_row {
                   {"list", "[PREFIX]", 0, 1, FLAG_STALE, kv_action_list},
                   {"watch", "[PREFIX]", 0, 1, FLAG_STALE, kv_action_watch},
                   {"export", "[PREFIX]", 0, 1, FLAG_STALE, kv_action_export},
-                  {"import", "FILE", 1, 1, FLAG_WAIT, kv_action_import}};
+                  {"import", "FILE", 1, 1, FLAG_WAIT | FLAG_STALE, kv_action_import}};
 
 #define KV_FLAG(field, kind, least, most, id)                                                                          \
     (kind), (least), (most), offsetof(struct kv_options, field), sizeof(((struct kv_options *)0)->field), NULL, NULL,  \
         (id)
 
+/* A TTL can be longer than other durations. */
+static bool read_ttl_flag(void *values, const struct setting *setting, const char *text, struct error *error) {
+    static const char expected[] = "not a TTL: write a number with a unit, as in 20s or 2h, from 1ms to 3650d";
+    struct kv_options *options = values;
+    (void)setting;
+    return parse_duration_up_to(text, SELKIE_KV_TTL_MAX, expected, &options->ttl_us, error) &&
+           (options->ttl_us >= SELKIE_MS(1) || error_set(error, "\"%s\" is %s", text, expected));
+}
+
 static const struct setting kv_flags[] = {
-    {"ttl", "TIME", "set: delete the entry after this time",
-     KV_FLAG(ttl_us, SETTING_DURATION, SELKIE_MS(1), DURATION_MAX_US, FLAG_TTL)},
+    {"ttl", "TIME", "set: delete the entry after this time", SETTING_FUNCTION, 0, 0,
+     offsetof(struct kv_options, ttl_us), sizeof(uint64_t), NULL, read_ttl_flag, FLAG_TTL},
     {"ephemeral", NULL, "set, delete: use this member's own entry, which exists only while the member is alive",
      KV_FLAG(ephemeral, SETTING_SWITCH, 0, 1, FLAG_EPHEMERAL)},
     {"wait", NULL, "set, delete, import: wait up to 5 s until the write is in the agent's file and on all live members",
      KV_FLAG(wait, SETTING_SWITCH, 0, 1, FLAG_WAIT)},
-    {"stale", NULL, "get, list, watch, export: do not wait until the agent is synced",
+    {"stale", NULL, "get, list, watch, export, import: do not wait until the agent is synced",
      KV_FLAG(stale, SETTING_SWITCH, 0, 1, FLAG_STALE)},
     SETTING_END};
 
@@ -67,6 +77,14 @@ static bool check_usage(const struct kv_action_row *action, const struct argumen
         }
     }
     return true;
+}
+
+/* After `set`, what looks like a flag may be a secret. */
+static void explain_unknown_flag(const struct arguments *arguments, struct error *error) {
+    if (arguments->word_count > 0 && strcmp(arguments->words[0].text, "set") == 0) {
+        error_set(error, "unknown flag: put -- before a key or a value that begins with a dash, as in "
+                         "`selkie kv set -- offset -5`, or see `selkie help kv`");
+    }
 }
 
 static int run_action(void *options, const struct arguments *arguments, struct error *error) {
@@ -102,4 +120,5 @@ const struct command kv_command = {
     .least_words = 1,
     .most_words = SIZE_MAX,
     .options = &(struct kv_options){.common.wait_s = KV_SYNC_TIMEOUT_S + RESPONSE_MARGIN_S},
+    .explain_unknown_flag = explain_unknown_flag,
     .run = run_action};

@@ -19,29 +19,59 @@ static char *make_read_target(const struct kv_options *options, const char *path
 
 /* ---- Text for terminals ---- */
 
-/* Escapes the whole value, also what follows a NUL. The caller frees the text. */
-static char *escape_value(const json_t *entry, bool keeps_lines) {
-    static struct kv_value value;
-    struct error ignored;
+enum text_form {
+    AS_LINES, /* the only thing on a terminal, so it keeps its newlines, tabs and backslashes */
+    AS_LAST_FIELD,
+    AS_WORD /* another field follows, so spaces are escaped too */
+};
+
+/* Returns what stands for a NUL, or for a character that the form treats differently from printable_copy. */
+static const char *replacement_of(char character) {
+    switch (character) {
+    case '\n':
+        return "\n";
+    case '\t':
+        return "\t";
+    case '\\':
+        return "\\\\";
+    case ' ':
+        return "\\x20";
+    default:
+        return "\\x00";
+    }
+}
+
+/* Also escapes what follows a NUL. The bytes must end with another NUL. The caller frees the text. */
+static char *escape_bytes(const char *bytes, size_t size, enum text_form form) {
+    static const char *const special[] = {[AS_LINES] = "\n\t", [AS_LAST_FIELD] = "\\", [AS_WORD] = "\\ "};
     char *text = NULL;
-    size_t size = 0;
-    FILE *out = open_memstream(&text, &size);
-    size_t value_size = kv_value_read(&value, entry, &ignored) ? value.size : 0;
-    for (size_t at = 0; out != NULL && at < value_size; at++) {
-        size_t length = strcspn(value.bytes + at, keeps_lines ? "\n\t" : "");
-        char *part = memory_copy_part(value.bytes + at, length), *shown = printable_copy(part);
+    size_t text_size = 0;
+    FILE *out = open_memstream(&text, &text_size);
+    for (size_t at = 0; out != NULL && at < size; at++) {
+        size_t length = strcspn(bytes + at, special[form]);
+        char *part = memory_copy_part(bytes + at, length), *shown = printable_copy(part);
         fputs(shown, out);
         free(shown);
         free(part);
         at += length;
-        if (at < value_size) {
-            fputs(value.bytes[at] == '\0' ? "\\x00" : value.bytes[at] == '\n' ? "\n" : "\t", out);
+        if (at < size) {
+            fputs(replacement_of(bytes[at]), out);
         }
     }
     if (out == NULL || fclose(out) != 0) {
         memory_exhausted();
     }
     return text;
+}
+
+static char *escape_word(const char *text) {
+    return escape_bytes(text, strlen(text), AS_WORD);
+}
+
+static char *escape_value(const json_t *entry, enum text_form form) {
+    static struct kv_value value;
+    struct error ignored;
+    return escape_bytes(value.bytes, kv_value_read(&value, entry, &ignored) ? value.size : 0, form);
 }
 
 /* Returns the name or else the address of an ephemeral entry's member, and "" for a shared entry. */
@@ -59,7 +89,7 @@ static bool print_value(const json_t *entry, struct error *error) {
         return false;
     }
     if (isatty(STDOUT_FILENO)) {
-        char *text = escape_value(entry, true);
+        char *text = escape_value(entry, AS_LINES);
         printf("%s%s", text, value.size > 0 && value.bytes[value.size - 1] == '\n' ? "" : "\n");
         free(text);
     } else {
@@ -103,14 +133,16 @@ struct listing {
 static void add_entry_row(struct listing *listing, const json_t *entry) {
     static const char *const titles[] = {"KEY", "MEMBER", "TTL", "VALUE"};
     const json_t *ttl = json_object_get(entry, "ttl_s");
-    char time[HUMAN_TEXT_SIZE], *value = escape_value(entry, false);
+    char time[HUMAN_TEXT_SIZE], *key = escape_word(member_text(entry, "key")),
+                                *value = escape_value(entry, AS_LAST_FIELD);
     for (size_t i = 0; listing->count == 0 && i < sizeof titles / sizeof *titles; i++) {
         table_add(&listing->table, titles[i]);
     }
-    table_add(&listing->table, member_text(entry, "key"));
+    table_add(&listing->table, key);
     table_add(&listing->table, *owner_of(entry) != '\0' ? owner_of(entry) : "-");
     table_add(&listing->table, json_is_number(ttl) ? human_duration(time, json_number_value(ttl) * 1e6) : "-");
     table_add(&listing->table, value);
+    free(key);
     free(value);
 }
 
@@ -201,19 +233,18 @@ struct watching {
 };
 
 static void print_word(const char *before, const char *text) {
-    char *shown = printable_copy(text);
+    char *shown = escape_word(text);
     printf("%s%s", *shown != '\0' ? before : "", shown);
     free(shown);
 }
 
 /* "set ban/203.0.113.9 ssh", "delete@web-1 room/lobby/alice" or "synced" */
 static void print_change(const json_t *change) {
-    char *value = escape_value(change, false);
+    char *value = escape_value(change, AS_LAST_FIELD);
     print_word("", member_text(change, "kind"));
     print_word("@", owner_of(change));
     print_word(" ", member_text(change, "key"));
-    print_word(" ", value);
-    printf("\n");
+    printf("%s%s\n", *value != '\0' ? " " : "", value);
     free(value);
 }
 

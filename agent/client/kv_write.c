@@ -1,8 +1,10 @@
 /* `selkie kv set`, `delete` and `import`. */
 #include "agent/client/kv.h"
 #include "agent/client/kv_export_file.h"
+#include "agent/client/member_list.h"
 #include "agent/kv/entry.h"
 #include "cli/human.h"
+#include "cli/printable.h"
 #include "cli/text_file.h"
 
 #include <errno.h>
@@ -12,8 +14,16 @@
 enum {
     EXPORT_MAX_MIB = 2000,     /* jansson counts positions in an int */
     BATCH_SIZE_MAX = 60 << 10, /* the body of a request has at most 64 KiB */
-    ENTRY_SYNTAX_SIZE = 80     /* the names of an entry's fields, and its TTL */
+    ENTRY_SYNTAX_SIZE = 80,    /* the names of an entry's fields, and its TTL */
+    SKIPS_SHOWN = 20
 };
+
+static void print_warning_of(const json_t *answer) {
+    const char *warning = json_string_value(json_object_get(answer, "warning"));
+    if (warning != NULL) {
+        fprintf(stderr, "selkie kv: warning: %s\n", warning);
+    }
+}
 
 /* ---- set and delete ---- */
 
@@ -25,6 +35,7 @@ static int send_write(const struct kv_options *options, const char *target, json
     if (answer == NULL) {
         return code;
     }
+    print_warning_of(answer);
     if (options->common.json) {
         json_print(stdout, json_incref(answer));
     }
@@ -73,7 +84,8 @@ struct import_pass {
     const json_t *entries;
     bool is_dry_run;
     size_t next;                /* the index of the first entry that has not been sent */
-    uint64_t imported, skipped; /* entries */
+    uint64_t imported;          /* entries */
+    json_t *skips;              /* collects the key and the reason of each skipped entry; NULL in a dry run */
     uint64_t growth, available; /* bytes */
 };
 
@@ -115,6 +127,7 @@ static bool send_batches(const struct kv_options *options, struct import_pass *p
         json_t *body = json_object();
         json_put(body, "entries", take_batch(pass));
         is_last = pass->next == json_array_size(pass->entries);
+        json_put(body, "stale", json_boolean(options->stale));
         json_put(body, "dry_run", json_boolean(pass->is_dry_run));
         json_put(body, "wait", json_boolean(options->wait && is_last && !pass->is_dry_run));
         json_t *answer = client_request(&options->common, "POST", "/v1/kv/import", body, code, error);
@@ -122,7 +135,11 @@ static bool send_batches(const struct kv_options *options, struct import_pass *p
             return false;
         }
         pass->imported += count_in(answer, "imported");
-        pass->skipped += count_in(answer, "skipped");
+        const json_t *skips = json_object_get(answer, "skipped_entries");
+        for (size_t i = 0; pass->skips != NULL && i < json_array_size(skips); i++) {
+            json_append(pass->skips, json_incref(json_array_get(skips, i)));
+        }
+        print_warning_of(answer);
         pass->growth += count_in(answer, "growth");
         pass->available = count_in(answer, "available");
         json_decref(answer);
@@ -148,18 +165,33 @@ static bool check_capacity(const struct kv_options *options, const struct import
     return false;
 }
 
+static void print_skips(const json_t *skips) {
+    char count[HUMAN_TEXT_SIZE];
+    const size_t total = json_array_size(skips);
+    printf("skipped %s %s\n", human_count(count, total), total == 1 ? "entry" : "entries");
+    for (size_t i = 0; i < total && i < SKIPS_SHOWN; i++) {
+        char *key = printable_copy(member_text(json_array_get(skips, i), "key"));
+        printf("  %s: %s\n", key, member_text(json_array_get(skips, i), "reason"));
+        free(key);
+    }
+    if (total > SKIPS_SHOWN) {
+        printf("  and %s more, which --json lists\n", human_count(count, total - SKIPS_SHOWN));
+    }
+}
+
 static void print_import_result(const struct kv_options *options, const struct import_pass *pass) {
     char count[HUMAN_TEXT_SIZE];
     if (options->common.json) {
         json_t *result = json_object();
         json_put(result, "imported", json_count(pass->imported));
-        json_put(result, "skipped", json_count(pass->skipped));
+        json_put(result, "skipped", json_count(json_array_size(pass->skips)));
+        json_put(result, "skipped_entries", json_incref(pass->skips));
         json_print(stdout, result);
         return;
     }
     printf("imported %s %s\n", human_count(count, pass->imported), pass->imported == 1 ? "entry" : "entries");
-    if (pass->skipped > 0) {
-        printf("skipped %s: ephemeral entries, or reserved keys that exist\n", human_count(count, pass->skipped));
+    if (json_array_size(pass->skips) > 0) {
+        print_skips(pass->skips);
     }
 }
 
@@ -169,12 +201,15 @@ static int import_entries(const struct kv_options *options, const json_t *entrie
     if (!send_batches(options, &dry_run, &code, error) || !check_capacity(options, &dry_run, error)) {
         return code;
     }
-    if (!send_batches(options, &pass, &code, error)) {
+    pass.skips = json_array();
+    if (send_batches(options, &pass, &code, error)) {
+        print_import_result(options, &pass);
+        code = EXIT_SUCCESS;
+    } else {
         error_prefix(error, "the import may be incomplete, and can be repeated: ");
-        return code;
     }
-    print_import_result(options, &pass);
-    return EXIT_SUCCESS;
+    json_decref(pass.skips);
+    return code;
 }
 
 int kv_action_import(const struct kv_options *options, const char *const *words, struct error *error) {

@@ -2,8 +2,22 @@
 
 #include "agent/agent_state.h"
 
+#include <string.h>
+
 bool kv_is_on(const struct agent *agent) {
     return agent->options.kv.is_on;
+}
+
+struct selkie_kv_status kv_status_of(const struct agent *agent) {
+    struct selkie_kv_status status;
+    selkie_node_kv_get_status(agent->member.node, &status);
+    return status;
+}
+
+/* The shared entry of a key comes first. */
+bool kv_has_only_ephemeral(const selkie_node *node, const char *key) {
+    struct selkie_kv_entry entry;
+    return selkie_node_kv_next(node, key, NULL, &entry) && entry.is_ephemeral && strcmp(entry.key, key) == 0;
 }
 
 static json_t *describe_kv_file(const struct agent *agent, const struct selkie_kv_status *status) {
@@ -17,11 +31,10 @@ static json_t *describe_kv_file(const struct agent *agent, const struct selkie_k
 }
 
 json_t *kv_describe_status(const struct agent *agent) {
-    struct selkie_kv_status status;
     if (!kv_is_on(agent)) {
         return json_null();
     }
-    selkie_node_kv_get_status(agent->member.node, &status);
+    const struct selkie_kv_status status = kv_status_of(agent);
     json_t *object = json_object();
     json_put(object, "entries", json_count(status.entries));
     json_put(object, "size", json_count(status.size));

@@ -3,6 +3,7 @@
 #define SELKIE_AGENT_KV_STORE_H
 
 #include "cli/json.h"
+#include "selkie/kv.h"
 #include "selkie/node.h"
 
 struct agent;
@@ -19,6 +20,10 @@ struct kv_readers {
 };
 
 bool kv_is_on(const struct agent *agent);
+struct selkie_kv_status kv_status_of(const struct agent *agent);
+
+/* Returns true if the key has ephemeral entries, but no shared entry. */
+bool kv_has_only_ephemeral(const selkie_node *node, const char *key);
 
 /* Returns the size and the state of the store, without any key or value; null if it is off. */
 json_t *kv_describe_status(const struct agent *agent);

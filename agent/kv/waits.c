@@ -19,6 +19,7 @@ struct kv_wait {
     uv_timer_t timeout;                                               /* for a read; the node times writes */
     uint64_t id;                                                      /* for a write: the node's ID of the wait */
     json_t *result;                                                   /* for a write: the response */
+    bool was_synced;                                                  /* for a write: the store, before it */
 };
 
 bool kv_require_store(const struct agent *agent, struct http_request *request) {
@@ -82,10 +83,10 @@ static void on_sync_timeout(uv_timer_t *timer) {
     struct kv_wait *wait = timer->data;
     struct error error;
     remove_wait(wait);
-    error_set(&error,
-              "the store is not synced after %d s: check that the agent reaches the other members, or read what it has "
-              "with --stale",
-              KV_SYNC_TIMEOUT_S);
+    error_set(&error, "the store is not synced after %d s: %s, or use what it has with --stale", KV_SYNC_TIMEOUT_S,
+              kv_status_of(wait->agent).are_seeds_silent
+                  ? "none of the agent's seeds has answered, so it may lack the cluster's entries. Check --join"
+                  : "check that the agent reaches the other members");
     respond_error(wait->request, 503, error.text);
 }
 
@@ -124,7 +125,7 @@ static void respond_unconfirmed(struct http_request *request, unsigned status, c
     respond(request, status, object);
 }
 
-void kv_respond_when_confirmed(struct agent *agent, struct http_request *request, json_t *result) {
+void kv_respond_when_confirmed(struct agent *agent, struct http_request *request, json_t *result, bool was_synced) {
     uint64_t id;
     int failed = selkie_node_kv_wait(agent->member.node, SELKIE_S(KV_CONFIRM_TIMEOUT_S), &id);
     if (failed != 0) {
@@ -135,6 +136,7 @@ void kv_respond_when_confirmed(struct agent *agent, struct http_request *request
     struct kv_wait *wait = add_wait(agent, request);
     wait->id = id;
     wait->result = result;
+    wait->was_synced = was_synced;
 }
 
 /* A member whose name is not known goes by its address. */
@@ -180,6 +182,20 @@ static void respond_to_failed_wait(const struct kv_wait *wait, const struct selk
     respond_unconfirmed(wait->request, status, reason.text, missing);
 }
 
+/* All live members have the write, but that means little if the agent has never found its cluster. */
+static void respond_to_finished_wait(const struct kv_wait *wait) {
+    const struct selkie_kv_status status = kv_status_of(wait->agent);
+    const bool is_cut_off = status.are_seeds_silent && (!status.is_synced || status.links == 0);
+    if (is_cut_off && !wait->was_synced) {
+        respond_unconfirmed(wait->request, 504, "none of the agent's seeds has answered", json_array());
+        return;
+    }
+    if (is_cut_off) {
+        json_put(wait->result, "warning", json_string("no other member has the write: none of the seeds has answered"));
+    }
+    respond(wait->request, 200, json_incref(wait->result));
+}
+
 void kv_waits_notify_confirmed(struct agent *agent, const struct selkie_kv_wait_result *result) {
     struct kv_wait *wait = agent->kv.waits;
     while (wait != NULL && wait->id != result->wait) {
@@ -190,7 +206,7 @@ void kv_waits_notify_confirmed(struct agent *agent, const struct selkie_kv_wait_
     }
     remove_wait(wait);
     if (result->error == 0) {
-        respond(wait->request, 200, json_incref(wait->result));
+        respond_to_finished_wait(wait);
     } else {
         respond_to_failed_wait(wait, result);
     }

@@ -76,6 +76,7 @@ static bool take_flag(struct arguments *arguments, const struct setting_groups *
     const char *argument = argv[*at], *equals = strchr(argument, '=');
     struct argument_flag flag = {.found = find_flag(groups, argument)};
     if (flag.found.setting == NULL) {
+        arguments->has_unknown_flag = true;
         return refuse_flag(groups, argument, error);
     }
     const char *expected = flag.found.setting->argument;

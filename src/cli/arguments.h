@@ -23,8 +23,9 @@ struct arguments {
     size_t flag_count, flag_room;
     struct argument_word *words;
     size_t word_count, word_room;
-    bool has_literals;    /* `--` was given */
-    size_t literal_count; /* number of words after `--` */
+    bool has_literals;     /* `--` was given */
+    size_t literal_count;  /* number of words after `--` */
+    bool has_unknown_flag; /* parsing stopped there */
 };
 
 /* Skips argv[0]. The strings in argv must outlive `arguments`. Free `arguments` even after an error. */

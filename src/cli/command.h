@@ -26,6 +26,8 @@ struct command {
     size_t least_words, most_words;
     bool runs_program; /* the words are a program and its arguments, which are not parsed as flags */
     void *options;     /* set by the flags; starts with a struct client_options. NULL if no agent is contacted */
+    /* Optional: may replace the error for an unknown flag. `arguments` has what came before it. */
+    void (*explain_unknown_flag)(const struct arguments *arguments, struct error *error);
     int (*run)(void *options, const struct arguments *arguments, struct error *error);
 };
 

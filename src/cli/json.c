@@ -62,13 +62,34 @@ json_t *json_seconds(uint64_t us) {
     return us == UINT64_MAX ? json_null() : json_real((double)us / 1e6);
 }
 
+/* DEL is the only control character that jansson does not escape. It can occur only within strings. Frees `text`. */
+static char *escape_del(char *text) {
+    static const char escape[] = "\\u007f";
+    size_t count = 0;
+    for (const char *at = strchr(text, 0x7f); at != NULL; at = strchr(at + 1, 0x7f)) {
+        count++;
+    }
+    if (count == 0) {
+        return text;
+    }
+    char *escaped = memory_resize(NULL, strlen(text) + count * strlen(escape) + 1, 1), *end = escaped;
+    for (const char *at = text; *at != '\0'; at++) {
+        size_t size = *at == 0x7f ? strlen(escape) : 1;
+        memcpy(end, *at == 0x7f ? escape : at, size);
+        end += size;
+    }
+    *end = '\0';
+    free(text);
+    return escaped;
+}
+
 char *json_line(json_t *object) {
     char *text = json_dumps(object, JSON_COMPACT | JSON_ENSURE_ASCII | JSON_REAL_PRECISION(DIGITS));
     if (text == NULL) {
         memory_exhausted();
     }
     json_decref(object);
-    return text;
+    return escape_del(text);
 }
 
 void json_print(FILE *out, json_t *object) {

@@ -158,6 +158,10 @@ bool parse_duration(const char *text, uint64_t *us, struct error *error) {
                         "not a duration: write a number with a unit, as in 500ms, 20s, 1.5m or 2h, up to 366d", error);
 }
 
+bool parse_duration_up_to(const char *text, uint64_t max_us, const char *expected, uint64_t *us, struct error *error) {
+    return parse_amount(text, &duration_amount, max_us, us, expected, error);
+}
+
 bool parse_percentage(const char *text, uint32_t *ppm, struct error *error) {
     uint64_t value = 0;
     if (!parse_amount(text, &percentage_amount, 1000000, &value,

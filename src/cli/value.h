@@ -15,6 +15,9 @@
 /* "500ms", "20 s", "1.5m", "1h30m", "2 hours", up to DURATION_MAX_US. 0 needs no unit. */
 bool parse_duration(const char *text, uint64_t *us, struct error *error);
 
+/* The same with another maximum. `expected` completes the error: "... is not a duration ...". */
+bool parse_duration_up_to(const char *text, uint64_t max_us, const char *expected, uint64_t *us, struct error *error);
+
 /* An integer from `min` to `max`: "10000", "10,000", "1e4". */
 bool parse_count(const char *text, uint64_t min, uint64_t max, uint64_t *count, struct error *error);
 

@@ -60,8 +60,8 @@ class Commands(Case):
         self.assertEqual(found, [(None, "/w=="), (None, "YQBi"), ("\u00e4", None)])
 
     def test_a_ttl_deletes_the_entry_everywhere_unless_a_write_removes_it(self):
-        self.assertEqual(run(one, "set", "--ttl", "1h", "ttl/long", "x")[0], 0)
-        self.assertTrue(3600 - DEADLINE < entries(one, "ttl/long")[0]["ttl_s"] <= 3600)
+        self.assertEqual(run(one, "set", "--ttl", "3650d", "ttl/long", "x")[0], 0)
+        self.assertTrue(0 <= 3650 * 86400 - entries(one, "ttl/long")[0]["ttl_s"] < DEADLINE)
         put(one, "ttl/long", "y")
         put(one, "ttl/short", "x", ttl_s=0.2, wait=True)
         until(lambda: values(one, "ttl/") == values(two, "ttl/") == {"ttl/long": "y"})
@@ -71,6 +71,7 @@ class Commands(Case):
         self.assertEqual(run(one, "set", "--ephemeral", "--wait", "room/a", "1")[0], 0)
         put(two, "room/a", "2", ephemeral=True, wait=True)
         self.assertRefused(run(one, "get", "room/a"), 1, "has only ephemeral entries")
+        self.assertRefused(run(one, "delete", "room/a"), 0, "has only ephemeral entries")
         put(one, "room/a", "shared")
         until(lambda: all(entry["member"]["name"] for entry in entries(one, "room/")[1:]))
         rows = [line.split() for line in run(one, "list", "room/")[1].decode().splitlines()]
@@ -92,7 +93,10 @@ class Commands(Case):
     def test_tables_and_terminals_show_text(self):
         put(one, "hostile/\u202e", HOSTILE)
         post(one, "set", key="hostile/binary", value_base64="YQD/G2I=")
+        put(one, "hostile/a b\\", "c \\n\x7f")
         rows = [line.split() for line in run(one, "list", "hostile/")[1].decode("ascii").splitlines()[1:]]
+        self.assertEqual(rows.pop(0), [r"hostile/a\x20b\\", "-", "-", "c", r"\\n\x7f"])
+        self.assertIn(rb'"c \\n\u007f"', run(one, "export", "hostile/a")[1])
         self.assertEqual(rows[0], ["hostile/binary", "-", "-", r"a\x00\xff\x1bb"])
         self.assertEqual(rows[1:], [[r"hostile/\u{202e}", "-", "-", r"a\x1b[2J\nb\u{202e}\u{9b}"]])
         ours, theirs = pty.openpty()
@@ -114,6 +118,7 @@ class Commands(Case):
             (None, r"set watch/b a\x1b[2J\nb\u{202e}\u{9b}"),
             (None, "synced"),
             (lambda: (put(one, "watcher"), put(one, "watch/a", "2")), "set watch/a 2"),
+            (lambda: put(one, "watch/a b", r"c \n"), r"set watch/a\x20b c \\n"),
             (lambda: post(one, "delete", key="watch/b"), "delete watch/b"),
             (lambda: put(two, "watch/a", "3", ephemeral=True), "set@two watch/a 3"),
             (lambda: post(two, "delete", key="watch/a", ephemeral=True), "delete@two watch/a"),
@@ -134,11 +139,14 @@ class Limits(Case):
             (("list", "\udcff"), "the prefix is not UTF-8"),
             (("delete", "selkie/jobs"), "reserved"),
             (("set", "--ttl", "0", "k", "v"), "--ttl"),
+            (("set", "--ttl", "3651d", "k", "v"), "3650d"),
+            (("set", "k", "-5"), "put -- before"),
             (("get", "--wait", "k"), "--wait does not apply to get"),
             (("set", "k", "two", "words"), "`selkie kv set KEY VALUE` is expected"),
             (("delte", "k"), "did you mean delete?"),
         ):
             self.assertRefused(run(one, *arguments), 2, message)
+        self.assertNotIn("hunter2", run(one, "set", "k", "--hunter2")[2])
         put(one, "k" * 255)
 
     def test_endless_input_is_refused_at_once(self):
@@ -220,7 +228,8 @@ class Secrets(Case):
 class Backup(Case):
     def test_an_export_restores_binary_values_ttls_and_reserved_keys(self):
         source, target = (agents.start(), agents.start())
-        post(source, "import", entries=[{"key": "selkie/jobs/a", "value": "old"}])
+        job = "selkie/jobs/0123456789abcdef/last"
+        post(source, "import", entries=[{"key": job, "value": "old"}], stale=True)
         for number in range(5):  # more than one request holds
             post(source, "set", key=f"binary/{number}", value_base64=base64.b64encode(BINARY).decode())
         put(source, "text/\u00e4\"", HOSTILE + "\U0001f9ad")
@@ -228,14 +237,24 @@ class Backup(Case):
         put(source, "presence", ephemeral=True)
         code, export, _ = run(source, "export", "--stale")
         self.assertEqual((code, len(export.splitlines())), (0, 10))
-        self.assertEqual(run(target, "import", "--wait", "-", data=export), (0, b"imported 8 entries\n", ""))
+        result = run(target, "import", "--stale", "--wait", "-", data=export)
+        self.assertEqual(result, (0, b"imported 8 entries\n", ""))
         before, after = (json.loads(text)["entries"] for text in (export, run(target, "export", "--stale")[1]))
         self.assertTrue(3600 - DEADLINE < after[0].pop("ttl_s") <= before[0].pop("ttl_s"))
         self.assertEqual(after, before)
 
         other = export.replace(b'"old"', b'"older"').replace(b'"ssh"', b'"smtp"')
-        self.assertEqual(json.loads(run(source, "import", "--json", "-", data=other)[1]), {"imported": 7, "skipped": 1})
-        self.assertEqual([values(source)[key] for key in ("selkie/jobs/a", "ban", "presence")], ["old", "smtp", ""])
+        result = json.loads(run(source, "import", "--stale", "--json", "-", data=other)[1])
+        skipped = [{"key": job, "reason": "the store has this record of a job already"}]
+        self.assertEqual(result, {"imported": 7, "skipped": 1, "skipped_entries": skipped})
+        self.assertEqual([values(source)[key] for key in (job, "ban", "presence")], ["old", "smtp", ""])
+
+    def test_import_names_the_reserved_keys_that_nothing_could_delete(self):
+        keys = ["selkie/foo", "selkie/jobs/a/last", *(f"selkie/jobs/{n:016}/other" for n in range(20))]
+        lines = run(one, "import", "-", data=json.dumps([{"key": key, "value": ""} for key in keys]).encode())[1]
+        self.assertIn(b"imported 0 entries\nskipped 22 entries\n  selkie/foo: the key is reserved", lines)
+        self.assertIn(b"and 2 more", lines)
+        self.assertEqual(values(one, "selkie/"), {})
 
     def test_import_takes_files_as_editors_and_jq_save_them(self):
         listed = [{"key": "saved/a", "value": "\u00e4\r\n\0"}, {"key": "saved/e", "value": "", "ephemeral": True}]

@@ -73,11 +73,12 @@ class Settings(Case):
         agent = self.agents.start("--kv-size", "2048")
         put(agent, "a", "v" * 1900)
         self.assertEqual(request(agent, "/v1/kv/set", key="b", value="v" * 100)[0], 507)
-        self.assertEqual(request(agent, "/v1/kv/import", entries=[{"key": "b", "value": "v" * 100}])[0], 507)
+        batch = [{"key": "b", "value": "v" * 100}]
+        self.assertEqual(request(agent, "/v1/kv/import", entries=batch, stale=True)[0], 507)
         code, _, err = run(agent, "set", "b", "v" * 100)
         self.assertEqual(code, 1)
         self.assertRegex(err, "2048.*--kv-size")
-        post(agent, "import", entries=[{"key": "a", "value": "w" * 1900}])
+        post(agent, "import", entries=[{"key": "a", "value": "w" * 1900}], stale=True)
         post(agent, "delete", key="a")
         put(agent, "b", "v" * 100)
 
@@ -126,18 +127,26 @@ class Waiting(Case):
     def test_reads_wait_until_the_agent_is_synced_unless_they_are_stale(self):
         first = self.agents.start()
         put(first, "a", "1")
+        job = "selkie/jobs/0123456789abcdef/last"
+        post(first, "import", entries=[{"key": job, "value": "newer"}], stale=True)
         late = self.agents.start()
         put(late, "b", "2")
         waiting = [_kv.start(late, "get", "a"), _kv.start(late, "list")]
+        restore = self.enterContext(contextlib.closing(_kv.Connection(late)))
+        backup = [{"key": job, "value": "older"}]
+        restore.request("POST", "/v1/kv/import", json.dumps({"entries": backup, "wait": True}))
         watch, stale = (self.enterContext(_kv.open_stream(late, f"/v1/kv/watch?stale={s}")) for s in ("false", "true"))
         self.assertEqual(run(late, "get", "--stale", "b")[:2], (0, b"2"))
         if _kv.status(late)["synced"]:
             self.skipTest("the machine is so slow that the agent was alone for 15 s")
         late.run("join", first.address)
         outputs = [process.communicate(timeout=DEADLINE)[0] for process in waiting]
-        self.assertEqual((outputs[0], len(outputs[1].splitlines())), (b"1", 3))
-        self.assertEqual([json.loads(watch.readline()).get("key") for _ in range(3)], ["a", "b", None])
-        self.assertEqual([json.loads(stale.readline()).get("key") for _ in range(3)], ["b", "a", None])
+        self.assertEqual((outputs[0], len(outputs[1].splitlines())), (b"1", 4))
+        self.assertEqual([json.loads(watch.readline()).get("key") for _ in range(4)], ["a", "b", job, None])
+        self.assertEqual([json.loads(stale.readline()).get("key") for _ in range(4)], ["b", "a", job, None])
+        self.assertEqual(json.load(restore.getresponse())["skipped"], 1)
+        self.assertEqual(values(late, job), {job: "newer"})
+        self.assertIn("the key-value store is synced", late.text())
 
     def test_waiting_reads_block_no_other_request_and_are_answered_when_the_agent_stops(self):
         agent = self.agents.start()
@@ -145,13 +154,14 @@ class Waiting(Case):
         for _ in range(80):  # more than the server has slots
             readers.append(self.enterContext(contextlib.closing(_kv.Connection(agent))))
             readers[-1].request("GET", "/v1/kv/get?key=a")
+        self.assertIn("not synced", post(agent, "delete", key="a", wait=True)["warning"])
         self.assertFalse(_kv.status(agent)["synced"])
         put(agent, "a")
         watch = _kv.start(agent, "watch", "--stale")
         self.assertEqual(watch.stdout.readline(), b"set a\n")
         agent.signal(signal.SIGTERM)
         self.assertEqual(agent.exit_code(), 0)
-        self.assertLessEqual({reader.getresponse().status for reader in readers}, {503, 200})  # 200: it was alone for 15 s
+        self.assertLessEqual({reader.getresponse().status for reader in readers}, {503, 200})  # 200: alone for 15 s
         self.assertEqual(watch.communicate(timeout=DEADLINE)[1], b"selkie kv: the agent exited\n")
         self.assertEqual(watch.returncode, 1)
 
@@ -166,8 +176,9 @@ class SlowReaders(Case):
         for number in range(20):  # the TTL makes room for the next keys
             until(lambda: _kv.status(agent)["entries"] == 1, agent)
             batch = [{"key": f"{number}/{key:0200}", "value": "", "ttl_s": 0.001} for key in range(220)]
-            until(lambda: request(agent, "/v1/kv/import", entries=batch)[0] == 200, agent)
+            until(lambda: request(agent, "/v1/kv/import", entries=batch, stale=True)[0] == 200, agent)
         self.assertEqual(stuck.read().splitlines()[-1], b'{"kind":"lost"}')
+        self.assertEqual(agent.text().count("dropped a watch"), 1)
         seen = []
         while seen[-1:] != [99]:
             seen += [int(change["value"]) for change in [json.loads(hot.readline())] if change["kind"] != "synced"]

@@ -1,12 +1,16 @@
 """Handlers of the key-value store: what they get, also when they are slow, fail or are reloaded."""
 
+import fcntl
 import os
+import re
 import signal
+import sys
+import textwrap
 import unittest
 
 import _agents
 import _kv
-from _agents import until
+from _agents import _selkie, until
 from _kv import post, put
 
 
@@ -46,6 +50,46 @@ class Handlers(unittest.TestCase):
         late.signal(signal.SIGTERM)
         self.assertEqual(late.exit_code(), 0)
         self.assertRaises(ProcessLookupError, os.kill, self.handler.run(1)["pid"], 0)
+
+    def test_a_killed_agent_takes_only_running_handlers_and_their_children_with_it(self):
+        def is_running(handler):
+            with open(f"{handler.path}.running", "w") as lock:
+                try:
+                    fcntl.lockf(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+                except OSError:
+                    return True
+            return False
+
+        daemon = _kv.Handler(self.agents.folder, "daemon")
+        self.addCleanup(daemon.hold.unlink)
+        daemon.hold.touch()
+        self.handler.hold.touch()
+        ended = self.agents.folder / "ended"
+        starter = f"[ $SELKIE_KV_FULL = no ] && exec touch {ended}; {daemon.program} &"
+        flags = ("--on", f"kv:kill=sh -c '{self.handler.program}; true'", "--on", f"kv:kill=sh -c '{starter}'")
+        agent = self.agents.start(*flags, "--handler-timeout", "1h", join=self.other)
+        self.handler.run(0), daemon.run(0)
+        put(agent, "kill")
+        until(ended.exists, agent)  # so the run that started the daemon is over
+        self.assertTrue(is_running(self.handler))
+        agent.signal(signal.SIGKILL)
+        agent.exit_code()
+        until(lambda: not is_running(self.handler))
+        self.assertTrue(is_running(daemon))
+
+    def test_the_example_of_the_manual_keeps_its_list(self):
+        page = (_selkie.SOURCE / "docs" / "kv.md").read_text()
+        script, banned = self.agents.folder / "apply-bans", self.agents.folder / "banned"
+        script.write_text(textwrap.dedent(re.search(r"(?m)^    #!/usr/bin/env python3\n(    .*\n|\n)*", page)[0]))
+        banned.write_text("192.0.2.1\n")
+        put(self.agent, "ban/192.0.2.2")
+        put(self.agent, "ban/192.0.2.3")
+        self.configure(f"on kv:ban/={sys.executable} -S {script} {banned}")
+        until(lambda: banned.read_text() == "192.0.2.2\n192.0.2.3\n", self.agent)
+        for key in ("ban/no address", "ban/192.0.2.4"):
+            put(self.agent, key)
+        post(self.agent, "delete", key="ban/192.0.2.2")
+        until(lambda: banned.read_text() == "192.0.2.3\n192.0.2.4\n", self.agent)
 
     def test_a_slow_handler_gets_what_changed_meanwhile_in_one_run(self):
         put(self.agent, "slow/gone")
