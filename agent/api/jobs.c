@@ -100,14 +100,22 @@ static void respond_with_warning(struct http_request *request, bool is_stored, c
 }
 
 void post_jobs_announce(struct agent *agent, struct http_request *request) {
-    static const char *const fields[] = {"name", "interval_s", NULL};
+    static const char *const fields[] = {"name", "interval_s", "owner", NULL};
     struct job_definition job;
+    struct selkie_inet owner;
     struct error error;
     json_t *body = read_job(agent, request, fields, &job);
-    if (body != NULL) {
-        respond_with_warning(request, catalog_define(agent, job.name, job.interval_s, &error), &error);
-        json_decref(body);
+    if (body == NULL) {
+        return;
     }
+    const json_t *address = json_object_get(body, "owner");
+    if (address != NULL && !(json_is_string(address) && selkie_inet_parse(&owner, json_string_value(address)))) {
+        respond_error(request, 400, "\"owner\": the address of a member is expected");
+    } else {
+        job.is_unrecorded = address != NULL && selkie_node_kv_is_off_at(agent->member.node, &owner);
+        respond_with_warning(request, catalog_define(agent, &job, &error), &error);
+    }
+    json_decref(body);
 }
 
 void post_jobs_start(struct agent *agent, struct http_request *request) {

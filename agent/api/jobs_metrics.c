@@ -11,8 +11,9 @@ enum metric { FIRST_SEEN, LAST_START, LAST_SUCCESS, INTERVAL, RUNNING, FAILING, 
 static const struct {
     const char *name, *help;
 } metrics[METRIC_COUNT] = {
-    [FIRST_SEEN] = {"job_first_seen_timestamp_seconds", "when the job was first due on any machine"},
-    [LAST_START] = {"job_last_start_timestamp_seconds", "when the job's last run started; 0 if it never ran"},
+    [FIRST_SEEN] = {"job_first_seen_timestamp_seconds",
+                    "when the job was first due on any machine, or first after it was unrecorded"},
+    [LAST_START] = {"job_last_start_timestamp_seconds", "the latest start of a run of the job; 0 if it never ran"},
     [LAST_SUCCESS] = {"job_last_success_timestamp_seconds", "when the job's last successful run ended; 0 if none has"},
     [INTERVAL] = {"job_interval_seconds", "the expected interval between runs of the job; 0 if it has none"},
     [RUNNING] = {"job_running", "1 while a run of the job is going on"},
@@ -22,7 +23,7 @@ static const struct {
 /* The label is not `job`, which Prometheus sets. */
 static void print_series(FILE *out, enum metric metric, const struct job *job) {
     const uint64_t values[METRIC_COUNT] = {[FIRST_SEEN] = job->first_seen_ms / 1000,
-                                           [LAST_START] = job->last.started_ms / 1000,
+                                           [LAST_START] = job->latest_start_ms / 1000,
                                            [LAST_SUCCESS] = (job->success.started_ms + job->success.duration_ms) / 1000,
                                            [INTERVAL] = job->interval_s,
                                            [RUNNING] = job_get_state(job) == JOB_RUNNING,
@@ -36,7 +37,7 @@ static void print_series(FILE *out, enum metric metric, const struct job *job) {
     free(shown);
 }
 
-/* If memory is short, the other metrics matter more. */
+/* If memory is short, the other metrics matter more. Those of an unrecorded job would raise false alerts. */
 void jobs_metrics_print(FILE *out, const struct agent *agent) {
     struct job_list list;
     (void)catalog_list(agent, &list);
@@ -44,7 +45,9 @@ void jobs_metrics_print(FILE *out, const struct agent *agent) {
         const char *name = metrics[metric].name;
         fprintf(out, "# HELP selkie_%s %s\n# TYPE selkie_%s gauge\n", name, metrics[metric].help, name);
         for (size_t i = 0; i < list.count; i++) {
-            print_series(out, (enum metric)metric, &list.jobs[i]);
+            if (!list.jobs[i].is_unrecorded) {
+                print_series(out, (enum metric)metric, &list.jobs[i]);
+            }
         }
     }
     job_list_free(&list);

@@ -1,5 +1,6 @@
 #include "agent/client/job_process.h"
 
+#include "agent/client/process_tree.h"
 #include "selkie/schedule.h"
 
 #include <errno.h>
@@ -23,8 +24,12 @@ enum {
     EXIT_SIGNAL = 128,
     LAST_SIGNAL = 64,
     GUARD_REPLY_MS = 1000,
+    STOPPED_POLL_MS = 100,
     SIGNAL_SPREAD_MS = 20 /* service managers signal the processes of a service one by one */
 };
+
+/* What the wrapper tells the guard in place of the number of a signal. */
+enum { WRAPPER_STOPS = -1, WRAPPER_HAS_CONTINUED = -2 };
 
 struct received_signal {
     int number;
@@ -119,10 +124,27 @@ static bool take_copy(struct received_signal copies[LAST_SIGNAL + 1], const stru
     return has_copy;
 }
 
+/* Only its parent is told when the command continues, so the guard has to poll. It does so until the wrapper's next
+ * message, because a SIGCONT can arrive before the wrapper has stopped. */
+static void watch_stopped_command(const struct job_process *process, int wrapper) {
+    for (int ready; (ready = poll(&(struct pollfd){.fd = wrapper, .events = POLLIN}, 1, STOPPED_POLL_MS)) <= 0;) {
+        /* A signal may be a SIGCONT for the group. Another one would discard a SIGTSTP that follows it. */
+        if (ready == 0 && !process_is_stopped(process->pid)) {
+            (void)kill(process->wrapper, SIGCONT);
+        }
+    }
+}
+
 /* Replies to each signal of the wrapper with the same signal if it has a copy, and otherwise with zeros. */
-static void serve_wrapper(int wrapper) {
+static void serve_wrapper(const struct job_process *process, int wrapper) {
     struct received_signal copies[LAST_SIGNAL + 1] = {{0}}, wanted;
     while (read(wrapper, &wanted, sizeof wanted) == sizeof wanted) {
+        if (wanted.number == WRAPPER_STOPS) {
+            watch_stopped_command(process, wrapper);
+        }
+        if (wanted.number < 0) {
+            continue;
+        }
         bool has_copy = take_copy(copies, &wanted);
         if (!has_copy) {
             (void)poll(&(struct pollfd){.fd = signal_pipe[0], .events = POLLIN}, 1, SIGNAL_SPREAD_MS);
@@ -130,6 +152,28 @@ static void serve_wrapper(int wrapper) {
         }
         (void)send(wrapper, has_copy ? &wanted : &(struct received_signal){0}, sizeof wanted, MSG_NOSIGNAL);
     }
+}
+
+/* The work of a script is done by its children, and they can be found only while it lives. That is why the command has
+ * no PR_SET_PDEATHSIG. Children die first: while their parent is stopped, no other process can get their IDs. */
+static void kill_command(const struct job_process *process) {
+    size_t count;
+    /* If the wrapper's exit orphans a process group with stopped processes, the whole group gets SIGHUP. */
+    while (getppid() == process->wrapper) {
+        (void)poll(NULL, 0, 1);
+    }
+    pid_t *tree = process_tree_freeze(process->pid, &count);
+    for (size_t i = count; i-- > 0;) {
+        if (kill(tree[i], SIGKILL) == 0) {
+            tree[i] = 0;
+        }
+    }
+    for (size_t i = 0; i < count; i++) {
+        while (tree[i] != 0 && kill(tree[i], SIGKILL) != 0 && errno == EPERM) {
+            process->on_orphaned(process->context);
+        }
+    }
+    free(tree);
 }
 
 static _Noreturn void become_guard(const struct job_process *process, int wrapper) {
@@ -142,14 +186,12 @@ static _Noreturn void become_guard(const struct job_process *process, int wrappe
         _exit(EXIT_FAILURE);
     }
     catch_signals();
-    serve_wrapper(wrapper);
-    while (kill(process->pid, SIGKILL) != 0 && errno == EPERM) {
-        process->on_orphaned(process->context);
-    }
+    serve_wrapper(process, wrapper);
+    kill_command(process);
     _exit(EXIT_SUCCESS);
 }
 
-/* Without a guard the job still runs, and only a signal for the whole group reaches it twice. */
+/* Without a guard the job still runs, but it outlives the wrapper, and gets signals for the group twice. */
 static void start_guard(struct job_process *process, const int gate[2]) {
     int ends[2];
     process->guard_socket = -1;
@@ -211,15 +253,12 @@ static void restore_signals(const struct signal_state *state) {
 }
 
 static _Noreturn void become_command(const struct job_process *process, const struct signal_state *inherited,
-                                     pid_t wrapper, const int gate[2]) {
+                                     const int gate[2]) {
     char byte;
-#ifdef __linux__
-    (void)prctl(PR_SET_PDEATHSIG, SIGKILL); /* in case the guard is killed together with the wrapper */
-#endif
     close(gate[1]);
     (void)!read(gate[0], &byte, 1);
     close(gate[0]);
-    if (getppid() != wrapper) {
+    if (getppid() != process->wrapper) {
         _exit(EXIT_CANNOT_RUN);
     }
     close_pair(signal_pipe);
@@ -233,14 +272,14 @@ static bool start_processes(struct job_process *process, const int gate[2]) {
     struct signal_state inherited;
     struct sigaction keep_status = {.sa_handler = SIG_DFL}; /* an ignored SIGCHLD discards exit statuses */
     sigset_t all;
-    pid_t wrapper = getpid();
+    process->wrapper = getpid();
     sigfillset(&all);
     sigemptyset(&keep_status.sa_mask);
     (void)sigprocmask(SIG_SETMASK, &all, &inherited.mask);
     (void)sigaction(SIGCHLD, &keep_status, &inherited.child_action);
     process->pid = fork();
     if (process->pid == 0) {
-        become_command(process, &inherited, wrapper, gate);
+        become_command(process, &inherited, gate);
     }
     if (process->pid < 0) {
         restore_signals(&inherited);
@@ -274,6 +313,9 @@ static void forward(struct job_process *process, const struct received_signal *r
     if (number == SIGCHLD || received->sender == getpid()) { /* such as SIGPIPE, after a warning */
         return;
     }
+    if (process->guard > 0 && received->sender == process->guard) {
+        return;
+    }
     if (is_job_control_stop(number)) {
         process->must_stop = true;
     } else if (number == SIGCONT) {
@@ -294,7 +336,7 @@ static bool reap(struct job_process *process) {
             return true;
         }
         if (child == process->pid) {
-            process->is_stopped = WIFSTOPPED(status);
+            process->stop_signal = WIFSTOPPED(status) ? WSTOPSIG(status) : 0;
         } else if (child == process->guard && has_exited) {
             process->guard = 0;
         }
@@ -302,13 +344,37 @@ static bool reap(struct job_process *process) {
     return false;
 }
 
-/* A shell waits for the wrapper to stop after Ctrl-Z. But whoever stops only the command will also continue only the
- * command, so the wrapper must keep running then. */
+static void tell_guard(const struct job_process *process, int news) {
+    const struct received_signal message = {.number = news};
+    (void)send(process->guard_socket, &message, sizeof message, MSG_NOSIGNAL);
+}
+
+/* Whoever stops only the command will also continue only the command. So unless the guard can see that, the wrapper
+ * stops only if it was asked to, as by Ctrl-Z. */
 static void stop_with_command(struct job_process *process) {
-    if (process->is_stopped && process->must_stop) {
-        process->must_stop = false;
-        (void)raise(SIGSTOP);
+    struct sigaction stop = {.sa_handler = SIG_DFL}, catching;
+    int number = process->stop_signal;
+    bool is_watched = number != 0 && process->guard > 0 && process_is_stopped(process->pid);
+    if (number == 0 || !(is_watched || process->must_stop)) {
+        return;
     }
+    process->stop_signal = 0;
+    process->must_stop = false;
+    if (is_watched) {
+        tell_guard(process, WRAPPER_STOPS);
+    }
+    sigemptyset(&stop.sa_mask);
+    bool was_caught = sigaction(number, &stop, &catching) == 0; /* all but SIGSTOP */
+    (void)raise(number);
+    tell_guard(process, WRAPPER_HAS_CONTINUED);
+    if (was_caught) {
+        (void)sigaction(number, &catching, NULL);
+    }
+}
+
+static int time_left_ms(uint64_t begin_us, int timeout_ms) {
+    uint64_t waited_ms = (selkie_clock_us() - begin_us) / 1000;
+    return timeout_ms < 0 ? -1 : waited_ms < (uint64_t)timeout_ms ? timeout_ms - (int)waited_ms : 0;
 }
 
 enum job_process_event job_process_wait(struct job_process *process, int file, int timeout_ms) {
@@ -323,14 +389,29 @@ enum job_process_event job_process_wait(struct job_process *process, int file, i
             return JOB_PROCESS_EXITED;
         }
         stop_with_command(process);
-        uint64_t waited_ms = (selkie_clock_us() - begin_us) / 1000;
-        int rest_ms = timeout_ms < 0 ? -1 : waited_ms < (uint64_t)timeout_ms ? timeout_ms - (int)waited_ms : 0;
-        int ready = poll(files, 2, rest_ms);
+        int ready = poll(files, 2, time_left_ms(begin_us, timeout_ms));
         if (ready == 0) {
             return JOB_PROCESS_TIMEOUT;
         }
         if (ready > 0 && files[0].revents == 0) {
             return JOB_PROCESS_READABLE;
+        }
+    }
+}
+
+bool job_process_linger(int file, int timeout_ms, bool *is_interrupted) {
+    uint64_t begin_us = selkie_clock_us();
+    for (;;) {
+        struct pollfd files[] = {{.fd = signal_pipe[0], .events = POLLIN}, {.fd = file, .events = POLLIN}};
+        int ready = poll(files, 2, time_left_ms(begin_us, timeout_ms));
+        if (ready == 0 || files[1].revents != 0) {
+            return ready != 0;
+        }
+        for (struct received_signal received; next_signal(&received);) {
+            if (received.number == SIGTERM || received.number == SIGINT) {
+                *is_interrupted = true;
+                return false;
+            }
         }
     }
 }

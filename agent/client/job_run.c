@@ -40,10 +40,27 @@ static void warn(const struct wrapper *wrapper, const char *what, const char *wh
 
 /* ---- Requests. None of them has the command, whose words can be secrets. ---- */
 
+json_t *job_name_describe(const char *name) {
+    char *doubled = memory_zeroed(2 * strlen(name) + 1, 1), *end = doubled;
+    for (; *name != '\0'; name++) {
+        *end++ = *name;
+        if (*name == '\\') {
+            *end++ = '\\';
+        }
+    }
+    char *shown = printable_copy(doubled);
+    json_t *text = json_text(shown);
+    free(shown);
+    free(doubled);
+    return text;
+}
+
 static json_t *describe_job(const struct job_options *job) {
     json_t *body = json_object();
-    json_put(body, "name", json_text(job->name));
-    json_put(body, "interval_s", json_count(job->interval_us / SELKIE_S(1)));
+    json_put(body, "name", job_name_describe(job->name));
+    if (job->interval_us != JOB_INTERVAL_KEEP) {
+        json_put(body, "interval_s", json_count(job->interval_us / SELKIE_S(1)));
+    }
     return body;
 }
 
@@ -54,12 +71,16 @@ static json_t *describe_run(const struct wrapper *wrapper) {
     return body;
 }
 
-void job_announce(const struct client_options *options, const struct job_options *job) {
+void job_announce(const struct client_options *options, const struct job_options *job, const char *owner) {
     struct client_options quick = *options;
     struct error ignored;
     int code;
+    json_t *body = describe_job(job);
+    if (*owner != '\0') {
+        json_put(body, "owner", json_text(owner));
+    }
     quick.wait_s = RESPONSE_SECONDS;
-    json_decref(client_request(&quick, "POST", "/v1/jobs/announce", describe_job(job), &code, &ignored));
+    json_decref(client_request(&quick, "POST", "/v1/jobs/announce", body, &code, &ignored));
 }
 
 /* ---- Starting ---- */
@@ -94,8 +115,8 @@ static enum admission read_admission(struct wrapper *wrapper, struct error *erro
     bool is_skipped = strcmp(member_text(line, "event"), "skipped") == 0;
     if (is_skipped) {
         const json_t *other = json_object_get(line, "other");
-        error_set(error, "%s does not run: its run of %s is still going on, on %s %s", wrapper->job->name,
-                  member_text(other, "started"), member_text(other, "member"), member_text(other, "address"));
+        error_set(error, "%s does not start: %s %s has been running it since %s", wrapper->job->name,
+                  member_text(other, "member"), member_text(other, "address"), member_text(other, "started"));
     } else {
         warn_of_overlap(wrapper, line != NULL ? member_text(line, "warning") : "the agent does not respond");
     }
@@ -165,18 +186,32 @@ static void supervise(struct wrapper *wrapper, struct job_process *process) {
 
 /* ---- Finishing ---- */
 
+/* A signal ends the retries, but the agent still has a moment to respond: the signal may be meant for the command. */
+static json_t *send_result(const struct wrapper *wrapper, json_t *body, bool *is_interrupted, struct error *error) {
+    int code;
+    int file = client_request_send(&wrapper->options, "POST", "/v1/jobs/finish", json_incref(body), &code, error);
+    if (file < 0) {
+        return NULL;
+    }
+    if (job_process_linger(file, FINISH_MS, is_interrupted) || job_process_linger(file, RETRY_MS, is_interrupted)) {
+        return client_request_receive(file, error);
+    }
+    close(file);
+    error_set(error, "the agent does not respond");
+    return NULL;
+}
+
 static void report_result(const struct wrapper *wrapper, int status) {
     uint64_t end_us = selkie_clock_us();
     struct error problem;
-    int code;
+    bool is_interrupted = false;
     json_t *body = describe_run(wrapper), *answer;
     json_put(body, "duration_ms", json_count((end_us - wrapper->begin_us) / 1000));
     json_put(body, WIFEXITED(status) ? "exit_status" : "signal",
              json_count((uint64_t)(WIFEXITED(status) ? WEXITSTATUS(status) : WTERMSIG(status))));
-    while ((answer = client_request(&wrapper->options, "POST", "/v1/jobs/finish", json_incref(body), &code,
-                                    &problem)) == NULL &&
+    while ((answer = send_result(wrapper, body, &is_interrupted, &problem)) == NULL && !is_interrupted &&
            selkie_clock_us() - end_us < SELKIE_MS(FINISH_MS)) {
-        (void)poll(NULL, 0, RETRY_MS);
+        (void)job_process_linger(-1, RETRY_MS, &is_interrupted);
     }
     const char *why = answer != NULL ? member_text(answer, "warning") : problem.text;
     if (*why != '\0') {

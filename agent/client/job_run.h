@@ -8,18 +8,25 @@
 #include "agent/client/client.h"
 #include "agent/jobs/record.h"
 
+#define JOB_INTERVAL_KEEP UINT64_MAX
+
 struct job_options {
     char name[JOB_NAME_SIZE];
-    uint64_t interval_us; /* 0: not given */
+    uint64_t interval_us; /* 0: the job has none. JOB_INTERVAL_KEEP: not given */
     bool no_overlap;
     char **command_line; /* of this process; ends with NULL */
 };
+
+/* The name under which a job is recorded and shown: with escapes for what is not printable, and for backslashes, so
+ * that different names stay different. */
+json_t *job_name_describe(const char *name);
 
 /* The words of the arguments are the command. Returns the exit status, unless a signal has killed the command. */
 int job_run(const struct client_options *options, const struct job_options *job, const struct arguments *arguments,
             struct error *error);
 
-/* Makes a job known that does not run here, so that it is missed if it runs nowhere. Errors are ignored. */
-void job_announce(const struct client_options *options, const struct job_options *job);
+/* Makes a job known that does not run here, so that it is missed if it runs nowhere. `owner` is the address of
+ * the member that should run it, or "". Errors are ignored. */
+void job_announce(const struct client_options *options, const struct job_options *job, const char *owner);
 
 #endif

@@ -1,4 +1,5 @@
 /* `selkie jobs`: when and where each job last ran. */
+#include "agent/client/job_run.h"
 #include "agent/client/member_list.h"
 #include "agent/commands.h"
 #include "cli/table.h"
@@ -34,6 +35,21 @@ static const char *format_seconds(const json_t *seconds, char text[HUMAN_TEXT_SI
     return text;
 }
 
+/* As one writes it after --expect-every. */
+static const char *format_interval(const json_t *job, char text[HUMAN_TEXT_SIZE]) {
+    static const struct {
+        int seconds;
+        char name;
+    } units[] = {{86400, 'd'}, {3600, 'h'}, {60, 'm'}, {1, 's'}};
+    int seconds = (int)json_integer_value(json_object_get(job, "interval_s"));
+    size_t i = 0;
+    while (seconds % units[i].seconds != 0) {
+        i++;
+    }
+    snprintf(text, HUMAN_TEXT_SIZE, "%d%c", seconds / units[i].seconds, units[i].name);
+    return seconds != 0 ? text : "-";
+}
+
 /* Without the age, which time_since counts in minutes. */
 static const char *format_start(const json_t *run, char text[SINCE_TEXT_SIZE]) {
     char with_age[SINCE_TEXT_SIZE];
@@ -59,7 +75,7 @@ static void add_row(struct table *table, const json_t *job, const json_t *run) {
     table_add(table, format_start(run, since));
     table_add(table, format_seconds(json_object_get(run, "duration_s"), duration));
     table_add(table, format_start(json_object_get(job, "last_success"), since));
-    table_add(table, format_seconds(json_object_get(job, "interval_s"), duration));
+    table_add(table, format_interval(job, duration));
 }
 
 /* A job has a row for each run that is going on, or else one for its last run. */
@@ -108,7 +124,7 @@ static int list_jobs(const struct client_options *options, struct error *error) 
 static int forget_job(const struct client_options *options, const char *name, struct error *error) {
     int code;
     json_t *body = json_object();
-    json_put(body, "name", json_text(name));
+    json_put(body, "name", job_name_describe(name));
     json_t *answer = client_request(options, "POST", "/v1/jobs/forget", body, &code, error);
     if (answer == NULL) {
         return code;

@@ -22,6 +22,13 @@ struct run_options {
     bool verbose;
 };
 
+static bool read_interval(void *values, const struct setting *setting, const char *text, struct error *error) {
+    uint64_t *us = &((struct run_options *)values)->job.interval_us;
+    (void)setting;
+    return (parse_duration(text, us, error) && (*us == 0 || *us >= SELKIE_S(1))) ||
+           error_set(error, "\"%s\" is not an interval: 1s to 366d is expected, as in 15m or 25h, or 0 for none", text);
+}
+
 static const struct setting run_settings[] = {
     {"one", "JOB", "the name of the job; different jobs are spread across the machines",
      SETTING_FIELD(struct run_options, job.name, SETTING_TEXT, 0, 0)},
@@ -33,10 +40,10 @@ static const struct setting run_settings[] = {
      SETTING_FIELD(struct run_options, request.tag, SETTING_TEXT, 0, 0)},
     {"quorum", "N", "only while at least N eligible machines are alive, including this one (1)",
      SETTING_FIELD(struct run_options, quorum, SETTING_COUNT, 1, QUORUM_MAX)},
-    {"no-overlap", NULL, "do not start while an earlier run of the job is still going on, on any machine",
+    {"no-overlap", NULL, "do not start while an earlier run of the job is going on anywhere",
      SETTING_FIELD(struct run_options, job.no_overlap, SETTING_SWITCH, 0, 1)},
-    {"expect-every", "TIME", "the longest time between two scheduled runs, for the alert for missed runs",
-     SETTING_FIELD(struct run_options, job.interval_us, SETTING_DURATION, SELKIE_S(1), DURATION_MAX_US)},
+    {"expect-every", "TIME", "the longest time between two scheduled runs, for the alert for missed runs; 0: none",
+     SETTING_READ(SETTING_FUNCTION, read_interval, 0)},
     {"verbose", NULL, "if the job runs on another machine, print which one",
      SETTING_FIELD(struct run_options, verbose, SETTING_SWITCH, 0, 1)},
     SETTING_END};
@@ -99,17 +106,18 @@ static int run_job(const struct run_options *options, const struct arguments *ar
         return code;
     }
     bool is_here = runs_here(options, answer, &code, error);
-    json_decref(answer);
-    if (is_here) {
-        return job_run(&options->common, &options->job, arguments, error);
+    if (!is_here) {
+        const json_t *owner = json_array_get(json_object_get(answer, "owners"), 0);
+        job_announce(&options->common, &options->job, member_text(owner, "address"));
     }
-    job_announce(&options->common, &options->job);
-    return code;
+    json_decref(answer);
+    return is_here ? job_run(&options->common, &options->job, arguments, error) : code;
 }
 
 static bool has_job_flags(const struct run_options *options) {
     return options->job.name[0] != '\0' || options->request.service[0] != '\0' || options->request.tag[0] != '\0' ||
-           options->quorum != 0 || options->verbose || options->job.no_overlap || options->job.interval_us != 0;
+           options->quorum != 0 || options->verbose || options->job.no_overlap ||
+           options->job.interval_us != JOB_INTERVAL_KEEP;
 }
 
 static int run(void *values, const struct arguments *arguments, struct error *error) {
@@ -150,5 +158,6 @@ const struct command run_command = {
     .least_words = 1,
     .most_words = SIZE_MAX,
     .runs_program = true,
-    .options = &(struct run_options){.request = {.count = 1, .is_job = true}},
+    .options =
+        &(struct run_options){.request = {.count = 1, .is_job = true}, .job = {.interval_us = JOB_INTERVAL_KEEP}},
     .run = run};

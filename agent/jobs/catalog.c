@@ -55,7 +55,8 @@ static bool parse_definition(const struct selkie_kv_entry *entry, struct job *jo
     if (is_valid) {
         *job = (struct job){.name = memory_copy(definition.name),
                             .first_seen_ms = definition.first_seen_ms,
-                            .interval_s = definition.interval_s};
+                            .interval_s = definition.interval_s != JOB_INTERVAL_ABSENT ? definition.interval_s : 0,
+                            .is_unrecorded = definition.is_unrecorded};
     }
     json_decref(object);
     return is_valid;
@@ -91,13 +92,19 @@ static bool is_recorder_active(const struct agent *agent, const struct job_run *
            (member.status == SELKIE_MEMBER_ALIVE || member.status == SELKIE_MEMBER_SUSPECT);
 }
 
+static uint64_t later(uint64_t one_ms, uint64_t other_ms) {
+    return one_ms > other_ms ? one_ms : other_ms;
+}
+
 static void read_runs(const struct agent *agent, const char *name, struct job *job) {
     struct job_run claim;
     bool is_last_claimed = false;
     job->last = get_run(agent, name, "last");
     job->success = job->last.state == JOB_SUCCEEDED ? job->last : get_run(agent, name, "success");
+    job->latest_start_ms = later(job->last.started_ms, job->last.latest_start_ms);
     for (struct selkie_kv_entry cursor = {0}; catalog_next_claim(agent, name, &cursor, &claim);) {
         job->claim_count += claim.state == JOB_RUNNING;
+        job->latest_start_ms = later(job->latest_start_ms, claim.state == JOB_RUNNING ? claim.started_ms : 0);
         is_last_claimed = is_last_claimed || strcmp(claim.id, job->last.id) == 0;
     }
     if (job->last.state == JOB_RUNNING && !is_last_claimed && !is_recorder_active(agent, &job->last)) {
@@ -121,7 +128,7 @@ bool catalog_find(const struct agent *agent, const char *name, struct job *job) 
 }
 
 enum job_state job_get_state(const struct job *job) {
-    return job->claim_count > 0 ? JOB_RUNNING : job->last.state;
+    return job->claim_count > 0 ? JOB_RUNNING : job->is_unrecorded ? JOB_UNRECORDED : job->last.state;
 }
 
 bool job_is_failing(const struct job *job) {
@@ -181,7 +188,7 @@ bool catalog_forget(struct agent *agent, const char *name, struct error *error) 
 }
 
 static uint64_t last_seen_ms(const struct job *job) {
-    return job->last.started_ms > job->first_seen_ms ? job->last.started_ms : job->first_seen_ms;
+    return later(job->latest_start_ms, job->first_seen_ms);
 }
 
 /* A job with an interval is never evicted: that would silence its alert. NULL: there is no candidate. */
@@ -225,17 +232,21 @@ static bool make_space(struct agent *agent, struct error *error) {
     return good;
 }
 
-bool catalog_define(struct agent *agent, const char *name, uint64_t interval_s, struct error *error) {
+/* After a time without records, the job counts as new: the alerts must not take that time for missed runs. */
+bool catalog_define(struct agent *agent, const struct job_definition *wanted, struct error *error) {
     char key[JOB_KEY_SIZE];
     struct job job;
-    bool is_known = find_definition(agent, name, &job);
-    if (is_known && (interval_s == 0 || interval_s == job.interval_s)) {
+    struct job_definition definition = *wanted;
+    bool is_known = find_definition(agent, wanted->name, &job);
+    if (wanted->interval_s == JOB_INTERVAL_ABSENT) {
+        definition.interval_s = job.interval_s;
+    }
+    if (is_known && definition.interval_s == job.interval_s && definition.is_unrecorded == job.is_unrecorded) {
         return true;
     }
-    const struct job_definition definition = {
-        .name = name, .first_seen_ms = is_known ? job.first_seen_ms : job_clock_ms(), .interval_s = interval_s};
+    definition.first_seen_ms = is_known && !job.is_unrecorded ? job.first_seen_ms : job_clock_ms();
     return (is_known || make_space(agent, error)) &&
-           set_entry(agent, job_key(key, name, "job"), job_definition_format(&definition), false, error);
+           set_entry(agent, job_key(key, wanted->name, "job"), job_definition_format(&definition), false, error);
 }
 
 /* ---- Writing runs ---- */
@@ -251,6 +262,8 @@ bool catalog_record(struct agent *agent, const char *name, const struct job_run 
         return true;
     }
     recorded.follows_failure = is_same ? job.last.follows_failure : job_is_failing(&job);
+    uint64_t now_ms = job_clock_ms(); /* a start in the future, from a wrong clock, would silence the alert for good */
+    recorded.latest_start_ms = job.latest_start_ms < now_ms ? job.latest_start_ms : now_ms;
     if (!set_entry(agent, job_key(key, name, "last"), job_run_format(&recorded), false, error)) {
         return false;
     }

@@ -16,6 +16,8 @@ enum { JOB_CLAIM_TTL_MS = 60000 };
 struct job {
     char *name;
     uint64_t first_seen_ms, interval_s;
+    uint64_t latest_start_ms; /* of all its runs; 0: there is none */
+    bool is_unrecorded;
     struct job_run last;    /* RUNNING only while it is going on. NEVER_RAN: there is none */
     struct job_run success; /* likewise NEVER_RAN, or SUCCEEDED */
     size_t claim_count;     /* of runs that are going on */
@@ -42,8 +44,8 @@ bool job_is_failing(const struct job *job);
 bool catalog_next_claim(const struct agent *agent, const char *name, struct selkie_kv_entry *cursor,
                         struct job_run *run);
 
-/* Adds the job or updates its interval, if necessary. An interval of 0 changes nothing. */
-bool catalog_define(struct agent *agent, const char *name, uint64_t interval_s, struct error *error);
+/* Adds the job or updates it, if necessary. Ignores first_seen_ms. */
+bool catalog_define(struct agent *agent, const struct job_definition *wanted, struct error *error);
 
 /* Records the start or the end of a run. */
 bool catalog_record(struct agent *agent, const char *name, const struct job_run *run, struct error *error);

@@ -14,11 +14,11 @@
 
 enum {
     STATUS_MAX = 255,
-    RUN_VALUE_SIZE = 320 /* of a run whose member has a name of up to 60 characters or so */
+    RUN_VALUE_SIZE = 352 /* of a run whose member has a name of up to 60 characters or so */
 };
 
-const char *const job_state_names[JOB_STATE_COUNT] = {"never-ran", "starting", "running",
-                                                      "succeeded", "failed",   "lost"};
+const char *const job_state_names[JOB_STATE_COUNT] = {"never-ran", "starting", "running",   "succeeded",
+                                                      "failed",    "lost",     "unrecorded"};
 
 uint64_t job_clock_ms(void) {
     struct timespec now;
@@ -58,8 +58,11 @@ bool job_definition_read(struct job_definition *definition, const json_t *object
     if (definition->name[0] == '\0' || strlen(definition->name) > JOB_ESCAPED_NAME_MAX) {
         return error_set(error, "\"name\" is expected: the name of a job, of 1 to %d bytes", JOB_NAME_SIZE - 1);
     }
+    definition->is_unrecorded = json_is_true(json_object_get(object, "unrecorded"));
+    definition->interval_s = JOB_INTERVAL_ABSENT;
     return read_number(object, "first_seen_ms", TIME_MAX_MS, &definition->first_seen_ms, error) &&
-           read_number(object, "interval_s", DURATION_MAX_US / 1000000, &definition->interval_s, error);
+           (json_object_get(object, "interval_s") == NULL ||
+            read_number(object, "interval_s", DURATION_MAX_US / 1000000, &definition->interval_s, error));
 }
 
 bool job_run_read_report(struct job_run *run, const json_t *object, struct error *error) {
@@ -75,7 +78,7 @@ bool job_run_read_report(struct job_run *run, const json_t *object, struct error
 }
 
 static bool read_state(struct job_run *run, const char *name) {
-    for (enum job_state state = JOB_STARTING; state < JOB_STATE_COUNT; state++) {
+    for (enum job_state state = JOB_STARTING; state <= JOB_LOST; state++) {
         if (strcmp(name, job_state_names[state]) == 0) {
             run->state = state;
             return true;
@@ -101,7 +104,8 @@ bool job_run_parse(struct job_run *run, const void *value, size_t size) {
     json_t *object = json_loadb(value, size, 0, NULL);
     *run = (struct job_run){.follows_failure = json_is_true(json_object_get(object, "follows_failure"))};
     bool is_valid = job_run_read_report(run, object, &ignored) && read_state(run, read_text(object, "state")) &&
-                    read_member(run, object);
+                    read_member(run, object) &&
+                    read_number(object, "latest_start_ms", TIME_MAX_MS, &run->latest_start_ms, &ignored);
     json_decref(object);
     return is_valid;
 }
@@ -113,6 +117,7 @@ char *job_definition_format(const struct job_definition *definition) {
     json_put(object, "name", json_text(definition->name));
     json_put(object, "first_seen_ms", json_count(definition->first_seen_ms));
     json_put(object, "interval_s", json_count(definition->interval_s));
+    json_put(object, "unrecorded", json_boolean(definition->is_unrecorded));
     return json_line(object);
 }
 
@@ -139,5 +144,6 @@ char *job_run_format(const struct job_run *run) {
     json_put(object, "exit_status", json_count(run->exit_status));
     json_put(object, "signal", json_count(run->signal));
     json_put(object, "follows_failure", json_boolean(run->follows_failure));
+    json_put(object, "latest_start_ms", json_count(run->latest_start_ms));
     return pad(json_line(object));
 }

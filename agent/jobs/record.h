@@ -1,12 +1,14 @@
 /* The entries that describe jobs in the key-value store. HASH is the hash of a job's name, which can be longer than a
  * key and contain any character. The values are JSON objects; readers ignore fields that they do not know.
  *
- *     selkie/jobs/HASH/job       the definition: name, first_seen_ms, interval_s
+ *     selkie/jobs/HASH/job       the definition: name, first_seen_ms, interval_s, unrecorded
  *     selkie/jobs/HASH/last      the run that started or ended last
  *     selkie/jobs/HASH/success   the run that succeeded last
  *     selkie/jobs/HASH/run/ID    ephemeral: the claim of a run that is going on, or about to start
  *
- * A run has: id, state, member, address, generation, started_ms, duration_ms, exit_status, signal, follows_failure.
+ * A run has: id, state, member, address, generation, started_ms, duration_ms, exit_status, signal, follows_failure,
+ * latest_start_ms.
+ *
  * Each key is written as a whole, so an agent that is not synced destroys nothing that it has not seen. */
 #ifndef SELKIE_AGENT_JOBS_RECORD_H
 #define SELKIE_AGENT_JOBS_RECORD_H
@@ -31,16 +33,20 @@ enum job_state {
     JOB_RUNNING,
     JOB_SUCCEEDED,
     JOB_FAILED,
-    JOB_LOST, /* its member or its wrapper died before it had a result */
+    JOB_LOST,       /* its member or its wrapper died before it had a result */
+    JOB_UNRECORDED, /* only of jobs: its owner has no store */
     JOB_STATE_COUNT
 };
 
 extern const char *const job_state_names[JOB_STATE_COUNT];
 
+#define JOB_INTERVAL_ABSENT UINT64_MAX
+
 struct job_definition {
     const char *name;
     uint64_t first_seen_ms; /* wall-clock time, like all times here */
-    uint64_t interval_s;    /* 0: not known */
+    uint64_t interval_s;    /* 0: not known. JOB_INTERVAL_ABSENT: a request leaves it as it is */
+    bool is_unrecorded;     /* when it was last due, its owner had no store */
 };
 
 struct job_run {
@@ -51,6 +57,7 @@ struct job_run {
     uint64_t started_ms;
     uint64_t duration_ms, exit_status, signal; /* of a run that has a result. `signal`: 0, unless one killed it */
     bool follows_failure;                      /* the last run that had ended before its start did not succeed */
+    uint64_t latest_start_ms;                  /* of all runs so far: a run that ends last need not have started last */
 };
 
 uint64_t job_clock_ms(void);
@@ -60,7 +67,8 @@ bool job_run_has_result(const struct job_run *run);
 /* Makes "selkie/jobs/HASH/SUFFIX". */
 const char *job_key(char key[JOB_KEY_SIZE], const char *name, const char *suffix);
 
-/* Read the fields that entries and requests share. A number that is missing is 0. The name points into the object. */
+/* Read the fields that entries and requests share. Missing numbers are 0, except the interval. The name
+ * points into the object. */
 bool job_definition_read(struct job_definition *definition, const json_t *object, struct error *error);
 bool job_run_read_report(struct job_run *run, const json_t *object, struct error *error);
 

@@ -102,7 +102,8 @@ static struct job_run complete_run(const struct agent *agent, const struct job_r
 static bool record(struct agent *agent, const char *name, uint64_t interval_s, const struct job_run *run,
                    struct error *error) {
     struct job ignored;
-    bool is_recorded = (catalog_define(agent, name, interval_s, error) || catalog_find(agent, name, &ignored)) &&
+    const struct job_definition definition = {.name = name, .interval_s = interval_s};
+    bool is_recorded = (catalog_define(agent, &definition, error) || catalog_find(agent, name, &ignored)) &&
                        catalog_record(agent, name, run, error);
     if (!is_recorded) {
         log_write(&agent->options.log, SELKIE_LOG_WARNING, "cannot record a run of the job %s: %s", name, error->text);

@@ -101,6 +101,10 @@ SELKIE_API bool selkie_node_kv_next_(const struct selkie_node *node, const char 
  * become synced by itself while its seeds are silent (selkie_kv_status.are_seeds_silent). */
 SELKIE_API bool selkie_node_kv_is_synced(const struct selkie_node *node);
 
+/* Returns true if the member with this address is known to have no store, as in version 0.2. False also if there is no
+ * such member, or its data has not arrived yet. */
+SELKIE_API bool selkie_node_kv_is_off_at(const struct selkie_node *node, const struct selkie_inet *address);
+
 /* All zero if the node has no store. The counters kv_* are in selkie/node_stats.h. */
 struct selkie_kv_status {
     size_t struct_size;

@@ -144,13 +144,15 @@ groups:
           description: Run `selkie jobs` to see its machine and exit status.
 
       # The cases: it never ran; it has not started for its interval; it has not succeeded for two intervals.
+      # A job is first seen anew after a time without records, and that time does not count.
       - alert: SelkieJobMissed
         expr: >-
           (time() - min by (job, name) (selkie_job_first_seen_timestamp_seconds) > 600
-          and max by (job, name) (selkie_job_last_start_timestamp_seconds) == 0)
-          or time() - (max by (job, name) (selkie_job_last_start_timestamp_seconds) > 0)
-          > (max by (job, name) (selkie_job_interval_seconds) > 0) + 600
-          or time() - (max by (job, name) (selkie_job_last_success_timestamp_seconds) > 0
+          and (max by (job, name) (selkie_job_last_start_timestamp_seconds) == 0
+          or time() - max by (job, name) (selkie_job_last_start_timestamp_seconds)
+          > (max by (job, name) (selkie_job_interval_seconds) > 0) + 600))
+          or time() - (max by (job, name) (selkie_job_last_success_timestamp_seconds)
+          > min by (job, name) (selkie_job_first_seen_timestamp_seconds)
           or min by (job, name) (selkie_job_first_seen_timestamp_seconds))
           > 2 * (max by (job, name) (selkie_job_interval_seconds) > 0) + 600
         labels: {severity: warning}

@@ -50,6 +50,11 @@ tests:
       - {series: 'selkie_job_last_start_timestamp_seconds{name="no-interval", instance="a"}', values: 60x200}
       - {series: 'selkie_job_last_success_timestamp_seconds{name="no-interval", instance="a"}', values: 60x200}
       - {series: 'selkie_job_interval_seconds{name="no-interval", instance="a"}', values: 0x200}
+      # Its owner had no store for two hours. Then a run starts 5 minutes after the job is due elsewhere.
+      - {series: 'selkie_job_first_seen_timestamp_seconds{name="upgraded", instance="a"}', values: _x132 7920x68}
+      - {series: 'selkie_job_last_start_timestamp_seconds{name="upgraded", instance="a"}', values: _x132 60x4 8220x63}
+      - {series: 'selkie_job_last_success_timestamp_seconds{name="upgraded", instance="a"}', values: _x132 60x68}
+      - {series: 'selkie_job_interval_seconds{name="upgraded", instance="a"}', values: _x132 3600x68}
       - {series: 'selkie_job_failing{name="fails", instance="a"}', values: 0x9 1x29 0x160}
       - {series: 'selkie_job_failing{name="fails", instance="b"}', values: 0x9 1x29 0x160}
     promql_expr_test:

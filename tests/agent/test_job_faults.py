@@ -1,6 +1,7 @@
 """Jobs while agents crash, restart or hang."""
 
 import json
+import os
 import signal
 import socket
 import types
@@ -47,6 +48,16 @@ class Faults(unittest.TestCase):
                 self.assertEqual(run.process.wait(_agents.DEADLINE), -signal.SIGTERM)
                 self.assertIn("backup: its result may be missing from `selkie jobs`", run.process.stderr.read())
         self.assertEqual(until_state(slow, "backup", "failed")["last"]["signal"], signal.SIGTERM)
+
+    def test_sigterm_ends_the_wait_for_an_agent_that_takes_no_result(self):
+        agent = self.agents.start()
+        run = Run(self, agent, "backup").started()
+        with stopped(agent):
+            print(7, file=run.process.stdin, flush=True)
+            _agents.until(lambda: not os.path.exists(f"/proc/{run.pid}"))
+            run.process.terminate()
+            self.assertEqual(run.process.wait(4), 7)  # it would wait for 5 s
+        self.assertEqual(until_state(agent, "backup", "failed")["last"]["exit_status"], 7)
 
     def test_an_agent_that_hangs_after_naming_the_owner_only_delays_a_job(self):
         agent = types.SimpleNamespace(socket=self.agents.folder / "hangs.sock")

@@ -1,9 +1,10 @@
 """Jobs with a store that is off or full, and the limit on their number."""
 
+import time
 import unittest
 
 import _agents
-from _jobs import Run, jobs, until_state
+from _jobs import PATIENT, Run, jobs, until_state
 from _registration import request
 
 
@@ -24,6 +25,22 @@ class Limits(unittest.TestCase):
         self.check_overlap_is_local(agent, "backup", "--kv off")
         code, _, err = agent.run("jobs")
         self.assertEqual((code, "--kv off" in err), (1, True), err)
+
+    def test_a_job_whose_owner_has_no_store_raises_no_alert(self):
+        agent = self.agents.start("--tag", "store=on", *PATIENT)
+        self.agents.start("--kv", "off", "--tag", "store=off", *PATIENT, join=agent)
+        _agents.until(lambda: request(agent, "GET", "owners?job=true&key=x&among=store%3Doff")[1]["owners"])
+        agent.run("run", "--one", "known", "--expect-every", "1h", "--tag", "store=on", "true")
+        for name in ("known", "new"):
+            self.assertEqual(agent.run("run", "--one", name, "--tag", "store=off", "true"), (0, "", ""))
+            self.assertEqual(jobs(agent)[name]["state"], "unrecorded")
+        self.assertEqual(jobs(agent)["known"]["last"]["state"], "succeeded")
+        self.assertNotRegex(agent.run("stats", "--prometheus")[1], r"selkie_job_\w+{")
+        before = jobs(agent)["known"]["first_seen"]
+        time.sleep(0.002)
+        agent.run("run", "--one", "known", "--tag", "store=on", "true")
+        self.assertGreater(until_state(agent, "known", "succeeded", interval_s=3600)["first_seen"], before)
+        self.assertIn('selkie_job_running{name="known"} 0', agent.run("stats", "--prometheus")[1])
 
     def test_jobs_run_with_a_full_store_and_known_jobs_are_still_recorded(self):
         agent = self.agents.start("--kv-size", "4000")

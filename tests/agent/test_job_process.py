@@ -86,16 +86,26 @@ class JobProcess(unittest.TestCase):
         self.assertEqual(self.agent.run("run", "--one", "files", "ls", "/proc/self/fd")[1].split(), list("0123"))
 
     def test_the_wrapper_stops_and_continues_with_the_command(self):
+        def stop_signal():
+            return until(lambda: os.waitid(os.P_PID, run.process.pid, os.WSTOPPED | os.WNOHANG)).si_status
+
+        def have_continued():
+            status = pathlib.Path(f"/proc/{run.process.pid}/status").read_text()
+            catches_again = int(status.partition("SigCgt:")[2].split()[0], 16) >> (signal.SIGTSTP - 1) & 1
+            return catches_again and "T" not in (process_state(run.pid), process_state(run.process.pid))
+
         run = self.start(process_group=0)
         for send in (os.killpg, os.kill):
             send(run.process.pid, signal.SIGTSTP)
-            self.assertTrue(os.WIFSTOPPED(os.waitpid(run.process.pid, os.WUNTRACED)[1]))
+            self.assertEqual(stop_signal(), signal.SIGTSTP)
             self.assertEqual(process_state(run.pid), "T")
             send(run.process.pid, signal.SIGCONT)
-            until(lambda: process_state(run.pid) != "T")
-        os.kill(run.pid, signal.SIGSTOP)
-        until(lambda: process_state(run.pid) == "T")
-        os.kill(run.pid, signal.SIGCONT)
+            until(have_continued)
+        for number, continued in ((signal.SIGSTOP, run.process.pid), (signal.SIGTTIN, run.pid)):
+            os.kill(run.pid, number)
+            self.assertEqual(stop_signal(), number)
+            os.kill(continued, signal.SIGCONT)
+            until(have_continued)
         self.assertEqual(run.end(3), (3, ""))
 
     def test_the_command_reads_the_terminal_and_gets_ctrl_c(self):
@@ -123,17 +133,16 @@ class JobProcess(unittest.TestCase):
         self.assertEqual(run.process.wait(_agents.DEADLINE), 0)
         self.assertNotEqual(process_state(run.pid), "Z")
 
-    def test_sigkill_kills_the_command_and_the_run_is_lost(self):
-        for victims in (lambda run: [], lambda run: [self.guard(run)]):
-            run = self.start("--no-overlap")
-            for pid in victims(run):
-                os.kill(pid, signal.SIGKILL)
+    def test_sigkill_kills_the_command_with_its_descendants_and_the_run_is_lost(self):
+        script = ("sh", "-c", '"$@"; true', "sh")
+        for words in (_jobs.HOLD, (*script, *script, "setsid", *_jobs.HOLD)):
+            run = self.start("--no-overlap", words=words, process_group=0)
             run.kill()
             until(lambda: process_state(run.pid) == "Z")
             self.assertIsNone(until_state(self.agent, self.job, "lost", failing=True)["last"]["exit_status"])
 
     def as_nobody(self):
-        """A command that changes its user no longer dies with its parent."""
+        """A command that changes its user, as under sudo."""
         words = ("setpriv", "--reuid", "65534")
         if subprocess.run(["setpriv", "--bounding-set", "-kill", *words, "true"], check=False).returncode != 0:
             self.skipTest("it needs root")
@@ -145,11 +154,12 @@ class JobProcess(unittest.TestCase):
         until(lambda: process_state(run.pid) == "Z")
 
     def test_a_command_that_cannot_be_killed_still_counts_as_running(self):
-        run = self.start(words=self.as_nobody(), before=("setpriv", "--bounding-set", "-kill"))
-        run.kill()
-        self.assertEqual(self.agent.run("run", "--one", self.job, "--no-overlap", "echo", "x")[:2], (1, ""))
-        run.end()
-        until_state(self.agent, self.job, "lost")
+        for script in ((), ("sh", "-c", '"$@"; true', "sh")):
+            run = self.start(words=(*script, *self.as_nobody()), before=("setpriv", "--bounding-set", "-kill"))
+            run.kill()
+            self.assertEqual(self.agent.run("run", "--one", self.job, "--no-overlap", "echo", "x")[:2], (1, ""))
+            run.end()
+            until_state(self.agent, self.job, "lost")
 
 
 if __name__ == "__main__":

@@ -51,7 +51,7 @@ class Cluster(unittest.TestCase):
         self.assertEqual(self.second.run("run", "--one", "backup", *on(1), "sh", "-c", "exit 3")[0], 3)
         job = until_state(self.first, "backup", "failed", last_success=success, interval_s=86400, failing=True)
         self.assertEqual((job["last"]["member"], job["last"]["exit_status"], job["last"]["signal"]), ("m1", 3, None))
-        self.assertRegex(self.row("backup"), r"^backup +failed +3 +m1 +[\d:]{8} +[\d.]+ m?s +[\d:]{8} +24 h$")
+        self.assertRegex(self.row("backup"), r"^backup +failed +3 +m1 +[\d:]{8} +[\d.]+ m?s +[\d:]{8} +1d$")
         self.assertEqual(self.second.json("jobs")["jobs"], list(jobs(self.second).values()))
         shown = metrics(self.first, "backup")
         self.assertEqual((shown["failing"], shown["running"], shown["interval_seconds"]), (1, 0, 86400))
@@ -62,6 +62,24 @@ class Cluster(unittest.TestCase):
         until_state(self.second, "backup", "running", failing=True)  # so that the alert does not flap
         run.end()
         until_state(self.second, "backup", "succeeded", failing=False)
+
+    def test_the_last_caller_sets_or_removes_the_interval(self):
+        for given, shown in (("1h", "1h"), ("90s", "90s"), ("0", "-")):
+            self.assertEqual(self.second.run("run", "--one", "every", "--expect-every", given, *on(0), "true")[0], 0)
+            self.assertEqual(self.row("every").split()[-1], shown)
+        for given in ("400d", "10ms"):
+            code, _, err = self.second.run("run", "--one", "every", "--expect-every", given, "true")
+            self.assertEqual((code, "1s to 366d" in err), (2, True), err)
+
+    def test_the_latest_start_counts_even_if_an_earlier_run_ends_last(self):
+        def finish(started):
+            body = {"name": "order", "id": os.urandom(8).hex(), "started_ms": started * 1000}
+            request(self.first, "POST", "jobs/finish", body)
+            return metrics(self.first, "order")["last_start_timestamp_seconds"]
+
+        self.assertEqual([finish(started) for started in (3000, 2000, 1000)], [3000] * 3)
+        finish(2**35)  # by a wrong clock
+        self.assertLessEqual(finish(4000), time.time())
 
     def test_a_job_that_runs_nowhere_is_listed(self):
         self.assertEqual(self.first.run("run", "--one", "not in its crontab", *on(1), "true"), (0, "", ""))
@@ -88,10 +106,13 @@ class Cluster(unittest.TestCase):
         until_state(self.first, "old", "never-ran", last_success=None)
 
     def test_names_stay_text_and_commands_are_not_stored(self):
-        names = ['a"b\\\n\x1b[2J/job', "ü" * 511, os.fsdecode(b"\xff" * 1023), "line\n", "line\\n"]
+        names = ['a"b\\\n\x1b[2J/job', "ü" * 511, os.fsdecode(b"\xff" * 1023), "line\n", "line\\n", "\\xff", "\udcff"]
         for name in names:
             self.assertEqual(self.first.run("run", "--one", name, *on(0), "true", "hunter2"), (0, "", ""))
-        self.assertLessEqual({*names[:2], "\\xff" * 1023}, set(jobs(self.first)))
+        listed = {r'a"b\\\n\x1b[2J/job', names[1], r"\xff" * 1023, r"line\n", r"line\\n", r"\\xff", r"\xff"}
+        self.assertLessEqual(listed, set(jobs(self.first)))
+        self.assertEqual(self.first.run("jobs", "forget", "\\xff")[0], 0)
+        self.assertEqual(listed - set(jobs(self.first)), {r"\\xff"})
         table, text = self.first.run("jobs")[1], self.first.run("stats", "--prometheus")[1]
         self.assertEqual(table.count("\n"), len(jobs(self.first)) + 1)
         for shown in (table, text, self.first.run("kv", "export")[1], self.first.text()):
@@ -106,6 +127,7 @@ class Cluster(unittest.TestCase):
             for route in ("jobs/start", "jobs/finish"):
                 status, answer = request(self.first, "POST", route, {**good, **change})
                 self.assertEqual((status, next(iter(change)) in answer["error"]), (400, True), answer)
+        self.assertEqual(request(self.first, "POST", "jobs/announce", {"name": "invalid", "owner": 1})[0], 400)
         self.assertNotIn("invalid", jobs(self.first))
 
     def test_a_job_does_not_start_while_it_runs_here_or_elsewhere(self):
@@ -114,7 +136,7 @@ class Cluster(unittest.TestCase):
         for number, agent in enumerate((self.first, self.second)):
             code, out, err = agent.run("run", "--one", "long", "--no-overlap", *on(number), "echo", "x")
             self.assertEqual((code, out), (1, ""))
-            self.assertRegex(err, r"^selkie run: long does not run: its run of 2\S+ is still going on, on m0 \S+\n$")
+            self.assertRegex(err, r"^selkie run: long does not start: m0 \S+ has been running it since 2\S+\n$")
         self.assertEqual(self.first.run("run", "--one", "short", "--no-overlap", *on(0), "echo", "x")[:2], (0, "x\n"))
         other = Run(self, self.second, "long", *on(1)).started()  # it did not ask for --no-overlap
         until(lambda: len(jobs(self.first)["long"]["running"]) == 2)

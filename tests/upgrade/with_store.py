@@ -72,6 +72,8 @@ class Upgrade(unittest.TestCase):
         self.assertIn("the agent is older", self.run_job(_selkie.SELKIE, old, "old agent", "--no-overlap"))
         self.assertEqual(self.run_job(_selkie.SELKIE, new, "both new", "--no-overlap"), "")
         self.assertEqual([job["name"] for job in new.json("jobs")["jobs"]], ["both new"])
+        new.run("run", "--one", "both new", "--tag", f"host={old.namespace}", "true")
+        self.assertEqual(new.json("jobs")["jobs"][0]["state"], "unrecorded")
         for command in (("jobs",), ("kv", "list")):
             self.assertIn("the agent is older", old.run(*command)[2])
 

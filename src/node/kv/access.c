@@ -7,6 +7,7 @@
 #include "base/versioned.h"
 #include "node/kv/store.h"
 #include "node/kv/synced.h"
+#include "node/kv/topology.h"
 
 /* ---- Validation. `text` is NULL unless the caller wants the error message. ---- */
 
@@ -177,6 +178,14 @@ bool selkie_node_kv_next_(const selkie_node *node, const char *prefix, const str
 
 bool selkie_node_kv_is_synced(const selkie_node *node) {
     return node->kv != NULL && node->kv->sync_state != KV_CATCHING_UP;
+}
+
+bool selkie_node_kv_is_off_at(const selkie_node *node, const struct selkie_inet *address) {
+    struct selkie_member member;
+    if (selkie_inet_same_address(address, node_self(node))) {
+        return node->kv == NULL;
+    }
+    return selkie_find(node->engine, address, &member) && !kv_may_have_store(node, &member);
 }
 
 void selkie_node_kv_get_status_(const selkie_node *node, struct selkie_kv_status *status, size_t struct_size) {
