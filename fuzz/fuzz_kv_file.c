@@ -33,7 +33,7 @@ static void build_file(struct input *input) {
         uint64_t date = SELKIE_MS(NOW_MS) + SELKIE_S(128) - SELKIE_S(input_u8(input) ^ 128);
         size_t size = input_u8(input);
         const uint8_t *records = input_bytes(input, &size);
-        kv_block_header_write(header, SALT, &(struct kv_block){number, date, {records, size, false}});
+        kv_block_header_write(header, SALT, &(struct kv_block){number, date, {records, size, false}, false});
         append_to_file(header, sizeof header);
         append_to_file(records, size);
     }

@@ -196,8 +196,8 @@ SELKIE_API void selkie_node_kv_drain(struct selkie_node *node,
 
 enum selkie_kv_file {
     SELKIE_KV_FILE_INTACT,  /* or empty */
-    SELKIE_KV_FILE_TORN,    /* its end is incomplete, as is normal after a crash. The rest was loaded */
-    SELKIE_KV_FILE_DAMAGED, /* only the part before the damage was loaded. Keep the file aside, and log that */
+    SELKIE_KV_FILE_TORN,    /* its last append was cut short, as is normal after a crash. The rest was loaded */
+    SELKIE_KV_FILE_DAMAGED, /* any other defect. The part before it was loaded. Keep the file aside, and log that */
     SELKIE_KV_FILE_FOREIGN, /* it is not the file of a store, and nothing was loaded. Do not overwrite it */
     SELKIE_KV_FILE_NEWER /* a later version wrote it in another format, and nothing was loaded. Do not overwrite it */
 };

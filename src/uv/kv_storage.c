@@ -57,8 +57,8 @@ static int keep_damaged_file(struct selkie_uv_inner *inner, const struct file_co
         return refuse_file(inner, disk->path, error, why);
     }
     inner_log(inner, SELKIE_LOG_ERROR,
-              "the store's file is damaged: only the part before the damage was loaded, and the rest has to come from "
-              "other members. The damaged file is kept as %s",
+              "the store's file is damaged, by the disk, another program or a crash of the machine: only the part "
+              "before the damage was loaded, and the rest has to come from other members. The file is kept as %s",
               aside);
     return 0;
 }

@@ -297,6 +297,18 @@ static void each_damaged_file_is_kept_aside(void **state) {
     }
 }
 
+static void a_file_whose_last_block_is_damaged_is_kept_aside(void **state) {
+    (void)state;
+    struct content content = make_file();
+    *(char *)memmem(content.bytes, content.size, "third", 5) ^= 1;
+    write_file(&content);
+    selkie_thread *thread = start_store(NULL, path);
+    assert_file_is(beside(".damaged"), &content);
+    await_log(thread, beside(".damaged"));
+    assert_value(thread, "second", "2");
+    stop(thread);
+}
+
 static void a_file_that_is_not_ours_stays_as_it_is(void **state) {
     (void)state;
     static const struct content foreign = {35, "root:x:0:0:root:/root:/usr/bin/bash"};
@@ -574,6 +586,7 @@ int main(void) {
         WITH_DIRECTORY(closing_without_leaving_writes_the_rest),
         WITH_DIRECTORY(writes_after_a_torn_end_are_not_lost),
         WITH_DIRECTORY(each_damaged_file_is_kept_aside),
+        WITH_DIRECTORY(a_file_whose_last_block_is_damaged_is_kept_aside),
         WITH_DIRECTORY(a_file_that_is_not_ours_stays_as_it_is),
         WITH_DIRECTORY(a_file_of_a_later_version_stays_as_it_is),
         WITH_DIRECTORY(unusable_paths_are_refused),

@@ -6,6 +6,7 @@
 #include "node/kv/records.h"
 
 #define KV_MAGIC "selkiekv"
+#define KV_CONTINUED (UINT32_C(1) << 31) /* in the size of a block */
 
 enum { KV_MAGIC_SIZE = sizeof KV_MAGIC - 1, KV_FILE_VERSION = 1, KV_CHECKSUM_SIZE = 8 };
 
@@ -39,7 +40,7 @@ enum selkie_kv_file kv_file_header_read(struct selkie_reader *in, uint64_t *salt
     uint32_t version;
     if (!selkie_get_u64(in, &magic) || !selkie_get_u32(in, &version) || !selkie_get_u64(in, salt) ||
         !selkie_get_u64(in, &checksum)) {
-        return has_magic ? SELKIE_KV_FILE_TORN : SELKIE_KV_FILE_FOREIGN;
+        return has_magic ? SELKIE_KV_FILE_DAMAGED : SELKIE_KV_FILE_FOREIGN;
     }
     const bool has_checksum = checksum == file_header_checksum(header);
     if (!has_magic || !has_checksum) {
@@ -51,13 +52,14 @@ enum selkie_kv_file kv_file_header_read(struct selkie_reader *in, uint64_t *salt
 void kv_block_header_write(unsigned char *header, uint64_t salt, const struct kv_block *block) {
     struct selkie_writer out = {header, KV_BLOCK_HEADER_SIZE, false};
     selkie_put_u32(&out, block->number);
-    selkie_put_u32(&out, (uint32_t)block->records.left);
+    selkie_put_u32(&out, (uint32_t)block->records.left | (block->is_continued ? KV_CONTINUED : 0));
     selkie_put_u64(&out, block->date);
     selkie_put_u64(&out, salted_checksum(salt, block->records.next, block->records.left));
     selkie_put_u64(&out, salted_checksum(salt, header, KV_BLOCK_HEADER_SIZE - KV_CHECKSUM_SIZE));
 }
 
-/* The header has a checksum of its own, so that looking for a block takes constant time at each position. */
+/* The header has a checksum of its own, so that a damaged size does not pass for a short block. The records that it
+ * announces may go beyond the end of `in`. */
 static bool read_block_header(struct selkie_reader in, uint64_t salt, struct kv_block *block, uint64_t *checksum) {
     const unsigned char *header = in.next;
     uint32_t size = 0;
@@ -66,16 +68,18 @@ static bool read_block_header(struct selkie_reader in, uint64_t salt, struct kv_
     selkie_get_u32(&in, &size);
     selkie_get_u64(&in, &block->date);
     selkie_get_u64(&in, checksum);
-    if (!selkie_get_u64(&in, &header_checksum) || block->date >= KV_TIME_END || size > in.left) {
+    if (!selkie_get_u64(&in, &header_checksum) || block->date >= KV_TIME_END) {
         return false;
     }
-    block->records = (struct selkie_reader){in.next, size, false};
+    block->records = (struct selkie_reader){in.next, size & ~KV_CONTINUED, false};
+    block->is_continued = (size & KV_CONTINUED) != 0;
     return header_checksum == salted_checksum(salt, header, KV_BLOCK_HEADER_SIZE - KV_CHECKSUM_SIZE);
 }
 
 bool kv_block_read(struct selkie_reader *in, uint64_t salt, uint32_t number, struct kv_block *block) {
     uint64_t checksum;
     if (!read_block_header(*in, salt, block, &checksum) || block->number != number ||
+        block->records.left > in->left - KV_BLOCK_HEADER_SIZE ||
         checksum != salted_checksum(salt, block->records.next, block->records.left)) {
         return false;
     }
@@ -84,13 +88,12 @@ bool kv_block_read(struct selkie_reader *in, uint64_t salt, uint32_t number, str
     return true;
 }
 
-bool kv_has_later_block(struct selkie_reader in, uint64_t salt, uint32_t number) {
+bool kv_block_is_short(struct selkie_reader in, uint64_t salt, uint32_t number) {
     struct kv_block block;
     uint64_t checksum;
-    for (; in.left >= KV_BLOCK_HEADER_SIZE; in.next++, in.left--) {
-        if (read_block_header(in, salt, &block, &checksum) && block.number > number) {
-            return true;
-        }
+    if (in.left < KV_BLOCK_HEADER_SIZE) {
+        return true;
     }
-    return false;
+    return read_block_header(in, salt, &block, &checksum) && block.number == number &&
+           block.records.left > in.left - KV_BLOCK_HEADER_SIZE;
 }

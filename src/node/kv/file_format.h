@@ -12,6 +12,7 @@ struct kv_block {
     uint32_t number; /* from 0 */
     uint64_t date;   /* the wall-clock time at which it was written */
     struct selkie_reader records;
+    bool is_continued; /* it belongs to a rewrite, and is not its last block */
 };
 
 /* These fill in headers of the sizes above. */
@@ -24,7 +25,7 @@ enum selkie_kv_file kv_file_header_read(struct selkie_reader *in, uint64_t *salt
 /* Reads the block with this number. Returns false, and leaves the reader unchanged, if that is not next or not valid. */
 bool kv_block_read(struct selkie_reader *in, uint64_t salt, uint32_t number, struct kv_block *block);
 
-/* Returns true if these bytes contain the header of a block with a higher number. */
-bool kv_has_later_block(struct selkie_reader in, uint64_t salt, uint32_t number);
+/* Returns true if these bytes can be the start of the block with this number, and end before it does. */
+bool kv_block_is_short(struct selkie_reader in, uint64_t salt, uint32_t number);
 
 #endif

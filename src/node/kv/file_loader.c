@@ -77,11 +77,15 @@ static int load_blocks(selkie_node *node, struct selkie_reader in, uint64_t salt
     struct kv_block block;
     uint64_t last_date = 0;
     uint32_t count = 0;
+    bool is_in_rewrite = true; /* every file starts with one */
     for (; kv_block_read(&rest, salt, count, &block); count++) {
         last_date = kv_max(last_date, block.date);
+        is_in_rewrite = block.is_continued;
     }
-    if (rest.left > 0) {
-        *state = kv_has_later_block(rest, salt, count) ? SELKIE_KV_FILE_DAMAGED : SELKIE_KV_FILE_TORN;
+    if (is_in_rewrite) { /* it was synced before it became the file, so no crash explains this */
+        *state = SELKIE_KV_FILE_DAMAGED;
+    } else if (rest.left > 0) {
+        *state = kv_block_is_short(rest, salt, count) ? SELKIE_KV_FILE_TORN : SELKIE_KV_FILE_DAMAGED;
     }
     int error = 0;
     for (uint32_t number = 0; error == 0 && kv_block_read(&in, salt, number, &block); number++) {

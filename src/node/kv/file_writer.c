@@ -12,8 +12,9 @@
 #define KV_DATE_LAG_MAX_US SELKIE_S(2)
 
 enum {
-    KV_BLOCK_MIN = 4 << 10,
-    KV_BLOCK_MAX = 256 << 10,
+    KV_BLOCK_FULL = 4 << 10, /* damage costs the whole block that it is in */
+    KV_WRITE_MIN = 4 << 10,
+    KV_WRITE_MAX = 256 << 10,
     KV_FILE_SLACK = 64 << 10, /* so that a small store is not rewritten all the time */
     KV_WRITER_BYTES = 24      /* an empty delta */
 };
@@ -88,7 +89,27 @@ static bool must_restart_file(const struct kv_file *file) {
     return file->backlog.is_broken || file->backlog.has_missed_delete;
 }
 
-/* Encodes the next block, and advances the state as if it were written. */
+/* Returns true if the file lacks nothing after this block. */
+static bool encode_block(selkie_node *node, struct selkie_writer *out) {
+    struct kv_file *file = &node->kv->file;
+    SELKIE_ASSERT(out->left >= KV_BLOCK_HEADER_SIZE + KV_RECORD_MAX);
+    unsigned char *header = out->next, *first = header + KV_BLOCK_HEADER_SIZE;
+    const size_t room = (size_t)kv_min(out->left - KV_BLOCK_HEADER_SIZE, KV_BLOCK_FULL + KV_RECORD_MAX);
+    struct selkie_writer records = {first, room, false};
+    const bool is_complete =
+        kv_deltas_write(node, &file->backlog, &records) && kv_lists_write(node, &file->backlog, &records);
+    SELKIE_ASSERT(!records.failed);
+    const struct kv_block block = {.number = file->block_count++,
+                                   .date = kv_min(kv_clock_date(node) + file->date_lag, KV_TIME_END - 1),
+                                   .records = {first, room - records.left, false},
+                                   .is_continued = file->is_rewriting && !is_complete};
+    kv_block_header_write(header, file->salt, &block);
+    out->next = records.next;
+    out->left -= KV_BLOCK_HEADER_SIZE + block.records.left;
+    return is_complete;
+}
+
+/* Encodes as many blocks as fit, and advances the state as if they were written. */
 static struct selkie_kv_write encode_write(selkie_node *node, unsigned char *buffer, size_t capacity) {
     struct kv_file *file = &node->kv->file;
     struct selkie_kv_write write = {.struct_size = sizeof write, .bytes = buffer, .is_first = must_restart_file(file)};
@@ -96,16 +117,13 @@ static struct selkie_kv_write encode_write(selkie_node *node, unsigned char *buf
         start_rewrite(node);
         kv_file_header_write(buffer, file->salt);
     }
-    unsigned char *header = buffer + (write.is_first ? KV_FILE_HEADER_SIZE : 0),
-                  *records = header + KV_BLOCK_HEADER_SIZE;
-    struct selkie_writer out = {records, capacity - (size_t)(records - buffer), false};
-    const bool is_complete = kv_deltas_write(node, &file->backlog, &out) && kv_lists_write(node, &file->backlog, &out);
-    SELKIE_ASSERT(!out.failed);
-    const struct kv_block block = {.number = file->block_count++,
-                                   .date = kv_min(kv_clock_date(node) + file->date_lag, KV_TIME_END - 1),
-                                   .records = {records, (size_t)(out.next - records), false}};
-    kv_block_header_write(header, file->salt, &block);
-    write.size = (size_t)(out.next - buffer);
+    const size_t start = write.is_first ? KV_FILE_HEADER_SIZE : 0;
+    struct selkie_writer out = {buffer + start, capacity - start, false};
+    bool is_complete;
+    do {
+        is_complete = encode_block(node, &out);
+    } while (!is_complete && out.left >= KV_BLOCK_HEADER_SIZE + KV_RECORD_MAX);
+    write.size = capacity - out.left;
     write.is_rewrite = file->is_rewriting;
     write.is_last = file->is_rewriting && is_complete;
     write.must_sync = write.is_last || (is_complete && file->wanted_revision > file->synced_revision);
@@ -116,12 +134,12 @@ static struct selkie_kv_write encode_write(selkie_node *node, unsigned char *buf
     return write;
 }
 
-static size_t block_capacity(const struct kv *kv) {
+static size_t write_capacity(const struct kv *kv) {
     const struct kv_file *file = &kv->file;
     const uint64_t expected = file->is_rewriting || must_restart_file(file)
                                   ? needed_file_size(kv)
                                   : 2 * (kv->entries.added_bytes - file->backlog.drained_bytes);
-    return (size_t)kv_min(KV_BLOCK_MIN + expected, KV_BLOCK_MAX) + KV_RECORD_MAX;
+    return (size_t)kv_min(KV_WRITE_MIN + expected, KV_WRITE_MAX) + KV_RECORD_MAX;
 }
 
 bool kv_file_deliver(selkie_node *node) {
@@ -130,7 +148,7 @@ bool kv_file_deliver(selkie_node *node) {
         return false;
     }
     file->is_due = false;
-    file->capacity = block_capacity(node->kv);
+    file->capacity = write_capacity(node->kv);
     file->buffer = node_allocate(node, file->capacity);
     if (file->buffer == NULL) {
         problem_report(node, PROBLEM_MEMORY, NULL, "the file of the key-value store falls behind");

@@ -9,6 +9,8 @@
 
 #include <cmocka.h>
 
+#include "node/kv/file_format.h"
+
 #define LIMIT SELKIE_KV_SIZE_DEFAULT
 #define YEAR_S (INT64_C(365) * 86400)
 
@@ -317,20 +319,56 @@ static void every_prefix_of_the_file_is_an_older_store_and_damage_is_told_from_a
     const struct stores_file whole = host->file;
     host->file.bytes = NULL;
     for (size_t at = 0, blocks = 0; at < whole.size; at++) {
-        const bool is_boundary = at == 0 || at == 28 || at == ends[blocks];
+        const bool is_boundary = at == 0 || at == ends[blocks];
         blocks += at == ends[blocks];
+        const enum selkie_kv_file if_cut = blocks == 0 ? SELKIE_KV_FILE_DAMAGED : SELKIE_KV_FILE_TORN;
         load_variant(&whole, at, SIZE_MAX);
         assert_string_equal(stores_list(0), lists[blocks]);
-        assert_int_equal(host->loaded, is_boundary ? SELKIE_KV_FILE_INTACT : SELKIE_KV_FILE_TORN);
+        assert_int_equal(host->loaded, is_boundary ? SELKIE_KV_FILE_INTACT : if_cut);
         load_variant(&whole, whole.size, at);
         assert_string_equal(stores_list(0), lists[blocks]);
-        assert_int_equal(host->loaded, blocks < 2 ? SELKIE_KV_FILE_DAMAGED : SELKIE_KV_FILE_TORN);
+        assert_int_equal(host->loaded, SELKIE_KV_FILE_DAMAGED);
     }
     load_variant(&whole, whole.size, ends[0]);
     stores_run(SELKIE_MS(100));
     restart(0, 0);
     assert_int_equal(host->loaded, SELKIE_KV_FILE_INTACT); /* the damaged file was replaced without a change */
     assert_string_equal(stores_list(0), "a=1");
+    free(whole.bytes);
+}
+
+/* Rules: P39.20 P39.21 */
+static void a_defect_in_a_rewrite_is_damage_and_the_entries_before_it_are_loaded(void **state) {
+    (void)state;
+    enum { COUNT = 300, VALUE_SIZE = 1000, BLOCK_ENTRIES = 5, CUT_BLOCKS = 3 };
+    struct stores_host *host = &stores.hosts[0];
+    start_alone(LIMIT);
+    stores_fill(0, 0, COUNT, VALUE_SIZE);
+    stores_run(SELKIE_MS(100));
+    assert_true(host->rewrites == 1 && host->writes == 2);
+    const struct stores_file whole = host->file;
+    host->file.bytes = NULL;
+    for (unsigned percent = 10; percent < 100; percent += 40) {
+        const unsigned before = COUNT * percent / 100;
+        load_variant(&whole, whole.size, whole.size * percent / 100);
+        assert_int_equal(host->loaded, SELKIE_KV_FILE_DAMAGED);
+        assert_in_range(stores_status(0).entries, before - BLOCK_ENTRIES, before);
+    }
+    load_variant(&whole, whole.size - 7, SIZE_MAX);
+    assert_int_equal(host->loaded, SELKIE_KV_FILE_DAMAGED);
+    assert_in_range(stores_status(0).entries, COUNT - BLOCK_ENTRIES, COUNT - 1);
+
+    struct selkie_reader in = {whole.bytes, whole.size, false};
+    struct kv_block block;
+    uint64_t salt;
+    assert_int_equal(kv_file_header_read(&in, &salt), SELKIE_KV_FILE_INTACT);
+    for (uint32_t number = 0; number < CUT_BLOCKS; number++) { /* a cut between two blocks leaves no invalid block */
+        assert_true(kv_block_read(&in, salt, number, &block));
+        load_variant(&whole, whole.size - in.left, SIZE_MAX);
+        assert_int_equal(host->loaded, SELKIE_KV_FILE_DAMAGED);
+    }
+    load_variant(&whole, whole.size, SIZE_MAX);
+    assert_true(host->loaded == SELKIE_KV_FILE_INTACT && stores_status(0).entries == COUNT);
     free(whole.bytes);
 }
 
@@ -441,7 +479,9 @@ int main(void) {
         cmocka_unit_test_teardown(changes_reach_the_file_within_100_ms_and_it_stays_small, stores_free),
         cmocka_unit_test_teardown(a_rewrite_goes_block_by_block_while_writes_go_on, stores_free),
         cmocka_unit_test_teardown(a_delete_reaches_the_file_although_its_tombstone_is_dropped_at_once, stores_free),
-        cmocka_unit_test_teardown(every_prefix_of_the_file_is_an_older_store_and_damage_is_told_from_a_torn_end, stores_free),
+        cmocka_unit_test_teardown(every_prefix_of_the_file_is_an_older_store_and_damage_is_told_from_a_torn_end,
+                                  stores_free),
+        cmocka_unit_test_teardown(a_defect_in_a_rewrite_is_damage_and_the_entries_before_it_are_loaded, stores_free),
         cmocka_unit_test_teardown(the_file_of_another_program_or_a_later_version_is_not_loaded, stores_free),
         cmocka_unit_test_teardown(after_a_failed_write_the_file_is_rewritten, stores_free),
         cmocka_unit_test_teardown(draining_completes_the_file_during_a_write_and_without_memory, stores_free),

@@ -34,6 +34,7 @@ void kv_file_copy_set(const struct world *world, struct kv_file_copy *to, const 
     to->size = 0;
     append_bytes(&to->bytes, &to->size, from->bytes, from->size);
     to->synced_size = from->synced_size;
+    to->rewritten_size = from->rewritten_size;
     to->may_be_torn = from->may_be_torn;
     to->is_damaged = from->is_damaged;
     to->has_wrong_dates = from->has_wrong_dates;
@@ -68,6 +69,9 @@ int kv_file_load(struct process *process) {
     trace(world, TOPIC_KV, process, "loads %zu bytes, state %d", file->size, state);
     count_check(world, KV_FILE);
     bool is_expected = state == SELKIE_KV_FILE_INTACT || (state == SELKIE_KV_FILE_TORN && file->may_be_torn);
+    if (file->size > 0 && file->size < file->rewritten_size) {
+        is_expected = state == SELKIE_KV_FILE_DAMAGED;
+    }
     if (!is_expected && !file->is_damaged) {
         violate(world, KV_FILE, NO_SUBJECTS, "%s finds its file in state %d", process->name, state);
     }
@@ -98,6 +102,7 @@ static void write_to_disk(struct world *world, struct kv_file *file, size_t size
     if (is_complete && write->is_rewrite && write->is_last) {
         current->size = 0;
         append_bytes(&current->bytes, &current->size, file->temporary, file->temporary_size);
+        current->rewritten_size = current->size;
         current->may_be_torn = current->is_damaged = false;
     }
     if (is_complete && write->must_sync && (!write->is_rewrite || write->is_last)) {

@@ -6,7 +6,7 @@
 
 struct kv_file_copy {
     unsigned char *bytes;
-    size_t size, synced_size;
+    size_t size, synced_size, rewritten_size;
     bool may_be_torn, is_damaged;
     bool has_wrong_dates; /* it was last rewritten with a wrong wall clock, and without a neighbour to correct that */
 
