@@ -14,7 +14,8 @@ enum {
     OPEN_FLAGS = O_CLOEXEC | O_NONBLOCK | O_NOFOLLOW, /* do not block on a FIFO */
     SUFFIX_SIZE = 32,
     ASIDE_MAX = 1000,
-    CHANGED_BY_ANOTHER = -ESTALE
+    CHANGED_BY_ANOTHER = -ESTALE,
+    LOCKED_BY_ANOTHER = -EDEADLK
 };
 
 /* kv_disk_open has checked that the suffix fits. */
@@ -47,25 +48,26 @@ static int find_or_create(struct kv_disk *disk, const char *path) {
     return strlen(disk->path) + SUFFIX_SIZE <= KV_PATH_SIZE ? 0 : UV_ENAMETOOLONG;
 }
 
-static int take_lock(struct kv_disk *disk) {
+/* The caller closes *lock unless it is negative, also after an error. */
+static int take_lock(const struct kv_disk *disk, int *lock) {
     char path[KV_PATH_SIZE];
-    disk->lock = open(path_with(disk, ".lock", path), O_WRONLY | O_CREAT | O_EXCL | OPEN_FLAGS, PRIVATE_MODE);
-    if (disk->lock >= 0) {
-        copy_owner(disk, disk->lock);
+    *lock = open(path_with(disk, ".lock", path), O_WRONLY | O_CREAT | O_EXCL | OPEN_FLAGS, PRIVATE_MODE);
+    if (*lock >= 0) {
+        copy_owner(disk, *lock);
     } else if (errno == EEXIST) {
-        disk->lock = open(path, O_WRONLY | OPEN_FLAGS);
+        *lock = open(path, O_WRONLY | OPEN_FLAGS);
     }
-    if (disk->lock < 0) {
+    if (*lock < 0) {
         return -errno;
     }
-    return file_try_lock(disk->lock, path) ? 0 : UV_EBUSY;
+    return file_try_lock(*lock, path) ? 0 : UV_EBUSY;
 }
 
 int kv_disk_open(struct kv_disk *disk, const char *path) {
     *disk = (struct kv_disk){.lock = -1};
     int error = find_or_create(disk, path);
     if (error == 0) {
-        error = take_lock(disk);
+        error = take_lock(disk, &disk->lock);
     }
     if (error != 0) {
         kv_disk_close(disk);
@@ -138,6 +140,26 @@ static int append_to_file(struct kv_disk *disk, const struct selkie_kv_write *wr
     return write_and_close(file, write, &disk->current);
 }
 
+/* A lock file that was removed, say with its directory, excludes nobody. The descriptor keeps its number, because
+ * another thread reads it when the program forks. */
+static int renew_lock(const struct kv_disk *disk) {
+    char path[KV_PATH_SIZE];
+    struct stat held, named;
+    if (fstat(disk->lock, &held) == 0 && lstat(path_with(disk, ".lock", path), &named) == 0 &&
+        file_is_same(&held, &named)) {
+        return 0;
+    }
+    int lock;
+    int error = take_lock(disk, &lock);
+    if (error == 0 && (dup2(lock, disk->lock) < 0 || fcntl(disk->lock, F_SETFD, FD_CLOEXEC) != 0)) {
+        error = -errno;
+    }
+    if (lock >= 0) {
+        close(lock);
+    }
+    return error == UV_EBUSY ? LOCKED_BY_ANOTHER : error;
+}
+
 static int open_rewrite(const struct kv_disk *disk, const char *temporary, bool is_first) {
     if (!is_first) {
         return open(temporary, O_WRONLY | O_APPEND | OPEN_FLAGS);
@@ -169,13 +191,19 @@ static int continue_rewrite(struct kv_disk *disk, const struct selkie_kv_write *
 }
 
 int kv_disk_write(struct kv_disk *disk, const struct selkie_kv_write *write) {
-    return write->is_rewrite ? continue_rewrite(disk, write) : append_to_file(disk, write);
+    if (!write->is_rewrite) {
+        return append_to_file(disk, write);
+    }
+    const int error = renew_lock(disk);
+    return error != 0 ? error : continue_rewrite(disk, write);
 }
 
 const char *kv_disk_strerror(int error) {
     switch (error) {
     case CHANGED_BY_ANOTHER:
         return "another program has changed or removed it";
+    case LOCKED_BY_ANOTHER:
+        return "another member is using it: give each member its own file";
     case UV_EBUSY:
         return "it cannot be replaced: mount its directory instead of the file";
     case -EDQUOT: /* libuv has no text for it */

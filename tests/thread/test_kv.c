@@ -352,6 +352,31 @@ static void a_second_node_cannot_use_the_file_under_any_name(void **state) {
     assert_stored("key", "value");
 }
 
+static void a_rewrite_takes_a_removed_lock_again(void **state) {
+    (void)state;
+    selkie_thread *thread = start_store(NULL, path);
+    assert_true(unlink(path) == 0 && unlink(beside(".lock")) == 0);
+    store(thread, "key", "value");
+    assert_int_equal(access(beside(".lock"), F_OK), 0);
+    assert_refused(store_options(NULL, path), SELKIE_NODE_E_BAD_KV_FILE, "another member is using it");
+    stop(thread);
+    assert_stored("key", "value");
+}
+
+static void a_rewrite_spares_the_file_of_a_node_that_has_taken_the_lock(void **state) {
+    (void)state;
+    selkie_thread *first = start_store(NULL, path);
+    assert_true(unlink(path) == 0 && unlink(beside(".lock")) == 0);
+    selkie_thread *second = start_store(NULL, path);
+    store(second, "key", "second");
+    set(first, "key", "first");
+    assert_int_equal(selkie_thread_kv_confirm(first, DEADLINE), SELKIE_NODE_E_KV_NOT_STORED);
+    await_log(first, "another member is using it");
+    (void)selkie_thread_stop(first, SELKIE_MS(100));
+    stop(second);
+    assert_stored("key", "second");
+}
+
 static void a_child_gets_errors_and_does_not_keep_the_lock(void **state) {
     (void)state;
     int ready[2], release[2], status;
@@ -591,6 +616,8 @@ int main(void) {
         WITH_DIRECTORY(a_file_of_a_later_version_stays_as_it_is),
         WITH_DIRECTORY(unusable_paths_are_refused),
         WITH_DIRECTORY(a_second_node_cannot_use_the_file_under_any_name),
+        WITH_DIRECTORY(a_rewrite_takes_a_removed_lock_again),
+        WITH_DIRECTORY(a_rewrite_spares_the_file_of_a_node_that_has_taken_the_lock),
         WITH_DIRECTORY(a_child_gets_errors_and_does_not_keep_the_lock),
         WITH_DIRECTORY(a_full_disk_fails_waits_until_it_has_space_again),
         WITH_DIRECTORY(a_run_on_a_full_disk_leaves_the_file_intact),
