@@ -253,6 +253,7 @@ static void an_empty_store_waits_for_its_seeds(void **state) {
     start_with_seeds(2, "10.0.0.2");
     stores_run(SELKIE_S(30));
     assert_false(stores_status(1).is_synced || stores_status(2).is_synced);
+    stores.network.delay_us = SELKIE_MS(50);
     stores_start(0, 0); /* the youngest, so the oldest has to wait for its link */
     for (unsigned step = 0; !stores_status(1).is_synced; step++) {
         assert_true(step < 2000);
