@@ -5,7 +5,7 @@
 
 #include <inttypes.h>
 
-#include "kv/faults.h"
+#include "node_swarm/kv/faults.h"
 #include "workload.h"
 #include "world.h"
 

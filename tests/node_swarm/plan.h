@@ -5,7 +5,7 @@
 #define NODE_SWARM_PLAN_H
 
 #include "elections.h"
-#include "kv/workload.h"
+#include "node_swarm/kv/workload.h"
 #include "serving.h"
 
 /* The independent streams of random numbers of a seed. */

@@ -8,7 +8,7 @@
 #include "check_memory.h"
 #include "check_messages.h"
 #include "check_replay.h"
-#include "kv/check_store.h"
+#include "node_swarm/kv/check_store.h"
 #include "vm.h"
 
 struct process {

@@ -7,8 +7,8 @@
 
 #include "check_owners.h"
 #include "check_requests.h"
-#include "kv/file.h"
 #include "network.h"
+#include "node_swarm/kv/file.h"
 #include "plan.h"
 #include "process.h"
 #include "run.h"
