@@ -8,7 +8,20 @@
 
 /* ---- Messages that wait for the host ---- */
 
+static size_t description_offset(const selkie_node *node) {
+    const size_t alignment = _Alignof(struct selkie_node_message);
+    return sizeof(struct received) + (node->messages.scratch_size + alignment - 1) / alignment * alignment;
+}
+
+struct selkie_node_message *intake_description(const selkie_node *node, struct received *received) {
+    SELKIE_ASSERT(received->kind == FRAME_MESSAGE && node->messages.keeps_descriptions);
+    return (void *)((char *)received + description_offset(node));
+}
+
 static size_t size_of_received(const selkie_node *node, enum frame_kind kind) {
+    if (kind == FRAME_MESSAGE && node->messages.keeps_descriptions) {
+        return description_offset(node) + sizeof(struct selkie_node_message);
+    }
     return sizeof(struct received) + (kind == FRAME_MESSAGE || kind == FRAME_REQUEST ? node->messages.scratch_size : 0);
 }
 

@@ -22,7 +22,7 @@ struct received {
     uint32_t number;
     bool is_for_all, is_handled, is_rejected;
     bool is_listed;   /* it is in the queue */
-    bool is_retained; /* a request that awaits its response: it outlives its place in the queue */
+    bool is_retained; /* the host still uses it, so it outlives its place in the queue */
     uint8_t redeliveries;
     uint32_t size; /* of name, zero and payload, excluding the final zero */
     uint32_t filled, capacity;
@@ -37,6 +37,10 @@ struct received *intake_make_message(selkie_node *node, const struct selkie_inet
 /* Frees a message that is not in the queue. */
 void intake_free_message(selkie_node *node, struct received *received);
 
+/* Returns the room, after the scratch area, for the struct that a host with confirms_messages may keep until it
+ * confirms the message. */
+struct selkie_node_message *intake_description(const selkie_node *node, struct received *received);
+
 size_t intake_cost(const selkie_node *node, const struct received *received);
 
 /* Appends a complete message to the queue. */
@@ -45,7 +49,7 @@ void intake_add(selkie_node *node, struct received *received);
 /* Removes a message from the queue, and frees it unless it is retained. */
 void intake_remove(selkie_node *node, struct received *received);
 
-/* Stops retaining a request. */
+/* Stops retaining a message or a request. */
 void intake_release(selkie_node *node, struct received *received);
 
 /* Returns true if another message to this node itself is within the limit. */

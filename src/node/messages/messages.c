@@ -35,6 +35,7 @@ void messages_init(selkie_node *node, const struct selkie_node_options *options)
     messages->outgoing_max = limit_of(options->max_outgoing_bytes);
     messages->incoming_max = limit_of(options->max_incoming_bytes);
     messages->scratch_size = node->host.message_scratch_size;
+    messages->keeps_descriptions = node->host.confirms_messages;
     messages->timeout_us = timeout_of(options);
     messages->deliveries_max = (uint8_t)(options->max_deliveries != 0 ? options->max_deliveries : DELIVERIES_DEFAULT);
 }
@@ -399,6 +400,17 @@ static void deliver_lost(selkie_node *node, struct delivery *delivery) {
     delivery_free(node, delivery);
 }
 
+/* The host may use the struct until it confirms the message, and during the whole call even if it confirms it there. */
+static void deliver_until_confirmed(selkie_node *node, struct received *received,
+                                    const struct selkie_node_message *message) {
+    struct selkie_node_message *kept = intake_description(node, received);
+    *kept = *message;
+    received->is_retained = true;
+    node->host.message(node->host.ctx, kept);
+    intake_release(node, received);
+    inbox_resume(node, CHANNEL_MESSAGES);
+}
+
 static void deliver_received(selkie_node *node, struct received *received) {
     struct selkie_node_message delivered = parse_frame((const unsigned char *)received->bytes, received->size);
     delivered.number = received->number;
@@ -412,8 +424,10 @@ static void deliver_received(selkie_node *node, struct received *received) {
         return;
     }
     node->stats.messages_received++;
-    node->host.message(node->host.ctx, &delivered);
-    if (!node->host.confirms_messages) {
+    if (node->messages.keeps_descriptions) {
+        deliver_until_confirmed(node, received, &delivered);
+    } else {
+        node->host.message(node->host.ctx, &delivered);
         inbox_confirm(node, delivered.id, false);
     }
 }

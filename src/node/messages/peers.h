@@ -52,6 +52,7 @@ struct messages {
     uint64_t last_id;                 /* of a message */
     size_t incoming_max;              /* bytes per intake */
     size_t scratch_size;              /* copied from the host, which is cleared before the node is freed */
+    bool keeps_descriptions;          /* host.confirms_messages, copied for the same reason */
     bool has_received;                /* a channel of messages was opened to this node, */
     uint64_t first_generation;        /* and this was the node's generation then */
     uint64_t round;                   /* the number of the current 100 ms interval */

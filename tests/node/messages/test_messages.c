@@ -418,12 +418,12 @@ static void a_member_that_leaves_confirms_what_it_handled(void **state) {
 /* ---- Slow receivers ---- */
 
 static uint64_t ids[NUMBERS_MOST];
-static const void *payloads[NUMBERS_MOST];
+static const struct selkie_node_message *kept[NUMBERS_MOST];
 static unsigned waiting;
 
 static void keep(struct member *member, const struct selkie_node_message *message) {
     receive(member, message);
-    payloads[waiting] = message->payload;
+    kept[waiting] = message;
     ids[waiting++] = message->id;
 }
 
@@ -455,8 +455,9 @@ static void a_slow_receiver_applies_backpressure(void **state) {
     uint64_t begin = network.now;
     for (unsigned confirmed = 0; confirmed < sent[0][1] + sent[2][1] + sent[3][1];) {
         unsigned end = waiting;
-        for (unsigned i = end; i > confirmed; i--) {                      /* in any order */
-            assert_memory_equal(payloads[i - 1], payloads[i - 1], 60000); /* it is still there */
+        for (unsigned i = end; i > confirmed; i--) {       /* in any order */
+            assert_int_equal(kept[i - 1]->id, ids[i - 1]); /* the struct and its payload are still there */
+            assert_memory_equal(kept[i - 1]->payload, kept[i - 1]->payload, 60000);
             selkie_node_confirm(network.members[1].node, ids[i - 1]);
             selkie_node_confirm(network.members[1].node, ids[i - 1]);
         }
@@ -467,6 +468,28 @@ static void a_slow_receiver_applies_backpressure(void **state) {
     run_until_handled(SELKIE_S(5));
     assert_int_equal(losses, 0);
     check_fates();
+    network_free(&network);
+}
+
+static void confirm_and_receive(struct member *member, const struct selkie_node_message *message) {
+    selkie_node_confirm(member->node, message->id);
+    receive(member, message);
+}
+
+static void a_message_that_is_confirmed_in_the_callback_stays_valid_during_it(void **state) {
+    (void)state;
+    form(2, 11);
+    network_crash(&network, 1);
+    network.on_message = confirm_and_receive;
+    network.confirms_messages = true;
+    network.options.max_incoming_bytes = 1 << 20;
+    network_start(&network, 1, "10.0.0.1");
+    network_run(&network, SELKIE_S(2));
+    for (unsigned i = 0; i < 40; i++) {
+        send_one(0, 1, 60000); /* together more than the receive buffer */
+    }
+    run_until_handled(SELKIE_S(5));
+    assert_int_equal(came[0][1], 40);
     network_free(&network);
 }
 
@@ -515,6 +538,7 @@ int main(void) {
         cmocka_unit_test(a_new_member_gets_messages_once_its_data_has_arrived),
         cmocka_unit_test(a_member_that_leaves_confirms_what_it_handled),
         cmocka_unit_test(a_slow_receiver_applies_backpressure),
+        cmocka_unit_test(a_message_that_is_confirmed_in_the_callback_stays_valid_during_it),
         cmocka_unit_test(senders_share_the_socket_buffer_with_other_packets),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
