@@ -179,7 +179,7 @@ bool catalog_forget(struct agent *agent, const char *name, struct error *error) 
     static const char *const suffixes[] = {"success", "last", "job"};
     char key[JOB_KEY_SIZE];
     for (size_t i = 0; i < sizeof suffixes / sizeof *suffixes; i++) {
-        int failed = selkie_node_kv_delete(agent->member.node, job_key(key, name, suffixes[i]), false);
+        int failed = selkie_node_kv_delete_reserved(agent->member.node, job_key(key, name, suffixes[i]), false);
         if (failed != 0) {
             return error_set(error, "%s", selkie_node_strerror(failed));
         }
@@ -288,7 +288,7 @@ bool catalog_claim(struct agent *agent, const char *name, const struct job_run *
 void catalog_release(struct agent *agent, const char *name, const struct job_run *run) {
     char key[JOB_KEY_SIZE];
     if (kv_is_on(agent)) {
-        int ignored = selkie_node_kv_delete(agent->member.node, claim_key(key, name, run), true);
+        int ignored = selkie_node_kv_delete_reserved(agent->member.node, claim_key(key, name, run), true);
         (void)ignored;
     }
 }

@@ -10,7 +10,8 @@
  * A write replaces everything that its member has seen for the key, the later of two concurrent writes wins, and a
  * deleted or replaced value does not come back. docs/kv.md has the limits of these guarantees.
  *
- * The callbacks in struct selkie_host are optional, and may call any function:
+ * The callbacks in struct selkie_host are optional, and may call any function. They can run inside your own calls:
+ * kv_changed, for example, before selkie_node_kv_set has returned.
  *   kv_changed  an entry has a new value, whoever wrote or loaded it. `value` NULL: it was deleted, has expired, or its
  *               member is gone. Values that were replaced at once may be skipped. *entry is valid during the call
  *   kv_synced   selkie_node_kv_is_synced has become true. Called once, after kv_changed for the entries so far
@@ -65,9 +66,13 @@ struct selkie_kv_entry {
  * selkie_node_kv_complaint has a message. LEAVING, NO_MEMORY. */
 SELKIE_API int selkie_node_kv_set(struct selkie_node *node, const struct selkie_kv_entry *entry) SELKIE_CHECK;
 
-/* Deletes the shared entry, or this node's ephemeral entry. Also succeeds if there is no such entry, if the key is
- * reserved, and if the store is full. INVALID, KV_TOO_LARGE, NO_KV, LEAVING, NO_MEMORY. */
+/* Deletes the shared entry, or this node's ephemeral entry. Also succeeds if there is no such entry, and if the store is
+ * full. INVALID, also for a key that begins with SELKIE_KV_RESERVED_PREFIX. KV_TOO_LARGE, NO_KV, LEAVING, NO_MEMORY. */
 SELKIE_API int selkie_node_kv_delete(struct selkie_node *node, const char *key, bool is_ephemeral) SELKIE_CHECK;
+
+/* Like selkie_node_kv_delete, but allows a reserved key. Only for selkie's own programs. */
+SELKIE_API int selkie_node_kv_delete_reserved(struct selkie_node *node, const char *key,
+                                              bool is_ephemeral) SELKIE_CHECK;
 
 /* Returns why selkie_node_kv_set would refuse an entry, or NULL if it is acceptable. The error message ("complaint") is
  * written to `text`, names the limit, and contains neither key nor value. `node` NULL: checks only the entry itself. */

@@ -11,7 +11,11 @@ int selkie_node_kv_set(selkie_node *node, const struct selkie_kv_entry *entry) {
 }
 
 int selkie_node_kv_delete(selkie_node *node, const char *key, bool is_ephemeral) {
-    return call_end(node, kv_delete_entry(call_begin(node), key, is_ephemeral));
+    return call_end(node, kv_delete_entry(call_begin(node), key, is_ephemeral, false));
+}
+
+int selkie_node_kv_delete_reserved(selkie_node *node, const char *key, bool is_ephemeral) {
+    return call_end(node, kv_delete_entry(call_begin(node), key, is_ephemeral, true));
 }
 
 int selkie_node_kv_wait(selkie_node *node, uint64_t timeout_us, uint64_t *id) {

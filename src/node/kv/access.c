@@ -21,7 +21,7 @@ __attribute__((format(printf, 3, 4))) static int refuse_entry(char *text, int er
     return error;
 }
 
-static int validate_kv_key(const char *key, char *text) {
+static int validate_kv_key(const char *key, bool may_be_reserved, char *text) {
     if (key != NULL && strlen(key) > SELKIE_KV_KEY_MAX) {
         return refuse_entry(text, SELKIE_NODE_E_KV_TOO_LARGE, "the key has %zu bytes, and the limit is %u", strlen(key),
                             SELKIE_KV_KEY_MAX);
@@ -31,18 +31,17 @@ static int validate_kv_key(const char *key, char *text) {
                             "the key is not valid: expected 1 to %u bytes of UTF-8 without control characters",
                             SELKIE_KV_KEY_MAX);
     }
+    if (!may_be_reserved && strncmp(key, SELKIE_KV_RESERVED_PREFIX, sizeof SELKIE_KV_RESERVED_PREFIX - 1) == 0) {
+        return refuse_entry(text, SELKIE_NODE_E_INVALID, "keys that begin with %s are reserved",
+                            SELKIE_KV_RESERVED_PREFIX);
+    }
     return 0;
 }
 
 static int validate_kv_entry(const struct selkie_kv_entry *entry, char *text) {
-    const int error = validate_kv_key(entry->key, text);
+    const int error = validate_kv_key(entry->key, entry->may_be_reserved, text);
     if (error != 0) {
         return error;
-    }
-    if (!entry->may_be_reserved &&
-        strncmp(entry->key, SELKIE_KV_RESERVED_PREFIX, sizeof SELKIE_KV_RESERVED_PREFIX - 1) == 0) {
-        return refuse_entry(text, SELKIE_NODE_E_INVALID, "keys that begin with %s are reserved",
-                            SELKIE_KV_RESERVED_PREFIX);
     }
     if (entry->value_size > SELKIE_KV_VALUE_MAX) {
         return refuse_entry(text, SELKIE_NODE_E_KV_TOO_LARGE, "the value has %zu bytes, and the limit is %u (16 KiB)",
@@ -120,8 +119,8 @@ int kv_set_entry(selkie_node *node, const struct selkie_kv_entry *given) {
 }
 
 /* Also for a key that we do not have, because an earlier write of it may still be on its way. */
-int kv_delete_entry(selkie_node *node, const char *key, bool is_ephemeral) {
-    const int error = validate_kv_key(key, NULL);
+int kv_delete_entry(selkie_node *node, const char *key, bool is_ephemeral, bool may_be_reserved) {
+    const int error = validate_kv_key(key, may_be_reserved, NULL);
     if (error != 0) {
         return error;
     }

@@ -6,6 +6,6 @@
 
 /* See selkie_node_kv_set and selkie_node_kv_delete. */
 int kv_set_entry(selkie_node *node, const struct selkie_kv_entry *given);
-int kv_delete_entry(selkie_node *node, const char *key, bool is_ephemeral);
+int kv_delete_entry(selkie_node *node, const char *key, bool is_ephemeral, bool may_be_reserved);
 
 #endif

@@ -113,6 +113,11 @@ static void input_over_a_limit_is_refused_with_the_limit_in_the_message(void **s
     stores_delete(0, stores_key(0));
     const struct selkie_kv_entry own = {.struct_size = sizeof own, .key = "selkie/x", .may_be_reserved = true};
     assert_int_equal(selkie_node_kv_set(stores_node(0), &own), 0);
+    assert_int_equal(selkie_node_kv_delete(stores_node(0), own.key, false), SELKIE_NODE_E_INVALID);
+    assert_int_equal(selkie_node_kv_delete(stores_node(0), own.key, true), SELKIE_NODE_E_INVALID);
+    assert_int_equal(stores_status(0).entries, 2);
+    assert_int_equal(selkie_node_kv_delete_reserved(stores_node(0), own.key, false), 0);
+    assert_int_equal(stores_status(0).entries, 1);
     stores_run(SELKIE_MS(100));
     restart(0, 0);
     assert_int_equal(entry_of(0, key).value_size, SELKIE_KV_VALUE_MAX);

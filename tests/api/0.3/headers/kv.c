@@ -84,7 +84,8 @@ static int set_and_wait(const char *value) {
 static void check_shared_entry(void) {
     struct selkie_kv_entry first, second;
     CHECK(synced[1] == 1 && selkie_node_kv_is_synced(nodes[1]) && !selkie_node_kv_get(nodes[1], "flag", &first));
-    CHECK(set_and_wait("on") == 0 && changes[0] == 1 && changes[1] == 1 && selkie_node_kv_get(nodes[1], "flag", &first));
+    CHECK(set_and_wait("on") == 0 && changes[0] == 1 && changes[1] == 1 &&
+          selkie_node_kv_get(nodes[1], "flag", &first));
     CHECK(IS(first.key, "flag") && IS(first.value, "on") && first.value_size == 2);
     CHECK(first.ttl_us == 0 && !first.is_ephemeral);
     const struct selkie_kv_status status = status_of(0);
@@ -116,7 +117,8 @@ static void check_ephemeral_entries_and_ttls(void) {
 
 static void check_limits(void) {
     static char key[SELKIE_KV_KEY_MAX + 1], value[SELKIE_KV_VALUE_MAX + 1], text[SELKIE_KV_COMPLAINT_SIZE];
-    struct selkie_kv_entry entry = entry_of(memset(key, 'k', SELKIE_KV_KEY_MAX), memset(value, 'v', SELKIE_KV_VALUE_MAX));
+    struct selkie_kv_entry entry =
+        entry_of(memset(key, 'k', SELKIE_KV_KEY_MAX), memset(value, 'v', SELKIE_KV_VALUE_MAX));
     CHECK(selkie_node_kv_complaint(NULL, &entry, text) == NULL);
     CHECK(selkie_node_kv_complaint(nodes[SMALL], &entry, text) != NULL && text[0] != '\0');
     CHECK(selkie_node_kv_set(nodes[SMALL], &entry) == SELKIE_NODE_E_KV_FULL);
@@ -125,6 +127,8 @@ static void check_limits(void) {
     CHECK(selkie_node_kv_set(nodes[0], &entry) == SELKIE_NODE_E_INVALID);
     entry.may_be_reserved = true;
     CHECK(selkie_node_kv_complaint(nodes[0], &entry, text) == NULL);
+    CHECK(selkie_node_kv_delete(nodes[0], entry.key, false) == SELKIE_NODE_E_INVALID);
+    CHECK(selkie_node_kv_delete_reserved(nodes[WITHOUT], entry.key, false) == SELKIE_NODE_E_NO_KV);
     CHECK(SELKIE_KV_WAITS_MAX >= 4096 && SELKIE_KV_WAIT_TIMEOUT_MAX >= SELKIE_S(3600));
 }
 
