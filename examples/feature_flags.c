@@ -11,7 +11,7 @@ static void set_flag(selkie_thread *cluster, const char *key, const char *value)
     struct selkie_kv_entry flag = {.struct_size = sizeof flag, .key = key, .value = value, .value_size = strlen(value)};
     if (selkie_thread_kv_set(cluster, &flag, message) != 0)
         errx(1, "%s", message);
-    int error = selkie_thread_kv_confirm(cluster, SELKIE_S(30)); /* optional */
+    int error = selkie_thread_kv_wait(cluster, SELKIE_S(30)); /* optional */
     if (error != 0)
         errx(1, "%s", selkie_node_strerror(error));
 }

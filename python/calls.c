@@ -2,6 +2,8 @@
  * or keep their pointers alive. native.py compiles this file into the extension module. */
 #include "selkie/thread.h"
 
+#include <stdio.h>
+
 /* ---- Starting ---- */
 
 enum profile { PROFILE_LAN, PROFILE_WAN, PROFILE_LOCAL }; /* as --profile of the agent */
@@ -168,6 +170,17 @@ static int set_entry(selkie_thread *thread, const char *key, const char *value, 
                                           .ttl_us = ttl_us,
                                           .is_ephemeral = is_ephemeral};
     return selkie_thread_kv_set(thread, &entry, message);
+}
+
+/* A delete has the same rules for its key as a set. */
+static int delete_entry(selkie_thread *thread, const char *key, bool is_ephemeral, char *message) {
+    const struct selkie_kv_entry entry = {.struct_size = sizeof entry, .key = key};
+    const int error = selkie_thread_kv_delete(thread, key, is_ephemeral);
+    const bool is_refused = error == SELKIE_NODE_E_INVALID || error == SELKIE_NODE_E_KV_TOO_LARGE;
+    if (error != 0 && (!is_refused || selkie_node_kv_complaint(NULL, &entry, message) == NULL)) {
+        snprintf(message, SELKIE_KV_COMPLAINT_SIZE, "%s", selkie_node_strerror(error));
+    }
+    return error;
 }
 
 static int write_shared_count(selkie_node *node, void *count) {

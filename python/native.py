@@ -121,7 +121,11 @@ ffi.cdef(
         ...;
     };
     struct selkie_kv_list { size_t count; const struct selkie_kv_entry *entries; ...; };
-    struct selkie_kv_status { uint64_t entries, size, limit; bool is_synced, is_stalled, is_file_failing; ...; };
+    struct selkie_kv_status {
+        uint64_t entries, size, limit, digest;
+        bool is_synced, is_stalled, is_file_failing;
+        ...;
+    };
     struct selkie_kv_wait_result {
         uint64_t wait;
         int error;
@@ -192,13 +196,12 @@ ffi.cdef(
     bool selkie_thread_election_(selkie_thread *, const char *name, struct selkie_node_election *, size_t struct_size);
     bool selkie_thread_leader_(selkie_thread *thread, struct selkie_node_leader *leader, size_t struct_size);
 
-    int selkie_thread_kv_delete(selkie_thread *thread, const char *key, bool is_ephemeral);
     int selkie_thread_kv_get(selkie_thread *thread, const char *key, struct selkie_kv_entry **entry);
     int selkie_thread_kv_list(selkie_thread *thread, const char *prefix, struct selkie_kv_list **list);
     void selkie_kv_entry_free(struct selkie_kv_entry *entry);
     void selkie_kv_list_free(struct selkie_kv_list *list);
     int selkie_thread_kv_get_status_(selkie_thread *thread, struct selkie_kv_status *status, size_t struct_size);
-    int selkie_thread_kv_wait(selkie_thread *thread, uint64_t timeout_us, uint64_t *id);
+    int selkie_thread_kv_start_wait(selkie_thread *thread, uint64_t timeout_us, uint64_t *id);
     int selkie_thread_kv_watch(selkie_thread *thread, const char *prefix, selkie_kv_watch **watch);
     int selkie_thread_kv_next_change(selkie_thread *thread, selkie_kv_watch *watch, struct selkie_kv_entry **change);
     void selkie_thread_kv_unwatch(selkie_thread *thread, selkie_kv_watch *watch);
@@ -252,6 +255,7 @@ ffi.cdef(
     int read_elections(selkie_thread *thread, struct selkie_node_election *elections, size_t capacity);
     int set_entry(selkie_thread *thread, const char *key, const char *value, size_t size, uint64_t ttl_us,
                   bool is_ephemeral, char *message);
+    int delete_entry(selkie_thread *thread, const char *key, bool is_ephemeral, char *message);
     int count_shared_entries(selkie_thread *thread, size_t *count);
     """
 )

@@ -18,6 +18,7 @@ from selkie._kv import BlockingKv
 from selkie._leadership import LeaderJob
 from selkie._native import lib
 from selkie._options import Seeds, c_seeds
+from selkie._resumable import Resumable
 from selkie._session import Session
 from selkie._values import Address, Reply
 from selkie._workers import Workers
@@ -190,7 +191,7 @@ class BlockingCluster(BaseCluster):
         replies = self._running().dispatcher.pending.query(query_call(name, payload, names, tags, timeout), timeout)
 
         async def collect() -> list[Reply]:
-            return [reply async for reply in replies]
+            return [reply async for reply in Resumable[Reply](replies)]
 
         return self._thread.run(collect())
 

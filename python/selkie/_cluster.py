@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import inspect
-from collections.abc import AsyncIterator, Awaitable, Callable, Iterable
+from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable, Iterable
 from typing import Optional, TypeVar, Union
 
 from selkie import _exit
@@ -17,6 +17,7 @@ from selkie._leadership import LeaderJob
 from selkie._native import lib
 from selkie._news import News
 from selkie._options import Seeds, c_seeds
+from selkie._resumable import Pause, Resumable
 from selkie._session import Session
 from selkie._values import Address, Reply
 
@@ -115,7 +116,7 @@ class Cluster(BaseCluster):
         call = owner_request(key, among, name, payload, number, timeout)
         return await self._on_this_loop().dispatcher.pending.request(call)
 
-    async def query(
+    def query(
         self,
         name: str,
         payload: Content = b"",
@@ -126,13 +127,17 @@ class Cluster(BaseCluster):
     ) -> AsyncIterator[Reply]:
         """Sends a query, and yields one reply per queried member. `names` and `tags` filter the members: a member must
         have one of the names and all of the tags ("role=web", "role" for any value, or a dict)."""
-        call = query_call(name, payload, names, tags, timeout)
-        replies = self._on_this_loop().dispatcher.pending.query(call, timeout)
-        try:
-            async for reply in replies:
-                yield reply
-        finally:
-            await replies.aclose()
+
+        async def steps() -> AsyncGenerator[Reply | Pause, None]:
+            call = query_call(name, payload, names, tags, timeout)
+            replies = self._on_this_loop().dispatcher.pending.query(call, timeout)
+            try:
+                async for step in replies:
+                    yield step
+            finally:
+                await replies.aclose()
+
+        return Resumable(steps())
 
     # ---- The key-value store ----
 

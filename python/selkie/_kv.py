@@ -4,15 +4,26 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-from collections.abc import AsyncIterator, Callable, Coroutine, ItemsView, Iterator, MutableMapping, ValuesView
+import functools
+from collections.abc import (
+    AsyncGenerator,
+    AsyncIterator,
+    Callable,
+    Coroutine,
+    ItemsView,
+    Iterator,
+    MutableMapping,
+    ValuesView,
+)
 from typing import Any, Optional
 
-from selkie._convert import Content, bytes_of, c_bytes, c_duration, c_flag, c_text, c_timeout, text_of, wrong_type
+from selkie._convert import Content, bytes_of, c_bytes, c_duration, c_flag, c_text, text_of, wrong_type
 from selkie._errors import Error, code_of
 from selkie._handle import Handle, NotRunning
 from selkie._kv_events import read_status
 from selkie._kv_values import KvChange, KvEntry, KvStatus
 from selkie._native import ffi, lib
+from selkie._resumable import Pause, Resumable
 from selkie._session import Session
 
 RESERVED_PREFIX = "selkie/"  # SELKIE_KV_RESERVED_PREFIX
@@ -26,14 +37,23 @@ def c_key(key: str, what: str = "the key") -> Any:
 
 
 def c_wait_timeout(seconds: float) -> int:
-    microseconds = c_timeout("timeout", seconds)
+    microseconds = c_duration("timeout", seconds)
     if microseconds > lib.SELKIE_KV_WAIT_TIMEOUT_MAX:
         raise ValueError(f"timeout is {seconds!r}: expected at most {lib.SELKIE_KV_WAIT_TIMEOUT_MAX // 10**6} seconds")
     return microseconds
 
 
 def synced_timeout(seconds: Optional[float]) -> Optional[float]:
-    return None if seconds is None else c_timeout("timeout", seconds) / 1e6
+    return None if seconds is None else min(c_duration("timeout", seconds) / 1e6, seconds)
+
+
+def c_ttl(seconds: Optional[float]) -> int:
+    """0 could mean "expire at once" or, as in C, "never", so it is refused."""
+    if seconds is None:
+        return 0
+    if isinstance(seconds, (int, float)) and seconds <= 0:
+        raise ValueError(f"ttl is {seconds!r}: expected more than 0 seconds, or None for no expiry")
+    return c_duration("ttl", seconds)
 
 
 @contextlib.contextmanager
@@ -121,7 +141,7 @@ class BaseKv(MutableMapping[str, bytes]):
         this member, disappears with it, and is not part of the mapping. Raises selkie.Error with the code KV_TOO_LARGE,
         KV_FULL or INVALID, and a message that names the limit."""
         content, message = c_bytes("the value", value), ffi.new("char[]", lib.SELKIE_KV_COMPLAINT_SIZE)
-        options = 0 if ttl is None else c_duration("ttl", ttl), c_flag("ephemeral", ephemeral)
+        options = c_ttl(ttl), c_flag("ephemeral", ephemeral)
         error = self._handle.call(lib.set_entry, c_key(key), content, len(content), *options, message)
         if error != 0:
             raise Error(text_of(message), code_of(error).value)
@@ -129,12 +149,19 @@ class BaseKv(MutableMapping[str, bytes]):
     def __setitem__(self, key: str, value: Content) -> None:
         self.set(key, value)
 
+    def setdefault(self, key: str, default: Content = b"") -> bytes:
+        """Returns bytes, also if it has just written a str. Another member may write the key at the same time."""
+        value = self.get(key)
+        if value is None:
+            value = self[key] = c_bytes("the value", default)
+        return value
+
     def delete(self, key: str, *, ephemeral: bool = False) -> None:
         """Deletes the shared entry, or this member's ephemeral entry. Unlike `del`, it accepts a missing key."""
-        arguments = c_key(key), c_flag("ephemeral", ephemeral)
-        if key.startswith(RESERVED_PREFIX):
-            raise Error(f"keys that begin with {RESERVED_PREFIX} are reserved", "INVALID")
-        self._handle.run(lib.selkie_thread_kv_delete, *arguments)
+        message = ffi.new("char[]", lib.SELKIE_KV_COMPLAINT_SIZE)
+        error = self._handle.call(lib.delete_entry, c_key(key), c_flag("ephemeral", ephemeral), message)
+        if error != 0:
+            raise Error(text_of(message), code_of(error).value)
 
     def __delitem__(self, key: str) -> None:
         if key not in self:
@@ -166,9 +193,13 @@ class Kv(BaseKv):
         selkie.Unconfirmed, or selkie.Error with the code KV_NOT_STORED. A failure does not undo the writes."""
         await self._on_this_loop().dispatcher.kv.wait(c_wait_timeout(timeout))
 
-    async def watch(self, prefix: str = "") -> AsyncIterator[KvChange]:
+    def watch(self, prefix: str = "") -> AsyncIterator[KvChange]:
         """Yields the entries whose keys begin with `prefix`, and then their changes, until the member stops. A slow
-        loop skips values that were replaced meanwhile, but never misses the latest state of an entry."""
+        loop skips values that were replaced meanwhile, but never misses the latest state of an entry. The watch goes
+        on after a read was cancelled."""
+        return Resumable(self._watch_steps(prefix))
+
+    async def _watch_steps(self, prefix: str) -> AsyncGenerator[KvChange | Pause, None]:
         session = self._on_this_loop()
         events, count = session.dispatcher.kv, 0
         with open_watch(session.handle, c_key(prefix, "the prefix")) as watch:
@@ -176,12 +207,12 @@ class Kv(BaseKv):
                 changes = events.changes
                 change = next_change(session.handle, watch)
                 if change is None:
-                    await events.changed_since(changes)
+                    yield Pause(functools.partial(events.changed_since, changes))
                     continue
                 yield change
                 count += 1
                 if count % CHANGES_PER_TURN == 0:
-                    await asyncio.sleep(0)
+                    yield Pause(functools.partial(asyncio.sleep, 0))
 
 
 class BlockingKv(BaseKv):

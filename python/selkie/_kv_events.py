@@ -91,7 +91,7 @@ class KvEvents:
 
     async def wait(self, timeout_us: int) -> None:
         number = ffi.new("uint64_t *")
-        self._handle.run(lib.selkie_thread_kv_wait, timeout_us, number)
+        self._handle.run(lib.selkie_thread_kv_start_wait, timeout_us, number)
         future = self._waits[number[0]] = asyncio.get_running_loop().create_future()
         try:
             await future

@@ -55,6 +55,7 @@ class KvStatus:
     is_synced: bool  # it has caught up with the cluster
     is_stalled: bool  # it is at twice its limit, and refuses the writes of other members
     is_file_failing: bool  # the latest write of kv_file has failed
+    digest: int  # equal on members that have the same entries
 
     @classmethod
     def of(cls, status: Any) -> KvStatus:

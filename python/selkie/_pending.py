@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import collections
 from collections.abc import AsyncGenerator, Callable
 from typing import Any, Optional
 
@@ -11,16 +12,29 @@ from selkie._enums import ErrorCode
 from selkie._errors import Error, Rejected, code_of
 from selkie._handle import Handle
 from selkie._native import ffi, lib
+from selkie._resumable import Pause
 from selkie._values import Reply
 
 Call = tuple[Callable[..., Any], tuple[Any, ...]]  # a C function, and its arguments between the member and the ID
+
+
+class Replies:
+    """The unread replies to a query. None marks their end."""
+
+    def __init__(self) -> None:
+        self.unread: collections.deque[Optional[Reply]] = collections.deque()
+        self.arrived = asyncio.Event()
+
+    def put(self, reply: Optional[Reply]) -> None:
+        self.unread.append(reply)
+        self.arrived.set()
 
 
 class Pending:
     def __init__(self, handle: Handle) -> None:
         self._handle = handle
         self._requests: dict[int, asyncio.Future[bytes]] = {}
-        self._queries: dict[int, tuple[asyncio.Queue[Optional[Reply]], float]] = {}  # with the deadline
+        self._queries: dict[int, tuple[Replies, float]] = {}  # with the deadline
 
     def _start(self, call: Call) -> int:
         function, arguments = call
@@ -38,12 +52,17 @@ class Pending:
             if self._requests.pop(number, None) is not None and self._handle.is_running:
                 self._handle.call(lib.selkie_thread_cancel, number)
 
-    async def query(self, call: Call, timeout: float) -> AsyncGenerator[Reply, None]:
+    async def query(self, call: Call, timeout: float) -> AsyncGenerator[Reply | Pause, None]:
         number = self._start(call)
-        replies: asyncio.Queue[Optional[Reply]] = asyncio.Queue()
+        replies = Replies()
         self._queries[number] = (replies, asyncio.get_running_loop().time() + timeout)
         try:
-            while (reply := await replies.get()) is not None:
+            while True:
+                while not replies.unread:
+                    replies.arrived.clear()
+                    yield Pause(replies.arrived.wait)
+                if (reply := replies.unread.popleft()) is None:
+                    return
                 yield reply
         finally:
             del self._queries[number]
@@ -62,16 +81,16 @@ class Pending:
 
     def on_reply(self, reply: Any) -> None:
         if reply.query in self._queries:
-            self._queries[reply.query][0].put_nowait(None if reply.kind == lib.SELKIE_REPLY_END else Reply.of(reply))
+            self._queries[reply.query][0].put(None if reply.kind == lib.SELKIE_REPLY_END else Reply.of(reply))
 
     def on_missed(self) -> None:
         """The end of a query may be among the dropped notifications."""
         for replies, deadline in self._queries.values():
-            asyncio.get_running_loop().call_at(deadline, replies.put_nowait, None)
+            asyncio.get_running_loop().call_at(deadline, replies.put, None)
 
     def close(self) -> None:
         for future in self._requests.values():
             if not future.done():
                 future.set_exception(Error("the member has left the cluster", "LEAVING"))
         for replies, _ in self._queries.values():
-            replies.put_nowait(None)
+            replies.put(None)

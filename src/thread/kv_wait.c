@@ -90,24 +90,29 @@ void kv_on_waited(void *ctx, const struct selkie_kv_wait_result *result) {
     notifications_add(&thread->queue, item);
 }
 
-int selkie_thread_kv_wait(selkie_thread *thread, uint64_t timeout_us, uint64_t *id) {
+/* The other waits of a thread accept UINT64_MAX too. */
+static int start_node_wait(selkie_node *node, uint64_t timeout_us, uint64_t *id) {
+    return selkie_node_kv_wait(node, timeout_us == UINT64_MAX ? SELKIE_KV_WAIT_TIMEOUT_MAX : timeout_us, id);
+}
+
+int selkie_thread_kv_start_wait(selkie_thread *thread, uint64_t timeout_us, uint64_t *id) {
     selkie_node *node;
     int error = kv_call_begin(thread, &node);
     if (error != 0) {
         return error;
     }
     bool is_full = notifications_status(&thread->queue).is_full_of_responses; /* outcomes are never dropped */
-    return call_end(thread, is_full ? SELKIE_NODE_E_BUSY : selkie_node_kv_wait(node, timeout_us, id));
+    return call_end(thread, is_full ? SELKIE_NODE_E_BUSY : start_node_wait(node, timeout_us, id));
 }
 
-int selkie_thread_kv_confirm(selkie_thread *thread, uint64_t timeout_us) {
+int selkie_thread_kv_wait(selkie_thread *thread, uint64_t timeout_us) {
     selkie_node *node;
     int error = kv_call_begin(thread, &node);
     if (error != 0) {
         return error;
     }
     struct kv_waiter waiter = {.mutex = PTHREAD_MUTEX_INITIALIZER, .ended = PTHREAD_COND_INITIALIZER};
-    error = selkie_node_kv_wait(node, timeout_us, &waiter.wait);
+    error = start_node_wait(node, timeout_us, &waiter.wait);
     if (error != 0) {
         return call_end(thread, error);
     }

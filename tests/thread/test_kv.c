@@ -169,7 +169,7 @@ static void set(selkie_thread *thread, const char *key, const char *value) {
 
 static void store(selkie_thread *thread, const char *key, const char *value) {
     set(thread, key, value);
-    assert_int_equal(selkie_thread_kv_confirm(thread, DEADLINE), 0);
+    assert_int_equal(selkie_thread_kv_wait(thread, DEADLINE), 0);
 }
 
 static void assert_value(selkie_thread *thread, const char *key, const char *value) {
@@ -198,7 +198,7 @@ static void await_log(selkie_thread *thread, const char *text) {
 }
 
 static void await_healing(selkie_thread *thread) {
-    for (uint64_t begin = selkie_clock_us(); selkie_thread_kv_confirm(thread, DEADLINE) != 0; poll(NULL, 0, 20)) {
+    for (uint64_t begin = selkie_clock_us(); selkie_thread_kv_wait(thread, DEADLINE) != 0; poll(NULL, 0, 20)) {
         assert_true(selkie_clock_us() - begin < DEADLINE);
     }
 }
@@ -370,7 +370,7 @@ static void a_rewrite_spares_the_file_of_a_node_that_has_taken_the_lock(void **s
     selkie_thread *second = start_store(NULL, path);
     store(second, "key", "second");
     set(first, "key", "first");
-    assert_int_equal(selkie_thread_kv_confirm(first, DEADLINE), SELKIE_NODE_E_KV_NOT_STORED);
+    assert_int_equal(selkie_thread_kv_wait(first, DEADLINE), SELKIE_NODE_E_KV_NOT_STORED);
     await_log(first, "another member is using it");
     (void)selkie_thread_stop(first, SELKIE_MS(100));
     stop(second);
@@ -388,7 +388,7 @@ static void a_child_gets_errors_and_does_not_keep_the_lock(void **state) {
     pid_t child = fork();
     if (child == 0) {
         bool is_refused = selkie_thread_kv_get(thread, "key", &entry) == SELKIE_NODE_E_FORKED &&
-                          selkie_thread_kv_confirm(thread, 0) == SELKIE_NODE_E_FORKED &&
+                          selkie_thread_kv_wait(thread, 0) == SELKIE_NODE_E_FORKED &&
                           selkie_thread_kv_wait_synced(thread, UINT64_MAX) == SELKIE_NODE_E_FORKED;
         close(release[1]);
         _exit(write(ready[1], &byte, 1) == 1 && read(release[0], &byte, 1) == 0 && is_refused ? 0 : 1);
@@ -409,7 +409,7 @@ static void a_full_disk_fails_waits_until_it_has_space_again(void **state) {
     store(thread, "before", "1");
     disk.is_full = true;
     set(thread, "during", "2");
-    assert_int_equal(selkie_thread_kv_confirm(thread, DEADLINE), SELKIE_NODE_E_KV_NOT_STORED);
+    assert_int_equal(selkie_thread_kv_wait(thread, DEADLINE), SELKIE_NODE_E_KV_NOT_STORED);
     await_log(thread, "no space left on device");
     assert_int_equal(selkie_thread_kv_get_status(thread, &status), 0);
     assert_true(status.is_file_failing);
@@ -429,7 +429,7 @@ static void a_run_on_a_full_disk_leaves_the_file_intact(void **state) {
     disk.is_full = true;
     selkie_thread *thread = start_store(NULL, path);
     set(thread, "lost", "1");
-    assert_int_equal(selkie_thread_kv_confirm(thread, DEADLINE), SELKIE_NODE_E_KV_NOT_STORED);
+    assert_int_equal(selkie_thread_kv_wait(thread, DEADLINE), SELKIE_NODE_E_KV_NOT_STORED);
     (void)selkie_thread_stop(thread, SELKIE_MS(100));
     assert_file_is(path, &content);
     assert_int_not_equal(access(beside(".new"), F_OK), 0);
@@ -446,7 +446,7 @@ static void a_write_is_not_confirmed_if_the_sync_fails_or_the_file_is_gone(void 
     assert_non_null(memmem(content.bytes, content.size, "first", 5));
     disk.fails_to_sync = true;
     set(thread, "third", "3");
-    assert_int_equal(selkie_thread_kv_confirm(thread, DEADLINE), SELKIE_NODE_E_KV_NOT_STORED);
+    assert_int_equal(selkie_thread_kv_wait(thread, DEADLINE), SELKIE_NODE_E_KV_NOT_STORED);
     disk.fails_to_sync = false;
     stop(thread);
     assert_stored("third", "3");
@@ -457,7 +457,7 @@ static void a_stuck_disk_blocks_only_waits(void **state) {
     selkie_thread *thread = start_store(NULL, path);
     disk.is_stuck = true;
     set(thread, "key", "old");
-    assert_int_equal(selkie_thread_kv_confirm(thread, SELKIE_MS(200)), SELKIE_NODE_E_KV_NOT_STORED);
+    assert_int_equal(selkie_thread_kv_wait(thread, SELKIE_MS(200)), SELKIE_NODE_E_KV_NOT_STORED);
     set(thread, "key", "new");
     assert_value(thread, "key", "new");
     disk.is_stuck = false;
@@ -506,9 +506,13 @@ static void errors_say_what_is_wrong(void **state) {
     assert_int_equal(selkie_thread_kv_watch(without, NULL, &watch), SELKIE_NODE_E_NO_KV);
     assert_int_equal(selkie_thread_kv_wait_synced(without, UINT64_MAX), SELKIE_NODE_E_NO_KV);
     assert_int_equal(selkie_thread_kv_wait_synced(thread, SELKIE_MS(20)), SELKIE_NODE_E_TIMEOUT);
+    assert_int_equal(selkie_thread_kv_wait_synced(thread, 0), SELKIE_NODE_E_TIMEOUT);
+    assert_int_equal(selkie_thread_kv_wait(thread, SELKIE_KV_WAIT_TIMEOUT_MAX + 1), SELKIE_NODE_E_INVALID);
+    assert_int_equal(selkie_thread_kv_start_wait(thread, UINT64_MAX, NULL), 0);
+    assert_int_equal(selkie_thread_kv_delete(thread, SELKIE_KV_RESERVED_PREFIX "key", false), SELKIE_NODE_E_INVALID);
     assert_int_equal(selkie_thread_leave(thread, ENOUGH), 0);
     assert_int_equal(selkie_thread_kv_wait_synced(thread, UINT64_MAX), SELKIE_NODE_E_LEAVING);
-    assert_int_equal(selkie_thread_kv_confirm(thread, 0), SELKIE_NODE_E_LEAVING);
+    assert_int_equal(selkie_thread_kv_wait(thread, 0), SELKIE_NODE_E_LEAVING);
     stop(without);
     stop(thread);
 }
@@ -546,7 +550,7 @@ static void a_slow_watcher_gets_only_the_latest_state(void **state) {
     set(thread, "x", "not watched");
     uint64_t id;
     unsigned announcements = 0;
-    assert_int_equal(selkie_thread_kv_wait(thread, DEADLINE, &id), 0);
+    assert_int_equal(selkie_thread_kv_start_wait(thread, DEADLINE, &id), 0);
     struct selkie_news *news;
     for (; (news = selkie_thread_wait(thread, DEADLINE))->kind != SELKIE_NEWS_KV_WAITED; selkie_news_free(news)) {
         announcements += news->kind == SELKIE_NEWS_KV_CHANGED;
@@ -571,7 +575,7 @@ static void a_full_queue_loses_neither_changes_nor_the_outcome_of_a_wait(void **
     }
     assert_int_equal(selkie_thread_kv_watch(thread, "", &watch), 0);
     set(thread, "key", "new");
-    assert_int_equal(selkie_thread_kv_wait(thread, DEADLINE, NULL), 0);
+    assert_int_equal(selkie_thread_kv_start_wait(thread, DEADLINE, NULL), 0);
     store(thread, "later", "1"); /* by now the first wait has ended */
     selkie_news_free(await(thread, SELKIE_NEWS_MISSED));
     selkie_news_free(await(thread, SELKIE_NEWS_KV_WAITED));

@@ -71,18 +71,50 @@ class Store(Case):
             with self.subTest(key=key), self.fails(code) as caught:
                 kv[key] = value
             self.assertIn(text, str(caught.exception))
-        with self.fails("INVALID"):
-            kv.delete("selkie/key")
+            if not value:
+                with self.subTest(deleted=key), self.fails(code) as refused:
+                    kv.delete(key)
+                self.assertEqual(str(refused.exception), str(caught.exception))
         with self.fails("INVALID"):
             kv.set("key", "", ttl=float("inf"))
         for key, value in ((b"key", ""), (None, ""), ("key", 1), ("key", None)):
             self.assertRaises(TypeError, kv.set, key, value)
-        self.assertRaises(ValueError, kv.set, "key", "", ttl=-1)
         with self.assertRaisesRegex(ValueError, "3600"):
             await kv.wait(timeout=3601)
         self.assertRaisesRegex(ValueError, "1024", self.make, kv_size=1)
         self.assertRaisesRegex(ValueError, "kv=True", self.make, kv=False, kv_file="kv")
         self.assertEqual(kv.entries(), [])
+
+    async def test_a_ttl_is_positive_and_a_timeout_is_not_negative(self):
+        kv = (await self.start()).kv
+        for ttl in (-1, 0, 0.0):
+            self.assertRaisesRegex(ValueError, "ttl", kv.set, "key", "", ttl=ttl)
+        for call in (kv.wait, kv.synced):
+            with self.assertRaisesRegex(ValueError, "timeout is -1"):
+                await call(timeout=-1)
+        with self.assertRaisesRegex(selkie.Error, "after 0 s"):
+            await kv.synced(timeout=0)
+
+    async def test_setdefault_returns_bytes(self):
+        kv = (await self.start()).kv
+        self.assertEqual([kv.setdefault("key", "first"), kv.setdefault("key", "second")], [b"first", b"first"])
+        self.assertIs(type(kv.setdefault("other", bytearray(b"x"))), bytes)
+
+    async def test_a_watch_goes_on_after_a_cancelled_read(self):
+        kv = (await self.start()).kv
+        watch = kv.watch()
+        with self.assertRaises(asyncio.TimeoutError):
+            await asyncio.wait_for(watch.__anext__(), 0.01)
+        expected, seen = [f"{number:03}" for number in range(200)], []
+        kv.update(dict.fromkeys(expected, ""))
+        for _ in range(2 * len(expected)):  # cancels each read that does not end at once
+            reading = asyncio.ensure_future(watch.__anext__())
+            await asyncio.sleep(0)
+            if not reading.cancel():
+                seen.append(reading.result().key)
+        self.assertEqual(sorted(seen), expected)
+        await watch.aclose()
+        self.assertEqual([change async for change in watch], [])
 
     async def test_calls_fail_without_a_running_store(self):
         self.assertRaises(RuntimeError, self.make().kv.get, "key")
@@ -114,11 +146,14 @@ class Store(Case):
         await cluster.kv.synced()
         self.assertEqual(cluster.kv["ban/old"], b"ssh")
         await first.kv.synced()
+        digest = first.kv.status.digest
         cluster.kv["flags/checkout"] = "on"
         cluster.kv.set("room/lobby/alice", "here", ephemeral=True)
         await cluster.kv.wait(timeout=SECONDS)
         self.assertEqual(first.kv["flags/checkout"], b"on")
         self.assertEqual([entry.member for entry in first.kv.entries("room/")], [address_of(cluster)])
+        self.assertEqual(first.kv.status.digest, cluster.kv.status.digest)
+        self.assertNotEqual(first.kv.status.digest, digest)
         bans, rooms = cluster.kv.watch("ban/"), first.kv.watch("room/")
         self.assertEqual(await next_change(bans), ("ban/old", b"ssh"))
         first.kv.set("ban/old", "ssh", ttl=0.01)

@@ -27,6 +27,29 @@ class Listeners(Case):
         await cluster.stop()
         await asyncio.gather(*tasks)
 
+    async def test_a_loop_goes_on_after_a_cancelled_read(self):
+        cluster = await self.start()
+
+        async def skip_all(source):
+            while True:
+                await asyncio.wait_for(source.__anext__(), 0.01)
+
+        for make_source in (lambda: cluster, cluster.__aiter__):
+            source = make_source()
+            with self.assertRaises(asyncio.TimeoutError):
+                await skip_all(source)
+            cluster.send_event("later")
+            while not isinstance(await asyncio.wait_for(source.__anext__(), SECONDS), selkie.Event):
+                pass
+
+    async def test_a_query_goes_on_after_a_cancelled_read(self):
+        cluster = await self.start()
+        replies = cluster.query("slow", timeout=SECONDS)
+        with self.assertRaises(asyncio.TimeoutError):
+            await asyncio.wait_for(replies.__anext__(), 0.01)
+        cluster.answer((await next_news(cluster, selkie.Question)).query, "late")
+        self.assertEqual([reply.answer async for reply in replies], [b"late"])
+
     async def test_a_loop_that_ignores_a_request_leaves_it_to_the_other(self):
         first, second = await self.start_two()
         watcher = asyncio.create_task(next_news(second, selkie.Event))

@@ -152,7 +152,7 @@ static void check_store(void) {
     CHECK(selkie_thread_kv_wait_synced(first, LONG_US) == 0 && selkie_thread_kv_watch(second, "flags/", &watch) == 0);
     CHECK(selkie_thread_kv_set(first, &entry, message) == SELKIE_NODE_E_INVALID && message[0] != '\0');
     entry.key = "flags/a";
-    CHECK(selkie_thread_kv_set(first, &entry, NULL) == 0 && selkie_thread_kv_confirm(first, LONG_US) == 0);
+    CHECK(selkie_thread_kv_set(first, &entry, NULL) == 0 && selkie_thread_kv_wait(first, LONG_US) == 0);
     CHECK(IS((got = next_change(watch))->value, "on"));
     selkie_kv_entry_free(got);
     CHECK(selkie_thread_kv_get(second, "flags/a", &got) == 0 && got != NULL && IS(got->value, "on"));
@@ -161,7 +161,7 @@ static void check_store(void) {
     selkie_kv_list_free(list);
     CHECK(selkie_thread_kv_get_status(first, &status) == 0 && status.limit == 1 << 20 && status.file_size > 0);
 
-    CHECK(selkie_thread_kv_delete(first, "flags/a", false) == 0 && selkie_thread_kv_wait(first, LONG_US, &id) == 0);
+    CHECK(selkie_thread_kv_delete(first, "flags/a", false) == 0 && selkie_thread_kv_start_wait(first, LONG_US, &id) == 0);
     struct selkie_news *news = next(first, SELKIE_NEWS_KV_WAITED);
     CHECK(news->kv_wait->wait == id && news->kv_wait->error == 0);
     selkie_news_free(news);

@@ -30,7 +30,7 @@ FIELDS = {
     selkie.OwnersChange: "text",
     selkie.KvEntry: "key value ttl member",
     selkie.KvChange: "key value ttl member",
-    selkie.KvStatus: "entries size limit is_synced is_stalled is_file_failing",
+    selkie.KvStatus: "entries size limit is_synced is_stalled is_file_failing digest",
 }
 ENUMS = {
     selkie.State: "alone joining joined leaving left",
