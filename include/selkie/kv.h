@@ -102,8 +102,8 @@ SELKIE_API bool selkie_node_kv_next_(const struct selkie_node *node, const char 
 /* ---- Status ------------------------------------------------------------------------------------------------------ */
 
 /* Returns true once this node has caught up with the cluster, or has been alone for 15 s. Until then, entries may be
- * missing or outdated. It never becomes false again. A node that has no entries, apart from reserved keys, does not
- * become synced by itself while its seeds are silent (selkie_kv_status.are_seeds_silent). */
+ * missing or outdated. It never becomes false again. A node that has no shared entries, apart from reserved keys, does
+ * not become synced by itself while its seeds are silent (selkie_kv_status.are_seeds_silent). */
 SELKIE_API bool selkie_node_kv_is_synced(const struct selkie_node *node);
 
 /* Returns true if the member with this address is known to have no store, as in version 0.2. False also if there is no

@@ -15,4 +15,5 @@ if(SELKIE_CHECK_TREE) # optimised
     selkie_register(node_swarm/more_seeds node_swarm --quiet --seeds 501 3000)
 endif()
 selkie_register(node_swarm/regression_seeds node_swarm --file ${CMAKE_CURRENT_SOURCE_DIR}/seeds.txt)
+selkie_register(node_swarm/store_seeds node_swarm --store --file ${CMAKE_CURRENT_SOURCE_DIR}/kv/seeds.txt)
 selkie_register(node_swarm/same_seed_same_trace node_swarm --seeds 1 10 --twice --only determinism)

@@ -8,6 +8,7 @@ enum { KV_EXPIRIES_PER_RUN = 4096 };
 static void expire_value(selkie_node *node, struct kv_entry *entry) {
     const struct kv_item tombstone = {
         .key = entry->bytes, .key_size = entry->key_size, .time = entry->time, .is_tombstone = true};
+    node->kv->expired_at = node->now;
     if (!kv_backlogs_lack(node, entry->writer, entry->time) ||
         !kv_entries_put(node, entry->writer, entry, &tombstone)) {
         kv_entries_remove(node, entry);

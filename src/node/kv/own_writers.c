@@ -167,14 +167,15 @@ void kv_own_reissue_ephemeral(selkie_node *node) {
     kv_backlogs_check_links(node);
 }
 
-/* Returns the time up to which our history agrees with that of a neighbour. The neighbour may have acknowledged a frame
- * whose delta it has ignored. */
+/* Returns the time up to which our history agrees with that of a neighbour. An ack does not prove that: the neighbour
+ * may have ignored the delta, or taken the frame for a duplicate. So we go back to a time that a neighbour has stated,
+ * but rely on acks for the writes that we no longer remember, so that not all our entries are missing for a moment. */
 static uint64_t common_time(const struct kv_history *history, uint64_t foreign_time) {
     uint64_t before = history->floor;
     for (unsigned i = 0; i < KV_HISTORY_TIMES; i++) {
         before = history->issued[i] < foreign_time ? kv_max(before, history->issued[i]) : before;
     }
-    return kv_min(before, history->confirmed);
+    return kv_min(kv_min(before, history->confirmed), kv_max(history->stated, history->floor));
 }
 
 /* What we wrote after the common time is dropped: if it dates from before the snapshot, the other history has it or has
@@ -207,11 +208,12 @@ static bool may_be_issued(const struct kv_history *history, uint64_t time) {
 
 void kv_own_verify(selkie_node *node, uint64_t writer, uint64_t time) {
     for (unsigned role = 0; role < KV_ROLES; role++) {
-        const struct kv_history *history = &node->kv->own.roles[role];
+        struct kv_history *history = &node->kv->own.roles[role];
         if (history->id != writer) {
             continue;
         }
         if (may_be_issued(history, time)) {
+            history->stated = kv_max(history->stated, time);
             kv_own_confirm(node, writer, kv_min(time, history->latest));
             return;
         }

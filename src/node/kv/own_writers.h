@@ -18,6 +18,7 @@ struct kv_history {
     uint64_t id;                       /* 0: no writer has this role */
     uint64_t latest;                   /* the time of its last write */
     uint64_t confirmed;                /* a neighbour has got its writes up to this time */
+    uint64_t stated;                   /* the latest of its times that a neighbour has named as its own */
     uint64_t floor;                    /* `issued` has all times above this */
     uint64_t issued[KV_HISTORY_TIMES]; /* a ring buffer */
     unsigned next;

@@ -15,6 +15,15 @@ static bool is_session_settled(const struct kv_link *link) {
     return kv_link_got(link, KV_SETTLED) && !session->must_sum && session->check_state == KV_CHECK_IDLE;
 }
 
+/* A TTL counts from the arrival, so a neighbour may still show a value that has expired here. We have no entry to drop
+ * then, and would send it no list. */
+static void unsettle_link(const selkie_node *node, struct kv_link *link) {
+    link->session.must_unsettle = true;
+    if (node->kv->expired_at != 0 && node->kv->expired_at >= link->session.digest_sent_at) {
+        link->backlog.has_missed_delete = true;
+    }
+}
+
 void kv_settling_note_delta(selkie_node *node, struct kv_link *link) {
     struct kv_links *links = &node->kv->links;
     if (is_session_settled(link)) {
@@ -23,7 +32,9 @@ void kv_settling_note_delta(selkie_node *node, struct kv_link *link) {
     links->unsettled_count += !link->is_unsettled;
     link->is_unsettled = true;
     for (unsigned i = 0; i < links->count; i++) {
-        links->all[i]->session.must_unsettle |= links->all[i] != link;
+        if (links->all[i] != link) {
+            unsettle_link(node, links->all[i]);
+        }
     }
 }
 

@@ -23,6 +23,7 @@ struct kv {
     uint64_t limit;
     uint64_t revision;   /* counts the changes that belong in the file */
     uint64_t changed_at; /* when an entry last came or went */
+    uint64_t expired_at; /* when a value last expired; 0: never */
     enum kv_sync_state sync_state;
     bool has_reached_seed;
     uint64_t seed_reached_at; /* when a seed first was a member */

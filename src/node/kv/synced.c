@@ -31,12 +31,19 @@ bool kv_are_seeds_silent(const selkie_node *node) {
 
 /* ---- The decision ---- */
 
-/* Reserved keys do not count, because agents write them by themselves. No key has the byte 0xff. */
+/* Reserved keys and ephemeral entries do not count, because programs write them by themselves at each start. */
 static bool has_unreserved_entry(const selkie_node *node) {
-    static const char prefix[] = SELKIE_KV_RESERVED_PREFIX, end[] = SELKIE_KV_RESERVED_PREFIX "\xff";
-    const struct kv_entry *first = kv_entries_next_visible(node, &(struct kv_name){"", 0, NULL});
-    return first != NULL && (strncmp(first->bytes, prefix, sizeof prefix - 1) != 0 ||
-                             kv_entries_next_visible(node, &(struct kv_name){end, sizeof end - 1, NULL}) != NULL);
+    static const char prefix[] = SELKIE_KV_RESERVED_PREFIX;
+    for (const struct kv_writer *writer = kv_writer_after(node, 0); writer != NULL;
+         writer = kv_writer_after(node, writer->id)) {
+        const struct kv_entry *entry = kv_is_ephemeral(writer->id) ? NULL : kv_entries_after(writer, 0);
+        for (; entry != NULL; entry = kv_entries_after(writer, entry->time)) {
+            if (kv_entry_is_visible(entry) && strncmp(entry->bytes, prefix, sizeof prefix - 1) != 0) {
+                return true;
+            }
+        }
+    }
+    return false;
 }
 
 static bool is_link_complete(const struct kv_link *link) {

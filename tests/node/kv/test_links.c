@@ -274,6 +274,7 @@ static void silent_seeds_hold_up_only_an_empty_store(void **state) {
     }
     stores_set(1, "a", "1"); /* before and after the reserved keys */
     stores_set(2, "z", "1");
+    assert_int_equal(stores_try(3, "here", "1", 0, true), 0); /* which says nothing about the shared entries */
     stores_run(SELKIE_S(16));
     assert_true(stores_status(1).is_synced && stores_status(2).is_synced && !stores_status(3).is_synced);
     assert_int_equal(selkie_node_join(stores_node(3), "10.0.0.4"), 0);
@@ -282,6 +283,27 @@ static void silent_seeds_hold_up_only_an_empty_store(void **state) {
     for (unsigned i = 1; i <= 3; i++) {
         assert_int_equal(network_logged(&stores.network, i, "may be outdated"), i < 3);
     }
+}
+
+/* Rules: P39.18 */
+static void the_oldest_is_not_synced_if_an_older_member_has_just_appeared(void **state) {
+    (void)state;
+    stores_init(3, LIMIT);
+    start_with_seeds(1, "10.0.0.3");
+    start_with_seeds(2, "10.0.0.2");
+    stores_run(SELKIE_S(1));
+    const struct kv *kv = stores_node(1)->kv;
+    assert_true(kv->topology.is_oldest && !kv->topology.is_alone && kv->has_reached_seed);
+    const uint64_t due = kv_max(kv->topology.since, kv->seed_reached_at) + SELKIE_MS(1500);
+    stores_run(due - SELKIE_MS(50) - stores.network.now);
+    stores_start(0, -YEAR_S);
+    stores_set(0, "a", "1");
+    assert_int_equal(selkie_node_join(stores_node(0), "10.0.0.2"), 0);
+    for (unsigned step = 0; !stores_status(1).is_synced; step++) {
+        assert_true(step < 500);
+        stores_run(SELKIE_MS(10));
+    }
+    assert_string_equal(stores_get(1, "a"), "1");
 }
 
 static bool refuse_store_traffic(struct network *network, struct datagram *datagram) {
@@ -394,6 +416,22 @@ static void a_wait_for_a_delete_without_a_tombstone_includes_anti_entropy(void *
     }
 }
 
+/* Rules: P39.27 */
+static void a_wait_for_a_delete_includes_a_member_where_the_value_expires_late(void **state) {
+    (void)state;
+    stores_form(3, SELKIE_KV_SIZE_MIN);
+    stores.network.members[2].paused_until = stores.network.now + SELKIE_MS(900); /* the TTL counts from the arrival */
+    assert_int_equal(stores_try(1, "a", "1", SELKIE_S(2), false), 0);
+    stores_run(SELKIE_MS(2100));
+    assert_string_equal(stores_get(0, "a"), "-");
+    assert_string_equal(stores_get(2, "a"), "1");
+    stores_delete(1, "a");
+    stores_delete(1, "x");
+    stores_delete(1, "y");
+    assert_int_equal(wait_for_writes(1), 0);
+    stores_expect_everywhere("");
+}
+
 /* Rules: P39.26 */
 static void a_member_that_leaves_at_once_stores_and_passes_on_its_writes(void **state) {
     (void)state;
@@ -427,11 +465,13 @@ int main(void) {
         cmocka_unit_test_teardown(the_oldest_of_a_new_cluster_is_synced_after_a_short_wait, stores_free),
         cmocka_unit_test_teardown(an_empty_store_waits_for_its_seeds, stores_free),
         cmocka_unit_test_teardown(silent_seeds_hold_up_only_an_empty_store, stores_free),
+        cmocka_unit_test_teardown(the_oldest_is_not_synced_if_an_older_member_has_just_appeared, stores_free),
         cmocka_unit_test_teardown(a_member_without_the_store_gets_nothing, stores_free),
         cmocka_unit_test_teardown(a_wait_ends_when_the_file_and_all_members_have_the_writes, stores_free),
         cmocka_unit_test_teardown(a_wait_names_what_is_missing, stores_free),
         cmocka_unit_test_teardown(a_wait_does_not_succeed_before_the_node_has_joined, stores_free),
         cmocka_unit_test_teardown(a_wait_for_a_delete_without_a_tombstone_includes_anti_entropy, stores_free),
+        cmocka_unit_test_teardown(a_wait_for_a_delete_includes_a_member_where_the_value_expires_late, stores_free),
         cmocka_unit_test_teardown(a_member_that_leaves_at_once_stores_and_passes_on_its_writes, stores_free),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

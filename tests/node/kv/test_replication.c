@@ -162,7 +162,7 @@ static void *resize_in_arena(void *ctx, void *memory, size_t old_size, size_t si
     return size > 0 ? block : NULL;
 }
 
-static void live_and_restore(bool has_keys, uint64_t life_us) {
+static void take_vm_snapshot(bool has_keys) {
     const struct selkie_allocator allocator = {.struct_size = sizeof allocator, .resize = resize_in_arena};
     stores_init(2, LIMIT);
     stores.network.options.keys = cluster_key;
@@ -176,6 +176,10 @@ static void live_and_restore(bool has_keys, uint64_t life_us) {
     stores_until_equal(SELKIE_S(5));
     stores_run(SELKIE_MS(100));
     vm_snapshot = arena;
+}
+
+static void live_and_restore(bool has_keys, uint64_t life_us) {
+    take_vm_snapshot(has_keys);
     const struct stores_host host = stores.hosts[1];
     stores_set(1, "forgotten", "3");
     assert_int_equal(stores_try(1, "other", "4", 0, true), 0);
@@ -204,6 +208,24 @@ static void a_machine_whose_clock_shows_the_restore_loses_no_write(void **state)
     (void)state;
     live_and_restore(true, SELKIE_S(7));
     stores_expect_everywhere("before=1 forgotten=3 here@1=2 new=5 now@1=6");
+}
+
+/* Rules: P39.4 */
+static void an_ack_does_not_prove_that_a_write_is_from_before_the_snapshot(void **state) {
+    (void)state;
+    take_vm_snapshot(false);
+    stores_set(1, "forgotten", "3");
+    stores_node(1)->kv->clock.latest += SELKIE_S(60); /* so the write after the restore falls between these two */
+    stores_set(1, "later", "4");
+    stores_run(SELKIE_MS(100));
+    arena = vm_snapshot;
+    stores_set(1, "new", "5");
+    const struct kv_history *history = &stores_node(1)->kv->own.roles[KV_CURRENT];
+    kv_own_confirm(stores_node(1), history->id, history->latest); /* an ack for a frame that had no effect */
+    stores_run(SELKIE_S(20));
+    assert_true(stores_stats(1).kv_restores > 0);
+    stores_until_equal(SELKIE_S(1));
+    assert_string_equal(stores_list(0), "before=1 forgotten=3 here@1=2 later=4");
 }
 
 /* ---- TTLs and ephemeral entries ---- */
@@ -400,6 +422,7 @@ int main(void) {
         cmocka_unit_test_teardown(a_write_that_survived_a_later_delete_also_survives_a_restart, stores_free),
         cmocka_unit_test_teardown(a_restored_machine_does_not_delete_the_writes_that_it_has_forgotten, stores_free),
         cmocka_unit_test_teardown(a_machine_whose_clock_shows_the_restore_loses_no_write, stores_free),
+        cmocka_unit_test_teardown(an_ack_does_not_prove_that_a_write_is_from_before_the_snapshot, stores_free),
         cmocka_unit_test_teardown(a_ttl_needs_no_common_clock, stores_free),
         cmocka_unit_test_teardown(one_wrong_wall_clock_does_not_expire_an_entry_for_all, stores_free),
         cmocka_unit_test_teardown(two_wall_clocks_that_agree_expire_a_loaded_entry, stores_free),

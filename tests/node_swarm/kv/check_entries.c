@@ -106,9 +106,10 @@ static bool is_intact(const struct world *world, unsigned key, const struct selk
            (entry->ttl_us != 0) == (write->ttl_us != 0) && entry->ttl_us <= write->ttl_us + TTL_ROUNDING_US;
 }
 
-/* A restored process may take its own writes back, and then gets them from a neighbour again. */
+/* A restored process may take its own writes back, and then gets them from a neighbour again. That includes
+ * those that it made before it noticed the restore, if a neighbour has accepted them. */
 static bool may_be_rewound(const struct process *process, const struct kv_write *write) {
-    return write->process == process && write->at_us < process->kv.restored_us;
+    return write->process == process && (write->at_us < process->kv.restored_us || write->is_fragile);
 }
 
 static void end_value(struct process *process, unsigned key, unsigned next) {

@@ -3,8 +3,8 @@
  * A write *replaces* every write of its key that its process had seen, and all that those replaced. Any other write is
  * a *rival* of a value, unless its version is lower, or it came earlier by more than the errors of the clocks. A write
  * is *fragile* if its process was restored from a VM snapshot and has not noticed that yet. When it notices,
- * it may lack its own earlier writes for a moment. The writes that a restore makes it forget are fragile, too, unless
- * every machine has them: a member without them cannot tell the restored process that it has forgotten them.
+ * it may lack its own writes for a moment, also the fragile ones. The writes that a restore makes it forget are fragile,
+ * too, unless every machine has them: a member without them cannot tell the process that it has forgotten them.
  *
  *   kv-intact    What a process shows was written like this. selkie_node_kv_next is sorted and agrees with get.
  *   kv-final     No process shows a value again that it has seen deleted or replaced, nor one that was replaced by a
