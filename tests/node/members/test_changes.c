@@ -154,12 +154,17 @@ enum { LEDGER_MEMBERS = 6, UNLISTED = -1 };
 
 static int ledger[LEDGER_MEMBERS]; /* the status of each member, as the changes reported to member 0 have it */
 static bool lacks_memory;
+static unsigned spared_allocations; /* that succeed although memory is lacking */
 
 static void *resize(void *ctx, void *memory, size_t old_size, size_t new_size) {
     (void)ctx, (void)old_size;
     if (new_size == 0) {
         free(memory);
         return NULL;
+    }
+    if (spared_allocations > 0) {
+        spared_allocations--;
+        return realloc(memory, new_size);
     }
     return lacks_memory ? NULL : realloc(memory, new_size);
 }
@@ -239,6 +244,7 @@ static void start_ledger(void) {
 
 /* Only the copy of the member's data fails, so the engine does follow. */
 static void force_leave_without_memory(void) {
+    spared_allocations = 1; /* for the notices */
     lacks_memory = true;
     assert_int_equal(selkie_node_force_leave(network.members[0].node, &network.members[1].address), 0);
     lacks_memory = false;
