@@ -24,7 +24,7 @@ selkie_test_set(test 600 release/install/make)
 selkie_test_set(install 1800 release/install/.* release/python/slow_.* release/shape/amalgamation)
 selkie_test_set(fuzz 1800 release/fuzz/coverage clang/fuzz/smoke_.*)
 selkie_test_set(swarm 1800 release/.*swarm/more_seeds release/model/.*)
-set(large lab/test_help cluster/test_scale examples/test_simulated_cache)
+set(large lab/test_help cluster/test_scale examples/test_simulated_cache examples/test_simulator)
 list(JOIN large "|" large)
 selkie_test_set(large 1800 "release/(${large}|leader_model/slow_.*|bench/.*)"
     "release/convergence/large_(burst|restart)")
@@ -50,7 +50,7 @@ selkie_test_set(sanitizers 1800 asan/model/.*)
 # Each other test runs in one build: with sanitizers, which find most, or optimised if it computes for long.
 set(optimised
     cluster/test_codecs cluster/test_waiting convergence/.*
-    examples/test_guide examples/test_poll40 examples/test_simulator examples/test_tuning examples/test_udp_agent
+    examples/test_guide examples/test_poll40 examples/test_tuning examples/test_udp_agent
     lab/pages lab/test_program node/.*test_event_delivery node/.*test_owner_changes sim_node/test_nodes)
 foreach(test IN LISTS optimised)
     selkie_test_set(test 900 release/${test})

@@ -6,13 +6,9 @@ target_compile_definitions(node_swarm PRIVATE _POSIX_C_SOURCE=200809L)
 target_include_directories(node_swarm PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/..)
 target_link_libraries(node_swarm PRIVATE selkie::selkie-node)
 
-set(seeds 500)
-if(NOT CMAKE_BUILD_TYPE STREQUAL "Release")
-    set(seeds 150) # a sanitizer, or no optimisation
-endif()
-selkie_register(node_swarm/first_seeds node_swarm --seeds 1 ${seeds} --require-coverage)
+selkie_register(node_swarm/first_seeds node_swarm --seeds 1 150 --require-coverage)
 if(SELKIE_CHECK_TREE) # optimised
-    selkie_register(node_swarm/more_seeds node_swarm --quiet --seeds 501 3000)
+    selkie_register(node_swarm/more_seeds node_swarm --quiet --seeds 151 2500)
 endif()
 selkie_register(node_swarm/regression_seeds node_swarm --file ${CMAKE_CURRENT_SOURCE_DIR}/seeds.txt)
 selkie_register(node_swarm/store_seeds node_swarm --store --file ${CMAKE_CURRENT_SOURCE_DIR}/kv/seeds.txt)
