@@ -49,8 +49,8 @@ struct selkie_kv_entry {
     const char *key;
     const void *value; /* binary data. When you read it, a zero byte follows */
     size_t value_size;
-    uint64_t ttl_us; /* the time that is left; 0: no expiry */
-    bool is_ephemeral;
+    uint64_t ttl_us;      /* the time that is left; 0: no expiry */
+    bool is_ephemeral;    /* false: it is the shared entry */
     bool may_be_reserved; /* allows a key that begins with SELKIE_KV_RESERVED_PREFIX. Only for selkie's own programs */
 
     /* Set when you read an entry, and ignored when you write it. */
@@ -113,15 +113,15 @@ SELKIE_API bool selkie_node_kv_is_off_at(const struct selkie_node *node, const s
 /* All zero if the node has no store. The counters kv_* are in selkie/node_stats.h. */
 struct selkie_kv_status {
     size_t struct_size;
-    uint64_t entries;    /* that can be read, including the ephemeral entries */
-    uint64_t size;       /* in bytes, as counted against the limit. Writes of others can take it to twice the limit */
-    uint64_t limit;      /* selkie_node_options.kv_size */
-    uint64_t tombstones; /* recent deletes */
-    uint64_t writers;    /* in the version vector */
-    uint64_t links;      /* to other members */
-    uint64_t digest;     /* equal on members that have the same entries */
-    uint64_t file_size;  /* in bytes, once this node has written the file */
-    bool is_synced;
+    uint64_t entries;      /* that can be read, including the ephemeral entries */
+    uint64_t size;         /* in bytes, as counted against the limit. Writes of others can take it to twice the limit */
+    uint64_t limit;        /* selkie_node_options.kv_size */
+    uint64_t tombstones;   /* recent deletes */
+    uint64_t writers;      /* in the version vector */
+    uint64_t links;        /* to other members */
+    uint64_t digest;       /* equal on members that have the same entries */
+    uint64_t file_size;    /* in bytes, once this node has written the file */
+    bool is_synced;        /* as selkie_node_kv_is_synced */
     bool is_stalled;       /* it refuses writes of others, and so falls behind: it is at twice its limit */
     bool is_file_failing;  /* the latest write of the file has failed */
     bool is_flushed;       /* all changes of this run are synced to the file, or there is no file */
@@ -150,7 +150,7 @@ struct selkie_kv_wait_result {
     int error;
     const struct selkie_inet *missing; /* the first SELKIE_KV_MISSING_MAX of the members that have not confirmed */
     size_t missing_count;              /* in `missing` */
-    size_t missing_total;
+    size_t missing_total;              /* all members that have not confirmed */
 
     /* Reserved for future fields. Must be zero. */
     const void *reserved_pointers[2];

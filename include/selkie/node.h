@@ -400,9 +400,9 @@ struct selkie_host {
 
     /* The callbacks of the key-value store: see selkie/kv.h. */
     void (*kv_changed)(void *ctx, const struct selkie_kv_entry *entry);
-    void (*kv_synced)(void *ctx);
-    void (*kv_write)(void *ctx, const struct selkie_kv_write *write);
-    void (*kv_waited)(void *ctx, const struct selkie_kv_wait_result *result);
+    void (*kv_synced)(void *ctx);                                             /* the store has caught up */
+    void (*kv_write)(void *ctx, const struct selkie_kv_write *write);         /* bytes for its file */
+    void (*kv_waited)(void *ctx, const struct selkie_kv_wait_result *result); /* a wait has ended */
 };
 
 /* ---- 4 Life ------------------------------------------------------------------------------------------------------ */

@@ -263,7 +263,7 @@ SELKIE_API int selkie_thread_kv_get(selkie_thread *thread, const char *key,
                                     struct selkie_kv_entry **entry) SELKIE_CHECK;
 
 struct selkie_kv_list {
-    size_t count;
+    size_t count;                          /* of entries */
     const struct selkie_kv_entry *entries; /* in the order of selkie_node_kv_next */
 };
 

@@ -139,7 +139,7 @@ class Store(Case):
 
     def test_the_export_can_be_imported(self):
         self.start("--bind", "127.0.0.1:0")
-        self.prints("kv", "import", self.folder / "export.json")
+        self.prints("kv", "import", "--stale", self.folder / "export.json")
         self.check_contents()
 
 

@@ -10,7 +10,8 @@
  * A write replaces everything that its member has seen for the key, the later of two concurrent writes wins, and a
  * deleted or replaced value does not come back. docs/kv.md has the limits of these guarantees.
  *
- * The callbacks in struct selkie_host are optional, and may call any function:
+ * The callbacks in struct selkie_host are optional, and may call any function. They can run inside your own calls:
+ * kv_changed, for example, before selkie_node_kv_set has returned.
  *   kv_changed  an entry has a new value, whoever wrote or loaded it. `value` NULL: it was deleted, has expired, or its
  *               member is gone. Values that were replaced at once may be skipped. *entry is valid during the call
  *   kv_synced   selkie_node_kv_is_synced has become true. Called once, after kv_changed for the entries so far
@@ -48,8 +49,8 @@ struct selkie_kv_entry {
     const char *key;
     const void *value; /* binary data. When you read it, a zero byte follows */
     size_t value_size;
-    uint64_t ttl_us; /* the time that is left; 0: no expiry */
-    bool is_ephemeral;
+    uint64_t ttl_us;      /* the time that is left; 0: no expiry */
+    bool is_ephemeral;    /* false: it is the shared entry */
     bool may_be_reserved; /* allows a key that begins with SELKIE_KV_RESERVED_PREFIX. Only for selkie's own programs */
 
     /* Set when you read an entry, and ignored when you write it. */
@@ -65,9 +66,13 @@ struct selkie_kv_entry {
  * selkie_node_kv_complaint has a message. LEAVING, NO_MEMORY. */
 SELKIE_API int selkie_node_kv_set(struct selkie_node *node, const struct selkie_kv_entry *entry) SELKIE_CHECK;
 
-/* Deletes the shared entry, or this node's ephemeral entry. Also succeeds if there is no such entry, if the key is
- * reserved, and if the store is full. INVALID, KV_TOO_LARGE, NO_KV, LEAVING, NO_MEMORY. */
+/* Deletes the shared entry, or this node's ephemeral entry. Also succeeds if there is no such entry, and if the store is
+ * full. INVALID, also for a key that begins with SELKIE_KV_RESERVED_PREFIX. KV_TOO_LARGE, NO_KV, LEAVING, NO_MEMORY. */
 SELKIE_API int selkie_node_kv_delete(struct selkie_node *node, const char *key, bool is_ephemeral) SELKIE_CHECK;
+
+/* Like selkie_node_kv_delete, but allows a reserved key. Only for selkie's own programs. */
+SELKIE_API int selkie_node_kv_delete_reserved(struct selkie_node *node, const char *key,
+                                              bool is_ephemeral) SELKIE_CHECK;
 
 /* Returns why selkie_node_kv_set would refuse an entry, or NULL if it is acceptable. The error message ("complaint") is
  * written to `text`, names the limit, and contains neither key nor value. `node` NULL: checks only the entry itself. */
@@ -97,24 +102,30 @@ SELKIE_API bool selkie_node_kv_next_(const struct selkie_node *node, const char 
 /* ---- Status ------------------------------------------------------------------------------------------------------ */
 
 /* Returns true once this node has caught up with the cluster, or has been alone for 15 s. Until then, entries may be
- * missing or outdated. It never becomes false again. */
+ * missing or outdated. It never becomes false again. A node that has no shared entries, apart from reserved keys, does
+ * not become synced by itself while its seeds are silent (selkie_kv_status.are_seeds_silent). */
 SELKIE_API bool selkie_node_kv_is_synced(const struct selkie_node *node);
+
+/* Returns true if the member with this address is known to have no store, as in version 0.2. False also if there is no
+ * such member, or its data has not arrived yet. */
+SELKIE_API bool selkie_node_kv_is_off_at(const struct selkie_node *node, const struct selkie_inet *address);
 
 /* All zero if the node has no store. The counters kv_* are in selkie/node_stats.h. */
 struct selkie_kv_status {
     size_t struct_size;
-    uint64_t entries;    /* that can be read, including the ephemeral entries */
-    uint64_t size;       /* in bytes, as counted against the limit. Writes of others can take it to twice the limit */
-    uint64_t limit;      /* selkie_node_options.kv_size */
-    uint64_t tombstones; /* recent deletes */
-    uint64_t writers;    /* in the version vector */
-    uint64_t links;      /* to other members */
-    uint64_t digest;     /* equal on members that have the same entries */
-    uint64_t file_size;  /* in bytes, once this node has written the file */
-    bool is_synced;
-    bool is_stalled;      /* it refuses writes of others, and so falls behind: it is at twice its limit */
-    bool is_file_failing; /* the latest write of the file has failed */
-    bool is_flushed;      /* all changes of this run are synced to the file, or there is no file */
+    uint64_t entries;      /* that can be read, including the ephemeral entries */
+    uint64_t size;         /* in bytes, as counted against the limit. Writes of others can take it to twice the limit */
+    uint64_t limit;        /* selkie_node_options.kv_size */
+    uint64_t tombstones;   /* recent deletes */
+    uint64_t writers;      /* in the version vector */
+    uint64_t links;        /* to other members */
+    uint64_t digest;       /* equal on members that have the same entries */
+    uint64_t file_size;    /* in bytes, once this node has written the file */
+    bool is_synced;        /* as selkie_node_kv_is_synced */
+    bool is_stalled;       /* it refuses writes of others, and so falls behind: it is at twice its limit */
+    bool is_file_failing;  /* the latest write of the file has failed */
+    bool is_flushed;       /* all changes of this run are synced to the file, or there is no file */
+    bool are_seeds_silent; /* it has seeds other than itself and `lan`, and none has ever answered and been a member */
 
     /* Reserved for future fields. Must be zero. */
     const void *reserved_pointers[2];
@@ -139,7 +150,7 @@ struct selkie_kv_wait_result {
     int error;
     const struct selkie_inet *missing; /* the first SELKIE_KV_MISSING_MAX of the members that have not confirmed */
     size_t missing_count;              /* in `missing` */
-    size_t missing_total;
+    size_t missing_total;              /* all members that have not confirmed */
 
     /* Reserved for future fields. Must be zero. */
     const void *reserved_pointers[2];
@@ -190,8 +201,8 @@ SELKIE_API void selkie_node_kv_drain(struct selkie_node *node,
 
 enum selkie_kv_file {
     SELKIE_KV_FILE_INTACT,  /* or empty */
-    SELKIE_KV_FILE_TORN,    /* its end is incomplete, as is normal after a crash. The rest was loaded */
-    SELKIE_KV_FILE_DAMAGED, /* only the part before the damage was loaded. Keep the file aside, and log that */
+    SELKIE_KV_FILE_TORN,    /* its last append was cut short, as is normal after a crash. The rest was loaded */
+    SELKIE_KV_FILE_DAMAGED, /* any other defect. The part before it was loaded. Keep the file aside, and log that */
     SELKIE_KV_FILE_FOREIGN, /* it is not the file of a store, and nothing was loaded. Do not overwrite it */
     SELKIE_KV_FILE_NEWER /* a later version wrote it in another format, and nothing was loaded. Do not overwrite it */
 };

@@ -72,7 +72,7 @@ typedef struct selkie_node selkie_node;
     X(MEMBER_DOWN, -20, "the member left, failed or restarted")                                                        \
     X(NO_OWNER, -21, "no member that takes messages can own this key")                                                 \
     X(DELIVERY_LIMIT, -22, "too many owners in a row left or failed before they had handled the message")              \
-    X(TIMEOUT, -23, "the member did not acknowledge messages in time")                                                 \
+    X(TIMEOUT, -23, "a message was not acknowledged in time, or a wait has timed out")                                 \
     X(RESET, -24, "the channel to the member was reset")                                                               \
     X(REJECTED, -25, "the receiver rejected the message, or its handler failed")                                       \
     X(NO_REQUESTS, -26, "the receiver has no handler for the request, or runs version 0.2")                            \
@@ -87,7 +87,7 @@ typedef struct selkie_node selkie_node;
     X(NO_KV, -38, "this member has no key-value store")                                                                \
     X(KV_TOO_LARGE, -39, "a key takes more than 255 bytes, or a value more than 16 KiB")                               \
     X(KV_FULL, -40, "the key-value store is full")                                                                     \
-    X(KV_NOT_STORED, -41, "the file of the key-value store could not be written")                                      \
+    X(KV_NOT_STORED, -41, "writing the file of the key-value store failed, or did not finish in time")                 \
     X(KV_UNCONFIRMED, -42, "some members did not confirm the write in time")                                           \
     X(BAD_KV_FILE, -43, "the file of the key-value store is in use, unreadable, or not valid")
 
@@ -268,9 +268,9 @@ enum selkie_log_level { SELKIE_LOG_ERROR, SELKIE_LOG_WARNING, SELKIE_LOG_INFO };
 
 /* What the node needs from your program. All but `now` and `send` may be NULL.
  *
- * The callbacks `changed`, `event`, `asked`, `replied`, `message`, `lost`, `leader`, `election`, `left`, `look_up`, `answered`,
- * `store` and `state_changed` may call any function, including selkie_node_free. The other callbacks must not call this
- * node. */
+ * The callbacks `changed`, `event`, `asked`, `replied`, `message`, `lost`, `leader`, `election`, `left`, `look_up`,
+ * `answered`, `store`, `state_changed`, `request`, `response`, `cancelled`, `owners_changed` and `kv_*` may call any
+ * function, including selkie_node_free. The other callbacks must not call this node. */
 struct selkie_host {
     size_t struct_size;
     void *ctx; /* passed to all functions */
@@ -374,7 +374,7 @@ struct selkie_host {
      * max_incoming_bytes, and senders wait while it cannot be allocated. */
     size_t message_scratch_size;
 
-    /* `store` only starts to write the snapshot, and the program calls selkie_node_stored later. */
+    /* `store` only starts to write the snapshot, and the program calls selkie_node_stored, in `store` or later. */
     bool confirms_stores;
 
     /* The state of this node has changed (selkie/life_cycle.h). */
@@ -385,8 +385,9 @@ struct selkie_host {
     void (*election)(void *ctx, const struct selkie_node_election *election);
 
     /* The callbacks of selkie/requests.h. Like `message`, they may call any function.
-     *   request    delivers a request, which is valid until selkie_node_respond. NULL: requesters get NO_REQUESTS. A
-     *              host with `request` but without `message` owns keys, and rejects messages
+     *   request    delivers a request. To respond later, copy the struct; what it points to stays valid until
+     *              selkie_node_respond. NULL: requesters get NO_REQUESTS. A host with `request` but without `message`
+     *              owns keys, and rejects messages
      *   response   ends a request of this node. *response is valid during the call
      *   cancelled  the requester has cancelled this request, or its deadline has passed. Respond all the same */
     void (*request)(void *ctx, const struct selkie_node_message *request);
@@ -399,9 +400,9 @@ struct selkie_host {
 
     /* The callbacks of the key-value store: see selkie/kv.h. */
     void (*kv_changed)(void *ctx, const struct selkie_kv_entry *entry);
-    void (*kv_synced)(void *ctx);
-    void (*kv_write)(void *ctx, const struct selkie_kv_write *write);
-    void (*kv_waited)(void *ctx, const struct selkie_kv_wait_result *result);
+    void (*kv_synced)(void *ctx);                                             /* the store has caught up */
+    void (*kv_write)(void *ctx, const struct selkie_kv_write *write);         /* bytes for its file */
+    void (*kv_waited)(void *ctx, const struct selkie_kv_wait_result *result); /* a wait has ended */
 };
 
 /* ---- 4 Life ------------------------------------------------------------------------------------------------------ */
@@ -477,7 +478,7 @@ struct selkie_node_options {
     uint64_t propagation_every_us;
 
     /* Messages are lost with TIMEOUT when their receiver has acknowledged nothing for this long. A slow receiver still
- * acknowledges. At least SELKIE_NODE_MESSAGE_TIMEOUT_MIN; UINT64_MAX: never. 0: 60 s, or twice failed_after_us if
+     * acknowledges. At least SELKIE_NODE_MESSAGE_TIMEOUT_MIN; UINT64_MAX: never. 0: 60 s, or twice failed_after_us if
      * that is longer. */
     uint64_t message_timeout_us;
 

@@ -67,7 +67,8 @@ SELKIE_API int selkie_node_request_owner(selkie_node *node, const void *key, siz
 SELKIE_API void selkie_node_cancel(selkie_node *node, uint64_t id);
 
 /* Responds to the request with this `id`, in host.request or later, also while the node leaves. Respond to every
- * request, even after its deadline: until then it stays valid, and counts towards max_incoming_bytes. `error` is
+ * request, even after its deadline: until then it counts towards max_incoming_bytes, and its name, key, payload and
+ * scratch area stay valid. The struct itself is valid only during host.request, so copy it. `error` is
  *   0            success
  *   REJECTED     the handler failed, and the payload is its error message
  *   NO_REQUESTS  the program has no handler for this request

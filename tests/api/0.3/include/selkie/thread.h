@@ -110,7 +110,7 @@ enum selkie_news_kind {
     SELKIE_NEWS_HEARTBEAT,  /* see release_when_stalled */
     SELKIE_NEWS_KV_CHANGED, /* a watch of the key-value store has changes: see selkie_thread_kv_watch */
     SELKIE_NEWS_KV_SYNCED, /* the key-value store has caught up with the cluster. It comes once, and is never dropped */
-    SELKIE_NEWS_KV_WAITED  /* a selkie_thread_kv_wait has ended: kv_wait. It is never dropped */
+    SELKIE_NEWS_KV_WAITED  /* a selkie_thread_kv_start_wait has ended: kv_wait. It is never dropped */
 };
 
 /* A notification. Newer libraries may add kinds: ignore unknown kinds, or log their text. */
@@ -263,7 +263,7 @@ SELKIE_API int selkie_thread_kv_get(selkie_thread *thread, const char *key,
                                     struct selkie_kv_entry **entry) SELKIE_CHECK;
 
 struct selkie_kv_list {
-    size_t count;
+    size_t count;                          /* of entries */
     const struct selkie_kv_entry *entries; /* in the order of selkie_node_kv_next */
 };
 
@@ -279,15 +279,21 @@ SELKIE_API void selkie_kv_list_free(struct selkie_kv_list *list);
 #define selkie_thread_kv_get_status(thread, status) selkie_thread_kv_get_status_((thread), (status), sizeof *(status))
 SELKIE_API int selkie_thread_kv_get_status_(selkie_thread *thread, struct selkie_kv_status *status, size_t struct_size);
 
-/* Blocks until the store is synced, for up to timeout_us (UINT64_MAX: no limit). TIMEOUT, LEAVING. */
+/* The timeouts of the waits:
+ *                     0                                   UINT64_MAX
+ *   wait_synced       only checks                         no limit
+ *   wait, start_wait  5 s: members need time to confirm   SELKIE_KV_WAIT_TIMEOUT_MAX. Other larger values: INVALID */
+
+/* Blocks until the store is synced. TIMEOUT, LEAVING. */
 SELKIE_API int selkie_thread_kv_wait_synced(selkie_thread *thread, uint64_t timeout_us) SELKIE_CHECK;
 
-/* Both wait as selkie_node_kv_wait does, until this node's writes are in its file and on all live members.
- * selkie_thread_kv_confirm blocks, and returns the outcome. selkie_thread_kv_wait returns at once, and the outcome is a
- * SELKIE_NEWS_KV_WAITED, which also names the missing members. BUSY also means that 16 MiB of responses and outcomes are
- * unread. */
-SELKIE_API int selkie_thread_kv_confirm(selkie_thread *thread, uint64_t timeout_us) SELKIE_CHECK;
-SELKIE_API int selkie_thread_kv_wait(selkie_thread *thread, uint64_t timeout_us, uint64_t *id) SELKIE_CHECK;
+/* Blocks until this node's writes are in its file and on all live members, and returns the outcome: see
+ * selkie_node_kv_wait. */
+SELKIE_API int selkie_thread_kv_wait(selkie_thread *thread, uint64_t timeout_us) SELKIE_CHECK;
+
+/* Like selkie_thread_kv_wait, but returns at once. The outcome is a SELKIE_NEWS_KV_WAITED, which also names the missing
+ * members. BUSY also means that 16 MiB of responses and outcomes are unread. */
+SELKIE_API int selkie_thread_kv_start_wait(selkie_thread *thread, uint64_t timeout_us, uint64_t *id) SELKIE_CHECK;
 
 /* A watch reports the entries whose keys begin with `prefix` (NULL: all), and then their changes. After each
  * SELKIE_NEWS_KV_CHANGED and SELKIE_NEWS_MISSED, read all your watches until they have no change left.
