@@ -120,6 +120,7 @@ static void note_reported(const selkie_node *node, struct reported_member *repor
     if (change == SELKIE_NODE_JOINED || change == SELKIE_NODE_RESTARTED) {
         reported->generation = selkie_inet_generation(&described.address);
     }
+    reported->is_inherited = false;
     reported->labels_hash = hash_labels(node, member);
     reported->services_hash = hash_services(node, member);
 }
@@ -245,7 +246,7 @@ static void report_active(selkie_node *node, const struct reported_member *repor
     struct selkie_member alive = *member;
     alive.state = SELKIE_ALIVE;
     alive.accuser = NULL;
-    if (!is_active_for_host(reported)) {
+    if (!is_active_for_host(reported) || reported->is_inherited) {
         queue_with_labels(node, SELKIE_NODE_JOINED, &alive);
     } else if (reported->generation != selkie_inet_generation(&identity)) {
         queue_with_labels(node, SELKIE_NODE_RESTARTED, &alive);
@@ -313,6 +314,7 @@ void changes_add_absent(selkie_node *node, const struct selkie_member *member, b
     struct reported_member *reported = find_reported(node, member->slot);
     struct selkie_member live;
     reported->status = 1 + (unsigned)(is_unreported ? SELKIE_MEMBER_ALIVE : SELKIE_MEMBER_FAILED);
+    reported->is_inherited = true;
     if (is_unreported) {
         queue_down(node, member);
     } else if (duplicate_names_find_live(node, member, &live)) {

@@ -29,6 +29,7 @@ struct reported_member {
     uint32_t services_hash;
     uint64_t generation;
     bool waits_for_data; /* it has joined or restarted, which is reported when its data arrives */
+    bool is_inherited;   /* `status` is what the snapshot says: this run has reported nothing about it */
     uint64_t waits_since;
 };
 

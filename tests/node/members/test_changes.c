@@ -268,6 +268,28 @@ static void a_member_that_is_back_before_its_absence_was_reported_has_restarted(
 }
 
 /* Rules: P31.49, P31.51 */
+static void a_member_of_the_snapshot_that_is_back_before_its_failure_was_reported_has_joined(void **state) {
+    (void)state;
+    start_ledger();
+    network_run(&network, SELKIE_S(15));
+    selkie_node *node = network.members[0].node;
+    selkie_node_wake(node); /* so that the report is retried a second from now */
+    struct selkie_member absent;
+    assert_true(selkie_find(node->engine, &network.members[1].address, &absent));
+    /* As if only the snapshot had named it. */
+    slots_find(node, absent.slot)->reported = (struct reported_member){0};
+    lacks_memory = true;
+    changes_add_absent(node, &absent, true);
+    lacks_memory = false;
+    assert_true(node->changes.has_gaps);
+    network_start(&network, 1, "10.0.0.1");
+    network_run(&network, SELKIE_S(5));
+    assert_int_equal(network.members[0].changes[SELKIE_NODE_RESTARTED], 0);
+    assert_int_equal(network.members[0].changes[SELKIE_NODE_JOINED], 2);
+    network_free(&network);
+}
+
+/* Rules: P31.49, P31.51 */
 static void a_member_that_moved_is_not_updated_before_it_has_joined(void **state) {
     (void)state;
     network_init(&network, 3, 7);
@@ -321,6 +343,7 @@ int main(void) {
         cmocka_unit_test(a_suspicion_waits_for_the_name_too),
         cmocka_unit_test(the_changes_add_up_to_the_list_even_after_a_lack_of_memory),
         cmocka_unit_test(a_member_that_is_back_before_its_absence_was_reported_has_restarted),
+        cmocka_unit_test(a_member_of_the_snapshot_that_is_back_before_its_failure_was_reported_has_joined),
         cmocka_unit_test(a_member_that_moved_is_not_updated_before_it_has_joined),
         cmocka_unit_test(a_suspect_that_restarts_and_is_suspected_again_is_reported_as_suspect),
     };
