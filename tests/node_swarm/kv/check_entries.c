@@ -312,16 +312,22 @@ void kv_entries_assume(const struct world *world, struct kv_key_view *view, unsi
     }
 }
 
-/* Whether a value in a file has expired depends on the wall clock, so nothing is inherited about those with a TTL. */
+/* Whether a value in a file has expired depends on the wall clock. And the file follows a restored process that takes
+ * its own writes back, or gets them again. */
+static bool is_uncertain_in_file(const struct process *process, const struct kv_write *write) {
+    return write->ttl_us != 0 || (write->process->machine == process->machine && may_be_rewound(write->process, write));
+}
+
 void kv_entries_inherit(struct process *process, const struct kv_key_view *of_file) {
     const struct world *world = process->world;
     for (unsigned key = 0; key < world->plan->kv.key_count; key++) {
         struct kv_key_view *view = &process->kv.keys[key];
-        view->dead = of_file[key].dead;
-        view->shown = write_of(world, key, of_file[key].shown)->ttl_us == 0 ? of_file[key].shown : KV_NO_WRITE;
+        uint64_t uncertain = 0;
         for (unsigned i = 1; i <= world->kv.keys[key].count; i++) {
-            view->dead &= write_of(world, key, i)->ttl_us != 0 ? ~bit(i) : UINT64_MAX;
+            uncertain |= is_uncertain_in_file(process, write_of(world, key, i)) ? bit(i) : 0;
         }
+        view->dead = of_file[key].dead & ~uncertain;
+        view->shown = (uncertain & bit(of_file[key].shown)) == 0 ? of_file[key].shown : KV_NO_WRITE;
     }
     kv_entries_observe_all(process);
 }

@@ -8,7 +8,8 @@
  *
  *   kv-intact    What a process shows was written like this. selkie_node_kv_next is sorted and agrees with get.
  *   kv-final     No process shows a value again that it has seen deleted or replaced, nor one that was replaced by a
- *                write that it has seen. What a process has seen passes to its successor with the file.
+ *                write that it has seen. What a process has seen passes to its successor with the file, except for
+ *                values with a TTL and the writes that a restored process may have taken back.
  *   kv-order     A write takes effect at its process at once, whatever the clocks say. Only a rival replaces a value.
  *   kv-survives  A process stops showing a value only if that is fragile, has expired, or has a rival. Together with
  *                kv-converge: a write survives while one process or one file has it.

@@ -6,7 +6,7 @@
 
 #include "node_swarm/world.h"
 
-#define RETRY_MAX_US SELKIE_S(11) /* until the node has rewritten a file after a failure */
+#define RETRY_MAX_US SELKIE_S(17) /* until a rewrite after a failure: the 16 s of P39.22, on a slow clock and disk */
 
 enum { WRITE_SIZE_MAX = 300 << 10 };
 
