@@ -190,6 +190,7 @@ static void rewind_writer(selkie_node *node, enum kv_role role, uint64_t time) {
         kv_writer_set_time(node, writer, time);
         kv_backlogs_break(node, true);
         own->void_time = node->kv->clock.latest;
+        own->has_unreported_loss = true;
     }
     own->roles[role] = (struct kv_history){0};
     if (role == KV_CURRENT) {

@@ -2,12 +2,13 @@
 
 #include "node/kv/store.h"
 
-/* The vector may also have been unsettled in an earlier run, or on the link to an earlier parent. */
+/* The vector may also have been unsettled in an earlier run, or on the link to an earlier parent. A delta leaves out
+ * the writes that were replaced, so a stalled member may lack both a write and what replaced it. */
 bool kv_is_settled(const selkie_node *node) {
     const struct kv *kv = node->kv;
     const bool has_checked_parent =
         kv->links.parent != NULL ? kv->links.parent->session.is_checked : kv->topology.is_oldest;
-    return kv->links.unsettled_count == 0 && has_checked_parent;
+    return kv->links.unsettled_count == 0 && has_checked_parent && node->now >= kv->links.stalled_until;
 }
 
 static bool is_session_settled(const struct kv_link *link) {

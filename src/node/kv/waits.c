@@ -220,7 +220,7 @@ void kv_waits_receive_times(selkie_node *node, const struct selkie_inet *from, c
 static bool has_wait_ended(selkie_node *node, struct kv_wait *wait) {
     const struct kv *kv = node->kv;
     const bool is_stored = !kv->file.exists || kv->file.synced_revision >= wait->revision;
-    if (wait->time <= kv->own.void_time) {
+    if (wait->time <= kv->own.void_time || kv->own.has_unreported_loss) {
         wait->error = SELKIE_NODE_E_RESET;
     } else if (is_stored && wait->id <= kv->waits.reviewed_id && covers_wait(node, kv->waits.reached, wait)) {
         wait->error = 0;
@@ -250,6 +250,7 @@ void kv_waits_run(selkie_node *node) {
     for (struct kv_wait *wait; (wait = pop_wait(&open)) != NULL;) {
         push_wait(has_wait_ended(node, wait) ? &waits->ended : &waits->open, wait);
     }
+    node->kv->own.has_unreported_loss = false; /* as with fsync, a loss is reported once */
 }
 
 static size_t list_missing(const selkie_node *node, const struct kv_wait *wait, struct selkie_inet *missing) {

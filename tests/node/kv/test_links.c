@@ -401,6 +401,47 @@ static void a_wait_does_not_succeed_before_the_node_has_joined(void **state) {
     assert_int_equal(wait_for_writes(1), SELKIE_NODE_E_KV_UNCONFIRMED);
 }
 
+/* Rules: P39.25 */
+static void the_next_wait_reports_writes_that_a_restore_has_dropped(void **state) {
+    (void)state;
+    struct selkie_kv_entry entry;
+    stores_form(2, LIMIT);
+    stores_cut(0, 1);
+    stores_set(1, "a", "1");
+    assert_true(selkie_node_kv_get(stores_node(1), "a", &entry));
+    stores_inject_delta(1, 0, (struct kv_range){entry.writer, 0, entry.time - 1}, NULL, NULL); /* another history */
+    stores_run(SELKIE_MS(200));
+    assert_string_equal(stores_get(1, "a"), "-");
+    stores_cut(0, 0);
+    assert_int_equal(wait_for_writes(1), SELKIE_NODE_E_RESET);
+    stores_set(1, "a", "2");
+    assert_int_equal(wait_for_writes(1), 0);
+    stores_expect_everywhere("a=2");
+}
+
+/* Rules: P39.27 */
+static void a_stalled_member_does_not_confirm_a_write_whose_replacement_it_lacks(void **state) {
+    (void)state;
+    stores_init(3, 20000);
+    stores_start(0, 0);
+    stores_start(1, 0);
+    stores_fill(0, 0, 9, 1000);
+    stores_set(1, "a", "1");
+    stores_until_equal(SELKIE_S(5));
+    stores_set(0, "a", "2");
+    stores.network.options.kv_size = 4000;
+    stores_start(2, 0);
+    stores_run(SELKIE_S(2));
+    assert_string_equal(stores_get(2, "a"), "-");
+    assert_int_equal(wait_for_writes(1), SELKIE_NODE_E_KV_UNCONFIRMED);
+    assert_memory_equal(&stores.hosts[1].missing, node_self(stores_node(2)), sizeof(struct selkie_inet));
+    stores_delete(0, stores_key(0));
+    stores_delete(0, stores_key(1));
+    stores_run(SELKIE_S(25));
+    assert_int_equal(wait_for_writes(1), 0);
+    assert_string_equal(stores_get(2, "a"), "2");
+}
+
 /* Rules: P39.27 */
 static void a_wait_for_a_delete_without_a_tombstone_includes_anti_entropy(void **state) {
     (void)state;
@@ -470,6 +511,8 @@ int main(void) {
         cmocka_unit_test_teardown(a_wait_ends_when_the_file_and_all_members_have_the_writes, stores_free),
         cmocka_unit_test_teardown(a_wait_names_what_is_missing, stores_free),
         cmocka_unit_test_teardown(a_wait_does_not_succeed_before_the_node_has_joined, stores_free),
+        cmocka_unit_test_teardown(the_next_wait_reports_writes_that_a_restore_has_dropped, stores_free),
+        cmocka_unit_test_teardown(a_stalled_member_does_not_confirm_a_write_whose_replacement_it_lacks, stores_free),
         cmocka_unit_test_teardown(a_wait_for_a_delete_without_a_tombstone_includes_anti_entropy, stores_free),
         cmocka_unit_test_teardown(a_wait_for_a_delete_includes_a_member_where_the_value_expires_late, stores_free),
         cmocka_unit_test_teardown(a_member_that_leaves_at_once_stores_and_passes_on_its_writes, stores_free),

@@ -295,6 +295,15 @@ static void check_confirmed(struct process *process, struct process *other) {
     }
 }
 
+/* The process has been told that these writes may be lost, so its later waits do not cover them. */
+static void forget_lost_writes(struct process *process) {
+    for (unsigned key = 0; key < process->world->plan->kv.key_count; key++) {
+        struct kv_key_view *view = &process->kv.keys[key];
+        const struct kv_write *write = &process->world->kv.keys[key].writes[view->own];
+        view->own = write->is_fragile || write->at_us < process->kv.restored_us ? KV_NO_WRITE : view->own;
+    }
+}
+
 void kv_on_waited(struct process *process, const struct selkie_kv_wait_result *result) {
     struct world *world = process->world;
     struct kv_wait *wait = &process->kv.wait;
@@ -304,6 +313,9 @@ void kv_on_waited(struct process *process, const struct selkie_kv_wait_result *r
                 selkie_node_error_name(result->error));
     }
     wait->id = 0;
+    if (result->error == SELKIE_NODE_E_RESET) {
+        forget_lost_writes(process);
+    }
     if (result->error != 0) {
         return;
     }

@@ -6,7 +6,8 @@
  *              is not synced for 15 s. The host is told once. After the faults, all are synced.
  *   kv-wait    When a wait succeeds, each member that was listed as live throughout has the writes before it, and so
  *              has the synced part of the file. A wait ends once and in time, and succeeds in a settled cluster,
- *              unless a machine was restored: its idle links notice that only at the next write.
+ *              unless a machine was restored: its idle links notice that only at the next write. Once a wait has
+ *              failed with RESET, later waits do not cover the writes from before the restore was noticed.
  *   kv-file    A file loads as intact unless it was cut or damaged. It holds what its process showed half a second
  *              earlier while the disk worked, or when it was drained or the status said that it was flushed.
  *   kv-limit   A set that enlarges the store fails exactly if the store would exceed its limit, and a delete never
