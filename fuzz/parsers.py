@@ -151,6 +151,7 @@ EXEMPT = {
     "agent/api/register.c": "bodies that respond.c and definition.c parse",
     "agent/client/client.c": "responses of the local agent",
     "agent/client/containment.c": "the names in /proc",
+    "agent/client/process_tree.c": "what the kernel writes in /proc, after the name of the process",
     "agent/client/member_list.c": "responses of the local agent",
     "agent/client/kv_read.c": "responses of the local agent",
     "agent/client/child.c": "environment variables that the wrapper has built",
