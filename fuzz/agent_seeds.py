@@ -210,6 +210,8 @@ def requests() -> Seeds:
         stored = request("POST", "kv/import", json.dumps({"entries": entries, "stale": True}))
         listed = (request("POST", "jobs/announce", '{"name": "a"}'), request("GET", "jobs"), request("GET", "metrics"))
         yield f"stored-job-{number}", b"---\n".join((stored, *listed))
+    imports = "[", '{"stale": 1}', '{"entries": [{"key": "selkie/x", "value": ""}], "stale": true}', '{"entries": []}'
+    yield "import-before-sync", b"---\n".join(request("POST", "kv/import", body) for body in imports)
     yield "filters", request("PATCH", "tags", '{"role": "web", "service": "web", "port": "80"}') + b"".join(
         b"---\n" + request("GET", path)
         for path in (

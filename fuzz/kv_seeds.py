@@ -116,7 +116,9 @@ def links() -> Seeds:
     yield "many-links", b"".join(opening(sender) for sender in range(3, 45)) + run(4096)
     large = b"".join(bytes([WRITE + node, key + node, 127]) for key in range(4) for node in (0, SECOND_NODE))
     filler = b"".join(item(bytes([65 + key])) for key in range(40))
-    yield "full", large + run(1024) + b"".join(frame(delta(writer(2 + 2 * n), 0, filler)) for n in range(3))
+    full = large + run(1024) + b"".join(frame(delta(writer(2 + 2 * n), 0, filler)) for n in range(3))
+    yield "full", full
+    yield "stall-ends", full + 4 * run(4096)
     yield "no-memory", b"".join(
         bytes([FAIL_ALLOCATION, n]) + frame(delta(writer(2 + 2 * n), 0, *ITEMS)) + run(2048) for n in range(4)
     )
@@ -148,7 +150,7 @@ def files() -> Seeds:
     yield "gap", file((0, delta(writer(2), 9, *ITEMS)))
     yield "ephemeral", file((0, delta(identity(3), 0, *ITEMS)))
     yield "record-of-a-link", file((0, first + bytes([SYNCED])))
-    for position in (3, 20, 40, 70):
+    for position in (3, 20, 40, 70, 130, 170):
         yield f"cut-{position}", file(*blocks, flags=IS_CUT, position=position)
     for position in (0, 15, 40, 70):
         yield f"damaged-{position}", file(*blocks, flags=IS_DAMAGED, position=position)
