@@ -189,6 +189,8 @@ static void rewind_writer(selkie_node *node, enum kv_role role, uint64_t time) {
         }
         kv_writer_set_time(node, writer, time);
         kv_backlogs_break(node, true);
+    }
+    if (writer != NULL) { /* waits can no longer follow its writes, not even those that remain */
         own->void_time = node->kv->clock.latest;
         own->has_unreported_loss = true;
     }

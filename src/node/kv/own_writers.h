@@ -32,7 +32,7 @@ struct kv_own {
     uint64_t void_time;          /* writes up to this time may be lost, or can no longer be confirmed */
     uint64_t revision;           /* of the store, after our last shared write */
     uint64_t restores;           /* that the transport has noticed */
-    bool has_unreported_loss;    /* writes were dropped after a restore, and no wait has failed for that yet */
+    bool has_unreported_loss;    /* a restore has ended a writer of ours, and no wait has failed for that yet */
 };
 
 void kv_own_init(selkie_node *node);

@@ -401,6 +401,21 @@ static void a_wait_does_not_succeed_before_the_node_has_joined(void **state) {
     assert_int_equal(wait_for_writes(1), SELKIE_NODE_E_KV_UNCONFIRMED);
 }
 
+/* The node stops using the writer, and then cannot tell who has the writes that it keeps. */
+/* Rules: P39.25 */
+static void the_next_wait_fails_after_a_restore_that_has_dropped_nothing(void **state) {
+    (void)state;
+    struct selkie_kv_entry entry;
+    stores_form(2, LIMIT);
+    stores_set(1, "a", "1");
+    assert_true(selkie_node_kv_get(stores_node(1), "a", &entry));
+    stores_run(SELKIE_MS(200));
+    stores_inject_delta(1, 0, (struct kv_range){entry.writer, 0, entry.time}, NULL, NULL); /* it has the write */
+    stores_inject_delta(1, 0, (struct kv_range){entry.writer, entry.time, entry.time + 1}, NULL, NULL);
+    assert_string_equal(stores_get(1, "a"), "1");
+    assert_int_equal(wait_for_writes(1), SELKIE_NODE_E_RESET);
+}
+
 /* Rules: P39.25 */
 static void the_next_wait_reports_writes_that_a_restore_has_dropped(void **state) {
     (void)state;
@@ -511,6 +526,7 @@ int main(void) {
         cmocka_unit_test_teardown(a_wait_ends_when_the_file_and_all_members_have_the_writes, stores_free),
         cmocka_unit_test_teardown(a_wait_names_what_is_missing, stores_free),
         cmocka_unit_test_teardown(a_wait_does_not_succeed_before_the_node_has_joined, stores_free),
+        cmocka_unit_test_teardown(the_next_wait_fails_after_a_restore_that_has_dropped_nothing, stores_free),
         cmocka_unit_test_teardown(the_next_wait_reports_writes_that_a_restore_has_dropped, stores_free),
         cmocka_unit_test_teardown(a_stalled_member_does_not_confirm_a_write_whose_replacement_it_lacks, stores_free),
         cmocka_unit_test_teardown(a_wait_for_a_delete_without_a_tombstone_includes_anti_entropy, stores_free),
