@@ -11,6 +11,8 @@
 
 #include <cmocka.h>
 
+#include "selkie/codec.h"
+
 #define UNTIL_FAILED SELKIE_S(15)
 
 static uint32_t key;
@@ -319,7 +321,12 @@ static void a_handover_goes_on_when_the_next_owner_leaves_too(void **state) {
     ledger_free();
 }
 
-/* Each hands over to the other, and neither has said farewell yet. */
+static bool drop_member_data(struct network *network, struct datagram *datagram) {
+    (void)network;
+    return datagram->bytes[SELKIE_CLUSTER_PREFIX] != SELKIE_MEMBER_DATA;
+}
+
+/* Each hands over to the other, and neither has said farewell yet. Only their acks tell that they are leaving. */
 /* Rules: P34.18, P34.26 */
 static void two_members_that_leave_together_hand_over_to_a_third(void **state) {
     (void)state;
@@ -329,6 +336,7 @@ static void two_members_that_leave_together_hand_over_to_a_third(void **state) {
     uint32_t other_key = ledger_key("102");
     assert_int_equal(selkie_node_send_to_owner(ledger_node(1), &other_key, sizeof other_key, NULL, &message), 0);
     put(2);
+    ledger.network.on_datagram = drop_member_data;
     leave(0);
     leave(1);
     ledger_run(SELKIE_S(1));
