@@ -24,7 +24,7 @@ class SameBytes(unittest.TestCase):
             shutil.copytree(_selkie.SOURCE, other, ignore=shutil.ignore_patterns("build", ".git", "__pycache__"))
             call(other / "scripts/pack", "amd64", env={**os.environ, "TZ": "Asia/Tokyo"}, umask=0o077)
             files = [path for path in (other / "build/static").iterdir() if path.name.startswith("selkie-")]
-            self.assertEqual(len(files), 3)
+            self.assertEqual(len(files), 4)  # the program, its notices, the archive and the RPM
             for file in files:
                 self.assertTrue(file.read_bytes() == (here / file.name).read_bytes(), file.name)
 
