@@ -25,6 +25,7 @@ endfunction()
 # keeps the previous soversion with a line kept_by_<version>; tests/api then checks that the old binaries run.
 function(selkie_soversion result version)
     set(kept_by_0.3 0.2)
+    set(kept_by_0.4 0.2)
     string(REGEX MATCH "^0\\.[0-9]+|^[0-9]+" soversion ${version})
     if(DEFINED kept_by_${soversion})
         set(soversion ${kept_by_${soversion}})

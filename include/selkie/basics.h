@@ -11,7 +11,7 @@ extern "C" {
 #endif
 
 #define SELKIE_VERSION_MAJOR 0
-#define SELKIE_VERSION_MINOR 3
+#define SELKIE_VERSION_MINOR 4
 #define SELKIE_VERSION_PATCH 0
 
 #if defined(__GNUC__)

@@ -11,7 +11,7 @@ import sys
 import tempfile
 
 ROOT = pathlib.Path(os.environ.get("SELKIE_SOURCE_DIR", pathlib.Path(__file__).resolve().parents[2]))
-PREVIOUS = "cf4a4946"  # the last release, version 0.2
+PREVIOUS = "b6a0e4a6"  # the last release, version 0.3
 PROGRAMS = ROOT / "tests/upgrade/program"
 SKIPPED = 77
 
