@@ -1,6 +1,7 @@
 #include "agent/kv/store.h"
 
 #include "agent/agent_state.h"
+#include "agent/kv/diagnosis.h"
 
 #include <string.h>
 
@@ -30,6 +31,12 @@ static json_t *describe_kv_file(const struct agent *agent, const struct selkie_k
     return file;
 }
 
+static json_t *describe_unsynced_reason(const struct agent *agent) {
+    struct error reason;
+    kv_explain_unsynced(agent, &reason);
+    return json_text(reason.text);
+}
+
 json_t *kv_describe_status(const struct agent *agent) {
     if (!kv_is_on(agent)) {
         return json_null();
@@ -40,6 +47,7 @@ json_t *kv_describe_status(const struct agent *agent) {
     json_put(object, "size", json_count(status.size));
     json_put(object, "limit", json_count(status.limit));
     json_put(object, "synced", json_boolean(status.is_synced));
+    json_put(object, "unsynced_reason", status.is_synced ? json_null() : describe_unsynced_reason(agent));
     json_put(object, "stalled", json_boolean(status.is_stalled));
     json_put(object, "file", describe_kv_file(agent, &status));
     return object;

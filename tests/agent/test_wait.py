@@ -5,6 +5,7 @@ import subprocess
 import unittest
 
 import _agents
+import _kv
 import _loopback
 from _agents import _selkie
 
@@ -47,6 +48,23 @@ class Wait(unittest.TestCase):
         self.assertIn("1 of 2 members are alive", self.missing(second, "--joined"))
         self.agents.start(bind=other)
         self.assertEqual(second.run("wait", "--joined"), (0, "2 members are alive\n", ""))
+
+    def test_synced_waits_until_the_agent_has_the_entries_of_its_cluster(self):
+        seed = _loopback.free_address()
+        late = self.agents.start("--join", seed)
+        waiting = self.begin("--joined", "--synced")
+        self.assertEqual(late.run("wait")[0], 0)
+        self.assertIn("the store is not synced: none of the agent's seeds has answered", self.missing(late, "--synced"))
+        self.assertIn("1 of 2 members are alive", self.missing(late, "--joined", "--synced"))
+        _kv.put(self.agents.start(bind=seed), "flag", "on")
+        self.assertEqual(self.finish(waiting), (0, "2 members are alive\n", ""))
+        self.assertTrue(_kv.status(late)["synced"])
+        self.assertIsNone(_kv.status(late)["unsynced_reason"])
+
+    def test_synced_does_not_wait_for_a_store_that_is_off(self):
+        code, out, err = self.agents.start("--kv", "off").run("wait", "--joined", "--synced")
+        self.assertEqual((code, out), (0, "1 member is alive\n"))
+        self.assertIn("warning: the agent has no key-value store", err)
 
     def test_without_an_agent(self):
         code, out, err = _selkie.run("wait", "--timeout", "0", "--socket", self.agents.folder / "missing.sock")
