@@ -35,7 +35,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size) {
     }
     for (const char *text = texts; text <= texts + size; text += strlen(text) + 1) {
         struct error error = {""};
-        json_t *entries = kv_export_parse(text, &error);
+        bool may_be_base64;
+        json_t *entries = kv_export_parse(text, &may_be_base64, &error);
         FUZZ_MUST(entries != NULL || (error.text[0] != '\0' && strpbrk(error.text, "\n\x1b") == NULL));
         for (size_t i = 0; i < json_array_size(entries); i++) {
             must_survive_export(json_array_get(entries, i));

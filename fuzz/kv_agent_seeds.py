@@ -27,6 +27,8 @@ def kv_export() -> Seeds:
     yield "lines", "\n".join(map(json.dumps, [*GOOD_ENTRIES, {"key": "nul", "value": "\0"}])).encode()
     yield "wrong-entries", "\0".join(json.dumps([entry]) for entry in WRONG_ENTRIES).encode()
     yield "wrong-files", "\0".join((" ", "{}", '[]\n[{"key" 1', '["', json.dumps(2 * GOOD_ENTRIES))).encode()
+    consul = ([{"key": "a", "value": text}] for text in ("b24=", "b25l", "AAAA", "true", "on", "a b"))
+    yield "consul", "\0".join(map(json.dumps, consul)).encode()
     yield "large", json.dumps({"key": "a", "value_base64": "A" * 21848}).encode()
 
 
@@ -48,6 +50,11 @@ def kv_requests() -> Seeds:
     groups = {
         "write": [get("/watch?stale=true"), *writes, *reads],
         "import": [*imports, *(post("import", {"entries": bad, "stale": True}) for bad in (1, [1])), *deletes],
+        "keys": [
+            *(post("delete", {"keys": keys}) for keys in (["a", "b"], ["selkie/a"], [1], 1)),
+            post("delete", {"keys": [], "key": "a"}),
+        ],
+        "missed": [writes[0], writes[3], *(post("delete", {"key": key, "wait": True}) for key in ("f*", "room", "x"))],
         "full": [post("set", {"key": "a", "value": "v" * 1000}), post("set", {"key": "a", "wait": 1})],
         "unsynced": [get("/watch"), get(""), get("/get?key=a"), b"6", writes[0]],
         "wrong": [*map(get, wrong), b"2" + get(""), b"HEAD" + get("?stale=true")[3:]],

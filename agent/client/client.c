@@ -187,11 +187,15 @@ static bool is_responsive(const struct client_options *options, int *code, struc
     return message != NULL;
 }
 
+bool client_set_older_agent_error(struct error *error) {
+    return error_set(error, "the agent is older than this command, and does not support it: restart the agent after an "
+                            "upgrade (`selkie info` shows its version)");
+}
+
 static bool set_refusal_error(const json_t *answer, struct error *error) {
     const char *refusal = json_string_value(json_object_get(answer, "error"));
     if (refusal != NULL && strncmp(refusal, UNKNOWN_ROUTE, strlen(UNKNOWN_ROUTE)) == 0) {
-        return error_set(error, "the agent is older than this command, and does not support it: restart the agent "
-                                "after an upgrade (`selkie info` shows its version)");
+        return client_set_older_agent_error(error);
     }
     return error_set(error, "%s", refusal != NULL ? refusal : "the agent refused the request");
 }

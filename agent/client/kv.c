@@ -11,20 +11,36 @@
 enum { WORDS_MAX = 2, RESPONSE_MARGIN_S = 15 };
 
 /* The `id` of each flag. */
-enum { FLAG_TTL = 1, FLAG_EPHEMERAL = 2, FLAG_WAIT = 4, FLAG_STALE = 8 };
+enum {
+    FLAG_TTL = 1 << 0,
+    FLAG_EPHEMERAL = 1 << 1,
+    FLAG_WAIT = 1 << 2,
+    FLAG_STALE = 1 << 3,
+    FLAG_PREFIX = 1 << 4,
+    FLAG_REPLACE = 1 << 5,
+    FLAG_DRY_RUN = 1 << 6,
+    FLAG_FORCE = 1 << 7,
+    FLAGS_FOR_PREFIXES = FLAG_WAIT | FLAG_STALE | FLAG_DRY_RUN | FLAG_FORCE
+};
 
+/* The first row that fits applies. */
 static const struct kv_action_row {
-    const char *name, *words;
+    const char *name;
+    unsigned selector; /* the flag that selects this form of the action; 0: none */
+    const char *title, *words;
     size_t least_words, most_words;
     unsigned flags;
     kv_action *run;
-} kv_actions[] = {{"set", "KEY VALUE", 2, 2, FLAG_TTL | FLAG_EPHEMERAL | FLAG_WAIT, kv_action_set},
-                  {"get", "KEY", 1, 1, FLAG_STALE, kv_action_get},
-                  {"delete", "KEY", 1, 1, FLAG_EPHEMERAL | FLAG_WAIT, kv_action_delete},
-                  {"list", "[PREFIX]", 0, 1, FLAG_STALE, kv_action_list},
-                  {"watch", "[PREFIX]", 0, 1, FLAG_STALE, kv_action_watch},
-                  {"export", "[PREFIX]", 0, 1, FLAG_STALE, kv_action_export},
-                  {"import", "FILE", 1, 1, FLAG_WAIT | FLAG_STALE, kv_action_import}};
+} kv_actions[] = {
+    {"set", 0, "set", "KEY VALUE", 2, 2, FLAG_TTL | FLAG_EPHEMERAL | FLAG_WAIT, kv_action_set},
+    {"get", 0, "get", "KEY", 1, 1, FLAG_STALE, kv_action_get},
+    {"delete", FLAG_PREFIX, "delete --prefix", "PREFIX", 1, 1, FLAGS_FOR_PREFIXES, kv_action_delete_prefix},
+    {"delete", 0, "delete", "KEY", 1, 1, FLAG_EPHEMERAL | FLAG_WAIT, kv_action_delete},
+    {"list", 0, "list", "[PREFIX]", 0, 1, FLAG_STALE, kv_action_list},
+    {"watch", 0, "watch", "[PREFIX]", 0, 1, FLAG_STALE, kv_action_watch},
+    {"export", 0, "export", "[PREFIX]", 0, 1, FLAG_STALE, kv_action_export},
+    {"import", FLAG_REPLACE, "import --replace", "PREFIX FILE", 2, 2, FLAGS_FOR_PREFIXES, kv_action_replace},
+    {"import", 0, "import", "FILE", 1, 1, FLAG_WAIT | FLAG_STALE | FLAG_DRY_RUN, kv_action_import}};
 
 #define KV_FLAG(field, kind, least, most, id)                                                                          \
     (kind), (least), (most), offsetof(struct kv_options, field), sizeof(((struct kv_options *)0)->field), NULL, NULL,  \
@@ -46,14 +62,30 @@ static const struct setting kv_flags[] = {
      KV_FLAG(ephemeral, SETTING_SWITCH, 0, 1, FLAG_EPHEMERAL)},
     {"wait", NULL, "set, delete, import: wait up to 5 s until the write is in the agent's file and on all live members",
      KV_FLAG(wait, SETTING_SWITCH, 0, 1, FLAG_WAIT)},
-    {"stale", NULL, "get, list, watch, export, import: do not wait until the agent is synced",
+    {"stale", NULL, "get, list, watch, export, import, delete --prefix: do not wait until the agent is synced",
      KV_FLAG(stale, SETTING_SWITCH, 0, 1, FLAG_STALE)},
+    {"prefix", NULL, "delete: delete all shared entries whose keys begin with the argument",
+     KV_FLAG(prefix, SETTING_SWITCH, 0, 1, FLAG_PREFIX)},
+    {"replace", NULL, "import: also delete the shared entries with the prefix that the file lacks",
+     KV_FLAG(replace, SETTING_SWITCH, 0, 1, FLAG_REPLACE)},
+    {"dry-run", NULL, "delete --prefix, import: print what would change, and change nothing",
+     KV_FLAG(dry_run, SETTING_SWITCH, 0, 1, FLAG_DRY_RUN)},
+    {"force", NULL, "delete --prefix, import --replace: accept an empty prefix, or a file without entries",
+     KV_FLAG(force, SETTING_SWITCH, 0, 1, FLAG_FORCE)},
     SETTING_END};
 
-static const struct kv_action_row *find_action(const char *name, struct error *error) {
+static bool has_flags(const struct arguments *arguments, unsigned flags) {
+    for (size_t i = 0; i < arguments->flag_count; i++) {
+        flags &= ~arguments->flags[i].found.setting->id;
+    }
+    return flags == 0;
+}
+
+static const struct kv_action_row *find_action(const struct arguments *arguments, struct error *error) {
+    const char *name = arguments->words[0].text;
     struct suggestion suggestion = suggestion_for(name);
     for (size_t i = 0; i < sizeof kv_actions / sizeof *kv_actions; i++) {
-        if (strcmp(kv_actions[i].name, name) == 0) {
+        if (strcmp(kv_actions[i].name, name) == 0 && has_flags(arguments, kv_actions[i].selector)) {
             return &kv_actions[i];
         }
         suggestion_add(&suggestion, kv_actions[i].name);
@@ -68,12 +100,12 @@ static bool check_usage(const struct kv_action_row *action, const struct argumen
     size_t count = arguments->word_count - 1;
     if (count < action->least_words || count > action->most_words) {
         return error_set(error, "too %s arguments: `selkie kv %s %s` is expected",
-                         count < action->least_words ? "few" : "many", action->name, action->words);
+                         count < action->least_words ? "few" : "many", action->title, action->words);
     }
     for (size_t i = 0; i < arguments->flag_count; i++) {
         const struct setting *flag = arguments->flags[i].found.setting;
-        if ((flag->id & ~action->flags) != 0) {
-            return error_set(error, "--%s does not apply to %s: see `selkie help kv`", flag->name, action->name);
+        if ((flag->id & ~(action->flags | action->selector)) != 0) {
+            return error_set(error, "--%s does not apply to %s: see `selkie help kv`", flag->name, action->title);
         }
     }
     return true;
@@ -89,7 +121,7 @@ static void explain_unknown_flag(const struct arguments *arguments, struct error
 
 static int run_action(void *options, const struct arguments *arguments, struct error *error) {
     const char *words[WORDS_MAX + 1] = {NULL};
-    const struct kv_action_row *action = find_action(arguments->words[0].text, error);
+    const struct kv_action_row *action = find_action(arguments, error);
     if (action == NULL || !check_usage(action, arguments, error)) {
         return EXIT_USAGE;
     }
@@ -115,7 +147,10 @@ const struct command kv_command = {
         "  list [PREFIX]               list the entries, sorted by key\n"
         "  watch [PREFIX]              print the entries, then `synced`, then each change\n"
         "  export [PREFIX]             print the shared entries as JSON\n"
-        "  import FILE                 write the entries of an export; the file - is standard input\n",
+        "  import FILE                 write the entries of an export; the file - is standard input\n"
+        "\n"
+        "`selkie kv delete --prefix PREFIX` deletes all shared entries with the prefix, and\n"
+        "`selkie kv import --replace PREFIX FILE` makes them equal to the file.\n",
     .flags = {.title = "Flags of actions", .settings = kv_flags},
     .least_words = 1,
     .most_words = SIZE_MAX,

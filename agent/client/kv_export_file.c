@@ -1,6 +1,8 @@
 #include "agent/client/kv_export_file.h"
 
+#include "agent/base/base64.h"
 #include "agent/kv/entry.h"
+#include "base/utf8.h"
 
 #include <string.h>
 
@@ -30,7 +32,8 @@ static bool collect_entries(json_t *entries, json_t *value, struct error *error)
     return true;
 }
 
-static bool parse_values(json_t *entries, const char *text, struct error *error) {
+/* *is_export: the file has the field "entries", which only selkie writes. */
+static bool parse_values(json_t *entries, const char *text, bool *is_export, struct error *error) {
     const char *at = text + strspn(text, JSON_BLANKS), *end = text + strlen(text);
     bool good = at < end || error_set(error, "the file is empty: the output of `selkie kv export` is expected");
     while (good && at < end) {
@@ -41,6 +44,7 @@ static bool parse_values(json_t *entries, const char *text, struct error *error)
             set_syntax_error(text, at, &invalid, error);
             return false;
         }
+        *is_export = json_object_get(value, "entries") != NULL;
         good = collect_entries(entries, value, error);
         json_decref(value);
         at += invalid.position;
@@ -82,11 +86,47 @@ static bool check_entries(const json_t *entries, struct error *error) {
     return good;
 }
 
-json_t *kv_export_parse(const char *text, struct error *error) {
+/* ---- Files of Consul ---- */
+
+static bool is_readable_text(const unsigned char *bytes, size_t size) {
+    for (size_t at = 0, length; at < size; at += length) {
+        uint32_t character;
+        length = utf8_take(bytes + at, size - at, &character);
+        if (length == 0 || (character < ' ' && character != '\t' && character != '\n' && character != '\r')) {
+            return false;
+        }
+    }
+    return size > 0;
+}
+
+/* Words such as "true" and "8080" are valid base64, too. So one value must also have padding, or decode to text. */
+static bool has_base64_values(const json_t *entries) {
+    static unsigned char bytes[SELKIE_KV_VALUE_MAX]; /* a value is not longer, and decoding shortens it */
+    bool has_evidence = false;
+    for (size_t i = 0; i < json_array_size(entries); i++) {
+        const char *text = json_string_value(json_object_get(json_array_get(entries, i), "value"));
+        size_t size;
+        if (text == NULL || !base64_decode(text, bytes, sizeof bytes, &size)) {
+            return false;
+        }
+        const bool has_padding = strchr(text, '=') != NULL;
+        if (size % 3 != 0 && !has_padding) {
+            return false;
+        }
+        has_evidence = has_evidence || (has_padding && size % 3 != 0) || is_readable_text(bytes, size);
+    }
+    return has_evidence;
+}
+
+/* ---- The file ---- */
+
+json_t *kv_export_parse(const char *text, bool *may_be_base64, struct error *error) {
     json_t *entries = json_array();
-    if (!parse_values(entries, text, error) || !check_entries(entries, error)) {
+    bool is_export = false;
+    if (!parse_values(entries, text, &is_export, error) || !check_entries(entries, error)) {
         json_decref(entries);
         return NULL;
     }
+    *may_be_base64 = !is_export && has_base64_values(entries);
     return entries;
 }

@@ -6,7 +6,9 @@
 #include "cli/json.h"
 
 /* Accepts {"entries": [...]}, a bare list, and one entry per line. Returns the list, in which each entry is valid and no
- * shared key occurs twice, or NULL after an error. */
-json_t *kv_export_parse(const char *text, struct error *error);
+ * shared key occurs twice, or NULL after an error.
+ *
+ * Consul's files are such lists too, but their "value" is base64. *may_be_base64 says whether the file looks like that. */
+json_t *kv_export_parse(const char *text, bool *may_be_base64, struct error *error);
 
 #endif

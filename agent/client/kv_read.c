@@ -1,7 +1,6 @@
 /* `selkie kv get`, `list`, `export` and `watch`. */
-#include "agent/client/kv.h"
+#include "agent/client/kv_request.h"
 #include "agent/client/member_list.h"
-#include "agent/http/target.h"
 #include "agent/kv/entry.h"
 #include "cli/memory.h"
 #include "cli/printable.h"
@@ -10,12 +9,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-
-/* The caller frees the target. */
-static char *make_read_target(const struct kv_options *options, const char *path, const char *name, const char *text) {
-    char *target = http_target_add(memory_copy(path), name, text);
-    return options->stale ? http_target_add(target, "stale", "true") : target;
-}
 
 /* ---- Text for terminals ---- */
 
@@ -109,7 +102,7 @@ int kv_action_get(const struct kv_options *options, const char *const *words, st
     if (!kv_key_check(words[0], error)) {
         return code;
     }
-    char *target = make_read_target(options, "/v1/kv/get", "key", words[0]);
+    char *target = kv_make_target(options, "/v1/kv/get", "key", words[0]);
     json_t *entry = client_request(&options->common, "GET", target, NULL, &code, error);
     free(target);
     if (entry != NULL && options->common.json) {
@@ -147,7 +140,8 @@ static void add_entry_row(struct listing *listing, const json_t *entry) {
 }
 
 /* An export has one entry per line, for `diff` and `grep`. */
-static void list_entry(struct listing *listing, json_t *entry) {
+static void list_entry(void *context, json_t *entry) {
+    struct listing *listing = context;
     if (listing->format == AS_EXPORT) {
         if (json_is_true(json_object_get(entry, "ephemeral"))) {
             return;
@@ -166,69 +160,48 @@ static void list_entry(struct listing *listing, json_t *entry) {
     listing->count++;
 }
 
-/* The agent puts each entry on a line of its own, so a large store need not be parsed at once. Returns false if the
- * response is incomplete. */
-static bool read_listing(struct listing *listing, FILE *response) {
-    char *line = NULL;
-    size_t capacity = 0;
-    bool is_complete = false, goes_on = getline(&line, &capacity, response) > 0; /* {"entries":[ */
-    while (goes_on && getline(&line, &capacity, response) > 0) {
-        json_error_t invalid;
-        json_t *entry = json_loads(line, JSON_DISABLE_EOF_CHECK, &invalid); /* a comma may follow */
-        is_complete = strcmp(line, "]}\n") == 0;
-        goes_on = entry != NULL && !ferror(stdout);
-        if (goes_on) {
-            list_entry(listing, entry);
-        }
-        json_decref(entry);
-    }
-    free(line);
-    return is_complete;
-}
-
 /* Incomplete output lacks its closing brackets, so that it cannot pass for a whole export. */
 static int print_listing(const struct kv_options *options, const char *prefix, struct listing *listing,
                          struct error *error) {
-    int code = EXIT_USAGE;
-    if (!kv_prefix_check(prefix, error)) {
-        return code;
-    }
-    char *target = make_read_target(options, "/v1/kv", "prefix", prefix);
-    int file = client_stream_open(&options->common, "GET", target, NULL, &code, error);
-    free(target);
-    if (file < 0) {
-        return code;
-    }
-    FILE *response = fdopen(file, "r");
-    if (response == NULL) {
-        memory_exhausted();
-    }
+    int code;
     table_begin(&listing->table, 4, 4);
-    bool is_complete = read_listing(listing, response);
-    (void)fclose(response);
+    const bool is_complete = kv_request_entries(options, prefix, list_entry, listing, &code, error);
     table_end(&listing->table, stdout);
     if (is_complete && listing->format != AS_TABLE) {
         fputs(listing->count == 0 ? "{\"entries\":[\n]}\n" : "\n]}\n", stdout);
-    } else if (!is_complete && !ferror(stdout)) {
-        error_set(error, "the output is incomplete: the agent stopped responding");
+    } else if (!is_complete && listing->count > 0 && !ferror(stdout)) {
+        error_prefix(error, "the output is incomplete: ");
     }
-    return is_complete ? EXIT_SUCCESS : EXIT_FAILURE;
+    return is_complete ? EXIT_SUCCESS : code;
 }
 
 int kv_action_list(const struct kv_options *options, const char *const *words, struct error *error) {
+    const char *prefix = words[0] != NULL ? words[0] : "";
     struct listing listing = {.format = options->common.json ? AS_JSON : AS_TABLE};
-    return print_listing(options, words[0] != NULL ? words[0] : "", &listing, error);
+    const int code = print_listing(options, prefix, &listing, error);
+    if (code == EXIT_SUCCESS && listing.count == 0) {
+        (void)kv_warn_of_wildcard(prefix);
+    }
+    return code;
 }
 
+/* An export goes to a file, so nobody sees that it is empty. `selkie kv export backup.json` is such a case. */
 int kv_action_export(const struct kv_options *options, const char *const *words, struct error *error) {
+    const char *prefix = words[0] != NULL ? words[0] : "";
     struct listing listing = {.format = AS_EXPORT};
-    return print_listing(options, words[0] != NULL ? words[0] : "", &listing, error);
+    const int code = print_listing(options, prefix, &listing, error);
+    if (code == EXIT_SUCCESS && listing.count == 0 && *prefix != '\0' && !kv_warn_of_wildcard(prefix)) {
+        kv_warn("the export is empty: no shared entry has a key that begins with \"%s\"", prefix);
+    }
+    return code;
 }
 
 /* ---- watch ---- */
 
 struct watching {
+    const char *prefix;
     bool as_json;
+    bool has_line;
     bool is_lost; /* the agent said that this command read too slowly */
 };
 
@@ -251,6 +224,10 @@ static void print_change(const json_t *change) {
 static bool on_change(void *context, const json_t *change) {
     struct watching *watching = context;
     watching->is_lost = strcmp(member_text(change, "kind"), "lost") == 0;
+    if (!watching->has_line && strcmp(member_text(change, "kind"), "synced") == 0) {
+        (void)kv_warn_of_wildcard(watching->prefix);
+    }
+    watching->has_line = true;
     if (watching->as_json) {
         print_json_line(change, "", "\n");
     } else if (!watching->is_lost) {
@@ -262,12 +239,12 @@ static bool on_change(void *context, const json_t *change) {
 
 int kv_action_watch(const struct kv_options *options, const char *const *words, struct error *error) {
     const char *prefix = words[0] != NULL ? words[0] : "";
-    struct watching watching = {.as_json = options->common.json};
+    struct watching watching = {.prefix = prefix, .as_json = options->common.json};
     int code = EXIT_USAGE;
     if (!kv_prefix_check(prefix, error)) {
         return code;
     }
-    char *target = make_read_target(options, "/v1/kv/watch", "prefix", prefix);
+    char *target = kv_make_target(options, "/v1/kv/watch", "prefix", prefix);
     if (client_request_lines(&options->common, "GET", target, NULL, on_change, &watching, &code, error)) {
         code = EXIT_FAILURE;
         if (!ferror(stdout)) {

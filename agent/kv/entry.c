@@ -50,12 +50,15 @@ static bool has_nul(const json_t *string) {
     return strlen(json_string_value(string)) != json_string_length(string);
 }
 
+const char *kv_key_of(const json_t *string, struct error *error) {
+    bool good = !json_is_string(string) ? error_set(error, "\"key\" is expected: a string")
+                : has_nul(string)       ? error_set(error, "the key has the control character U+0000")
+                                        : kv_key_check(json_string_value(string), error);
+    return good ? json_string_value(string) : NULL;
+}
+
 const char *kv_key_read(const json_t *object, struct error *error) {
-    const json_t *key = json_object_get(object, "key");
-    bool good = !json_is_string(key) ? error_set(error, "\"key\" is expected: a string")
-                : has_nul(key)       ? error_set(error, "the key has the control character U+0000")
-                                     : kv_key_check(json_string_value(key), error);
-    return good ? json_string_value(key) : NULL;
+    return kv_key_of(json_object_get(object, "key"), error);
 }
 
 /* ---- Values ---- */
@@ -162,4 +165,15 @@ bool kv_write_read_exported(struct kv_write *write, json_t *object, struct error
         }
     }
     return kv_write_read(write, object, error);
+}
+
+uint64_t kv_entry_cost(const char *key, uint64_t value_size) {
+    return SELKIE_KV_ENTRY_COST + strlen(key) + value_size;
+}
+
+json_t *kv_describe_skip(const char *key, const char *reason) {
+    json_t *skip = json_object();
+    json_put(skip, "key", json_string(key));
+    json_put(skip, "reason", json_string(reason));
+    return skip;
 }

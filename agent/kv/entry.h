@@ -9,7 +9,7 @@
 
 enum {
     KV_KEY_SIZE = SELKIE_KV_KEY_MAX + 1,
-    KV_IMPORT_ENTRIES_MAX = 256 /* per request, so that an import does not hold up the agent's loop */
+    KV_BATCH_ENTRIES_MAX = 256 /* per request, so that an import or a delete does not hold up the agent's loop */
 };
 
 struct kv_value {
@@ -31,6 +31,9 @@ bool kv_key_is_reserved(const char *key);
 bool kv_key_check_writable(const char *key, struct error *error); /* also refuses a reserved key */
 bool kv_value_check_size(size_t size, struct error *error);
 
+/* Returns the key that a JSON string holds, or NULL after an error. */
+const char *kv_key_of(const json_t *string, struct error *error);
+
 /* Adds the field "value" for text, or "value_base64" for bytes that are not UTF-8 or that include a NUL. */
 void kv_value_put(json_t *object, const void *bytes, size_t size);
 void kv_value_put_base64(json_t *object, const void *bytes, size_t size);
@@ -43,5 +46,12 @@ bool kv_write_read(struct kv_write *write, const json_t *object, struct error *e
 
 /* Like kv_write_read, for an entry of an export or a listing. It refuses unknown fields. */
 bool kv_write_read_exported(struct kv_write *write, json_t *object, struct error *error);
+
+/* Returns the bytes that an entry counts against the limit of the store. */
+uint64_t kv_entry_cost(const char *key, uint64_t value_size);
+
+/* Describes an entry that an import skips. */
+json_t *kv_describe_skip(const char *key, const char *reason);
+#define KV_SKIP_EPHEMERAL "an ephemeral entry belongs to its member"
 
 #endif

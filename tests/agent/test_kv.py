@@ -130,6 +130,62 @@ class Commands(Case):
             self.assertEqual(watch.stdout.readline().decode(), line + "\n")
 
 
+class Warnings(Case):
+    """A command that does not do what it seems to do says so, and still succeeds."""
+
+    def assertWarning(self, arguments, message, **options):
+        code, _, err = run(one, *arguments, **options)
+        self.assertEqual((code, err.count("\n")), (0, 1), err)
+        self.assertRegex(err, f"^selkie kv: warning: .*{message}")
+
+    def assertSilent(self, *arguments, **options):
+        self.assertEqual(run(one, *arguments, **options)[::2], (0, ""))
+
+    def test_a_delete_of_a_prefix_points_to_the_flag(self):
+        put(one, "missed/a"), put(one, "missed/ab")
+        for key in ("missed/", "missed/*"):
+            self.assertWarning(("delete", key), 'begin with "missed/" stay: `selkie kv delete --prefix`')
+        self.assertEqual(len(values(one, "missed/")), 2)
+        self.assertSilent("delete", "missed/a")
+        self.assertSilent("delete", "missed/b")
+
+    def test_a_delete_of_an_ephemeral_entry_of_another_member(self):
+        put(two, "theirs", ephemeral=True, wait=True)
+        put(one, "theirs", ephemeral=True)
+        self.assertSilent("delete", "--ephemeral", "theirs")
+        self.assertWarning(("delete", "--ephemeral", "theirs"), "this member has no ephemeral entry")
+        self.assertSilent("delete", "--ephemeral", "their")
+
+    def test_a_prefix_that_matches_nothing(self):
+        put(one, "stars/*/a")
+        for action in (("list",), ("export",), ("delete", "--prefix")):
+            self.assertWarning((*action, "star*"), "a prefix has no wildcards")
+            self.assertSilent(*action, "stars/*")
+        watch = self.enterContext(_kv.start(one, "watch", "star*"))
+        self.addCleanup(watch.kill)
+        self.assertEqual(watch.stdout.readline(), b"synced\n")
+        watch.kill()
+        self.assertIn(b"a prefix has no wildcards", watch.stderr.read())
+        self.assertWarning(("export", "backup.json"), "the export is empty")
+        self.assertSilent("list", "nothing/")
+
+    def test_a_value_that_names_a_file_as_consul_does(self):
+        self.assertWarning(("set", "at", f"@{__file__}"), "not the contents of that file")
+        self.assertEqual(values(one, "at"), {"at": f"@{__file__}"})
+        self.assertSilent("set", "at", "@daily")
+
+    def test_a_file_of_consul_without_flags(self):
+        def listed(*texts):
+            return [{"key": f"consul/{number}", "value": text} for number, text in enumerate(texts)]
+
+        for texts in (("SGVsbG8u",), ("AP8=",), ("", "b24=", "dHJ1ZQ==")):
+            self.assertWarning(("import", "-"), "Consul.*value_base64", data=json.dumps(listed(*texts)).encode())
+            self.assertEqual(list(values(one, "consul/").values()), list(texts))
+        export = {"entries": listed("b24=")}
+        for plain in (listed("true", "8080", ""), listed("b24=", "on"), listed("b24=", "a b"), export):
+            self.assertSilent("import", "-", data=json.dumps(plain).encode())
+
+
 class Limits(Case):
     def test_commands_refuse_with_the_limit(self):
         for arguments, message in (

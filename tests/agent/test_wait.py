@@ -49,14 +49,14 @@ class Wait(unittest.TestCase):
         self.agents.start(bind=other)
         self.assertEqual(second.run("wait", "--joined"), (0, "2 members are alive\n", ""))
 
-    def test_synced_waits_until_the_agent_has_the_entries_of_its_cluster(self):
+    def test_synced_waits_until_the_store_is_synced(self):
         seed = _loopback.free_address()
         late = self.agents.start("--join", seed)
         waiting = self.begin("--joined", "--synced")
         self.assertEqual(late.run("wait")[0], 0)
         self.assertIn("the store is not synced: none of the agent's seeds has answered", self.missing(late, "--synced"))
         self.assertIn("1 of 2 members are alive", self.missing(late, "--joined", "--synced"))
-        _kv.put(self.agents.start(bind=seed), "flag", "on")
+        self.agents.start(bind=seed)
         self.assertEqual(self.finish(waiting), (0, "2 members are alive\n", ""))
         self.assertTrue(_kv.status(late)["synced"])
         self.assertIsNone(_kv.status(late)["unsynced_reason"])

@@ -1,0 +1,49 @@
+/* What the actions of `selkie kv` share: requests that write, listings, and warnings. A function that fails sets *code
+ * to the exit status. */
+#ifndef SELKIE_AGENT_CLIENT_KV_REQUEST_H
+#define SELKIE_AGENT_CLIENT_KV_REQUEST_H
+
+#include "agent/client/kv.h"
+
+enum {
+    KV_BATCH_SIZE_MAX = 60 << 10, /* the body of a request has at most 64 KiB */
+    KV_KEYS_SHOWN = 20            /* of a list in a report */
+};
+
+/* Prints a warning, unless it is the same as the previous one: each request of a command may get it. */
+void kv_warn(const char *format, ...) __attribute__((format(printf, 1, 2)));
+
+/* For a prefix that has matched nothing. Returns false if it has no wildcard. */
+bool kv_warn_of_wildcard(const char *prefix);
+
+/* Returns "entry" or "entries". */
+const char *kv_noun(uint64_t count);
+
+/* Returns 0 if the object lacks the field. */
+uint64_t kv_count_in(const json_t *object, const char *field);
+
+/* Makes the request wait for the confirmation, if the options say so. */
+void kv_put_wait(json_t *body, const struct kv_options *options);
+
+/* Like client_request, and prints the warning of the response. */
+json_t *kv_post(const struct kv_options *options, const char *target, json_t *body, int *code, struct error *error);
+
+/* With --wait, waits until the agent's writes so far are confirmed. */
+bool kv_confirm(const struct kv_options *options, int *code, struct error *error);
+
+/* Returns the field "kv" of the agent's description, which the caller frees. */
+json_t *kv_request_status(const struct kv_options *options, int *code, struct error *error);
+
+/* Returns why the agent may lack entries of its cluster, as a static string, or NULL. */
+const char *kv_request_doubt(const struct kv_options *options);
+
+/* Returns the path with one parameter, and with `stale` if the options say so. The caller frees the target. */
+char *kv_make_target(const struct kv_options *options, const char *path, const char *name, const char *text);
+
+/* Passes each entry with the prefix to the callback, which may change it. Returns false also if the listing is
+ * incomplete, and without a message if standard output has failed. */
+typedef void kv_on_entry(void *context, json_t *entry);
+bool kv_request_entries(const struct kv_options *options, const char *prefix, kv_on_entry *on_entry, void *context,
+                        int *code, struct error *error);
+
+#endif
