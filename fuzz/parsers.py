@@ -153,6 +153,8 @@ EXEMPT = {
     "agent/client/containment.c": "the names in /proc",
     "agent/client/process_tree.c": "what the kernel writes in /proc, after the name of the process",
     "agent/client/member_list.c": "responses of the local agent",
+    "agent/client/kv_import.c": "a file that text_file.c and kv_export_file.c parse",
+    "agent/client/kv_read.c": "responses of the local agent",
     "agent/client/kv_request.c": "responses of the local agent",
     "agent/client/child.c": "environment variables that the wrapper has built",
     "agent/client/register.c": "the command's own arguments",
