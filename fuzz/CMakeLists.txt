@@ -9,7 +9,7 @@ if(NOT SELKIE_BUILD_TESTS AND NOT SELKIE_BUILD_FUZZERS)
 endif()
 
 file(GLOB fuzzers CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/fuzz_*.c)
-set(of_node envelope events frames key_request kv kv_file messages node payloads snapshot tags)
+set(of_node envelope events frames key_request messages node payloads snapshot tags)
 set(of_uv seed_sources)
 set(of_agent answers dns dns_tcp http_check instances kv_export program_output requests settings)
 set(names)

@@ -54,12 +54,13 @@
     X(kv_writes, "sets and deletes of this node in the key-value store")                                               \
     X(kv_writes_refused, "sets that this node refused because the store was full")                                     \
     X(kv_writes_received, "sets and deletes of other members that this node applied")                                  \
-    X(kv_entries_repaired, "entries that anti-entropy removed because this node had missed their delete")              \
+    X(kv_entries_repaired, "entries of a file older than 30 days that were dropped as deleted")                        \
     X(kv_links_opened, "times that this node opened a link of the store to another member")                            \
     X(kv_repairs, "links that this node opened because the digest of another member differed")                         \
     X(kv_stalls, "times that the store refused writes of other members because it was at twice its limit")             \
     X(kv_file_errors, "failed writes of the file of the store")                                                        \
-    X(kv_restores, "times that the store found that this machine was restored from a VM snapshot")
+    X(kv_restores, "times that the store found that this machine was restored from a VM snapshot")                     \
+    X(kv_deletes_forgotten, "deletes that the store forgot before their 30 days were over, to make space")
 
 struct selkie_node_stats {
     size_t struct_size;

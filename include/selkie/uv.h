@@ -80,7 +80,9 @@ struct selkie_uv_options {
      * creates it, and a background thread writes it. It gets mode 0600, and its directory must be writable, for
      * PATH.lock and PATH.new. The start fails if another node uses the file (UV_EBUSY), if it is not the file of a store
      * (UV_EINVAL), or if a later version wrote it (UV_ENOTSUP). A damaged file is loaded up to the damage, and kept as
-     * PATH.damaged. */
+     * PATH.damaged. A file of version 0.3 is kept as PATH.v1, and a file older than 30 days as PATH.stale. A file with
+     * another cluster name or key is not loaded, and kept as PATH.aside: see selkie_node_kv_set_aside. If such a name is
+     * taken, it gets a number. */
     const char *kv_path;
 };
 
@@ -91,8 +93,8 @@ SELKIE_API int selkie_uv_init(uv_loop_t *loop, selkie_uv *handle) SELKIE_CHECK;
  * call can be repeated with other options. UV_EACCES: others can reach the address, and there is no key. */
 SELKIE_API int selkie_uv_start(selkie_uv *handle, const struct selkie_uv_options *options) SELKIE_CHECK;
 
-/* Returns the error message ("complaint") of the last selkie_uv_start, which names the option. Valid until the next
- * call. */
+/* Returns the error message ("complaint") of the last selkie_uv_start, which names the option, or of the last
+ * selkie_uv_kv_merge. Valid until the next such call. */
 SELKIE_API const char *selkie_uv_complaint(const selkie_uv *handle);
 
 /* Tells apart failures of selkie_uv_start that return the same libuv error, such as UV_EACCES. Later versions may add
@@ -124,6 +126,10 @@ SELKIE_API int selkie_uv_snapshot_status(const selkie_uv *handle);
 /* Returns the file descriptor that locks kv_path, or -1. A child of fork that does not exec must close its copy, or the
  * file stays locked until the child has ended, too. */
 SELKIE_API int selkie_uv_kv_lock_fd(const selkie_uv *handle);
+
+/* Merges a store's file, such as PATH.aside, into the running store, whatever its cluster is: see selkie_node_kv_merge.
+ * It blocks the loop while it reads the file. Returns 0, or a libuv error with a message in selkie_uv_complaint. */
+SELKIE_API int selkie_uv_kv_merge(selkie_uv *handle, const char *path) SELKIE_CHECK;
 
 /* Stops the node. Other members will consider it failed, unless selkie_node_leave has finished. The callback, which may
  * be NULL, runs after the last snapshot and the last changes of the key-value store have been written. Pending DNS

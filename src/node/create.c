@@ -91,13 +91,10 @@ static int init_modules(selkie_node *node, const struct options *options) {
     if (error == 0) {
         error = own_services_init(node);
     }
-    if (error == 0) {
-        error = kv_init(node, given);
-    }
     for (size_t i = 0; i < given->key_count && error == 0; i++) {
         error = keys_add(&node->keys, given->keys + i * SELKIE_KEY_SIZE);
     }
-    return error;
+    return error == 0 ? kv_init(node, given) : error;
 }
 
 static int create_node(selkie_node **created, const struct options *options) {

@@ -19,7 +19,22 @@ int selkie_node_kv_delete_reserved(selkie_node *node, const char *key, bool is_e
 }
 
 int selkie_node_kv_wait(selkie_node *node, uint64_t timeout_us, uint64_t *id) {
-    return node->kv != NULL ? call_end(node, kv_waits_add(call_begin(node), timeout_us, id)) : SELKIE_NODE_E_NO_KV;
+    return selkie_node_kv_wait_disks(node, 0, timeout_us, id);
+}
+
+int selkie_node_kv_wait_disks(selkie_node *node, uint32_t disks, uint64_t timeout_us, uint64_t *id) {
+    if (node->kv == NULL) {
+        return SELKIE_NODE_E_NO_KV;
+    }
+    return call_end(node, kv_waits_add(call_begin(node), disks, timeout_us, id));
+}
+
+int selkie_node_kv_merge(selkie_node *node, const void *bytes, size_t size, bool any_cluster,
+                         enum selkie_kv_file *state) {
+    if (node->kv == NULL) {
+        return SELKIE_NODE_E_NO_KV;
+    }
+    return call_end(node, kv_file_merge(call_begin(node), bytes, size, any_cluster, state));
 }
 
 void selkie_node_kv_written(selkie_node *node, const char *why) {
@@ -29,7 +44,7 @@ void selkie_node_kv_written(selkie_node *node, const char *why) {
     }
 }
 
-/* The following two promise not to deliver anything to the host, so they do without call_begin and call_end. */
+/* The following calls promise not to deliver anything to the host, so they do without call_begin and call_end. */
 
 static selkie_node *read_host_clock(selkie_node *node) {
     if (node->depth == 0) {
@@ -40,6 +55,12 @@ static selkie_node *read_host_clock(selkie_node *node) {
 
 int selkie_node_kv_load(selkie_node *node, const void *bytes, size_t size, enum selkie_kv_file *state) {
     return node->kv != NULL ? kv_file_load(read_host_clock(node), bytes, size, state) : SELKIE_NODE_E_NO_KV;
+}
+
+void selkie_node_kv_set_aside(selkie_node *node, bool is_aside) {
+    if (node->kv != NULL) {
+        kv_file_set_aside(read_host_clock(node), is_aside);
+    }
 }
 
 void selkie_node_kv_drain(selkie_node *node, void (*write)(void *ctx, const struct selkie_kv_write *write), void *ctx) {

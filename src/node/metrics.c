@@ -168,13 +168,18 @@ static void print_kv(struct text *text, const selkie_node *node) {
         {"kv_entries", "entries in the key-value store", status.entries},
         {"kv_size_bytes", "the size of the store, as counted against its limit", status.size},
         {"kv_limit_bytes", "the size at which this node refuses writes that enlarge the store", status.limit},
-        {"kv_tombstones", "recent deletes that the store keeps", status.tombstones},
-        {"kv_writers", "writers in the version vector of the store", status.writers},
+        {"kv_tombstones", "deletes and expired entries that the store remembers", status.tombstones},
+        {"kv_writers", "deprecated: always 1", status.writers},
         {"kv_links", "links of the store to other members", status.links},
         {"kv_file_size_bytes", "the size of the file of the store, once this node has written it", status.file_size},
         {"kv_synced", "1 once the store has caught up with the cluster", status.is_synced},
         {"kv_stalled", "1 while the store refuses writes of other members, at twice its limit", status.is_stalled},
-        {"kv_file_failing", "1 while the file of the store cannot be written", status.is_file_failing}};
+        {"kv_file_failing", "1 while the file of the store cannot be written", status.is_file_failing},
+        {"kv_incomplete", "1 while the store counts as synced, although its catch-up was cut short",
+         status.is_incomplete},
+        {"kv_file_aside", "1 while a file with another cluster name or key is kept aside", status.is_file_aside},
+        {"kv_outdated_members", "live members with the store of version 0.3", status.outdated_members},
+        {"kv_other_limit_links", "links of the store to members with another limit", status.other_limit_links}};
     for (size_t i = 0; status.limit > 0 && i < sizeof gauges / sizeof *gauges; i++) {
         print_header(text, gauges[i].name, "", gauges[i].help, "gauge");
         print(text, "selkie_%s %" PRIu64 "\n", gauges[i].name, gauges[i].value);

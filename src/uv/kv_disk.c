@@ -2,6 +2,7 @@
 
 #include "uv/kv_disk.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <uv.h>
@@ -13,7 +14,6 @@ enum {
     PRIVATE_MODE = 0600,                              /* values may be secrets */
     OPEN_FLAGS = O_CLOEXEC | O_NONBLOCK | O_NOFOLLOW, /* do not block on a FIFO */
     SUFFIX_SIZE = 32,
-    ASIDE_MAX = 1000,
     CHANGED_BY_ANOTHER = -ESTALE,
     LOCKED_BY_ANOTHER = -EDEADLK
 };
@@ -96,16 +96,30 @@ int kv_disk_restrict(const struct kv_disk *disk) {
     return (disk->current.st_mode & 0777) == PRIVATE_MODE || chmod(disk->path, PRIVATE_MODE) == 0 ? 0 : -errno;
 }
 
-/* A hard link needs no space, and leaves the intact part in place until the first rewrite has replaced the file. */
-int kv_disk_keep_aside(const struct kv_disk *disk, const void *bytes, size_t size, char aside[KV_PATH_SIZE]) {
-    char suffix[SUFFIX_SIZE] = ".damaged";
-    for (unsigned number = 1; number <= ASIDE_MAX; number++) {
+void kv_disk_copy_path(const struct kv_disk *disk, const char *suffix, unsigned number, char path[KV_PATH_SIZE]) {
+    const bool ends_with_digit = isdigit((unsigned char)suffix[strlen(suffix) - 1]) != 0;
+    if (number == 1) {
+        path_with(disk, suffix, path);
+    } else {
+        snprintf(path, KV_PATH_SIZE, "%s%s%s%u", disk->path, suffix, ends_with_digit ? "-" : "", number);
+    }
+}
+
+static int link_or_copy(const struct kv_disk *disk, const struct file_content *content, const char *copy) {
+    if (link(disk->path, copy) != 0) {
+        return selkie_file_replace(copy, content->bytes, content->size, NULL);
+    }
+    return 0;
+}
+
+/* A hard link needs no space, and leaves the file in place until the first rewrite has replaced it. */
+int kv_disk_keep_copy(const struct kv_disk *disk, const struct file_content *content, const char *suffix,
+                      char copy[KV_PATH_SIZE]) {
+    for (unsigned number = 1; number <= KV_COPIES_MAX; number++) {
         struct stat earlier;
-        if (number > 1) {
-            snprintf(suffix, sizeof suffix, ".damaged%u", number);
-        }
-        if (lstat(path_with(disk, suffix, aside), &earlier) != 0) {
-            return link(disk->path, aside) == 0 ? 0 : selkie_file_replace(aside, bytes, size, NULL);
+        kv_disk_copy_path(disk, suffix, number, copy);
+        if (lstat(copy, &earlier) != 0) {
+            return link_or_copy(disk, content, copy);
         }
         if (file_is_same(&earlier, &disk->current)) {
             return 0; /* from a run that ended before its first rewrite */

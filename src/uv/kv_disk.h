@@ -7,7 +7,9 @@
 
 #include "selkie/node.h"
 
-enum { KV_PATH_SIZE = 4096 };
+#include "uv/file_content.h"
+
+enum { KV_PATH_SIZE = 4096, KV_COPIES_MAX = 1000 };
 
 struct kv_disk {
     char *path;          /* absolute, and without symbolic links. NULL: not open */
@@ -25,8 +27,12 @@ void kv_disk_remove_lock(const struct kv_disk *disk);
 /* Gives the file mode 0600. */
 int kv_disk_restrict(const struct kv_disk *disk);
 
-/* Keeps the file, which has these bytes, under a second name, and writes that name to `aside`. */
-int kv_disk_keep_aside(const struct kv_disk *disk, const void *bytes, size_t size, char aside[KV_PATH_SIZE]);
+/* Writes the path of a copy of the file. Copies with the same suffix count from 1 to KV_COPIES_MAX. */
+void kv_disk_copy_path(const struct kv_disk *disk, const char *suffix, unsigned number, char path[KV_PATH_SIZE]);
+
+/* Keeps the file, which has this content, under the first such path that is free, and writes that path to `copy`. */
+int kv_disk_keep_copy(const struct kv_disk *disk, const struct file_content *content, const char *suffix,
+                      char copy[KV_PATH_SIZE]);
 
 /* Carries out a write of the node. */
 int kv_disk_write(struct kv_disk *disk, const struct selkie_kv_write *write);

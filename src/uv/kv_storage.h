@@ -1,5 +1,5 @@
-/* The file of the key-value store: loads it at the start, and runs the node's writes on libuv's thread pool. The node
- * decides what to write and when, waits for each write before the next, and retries and logs after a failure. */
+/* Runs the node's writes to the file of the key-value store on libuv's thread pool. The node decides what to write and
+ * when, waits for each write before the next, and retries and logs after a failure. */
 #ifndef SELKIE_UV_KV_STORAGE_H
 #define SELKIE_UV_KV_STORAGE_H
 
@@ -16,11 +16,6 @@ struct kv_storage {
     bool is_running;             /* false: jobs wait, because selkie_uv_start may still fail */
     bool is_incomplete;          /* while closing: a write is missing, so later writes would leave a gap */
 };
-
-/* Both return 0, or a libuv error with a message in inner->complaint. Open the file before the node is created, and
- * load it directly afterwards. */
-int kv_storage_open(struct selkie_uv_inner *inner, const char *path);
-int kv_storage_load(struct selkie_uv_inner *inner);
 
 /* Call one of them at the end of selkie_uv_start: after success, or after failure. */
 void kv_storage_run(struct selkie_uv_inner *inner);

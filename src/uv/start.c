@@ -13,6 +13,7 @@
 #include "uv/host.h"
 #include "uv/inner.h"
 #include "uv/key_store.h"
+#include "uv/kv_loading.h"
 
 static int set_error(struct selkie_uv_inner *inner, int error, const char *format, ...) {
     va_list arguments;
@@ -219,7 +220,7 @@ static int open_kv_file(struct selkie_uv_inner *inner, const char *path, const s
         return set_error(inner, UV_EINVAL, "kv_path: `host` has kv_write, too: give one of them");
     }
     host->kv_write = kv_storage_write;
-    return kv_storage_open(inner, path);
+    return kv_loading_open(inner, path);
 }
 
 static int start(struct selkie_uv_inner *inner, const struct selkie_uv_options *options, struct selkie_keys *keys) {
@@ -254,7 +255,7 @@ static int start(struct selkie_uv_inner *inner, const struct selkie_uv_options *
         error = make_node(inner, &node, options->snapshot_path);
     }
     if (error == 0 && options->kv_path != NULL) {
-        error = kv_storage_load(inner);
+        error = kv_loading_load(inner);
     }
     return error == 0 ? watch_socket(inner) : error;
 }
@@ -301,8 +302,11 @@ int selkie_uv_start(selkie_uv *handle, const struct selkie_uv_options *given) {
     }
     if (error != 0) {
         undo_start(inner);
-    } else {
-        kv_storage_run(inner);
+        return error;
     }
-    return error;
+    kv_storage_run(inner);
+    if (options.kv_path != NULL && !inner->closing) {
+        kv_loading_review_aside(inner);
+    }
+    return 0;
 }

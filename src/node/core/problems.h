@@ -32,7 +32,8 @@
     X(KV_STALL, kv_stalls, ERROR, "the key-value store refuses the writes of other members")                           \
     X(KV_FILE, kv_file_errors, ERROR, "cannot write the file of the key-value store")                                  \
     X(KV_RESTORE, kv_restores, WARNING,                                                                                \
-      "this machine was restored from a VM snapshot: its latest writes to the key-value store may be lost")            \
+      "this machine was restored from a VM snapshot: its key-value store catches up")                                  \
+    X(KV_FORGOTTEN, kv_deletes_forgotten, WARNING, "the key-value store forgets deletes early, for lack of space")     \
     X(QUORUM, quorum_warnings, WARNING, "the quorum is not a majority, so a network partition can cause two leaders")
 
 enum problem {

@@ -91,6 +91,7 @@ int keys_add(struct keys *keys, const void *key) {
     memcpy(keys->dates[keys->count].hash, hash, KEY_HASH_SIZE);
     memcpy(keys->secret[keys->count], key, SELKIE_KEY_SIZE);
     keys->hints[keys->count++] = hint_of(key);
+    keys->revision++;
     return 0;
 }
 
@@ -148,6 +149,7 @@ int keys_remove(selkie_node *node, const void *key) {
         swap_keys(keys, found, found + 1);
     }
     sodium_memzero(keys->secret[--keys->count], SELKIE_KEY_SIZE);
+    keys->revision++;
     snapshot_change(node, true);
     return 0;
 }
@@ -235,6 +237,7 @@ int selkie_node_set_clear(selkie_node *node, enum selkie_clear clear) {
     if (clear != SELKIE_CLEAR_REFUSE && !keys_allow_plaintext(node->trusted_network, node_self(node))) {
         return SELKIE_NODE_E_INSECURE;
     }
+    node->keys.revision += node->clear != clear;
     node->clear = clear;
     return 0;
 }

@@ -28,6 +28,7 @@ struct keys {
     uint32_t count;                           /* of keys */
     struct key_dates former[SELKIE_KEYS_MAX]; /* of the previous run */
     uint32_t former_count;
+    uint32_t revision; /* changes with the set of keys, and with whether plaintext is accepted */
     bool locked;
     unsigned char *associated; /* buffer for associated data: two bytes, the cluster's name, an address */
     size_t associated_size;

@@ -1,10 +1,12 @@
-/* Loads the file of an earlier run. */
+/* Brings the entries of a file into the store: at the start, or later on purpose (P39.21, P39.23). */
 #ifndef SELKIE_NODE_KV_FILE_LOADER_H
 #define SELKIE_NODE_KV_FILE_LOADER_H
 
 #include "selkie/node.h"
 
-/* See selkie_node_kv_load. */
+/* See selkie_node_kv_load, selkie_node_kv_merge and selkie_node_kv_set_aside. */
 int kv_file_load(selkie_node *node, const void *bytes, size_t size, enum selkie_kv_file *state);
+int kv_file_merge(selkie_node *node, const void *bytes, size_t size, bool any_cluster, enum selkie_kv_file *state);
+void kv_file_set_aside(selkie_node *node, bool is_aside);
 
 #endif

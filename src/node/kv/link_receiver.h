@@ -8,7 +8,4 @@
 void kv_links_receive(selkie_node *node, const struct selkie_inet *sender, uint32_t session, const void *bytes,
                       size_t size);
 
-/* Timer: logs the end of a stall. */
-void kv_stall_run(selkie_node *node);
-
 #endif

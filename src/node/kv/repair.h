@@ -1,5 +1,5 @@
 /* Covers the paths that fail while both their members are alive. Every few seconds a member sends its digest to a
- * random member, which opens a temporary link if its own digest differs. */
+ * random member, which opens a temporary link if its own digest differs (P39.17). */
 #ifndef SELKIE_NODE_KV_REPAIR_H
 #define SELKIE_NODE_KV_REPAIR_H
 

@@ -33,7 +33,7 @@
     X(VOTE_REQUEST,          46, leader_receive_request,        true,  false, RESEND_ALWAYS) \
     X(VOTE_REPLY,            47, leader_receive_reply,          true,  false, RESEND_ALWAYS) \
     X(KV_DIGEST,             48, kv_repair_receive_digest,      true,  true,  RESEND_ALWAYS) \
-    X(KV_TIMES,              49, kv_waits_receive_times,        true,  false, RESEND_ALWAYS)
+    X(KV_CONFIRMATION,       49, kv_confirmations_receive,      true,  false, RESEND_ALWAYS)
 /* clang-format on */
 
 enum payload_kind {

@@ -1,0 +1,103 @@
+#include "node/kv/entry.h"
+
+#include "base/panic.h"
+#include "node/kv/store.h"
+
+static size_t entry_content_size(size_t key_size, size_t value_size, bool is_ephemeral) {
+    return key_size + 1 + value_size + 1 + (is_ephemeral ? sizeof(struct kv_entry_tail) : 0);
+}
+
+struct kv_entry *kv_entry_new(selkie_node *node, const struct kv_update *update) {
+    SELKIE_ASSERT(update->key_size <= SELKIE_KV_KEY_MAX && update->value_size <= SELKIE_KV_VALUE_MAX);
+    SELKIE_ASSERT(!update->is_tombstone || update->ttl_us != 0);
+    const size_t size = entry_content_size(update->key_size, update->value_size, update->is_ephemeral);
+    struct kv_entry *entry = node_allocate(node, sizeof *entry + size);
+    if (entry == NULL) {
+        return NULL;
+    }
+    *entry = (struct kv_entry){.time = update->time,
+                               .tag = update->tag,
+                               .expires_at = update->ttl_us != 0 ? node->now + update->ttl_us : NEVER,
+                               .value_size = (uint16_t)update->value_size,
+                               .key_size = (uint8_t)update->key_size,
+                               .is_ephemeral = update->is_ephemeral,
+                               .is_tombstone = update->is_tombstone,
+                               .is_lasting = update->is_lasting,
+                               .is_estimated = update->is_estimated};
+    struct selkie_writer out = {(unsigned char *)entry->bytes, size, false};
+    selkie_put(&out, update->key, update->key_size);
+    selkie_put_u8(&out, 0);
+    selkie_put(&out, update->value, update->value_size);
+    selkie_put_u8(&out, 0);
+    if (update->is_ephemeral) {
+        selkie_put(&out, &update->member, sizeof update->member);
+    }
+    kv_entry_set_hidden_until(entry, NEVER);
+    return entry;
+}
+
+void kv_entry_set_hidden_until(struct kv_entry *entry, uint64_t time) {
+    SELKIE_ASSERT(entry->is_ephemeral || time == NEVER);
+    if (entry->is_ephemeral) {
+        struct kv_entry_tail *tail = (void *)&entry->bytes[kv_entry_tail_offset(entry)];
+        memcpy(tail->hidden_until, &time, sizeof time);
+    }
+}
+
+void kv_entry_free(selkie_node *node, struct kv_entry *entry) {
+    const size_t size = entry_content_size(entry->key_size, entry->value_size, entry->is_ephemeral);
+    node_release(node, entry, sizeof *entry + size);
+}
+
+void kv_update_make_tombstone(const selkie_node *node, struct kv_update *update) {
+    const struct kv_tombstones *tombstones = &node->kv->tombstones;
+    update->is_tombstone = true;
+    update->value_size = 0;
+    update->ttl_us = update->is_lasting ? tombstones->lasting_us : tombstones->brief_us;
+}
+
+/* It is at least 1 for an entry with a TTL, because 0 means that there is none. */
+static uint64_t entry_ttl_us(const struct kv_entry *entry, uint64_t now) {
+    if (entry->expires_at == NEVER) {
+        return 0;
+    }
+    return entry->expires_at > now ? entry->expires_at - now : 1;
+}
+
+struct kv_update kv_entry_to_update(const selkie_node *node, const struct kv_entry *entry) {
+    struct kv_update update = {.key = entry->bytes,
+                               .key_size = entry->key_size,
+                               .value = kv_entry_value(entry),
+                               .value_size = entry->value_size,
+                               .time = entry->time,
+                               .tag = entry->tag,
+                               .ttl_us = entry_ttl_us(entry, node->now),
+                               .is_ephemeral = entry->is_ephemeral,
+                               .is_tombstone = entry->is_tombstone,
+                               .is_lasting = entry->is_lasting,
+                               .is_estimated = entry->is_estimated};
+    if (entry->is_ephemeral) {
+        update.member = *kv_entry_member(entry);
+    }
+    if (!entry->is_tombstone && entry->expires_at <= node->now) {
+        kv_update_make_tombstone(node, &update);
+    }
+    return update;
+}
+
+struct selkie_kv_entry kv_entry_describe(const struct kv_entry *entry, uint64_t now) {
+    struct selkie_kv_entry described = {.struct_size = sizeof described,
+                                        .key = entry->bytes,
+                                        .is_ephemeral = entry->is_ephemeral,
+                                        .time = entry->time,
+                                        .writer = 1};
+    if (entry->is_ephemeral) {
+        described.member = *kv_entry_member(entry);
+    }
+    if (kv_entry_is_visible(entry)) {
+        described.value = kv_entry_value(entry);
+        described.value_size = entry->value_size;
+        described.ttl_us = entry_ttl_us(entry, now);
+    }
+    return described;
+}

@@ -1,0 +1,95 @@
+#include "node/kv/tombstones.h"
+
+#include "node/kv/store.h"
+
+enum { KV_ENDS_PER_RUN = 4096, KV_TOMBSTONE_SPACE_MIN = 1 << 20 };
+
+void kv_tombstones_raise_horizon(selkie_node *node, uint64_t time) {
+    struct kv_tombstones *tombstones = &node->kv->tombstones;
+    if (time > tombstones->horizon) {
+        tombstones->horizon = kv_max(tombstones->horizon, kv_min(time, kv_wall_clock(node)));
+    }
+}
+
+/* ---- Values ---- */
+
+/* If the expiry is an estimate, the neighbours get the tombstone, and one that still has the value returns it (P39.6).
+ * Returns false if out of memory. */
+static bool expire_value(selkie_node *node, struct kv_entry *entry) {
+    const struct kv_update tombstone = kv_entry_to_update(node, entry);
+    const uint64_t links = entry->is_estimated ? KV_ALL_LINKS : entry->due;
+    return kv_entries_put(node, entry, &tombstone, links) != NULL;
+}
+
+static void end_values(selkie_node *node) {
+    for (unsigned count = 0; count < KV_ENDS_PER_RUN; count++) {
+        struct kv_entry *entry = kv_entries_first_value_to_end(node);
+        if (entry == NULL || !kv_has_come(node, kv_entry_end(entry))) {
+            return;
+        }
+        if (kv_entry_hidden_until(entry) <= node->now) {
+            kv_entries_remove(node, entry);
+        } else if (!expire_value(node, entry)) {
+            kv_wake_at(node, node->now + KV_RETRY_US);
+            return;
+        }
+    }
+    kv_wake(node);
+}
+
+/* ---- Tombstones ---- */
+
+static void collect_tombstone(selkie_node *node, struct kv_entry *entry) {
+    if (entry->is_lasting) {
+        kv_tombstones_raise_horizon(node, entry->time);
+    }
+    kv_entries_remove(node, entry);
+}
+
+/* A tombstone with a time in our future stays, so that our writes to its key get a higher time. Otherwise they would
+ * lose to the copy of a member that was off. */
+static void end_tombstone(selkie_node *node, struct kv_entry *entry) {
+    const bool is_abandoned = kv_entry_hidden_until(entry) <= node->now;
+    if (!is_abandoned && entry->time >= kv_wall_clock(node)) {
+        kv_entries_set_end(node, entry, node->now + node->kv->tombstones.brief_us, kv_entry_hidden_until(entry));
+    } else {
+        collect_tombstone(node, entry);
+    }
+}
+
+/* Deleting a value does not add to the second sum, so even deleting everything evicts none of those tombstones. */
+static bool has_too_many_tombstones(const struct kv *kv) {
+    const struct kv_entries *entries = &kv->entries;
+    return entries->tombstone_size > kv_max(kv->limit / 4, KV_TOMBSTONE_SPACE_MIN) &&
+           entries->size + entries->tombstone_size > kv->limit;
+}
+
+static void evict_tombstone(selkie_node *node, struct kv_entry *entry) {
+    if (entry->is_lasting) {
+        problem_report(node, PROBLEM_KV_FORGOTTEN, NULL,
+                       "a member that has missed them can bring the values back. Raise the size of the store");
+    }
+    collect_tombstone(node, entry);
+}
+
+static void end_tombstones(selkie_node *node) {
+    for (unsigned count = 0; count < KV_ENDS_PER_RUN; count++) {
+        struct kv_entry *entry = kv_entries_first_tombstone_to_end(node);
+        if (entry == NULL) {
+            return;
+        }
+        if (kv_has_come(node, kv_entry_end(entry))) {
+            end_tombstone(node, entry);
+        } else if (has_too_many_tombstones(node->kv)) {
+            evict_tombstone(node, entry);
+        } else {
+            return;
+        }
+    }
+    kv_wake(node);
+}
+
+void kv_tombstones_run(selkie_node *node) {
+    end_values(node);
+    end_tombstones(node);
+}

@@ -1,0 +1,24 @@
+/* The end of an entry: a value expires and becomes a tombstone, and a tombstone is collected. Each member does both by
+ * itself, with its own timers (P39.5 to P39.7).
+ *
+ *     value --a delete, or its TTL--> tombstone --its lifetime, or lack of space--> gone */
+#ifndef SELKIE_NODE_KV_TOMBSTONES_H
+#define SELKIE_NODE_KV_TOMBSTONES_H
+
+#include "selkie/node.h"
+
+#define KV_LASTING_US (30 * SELKIE_S(86400)) /* the lifetime of a lasting tombstone */
+#define KV_BRIEF_US SELKIE_S(3600)           /* and of any other */
+
+struct kv_tombstones {
+    uint64_t lasting_us, brief_us; /* as above, except in tests */
+    uint64_t horizon;              /* the latest time of a lasting tombstone that was collected */
+};
+
+/* Raises the horizon, but not into our future. */
+void kv_tombstones_raise_horizon(selkie_node *node, uint64_t time);
+
+/* Timer. */
+void kv_tombstones_run(selkie_node *node);
+
+#endif

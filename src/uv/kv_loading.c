@@ -1,0 +1,234 @@
+#include "uv/kv_loading.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "uv/inner.h"
+
+#define ASIDE_SUFFIX ".aside"
+
+static int describe_file_error(struct selkie_uv_inner *inner, const char *path, int error, const char *why) {
+    snprintf(inner->complaint, sizeof inner->complaint, "the store's file %.300s: %s", path, why);
+    return error;
+}
+
+static int refuse_file(struct selkie_uv_inner *inner, const char *path, int error, const char *why) {
+    inner->start_cause = SELKIE_UV_CAUSE_KV_FILE;
+    return describe_file_error(inner, path, error, why);
+}
+
+static struct selkie_kv_status store_status(const struct selkie_uv_inner *inner) {
+    struct selkie_kv_status status;
+    selkie_node_kv_get_status(inner->handle->node, &status);
+    return status;
+}
+
+/* ---- Opening ---- */
+
+static bool is_snapshot_file(const struct selkie_uv_inner *inner) {
+    struct stat snapshot;
+    const struct stat *store = &inner->kv.disk.current;
+    return inner->snapshot.path != NULL && stat(inner->snapshot.path, &snapshot) == 0 &&
+           snapshot.st_ino == store->st_ino && snapshot.st_dev == store->st_dev;
+}
+
+int kv_loading_open(struct selkie_uv_inner *inner, const char *path) {
+    int error = kv_disk_open(&inner->kv.disk, path);
+    switch (error) {
+    case 0:
+        return is_snapshot_file(inner) ? refuse_file(inner, path, UV_EINVAL, "it is the snapshot, too: use two files")
+                                       : 0;
+    case UV_EBUSY:
+        return refuse_file(inner, path, error, "another member is using it: give each member its own file");
+    case UV_EINVAL:
+        return refuse_file(inner, path, error, "expected a regular file");
+    case UV_EACCES:
+        return refuse_file(inner, path, error, "permission denied: the file and its directory must be writable");
+    default:
+        return refuse_file(inner, path, error, kv_disk_strerror(error));
+    }
+}
+
+/* ---- Loading ---- */
+
+/* The node's first write replaces the file, so we do not start without the copy. */
+static int keep_copy(struct selkie_uv_inner *inner, const struct file_content *content, const char *suffix,
+                     char copy[KV_PATH_SIZE]) {
+    const int error = kv_disk_keep_copy(&inner->kv.disk, content, suffix, copy);
+    if (error == 0) {
+        return 0;
+    }
+    char why[160];
+    snprintf(why, sizeof why, "cannot keep a copy with the suffix %s (%s): move the file away", suffix,
+             kv_disk_strerror(error));
+    return refuse_file(inner, inner->kv.disk.path, error, why);
+}
+
+static int keep_damaged_file(struct selkie_uv_inner *inner, const struct file_content *content) {
+    char copy[KV_PATH_SIZE];
+    const int error = keep_copy(inner, content, ".damaged", copy);
+    if (error == 0) {
+        inner_log(inner, SELKIE_LOG_ERROR,
+                  "the store's file is damaged, by the disk, another program or a crash of the machine: only the part "
+                  "before the damage was loaded, and the rest has to come from other members. The file is kept as %s",
+                  copy);
+    }
+    return error;
+}
+
+static int keep_backup(struct selkie_uv_inner *inner, const struct file_content *content, const char *suffix) {
+    char copy[KV_PATH_SIZE];
+    const int error = keep_copy(inner, content, suffix, copy);
+    if (error == 0) {
+        inner_log(inner, SELKIE_LOG_INFO, "the store's file is of version 0.3, or older than 30 days: a backup is %s",
+                  copy);
+    }
+    return error;
+}
+
+static int set_file_aside(struct selkie_uv_inner *inner, const struct file_content *content) {
+    char copy[KV_PATH_SIZE];
+    const int error = keep_copy(inner, content, ASIDE_SUFFIX, copy);
+    if (error == 0) {
+        selkie_node_kv_set_aside(inner->handle->node, true);
+    }
+    return error;
+}
+
+static int load_content(struct selkie_uv_inner *inner, const struct file_content *content) {
+    const struct kv_disk *disk = &inner->kv.disk;
+    enum selkie_kv_file state;
+    int error = selkie_node_kv_load(inner->handle->node, content->bytes, content->size, &state);
+    if (error != 0) {
+        return refuse_file(inner, disk->path, error == SELKIE_NODE_E_NO_MEMORY ? UV_ENOMEM : UV_EINVAL,
+                           selkie_node_strerror(error));
+    }
+    if (state == SELKIE_KV_FILE_FOREIGN) {
+        kv_disk_remove_lock(disk);
+        return refuse_file(inner, disk->path, UV_EINVAL,
+                           "it is not the file of a key-value store: choose another path, or move the file away");
+    }
+    if (state == SELKIE_KV_FILE_NEWER) {
+        return refuse_file(inner, disk->path, UV_ENOTSUP,
+                           "a later version of selkie wrote it: upgrade, or move the file away");
+    }
+    error = kv_disk_restrict(disk);
+    if (error != 0) {
+        inner_log(inner, SELKIE_LOG_WARNING, "cannot give the store's file %s mode 0600: %s", disk->path,
+                  uv_strerror(error));
+    }
+    if (state == SELKIE_KV_FILE_OTHER_CLUSTER) {
+        return set_file_aside(inner, content);
+    }
+    if (state == SELKIE_KV_FILE_DAMAGED) { /* a torn end needs no repair: the node's first write replaces the file */
+        return keep_damaged_file(inner, content);
+    }
+    const char *suffix = store_status(inner).backup_suffix;
+    return suffix != NULL ? keep_backup(inner, content, suffix) : 0;
+}
+
+int kv_loading_load(struct selkie_uv_inner *inner) {
+    struct file_content content;
+    int error = file_content_read(inner->kv.disk.path, SIZE_MAX / 2, &content);
+    if (error != 0) {
+        return refuse_file(inner, inner->kv.disk.path, error, uv_strerror(error));
+    }
+    error = load_content(inner, &content);
+    free(content.bytes);
+    return error;
+}
+
+/* ---- Merging ---- */
+
+static int explain_merge_error(struct selkie_uv_inner *inner, const char *path, int error) {
+    switch (error) {
+    case SELKIE_NODE_E_INVALID:
+        return describe_file_error(inner, path, UV_EINVAL,
+                                   "version 0.3 wrote it: start an agent with it, and export and import its entries");
+    case SELKIE_NODE_E_KV_FULL:
+        return describe_file_error(inner, path, UV_ENOSPC,
+                                   "only a part was merged, because the store is at twice its limit");
+    default:
+        return describe_file_error(inner, path, error == SELKIE_NODE_E_NO_MEMORY ? UV_ENOMEM : UV_EINVAL,
+                                   selkie_node_strerror(error));
+    }
+}
+
+static int explain_merged_state(struct selkie_uv_inner *inner, const char *path, enum selkie_kv_file state) {
+    switch (state) {
+    case SELKIE_KV_FILE_INTACT:
+    case SELKIE_KV_FILE_TORN:
+        return 0;
+    case SELKIE_KV_FILE_DAMAGED:
+        return describe_file_error(inner, path, UV_EIO, "it is damaged: only the part before the damage was merged");
+    case SELKIE_KV_FILE_NEWER:
+        return describe_file_error(inner, path, UV_ENOTSUP, "a later version of selkie wrote it");
+    case SELKIE_KV_FILE_OTHER_CLUSTER:
+        return describe_file_error(inner, path, UV_EINVAL, "it has another cluster name or key");
+    default:
+        return describe_file_error(inner, path, UV_EINVAL, "it is not the file of a key-value store");
+    }
+}
+
+static int merge_file(struct selkie_uv_inner *inner, const char *path, bool any_cluster) {
+    struct file_content content;
+    enum selkie_kv_file state = SELKIE_KV_FILE_FOREIGN;
+    int error = file_content_read(path, SIZE_MAX / 2, &content);
+    if (error == 0 && content.bytes == NULL) {
+        error = UV_ENOENT;
+    }
+    if (error != 0) {
+        return describe_file_error(inner, path, error,
+                                   error == UV_EINVAL ? "expected a regular file" : uv_strerror(error));
+    }
+    if (content.size > 0) {
+        error = selkie_node_kv_merge(inner->handle->node, content.bytes, content.size, any_cluster, &state);
+    }
+    free(content.bytes);
+    return error != 0 ? explain_merge_error(inner, path, error) : explain_merged_state(inner, path, state);
+}
+
+int selkie_uv_kv_merge(selkie_uv *handle, const char *path) {
+    if (handle->inner == NULL || handle->inner->closing || handle->node == NULL || path == NULL) {
+        return UV_EINVAL;
+    }
+    return merge_file(handle->inner, path, true);
+}
+
+/* ---- Files that are aside ---- */
+
+/* Advances *number to the next file that is aside, and writes its path. Returns false if there is none. */
+static bool next_file_aside(const struct selkie_uv_inner *inner, unsigned *number, char path[KV_PATH_SIZE]) {
+    struct stat found;
+    while (++*number <= KV_COPIES_MAX) {
+        kv_disk_copy_path(&inner->kv.disk, ASIDE_SUFFIX, *number, path);
+        if (lstat(path, &found) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void kv_loading_review_aside(struct selkie_uv_inner *inner) {
+    char path[KV_PATH_SIZE];
+    unsigned number = 0;
+    if (!store_status(inner).is_file_aside) {
+        return;
+    }
+    if (!next_file_aside(inner, &number, path)) {
+        selkie_node_kv_set_aside(inner->handle->node, false); /* the operator has discarded them */
+        return;
+    }
+    for (number = 0; !inner->closing && next_file_aside(inner, &number, path);) {
+        if (merge_file(inner, path, false) == 0) {
+            inner_log(inner, SELKIE_LOG_INFO, "merged %s into the store, because its key is in use again", path);
+        }
+    }
+    inner->complaint[0] = '\0';
+    for (number = 0; !inner->closing && store_status(inner).is_file_aside && next_file_aside(inner, &number, path);) {
+        inner_log(inner, SELKIE_LOG_ERROR,
+                  "the store's file has another cluster name or key, and was not loaded. The store waits for a synced "
+                  "member. If the file has this cluster's data, run: selkie kv merge %s",
+                  path);
+    }
+}
