@@ -83,6 +83,38 @@ static void add_lists(struct table *table, const json_t *agent) {
     }
 }
 
+/* "members of version 0.3 do not see this agent's writes: web-1 and 2 more" */
+static void add_outdated_members(struct table *table, const json_t *names) {
+    char text[400], more[40] = "";
+    const char *first = json_string_value(json_array_get(names, 0));
+    if (first == NULL) {
+        return;
+    }
+    if (json_array_size(names) > 1) {
+        snprintf(more, sizeof more, " and %zu more", json_array_size(names) - 1);
+    }
+    snprintf(text, sizeof text, "members of version 0.3 do not see this agent's writes: %s%s", first, more);
+    add(table, "", text);
+}
+
+/* An agent of version 0.3 has none of these fields. */
+static void add_sync_problems(struct table *table, const json_t *store) {
+    const bool is_synced = json_is_true(json_object_get(store, "synced"));
+    if (json_is_true(json_object_get(store, "file_aside"))) {
+        add(table, "", "its file had another cluster name or key, and is kept aside: see `selkie kv merge`");
+    } else if (!is_synced && json_integer_value(json_object_get(store, "file_aside_members")) > 0) {
+        add(table, "", "another member has kept its file aside: see `selkie kv merge`");
+    } else if (json_is_string(json_object_get(store, "unsynced_reason"))) {
+        add(table, "", member_text(store, "unsynced_reason"));
+    }
+    if (json_is_true(json_object_get(store, "incomplete"))) {
+        add(table, "", "incomplete: its catch-up was cut short, so entries may be missing");
+    } else if (is_synced && json_is_false(json_object_get(store, "has_met_member"))) {
+        add(table, "", "not compared with another member's store since the start");
+    }
+    add_outdated_members(table, json_object_get(store, "outdated_members"));
+}
+
 /* "synced, 12 entries, 1,400 of 33,554,432 bytes". An agent of version 0.2 has no such field. */
 static void add_store(struct table *table, const json_t *store) {
     char text[200], entries[HUMAN_TEXT_SIZE], size[HUMAN_TEXT_SIZE], limit[HUMAN_TEXT_SIZE];
@@ -106,6 +138,7 @@ static void add_store(struct table *table, const json_t *store) {
     } else if (json_is_true(json_object_get(file, "failing"))) {
         add(table, "", "its file cannot be written: see the log");
     }
+    add_sync_problems(table, store);
 }
 
 static void print_table(const json_t *agent) {

@@ -37,6 +37,22 @@ static json_t *describe_unsynced_reason(const struct agent *agent) {
     return json_text(reason.text);
 }
 
+/* A member whose name is not known goes by its address. */
+static json_t *list_outdated_members(const selkie_node *node) {
+    json_t *names = json_array();
+    struct selkie_cursor cursor = {0};
+    struct selkie_node_member member;
+    while (selkie_node_next(node, &cursor, &member)) {
+        const bool is_live = member.status == SELKIE_MEMBER_ALIVE || member.status == SELKIE_MEMBER_SUSPECT;
+        if (is_live && selkie_node_kv_is_outdated_at(node, &member.address)) {
+            char address[SELKIE_INET_TEXT_SIZE];
+            const bool has_name = member.name[0] != '\0';
+            json_append(names, json_text(has_name ? member.name : selkie_inet_format(&member.address, address)));
+        }
+    }
+    return names;
+}
+
 json_t *kv_describe_status(const struct agent *agent) {
     if (!kv_is_on(agent)) {
         return json_null();
@@ -50,5 +66,10 @@ json_t *kv_describe_status(const struct agent *agent) {
     json_put(object, "unsynced_reason", status.is_synced ? json_null() : describe_unsynced_reason(agent));
     json_put(object, "stalled", json_boolean(status.is_stalled));
     json_put(object, "file", describe_kv_file(agent, &status));
+    json_put(object, "has_met_member", json_boolean(status.has_met_member));
+    json_put(object, "incomplete", json_boolean(status.is_incomplete));
+    json_put(object, "file_aside", json_boolean(status.is_file_aside));
+    json_put(object, "file_aside_members", json_count(status.file_aside_members));
+    json_put(object, "outdated_members", list_outdated_members(agent->member.node));
     return object;
 }

@@ -15,7 +15,7 @@ function diagnoseAll(present, services) {
   const connection = diagnoseConnection(), network = first(networkDiagnoses);
   if (connection) return [connection];
   const problems = [network, diagnoseUnavailable(services), diagnoseLeaders(), !network && first(memberDiagnoses),
-    diagnoseFailingInstances(services), diagnoseQuorums(), diagnoseStore(), diagnoseAgent()].filter(Boolean);
+    diagnoseFailingInstances(services), diagnoseQuorums(), ...diagnoseStore(), diagnoseAgent()].filter(Boolean);
   return [...problems.length ? problems : [diagnoseHealthy(present)], diagnoseMaintenance(present)].filter(Boolean);
 }
 
