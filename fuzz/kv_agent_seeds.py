@@ -55,6 +55,11 @@ def kv_requests() -> Seeds:
             post("delete", {"keys": [], "key": "a"}),
         ],
         "missed": [writes[0], writes[3], *(post("delete", {"key": key, "wait": True}) for key in ("f*", "room", "x"))],
+        "disks": [
+            post("set", {"key": "a", "value": "", "disks": disks, "wait": wait})
+            for disks, wait in ((None, False), (0, True), (1, False), (1, True))
+        ],
+        "merge": [post("merge", body) for body in ({}, {"path": "relative"}, {"x": 1})],
         "full": [post("set", {"key": "a", "value": "v" * 1000}), post("set", {"key": "a", "wait": 1})],
         "unsynced": [get("/watch"), get(""), get("/get?key=a"), b"6", writes[0]],
         "wrong": [*map(get, wrong), b"2" + get(""), b"HEAD" + get("?stale=true")[3:]],

@@ -2,6 +2,7 @@
 #include "agent/api/requests.h"
 #include "agent/jobs/catalog.h"
 #include "agent/jobs/runs.h"
+#include "agent/kv/diagnosis.h"
 #include "agent/kv/waits.h"
 
 #include <string.h>
@@ -158,7 +159,9 @@ static void forget(struct agent *agent, struct http_request *request) {
     } else if (!catalog_forget(agent, definition.name, &error)) {
         respond_error(request, 503, error.text);
     } else {
-        respond(request, 200, json_object());
+        json_t *result = json_object();
+        kv_warn_if_outdated(agent, result);
+        respond(request, 200, result);
     }
     json_decref(body);
 }

@@ -129,6 +129,10 @@ static int forget_job(const struct client_options *options, const char *name, st
     if (answer == NULL) {
         return code;
     }
+    const char *warning = json_string_value(json_object_get(answer, "warning"));
+    if (warning != NULL) {
+        fprintf(stderr, "selkie jobs: warning: %s\n", warning);
+    }
     if (options->json) {
         json_print(stdout, answer);
     } else {

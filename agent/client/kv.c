@@ -40,7 +40,8 @@ static const struct kv_action_row {
     {"watch", 0, "watch", "[PREFIX]", 0, 1, FLAG_STALE, kv_action_watch},
     {"export", 0, "export", "[PREFIX]", 0, 1, FLAG_STALE, kv_action_export},
     {"import", FLAG_REPLACE, "import --replace", "PREFIX FILE", 2, 2, FLAGS_FOR_PREFIXES, kv_action_replace},
-    {"import", 0, "import", "FILE", 1, 1, FLAG_WAIT | FLAG_STALE | FLAG_DRY_RUN, kv_action_import}};
+    {"import", 0, "import", "FILE", 1, 1, FLAG_WAIT | FLAG_STALE | FLAG_DRY_RUN, kv_action_import},
+    {"merge", 0, "merge", "FILE", 1, 1, 0, kv_action_merge}};
 
 #define KV_FLAG(field, kind, least, most, id)                                                                          \
     (kind), (least), (most), offsetof(struct kv_options, field), sizeof(((struct kv_options *)0)->field), NULL, NULL,  \
@@ -60,8 +61,11 @@ static const struct setting kv_flags[] = {
      offsetof(struct kv_options, ttl_us), sizeof(uint64_t), NULL, read_ttl_flag, FLAG_TTL},
     {"ephemeral", NULL, "set, delete: use this member's own entry, which exists only while the member is alive",
      KV_FLAG(ephemeral, SETTING_SWITCH, 0, 1, FLAG_EPHEMERAL)},
-    {"wait", NULL, "set, delete, import: wait up to 5 s until the write is in the agent's file and on all live members",
+    {"wait", NULL,
+     "set, delete, import: wait up to 5 s until the write is on all live members, and in the files of two",
      KV_FLAG(wait, SETTING_SWITCH, 0, 1, FLAG_WAIT)},
+    {"disks", "N", "with --wait: fail unless the write is in the files of this many members",
+     KV_FLAG(disks, SETTING_COUNT, 1, SELKIE_KV_DISKS_MAX, FLAG_WAIT)},
     {"stale", NULL, "get, list, watch, export, import, delete --prefix: do not wait until the agent is synced",
      KV_FLAG(stale, SETTING_SWITCH, 0, 1, FLAG_STALE)},
     {"prefix", NULL, "delete: delete all shared entries whose keys begin with the argument",
@@ -91,7 +95,7 @@ static const struct kv_action_row *find_action(const struct arguments *arguments
         suggestion_add(&suggestion, kv_actions[i].name);
     }
     error_set(error, "unknown action \"%s\"", name);
-    suggestion_complete(&suggestion, "", "set, get, delete, list, watch, export or import is expected", error);
+    suggestion_complete(&suggestion, "", "set, get, delete, list, watch, export, import or merge is expected", error);
     return NULL;
 }
 
@@ -111,6 +115,16 @@ static bool check_usage(const struct kv_action_row *action, const struct argumen
     return true;
 }
 
+static bool check_disks(const struct kv_options *options, struct error *error) {
+    if (options->disks == 0) {
+        return true;
+    }
+    if (options->ephemeral) {
+        return error_set(error, "--disks does not apply to an ephemeral entry, which is in no file");
+    }
+    return options->wait || error_set(error, "--disks needs --wait");
+}
+
 /* After `set`, what looks like a flag may be a secret. */
 static void explain_unknown_flag(const struct arguments *arguments, struct error *error) {
     if (arguments->word_count > 0 && strcmp(arguments->words[0].text, "set") == 0) {
@@ -122,7 +136,7 @@ static void explain_unknown_flag(const struct arguments *arguments, struct error
 static int run_action(void *options, const struct arguments *arguments, struct error *error) {
     const char *words[WORDS_MAX + 1] = {NULL};
     const struct kv_action_row *action = find_action(arguments, error);
-    if (action == NULL || !check_usage(action, arguments, error)) {
+    if (action == NULL || !check_usage(action, arguments, error) || !check_disks(options, error)) {
         return EXIT_USAGE;
     }
     for (size_t i = 1; i < arguments->word_count; i++) {
@@ -148,6 +162,7 @@ const struct command kv_command = {
         "  watch [PREFIX]              print the entries, then `synced`, then each change\n"
         "  export [PREFIX]             print the shared entries as JSON\n"
         "  import FILE                 write the entries of an export; the file - is standard input\n"
+        "  merge FILE                  merge a store's file that the agent has kept aside\n"
         "\n"
         "`selkie kv delete --prefix PREFIX` deletes all shared entries with the prefix, and\n"
         "`selkie kv import --replace PREFIX FILE` makes them equal to the file.\n",

@@ -44,16 +44,24 @@ static void warn_of_kept_entries(uint64_t count, const char *kind, const char *r
     }
 }
 
+static void warn_if_behind(const struct kv_options *options) {
+    struct error ignored;
+    int code;
+    json_t *status = kv_request_status(options, &code, &ignored);
+    const char *reason = kv_why_behind(status);
+    if (reason != NULL) {
+        kv_warn("%s: entries that it has not seen are not deleted", reason);
+    }
+    json_decref(status);
+}
+
 json_t *kv_prefix_list(const struct kv_options *options, const char *prefix, int *code, struct error *error) {
     struct selection selection = {.sizes = json_object()};
     if (!kv_request_entries(options, prefix, select_entry, &selection, code, error)) {
         json_decref(selection.sizes);
         return NULL;
     }
-    const char *doubt = kv_request_doubt(options);
-    if (doubt != NULL) {
-        kv_warn("%s: entries that it has not seen are not deleted", doubt);
-    }
+    warn_if_behind(options);
     warn_of_kept_entries(selection.reserved_count, "reserved", "keys with " SELKIE_KV_RESERVED_PREFIX " always stay");
     warn_of_kept_entries(selection.ephemeral_count, "ephemeral", "each member can delete its own with --ephemeral");
     return selection.sizes;

@@ -185,12 +185,30 @@ int kv_action_list(const struct kv_options *options, const char *const *words, s
     return code;
 }
 
-/* An export goes to a file, so nobody sees that it is empty. `selkie kv export backup.json` is such a case. */
+/* A backup that lacks entries may replace a good one. */
+static void warn_if_export_may_lack_entries(const struct kv_options *options) {
+    struct error ignored;
+    int code;
+    json_t *status = kv_request_status(options, &code, &ignored);
+    const char *reason = kv_why_behind(status);
+    if (json_is_false(json_object_get(status, "has_met_member"))) {
+        kv_warn("the agent has not compared its store with another member since it started: if the cluster has other "
+                "members, the export may lack their entries");
+    } else if (reason != NULL) {
+        kv_warn("%s: the export may lack entries", reason);
+    }
+    json_decref(status);
+}
+
 int kv_action_export(const struct kv_options *options, const char *const *words, struct error *error) {
     const char *prefix = words[0] != NULL ? words[0] : "";
     struct listing listing = {.format = AS_EXPORT};
     const int code = print_listing(options, prefix, &listing, error);
-    if (code == EXIT_SUCCESS && listing.count == 0 && *prefix != '\0' && !kv_warn_of_wildcard(prefix)) {
+    if (code != EXIT_SUCCESS) {
+        return code;
+    }
+    warn_if_export_may_lack_entries(options);
+    if (listing.count == 0 && *prefix != '\0' && !kv_warn_of_wildcard(prefix)) { /* as after `export backup.json` */
         kv_warn("the export is empty: no shared entry has a key that begins with \"%s\"", prefix);
     }
     return code;

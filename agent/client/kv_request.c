@@ -48,6 +48,9 @@ uint64_t kv_count_in(const json_t *object, const char *field) {
 
 void kv_put_wait(json_t *body, const struct kv_options *options) {
     json_put(body, "wait", json_boolean(options->wait));
+    if (options->disks > 0) { /* version 0.3 refuses the field */
+        json_put(body, "disks", json_count(options->disks));
+    }
 }
 
 json_t *kv_post(const struct kv_options *options, const char *target, json_t *body, int *code, struct error *error) {
@@ -89,7 +92,7 @@ json_t *kv_request_status(const struct kv_options *options, int *code, struct er
 }
 
 /* An older agent lacks some of the fields. */
-static const char *doubt_of(const json_t *status) {
+const char *kv_why_behind(const json_t *status) {
     if (json_is_false(json_object_get(status, "synced"))) {
         return "the agent is not synced";
     }
@@ -100,15 +103,6 @@ static const char *doubt_of(const json_t *status) {
         return "the agent's store is too full for the writes of other members";
     }
     return NULL;
-}
-
-const char *kv_request_doubt(const struct kv_options *options) {
-    struct error ignored;
-    int code;
-    json_t *status = kv_request_status(options, &code, &ignored);
-    const char *doubt = doubt_of(status);
-    json_decref(status);
-    return doubt;
 }
 
 char *kv_make_target(const struct kv_options *options, const char *path, const char *name, const char *text) {

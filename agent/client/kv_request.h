@@ -34,8 +34,8 @@ bool kv_confirm(const struct kv_options *options, int *code, struct error *error
 /* Returns the field "kv" of the agent's description, which the caller frees. */
 json_t *kv_request_status(const struct kv_options *options, int *code, struct error *error);
 
-/* Returns why the agent may lack entries of its cluster, as a static string, or NULL. */
-const char *kv_request_doubt(const struct kv_options *options);
+/* Takes that field, or NULL. Returns why the agent may lack entries of its cluster, as a static string, or NULL. */
+const char *kv_why_behind(const json_t *status);
 
 /* Returns the path with one parameter, and with `stale` if the options say so. The caller frees the target. */
 char *kv_make_target(const struct kv_options *options, const char *path, const char *name, const char *text);

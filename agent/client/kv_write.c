@@ -1,12 +1,16 @@
-/* `selkie kv set` and `delete`. */
+/* `selkie kv set`, `delete` and `merge`. */
 #include "agent/client/kv_prefix.h"
 #include "agent/client/kv_request.h"
 #include "agent/kv/entry.h"
+#include "cli/human.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+
+/* ---- set and delete ---- */
 
 static int send_write(const struct kv_options *options, const char *target, json_t *body, struct error *error) {
     int code;
@@ -91,4 +95,48 @@ int kv_action_delete_prefix(const struct kv_options *options, const char *const 
     const bool is_deleted = delete_listed(options, sizes, &code, error);
     json_decref(sizes);
     return is_deleted ? EXIT_SUCCESS : code;
+}
+
+/* ---- merge ---- */
+
+/* The agent reads the file, and has another working directory. Returns NULL after an error. */
+static json_t *describe_absolute_path(const char *path, struct error *error) {
+    char directory[PATH_MAX];
+    if (strcmp(path, "-") == 0 || *path == '\0') {
+        error_set(error,
+                  "the path of a store's file is expected: the agent reads it, so standard input is not possible");
+        return NULL;
+    }
+    if (*path != '/' && getcwd(directory, sizeof directory) == NULL) {
+        error_set(error, "the working directory: %s", strerror(errno));
+        return NULL;
+    }
+    json_t *absolute = *path == '/' ? json_string(path) : json_pack("s++", directory, "/", path);
+    if (absolute == NULL) {
+        error_set(error, "%s: a path in UTF-8 is expected", path);
+    }
+    return absolute;
+}
+
+int kv_action_merge(const struct kv_options *options, const char *const *words, struct error *error) {
+    char count[HUMAN_TEXT_SIZE];
+    int code = EXIT_USAGE;
+    json_t *path = describe_absolute_path(words[0], error);
+    if (path == NULL) {
+        return code;
+    }
+    json_t *body = json_object();
+    json_put(body, "path", path);
+    json_t *answer = kv_post(options, "/v1/kv/merge", body, &code, error);
+    if (answer == NULL) {
+        return code;
+    }
+    const uint64_t entries = kv_count_in(answer, "entries");
+    if (options->common.json) {
+        json_print(stdout, json_incref(answer));
+    } else {
+        printf("merged the file: the store now has %s %s\n", human_count(count, entries), kv_noun(entries));
+    }
+    json_decref(answer);
+    return EXIT_SUCCESS;
 }

@@ -56,10 +56,28 @@ static bool parse_definition(const struct selkie_kv_entry *entry, struct job *jo
         *job = (struct job){.name = memory_copy(definition.name),
                             .first_seen_ms = definition.first_seen_ms,
                             .interval_s = definition.interval_s != JOB_INTERVAL_ABSENT ? definition.interval_s : 0,
-                            .is_unrecorded = definition.is_unrecorded};
+                            .is_unrecorded = definition.is_unrecorded,
+                            .may_be_unrecorded = definition.may_be_unrecorded};
     }
     json_decref(object);
     return is_valid;
+}
+
+/* That flag can be true only if a member has no store. While members of version 0.3 are alive, they set it for the jobs
+ * of all upgraded owners. */
+static bool trusts_flag_of_version_0_3(const struct agent *agent) {
+    struct selkie_cursor cursor = {0};
+    struct selkie_node_member member;
+    if (kv_status_of(agent).outdated_members > 0) {
+        return false;
+    }
+    while (selkie_node_next(agent->member.node, &cursor, &member)) {
+        const bool is_live = member.status == SELKIE_MEMBER_ALIVE || member.status == SELKIE_MEMBER_SUSPECT;
+        if (is_live && selkie_node_kv_is_off_at(agent->member.node, &member.address)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static struct job_run get_run(const struct agent *agent, const char *name, const char *suffix) {
@@ -142,6 +160,20 @@ static int compare_names(const void *a, const void *b) {
     return strcmp(((const struct job *)a)->name, ((const struct job *)b)->name);
 }
 
+/* It looks at the members once, and only if a job has the flag. */
+static void apply_flags_of_version_0_3(const struct agent *agent, struct job_list *list) {
+    bool has_flag = false;
+    for (size_t i = 0; i < list->count; i++) {
+        has_flag = has_flag || list->jobs[i].may_be_unrecorded;
+    }
+    if (!has_flag || !trusts_flag_of_version_0_3(agent)) {
+        return;
+    }
+    for (size_t i = 0; i < list->count; i++) {
+        list->jobs[i].is_unrecorded = list->jobs[i].is_unrecorded || list->jobs[i].may_be_unrecorded;
+    }
+}
+
 bool catalog_list(const struct agent *agent, struct job_list *list) {
     size_t capacity = 0, size = 0;
     struct job job;
@@ -159,6 +191,7 @@ bool catalog_list(const struct agent *agent, struct job_list *list) {
             list->jobs[list->count++] = job;
         }
     }
+    apply_flags_of_version_0_3(agent, list);
     if (list->count > 0) {
         qsort(list->jobs, list->count, sizeof job, compare_names);
     }
@@ -241,10 +274,12 @@ bool catalog_define(struct agent *agent, const struct job_definition *wanted, st
     if (wanted->interval_s == JOB_INTERVAL_ABSENT) {
         definition.interval_s = job.interval_s;
     }
-    if (is_known && definition.interval_s == job.interval_s && definition.is_unrecorded == job.is_unrecorded) {
+    const bool has_same_flags = definition.is_unrecorded == job.is_unrecorded && !job.may_be_unrecorded;
+    if (is_known && definition.interval_s == job.interval_s && has_same_flags) {
         return true;
     }
-    definition.first_seen_ms = is_known && !job.is_unrecorded ? job.first_seen_ms : job_clock_ms();
+    const bool was_unrecorded = job.is_unrecorded || (job.may_be_unrecorded && trusts_flag_of_version_0_3(agent));
+    definition.first_seen_ms = is_known && !was_unrecorded ? job.first_seen_ms : job_clock_ms();
     return (is_known || make_space(agent, error)) &&
            set_entry(agent, job_key(key, wanted->name, "job"), job_definition_format(&definition), false, error);
 }

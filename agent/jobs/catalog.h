@@ -16,11 +16,11 @@ enum { JOB_CLAIM_TTL_MS = 60000 };
 struct job {
     char *name;
     uint64_t first_seen_ms, interval_s;
-    uint64_t latest_start_ms; /* of all its runs; 0: there is none */
-    bool is_unrecorded;
-    struct job_run last;    /* RUNNING only while it is going on. NEVER_RAN: there is none */
-    struct job_run success; /* likewise NEVER_RAN, or SUCCEEDED */
-    size_t claim_count;     /* of runs that are going on */
+    uint64_t latest_start_ms;              /* of all its runs; 0: there is none */
+    bool is_unrecorded, may_be_unrecorded; /* as in struct job_definition */
+    struct job_run last;                   /* RUNNING only while it is going on. NEVER_RAN: there is none */
+    struct job_run success;                /* likewise NEVER_RAN, or SUCCEEDED */
+    size_t claim_count;                    /* of runs that are going on */
 };
 
 struct job_list {

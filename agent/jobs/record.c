@@ -58,7 +58,8 @@ bool job_definition_read(struct job_definition *definition, const json_t *object
     if (definition->name[0] == '\0' || strlen(definition->name) > JOB_ESCAPED_NAME_MAX) {
         return error_set(error, "\"name\" is expected: the name of a job, of 1 to %d bytes", JOB_NAME_SIZE - 1);
     }
-    definition->is_unrecorded = json_is_true(json_object_get(object, "unrecorded"));
+    definition->is_unrecorded = json_is_true(json_object_get(object, "owner_has_no_store"));
+    definition->may_be_unrecorded = !definition->is_unrecorded && json_is_true(json_object_get(object, "unrecorded"));
     definition->interval_s = JOB_INTERVAL_ABSENT;
     return read_number(object, "first_seen_ms", TIME_MAX_MS, &definition->first_seen_ms, error) &&
            (json_object_get(object, "interval_s") == NULL ||
@@ -118,6 +119,9 @@ char *job_definition_format(const struct job_definition *definition) {
     json_put(object, "first_seen_ms", json_count(definition->first_seen_ms));
     json_put(object, "interval_s", json_count(definition->interval_s));
     json_put(object, "unrecorded", json_boolean(definition->is_unrecorded));
+    if (definition->is_unrecorded) {
+        json_put(object, "owner_has_no_store", json_true());
+    }
     return json_line(object);
 }
 

@@ -1,13 +1,16 @@
 /* The entries that describe jobs in the key-value store. HASH is the hash of a job's name, which can be longer than a
  * key and contain any character. The values are JSON objects; readers ignore fields that they do not know.
  *
- *     selkie/jobs/HASH/job       the definition: name, first_seen_ms, interval_s, unrecorded
+ *     selkie/jobs/HASH/job       the definition: name, first_seen_ms, interval_s, unrecorded, owner_has_no_store
  *     selkie/jobs/HASH/last      the run that started or ended last
  *     selkie/jobs/HASH/success   the run that succeeded last
  *     selkie/jobs/HASH/run/ID    ephemeral: the claim of a run that is going on, or about to start
  *
  * A run has: id, state, member, address, generation, started_ms, duration_ms, exit_status, signal, follows_failure,
  * latest_start_ms.
+ *
+ * Version 0.3 sets `unrecorded` also if the owner has a later version, which it takes for one without a store. So later
+ * versions add `owner_has_no_store`.
  *
  * Each key is written as a whole, so an agent that is not synced destroys nothing that it has not seen. */
 #ifndef SELKIE_AGENT_JOBS_RECORD_H
@@ -47,6 +50,7 @@ struct job_definition {
     uint64_t first_seen_ms; /* wall-clock time, like all times here */
     uint64_t interval_s;    /* 0: not known. JOB_INTERVAL_ABSENT: a request leaves it as it is */
     bool is_unrecorded;     /* when it was last due, its owner had no store */
+    bool may_be_unrecorded; /* version 0.3 has said so. It is never written */
 };
 
 struct job_run {

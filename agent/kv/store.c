@@ -38,7 +38,7 @@ static json_t *describe_unsynced_reason(const struct agent *agent) {
 }
 
 /* A member whose name is not known goes by its address. */
-static json_t *list_outdated_members(const selkie_node *node) {
+json_t *kv_list_outdated_members(const selkie_node *node) {
     json_t *names = json_array();
     struct selkie_cursor cursor = {0};
     struct selkie_node_member member;
@@ -70,6 +70,6 @@ json_t *kv_describe_status(const struct agent *agent) {
     json_put(object, "incomplete", json_boolean(status.is_incomplete));
     json_put(object, "file_aside", json_boolean(status.is_file_aside));
     json_put(object, "file_aside_members", json_count(status.file_aside_members));
-    json_put(object, "outdated_members", list_outdated_members(agent->member.node));
+    json_put(object, "outdated_members", kv_list_outdated_members(agent->member.node));
     return object;
 }

@@ -23,7 +23,7 @@ CASES = [
     ("selkie help force", ["force-leave"], ["members"]),
     ("selkie tags ", ["list", "get", "set", "delete"], ["members", "agent"]),
     ("selkie keys ", ["list", "install", "use", "remove"], ["members", "agent"]),
-    ("selkie kv ", ["set", "get", "delete", "list", "watch", "export", "import"], ["members", "agent"]),
+    ("selkie kv ", ["set", "get", "delete", "list", "watch", "export", "import", "merge"], ["members", "agent"]),
     ("selkie force", ["force-leave"], ["members"]),
     ("selkie members --", ["--watch", "--json", "--status"], ["--bind"]),
     ("selkie agent --adv", ["--advertise"], ["--bind"]),

@@ -1,5 +1,6 @@
 """Jobs with a store that is off or full, and the limit on their number."""
 
+import json
 import time
 import unittest
 
@@ -41,6 +42,18 @@ class Limits(unittest.TestCase):
         agent.run("run", "--one", "known", "--tag", "store=on", "true")
         self.assertGreater(until_state(agent, "known", "succeeded", interval_s=3600)["first_seen"], before)
         self.assertIn('selkie_job_running{name="known"} 0', agent.run("stats", "--prometheus")[1])
+
+    def test_a_job_that_version_0_3_has_marked_is_unrecorded_only_if_a_member_has_no_store(self):
+        source, agent = self.agents.start(), self.agents.start("--tag", "store=on", *PATIENT)
+        source.run("run", "--one", "backup", "true")
+        export = source.run("kv", "export", "--stale")[1]
+        records = json.loads(export.replace(r'unrecorded\":false', r'unrecorded\":true'))
+        self.assertEqual(request(agent, "POST", "kv/import", {**records, "stale": True})[0], 200)
+        self.assertEqual(jobs(agent)["backup"]["state"], "succeeded")
+        self.agents.start("--kv", "off", *PATIENT, join=agent)
+        until_state(agent, "backup", "unrecorded")
+        agent.run("run", "--one", "backup", "--tag", "store=on", "true")
+        self.assertEqual(jobs(agent)["backup"]["state"], "succeeded")
 
     def test_jobs_run_with_a_full_store_and_known_jobs_are_still_recorded(self):
         agent = self.agents.start("--kv-size", "4000")

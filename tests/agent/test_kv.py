@@ -169,6 +169,15 @@ class Warnings(Case):
         self.assertWarning(("export", "backup.json"), "the export is empty")
         self.assertSilent("list", "nothing/")
 
+    def test_an_export_of_an_agent_that_has_met_no_other_member(self):
+        alone = agents.start()
+        put(alone, "a", "1")
+        code, out, err = run(alone, "export", "--stale")
+        self.assertEqual((code, json.loads(out)["entries"]), (0, [{"key": "a", "value": "1"}]))
+        self.assertRegex(err, "^selkie kv: warning: .*if the cluster has other members, the export may lack their")
+        _kv.until_synced(alone, agents.start(join=alone))
+        self.assertEqual(run(alone, "export")[::2], (0, ""))
+
     def test_a_value_that_names_a_file_as_consul_does(self):
         self.assertWarning(("set", "at", f"@{__file__}"), "not the contents of that file")
         self.assertEqual(values(one, "at"), {"at": f"@{__file__}"})
@@ -265,7 +274,7 @@ class Secrets(Case):
             self.assertEqual(self.over_tcp(two, "GET", target).status, 401)
             response = self.over_tcp(two, "GET", target, **bearer)
             self.assertIn(b"hunter2", response.readline() if "watch" in target else response.read())
-        for action in ("set", "delete", "import"):
+        for action in ("set", "delete", "import", "merge"):
             self.assertEqual(self.over_tcp(two, "POST", f"/v1/kv/{action}", '{"key": "secret"}', **bearer).status, 403)
 
     def test_values_are_in_no_log_metric_or_history(self):

@@ -1,6 +1,7 @@
 """Handlers of the key-value store: what they get, also when they are slow, fail or are reloaded."""
 
 import fcntl
+import json
 import os
 import re
 import signal
@@ -114,6 +115,22 @@ class Handlers(unittest.TestCase):
         self.assertEqual(len(self.handler.run(1)["changes"]), 4250)
         put(self.agent, "n/0/0", "1")
         self.assertEqual(self.handler.changes(2), ("no", [("n/0/0", "1")]))
+
+    def test_a_write_that_changes_neither_value_nor_ttl_does_not_run_the_handler(self):
+        settings = [{"key": "same/port", "value": "80"}, {"key": "same/workers", "value": "4"}]
+        post(self.other, "import", entries=settings, wait=True)
+        self.configure(f"on kv:same/={self.handler.program}")
+        self.handler.run(0)
+        for agent in (self.other, self.agent):
+            post(agent, "import", entries=settings, wait=True)
+            put(agent, "same/port", "80", wait=True)
+            result = _kv.run(agent, "import", "--replace", "same/", "-", "--wait", data=json.dumps(settings).encode())
+            self.assertEqual(result[0], 0)
+        put(self.other, "same/new", "1")
+        self.assertEqual(self.handler.changes(1), ("no", [("same/new", "1")]))
+        for number, ttl_s in enumerate((3600, 3600, None), 2):  # a TTL is added, renewed and removed
+            put(self.other, "same/port", "80", ttl_s=ttl_s)
+            self.assertEqual(self.handler.changes(number), ("no", [("same/port", "80")]))
 
     def test_a_change_of_a_key_that_the_current_run_has_read_is_not_lost(self):
         self.configure(f"on kv:again={self.handler.program}")
