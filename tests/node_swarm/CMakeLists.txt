@@ -3,8 +3,8 @@ file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.c)
 add_executable(node_swarm ${sources} ../swarm/draw.c)
 selkie_compile_options(node_swarm)
 target_compile_definitions(node_swarm PRIVATE _POSIX_C_SOURCE=200809L)
-target_include_directories(node_swarm PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/..)
-target_link_libraries(node_swarm PRIVATE selkie::selkie-node)
+target_include_directories(node_swarm PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/.. ${PROJECT_SOURCE_DIR}/src)
+target_link_libraries(node_swarm PRIVATE selkie_node_inside) # for kv_set_tombstone_lifetimes
 
 selkie_register(node_swarm/first_seeds node_swarm --seeds 1 150 --require-coverage)
 if(SELKIE_CHECK_TREE) # optimised

@@ -7,6 +7,14 @@
 
 enum { PAYLOAD_OFFSETS = 4093 };
 
+void fill_random(struct draw *draw, unsigned char *bytes, size_t size) {
+    uint64_t number = 0;
+    for (size_t i = 0; i < size; i++, number >>= 8) {
+        number = i % 8 == 0 ? draw_number(draw) : number;
+        bytes[i] = (unsigned char)number;
+    }
+}
+
 void *must_resize(void *memory, size_t size) {
     void *resized = realloc(memory, size);
     if (resized == NULL) {
@@ -14,6 +22,10 @@ void *must_resize(void *memory, size_t size) {
         abort();
     }
     return resized;
+}
+
+void *must_allocate_zeroed(size_t count, size_t size) {
+    return memset(must_resize(NULL, count * size), 0, count * size);
 }
 
 void *grow_array(void *items, size_t count, size_t *capacity, size_t item_size) {

@@ -21,8 +21,19 @@ static inline uint64_t bit(unsigned index) {
     return UINT64_C(1) << index;
 }
 
-/* Like realloc, but ends the program if the test itself runs out of memory. */
+static inline uint64_t smaller(uint64_t one, uint64_t other) {
+    return one < other ? one : other;
+}
+
+static inline uint64_t larger(uint64_t one, uint64_t other) {
+    return one > other ? one : other;
+}
+
+void fill_random(struct draw *draw, unsigned char *bytes, size_t size);
+
+/* Like realloc and calloc, but end the program if the test itself runs out of memory. */
 void *must_resize(void *memory, size_t size);
+void *must_allocate_zeroed(size_t count, size_t size);
 
 /* Returns the array `items` with capacity for one more than `count` items. */
 void *grow_array(void *items, size_t count, size_t *capacity, size_t item_size);

@@ -13,7 +13,8 @@
  * count as right if they are within 3 s of each other. */
 enum { CLOCK_RATE_MIN = 970000, CLOCK_RATE_MAX = 1030000, WALL_CLOCK_TOLERANCE_MS = 1500 };
 
-#define YEAR_MS (UINT64_C(365) * 86400000)
+#define HOUR_MS UINT64_C(3600000)
+#define YEAR_MS (HOUR_MS * 24 * 365)
 
 /* ---- Dice ---- */
 
@@ -32,7 +33,7 @@ static struct machine *draw_machine(struct world *world) {
     return &world->machines[draw_below(&world->fault_draw, world->plan->machine_count)];
 }
 
-static struct machine *draw_other_machine(const struct fault *fault) {
+struct machine *fault_draw_other_machine(const struct fault *fault) {
     unsigned count = fault->world->plan->machine_count;
     return &fault->world->machines[(fault->machine->index + 1 + draw_below(fault->draw, count - 1)) % count];
 }
@@ -53,7 +54,7 @@ static uint64_t all_machines(const struct fault *fault) {
 /* Returns a set of machines with the victim, and without at least one other machine. */
 static uint64_t draw_side(const struct fault *fault) {
     uint64_t side = draw_chance(fault->draw, 50) ? 0 : draw_number(fault->draw) & all_machines(fault);
-    return (side | bit(fault->machine->index)) & ~bit(draw_other_machine(fault)->index);
+    return (side | bit(fault->machine->index)) & ~bit(fault_draw_other_machine(fault)->index);
 }
 
 /* ---- Processes ---- */
@@ -74,7 +75,7 @@ bool fault_end_process(const struct fault *fault, const char *how, bool machine_
     fault->machine->refuses_datagrams = machine_stays_up;
     process_end(fault->process);
     if (!machine_stays_up) {
-        kv_file_crash(fault->world, fault->machine);
+        kv_disk_crash(fault->world, fault->machine);
     }
     return true;
 }
@@ -93,7 +94,7 @@ static bool inject_crash(const struct fault *fault) {
 
 static bool inject_kill(const struct fault *fault) {
     bool drains = process_is_responsive(fault->process) && faults_can_end_process(fault->world) &&
-                  draw_chance(fault->draw, 30) && kv_file_drain(fault->process);
+                  draw_chance(fault->draw, 30) && kv_disk_drain(fault->process);
     return fault_restart_process(fault, drains ? "writes its store's file, and stops" : "is killed", true);
 }
 
@@ -157,6 +158,7 @@ static bool inject_lost_machine(const struct fault *fault) {
         return false;
     }
     fault->machine->is_lost = true;
+    fault->machine->kv_disk.lost_us = fault->world->now_us;
     return true;
 }
 
@@ -189,7 +191,7 @@ bool inject_pause(const struct fault *fault) {
 /* ---- Operators ---- */
 
 static bool inject_force_leave(const struct fault *fault) {
-    struct process *caller = draw_other_machine(fault)->process;
+    struct process *caller = fault_draw_other_machine(fault)->process;
     const struct selkie_inet victim = network_inet(fault->world, fault->machine->address);
     if (!process_can_call(caller)) {
         return false;
@@ -251,17 +253,15 @@ static bool rotate_machine(struct world *world, struct machine *machine, enum ro
     static int (*const calls[])(selkie_node *, const unsigned char *) = {selkie_node_add_key, selkie_node_use_key,
                                                                          selkie_node_remove_key};
     uint32_t new_key = world->rotations, old_key = new_key - 1;
-    if (machine->process != NULL) {
-        unsigned char key[SELKIE_KEY_SIZE];
-        process_make_key(stage == REMOVE_KEY ? old_key : new_key, key);
-        if (!process_is_responsive(machine->process) || calls[stage](machine->process->node, key) != 0) {
-            return false;
-        }
+    if (machine->process != NULL && !process_is_responsive(machine->process)) {
+        return false;
     }
     machine->keys[0] = stage == ADD_KEY ? old_key : new_key;
     machine->keys[1] = stage == ADD_KEY ? new_key : old_key;
     machine->key_count = stage == REMOVE_KEY ? 1 : 2;
-    return true;
+    unsigned char key[SELKIE_KEY_SIZE];
+    process_make_key(stage == REMOVE_KEY ? old_key : new_key, key);
+    return machine->process == NULL || calls[stage](machine->process->node, key) == 0;
 }
 
 /* action.number counts the steps: each stage visits all machines. */
@@ -278,7 +278,7 @@ static void continue_rotation(struct world *world, const struct action *action) 
     world->is_rotating = false;
 }
 
-static bool inject_key_rotation(const struct fault *fault) {
+bool inject_key_rotation(const struct fault *fault) {
     struct world *world = fault->world;
     if (!world->plan->is_encrypted || world->is_rotating) {
         return false;
@@ -348,7 +348,7 @@ static bool inject_one_way_partition(const struct fault *fault) {
 
 /* Two sides cannot reach each other, but both reach the bridge. */
 static bool inject_bridged_partition(const struct fault *fault) {
-    uint64_t bridge = bit(draw_other_machine(fault)->index);
+    uint64_t bridge = bit(fault_draw_other_machine(fault)->index);
     uint64_t side = draw_side(fault) & ~bridge, other_side = all_machines(fault) & ~side & ~bridge;
     if (other_side == 0) {
         return false;
@@ -394,35 +394,46 @@ static bool inject_replay(const struct fault *fault) {
 
 /* ---- Clocks ---- */
 
-/* A node reads the wall clock only when it starts or moves, so this fault usually comes with a restart. */
-static bool set_wall_clock(const struct fault *fault, uint64_t range_ms) {
-    int64_t error_ms = (int64_t)draw_between(fault->draw, 0, 2 * range_ms) - (int64_t)range_ms;
-    kv_on_wrong_clock(fault->world, fault->machine, SELKIE_MS(imaxabs(error_ms)));
-    fault->machine->wall_clock_error_ms = error_ms;
-    fault->world->leaders.wall_clock_was_wrong |= imaxabs(error_ms) > WALL_CLOCK_TOLERANCE_MS;
-    trace(fault->world, TOPIC_FAULTS, NULL, "the wall clock of %s is off by %" PRId64 " ms", fault->machine->name,
-          error_ms);
-    if (draw_chance(fault->draw, 70)) {
-        (void)fault_restart_process(fault, "is killed", true);
+static int64_t draw_clock_error_ms(const struct fault *fault, uint64_t range_ms) {
+    return (int64_t)draw_between(fault->draw, 0, 2 * range_ms) - (int64_t)range_ms;
+}
+
+/* Only a store with host.wall_clock notices this at once, so the fault usually comes with a restart. */
+static void set_wall_clock(const struct fault *fault, struct machine *machine, int64_t error_ms) {
+    struct world *world = fault->world;
+    if (machine->process != NULL) {
+        kv_before_clock_step(machine->process);
     }
-    return true;
+    machine->wall_clock_error_ms = error_ms;
+    world->wrong_clock = machine;
+    world->leaders.wall_clock_was_wrong |= imaxabs(error_ms) > WALL_CLOCK_TOLERANCE_MS;
+    trace(world, TOPIC_FAULTS, NULL, "the wall clock of %s is off by %" PRId64 " ms", machine->name, error_ms);
+    if (draw_chance(fault->draw, machine->plan->has_wall_clock ? 50 : 70)) {
+        const struct fault aimed = {world, fault->draw, machine, machine->process, fault->until_us};
+        (void)fault_restart_process(&aimed, "is killed", true);
+    }
 }
 
 static bool inject_wrong_clock(const struct fault *fault) {
-    return set_wall_clock(fault,
-                          DRAW_ONE_OF(fault->draw, WALL_CLOCK_TOLERANCE_MS, WALL_CLOCK_TOLERANCE_MS, 60000, 86400000));
+    uint64_t range_ms = DRAW_ONE_OF(fault->draw, WALL_CLOCK_TOLERANCE_MS, WALL_CLOCK_TOLERANCE_MS, 60000, 86400000);
+    set_wall_clock(fault, fault->machine, draw_clock_error_ms(fault, range_ms));
+    return true;
 }
 
-/* Often the clock of the same machine is set again, or corrected. */
-static bool inject_clock_off_by_years(const struct fault *fault) {
-    struct world *world = fault->world;
-    struct fault aimed = *fault;
-    if (world->kv.wrong_clocks != 0 && draw_chance(fault->draw, 80)) {
-        aimed.machine = &world->machines[__builtin_ctzll(world->kv.wrong_clocks)];
-        aimed.process = aimed.machine->process;
+/* Often the same clock is set again, or corrected. Sometimes two members share a clock, as on one host. */
+static bool inject_clock_far_off(const struct fault *fault) {
+    struct machine *machine = fault->machine;
+    if (fault->world->wrong_clock != NULL && draw_chance(fault->draw, 60)) {
+        machine = fault->world->wrong_clock;
     }
-    bool is_corrected = aimed.machine->wall_clock_error_ms != 0 && draw_chance(fault->draw, 50);
-    return set_wall_clock(&aimed, is_corrected ? 0 : 50 * YEAR_MS);
+    uint64_t range_ms = draw_chance(fault->draw, 50) ? 3 * HOUR_MS : 50 * YEAR_MS;
+    bool is_corrected = machine->wall_clock_error_ms != 0 && draw_chance(fault->draw, 50);
+    int64_t error_ms = is_corrected ? 0 : draw_clock_error_ms(fault, range_ms);
+    if (draw_chance(fault->draw, 25)) {
+        set_wall_clock(fault, fault_draw_other_machine(fault), error_ms);
+    }
+    set_wall_clock(fault, machine, error_ms);
+    return true;
 }
 
 /* The worst case for a lease is a slow leader among fast voters. Clocks keep their rates when the faults end. */
@@ -510,7 +521,7 @@ static const struct {
     {"force-leave", {1, 4, 1}, inject_force_leave},
     {"step-down", {1, 2, 0}, inject_step_down},
     {"raise-term", {1, 0, 0}, inject_raise_term},
-    {"key-rotation", {1, 0, 0}, inject_key_rotation},
+    {"key-rotation", {1, 0, 1}, inject_key_rotation},
     {"partition", {2, 3, 3}, inject_partition},
     {"one-way-partition", {1, 2, 1}, inject_one_way_partition},
     {"bridged-partition", {2, 4, 2}, inject_bridged_partition},
@@ -526,16 +537,22 @@ static const struct {
     {"event-storm", {1, 0, 0}, inject_event_storm},
     {"poison-message", {1, 0, 0}, inject_poison_message},
     {"failing-allocations", {1, 1, 3}, inject_failing_allocations},
-    {"clock-off-by-years", {0, 0, 2}, inject_clock_off_by_years},
+    {"clock-far-off", {0, 0, 3}, inject_clock_far_off},
     {"long-absence", {0, 0, 3}, inject_long_absence},
     {"long-partition", {0, 0, 2}, inject_long_partition},
     {"lost-file", {0, 0, 1}, inject_lost_file},
     {"truncated-file", {0, 0, 2}, inject_truncated_file},
     {"damaged-file", {0, 0, 1}, inject_damaged_file},
     {"stale-file", {0, 0, 2}, inject_stale_file},
+    {"cloned-file", {0, 0, 2}, inject_cloned_file},
+    {"foreign-file", {0, 0, 1}, inject_foreign_file},
+    {"merged-file", {0, 0, 2}, inject_merged_file},
+    {"missed-rotation", {0, 0, 3}, inject_missed_rotation},
+    {"power-cut", {0, 0, 2}, inject_power_cut},
     {"failing-writes", {0, 0, 2}, inject_failing_writes},
-    {"vm-restore", {0, 0, 1}, inject_vm_restore},
+    {"vm-restore", {0, 0, 2}, inject_vm_restore},
     {"write-burst", {0, 0, 2}, inject_write_burst},
+    {"sole-copy", {0, 0, 2}, inject_sole_copy},
     {"full-stores", {0, 0, 3}, inject_full_stores},
 };
 
@@ -563,7 +580,6 @@ static void inject_fault(struct world *world, const struct action *action) {
     struct draw *draw = &world->fault_draw;
     struct fault fault = {.world = world, .draw = draw, .machine = draw_victim(world)};
     world->involved = fault.machine;
-    world->kv.interrupted_us = world->now_us;
     fault.process = fault.machine->process;
     fault.until_us = draw_end(world);
     unsigned kind = draw_kind(world);

@@ -5,7 +5,7 @@
 #include "network.h"
 #include "plan.h"
 
-enum { FAULT_KIND_COUNT = 40 };
+enum { FAULT_KIND_COUNT = 46 };
 
 const char *fault_name(unsigned kind);
 
@@ -35,6 +35,8 @@ struct fault {
     uint64_t until_us;       /* for faults that last */
 };
 
+struct machine *fault_draw_other_machine(const struct fault *fault);
+
 /* Ends the victim's process, if that is possible. The second one also schedules the next process. */
 bool fault_end_process(const struct fault *fault, const char *how, bool machine_stays_up);
 bool fault_restart_process(const struct fault *fault, const char *how, bool machine_stays_up);
@@ -42,6 +44,7 @@ bool fault_restart_process(const struct fault *fault, const char *how, bool mach
 /* Impairs the links from one set of machines to another. It never shortens an earlier fault. */
 void fault_impair(const struct fault *fault, uint64_t from, uint64_t to, enum impairment_kind kind, uint32_t amount);
 
+bool inject_key_rotation(const struct fault *fault);
 bool inject_pause(const struct fault *fault);
 bool inject_partition(const struct fault *fault);
 

@@ -54,9 +54,12 @@
     X(KV_TTL, "kv-ttl", TOPIC_KV)                                                                                      \
     X(KV_CHANGES, "kv-changes", TOPIC_KV | TOPIC_EPHEMERAL)                                                            \
     X(KV_CONVERGE, "kv-converge", TOPIC_KV | TOPIC_MEMBERS | TOPIC_LOG)                                                \
+    X(KV_QUIET, "kv-quiet", TOPIC_KV | TOPIC_EPHEMERAL | TOPIC_MEMBERS | TOPIC_LOG)                                    \
     X(KV_EPHEMERAL, "kv-ephemeral", TOPIC_EPHEMERAL | TOPIC_MEMBERS)                                                   \
     X(KV_SYNCED, "kv-synced", TOPIC_KV | TOPIC_MEMBERS)                                                                \
     X(KV_WAIT, "kv-wait", TOPIC_KV | TOPIC_MEMBERS)                                                                    \
+    X(KV_EFFECT, "kv-effect", TOPIC_KV)                                                                                \
+    X(KV_DURABLE, "kv-durable", TOPIC_KV | TOPIC_LOG)                                                                  \
     X(KV_FILE, "kv-file", TOPIC_KV | TOPIC_LOG)                                                                        \
     X(KV_LIMIT, "kv-limit", TOPIC_KV)                                                                                  \
     X(MEMORY_LIMIT, "memory-limit", TOPIC_MEMBERS)                                                                     \
@@ -94,6 +97,13 @@ enum invariant {
     X(KV_STALLED, "kv-stalled")                                                                                        \
     X(KV_WRITE_FAILED, "kv-write-failed")                                                                              \
     X(KV_INNER_PARENT, "kv-inner-parent")                                                                              \
+    X(KV_SETTLED_BESIDE_STALLED, "kv-settled-beside-stalled")                                                          \
+    X(KV_TOMBSTONE_COLLECTED, "kv-tombstone-collected")                                                                \
+    X(KV_OLD_FILE_DROPPED, "kv-old-file-dropped")                                                                      \
+    X(KV_SUPERSEDED, "kv-superseded")                                                                                  \
+    X(KV_POWER_CUT, "kv-power-cut")                                                                                    \
+    X(KV_FILE_SET_ASIDE, "kv-file-set-aside")                                                                          \
+    X(KV_FILE_MERGED, "kv-file-merged")                                                                                \
     X(VM_RESTORED, "vm-restored")                                                                                      \
     X(KEY_ROTATED, "key-rotated")
 

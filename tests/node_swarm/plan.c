@@ -90,7 +90,7 @@ static void stress_elections(struct plan *plan, struct draw *draw) {
 }
 
 /* These runs have no elections and no other workload, which makes them cheap and allows VM snapshots. Some last longer
- * than tombstones do. */
+ * than hidden ephemeral entries do. */
 static void stress_store(struct plan *plan, struct draw *draw) {
     plan->candidate_count = plan->quorum = 0;
     for (unsigned i = 0; i < plan->machine_count; i++) {
@@ -133,8 +133,9 @@ static void print_machine(const struct machine_plan *machine, unsigned index) {
     if (machine->confirm_within_us != 0) {
         printf(", confirms within %.3f s", seconds(machine->confirm_within_us));
     }
-    if (machine->has_store) {
-        printf(", has a store%s", machine->has_store_file ? " with a file" : "");
+    if (machine->kv_size != 0) {
+        printf(", has a store of %" PRIu64 " bytes%s%s", machine->kv_size, machine->has_store_file ? ", a file" : "",
+               machine->has_wall_clock ? ", host.wall_clock" : "");
     }
     putchar('\n');
 }

@@ -38,7 +38,8 @@ struct machine_plan {
     bool wants_moves;
     uint64_t store_within_us;   /* 0: a snapshot is on disk when host.store returns */
     uint64_t confirm_within_us; /* 0: a message is handled when host.message returns */
-    bool has_store, has_store_file;
+    uint64_t kv_size;           /* 0: it has no store */
+    bool has_store_file, has_wall_clock;
     uint64_t write_within_us; /* 0: the store's file is written when host.kv_write returns */
 };
 

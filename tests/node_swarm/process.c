@@ -18,6 +18,21 @@ static uint64_t read_clock(void *ctx) {
     return clock_local_time(&process->machine->clock, process->world->now_us);
 }
 
+static uint64_t machine_wall_clock(const struct process *process) {
+    return SELKIE_MS(WALL_CLOCK_START_MS + process->machine->wall_clock_error_ms) + process->world->now_us;
+}
+
+uint64_t process_wall_clock(const struct process *process) {
+    if (process->machine->plan->has_wall_clock) {
+        return machine_wall_clock(process);
+    }
+    return process->wall_clock_offset + clock_local_time(&process->machine->clock, process->world->now_us);
+}
+
+static uint64_t read_wall_clock(void *ctx) {
+    return machine_wall_clock(ctx);
+}
+
 static int send_datagram(void *ctx, const struct selkie_inet *to, const void *bytes, size_t size) {
     struct process *process = ctx;
     process->datagrams_sent++;
@@ -40,14 +55,6 @@ static void resolve_seed(void *ctx, uint32_t lookup, const char *name) {
         addresses[i] = network_inet(world, world->machines[i].address);
     }
     selkie_node_found(process->node, lookup, addresses, world->plan->machine_count);
-}
-
-static void fill_random(struct draw *draw, unsigned char *bytes, size_t size) {
-    uint64_t number = 0;
-    for (size_t i = 0; i < size; i++, number >>= 8) {
-        number = i % 8 == 0 ? draw_number(draw) : number;
-        bytes[i] = (unsigned char)number;
-    }
 }
 
 static void draw_random(void *ctx, void *bytes, size_t size) {
@@ -91,7 +98,7 @@ static void store_snapshot(void *ctx, const void *bytes, size_t size) {
 }
 
 static void write_store_file(void *ctx, const struct selkie_kv_write *write) {
-    kv_file_write(ctx, write);
+    kv_disk_write(ctx, write);
 }
 
 static void write_log(void *ctx, enum selkie_log_level level, const char *line) {
@@ -221,7 +228,8 @@ static struct selkie_host host_of(struct process *process) {
                                 .kv_changed = on_kv_changed,
                                 .kv_synced = on_kv_synced,
                                 .kv_write = plan->has_store_file ? write_store_file : NULL,
-                                .kv_waited = on_kv_waited};
+                                .kv_waited = on_kv_waited,
+                                .wall_clock = plan->has_wall_clock ? read_wall_clock : NULL};
 }
 
 /* ---- Starting ---- */
@@ -233,10 +241,8 @@ void process_make_key(uint32_t number, unsigned char key[SELKIE_KEY_SIZE]) {
 
 /* The generation is the machine's wall clock. */
 static struct selkie_inet identity_of(const struct process *process) {
-    const struct machine *machine = process->machine;
-    struct selkie_inet identity = network_inet(process->world, machine->address);
-    int64_t wall_clock_ms = WALL_CLOCK_START_MS + (int64_t)(process->world->now_us / 1000);
-    selkie_inet_set_generation(&identity, (uint64_t)(wall_clock_ms + machine->wall_clock_error_ms));
+    struct selkie_inet identity = network_inet(process->world, process->machine->address);
+    selkie_inet_set_generation(&identity, machine_wall_clock(process) / 1000);
     return identity;
 }
 
@@ -266,7 +272,7 @@ static int create_node(struct process *process) {
                                                 .message_timeout_us = plan->message_timeout_us,
                                                 .max_deliveries = plan->max_deliveries,
                                                 .runs_jobs = machine->plan->role == ROLE_AGENT,
-                                                .kv_size = machine->plan->has_store ? plan->kv.size : 0};
+                                                .kv_size = machine->plan->kv_size};
     kv_before_start(process);
     int error = selkie_node_new(&process->node, &options);
     if (error == 0 && (error = kv_after_start(process)) != 0) {
@@ -319,6 +325,7 @@ static void start_process(struct world *world, const struct action *action) {
     uint64_t highest_base_us = draw_chance(&world->host_draw, 30) ? SELKIE_S(2) : SELKIE_S(1000000);
     machine->clock.base_us = draw_between(&world->host_draw, 1, highest_base_us);
     machine->clock.since_us = world->now_us;
+    process->wall_clock_offset = machine_wall_clock(process) - machine->clock.base_us;
 
     int error = create_node(process);
     if (error != 0) {

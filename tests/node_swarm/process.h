@@ -15,10 +15,11 @@ struct process {
     struct world *world;
     struct machine *machine;
     unsigned index;
-    char name[8];        /* "b2": the second process of machine b */
-    selkie_node *node;   /* NULL: it has ended */
-    uint64_t addresses;  /* the set of all that it has had */
-    uint64_t started_us; /* at its present address */
+    char name[8];               /* "b2": the second process of machine b */
+    selkie_node *node;          /* NULL: it has ended */
+    uint64_t addresses;         /* the set of all that it has had */
+    uint64_t started_us;        /* at its present address */
+    uint64_t wall_clock_offset; /* from the monotonic clock, as a node without host.wall_clock counts */
     bool is_leaving;
     bool was_unavailable; /* at any time */
     uint64_t paused_until_us;
@@ -54,6 +55,9 @@ bool process_is_responsive(const struct process *process);
 
 /* Returns true if its program can make calls: it is responsive, and is not leaving. */
 bool process_can_call(const struct process *process);
+
+/* Returns the wall-clock time as its node knows it, in microseconds since 1970. */
+uint64_t process_wall_clock(const struct process *process);
 
 uint64_t process_wake_time(const struct process *process);
 void process_wake(struct process *process);

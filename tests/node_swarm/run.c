@@ -46,7 +46,7 @@ static void sample_nodes(struct world *world, const struct action *action) {
         events_sample_isolation(world, SAMPLE_EVERY_US);
     }
     if (world->phase != PHASE_FAULTS) {
-        kv_workload_make_room(world);
+        kv_workload_operate(world);
     }
     world_schedule(world, world->now_us + SAMPLE_EVERY_US, *action);
 }
@@ -102,6 +102,9 @@ static void run_phases(struct world *world) {
     world->phase = PHASE_RECOVERY;
     trace(world, TOPIC_FAULTS, NULL, "the faults and the workload end");
     if (!settle(world, RECOVERY_HOLD_US, RECOVERY_LIMIT_US)) {
+        return;
+    }
+    if (kv_workload_begin_making_space(world) && !settle(world, RECOVERY_HOLD_US, RECOVERY_LIMIT_US)) {
         return;
     }
 

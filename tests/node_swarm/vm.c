@@ -18,7 +18,8 @@ struct vm_snapshot {
     struct process process;
     struct kv_key_view *keys;
     struct kv_file_copy file;
-    uint64_t at_us, local_us;
+    uint64_t local_us;
+    unsigned rotations;
 };
 
 /* ---- Blocks ---- */
@@ -82,10 +83,11 @@ void vm_drop_snapshot(struct process *process) {
     vm->snapshot = NULL;
 }
 
-/* A write in progress has a scheduled action, which is not part of a snapshot. */
+/* A write in progress has a scheduled action, and the encryption keys have their own memory. Neither is in a snapshot. */
 static bool is_quiet(const struct process *process) {
     return process_is_responsive(process) && process->kv.keys != NULL && !process->is_leaving && !process->is_storing &&
-           !process->machine->kv_file.is_writing;
+           !process->machine->kv_disk.is_writing && process->machine->kv_disk.temporary.written.size == 0 &&
+           !process->world->is_rotating;
 }
 
 bool vm_take_snapshot(struct process *process) {
@@ -94,6 +96,7 @@ bool vm_take_snapshot(struct process *process) {
     }
     struct world *world = process->world;
     vm_drop_snapshot(process);
+    kv_observe_all(process);
     for (struct vm_block *block = process->vm.blocks; block != NULL; block = block->next) {
         block->saved = memcpy(must_resize(NULL, block->size), block->memory, block->size);
     }
@@ -102,8 +105,8 @@ bool vm_take_snapshot(struct process *process) {
     snapshot->keys = kv_key_views_new(world);
     kv_key_views_copy(world, snapshot->keys, process->kv.keys);
     kv_file_copy_init(world, &snapshot->file);
-    kv_file_copy_set(world, &snapshot->file, &process->machine->kv_file.current);
-    snapshot->at_us = world->now_us;
+    kv_file_copy_set(world, &snapshot->file, &process->machine->kv_disk.current);
+    snapshot->rotations = world->rotations;
     snapshot->local_us = clock_local_time(&process->machine->clock, world->now_us);
     return true;
 }
@@ -122,8 +125,8 @@ static void restore_blocks(struct vm *vm) {
 
 static void restore_checks(struct process *process, const struct vm_snapshot *snapshot) {
     struct world *world = process->world;
-    struct selkie_node_stats stats;
     const struct vm vm = process->vm;
+    const struct kv_ephemeral_view ephemeral = process->kv.ephemeral;
     *process = snapshot->process;
     process->vm = vm;
     process->paused_until_us = world->now_us; /* what was due in the meantime is late */
@@ -134,31 +137,24 @@ static void restore_checks(struct process *process, const struct vm_snapshot *sn
     for (unsigned address = 0; address < ADDRESSES_MAX; address++) {
         process->members.reported[address].differs_since_us = 0;
     }
-    selkie_node_get_stats(process->node, &stats);
-    process->kv.restores_noticed = stats.kv_restores;
+    kv_ephemeral_on_restore(process, &ephemeral);
     process->kv.restored_us = world->now_us;
-    world->kv.has_restored = true;
-    world->kv.interrupted_us = world->now_us;
-    process->kv.latest_delete = NULL;
     process->kv.unreported_since_us = 0;
-    process->kv.wait.started_us = world->now_us;
 }
 
 bool vm_restore(struct process *process, bool clock_continues) {
     const struct vm_snapshot *snapshot = process->vm.snapshot;
-    if (snapshot == NULL || !is_quiet(process) || snapshot->process.addresses != process->addresses) {
+    if (snapshot == NULL || !is_quiet(process) || snapshot->process.addresses != process->addresses ||
+        snapshot->rotations != process->world->rotations) {
         return false;
     }
     struct world *world = process->world;
     struct machine *machine = process->machine;
-    kv_entries_on_restore(process, snapshot->at_us);
     restore_blocks(&process->vm);
     restore_checks(process, snapshot);
-    kv_file_copy_set(world, &machine->kv_file.current, &snapshot->file);
-    machine->kv_file.sampled_us = NEVER;
+    kv_disk_replace(world, machine, &snapshot->file);
     if (clock_continues) {
         machine->clock = (struct clock){snapshot->local_us, world->now_us, machine->clock.rate};
-        kv_on_wrong_clock(world, machine, world->kv.clock_error_us + world->now_us - snapshot->at_us);
     }
     return true;
 }

@@ -111,7 +111,7 @@ void world_run_until(struct world *world, uint64_t end_us) {
 /* ---- Creating and freeing ---- */
 
 struct world *world_new(const struct plan *plan, const struct trace_filter *filter, struct result *result) {
-    struct world *world = memset(must_resize(NULL, sizeof *world), 0, sizeof *world);
+    struct world *world = must_allocate_zeroed(1, sizeof *world);
     world->plan = plan;
     world->result = result;
     world->trace.filter = *filter;
@@ -125,8 +125,8 @@ struct world *world_new(const struct plan *plan, const struct trace_filter *filt
         machine->clock.rate = CLOCK_RATE_EXACT;
         machine->key_count = plan->is_encrypted ? 1 : 0;
         network_assign_address(world, machine);
-        if (machine->plan->has_store) {
-            kv_file_init(world, &machine->kv_file);
+        if (machine->plan->kv_size != 0) {
+            kv_disk_init(world, &machine->kv_disk);
         }
     }
     kv_history_init(world);
@@ -141,7 +141,7 @@ void world_free(struct world *world) {
         free(world->machines[i].snapshot.bytes);
         free(world->machines[i].backup.bytes);
         free(world->machines[i].unwritten.bytes);
-        kv_file_free(&world->machines[i].kv_file);
+        kv_disk_free(&world->machines[i].kv_disk);
     }
     kv_history_free(world);
     free(world->actions);

@@ -8,7 +8,7 @@
 #include "check_owners.h"
 #include "check_requests.h"
 #include "network.h"
-#include "node_swarm/kv/file.h"
+#include "node_swarm/kv/disk.h"
 #include "plan.h"
 #include "process.h"
 #include "run.h"
@@ -45,7 +45,7 @@ struct machine {
     struct snapshot unwritten;        /* the latest one that host.store got */
     uint32_t keys[2];                 /* the numbers of its keys; the first one encrypts */
     unsigned key_count;
-    struct kv_file kv_file;
+    struct kv_disk kv_disk;
 
     uint64_t slow_until_us, slow_pace_us; /* until then, it confirms only one message in this time */
     uint64_t next_confirmation_us;
@@ -80,9 +80,10 @@ struct world {
     enum phase phase;
     uint64_t settle_by_us;
     bool is_settled;
-    bool is_stuck;            /* time no longer advances, so the run is over */
-    struct machine *involved; /* in the latest fault */
-    unsigned rotations;       /* key rotations that have begun */
+    bool is_stuck;               /* time no longer advances, so the run is over */
+    struct machine *involved;    /* in the latest fault */
+    struct machine *wrong_clock; /* the latest machine whose wall clock was set */
+    unsigned rotations;          /* key rotations that have begun */
     bool is_rotating;
 
     struct action *actions; /* a binary heap */

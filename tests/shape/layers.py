@@ -46,7 +46,7 @@ MAY = {
     "tests/codec": ({"codec", "base"} | PUBLIC, None),
     "tests/parts": ({"parts"} | PUBLIC, None),
     "tests/node": ({"node", "common"} | PUBLIC, None),
-    "tests/node_swarm": ({"node_swarm", "swarm", "common"} | PUBLIC, None),
+    "tests/node_swarm": ({"node_swarm", "node", "swarm", "common"} | PUBLIC, None),
     "tests/uv": ({"uv", "common"} | PUBLIC, None),
     "tests/thread": ({"thread"} | PUBLIC, None),
     "tests/sim": ({"sim"} | PUBLIC, None),

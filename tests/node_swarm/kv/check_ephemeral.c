@@ -7,8 +7,8 @@
 
 #include "node_swarm/world.h"
 
-/* A value is the serial number, the index of its process, and its key. */
-enum { PROCESS_OFFSET = sizeof(uint32_t), KEY_OFFSET };
+/* A value is the serial number, the time of the write, the index of its process, and its key. */
+enum { TIME_OFFSET = sizeof(uint32_t), PROCESS_OFFSET = TIME_OFFSET + sizeof(uint32_t), KEY_OFFSET };
 
 static uint32_t serial_in(const struct selkie_kv_entry *entry) {
     uint32_t serial = 0;
@@ -23,7 +23,9 @@ int kv_ephemeral_write(struct process *process, unsigned key, bool is_delete) {
     uint32_t serial = ++process->world->kv.ephemeral_writes;
     char text[KV_KEY_TEXT_SIZE];
     unsigned char value[KV_EPHEMERAL_SIZE] = {[PROCESS_OFFSET] = (uint8_t)process->index, [KEY_OFFSET] = (uint8_t)key};
+    uint32_t now_ms = (uint32_t)(process->world->now_us / 1000);
     memcpy(value, &serial, sizeof serial);
+    memcpy(value + TIME_OFFSET, &now_ms, sizeof now_ms);
     const struct selkie_kv_entry entry = {.struct_size = sizeof entry,
                                           .key = kv_key_text(key, text),
                                           .value = value,
@@ -59,7 +61,7 @@ static void observe_absence(struct process *process, unsigned key, unsigned addr
     trace(process->world, TOPIC_EPHEMERAL, process, "k/%03u of %s: shows nothing", key,
           network_name(process->world, address));
     bool owner_is_unchanged = owner == network_process_at(process->world, address) && !owner->is_leaving &&
-                              owner->kv.restored_us == 0 && lists_as_live(owner, address, slot->generation);
+                              owner->kv.ephemeral.lost[key] == 0 && lists_as_live(owner, address, slot->generation);
     if (owner_is_unchanged && lists_as_live(process, address, slot->generation)) {
         slot->lowest = slot->shown + 1;
         if (owner->kv.ephemeral.latest[key] == slot->shown) {
@@ -80,6 +82,12 @@ static const struct process *owner_of(const struct world *world, unsigned key, c
     return (owner->addresses & bit(network_address(&entry->member))) != 0 ? owner : NULL;
 }
 
+static bool may_have_collected_delete(const struct world *world, const struct kv_ephemeral_slot *slot) {
+    uint64_t lifetime_us = world->plan->kv.brief_tombstone_us;
+    return slot->shown == 0 && lifetime_us != 0 &&
+           SELKIE_MS(slot->written_ms) + lifetime_us <= world->now_us + kv_time_tolerance_us(world);
+}
+
 static void observe_entry(struct process *process, unsigned key, const struct selkie_kv_entry *entry) {
     struct world *world = process->world;
     unsigned address = network_address(&entry->member);
@@ -97,11 +105,13 @@ static void observe_entry(struct process *process, unsigned key, const struct se
         trace(world, TOPIC_EPHEMERAL, process, "k/%03u of %s: shows serial %" PRIu32, key, network_name(world, address),
               serial);
     }
-    if (owner == slot->owner && generation == slot->generation && serial < slot->lowest && owner->kv.restored_us == 0) {
+    bool goes_back = owner == slot->owner && generation == slot->generation && serial < slot->lowest;
+    if (goes_back && serial > owner->kv.ephemeral.lost[key] && !may_have_collected_delete(world, slot)) {
         violate(world, KV_EPHEMERAL, NO_SUBJECTS, "%s shows the dead value %" PRIu32 " of k/%03u of %s", process->name,
                 serial, key, owner->name);
     }
     slot->shown = slot->lowest = serial;
+    memcpy(&slot->written_ms, (const char *)entry->value + TIME_OFFSET, sizeof slot->written_ms);
     slot->owner = owner;
     slot->generation = generation;
 }
@@ -147,6 +157,13 @@ void kv_ephemeral_on_member_change(struct process *process, enum selkie_node_cha
         for (unsigned key = 0; key < KV_EPHEMERAL_KEYS; key++) {
             process->kv.ephemeral.slots[key][network_address(&member->address)].lowest = 0;
         }
+    }
+}
+
+void kv_ephemeral_on_restore(struct process *process, const struct kv_ephemeral_view *before) {
+    struct kv_ephemeral_view *view = &process->kv.ephemeral;
+    for (unsigned key = 0; key < KV_EPHEMERAL_KEYS; key++) {
+        view->lost[key] = before->latest[key] != view->latest[key] ? before->latest[key] : before->lost[key];
     }
 }
 

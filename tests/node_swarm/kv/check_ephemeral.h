@@ -9,12 +9,13 @@
 
 #include "node_swarm/basics.h"
 
-enum { KV_EPHEMERAL_KEYS = 3, KV_EPHEMERAL_SIZE = 6 };
+enum { KV_EPHEMERAL_KEYS = 3, KV_EPHEMERAL_SIZE = 10 };
 
 /* What a process knows about one key of the member at one address. Serial numbers count from 1. */
 struct kv_ephemeral_slot {
     uint32_t shown, reported;
-    uint32_t lowest; /* that it may still show */
+    uint32_t lowest;     /* that it may still show */
+    uint32_t written_ms; /* of the value that it showed last */
     const struct process *owner;
     uint64_t generation, reported_generation;
 };
@@ -23,6 +24,7 @@ struct kv_ephemeral_view {
     struct kv_ephemeral_slot slots[KV_EPHEMERAL_KEYS][ADDRESSES_MAX];
     uint32_t own[KV_EPHEMERAL_KEYS];    /* its own values; 0: none */
     uint32_t latest[KV_EPHEMERAL_KEYS]; /* the serial number of its latest set or delete */
+    uint32_t lost[KV_EPHEMERAL_KEYS];   /* of the latest one that a restore has taken back; 0: none */
 };
 
 /* Returns the node's error. */
@@ -34,6 +36,9 @@ void kv_ephemeral_on_change(struct process *process, const struct selkie_kv_entr
 /* A member that was not live starts anew, because its entries may have been dropped with their versions. */
 void kv_ephemeral_on_member_change(struct process *process, enum selkie_node_change change,
                                    const struct selkie_node_member *member);
+
+/* The process was restored from a VM snapshot, and had this view before. */
+void kv_ephemeral_on_restore(struct process *process, const struct kv_ephemeral_view *before);
 
 /* Returns true if host.kv_changed has reported all that the process was last seen to show. */
 bool kv_ephemeral_are_reported(const struct process *process);

@@ -1,71 +1,66 @@
-/* The invariants of the store as a whole, and the state that all checks of the store share.
+/* The invariants of the store as a whole, and the state that all checks of the store share. ../README.md explains the
+ * preconditions.
  *
- *   kv-synced  A process that lists a member which was synced before it started is not synced until it has every
- *              undisputed value that all synced processes have had since then. If it is the older one, its paths to
- *              all must have been reliable, and the member must not have moved. A process that knows no other member
- *              is not synced for 15 s. The host is told once. After the faults, all are synced.
- *   kv-wait    When a wait succeeds, each member that was listed as live throughout has the writes before it, and so
- *              has the synced part of the file. A wait ends once and in time, and succeeds in a settled cluster,
- *              unless a machine was restored: its idle links notice that only at the next write. Once a wait has
- *              failed with RESET, later waits do not cover the writes from before the restore was noticed.
- *   kv-file    A file loads as intact unless it was cut or damaged. It holds what its process showed half a second
- *              earlier while the disk worked, or when it was drained or the status said that it was flushed.
- *   kv-limit   A set that enlarges the store fails exactly if the store would exceed its limit, and a delete never
- *              fails for that. The store never grows beyond twice the limit. A node without a store refuses all. */
+ *   kv-synced    A process that lists a member which was synced before it started is not synced until it has every
+ *                undisputed value that all synced processes have had since then. A process that knows no other member
+ *                is not synced for 15 s, and a process with a file aside only after another one. The host is told once.
+ *                After the faults, all are synced.
+ *   kv-limit     A set that enlarges the store fails exactly if the store would exceed its limit, and a delete never
+ *                fails for that. The store never grows beyond twice the limit. A node without a store refuses all.
+ *   kv-converge  After the faults, all processes with space for the entries show the same ones, also while other
+ *                processes are stalled. Once enough entries are deleted, those have them too.
+ *   kv-quiet     Then the stores exchange no more records, and open no more links. */
 #ifndef NODE_SWARM_KV_CHECK_STORE_H
 #define NODE_SWARM_KV_CHECK_STORE_H
 
 #include "check_entries.h"
 #include "check_ephemeral.h"
+#include "check_waits.h"
+
+#define KV_REPORT_DELAY_MAX_US SELKIE_MS(1400)
 
 struct kv_history {
     struct draw draw;
     struct kv_key *keys;
     uint64_t writes, bytes; /* shared writes, and the size of all writes as the store counts it */
     uint32_t ephemeral_writes;
-    uint64_t wrong_clocks;   /* the set of machines whose wall clock was wrong at some time */
-    uint64_t clock_error_us; /* the largest such error */
-    uint64_t interrupted_us; /* the latest fault, or start with a torn file; 0: none */
-    bool clocks_drift, has_stalled, has_restored, has_loaded_wrong_dates;
-};
-
-struct kv_wait {
-    uint64_t id; /* 0: none is open */
-    uint64_t started_us;
-    uint64_t members;                   /* the set of processes that were listed as live at the start */
-    uint64_t generations[MACHINES_MAX]; /* of these */
-    bool must_succeed;
+    bool clocks_drift;
+    bool is_power_cut_due; /* after the next confirmed wait */
+    bool makes_space;      /* the operator deletes entries until they fit into every store */
 };
 
 struct kv_view {
     struct kv_key_view *keys; /* NULL: the process has no store */
     struct kv_ephemeral_view ephemeral;
-    struct kv_write *latest_delete; /* unless a value has followed */
     struct kv_wait wait;
     uint64_t created_us, ended_us, synced_us; /* the last two are NEVER at first */
+    uint64_t restored_us;                     /* from a VM snapshot; 0: never */
+    uint64_t stalled_us;                      /* when it was last seen stalled; 0: never */
+    uint64_t may_drop_from_us;                /* entries of its old file; NEVER: its file is not old */
+    uint64_t highest_wall_clock;              /* before its wall clock was last set */
+    uint64_t loaded_size;                     /* of its store, which may exceed every limit */
     uint64_t unreported_since_us;             /* 0: host.kv_changed is up to date */
     uint64_t scanned_hash;                    /* of its state when all keys were last read */
-    uint64_t restored_us;                     /* from a VM snapshot; 0: never */
-    uint64_t restores_noticed;                /* the node's counter when it was last restored */
+    uint64_t activity, datagrams_sent;        /* its counters, when kv-quiet was last checked */
+    bool has_written_before_sync;
+    bool has_file_aside; /* since its start */
 };
-
-/* Returns a zeroed view of all keys, which the caller frees. */
-struct kv_key_view *kv_key_views_new(const struct world *world);
-void kv_key_views_copy(const struct world *world, struct kv_key_view *to, const struct kv_key_view *from);
 
 void kv_history_init(struct world *world);
 void kv_history_free(struct world *world);
 
-/* Notes that the wall clock of a machine is off by this much. */
-void kv_on_wrong_clock(struct world *world, const struct machine *machine, uint64_t error_us);
+struct selkie_kv_status kv_status(const struct process *process);
+uint64_t kv_generation(const struct process *process);
 
-/* Returns how far two monotonic clocks can have drifted apart. */
-uint64_t kv_clock_drift_us(const struct world *world);
+/* Returns true if `other` runs with a store, and `process` lists its present identity as live. */
+bool kv_lists_store(const struct process *process, const struct process *other);
 
-/* Returns true if the precondition of kv-no-gap does not hold. */
-bool kv_may_have_gaps(struct world *world);
+/* Returns the time since which a process could do its work. */
+uint64_t kv_undisturbed_since(const struct process *process);
 
-bool kv_is_restored_unawares(const struct process *process);
+/* Returns the highest time that the wall clock of a process has shown. Call the second one before that clock is set. */
+uint64_t kv_highest_wall_clock(const struct process *process);
+void kv_before_clock_step(struct process *process);
 
 /* Returns the most memory that the store of a process may take. */
 uint64_t kv_memory_limit(const struct process *process);
@@ -77,13 +72,14 @@ void kv_on_failed_start(struct process *process);
 void kv_on_end(struct process *process);
 
 /* Make a call and check its outcome. */
-void kv_write_shared(struct process *process, unsigned key, struct kv_write write);
+void kv_write_shared(struct process *process, unsigned key, struct kv_write request);
 void kv_write_ephemeral(struct process *process, unsigned key, bool is_delete);
-void kv_wait(struct process *process);
 
 void kv_on_change(struct process *process, const struct selkie_kv_entry *entry);
 void kv_on_synced(struct process *process);
-void kv_on_waited(struct process *process, const struct selkie_kv_wait_result *result);
+
+/* Reads all entries, and checks what has changed. */
+void kv_observe_all(struct process *process);
 
 /* Is called twice a second. */
 void kv_check_process(struct process *process);

@@ -9,13 +9,21 @@
 #define LONG_TTL_US SELKIE_S(3600)
 
 enum {
-    MANY_KEYS = 400,                                          /* more than one range of anti-entropy */
+    MANY_KEYS = 400,                                          /* enough for several buckets and frames */
     RANDOM_WRITES_MAX = KV_WRITES_PER_KEY - 2 * MACHINES_MAX, /* of a key; the others are for after the faults */
     BURST_WRITES_MAX = 1500,
     BURST_BYTES_MAX = 1 << 20
 };
 
+uint64_t kv_cost_of(uint32_t value_size) {
+    return SELKIE_KV_ENTRY_COST + sizeof "k/000" - 1 + value_size;
+}
+
 /* ---- The plan ---- */
+
+static uint64_t draw_limit(struct draw *draw) {
+    return DRAW_ONE_OF(draw, 2 << 10, 8 << 10, 64 << 10, 32 << 20, 32 << 20, 32 << 20);
+}
 
 void kv_workload_draw(struct plan *plan) {
     struct draw draw = draw_stream(plan->seed, STREAM_KV_PLAN);
@@ -23,7 +31,6 @@ void kv_workload_draw(struct plan *plan) {
     if (plan->focus != FOCUS_STORE && (plan->focus == FOCUS_ELECTIONS || !draw_chance(&draw, 30))) {
         return;
     }
-    kv->size = DRAW_ONE_OF(&draw, 2 << 10, 8 << 10, 64 << 10, 32 << 20, 32 << 20, 32 << 20);
     kv->key_count = DRAW_ONE_OF(&draw, 4, 4, 12, 12, 12, 40, 40, 40, 80, MANY_KEYS);
     kv->call_every_us = SELKIE_MS(DRAW_ONE_OF(&draw, 80, 200, 200, 600, 2000));
     kv->delete_percent = DRAW_ONE_OF(&draw, 0, 10, 30, 50);
@@ -31,24 +38,35 @@ void kv_workload_draw(struct plan *plan) {
     kv->ephemeral_percent = DRAW_ONE_OF(&draw, 0, 10, 40);
     kv->wait_percent = DRAW_ONE_OF(&draw, 0, 5, 40);
     kv->max_value_size = DRAW_ONE_OF(&draw, 16, 16, 300, 2000, SELKIE_KV_VALUE_MAX);
+    kv->lasting_tombstone_us = SELKIE_S(DRAW_ONE_OF(&draw, 0, 0, 0, 0, 0, 5, 15, 40));
+    kv->brief_tombstone_us = kv->lasting_tombstone_us / 2;
+    uint64_t usual_limit = draw_limit(&draw);
+    unsigned other_limit_percent = DRAW_ONE_OF(&draw, 0, 0, 40, 80);
+    unsigned wall_clock_percent = DRAW_ONE_OF(&draw, 0, 50, 100, 100);
     unsigned store_percent = DRAW_ONE_OF(&draw, 60, 100, 100, 100);
     unsigned file_percent = DRAW_ONE_OF(&draw, 0, 60, 100, 100, 100);
     for (unsigned i = 0; i < plan->machine_count; i++) {
         struct machine_plan *machine = &plan->machines[i];
-        machine->has_store = draw_chance(&draw, store_percent);
-        machine->has_store_file = machine->has_store && draw_chance(&draw, file_percent);
+        uint64_t limit = draw_chance(&draw, other_limit_percent) ? draw_limit(&draw) : usual_limit;
+        machine->kv_size = draw_chance(&draw, store_percent) ? limit : 0;
+        machine->has_store_file = machine->kv_size != 0 && draw_chance(&draw, file_percent);
+        machine->has_wall_clock = draw_chance(&draw, wall_clock_percent);
         machine->write_within_us = SELKIE_MS(DRAW_ONE_OF(&draw, 0, 2, 60));
     }
 }
 
 void kv_workload_print(const struct plan *plan) {
     const struct kv_plan *kv = &plan->kv;
-    if (kv->size != 0) {
-        printf("  store: %" PRIu64 " bytes, %u keys, values up to %" PRIu32
-               " bytes, a call every %.3f s; %u%% deletes, "
-               "%u%% TTLs, %u%% ephemeral, %u%% waits\n",
-               kv->size, kv->key_count, kv->max_value_size, seconds(kv->call_every_us), kv->delete_percent,
-               kv->ttl_percent, kv->ephemeral_percent, kv->wait_percent);
+    if (kv->key_count == 0) {
+        return;
+    }
+    printf("  store: %u keys, values up to %" PRIu32 " bytes, a call every %.3f s; %u%% deletes, %u%% TTLs, "
+           "%u%% ephemeral, %u%% waits\n",
+           kv->key_count, kv->max_value_size, seconds(kv->call_every_us), kv->delete_percent, kv->ttl_percent,
+           kv->ephemeral_percent, kv->wait_percent);
+    if (kv->lasting_tombstone_us != 0) {
+        printf("  store: tombstones last %.1f s, or %.1f s\n", seconds(kv->lasting_tombstone_us),
+               seconds(kv->brief_tombstone_us));
     }
 }
 
@@ -74,6 +92,10 @@ static void write_at_random(struct process *process, unsigned key, unsigned dele
     }
 }
 
+static void wait_at_random(struct process *process) {
+    kv_wait(process, DRAW_ONE_OF(&process->world->kv.draw, 0, 0, 0, 0, 0, 1, 2, 3), false);
+}
+
 static void call_at_random(struct process *process) {
     struct draw *draw = &process->world->kv.draw;
     const struct kv_plan *plan = &process->world->plan->kv;
@@ -84,8 +106,15 @@ static void call_at_random(struct process *process) {
         write_at_random(process, draw_below(draw, plan->key_count), plan->delete_percent);
     }
     if (process_can_call(process) && draw_chance(draw, plan->wait_percent)) {
-        kv_wait(process);
+        wait_at_random(process);
     }
+}
+
+void kv_workload_write_and_wait(struct process *process) {
+    const struct kv_plan *plan = &process->world->plan->kv;
+    write_at_random(process, draw_below(&process->world->kv.draw, plan->key_count), plan->delete_percent);
+    wait_at_random(process);
+    process_after_call(process);
 }
 
 void kv_workload_call_from_callback(struct process *process) {
@@ -111,7 +140,7 @@ static void continue_calls(struct world *world, const struct action *action) {
 }
 
 void kv_workload_start(struct world *world) {
-    if (world->plan->kv.size != 0) {
+    if (world->plan->kv.key_count != 0) {
         world_schedule(world, world->now_us, (struct action){.run = continue_calls});
     }
 }
@@ -143,12 +172,12 @@ void kv_workload_fill(struct process *process) {
             write_at_random(process, key, 100);
         }
     }
-    struct selkie_kv_status status;
-    selkie_node_kv_get_status(process->node, &status);
-    uint64_t taken = status.size + SELKIE_KV_ENTRY_COST + KV_KEY_TEXT_SIZE;
+    const struct selkie_kv_status status = kv_status(process);
+    uint64_t taken = status.size + kv_cost_of(0);
     unsigned key = process->machine->index % world->plan->kv.key_count;
     if (taken < status.limit && world->kv.keys[key].count < RANDOM_WRITES_MAX) {
-        kv_write_shared(process, key, (struct kv_write){.size = (uint32_t)(status.limit - taken)});
+        uint32_t size = (uint32_t)smaller(status.limit - taken, SELKIE_KV_VALUE_MAX);
+        kv_write_shared(process, key, (struct kv_write){.size = size});
     }
     process_after_call(process);
 }
@@ -165,38 +194,113 @@ static struct process *find_largest(struct world *world, unsigned key, uint64_t 
     uint32_t largest = 0;
     FOR_EACH_PROCESS(world, process) {
         unsigned shown = process->kv.keys != NULL ? process->kv.keys[key].shown : KV_NO_WRITE;
-        if (world->kv.keys[key].writes[shown].size > largest) {
-            largest = world->kv.keys[key].writes[shown].size;
+        if (kv_write_of(world, key, shown)->size > largest) {
+            largest = kv_write_of(world, key, shown)->size;
             holder = process;
         }
     }
-    *size += holder != NULL ? SELKIE_KV_ENTRY_COST + KV_KEY_TEXT_SIZE + largest : 0;
+    *size += holder != NULL ? kv_cost_of(largest) : 0;
     return holder;
 }
 
-void kv_workload_make_room(struct world *world) {
-    uint64_t size = 0; /* of the entries so far, if all were merged */
-    for (unsigned key = 0; key < KV_EPHEMERAL_KEYS; key++) {
-        FOR_EACH_PROCESS(world, process) {
-            size += process->kv.ephemeral.own[key] != 0 ? SELKIE_KV_ENTRY_COST + KV_KEY_TEXT_SIZE : 0;
+static uint64_t ephemeral_size(struct world *world) {
+    uint64_t size = 0;
+    FOR_EACH_PROCESS(world, process) {
+        for (unsigned key = 0; key < KV_EPHEMERAL_KEYS; key++) {
+            size += process->kv.ephemeral.own[key] != 0 ? kv_cost_of(KV_EPHEMERAL_SIZE) : 0;
         }
     }
+    return size;
+}
+
+uint64_t kv_workload_merged_size(struct world *world) {
+    uint64_t size = ephemeral_size(world);
     for (unsigned key = 0; key < world->plan->kv.key_count; key++) {
+        (void)find_largest(world, key, &size);
+    }
+    return size;
+}
+
+uint64_t kv_workload_capacity(struct world *world) {
+    uint64_t capacity = NEVER;
+    FOR_EACH_PROCESS(world, process) {
+        capacity = process->kv.keys != NULL ? smaller(capacity, 2 * process->machine->plan->kv_size) : capacity;
+    }
+    return capacity;
+}
+
+bool kv_workload_begin_making_space(struct world *world) {
+    world->kv.makes_space = true;
+    if (kv_workload_merged_size(world) <= kv_workload_capacity(world)) {
+        return false;
+    }
+    trace(world, TOPIC_FAULTS, NULL, "the operator deletes what does not fit into every store");
+    return true;
+}
+
+static void make_space(struct world *world) {
+    uint64_t size = ephemeral_size(world), capacity = kv_workload_capacity(world);
+    for (unsigned key = 0; key < world->plan->kv.key_count; key++) {
+        uint64_t size_before = size;
         struct process *holder = find_largest(world, key, &size);
-        if (size > 2 * world->plan->kv.size && process_can_call(holder) && has_writes_left(world, key)) {
+        if (size > capacity && process_can_call(holder) && has_writes_left(world, key)) {
             kv_write_shared(holder, key, (struct kv_write){.is_delete = true});
             process_after_call(holder);
+            size = size_before;
         }
     }
 }
 
+static bool is_any_synced(struct world *world) {
+    FOR_EACH_PROCESS(world, process) {
+        if (selkie_node_kv_is_synced(process->node)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void resolve_file_aside(struct process *process) {
+    const struct kv_file_copy *aside = &process->machine->kv_disk.aside;
+    if (aside->written.size > 0 && !aside->is_foreign && kv_disk_merge(process, aside, true) == 0) {
+        return;
+    }
+    trace(process->world, TOPIC_FAULTS, process, "discards the file that it has aside");
+    process->kv.has_file_aside = false;
+    selkie_node_kv_set_aside(process->node, false);
+}
+
+void kv_workload_operate(struct world *world) {
+    FOR_EACH_PROCESS(world, process) {
+        if (process_can_call(process) && kv_status(process).is_file_aside && !is_any_synced(world)) {
+            resolve_file_aside(process);
+        }
+    }
+    if (world->kv.makes_space) {
+        make_space(world);
+    }
+}
+
+/* Entries of members that have failed still take space, although they are hidden. */
+static bool have_all_space_for_calm_writes(struct world *world) {
+    uint64_t growth = world->plan->machine_count * (kv_cost_of(1) + kv_cost_of(KV_EPHEMERAL_SIZE));
+    FOR_EACH_PROCESS(world, process) {
+        if (process->kv.keys != NULL && kv_status(process).size + growth > 2 * process->machine->plan->kv_size) {
+            return false;
+        }
+    }
+    return true;
+}
+
 void kv_workload_call_calmly(struct world *world) {
+    bool may_grow = have_all_space_for_calm_writes(world);
     FOR_EACH_PROCESS(world, process) {
         unsigned key = process->kv.keys != NULL ? process->machine->index % world->plan->kv.key_count : 0;
         if (process->kv.keys != NULL && has_writes_left(world, key)) {
-            kv_write_shared(process, key, (struct kv_write){.size = 1, .is_delete = draw_chance(&world->kv.draw, 30)});
-            kv_write_ephemeral(process, 0, false);
-            kv_wait(process);
+            bool is_delete = !may_grow || draw_chance(&world->kv.draw, 30);
+            kv_write_shared(process, key, (struct kv_write){.size = is_delete ? 0 : 1, .is_delete = is_delete});
+            kv_write_ephemeral(process, 0, !may_grow);
+            kv_wait(process, 0, true);
             process_after_call(process);
         }
     }

@@ -7,12 +7,15 @@
 struct plan;
 
 struct kv_plan {
-    uint64_t size; /* the limit; 0: no machine has a store */
-    unsigned key_count;
+    unsigned key_count;                                /* 0: no machine has a store */
+    uint64_t lasting_tombstone_us, brief_tombstone_us; /* 0: the real lifetimes, which outlast the run */
     uint64_t call_every_us;
     unsigned delete_percent, ttl_percent, ephemeral_percent, wait_percent;
     uint32_t max_value_size;
 };
+
+/* Returns what an entry counts against the limit. */
+uint64_t kv_cost_of(uint32_t value_size);
 
 /* Draws plan.kv and the machines' part in it, once their number is known. */
 void kv_workload_draw(struct plan *plan);
@@ -24,14 +27,23 @@ void kv_workload_start(struct world *world);
 /* Perhaps makes a random call, from inside host.kv_changed. */
 void kv_workload_call_from_callback(struct process *process);
 
+/* Writes a key at random, and waits for that. */
+void kv_workload_write_and_wait(struct process *process);
+
 /* Sets or deletes most keys at once. Returns false if the run has had its share of such load. */
 bool kv_workload_burst(struct process *process);
 
 /* Deletes all shared entries of a small store, and fills it with one value under a key of this machine. */
 void kv_workload_fill(struct process *process);
 
-/* Does what an operator has to do if the stores are too large to merge: deletes entries. */
-void kv_workload_make_room(struct world *world);
+/* Return the most that the entries of all processes can take together, and the most that fits into every store. */
+uint64_t kv_workload_merged_size(struct world *world);
+uint64_t kv_workload_capacity(struct world *world);
+
+/* Does what an operator has to do after the faults: merges or discards the files that are aside. After
+ * kv_workload_begin_making_space, which returns true if there is a need, it also deletes what does not fit. */
+void kv_workload_operate(struct world *world);
+bool kv_workload_begin_making_space(struct world *world);
 
 /* Lets every process write, and wait for that. */
 void kv_workload_call_calmly(struct world *world);
