@@ -189,10 +189,17 @@ static int merge_file(struct selkie_uv_inner *inner, const char *path, bool any_
 }
 
 int selkie_uv_kv_merge(selkie_uv *handle, const char *path) {
-    if (handle->inner == NULL || handle->inner->closing || handle->node == NULL || path == NULL) {
+    struct selkie_uv_inner *inner = handle->inner;
+    if (inner == NULL) {
         return UV_EINVAL;
     }
-    return merge_file(handle->inner, path, true);
+    if (path == NULL) {
+        return describe_file_error(inner, "to merge", UV_EINVAL, "expected a path, got NULL");
+    }
+    if (inner->closing || handle->node == NULL) {
+        return describe_file_error(inner, path, UV_EINVAL, "cannot merge it, because the member is not running");
+    }
+    return merge_file(inner, path, true);
 }
 
 /* ---- Files that are aside ---- */
