@@ -279,6 +279,12 @@ SELKIE_API void selkie_kv_list_free(struct selkie_kv_list *list);
 #define selkie_thread_kv_get_status(thread, status) selkie_thread_kv_get_status_((thread), (status), sizeof *(status))
 SELKIE_API int selkie_thread_kv_get_status_(selkie_thread *thread, struct selkie_kv_status *status, size_t struct_size);
 
+/* Merges a store's file, such as the kv_path.aside of an earlier key, into the store: see selkie_node_kv_merge. The node
+ * pauses while the file is read. On failure, writes an error message to `message`, which may be NULL. BAD_KV_FILE,
+ * KV_FULL, INVALID, LEAVING, NO_MEMORY. */
+SELKIE_API int selkie_thread_kv_merge(selkie_thread *thread, const char *path,
+                                      char message[SELKIE_THREAD_COMPLAINT_SIZE]) SELKIE_CHECK;
+
 /* The timeouts of the waits:
  *                     0                                   UINT64_MAX
  *   wait_synced       only checks                         no limit
@@ -287,7 +293,7 @@ SELKIE_API int selkie_thread_kv_get_status_(selkie_thread *thread, struct selkie
 /* Blocks until the store is synced. TIMEOUT, LEAVING. */
 SELKIE_API int selkie_thread_kv_wait_synced(selkie_thread *thread, uint64_t timeout_us) SELKIE_CHECK;
 
-/* Blocks until this node's writes are in its file and on all live members, and returns the outcome: see
+/* Blocks until this node's writes are on all live members and in up to two files, and returns the outcome: see
  * selkie_node_kv_wait. */
 SELKIE_API int selkie_thread_kv_wait(selkie_thread *thread, uint64_t timeout_us) SELKIE_CHECK;
 

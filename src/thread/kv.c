@@ -141,3 +141,42 @@ int selkie_thread_kv_delete(selkie_thread *thread, const char *key, bool is_ephe
     int error = kv_call_begin(thread, &node);
     return error == 0 ? call_end(thread, selkie_node_kv_delete(node, key, is_ephemeral)) : error;
 }
+
+/* ---- Merging ---- */
+
+static int merge_file(selkie_thread *thread, const char *path) {
+    switch (selkie_uv_kv_merge(&thread->member, path)) {
+    case 0:
+        return 0;
+    case UV_ENOMEM:
+        return SELKIE_NODE_E_NO_MEMORY;
+    case UV_ENOSPC:
+        return SELKIE_NODE_E_KV_FULL;
+    default:
+        return SELKIE_NODE_E_BAD_KV_FILE;
+    }
+}
+
+static int explain(int error, const char *why, char *message) {
+    if (error != 0 && message != NULL) {
+        snprintf(message, SELKIE_THREAD_COMPLAINT_SIZE, "%s", why != NULL ? why : selkie_node_strerror(error));
+    }
+    return error;
+}
+
+int selkie_thread_kv_merge(selkie_thread *thread, const char *path, char message[SELKIE_THREAD_COMPLAINT_SIZE]) {
+    if (path == NULL) {
+        return explain(SELKIE_NODE_E_INVALID, "the path is NULL: expected the path of a store's file", message);
+    }
+    selkie_node *node;
+    int error = kv_call_begin(thread, &node);
+    if (error != 0) {
+        return explain(error, NULL, message);
+    }
+    const enum selkie_node_state state = selkie_node_get_state(node);
+    if (state == SELKIE_NODE_STATE_LEAVING || state == SELKIE_NODE_STATE_LEFT) {
+        return call_end(thread, explain(SELKIE_NODE_E_LEAVING, NULL, message));
+    }
+    error = merge_file(thread, path);
+    return call_end(thread, explain(error, selkie_uv_complaint(&thread->member), message));
+}

@@ -389,6 +389,7 @@ static void a_child_gets_errors_and_does_not_keep_the_lock(void **state) {
     if (child == 0) {
         bool is_refused = selkie_thread_kv_get(thread, "key", &entry) == SELKIE_NODE_E_FORKED &&
                           selkie_thread_kv_wait(thread, 0) == SELKIE_NODE_E_FORKED &&
+                          selkie_thread_kv_merge(thread, path, NULL) == SELKIE_NODE_E_FORKED &&
                           selkie_thread_kv_wait_synced(thread, UINT64_MAX) == SELKIE_NODE_E_FORKED;
         close(release[1]);
         _exit(write(ready[1], &byte, 1) == 1 && read(release[0], &byte, 1) == 0 && is_refused ? 0 : 1);
@@ -607,6 +608,33 @@ static void a_newcomer_is_told_when_it_is_synced_and_what_changes(void **state) 
     stop(second);
 }
 
+static void a_merge_reaches_watches_and_its_errors_say_what_is_wrong(void **state) {
+    (void)state;
+    static char large[3 * SELKIE_KV_SIZE_MIN];
+    char message[SELKIE_THREAD_COMPLAINT_SIZE];
+    selkie_kv_watch *watch;
+    selkie_thread *thread = start_store(NULL, path);
+    store(thread, "key", memset(large, 'v', sizeof large - 1));
+    stop(thread);
+    struct selkie_thread_options options = store_options(NULL, NULL);
+    options.kv_size = SELKIE_KV_SIZE_MIN;
+    thread = start_with(&options);
+    assert_int_equal(selkie_thread_kv_merge(thread, path, NULL), SELKIE_NODE_E_KV_FULL);
+    stop(thread);
+    thread = start_store(NULL, NULL);
+    assert_int_equal(selkie_thread_kv_merge(thread, NULL, message), SELKIE_NODE_E_INVALID);
+    assert_int_equal(selkie_thread_kv_merge(thread, beside(".missing"), message), SELKIE_NODE_E_BAD_KV_FILE);
+    assert_non_null(strstr(message, beside(".missing")));
+    assert_int_equal(selkie_thread_kv_watch(thread, NULL, &watch), 0);
+    assert_int_equal(selkie_thread_kv_merge(thread, path, message), 0);
+    selkie_news_free(await(thread, SELKIE_NEWS_KV_CHANGED));
+    assert_value(thread, "key", large);
+    assert_int_equal(selkie_thread_leave(thread, ENOUGH), 0);
+    assert_int_equal(selkie_thread_kv_merge(thread, path, message), SELKIE_NODE_E_LEAVING);
+    assert_string_equal(message, selkie_node_strerror(SELKIE_NODE_E_LEAVING));
+    stop(thread);
+}
+
 #define WITH_DIRECTORY(test) cmocka_unit_test_setup_teardown(test, make_directory, remove_directory)
 
 int main(void) {
@@ -627,6 +655,7 @@ int main(void) {
         WITH_DIRECTORY(a_run_on_a_full_disk_leaves_the_file_intact),
         WITH_DIRECTORY(a_write_is_not_confirmed_if_the_sync_fails_or_the_file_is_gone),
         WITH_DIRECTORY(a_stuck_disk_blocks_only_waits),
+        WITH_DIRECTORY(a_merge_reaches_watches_and_its_errors_say_what_is_wrong),
         cmocka_unit_test(copies_outlive_the_node),
         cmocka_unit_test(errors_say_what_is_wrong),
         cmocka_unit_test(a_slow_watcher_gets_only_the_latest_state),
