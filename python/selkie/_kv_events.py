@@ -27,7 +27,7 @@ def error_of(result: Any) -> Error:
         return Error.of(result.error)
     missing = [Address.of(result.missing[index]) for index in range(result.missing_count)]
     if not missing:
-        return Unconfirmed("the writes are not confirmed, because this member is still joining")
+        return Unconfirmed("the writes are not confirmed, because this member is still joining or catching up")
     names = ", ".join(map(str, missing[:MISSING_SHOWN]))
     rest = f" and {result.missing_total - MISSING_SHOWN} more" if result.missing_total > MISSING_SHOWN else ""
     return Unconfirmed(f"{names}{rest} did not confirm the writes in time", missing)

@@ -56,6 +56,12 @@ class KvStatus:
     is_stalled: bool  # it is at twice its limit, and refuses the writes of other members
     is_file_failing: bool  # the latest write of kv_file has failed
     digest: int  # equal on members that have the same entries
+    has_met_member: bool = False  # it has compared its store with that of another member
+    is_incomplete: bool = False  # it counts as synced, but its catch-up was cut short
+    is_file_aside: bool = False  # its file had another cluster name or key, and it has not got the store yet
+    outdated_members: int = 0  # live members with the store of version 0.3, which do not get this member's writes
+    file_aside_members: int = 0  # other live members that have a file aside
+    other_limit_links: int = 0  # links to members that have another limit
 
     @classmethod
     def of(cls, status: Any) -> KvStatus:

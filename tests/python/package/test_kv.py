@@ -124,6 +124,8 @@ class Store(Case):
                 call()
         with self.fails("NO_KV"):
             await without.kv.synced()
+        with self.fails("NO_KV"):
+            without.kv.merge("kv.aside")
 
     async def test_stopping_ends_watches_and_waits(self):
         cluster = await self.start()
@@ -205,6 +207,28 @@ class Store(Case):
         await cluster.stop()
         await cluster.start()
         self.assertEqual([entry.key for entry in cluster.kv.entries()], ["shared"])
+
+    async def test_a_file_with_another_key_is_aside_until_it_is_merged(self):
+        path = self.temporary_path()
+        old = await self.start(kv_file=path, keys=b"o" * 32)
+        old.kv.update(kept="old", replaced="old")
+        await old.stop()
+        with self.assertLogs("selkie", "ERROR") as logs:
+            cluster = await self.start(kv_file=path, keys=b"n" * 32)
+            await until(lambda: f"{path}.aside" in str(logs.output))
+        kv, other = cluster.kv, await self.start(cluster, keys=b"n" * 32, kv_size=1 << 20)
+        await until(lambda: other.kv.status.file_aside_members == other.kv.status.other_limit_links == 1)
+        await until(lambda: kv.status.has_met_member)
+        self.assertEqual((kv.copy(), kv.status.is_file_aside, kv.status.outdated_members), ({}, True, 0))
+        kv["replaced"] = "new"
+        with self.fails("BAD_KV_FILE") as caught:
+            kv.merge(f"{path}.missing")
+        self.assertIn(f"{path}.missing", str(caught.exception))
+        for wrong in (None, 3):
+            self.assertRaises(TypeError, kv.merge, wrong)
+        kv.merge(path.with_suffix(".aside"))
+        self.assertFalse(kv.status.is_file_aside or kv.status.is_incomplete)
+        await until(lambda: other.kv.copy() == {"kept": b"old", "replaced": b"new"})
 
     async def test_a_wait_fails_if_the_file_cannot_grow(self):
         cluster = await self.start(kv_file=self.temporary_path())
