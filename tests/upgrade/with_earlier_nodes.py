@@ -40,8 +40,11 @@ class MixedCluster(unittest.TestCase):
     def test_messages_keep_their_guarantees_under_faults(self):
         self.run_seeds("mixed_messages", range(1, 101))
 
-    def test_requests_fail_clearly_and_rejections_confirm(self):
+    def test_requests_get_their_responses_and_rejections(self):
         self.run_seeds("mixed_requests", range(1, 11))
+
+    def test_the_store_survives_an_upgrade_with_faults(self):
+        self.run_seeds("mixed_store", range(1, 101))
 
     def test_there_is_a_leader_apart_from_handovers(self):
         gaps = [int(gap) for gap in re.findall(r"handover (\d+) ms", self.run_seeds("mixed_leader", range(1, 201)))]

@@ -29,8 +29,6 @@ class Maintenance(unittest.TestCase):
         self.assertEqual(view(old), ({"web": "draining", "api": "draining"}, {"old"}))
         self.assertEqual(new.run("undrain", "--all")[0], 0)
         self.assertEqual(view(old), in_service)
-        code, out, err = old.run("register", "api:7000", "--", "echo", "started")
-        self.assertEqual((code, out), (1, ""), err)
 
 
 if __name__ == "__main__":

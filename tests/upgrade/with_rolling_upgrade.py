@@ -237,8 +237,7 @@ class RollingUpgrade(unittest.TestCase):
                     self.assertTrue(handled_by and set(handled_by[:-1]) <= stopped and not lost[number], what)
                     counts["repeated by the next owner"] += len(handled_by) - 1
                 elif receiver not in handled_by:
-                    is_silent = kind == "all" and boot.version is PREVIOUS  # version 0.2 does not report these
-                    self.assertTrue(receiver in stopped and (lost[number] or is_silent), what)
+                    self.assertTrue(receiver in stopped and lost[number], what)
                     counts["sent to a worker that stopped"] += 1
                 counts[f"to {kind}"] += 1
             self.check_order(boot)

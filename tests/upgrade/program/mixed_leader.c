@@ -83,13 +83,9 @@ static void restart(unsigned member, enum version version) {
     must(seen.changes == 1 && seen.leaderless_us <= HANDOVER_MAX_US, "the handover was slow, or had several terms");
 }
 
-/* Lets time pass during or after a fault. Candidates of the previous version can lead side by side then. */
+/* Lets time pass during or after a fault. Without a quorum, two candidates can lead side by side then. */
 static void recover(void) {
-    bool is_guaranteed = quorum != 0;
-    for (unsigned i = 0; i < candidates; i++) {
-        is_guaranteed = is_guaranteed && versions_of(i) == CURRENT;
-    }
-    if (is_guaranteed) {
+    if (quorum != 0) {
         observe(RECOVERY_US);
     } else {
         network_run(&network, RECOVERY_US);

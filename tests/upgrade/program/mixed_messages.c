@@ -1,9 +1,8 @@
 /* Messages between both versions (versions.h), while members crash, leave, pause, fall behind and change their version,
  * and the network loses datagrams or is partitioned.
  *
- * A sender of the current version keeps its guarantees with receivers of either version: each message is handled or
- * reported as lost, no process gets it twice, and messages to a member keep their order. Senders of the previous
- * version promise less, but after the faults all their messages must arrive again. */
+ * Each message is handled or reported as lost, no process gets it twice, and messages to a member keep their order.
+ * After the faults, all messages must arrive again. */
 #include "versions.h"
 
 enum { MEMBERS = 4, FAULTS = 8, MESSAGES_MAX = 1 << 17, LARGE = 20000, BACKLOG_MAX = 8192 };
@@ -14,7 +13,7 @@ enum { MEMBERS = 4, FAULTS = 8, MESSAGES_MAX = 1 << 17, LARGE = 20000, BACKLOG_M
 static struct message {
     unsigned sender, sender_run;
     unsigned received_in_run[MEMBERS]; /* by receiver, counted from 1 */
-    bool is_guaranteed, is_for_owner, is_handled, is_lost;
+    bool is_for_owner, is_handled, is_lost;
 } messages[MESSAGES_MAX];
 static uint32_t message_count = 1;
 static unsigned runs[MEMBERS];                 /* how often each member has stopped */
@@ -45,11 +44,10 @@ static void on_message(struct member *member, const struct selkie_node_message *
     struct backlog *backlog = &backlogs[receiver];
     must(backlog->count < BACKLOG_MAX, "the backlog is too long for this test");
     backlog->ids[backlog->count++] = received->id;
-    must(!message->is_guaranteed || message->received_in_run[receiver] <= runs[receiver],
-         "a process got a message twice");
+    must(message->received_in_run[receiver] <= runs[receiver], "a process got a message twice");
     message->received_in_run[receiver] = runs[receiver] + 1;
     message->is_handled = true;
-    if (message->is_guaranteed && !message->is_for_owner) {
+    if (!message->is_for_owner) {
         uint32_t *last = &last_number[receiver][message->sender];
         unsigned *sender_run = &last_run[receiver][message->sender];
         must(received->number > *last || message->sender_run != *sender_run, "a message came out of order");
@@ -78,10 +76,7 @@ static void send_one(unsigned sender) {
     selkie_node *node = network.members[sender].node;
     must(message_count < MESSAGES_MAX, "too many messages for this test");
     struct message *record = &messages[message.number];
-    *record = (struct message){.sender = sender,
-                               .sender_run = runs[sender],
-                               .is_guaranteed = versions_of(sender) == CURRENT,
-                               .is_for_owner = versions_draw(2) == 0};
+    *record = (struct message){.sender = sender, .sender_run = runs[sender], .is_for_owner = versions_draw(2) == 0};
     int error = record->is_for_owner ? selkie_node_send_to_owner(node, &key, sizeof key, NULL, &message)
                                      : selkie_node_send(node, &network.members[receiver].address, &message);
     record->is_lost = record->is_lost || error != 0;
@@ -141,7 +136,7 @@ static void inject_fault(void) {
 static void must_account_for_all(void) {
     for (uint32_t i = 1; i < message_count; i++) {
         const struct message *message = &messages[i];
-        bool is_owed = message->is_guaranteed && message->sender_run == runs[message->sender];
+        bool is_owed = message->sender_run == runs[message->sender];
         must(!is_owed || message->is_handled || message->is_lost, "a message was neither handled nor reported");
     }
 }

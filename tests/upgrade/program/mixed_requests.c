@@ -1,65 +1,60 @@
-/* Requests, rejections and the tag `owner-id` beside a node of version 0.2 (versions.h), which knows none of them. */
+/* Requests between both versions (versions.h), in both directions and with packet loss. Each gets its own response, or
+ * the rejection of its handler. */
 #include "versions.h"
 
-enum { NEW, OLD, MESSAGES = 200 };
+#include <string.h>
 
-static unsigned received[2], lost;
+enum { MEMBERS = 2, REQUESTS = 200 };
 
-static void handle_message(struct member *member, const struct selkie_node_message *message) {
-    received[member - network.members]++;
-    if (member == &network.members[NEW]) {
-        selkie_node_reject(member->node, message->id);
-    }
+static unsigned responses[MEMBERS];
+
+static int outcome_of(uint32_t number) {
+    return number % 2 == 0 ? 0 : SELKIE_NODE_E_REJECTED;
 }
 
-static void count_loss(struct member *member, const struct selkie_inet *receiver, int why,
-                       const struct selkie_node_message *message) {
-    (void)member, (void)receiver, (void)why, (void)message;
-    lost++;
+static void on_request(void *ctx, const struct selkie_node_message *request) {
+    const struct member *member = ctx;
+    const int error = outcome_of(request->number);
+    must(selkie_node_respond(member->node, request->id, error, request->payload, request->payload_size) == 0,
+         "a response was refused");
 }
 
-static int outcome;
-
-static void note_response(void *ctx, const struct selkie_node_response *response) {
-    (void)ctx;
-    outcome = response->error;
+static void on_response(void *ctx, const struct selkie_node_response *response) {
+    must(response->error == outcome_of(response->number), "a request has another outcome than its handler gave it");
+    must(response->payload_size == sizeof response->number &&
+             memcmp(response->payload, &response->number, sizeof response->number) == 0,
+         "a request got the response of another request");
+    responses[(struct member *)ctx - network.members]++;
 }
 
 static void add_callbacks(struct member *member, struct selkie_host *host) {
-    host->response = member == &network.members[NEW] ? note_response : NULL;
+    (void)member;
+    host->request = on_request;
+    host->response = on_response;
+}
+
+static void send_request(unsigned from, unsigned to, uint32_t number) {
+    const struct selkie_node_message request = {
+        .struct_size = sizeof request, .number = number, .payload = &number, .payload_size = sizeof number};
+    must(selkie_node_request(network.members[from].node, &network.members[to].address, &request, 0, NULL) == 0,
+         "a request was refused");
 }
 
 int main(int argc, char **argv) {
-    const struct selkie_node_message message = {.struct_size = sizeof message};
     versions_init(argc, argv);
-    network_init(&network, 2, seed);
-    network.on_message = handle_message;
-    network.on_lost = count_loss;
+    network_init(&network, MEMBERS, seed);
     network.on_host = add_callbacks;
-    versions_start(OLD, PREVIOUS);
-    versions_start(NEW, CURRENT);
-    selkie_node *node = network.members[NEW].node, *old = network.members[OLD].node;
-    const struct selkie_inet *old_address = &network.members[OLD].address;
-
-    must(selkie_node_request(node, old_address, &message, 0, NULL) == 0, "a request does not wait for the join");
+    versions_start(0, PREVIOUS);
+    versions_start(1, CURRENT);
     network_run(&network, SELKIE_S(3));
-    must(outcome == SELKIE_NODE_E_NO_REQUESTS && received[OLD] == 0, "a request did not fail clearly");
-    must(selkie_node_request(node, old_address, &message, 0, NULL) == SELKIE_NODE_E_NO_REQUESTS, "a request was sent");
-
-    must(selkie_node_set_tag(node, "owner-id", "0") == 0, "the tag was refused");
-    must(network_logged(&network, NEW, "owner-id is ignored") == 1, "there is no warning");
-
-    must(selkie_node_set_available(node, false) == 0, "the node cannot become unavailable");
-    network_run(&network, SELKIE_S(1));
     network.loss_percent = 5;
-    for (unsigned i = 0; i < MESSAGES; i++) {
-        must(selkie_node_send(old, &network.members[NEW].address, &message) == 0, "a message was refused");
+    for (uint32_t number = 0; number < REQUESTS; number++) {
+        send_request(0, 1, number);
+        send_request(1, 0, number);
+        network_run(&network, SELKIE_MS(10));
     }
-    network_run(&network, SELKIE_S(5));
-    network.loss_percent = 0;
-    versions_stop(NEW);
-    network_run(&network, SELKIE_S(1));
-    must(received[NEW] == MESSAGES && lost == 0, "a rejection did not count as a confirmation");
+    network_run(&network, SELKIE_S(10));
+    must(responses[0] == REQUESTS && responses[1] == REQUESTS, "a response is missing, or came twice");
     network_free(&network);
     return 0;
 }

@@ -22,6 +22,7 @@ static double measure(enum version version, unsigned candidates, uint32_t quorum
     network.options.keys = key;
     network.options.key_count = 1;
     network.options.propagation_every_us = SELKIE_S(60);
+    network.options.kv_size = SELKIE_KV_SIZE_DEFAULT;
     for (unsigned i = 0; i < MEMBERS; i++) {
         versions_start(i, version);
         must(selkie_node_set_can_lead(network.members[i].node, i < candidates, quorum) == 0, "cannot lead");

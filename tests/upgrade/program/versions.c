@@ -30,6 +30,18 @@
       (const selkie_node *node, const void *key, size_t size, const char *among, struct selkie_inet *owners,           \
        size_t capacity),                                                                                               \
       (node, key, size, among, owners, capacity))                                                                      \
+    X(int, request,                                                                                                    \
+      (selkie_node * node, const struct selkie_inet *to, const struct selkie_node_message *request,                    \
+       uint64_t timeout_us, uint64_t *id),                                                                             \
+      (node, to, request, timeout_us, id))                                                                             \
+    X(int, respond, (selkie_node * node, uint64_t request, int error, const void *payload, size_t size),               \
+      (node, request, error, payload, size))                                                                           \
+    X(int, kv_set, (selkie_node * node, const struct selkie_kv_entry *entry), (node, entry))                           \
+    X(int, kv_delete, (selkie_node * node, const char *key, bool is_ephemeral), (node, key, is_ephemeral))             \
+    X(bool, kv_get_, (const selkie_node *node, const char *key, struct selkie_kv_entry *entry, size_t size),           \
+      (node, key, entry, size))                                                                                        \
+    X(int, kv_load, (selkie_node * node, const void *bytes, size_t size, enum selkie_kv_file *state),                  \
+      (node, bytes, size, state))                                                                                      \
     X(int, set_can_lead, (selkie_node * node, bool can_lead, uint32_t quorum), (node, can_lead, quorum))               \
     X(bool, leader_, (const selkie_node *node, struct selkie_node_leader *leader, size_t size), (node, leader, size))
 
@@ -38,6 +50,9 @@
       (node, from, bytes, size))                                                                                       \
     X(void, wake, (selkie_node * node), (node))                                                                        \
     X(void, confirm, (selkie_node * node, uint64_t message), (node, message))                                          \
+    X(void, kv_written, (selkie_node * node, const char *why), (node, why))                                            \
+    X(void, kv_get_status_, (const selkie_node *node, struct selkie_kv_status *status, size_t size),                   \
+      (node, status, size))                                                                                            \
     X(void, free, (selkie_node * node), (node))                                                                        \
     X(void, get_propagation_, (const selkie_node *node, struct selkie_node_propagation *histogram, size_t size),       \
       (node, histogram, size))

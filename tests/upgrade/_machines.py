@@ -1,0 +1,127 @@
+"""Machines whose agent has a store, and changes between the previous release and this version."""
+
+import json
+import os
+import pathlib
+import re
+import subprocess
+import sys
+import unittest
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "network"))
+import _earlier  # noqa: E402
+import _network  # noqa: E402
+from _network import _agents, _selkie  # noqa: E402
+from _registration import request, stop  # noqa: E402
+
+OLD, NEW = "the previous release", "this version"
+SEEDS = "10.0.0.1,10.0.0.2,10.0.0.3,10.0.0.4"
+
+
+def documented_commands(heading):
+    """The blocks of commands in a section of upgrading.md, each as a list of lines."""
+    page = (_earlier.ROOT / "docs/upgrading.md").read_text()
+    section = re.search(rf"^#+ {re.escape(heading)}\n(.*?)^#", page, re.M | re.S).group(1)
+    return [[line.strip() for line in block.splitlines()] for block in re.findall(r"(?:^ {4,}\S.*\n)+", section, re.M)]
+
+
+class Machine:
+    """A host with an installed version, a directory in place of /var/lib/selkie, and perhaps a running agent."""
+
+    def __init__(self, network, number, *flags, has_file=True):
+        self.network, self.name, self.flags = network, f"m{number}", flags
+        self.host = network.add_host(f"10.0.0.{number}/24")
+        self.state = network.agents.folder / self.name
+        self.state.mkdir()
+        self.file = self.state / "kv" if has_file else None
+        self.version, self.agent = OLD, None
+
+    @property
+    def program(self):
+        return _earlier.previous() / "bin/selkie" if self.version == OLD else _selkie.SELKIE
+
+    def start(self, *flags):
+        flags = (*self.flags, *flags, *(("--kv-file", self.file) if self.file else ()))
+        flags += ("--join", SEEDS, "--tag", f"host={self.name}", "--snapshot", self.state / "snapshot")
+        self.agent = self.network.start_member(self.host, *flags, name=self.name, program=self.program)
+
+    def stop(self):
+        if self.agent is not None:
+            stop(self.agent)
+            self.network.members.remove(self.agent)
+            self.agent = None
+
+    def shell(self, line):
+        """Run a command line with the installed version."""
+        socket = self.network.agents.folder / f"{self.name}.sock"
+        environment = {**os.environ, "PATH": f"{self.program.parent}:{os.environ['PATH']}", "SELKIE_SOCKET": socket}
+        command = ["sh", "-c", line.replace("/var/lib/selkie", str(self.state))]
+        options = {"capture_output": True, "text": True, "timeout": _agents.DEADLINE}
+        return subprocess.run(command, env=environment, cwd=self.state, check=False, **options)
+
+    def run(self, *lines):
+        """Run commands that have to succeed, as on a machine with systemd. Returns what the last one printed."""
+        output = ""
+        for line in lines:
+            if line == "systemctl stop selkie":
+                self.stop()
+            elif line == "systemctl start selkie":
+                self.start()
+            elif (done := self.shell(line)).returncode == 0:
+                output = done.stdout
+            else:
+                raise AssertionError(f"{self.name}: {line}: exit status {done.returncode}: {done.stderr}")
+        return output
+
+    def write(self, key, value, **options):
+        """Set an entry, or delete it if the value is None."""
+        body = {"key": key, **options, **({} if value is None else {"value": value})}
+        status, response = request(self.agent, "POST", "kv/delete" if value is None else "kv/set", body)
+        if status != 200:
+            raise AssertionError(f"{self.name} refused to write {key}: {response}")
+
+    def entries(self, prefix):
+        """The shared entries that the agent has now, by key."""
+        export = json.loads(self.run(f"selkie kv export --stale '{prefix}'"))
+        return {entry["key"]: entry for entry in export["entries"]}
+
+    def values(self, prefix):
+        return {key: entry["value"] for key, entry in self.entries(prefix).items()}
+
+    def status(self):
+        return request(self.agent, "GET", "agent")[1]["kv"]
+
+
+class Case(unittest.TestCase):
+    def setUp(self):
+        self.network = self.enterContext(_network.Network())
+        self.machines = []
+
+    def add_machine(self, *flags, **options):
+        machine = Machine(self.network, len(self.machines) + 1, *flags, **options)
+        self.machines.append(machine)
+        return machine
+
+    def running(self, *versions):
+        return [one for one in self.machines if one.agent is not None and one.version in (versions or (OLD, NEW))]
+
+    def until_synced(self):
+        self.network.agree("all are members")
+        _agents.until(lambda: all(machine.status()["synced"] for machine in self.running()))
+
+    def until_values(self, machine, prefix, expected):
+        try:
+            _agents.until(lambda: machine.values(prefix) == expected, machine.agent)
+        except AssertionError:
+            found = machine.values(prefix)
+            keys = sorted(key for key in {*found, *expected} if found.get(key) != expected.get(key))
+            wrong = [f"{key} is {found.get(key)!s:.20} instead of {expected.get(key)!s:.20}" for key in keys]
+            self.fail(f"{machine.name} with {machine.version} has {len(wrong)} wrong entries: {wrong[:10]}")
+
+    def upgrade(self, machine):
+        """As upgrading.md says."""
+        (commands,) = documented_commands("The order of the upgrade")
+        machine.stop()
+        machine.version = NEW
+        machine.start()
+        machine.run(*commands)
