@@ -52,11 +52,12 @@ spec:
           env:
             - name: SELKIE_SOCKET # for `kubectl exec`
               value: /run/selkie/agent.sock
-          startupProbe: # a rollout continues once the new agent has joined, or is the only one
+          startupProbe: # a rollout continues once the new agent has joined, or is the only one, and has the store
             exec:
-              command: [selkie, wait, --joined, --timeout=4s]
+              command: [selkie, wait, --joined, --synced, --timeout=4s]
             timeoutSeconds: 5
-            failureThreshold: 30
+            periodSeconds: 10
+            failureThreshold: 8640 # a day: a restart would only interrupt the catch-up of a large store
           livenessProbe:
             httpGet:
               host: 127.0.0.1

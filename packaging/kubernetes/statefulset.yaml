@@ -6,6 +6,7 @@
 #     kubectl exec web-0 -c selkie -- selkie members
 #
 # Replace `registry.example.com/selkie:latest` with your copy of the selkie image, and `web` with your application.
+# The volume of the key-value store needs a default StorageClass. See docs/discovery.md.
 apiVersion: v1
 kind: Service
 metadata:
@@ -27,7 +28,7 @@ metadata:
 spec:
   serviceName: web
   replicas: 3
-  podManagementPolicy: Parallel
+  podManagementPolicy: Parallel # after a restart of all pods, no agent has to start alone with an outdated store
   selector:
     matchLabels:
       app: web
@@ -38,6 +39,7 @@ spec:
     spec:
       securityContext:
         fsGroup: 65532 # the group `selkie` of the image: it may read the key, and use the socket
+        fsGroupChangePolicy: OnRootMismatch # otherwise each start lets that group read the file of the store
       containers:
         - name: web
           image: registry.example.com/web:latest
@@ -62,6 +64,7 @@ spec:
             - --key=/etc/selkie/cluster.key
             - --join=web
             - --socket=/run/selkie/agent.sock
+            - --kv-file=/var/lib/selkie-store/kv
             - --http=0.0.0.0:9746
             - --service=web:8080
             - --check=web=tcp:8080
@@ -74,11 +77,12 @@ spec:
               protocol: UDP
             - name: metrics
               containerPort: 9746
-          startupProbe: # a rollout continues once the new agent has joined, or is the only one
+          startupProbe: # a rollout continues once the new agent has joined, or is the only one, and has the store
             exec:
-              command: [selkie, wait, --joined, --timeout=4s]
+              command: [selkie, wait, --joined, --synced, --timeout=4s]
             timeoutSeconds: 5
-            failureThreshold: 30
+            periodSeconds: 10
+            failureThreshold: 8640 # a day: a restart would only interrupt the catch-up of a large store
           livenessProbe:
             httpGet:
               path: /healthz
@@ -95,6 +99,8 @@ spec:
               mountPath: /run/selkie
             - name: state
               mountPath: /var/lib/selkie
+            - name: store
+              mountPath: /var/lib/selkie-store
       volumes:
         - name: key
           secret:
@@ -102,5 +108,13 @@ spec:
             defaultMode: 0440
         - name: socket
           emptyDir: {}
-        - name: state # the snapshot, the store (the image sets --kv-file) and registrations survive a container restart
+        - name: state # the snapshot and registrations survive a container restart, and end with the pod's address
           emptyDir: {}
+  volumeClaimTemplates:
+    - metadata:
+        name: store # survives the replacement of all pods, or of the only one
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources:
+          requests:
+            storage: 1Gi

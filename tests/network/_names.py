@@ -30,7 +30,8 @@ class Server(socketserver.ThreadingTCPServer):
 
 
 class Names:
-    """Answers with `addresses`, a text for each host, and `services`, a list of ports and hosts for each service."""
+    """Answers with `addresses`, which has those of each host, separated by spaces, and `services`, a list of ports and
+    hosts for each service."""
 
     def __init__(self):
         self.addresses = {}
@@ -39,7 +40,7 @@ class Names:
 
     def records(self, name, kind):
         if kind == A and name in self.addresses:
-            return [bytes(int(part) for part in self.addresses[name].split("."))]
+            return [bytes(int(part) for part in address.split(".")) for address in self.addresses[name].split()]
         if kind == SRV:
             return [struct.pack(">HHH", 1, 1, port) + encode(host) for port, host in self.services.get(name, ())]
         return []

@@ -81,7 +81,9 @@ class Image(unittest.TestCase):
         (pod.root / "etc/selkie").mkdir(parents=True)
         (pod.root / "etc/hosts").write_text("10.0.0.1 web\n")
         (pod.root / "etc/selkie/cluster.key").write_text(_selkie.run("keygen")[1])
-        for volume, mode in (("etc/selkie/cluster.key", 0o440), ("run/selkie", 0o2777)):  # as the kubelet mounts them
+        (pod.root / "var/lib/selkie-store").mkdir()
+        volumes = {"etc/selkie/cluster.key": 0o440, "run/selkie": 0o2777, "var/lib/selkie-store": 0o2775}
+        for volume, mode in volumes.items():  # as the kubelet mounts them
             shutil.chown(pod.root / volume, 0, int(shared))
             (pod.root / volume).chmod(mode)
 
@@ -97,6 +99,7 @@ class Image(unittest.TestCase):
         self.assertEqual(start("selkie", "leave").wait(), 0)
         self.assertEqual(agent.wait(), 0)
         self.assertTrue((pod.root / "var/lib/selkie/snapshot").exists())
+        self.assertTrue((pod.root / "var/lib/selkie-store/kv.lock").exists())
 
     def test_the_other_processor_has_its_program(self):
         container = Container(self.folder / "arm64", "arm64")
