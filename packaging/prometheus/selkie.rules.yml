@@ -227,8 +227,8 @@ groups:
         annotations:
           summary: 'the key-value store of {{ $labels.instance }} is not synced'
           description: >-
-            Reads fail, and its kv handlers do not run. The agent may be unable to reach the older members, or its kv-size
-            may be smaller than theirs: see its log.
+            Reads fail, and its kv handlers do not run. The agent may be unable to reach the other members, its kv-size
+            may be smaller than theirs, or a member may have kept its file aside: see `selkie info` and its log.
 
       - alert: SelkieStoreStalled
         expr: selkie_kv_stalled == 1
@@ -246,6 +246,59 @@ groups:
           description: >-
             The disk may be full, or the directory may belong to another user. Writes with --wait fail, and recent changes
             are lost if all agents stop.
+
+      - alert: SelkieStoreFileAside
+        expr: selkie_kv_file_aside == 1
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.instance }} has kept the file of its key-value store aside'
+          description: >-
+            The file had another cluster name or key, and no synced member has replaced its contents. If it has this
+            cluster's data, run `selkie kv merge` with the file that the agent's log names. Otherwise remove that file,
+            and restart the agent.
+
+      - alert: SelkieStoreIncomplete
+        expr: selkie_kv_incomplete == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: 'the key-value store of {{ $labels.instance }} may lack entries'
+          description: >-
+            Its catch-up was cut short, and no synced member has returned. Reads and handlers use what it has. Start a
+            member that has the whole store, or import a backup.
+
+      - alert: SelkieStoreDeletesForgotten
+        expr: sum by (job) (increase(selkie_kv_deletes_forgotten_total[1h])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: 'the key-value store of {{ $labels.job }} has forgotten deletes before their 30 days were over'
+          description: >-
+            A member that missed these deletes can bring the values back. Remove the kv-file of machines that have been
+            off before you start them, and raise kv-size on all agents.
+
+      # The members compare their limits, so this also finds an embedded program that is not scraped.
+      - alert: SelkieStoreLimitsDiffer
+        expr: max by (job) (selkie_kv_other_limit_links) > 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: 'the members of {{ $labels.job }} have different limits for the key-value store'
+          description: >-
+            A member with a smaller limit refuses writes earlier, and can fall behind. Set the same kv-size on all
+            members. The agents that have selkie_kv_other_limit_links above 0 log the difference.
+
+      - alert: SelkieStoreMixedVersions
+        expr: max by (job) (selkie_kv_outdated_members) > 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.job }} has had members of version 0.3 beside upgraded members for an hour'
+          description: >-
+            Finish the upgrade; `selkie info` on an upgraded agent names the old members. They see no writes and no job
+            records of upgraded members, so --wait fails and --no-overlap is not guaranteed. An old member without a
+            file that restarts among upgraded members becomes synced with an empty store. A delete on an old member can
+            be undone if no upgraded member receives it within 60 seconds.
 
       - alert: SelkieForeignPackets
         expr: increase(selkie_ignored_no_key_total[15m]) > 50

@@ -288,3 +288,45 @@ tests:
           - {labels: '{alertname="SelkieStoreNotSynced", job="full", instance="a"}', value: 1}
           - {labels: '{alertname="SelkieStoreStalled", job="full", instance="b"}', value: 1}
           - {labels: '{alertname="SelkieStoreFileFails", job="full", instance="b"}', value: 1}
+
+  - name: a file stays aside, or a catch-up was cut short; a member that catches up soon is fine
+    interval: 1m
+    input_series:
+      - {series: 'selkie_kv_file_aside{job="selkie", instance="a"}', values: 1x10}
+      - {series: 'selkie_kv_file_aside{job="selkie", instance="b"}', values: 0x8 1x1}
+      - {series: 'selkie_kv_incomplete{job="selkie", instance="c"}', values: 1x10}
+      - {series: 'selkie_kv_incomplete{job="selkie", instance="d"}', values: 0x9 1}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="SelkieStoreFileAside", instance="a"}', value: 1}
+          - {labels: '{alertname="SelkieStoreIncomplete", instance="c"}', value: 1}
+
+  - name: deletes that all agents forget fire one alert, for an hour
+    interval: 1m
+    input_series:
+      - {series: 'selkie_kv_deletes_forgotten_total{job="now", instance="a"}', values: 0x70 5x20}
+      - {series: 'selkie_kv_deletes_forgotten_total{job="now", instance="b"}', values: 0x70 5x20}
+      - {series: 'selkie_kv_deletes_forgotten_total{job="earlier", instance="c"}', values: 0x10 5x80}
+    promql_expr_test:
+      - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
+        eval_time: 90m
+        exp_samples:
+          - {labels: '{alertname="SelkieStoreDeletesForgotten", job="now"}', value: 1}
+
+  - name: limits or versions differ for an hour, also while agents restart; a shorter rollout is fine
+    interval: 1m
+    input_series:
+      - {series: 'selkie_kv_other_limit_links{job="stuck", instance="a"}', values: 1x30 0x40}
+      - {series: 'selkie_kv_other_limit_links{job="stuck", instance="b"}', values: 0x29 1x41}
+      - {series: 'selkie_kv_outdated_members{job="stuck", instance="a"}', values: 3x30 stale}
+      - {series: 'selkie_kv_outdated_members{job="stuck", instance="b"}', values: _x20 1x50}
+      - {series: 'selkie_kv_other_limit_links{job="rollout", instance="c"}', values: 0x15 1x55}
+      - {series: 'selkie_kv_outdated_members{job="rollout", instance="c"}', values: 0x15 1x55}
+    promql_expr_test:
+      - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
+        eval_time: 70m
+        exp_samples:
+          - {labels: '{alertname="SelkieStoreLimitsDiffer", job="stuck"}', value: 1}
+          - {labels: '{alertname="SelkieStoreMixedVersions", job="stuck"}', value: 1}
