@@ -82,6 +82,22 @@ class Settings(Case):
         post(agent, "delete", key="a")
         put(agent, "b", "v" * 100)
 
+    def test_both_neighbours_report_that_their_limits_differ(self):
+        one = self.agents.start("--kv-size", "1MiB")
+        two = self.agents.start("--kv-size", "2MiB", join=one)
+        for agent in (one, two):
+            agent.until_prints("\nselkie_kv_other_limit_links 1\n", "stats", "--prometheus")
+            self.assertRegex(agent.text(), "warning.*limit")
+        two.signal(signal.SIGTERM)
+        one.until_prints("\nselkie_kv_other_limit_links 0\n", "stats", "--prometheus")
+
+    def test_deletes_that_outgrow_their_space_are_counted_and_logged(self):
+        agent = self.agents.start("--kv-size", "1MiB")
+        for number in range(4000):  # 1.4 MB
+            post(agent, "delete", key=f"{number:0255}")
+        agent.until_prints("\nselkie_kv_deletes_forgotten_total [1-9]", "stats", "--prometheus")
+        self.assertIn("forgets deletes early", agent.text())
+
 
 class File(Case):
     def test_a_confirmed_write_survives_a_kill_in_the_state_directory_of_systemd(self):

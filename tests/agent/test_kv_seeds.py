@@ -1,9 +1,11 @@
 """The store of an agent that cannot reach its cluster. This mostly waits, for the timeout of a read."""
 
+import signal
 import socket
 import unittest
 
 import _agents
+import _kv
 from _kv import run
 
 
@@ -24,9 +26,30 @@ class SilentSeeds(unittest.TestCase):
             self.assertIn("is not confirmed: none of the agent's seeds has answered", err)
         self.assertEqual(run(agent, "get", "a")[:2], (0, b"1"))
         self.assertIn("its entries may be outdated", agent.text())
+        self.assertIn("not compared with another member's store", agent.run("info")[1])
         code, _, err = run(agent, "set", "--wait", "a", "2")
         self.assertEqual(code, 0)
         self.assertIn("warning: no other member has the write", err)
+
+    def test_an_agent_that_is_cut_off_from_the_members_of_its_snapshot_does_not_empty_its_handler(self):
+        agents = self.enterContext(_agents.Agents())
+        snapshot = ("--snapshot", agents.folder / "snapshot")
+        other = agents.start()
+        agent = agents.start(*snapshot, join=other)
+        _kv.until_synced(other, agent)
+        _kv.put(other, "ban/1", "ssh", wait=True)
+        agent.signal(signal.SIGTERM)
+        self.assertEqual(agent.exit_code(), 0)
+
+        other.signal(signal.SIGSTOP)
+        handler = _kv.Handler(agents.folder, "runs")
+        agent = agents.start(*snapshot, "--on", f"kv={handler.program}")
+        self.assertEqual(run(agent, "export")[:2], (1, b""))  # after 20 s
+        self.assertEqual(handler.runs(), [])
+        self.assertFalse(_kv.status(agent)["has_met_member"])
+        other.signal(signal.SIGCONT)
+        self.assertEqual(handler.changes(0), ("yes", [("ban/1", "ssh")]))
+        self.assertTrue(_kv.status(agent)["has_met_member"])
 
 
 if __name__ == "__main__":

@@ -14,6 +14,17 @@ from _agents import _selkie, until
 MARKUP = '<img src=x onerror="document.title=1">'
 TOKEN = "0123456789abcdef"
 
+# Changes fields of "kv" in the answers that the page gets, and lets the agent appear to have run for a while.
+ANSWER_WITH = """
+window.realFetch ??= fetch.bind(window);
+window.fetch = async (url, options) => {
+  const response = await realFetch(url, options);
+  if (!String(url).endsWith('v1/agent')) return response;
+  const answer = await response.json();
+  return Response.json({...answer, uptime_s: 100, kv: {...answer.kv, ...%s}});
+};
+null"""
+
 
 def get(agent, path, **headers):
     """Return the status, headers and body of a GET request."""
@@ -128,6 +139,32 @@ class InBrowser(unittest.TestCase):
         self.assertEqual(browser.errors, [])
         first.signal(signal.SIGKILL)
         browser.wait_for_text("The agent has not responded for")
+
+    def test_the_ui_shows_the_problems_of_the_store(self):
+        agents = self.enterContext(_agents.Agents())
+        browser = self.enterContext(_browser.Browser())
+        flags = ("--kv-file", agents.folder / "kv", "--http", "127.0.0.1:0")
+        staging = agents.start("--cluster", "staging", *flags)
+        staging.run("kv", "set", "a", "1")
+        staging.signal(signal.SIGTERM)
+        staging.exit_code()
+        agent = agents.start("--name", "web-1", *flags)
+        browser.open(f"http://{agent.json('info')['http']}/")
+        browser.wait_for_text("had another cluster name or key, and is kept aside")
+        browser.wait_for_text("not synced", selector="#store")
+        browser.check_widths("store-aside")
+
+        def answer_with(**fields):
+            """For the states that take a minute, or an agent of another version."""
+            browser.value(ANSWER_WITH % json.dumps({"file_aside": False, **fields}))
+
+        answer_with(file_aside_members=1)
+        browser.wait_for_text("not synced: another member has kept its file aside")
+        answer_with(synced=True, incomplete=True, outdated_members=[MARKUP, "db-1", "db-2"])
+        browser.wait_for_text("its catch-up was cut short", f"{MARKUP} and 2 more run version 0.3")
+        browser.wait_for_text("incomplete", selector="#store")
+        browser.check_widths("store-incomplete")
+        self.assertEqual(browser.errors, [])
 
 
 if __name__ == "__main__":

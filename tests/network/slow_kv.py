@@ -1,9 +1,11 @@
 """Agents keep every confirmed write and delete, and end with the same entries: after kills at random moments, a
-partition with writes on both sides, a full disk, and a power cut for all.
+partition with writes on both sides, a full disk, and a power cut for all. An agent reports a catch-up that was cut
+short.
 
 SELKIE_KV_KILLS sets the number of kills, and SELKIE_KV_SEED repeats the random choices of a run."""
 
 import contextlib
+import json
 import os
 import random
 import signal
@@ -13,6 +15,8 @@ import unittest
 import _network
 from _kv_load import Load
 from _network import _agents
+
+import _kv
 
 KILLS = int(os.environ.get("SELKIE_KV_KILLS", 20))
 SEED = int(os.environ.get("SELKIE_KV_SEED", random.randrange(10**9)))
@@ -151,6 +155,28 @@ class Store(unittest.TestCase):
         self.members.clear()
         self.start(*self.draw.sample(self.hosts, MEMBERS))
         self.assertEqual(self.check("all were stopped"), export)
+
+    def test_a_catch_up_that_is_cut_short_is_reported_until_the_source_returns(self):
+        source, late = self.hosts[:2]
+        self.start(source)
+        entries = json.dumps([{"key": str(number), "value": 8000 * "v"} for number in range(200)]).encode()
+        self.assertEqual(_kv.run(self.member(source), "import", "--stale", "-", data=entries)[0], 0)
+        _kv.until_synced(self.member(source))
+        self.network.filter("udp length > 600 limit rate over 20 kbytes/second drop")
+        self.start(late)
+        agent = self.member(late)
+        _agents.until(lambda: _kv.status(agent)["entries"] > 0, agent)
+        self.network.kill(self.member(source))
+        killed_at = time.monotonic()
+        _kv.until_synced(agent)
+        self.assertGreater(time.monotonic() - killed_at, 45)
+        self.assertTrue(_kv.status(agent)["incomplete"])
+        self.assertIn("incomplete: its catch-up was cut short", agent.run("info")[1])
+        self.assertIn("\nselkie_kv_incomplete 1\n", agent.run("stats", "--prometheus")[1])
+        self.network.filter()
+        self.start(source)
+        _agents.until(lambda: not _kv.status(agent)["incomplete"], agent)
+        self.assertEqual(len(_kv.values(agent)), 200)
 
 
 if __name__ == "__main__":

@@ -1,0 +1,131 @@
+"""An agent whose store file has another cluster name or key keeps it aside. The file neither harms the cluster nor is
+lost."""
+
+import signal
+import unittest
+
+import _agents
+import _kv
+from _agents import _selkie, until
+from _kv import put, run, status, values
+
+
+class FileAside(unittest.TestCase):
+    def setUp(self):
+        self.agents = self.enterContext(_agents.Agents())
+        self.folder = self.agents.folder
+        self.old_key, self.new_key = self.make_key("old.key"), self.make_key("new.key")
+
+    def make_key(self, name):
+        path = self.folder / name
+        path.write_text(_selkie.run("keygen")[1])
+        path.chmod(0o600)
+        return path
+
+    def start(self, name, key, *flags, **options):
+        flags += ("--name", name, "--key", key, "--kv-file", self.folder / f"{name}.kv")
+        return self.agents.start(*flags, **options)
+
+    def start_pair(self, key):
+        one = self.start("one", key)
+        two = self.start("two", key, join=one)
+        _kv.until_synced(one, two)
+        return one, two
+
+    def stop(self, *agents):
+        for agent in agents:
+            agent.signal(signal.SIGTERM)
+            self.assertEqual(agent.exit_code(), 0)
+
+    def test_a_staging_machine_does_not_change_production(self):
+        one, two = self.start_pair(self.new_key)
+        put(one, "db/host", "production", wait=True)
+        put(one, "flags/checkout", "on", wait=True)
+        for name, flags in (("other-key", (self.old_key,)), ("other-name", (self.new_key, "--cluster", "staging"))):
+            with self.subTest(name):
+                staging = self.start(name, *flags)
+                put(staging, "db/host", "staging")
+                put(staging, "flags/skip-payment", "on")
+                _kv.post(staging, "delete", key="flags/checkout")
+                self.stop(staging)
+                content = (self.folder / f"{name}.kv").read_bytes()
+
+                moved = self.start(name, self.new_key, join=one)
+                _kv.until_synced(moved)
+                put(moved, "barrier", ephemeral=True, wait=True)
+                _kv.post(moved, "delete", key="barrier", ephemeral=True, wait=True)
+                for agent in (one, two, moved):
+                    self.assertEqual(values(agent), {"db/host": "production", "flags/checkout": "on"})
+                self.assertEqual((self.folder / f"{name}.kv.aside").read_bytes(), content)
+                self.assertIn(f"{name}.kv.aside", moved.text())
+
+    def test_a_machine_that_missed_a_key_rotation_catches_up(self):
+        keyring = self.folder / "one.key"
+        keyring.write_text(self.old_key.read_text())
+        keyring.chmod(0o600)
+        one = self.start("one", keyring)
+        two = self.start("two", self.old_key, join=one)
+        _kv.until_synced(one, two)
+        put(one, "kept", "1", wait=True)
+        put(one, "deleted", "1", wait=True)
+        self.stop(two)
+        keyring.write_text(self.new_key.read_text())
+        one.json("reload")
+        _kv.post(one, "delete", key="deleted")
+        put(one, "new", "1")
+        self.stop(one)
+
+        two = self.start("two", self.new_key)  # the oldest member, with an empty store
+        one = self.start("one", keyring, join=two)
+        _kv.until_synced(one, two)
+        self.assertEqual(values(two), {"kept": "1", "new": "1"})
+        self.assertFalse(status(two)["file_aside"])
+        until(lambda: status(one)["file_aside_members"] == 0, one)
+        self.assertEqual([path.name for path in self.folder.glob("*.aside*")], ["two.kv.aside"])
+
+    def replace_key_while_all_are_off(self):
+        one, two = self.start_pair(self.old_key)
+        put(one, "ban/1", "ssh", wait=True)
+        self.stop(one, two)
+        self.stop(self.start("one", self.new_key))  # the state has to survive a restart
+
+    def test_a_cluster_whose_key_was_replaced_while_it_was_off_waits_for_a_merge(self):
+        self.replace_key_while_all_are_off()
+        handler = _kv.Handler(self.folder, "runs")
+        one = self.start("one", self.new_key)
+        new = self.start("new", self.new_key, "--on", f"kv={handler.program}", join=one)
+        two = self.start("two", self.new_key, join=one)
+        code, out, err = run(new, "export")  # waits for 20 s
+        self.assertEqual((code, out, handler.runs()), (1, b"", []))
+        self.assertIn("selkie kv merge", err)
+        self.assertEqual([status(agent)["synced"] for agent in (one, two, new)], 3 * [False])
+        self.assertEqual([status(agent)["file_aside"] for agent in (one, two, new)], [True, True, False])
+        until(lambda: status(new)["file_aside_members"] == 2, new)
+        self.assertIn("another cluster name or key, and is kept aside", one.run("info")[1])
+        self.assertIn("2 other members have kept a file aside", new.run("info")[1])
+        self.assertIn("\nselkie_kv_file_aside 1\n", one.run("stats", "--prometheus")[1])
+
+        code, _, err = run(two, "merge", self.folder / "two.kv.aside")
+        self.assertEqual(code, 0, err)
+        self.assertEqual(handler.changes(0), ("yes", [("ban/1", "ssh")]))
+        _kv.until_synced(one, two, new)
+        for agent in (one, two, new):
+            self.assertEqual(values(agent), {"ban/1": "ssh"})
+            self.assertNotIn("aside", agent.run("info")[1])
+
+    def test_an_agent_that_gets_its_old_key_back_merges_the_file_by_itself(self):
+        self.replace_key_while_all_are_off()
+        one = self.start("one", self.old_key)
+        self.assertEqual(values(one), {"ban/1": "ssh"})
+        self.assertFalse(status(one)["file_aside"])
+
+    def test_a_cluster_starts_empty_once_the_files_are_removed(self):
+        self.replace_key_while_all_are_off()
+        (self.folder / "one.kv.aside").unlink()
+        (self.folder / "two.kv").unlink()
+        one, _ = self.start_pair(self.new_key)
+        self.assertEqual(values(one), {})
+
+
+if __name__ == "__main__":
+    unittest.main()
