@@ -100,11 +100,7 @@ static void add_outdated_members(struct table *table, const json_t *names) {
 /* An agent of version 0.3 has none of these fields. */
 static void add_sync_problems(struct table *table, const json_t *store) {
     const bool is_synced = json_is_true(json_object_get(store, "synced"));
-    if (json_is_true(json_object_get(store, "file_aside"))) {
-        add(table, "", "its file had another cluster name or key, and is kept aside: see `selkie kv merge`");
-    } else if (!is_synced && json_integer_value(json_object_get(store, "file_aside_members")) > 0) {
-        add(table, "", "another member has kept its file aside: see `selkie kv merge`");
-    } else if (json_is_string(json_object_get(store, "unsynced_reason"))) {
+    if (json_is_string(json_object_get(store, "unsynced_reason"))) {
         add(table, "", member_text(store, "unsynced_reason"));
     }
     if (json_is_true(json_object_get(store, "incomplete"))) {
