@@ -10,10 +10,6 @@ static struct subjects about(uint32_t number) {
     return (struct subjects){number, 0};
 }
 
-static uint64_t local_time(const struct process *process) {
-    return clock_local_time(&process->machine->clock, process->world->now_us);
-}
-
 struct request *requests_find(const struct world *world, uint32_t number) {
     return number >= 1 && number <= world->requests.count ? &world->requests.items[number - 1] : NULL;
 }
@@ -24,7 +20,7 @@ uint32_t requests_before_call(struct process *requester, struct request request)
     struct request_history *history = &requester->world->requests;
     uint32_t number = (uint32_t)history->count + 1;
     request.requester = requester;
-    request.deadline_local_us = local_time(requester) + request.timeout_us;
+    request.deadline_local_us = process_monotonic_clock(requester) + request.timeout_us;
     trace_about(requester, TOPIC_REQUESTS, number, "makes request %" PRIu32 " to %s, for %.3f s", number,
                 request.is_for_owner ? "an owner" : network_name(requester->world, request.address),
                 seconds(request.timeout_us));
@@ -174,7 +170,7 @@ static void check_outcome(struct process *requester, const struct request *reque
         violate(world, REQUEST_MATCHES, about(number), "request %" PRIu32 " of %s gets an outcome that nobody gave it",
                 number, requester->name);
     }
-    if (response->error == SELKIE_NODE_E_DEADLINE && local_time(requester) < request->deadline_local_us) {
+    if (response->error == SELKIE_NODE_E_DEADLINE && process_monotonic_clock(requester) < request->deadline_local_us) {
         violate(world, REQUEST_DEADLINE, about(number), "request %" PRIu32 " of %s ends before its deadline", number,
                 requester->name);
     }
@@ -217,7 +213,7 @@ void requests_check_deadlines(struct world *world) {
             continue;
         }
         count_check(world, REQUEST_DEADLINE);
-        if (local_time(requester) > request->deadline_local_us + SELKIE_MS(1)) {
+        if (process_monotonic_clock(requester) > request->deadline_local_us + SELKIE_MS(1)) {
             violate(world, REQUEST_DEADLINE, about((uint32_t)i + 1), "request %zu of %s is open after its deadline",
                     i + 1, requester->name);
         }

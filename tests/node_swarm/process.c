@@ -13,9 +13,12 @@
 
 /* ---- What the machine gives the node ---- */
 
-static uint64_t read_clock(void *ctx) {
-    const struct process *process = ctx;
+uint64_t process_monotonic_clock(const struct process *process) {
     return clock_local_time(&process->machine->clock, process->world->now_us);
+}
+
+static uint64_t read_clock(void *ctx) {
+    return process_monotonic_clock(ctx);
 }
 
 static uint64_t machine_wall_clock(const struct process *process) {
@@ -26,7 +29,7 @@ uint64_t process_wall_clock(const struct process *process) {
     if (process->machine->plan->has_wall_clock) {
         return machine_wall_clock(process);
     }
-    return process->wall_clock_offset + clock_local_time(&process->machine->clock, process->world->now_us);
+    return process->wall_clock_offset + process_monotonic_clock(process);
 }
 
 static uint64_t read_wall_clock(void *ctx) {

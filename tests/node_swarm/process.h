@@ -56,6 +56,8 @@ bool process_is_responsive(const struct process *process);
 /* Returns true if its program can make calls: it is responsive, and is not leaving. */
 bool process_can_call(const struct process *process);
 
+uint64_t process_monotonic_clock(const struct process *process);
+
 /* Returns the wall-clock time as its node knows it, in microseconds since 1970. */
 uint64_t process_wall_clock(const struct process *process);
 

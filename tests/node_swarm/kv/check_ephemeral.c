@@ -18,6 +18,20 @@ static uint32_t serial_in(const struct selkie_kv_entry *entry) {
     return serial;
 }
 
+static bool may_be_collected(const struct world *world, uint64_t written_us) {
+    uint64_t lifetime_us = world->plan->kv.brief_tombstone_us;
+    return lifetime_us != 0 && written_us + lifetime_us <= world->now_us + kv_time_tolerance_us(world);
+}
+
+/* After a delete is collected, only the wall clock orders the next write against it. */
+static void note_forgotten_delete(struct process *process, unsigned key) {
+    struct kv_ephemeral_view *view = &process->kv.ephemeral;
+    bool was_clock_set_back = kv_highest_wall_clock(process) > process_wall_clock(process);
+    if (view->own[key] == 0 && was_clock_set_back && may_be_collected(process->world, view->latest_us[key])) {
+        view->forgotten[key] = (uint32_t)larger(view->forgotten[key], view->latest[key]);
+    }
+}
+
 int kv_ephemeral_write(struct process *process, unsigned key, bool is_delete) {
     struct kv_ephemeral_view *view = &process->kv.ephemeral;
     uint32_t serial = ++process->world->kv.ephemeral_writes;
@@ -33,6 +47,7 @@ int kv_ephemeral_write(struct process *process, unsigned key, bool is_delete) {
                                           .is_ephemeral = true};
     trace(process->world, TOPIC_EPHEMERAL, process, "%s: %s its entry, serial %" PRIu32, text,
           is_delete ? "DELETES" : "SETS", serial);
+    note_forgotten_delete(process, key);
     uint32_t own_before = view->own[key], latest_before = view->latest[key];
     view->own[key] = is_delete ? 0 : serial;
     view->latest[key] = serial;
@@ -42,6 +57,8 @@ int kv_ephemeral_write(struct process *process, unsigned key, bool is_delete) {
         trace(process->world, TOPIC_EPHEMERAL, process, "%s: refused: %s", text, selkie_node_error_name(error));
         view->own[key] = own_before;
         view->latest[key] = latest_before;
+    } else if (error == 0) {
+        view->latest_us[key] = process->world->now_us;
     }
     return error;
 }
@@ -61,7 +78,8 @@ static void observe_absence(struct process *process, unsigned key, unsigned addr
     trace(process->world, TOPIC_EPHEMERAL, process, "k/%03u of %s: shows nothing", key,
           network_name(process->world, address));
     bool owner_is_unchanged = owner == network_process_at(process->world, address) && !owner->is_leaving &&
-                              owner->kv.ephemeral.lost[key] == 0 && lists_as_live(owner, address, slot->generation);
+                              owner->kv.ephemeral.forgotten[key] == 0 &&
+                              lists_as_live(owner, address, slot->generation);
     if (owner_is_unchanged && lists_as_live(process, address, slot->generation)) {
         slot->lowest = slot->shown + 1;
         if (owner->kv.ephemeral.latest[key] == slot->shown) {
@@ -82,12 +100,6 @@ static const struct process *owner_of(const struct world *world, unsigned key, c
     return (owner->addresses & bit(network_address(&entry->member))) != 0 ? owner : NULL;
 }
 
-static bool may_have_collected_delete(const struct world *world, const struct kv_ephemeral_slot *slot) {
-    uint64_t lifetime_us = world->plan->kv.brief_tombstone_us;
-    return slot->shown == 0 && lifetime_us != 0 &&
-           SELKIE_MS(slot->written_ms) + lifetime_us <= world->now_us + kv_time_tolerance_us(world);
-}
-
 static void observe_entry(struct process *process, unsigned key, const struct selkie_kv_entry *entry) {
     struct world *world = process->world;
     unsigned address = network_address(&entry->member);
@@ -106,7 +118,8 @@ static void observe_entry(struct process *process, unsigned key, const struct se
               serial);
     }
     bool goes_back = owner == slot->owner && generation == slot->generation && serial < slot->lowest;
-    if (goes_back && serial > owner->kv.ephemeral.lost[key] && !may_have_collected_delete(world, slot)) {
+    bool may_have_collected_delete = slot->shown == 0 && may_be_collected(world, SELKIE_MS(slot->written_ms));
+    if (goes_back && serial > owner->kv.ephemeral.forgotten[key] && !may_have_collected_delete) {
         violate(world, KV_EPHEMERAL, NO_SUBJECTS, "%s shows the dead value %" PRIu32 " of k/%03u of %s", process->name,
                 serial, key, owner->name);
     }
@@ -163,7 +176,7 @@ void kv_ephemeral_on_member_change(struct process *process, enum selkie_node_cha
 void kv_ephemeral_on_restore(struct process *process, const struct kv_ephemeral_view *before) {
     struct kv_ephemeral_view *view = &process->kv.ephemeral;
     for (unsigned key = 0; key < KV_EPHEMERAL_KEYS; key++) {
-        view->lost[key] = before->latest[key] != view->latest[key] ? before->latest[key] : before->lost[key];
+        view->forgotten[key] = before->latest[key] != view->latest[key] ? before->latest[key] : before->forgotten[key];
     }
 }
 

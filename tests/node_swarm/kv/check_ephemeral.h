@@ -22,9 +22,10 @@ struct kv_ephemeral_slot {
 
 struct kv_ephemeral_view {
     struct kv_ephemeral_slot slots[KV_EPHEMERAL_KEYS][ADDRESSES_MAX];
-    uint32_t own[KV_EPHEMERAL_KEYS];    /* its own values; 0: none */
-    uint32_t latest[KV_EPHEMERAL_KEYS]; /* the serial number of its latest set or delete */
-    uint32_t lost[KV_EPHEMERAL_KEYS];   /* of the latest one that a restore has taken back; 0: none */
+    uint32_t own[KV_EPHEMERAL_KEYS];       /* its own values; 0: none */
+    uint32_t latest[KV_EPHEMERAL_KEYS];    /* the serial number of its latest set or delete */
+    uint64_t latest_us[KV_EPHEMERAL_KEYS]; /* the time of that */
+    uint32_t forgotten[KV_EPHEMERAL_KEYS]; /* the serial number of the latest write that may outrank its later ones */
 };
 
 /* Returns the node's error. */

@@ -1,6 +1,7 @@
 /* Reads and writes the store's file as selkie/kv.h asks, with the delays and failures of a disk. */
 #include "disk.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -188,22 +189,35 @@ int kv_disk_merge(struct process *process, const struct kv_file_copy *file, bool
 
 /* ---- Writing ---- */
 
+/* The time of a write is that of the wall clock, but it may miss a small step since the rewrite. */
+static void note_clock_error(struct process *process, struct kv_file_copy *file, bool is_first) {
+    int64_t error_us = clock_error_us(process);
+    uint64_t offset = process_wall_clock(process) - process_monotonic_clock(process);
+    if (is_first) {
+        file->clock_offset = offset;
+        file->least_clock_error_us = file->most_clock_error_us = error_us;
+    }
+    int64_t step_us = (int64_t)(offset - file->clock_offset);
+    if ((uint64_t)imaxabs(step_us) > CLOCK_STEP_US + KV_TTL_ROUNDING_US) {
+        violate(process->world, KV_FILE, NO_SUBJECTS, "%s continues its file after a step of its clock", process->name);
+    }
+    int64_t least_us = step_us > 0 ? error_us - step_us : error_us;
+    int64_t most_us = step_us < 0 ? error_us - step_us : error_us;
+    file->least_clock_error_us = least_us < file->least_clock_error_us ? least_us : file->least_clock_error_us;
+    file->most_clock_error_us = most_us > file->most_clock_error_us ? most_us : file->most_clock_error_us;
+}
+
 static void begin_write(struct process *process, const struct selkie_kv_write *write) {
     struct kv_disk *file = &process->machine->kv_disk;
     struct kv_file_copy *target = write->is_rewrite ? &file->temporary : &file->current;
     file->write = *write;
     file->write_wall_clock = process_wall_clock(process);
+    file->current.has_aside_state = false;
     if (write->is_first) {
         target->written.size = 0;
         target->keys = keys_of(process->machine);
     }
-    if (write->is_first || clock_error_us(process) < target->least_clock_error_us) {
-        target->least_clock_error_us = clock_error_us(process);
-    }
-    if (write->is_first || clock_error_us(process) > target->most_clock_error_us) {
-        target->most_clock_error_us = clock_error_us(process);
-    }
-    file->current.has_aside_state = false;
+    note_clock_error(process, target, write->is_first);
 }
 
 /* Writes the first `size` bytes of the write in progress. Only a complete write is synced or ends a rewrite. */

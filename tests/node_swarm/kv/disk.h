@@ -2,7 +2,8 @@
  *
  *   kv-file  A file loads as intact unless it was cut or damaged, and is refused exactly if it has another cluster's name
  *            or none of the process's keys. It holds what its process showed half a second earlier while the disk worked,
- *            or when it was drained or the status said that it was flushed. After a merge, the store has all of that. */
+ *            or when it was drained or the status said that it was flushed. After a merge, the store has all of that.
+ *            It is rewritten after a step of the wall clock of more than 2 s. */
 #ifndef NODE_SWARM_KV_DISK_H
 #define NODE_SWARM_KV_DISK_H
 
@@ -21,6 +22,7 @@ struct kv_file_copy {
     size_t rewritten_size;
     uint64_t keys; /* the set of the numbers of the encryption keys that it was written with */
     int64_t least_clock_error_us, most_clock_error_us; /* of all its writes */
+    uint64_t clock_offset;                             /* of the wall clock from the monotonic clock, at its rewrite */
     bool may_be_torn, is_damaged, is_foreign;
     bool has_aside_state; /* for certain */
 };
