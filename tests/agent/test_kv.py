@@ -5,7 +5,9 @@ import http.client
 import json
 import os
 import pty
+import socket
 import subprocess
+import types
 import unittest
 
 import _agents
@@ -177,6 +179,23 @@ class Warnings(Case):
         self.assertRegex(err, "^selkie kv: warning: .*if the cluster has other members, the export may lack their")
         _kv.until_synced(alone, agents.start(join=alone))
         self.assertEqual(run(alone, "export")[::2], (0, ""))
+
+    def test_an_export_and_a_delete_of_an_agent_that_is_behind(self):
+        """A real agent needs a minute to become incomplete."""
+        agent = types.SimpleNamespace(socket=agents.folder / "behind.sock")
+        listener = self.enterContext(socket.socket(socket.AF_UNIX))
+        listener.bind(str(agent.socket))
+        listener.listen()
+        listener.settimeout(DEADLINE)
+        for state, reason in (("incomplete", "catch-up was cut short"), ("stalled", "too full")):
+            for arguments, effect in ((("export",), "may lack entries"), (("delete", "--prefix", "a"), "not deleted")):
+                command = self.enterContext(_kv.start(agent, *arguments))
+                for body in ('{"entries":[\n]}\n', json.dumps({"kv": {**_kv.status(one), state: True}})):
+                    with listener.accept()[0] as client:
+                        client.recv(1000)
+                        client.sendall(f"HTTP/1.1 200 OK\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode())
+                self.assertRegex(command.communicate(timeout=DEADLINE)[1].decode(), f"warning: .*{reason}.*{effect}")
+                self.assertEqual(command.returncode, 0)
 
     def test_a_value_that_names_a_file_as_consul_does(self):
         self.assertWarning(("set", "at", f"@{__file__}"), "not the contents of that file")
