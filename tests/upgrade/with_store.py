@@ -14,6 +14,10 @@ TTL = 3600  # seconds; of every third entry
 WRITES = 40  # per machine and round
 TTL_TOLERANCE = 60  # seconds: the time in transit, and between export and import, extends a TTL
 
+HANDLER = """#!/bin/sh
+[ "$SELKIE_KV_FULL" != yes ] || wc -l >>"$0.log"
+"""
+
 
 class Upgrade(Case):
     def setUp(self):
@@ -23,9 +27,14 @@ class Upgrade(Case):
         self.expiry = {}  # of the values that have a TTL
         self.jobs = {}  # the exit status of each job's last run
         self.load, self.writers = Load(seed=1, threads=2), []
+        handler, self.full_runs = (self.network.agents.folder / name for name in ("handler", "handler.log"))
+        handler.write_text(HANDLER)
+        handler.chmod(0o755)
         for has_file in (False, True, True, True):  # in the order of the upgrade
-            self.add_machine("--failed-after", "1m", has_file=has_file).start()
+            self.add_machine("--failed-after", "1m", "--on", f"kv:k/={handler}", has_file=has_file).start()
         self.until_synced()
+        _agents.until(lambda: len(self.sizes_of_full_runs()) == len(self.machines))
+        self.full_runs.unlink()
         self.fill(self.machines[1])
         for machine in self.machines:
             self.run_job(machine)
@@ -76,6 +85,9 @@ class Upgrade(Case):
 
     # ---- What must hold ----
 
+    def sizes_of_full_runs(self):
+        return [int(line) for line in self.full_runs.read_text().split()] if self.full_runs.exists() else []
+
     def check_entries(self):
         for machine in self.running():
             self.until_values(machine, "k/", self.expected[machine.version])
@@ -114,6 +126,10 @@ class Upgrade(Case):
             self.assertEqual(done.returncode, status, done.stderr)
             self.assertEqual([name for name in names if name not in done.stderr], [], done.stderr)
         self.assertNotEqual(self.run_job(new, "--no-overlap"), "")
+        old, name = self.running(OLD)[0], list(self.jobs)[-1]
+        old.run(f"selkie run --one {name} --tag host={new.name} --expect-every 1d false")
+        states = {job["name"]: job["state"] for job in json.loads(old.run("selkie jobs --json"))["jobs"]}
+        self.assertEqual(states[name], "unrecorded")
         self.assertEqual([machine.values("other/") for machine in self.running(OLD)], [{}] * len(names))
 
     # ---- The steps ----
@@ -151,6 +167,7 @@ class Upgrade(Case):
         self.check_entries()
         self.check_confirmed_writes()
         self.change_and_check()
+        self.assertGreater(min(self.sizes_of_full_runs()), ENTRIES - 200, "a handler got a part of the store")
 
     def test_a_rolling_upgrade_and_a_rollback(self):
         self.upgrade_under_load(self.machines)
