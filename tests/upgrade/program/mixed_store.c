@@ -15,8 +15,8 @@ enum { MEMBERS = 5, KEYS = 120, STABLE_KEYS = 40, FAULTS = 3, BULK_KEYS = 30, BU
 
 #define SMALL_LIMIT 40000u /* all keys fit, and the bulk is far more than twice as much */
 #define TTL_US SELKIE_S(86400)
-#define FAULT_MAX_MS 25000u         /* version 0.3 forgets a delete after 60 s */
-#define LONG_OUTAGE_US SELKIE_S(90) /* so that a member has to learn deletes from the lists of anti-entropy */
+#define FAULT_MAX_MS 25000u /* version 0.3 forgets a delete after 60 s */
+#define LONG_PAUSE_US SELKIE_S(120)
 #define RECOVERY_US SELKIE_S(60)
 
 /* The state of a key. Each write has a number of its own, which is its value. */
@@ -177,6 +177,11 @@ static void restart(unsigned member, uint64_t down_us) {
     start(member, versions_of(member), SELKIE_KV_SIZE_DEFAULT);
 }
 
+static void pause_member(unsigned member, uint64_t duration_us) {
+    network.members[member].paused_until = network.now + duration_us;
+    run_with_writes(duration_us, member);
+}
+
 static void restart_with_limit(unsigned member, uint64_t limit) {
     versions_stop(member);
     start(member, versions_of(member), limit);
@@ -219,8 +224,7 @@ static void inject_fault(void) {
     if (kind == RESTART) {
         restart(member, duration_us);
     } else if (kind == PAUSE) {
-        network.members[member].paused_until = network.now + duration_us;
-        run_with_writes(duration_us, member);
+        pause_member(member, duration_us);
     } else if (kind == PARTITION) {
         network.partition = 1 + versions_draw(MEMBERS - 1);
         run_with_writes(duration_us, member);
@@ -234,7 +238,10 @@ static void inject_fault(void) {
 
 /* ---- The upgrade ---- */
 
+/* After a long pause, version 0.3 learns deletes from the lists of anti-entropy, and appends these to its file. */
 static void upgrade(unsigned member) {
+    pause_member(member, LONG_PAUSE_US);
+    must_recover("after a long pause");
     versions_stop(member);
     struct state before[KEYS];
     memcpy(before, expected[PREVIOUS], sizeof before);
@@ -264,10 +271,6 @@ int main(int argc, char **argv) {
         write_key(key % MEMBERS, key, false);
     }
     must_recover("at the start");
-    for (unsigned member = 0; member < MEMBERS; member++) {
-        restart(member, LONG_OUTAGE_US);
-        must_recover("after a long outage");
-    }
     for (unsigned upgraded = 0; upgraded < MEMBERS; upgraded++) {
         upgrade(draw_outdated_member());
         for (unsigned i = 0; i < FAULTS; i++) {
