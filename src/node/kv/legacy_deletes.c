@@ -1,4 +1,4 @@
-#include "node/kv/legacy_lists.h"
+#include "node/kv/legacy_deletes.h"
 
 #include <stdlib.h>
 
@@ -87,7 +87,7 @@ static bool apply_legacy_list(selkie_node *node, const struct legacy_index *inde
     return true;
 }
 
-int kv_legacy_lists_apply(selkie_node *node, struct kv_file_reader reader) {
+int kv_legacy_deletes_load(selkie_node *node, struct kv_file_reader reader) {
     struct legacy_index index;
     if (node->kv->entries.visible_count == 0) {
         return 0;
