@@ -53,10 +53,15 @@ void kv_confirmations_restart(selkie_node *node) {
     kv_wake(node);
 }
 
-/* The number follows the wall clock, so that a machine that was restored from a VM snapshot does not repeat one. */
+/* The number grows with both clocks, so that a machine that was restored from a VM snapshot does not repeat one, even if
+ * its wall clock was set back. */
 static void raise_own_mark(selkie_node *node) {
     struct kv_confirmations *state = &node->kv->confirmations;
-    state->number = kv_max(state->number + 1, kv_wall_clock(node));
+    const uint64_t wall_clock = kv_wall_clock(node);
+    const uint64_t wall_clock_growth = wall_clock - kv_min(wall_clock, state->raised_wall_clock);
+    state->number += 1 + kv_max(wall_clock_growth, node->now - state->raised_at);
+    state->raised_at = node->now;
+    state->raised_wall_clock = wall_clock;
     state->raise_at = node->now + KV_RAISE_EVERY_US;
     kv_marks_raise(node, &(struct kv_mark_record){*node_self(node), state->origin, state->number}, KV_ALL_LINKS);
 }

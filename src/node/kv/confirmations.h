@@ -23,7 +23,8 @@ struct kv_tally {
 struct kv_confirmations {
     uint64_t origin, number; /* our mark */
     uint64_t raise_at;
-    struct kv_confirmation *by_slot; /* of the member */
+    uint64_t raised_at, raised_wall_clock; /* when it was last raised, on both clocks */
+    struct kv_confirmation *by_slot;       /* of the member */
     uint32_t capacity;
     struct kv_tally tally;
     uint64_t count_at;           /* when the tally is renewed */

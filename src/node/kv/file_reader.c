@@ -22,7 +22,7 @@ static bool survey_block(struct kv_file_reader *reader, const struct kv_block *b
     bool has_updates = false;
     while (next_in_block(reader->is_legacy, &records, &record)) {
         const bool is_shared_update = record.type == KV_UPDATE && !record.update.is_ephemeral;
-        if (!is_shared_update && record.type != KV_LEGACY_LIST) {
+        if (!is_shared_update && record.type != KV_LEGACY_LIST && record.type != KV_LEGACY_DELTA_END) {
             return false;
         }
         has_updates = has_updates || is_shared_update;
