@@ -24,7 +24,8 @@ selkie_test_set(test 600 release/install/make)
 selkie_test_set(install 1800 release/install/.* release/python/slow_.* release/shape/amalgamation)
 selkie_test_set(fuzz 1800 release/fuzz/coverage clang/fuzz/smoke_.*)
 selkie_test_set(swarm 1800 release/.*swarm/more_seeds release/model/.*)
-set(large lab/test_help cluster/test_scale examples/test_simulated_cache examples/test_simulator)
+set(large lab/test_help cluster/test_scale examples/test_simulated_cache examples/test_simulator
+    node/kv/test_large)
 list(JOIN large "|" large)
 selkie_test_set(large 1800 "release/(${large}|leader_model/slow_.*|bench/.*)"
     "release/convergence/large_(burst|restart)")

@@ -1,0 +1,168 @@
+/* The files and links of version 0.3. That version wrote the samples, which are in hexadecimal. */
+#include "node/kv/scripted.h"
+
+#include <sodium.h>
+
+/* The first block, of 133 bytes with the header, has kept=1, listed=2, deleted=3, replaced=old, and ttl=4 for an hour.
+ * The second has a List that lacks `listed`, and the third has a tombstone for `deleted`, and replaced=new. */
+static const char legacy_file[] =
+    "73656c6b69656b7601000000642bf83cf50a214fe0869a3e25aa67aa0000000049000000cb9ee353240a0600776144bf430ea851f96d84ba"
+    "e6f535d206ecbc7ae6fc351f0100f0c7899fc5c4820304086b657074310106086c69737465643201070864656c6574656433010818726570"
+    "6c616365646f6c6401030ab0dcdb0174746c34000001000000300000000f94325a240a06009cfba51fad4d7e91f43ac86249be313206ecbc"
+    "7ae6fc351f01f4c7899fc5c4820300c08be40e0cecbc7ae6fc351f0100f0c7899fc5c4820302010100c08be40e020000002e00000006a3de"
+    "5f240a0600cbddbab121c7af47f4cbba065cd8b28a06ecbc7ae6fc351f01b4d3edadc5c4820380fd8751070164656c657465640108187265"
+    "706c616365646e65770000";
+enum { FIRST_BLOCK_END = 133, FILE_AGE_S = 300 };
+
+/* What a member sends to a new, empty child, without the numbers of the frames. First Accept, its vector, a=1, t=2 for
+ * 84 s, a tombstone for `gone`, its ephemeral entry e=3, DeltasEnd and Synced. Then Digest, Settled and Checked. */
+static const char first_frame[] =
+    "0200f286f8a5c5c4820304ecbc7ae6fc351f01c498a19ec5c482030495f5a48e862143e0c298a19ec5c482030506ecbc7ae6fc351f0100c0"
+    "98a19ec5c482030108613101010ab98f057432030401676f6e65000007000a0000011f0a018bcff4ae2800c298a19ec5c482030108653300"
+    "00080f";
+static const char second_frame[] = "09b34faf6c3a43193b110e";
+static const char frame_that_deletes_a[] = "06ecbc7ae6fc351f01c498a19ec5c4820380d1ca080101610000";
+
+static struct stores_file decode(const char *hex) {
+    static unsigned char bytes[512];
+    struct stores_file decoded = {bytes, 0};
+    assert_int_equal(sodium_hex2bin(bytes, sizeof bytes, hex, strlen(hex), NULL, &decoded.size, NULL), 0);
+    return decoded;
+}
+
+/* ---- Files ---- */
+
+static void start_from_legacy_file(unsigned member, size_t size) {
+    const struct stores_file file = decode(legacy_file);
+    stores_put_file(member, file.bytes, (size_t)kv_min(size, file.size));
+    stores_start(member, FILE_AGE_S);
+}
+
+/* Rules: P39.28 */
+static void a_file_of_version_1_is_loaded_in_any_cluster_and_converted(void **state) {
+    (void)state;
+    static const unsigned char key[SELKIE_KEY_SIZE] = {1};
+    stores_init(1, LIMIT);
+    stores.network.options.cluster = "other";
+    stores.network.options.keys = key;
+    stores.network.options.key_count = 1;
+    start_from_legacy_file(0, SIZE_MAX);
+    assert_string_equal(stores_status(0).backup_suffix, ".v1");
+    for (unsigned run = 0; run < 2; run++) {
+        assert_int_equal(stores.hosts[0].loaded, SELKIE_KV_FILE_INTACT);
+        assert_string_equal(stores_list(0), "kept=1 replaced=new ttl=4");
+        assert_int_equal(stores_update(0, "kept").time, UINT64_C(1700001002710000));
+        assert_int_equal(stores_update(0, "kept").tag, UINT64_C(0x011f35fce67abcec));
+        assert_in_range(stores_entry(0, "ttl").ttl_us, SELKIE_S(3600 - FILE_AGE_S), SELKIE_S(3603 - FILE_AGE_S));
+        assert_true(stores_update(0, "deleted").ttl_us > DAYS(29) && stores_update(0, "listed").ttl_us > DAYS(29));
+        stores_run(SELKIE_MS(100));
+        stores_restart(0, FILE_AGE_S);
+        assert_null(stores_status(0).backup_suffix);
+    }
+}
+
+/* Rules: P39.28 */
+static void the_deletes_in_a_file_of_version_1_reach_a_member_with_an_older_file(void **state) {
+    (void)state;
+    stores_init(2, LIMIT);
+    start_from_legacy_file(0, FIRST_BLOCK_END);
+    assert_string_equal(stores_list(0), "deleted=3 kept=1 listed=2 replaced=old ttl=4");
+    start_from_legacy_file(1, SIZE_MAX);
+    stores_until_equal(SELKIE_S(5));
+    stores_expect_everywhere("kept=1 replaced=new ttl=4");
+}
+
+/* Rules: P39.28 */
+static void a_file_of_version_1_loads_completely_or_fails_and_cannot_be_merged(void **state) {
+    (void)state;
+    const struct stores_file file = decode(legacy_file);
+    enum selkie_kv_file loaded;
+    for (uint32_t position = 1, denied = 1; denied > 0; position++) {
+        stores_start_all(1, LIMIT);
+        struct memory *memory = &stores.hosts[0].memory;
+        memory->fail_at = memory->asked + position;
+        const int error = selkie_node_kv_load(stores_node(0), file.bytes, file.size, &loaded);
+        memory->fail_at = 0;
+        denied = memory->denied;
+        assert_int_equal(error, denied > 0 ? SELKIE_NODE_E_NO_MEMORY : 0);
+    }
+    assert_int_equal(stores_status(0).entries, 3);
+    assert_int_equal(selkie_node_kv_merge(stores_node(0), file.bytes, file.size, true, &loaded), SELKIE_NODE_E_INVALID);
+}
+
+/* ---- Links ---- */
+
+static void send_hex(const char *hex) {
+    const struct stores_file frame = decode(hex);
+    scripted_send_bytes(frame.bytes, frame.size);
+}
+
+/* Member 0 plays version 0.3, with the identity that the frames have. It is younger than the root, member 1. */
+static void start_beside_legacy_member(void) {
+    stores_init(3, LIMIT);
+    stores_start(1, 0);
+    stores_start(2, 0);
+    scripted_start(0, 1, SECTION_KV_LEGACY, 1);
+    STORES_UNTIL(scripted.frames > 0, SELKIE_S(2));
+}
+
+/* Rules: P39.29 */
+static void the_root_joins_a_member_of_version_0_3_as_an_empty_child_and_only_listens(void **state) {
+    (void)state;
+    start_beside_legacy_member();
+    assert_true(scripted.frame_size == 3 + 8 + 5); /* with a wall-clock time of 8 bytes */
+    assert_memory_equal(scripted.frame, "\0\x01\x01", 3);
+    assert_memory_equal(scripted.frame + 3 + 8, "\x05\x08\x0d\x0e\x11", 5);
+    send_hex(first_frame);
+    send_hex(second_frame);
+    stores_until_equal(SELKIE_S(5));
+    stores_run(SELKIE_S(2));
+    assert_true(stores_parent(1) == 0 && stores_parent(2) == 1);
+    stores_expect_everywhere("a=1 e@0=3 t=2");
+    assert_in_range(stores_entry(2, "t").ttl_us, SELKIE_S(75), SELKIE_S(84));
+    stores_set(2, "t", "new");
+    send_hex(frame_that_deletes_a);
+    stores_run(SELKIE_S(20));
+    stores_expect_everywhere("e@0=3 t=new");
+    assert_int_equal(scripted.frames, 1);
+    assert_int_equal(stores_stats(1).ignored_invalid, 0);
+}
+
+/* Rules: P39.29 */
+static void a_list_of_version_0_3_removes_nothing(void **state) {
+    (void)state;
+    start_beside_legacy_member();
+    send_hex(first_frame);
+    send_hex("0cecbc7ae6fc351f010000ffffffffffffffff3f0d"); /* its writer has no entry at any time */
+    assert_string_equal(stores_list(1), "a=1 e@0=3 t=2");
+    assert_int_equal(stores_stats(1).ignored_invalid, 0);
+}
+
+/* Rules: P39.19, P39.29 */
+static void beside_version_0_3_nobody_is_synced_by_itself_and_waits_fail(void **state) {
+    (void)state;
+    start_beside_legacy_member();
+    send_hex("02000008"); /* Accept and DeltasEnd, of a member that is not synced */
+    stores_run(SELKIE_S(20));
+    assert_false(stores_status(1).is_synced || stores_status(2).is_synced);
+    send_hex("0f");
+    stores_until_equal(SELKIE_S(1));
+    assert_int_equal(stores_status(2).outdated_members, 1);
+    assert_true(selkie_node_kv_is_outdated_at(stores_node(2), node_self(stores_node(0))));
+    stores_set(2, "a", "1");
+    assert_int_equal(stores_wait(2, 0), SELKIE_NODE_E_KV_UNCONFIRMED);
+    assert_int_equal(stores.hosts[2].waited.missing_total, 1);
+    assert_memory_equal(&stores.hosts[2].missing, node_self(stores_node(0)), sizeof(struct selkie_inet));
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        STORES_TEST(a_file_of_version_1_is_loaded_in_any_cluster_and_converted),
+        STORES_TEST(the_deletes_in_a_file_of_version_1_reach_a_member_with_an_older_file),
+        STORES_TEST(a_file_of_version_1_loads_completely_or_fails_and_cannot_be_merged),
+        STORES_TEST(the_root_joins_a_member_of_version_0_3_as_an_empty_child_and_only_listens),
+        STORES_TEST(a_list_of_version_0_3_removes_nothing),
+        STORES_TEST(beside_version_0_3_nobody_is_synced_by_itself_and_waits_fail),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,386 @@
+/* The links of the key-value store: the tree, flooding, reconciliation and repairs. */
+#include "node/kv/scripted.h"
+
+#include "node/kv/kv.h"
+#include "node/kv/link_receiver.h"
+
+/* Member 0 has so many entries and is synced, and member 1 is scripted. */
+static void start_with_entries(unsigned count, uint64_t limit) {
+    stores_init(2, limit);
+    stores_start(0, 0);
+    stores_fill(0, 0, count, 1);
+    stores_until_equal(SELKIE_S(20));
+    scripted_start(1, 0, SECTION_KV, 0);
+}
+
+/* ---- The tree ---- */
+
+/* Rules: P39.12 */
+static void members_form_a_tree_that_survives_its_root(void **state) {
+    (void)state;
+    stores_init(20, LIMIT);
+    for (unsigned i = 0; i < 20; i++) {
+        stores_start(i, 0);
+        stores_run(SELKIE_S(1));
+        assert_int_equal(stores_parent(i), i > 0 ? ((int)i - 1) / 8 : -1);
+    }
+    stores_set(19, "a", "1");
+    assert_true(stores_until_equal(SELKIE_S(1)) <= SELKIE_MS(10));
+    stores_crash(0);
+    stores_set(2, "a", "2");
+    stores_until_equal(SELKIE_S(8));
+    assert_int_equal(stores_parent(2), 1);
+    assert_int_equal(stores_parent(19), 2); /* whose rank is now 1, where 2 would be ideal */
+}
+
+static bool refuse_store_traffic(struct network *network, struct datagram *datagram) {
+    const unsigned char *payload = datagram->bytes + SELKIE_CLUSTER_PREFIX;
+    if (selkie_inet_same_address(&datagram->to, &network->members[0].address)) {
+        assert_true(payload[0] != PAYLOAD_KV_DIGEST && payload[0] != PAYLOAD_KV_CONFIRMATION &&
+                    payload[0] != PAYLOAD_SEGMENT);
+    }
+    return true;
+}
+
+/* Rules: P39.12 */
+static void a_member_without_the_store_gets_nothing(void **state) {
+    (void)state;
+    stores_init(3, 0);
+    stores.network.on_datagram = refuse_store_traffic;
+    stores_start(0, 0);
+    stores.network.options.kv_size = LIMIT;
+    stores_start(1, 0);
+    stores_start(2, 0);
+    stores_set(2, "a", "1");
+    assert_int_equal(selkie_node_kv_wait(stores_node(2), 0, NULL), 0);
+    stores_run(SELKIE_S(60));
+    assert_string_equal(stores_list(1), "a=1");
+    assert_true(stores.hosts[2].waits == 1 && stores.hosts[2].waited.error == 0);
+}
+
+/* Rules: P39.13 */
+static void a_member_whose_parent_is_silent_or_full_takes_another(void **state) {
+    (void)state;
+    stores_init(4, LIMIT);
+    stores_start(0, 0);
+    stores_start(1, 0);
+    stores_start(2, 0);
+    while (stores_parent(2) != 0) {
+        stores_run(SELKIE_MS(1));
+    }
+    stores_cut(0, 2);
+    stores_run(SELKIE_MS(2300));
+    assert_int_equal(stores_parent(2), 1);
+    stores_cut(0, 0);
+    stores_run(SELKIE_S(3));
+    static const unsigned char open_frame[15] = {0, KV_OPEN, 1};
+    struct selkie_inet stranger = network_address("10.9.9.9:1");
+    for (uint64_t i = 0; i < 50; i++) {
+        selkie_inet_set_generation(&stranger, i + 1);
+        kv_links_receive(stores_node(0), &stranger, 1, open_frame, sizeof open_frame);
+    }
+    assert_int_equal(stores_status(0).links, 36);
+    stores_start(3, 0);
+    stores_run(SELKIE_MS(1000));
+    assert_true(stores_parent(3) > 0 && stores_status(3).is_synced);
+    stores_run(SELKIE_S(2));
+    assert_int_equal(stores_status(0).links, 1);
+}
+
+/* Rules: P39.13 */
+static void a_member_leaves_a_parent_that_accepts_and_then_is_silent(void **state) {
+    (void)state;
+    stores_init(3, LIMIT);
+    stores_start(0, 0);
+    stores_start(1, 0);
+    scripted_start(2, 1, SECTION_KV, -YEAR_S);
+    STORES_UNTIL(scripted.records[KV_OPEN] > 0, SELKIE_S(1));
+    assert_true(scripted.opening.is_child);
+    scripted_send_record((struct kv_record){.type = KV_ACCEPT}, NULL, 0);
+    stores_run(SELKIE_MS(4900));
+    assert_int_equal(stores_parent(1), 2);
+    stores_run(SELKIE_MS(300));
+    assert_int_equal(stores_parent(1), 0);
+}
+
+/* ---- Flooding ---- */
+
+/* Rules: P39.14 */
+static void a_write_is_sent_at_once_and_later_writes_share_frames(void **state) {
+    (void)state;
+    stores_form(2, LIMIT);
+    stores_set(1, "a", "1");
+    stores_run(SELKIE_MS(2));
+    assert_string_equal(stores_get(0, "a"), "1");
+    const uint64_t sent = stores_link(1, 0)->session.sent_count, echoed = stores_link(0, 1)->session.sent_count;
+    for (unsigned i = 0; i < 100; i++) {
+        stores_fill(1, i, 1, 10);
+        stores_run(SELKIE_MS(1));
+    }
+    assert_int_equal(stores_link(1, 0)->session.sent_count - sent, 5);
+    stores_fill(1, 0, 2, 10000);
+    stores_run(1);
+    assert_int_equal(stores_link(1, 0)->session.sent_count - sent, 6);
+    assert_int_equal(stores_link(0, 1)->session.sent_count, echoed);
+}
+
+/* Rules: P39.14 */
+static void news_goes_to_the_other_links_and_an_outdated_update_is_answered(void **state) {
+    (void)state;
+    stores_init(3, LIMIT);
+    stores_start(0, 0);
+    stores_start(1, 0);
+    scripted_start(2, 0, SECTION_KV, 0);
+    scripted_connect(true, 0);
+    scripted_send_value("a", "1", 5, 1);
+    scripted_send_value("a", "1", 5, 1);
+    stores_run(SELKIE_MS(50));
+    stores_expect_everywhere("a=1");
+    assert_int_equal(scripted.records[KV_UPDATE], 0);
+    scripted_send_value("a", "0", 4, 1);
+    assert_true(scripted.records[KV_UPDATE] == 1 && scripted.update.time == 5);
+    assert_int_equal(stores_stats(1).kv_writes_received, 1);
+}
+
+/* Rules: P39.14 */
+static void a_slow_neighbour_costs_no_memory(void **state) {
+    (void)state;
+    stores_form(2, LIMIT);
+    const size_t bytes = stores.hosts[0].memory.bytes;
+    stores.network.members[1].paused_until = stores.network.now + SELKIE_S(2);
+    for (unsigned i = 0; i < 200; i++) {
+        stores_fill(0, 0, 1, 16000);
+        stores_run(SELKIE_MS(10));
+        assert_true(stores.hosts[0].memory.bytes < bytes + (400 << 10));
+    }
+    stores_until_equal(SELKIE_S(5));
+}
+
+static void hold_message(struct member *member, const struct selkie_node_message *message) {
+    (void)member, (void)message;
+}
+
+/* Rules: P39.14 */
+static void links_do_not_wait_for_a_program_that_handles_no_messages(void **state) {
+    (void)state;
+    static const char payload[60000];
+    const struct selkie_node_message message = {
+        .struct_size = sizeof message, .payload = payload, .payload_size = sizeof payload};
+    stores_init(2, LIMIT);
+    stores.network.on_message = hold_message;
+    stores.network.confirms_messages = true;
+    stores.network.options.max_incoming_bytes = stores.network.options.max_outgoing_bytes = 1;
+    stores_start(0, 0);
+    stores_start(1, 0);
+    stores_run(SELKIE_S(1));
+    while (selkie_node_send(stores_node(0), node_self(stores_node(1)), &message) == 0) {
+        stores_run(SELKIE_MS(100));
+    }
+    stores_fill(0, 0, 50, 10000);
+    stores_until_equal(SELKIE_S(2));
+}
+
+/* Rules: P39.14 */
+static void a_link_opens_anew_after_a_lost_frame(void **state) {
+    (void)state;
+    stores_form(2, LIMIT);
+    stores_link(0, 1)->session.sent_count++;
+    stores_set(0, "a", "1");
+    stores_run(SELKIE_MS(50));
+    assert_string_equal(stores_list(1), "");
+    stores_until_equal(SELKIE_MS(200));
+}
+
+/* Rules: P39.1 */
+static void a_link_opens_anew_10_s_after_an_invalid_record(void **state) {
+    (void)state;
+    start_with_entries(0, LIMIT);
+    scripted_connect(true, 0);
+    SCRIPTED_SEND("\x14\0\x01tag.....\0\x01\x01k1"
+                  "\x14\0\x01tag.....\0\x01\x01\n2"
+                  "\x14\0\x01tag.....\0\x01\x01m3");
+    scripted_send_value("n", "4", 1, 1);
+    assert_string_equal(stores_list(0), "k=1");
+    assert_int_equal(stores_stats(0).ignored_invalid, 1);
+    stores_run(SELKIE_MS(9900));
+    assert_int_equal(scripted.records[KV_OPEN], 0);
+    stores_run(SELKIE_MS(200));
+    assert_int_equal(scripted.records[KV_OPEN], 1);
+}
+
+/* Rules: P39.14 */
+static void if_both_ends_open_at_once_the_session_of_the_younger_counts(void **state) {
+    (void)state;
+    stores_form(2, LIMIT);
+    for (unsigned i = 0; i < 2; i++) {
+        stores_set(i, stores_key(i), "1");
+        kv_link_open(stores_node(i), node_self(stores_node(1 - i)));
+    }
+    const uint32_t session = stores_link(1, 0)->session.id;
+    for (unsigned i = 0; i < 2; i++) {
+        selkie_node_wake(stores_node(i));
+    }
+    stores_until_equal(SELKIE_MS(50));
+    assert_int_equal(stores_link(0, 1)->session.id, session);
+}
+
+/* ---- Reconciliation ---- */
+
+/* Rules: P39.15, P39.18 */
+static void each_step_of_a_session_waits_for_the_neighbour(void **state) {
+    (void)state;
+    start_with_entries(2, LIMIT);
+    const struct kv_update known = stores_update(0, stores_key(0));
+    const uint64_t hash = kv_mix(known.tag ^ kv_mix(known.time));
+    scripted_open((struct kv_opening){.count = 1, .sum = hash});
+    assert_string_equal(scripted.order, "AS");
+    scripted_send_record((struct kv_record){.type = KV_SUMS}, &hash, 1);
+    assert_string_equal(scripted.order, "ASLE");
+    assert_int_equal(scripted.hashes[KV_LIST], 2);
+    scripted_send_record((struct kv_record){.type = KV_LIST, .range = {0, UINT64_MAX}}, &hash, 1);
+    assert_string_equal(scripted.order, "ASLEU");
+    scripted_send(KV_LISTS_END);
+    assert_string_equal(scripted.order, "ASLEUCY");
+    assert_int_equal(scripted.records[KV_UPDATE], 1);
+    assert_int_not_equal(scripted.update.tag, known.tag);
+    scripted_send_record((struct kv_record){.type = KV_SUMS}, &hash, 1); /* one more than there are buckets */
+    assert_int_equal(stores_stats(0).ignored_invalid, 1);
+}
+
+/* Rules: P39.15 */
+static void equal_stores_skip_reconciliation_and_an_empty_store_gets_no_list(void **state) {
+    (void)state;
+    start_with_entries(3, LIMIT);
+    scripted_connect(false, 0);
+    assert_string_equal(scripted.order, "ASEUCY");
+    const struct kv_opening same = scripted.opening;
+    scripted_forget();
+    scripted_open(same);
+    assert_string_equal(scripted.order, "ACY");
+}
+
+/* Rules: P39.15 */
+static void the_number_of_buckets_follows_the_smaller_store(void **state) {
+    (void)state;
+    static const struct {
+        uint8_t bucket_bits;
+        unsigned count, sums;
+    } cases[] = {{13, 32, 1}, {13, 33, 2}, {13, 65, 2}, {13, 66, 4}, {13, 1000000, 32}, {4, 600, 16}, {255, 600, 32}};
+    start_with_entries(600, LIMIT);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        scripted_forget();
+        scripted_open((struct kv_opening){.bucket_bits = cases[i].bucket_bits, .count = cases[i].count, .sum = 1});
+        assert_int_equal(scripted.hashes[KV_SUMS], cases[i].sums);
+    }
+    static const uint64_t limits[][2] = {
+        {SELKIE_KV_SIZE_MIN, 4}, {LIMIT, 13}, {2 * LIMIT, 14}, {SELKIE_KV_SIZE_MAX, 16}};
+    for (size_t i = 0; i < sizeof limits / sizeof *limits; i++) {
+        stores_start_all(1, limits[i][0]);
+        assert_int_equal(stores_node(0)->kv->entries.bucket_bits, limits[i][1]);
+    }
+}
+
+/* Rules: P39.15 */
+static void a_member_that_returns_gets_only_what_it_has_missed(void **state) {
+    (void)state;
+    stores_form(2, LIMIT);
+    stores_fill(0, 0, 2000, 100);
+    stores_run(SELKIE_S(1));
+    stores_crash(1);
+    stores_fill(0, 1998, 5, 1);
+    stores_delete_range(0, 0, 5);
+    const uint64_t sent_bytes = stores.network.members[0].sent_bytes;
+    stores_start(1, 0);
+    stores_set(1, "new", "1");
+    stores_until_equal(SELKIE_S(5));
+    assert_int_equal(stores_status(1).entries, 1999);
+    assert_int_equal(stores_stats(1).kv_writes_received, 10);
+    assert_in_range(stores.network.members[0].sent_bytes - sent_bytes, 1, 10000);
+}
+
+/* Rules: P39.15 */
+static void lists_of_large_buckets_are_split_without_a_gap(void **state) {
+    (void)state;
+    enum { COUNT = 1500 };
+    stores_init(2, LIMIT);
+    stores_start(0, 0);
+    stores_fill(0, 0, COUNT, 1);
+    scripted_start(1, 0, SECTION_KV, 0);
+    scripted_open((struct kv_opening){.bucket_bits = 1, .count = 100000, .sum = 1});
+    scripted_send_record((struct kv_record){.type = KV_SUMS}, (const uint64_t[]){1, 1}, 2);
+    STORES_UNTIL(scripted.records[KV_LISTS_END] > 0, SELKIE_S(1));
+    assert_int_equal(scripted.hashes[KV_LIST], COUNT);
+    scripted_forget();
+    scripted_open((struct kv_opening){.count = 1, .sum = 1});
+    scripted_send_record((struct kv_record){.type = KV_SUMS}, (const uint64_t[]){1}, 1);
+    STORES_UNTIL(scripted.records[KV_LISTS_END] > 0, SELKIE_S(1));
+    assert_int_equal(scripted.hashes[KV_LIST], COUNT);
+}
+
+/* Rules: P39.15 */
+static void a_replaced_value_is_never_missing_while_a_member_catches_up(void **state) {
+    (void)state;
+    stores_form(3, LIMIT);
+    stores_fill(0, 0, 300, 1);
+    stores_run(SELKIE_S(1));
+    stores_crash(2);
+    stores_fill(1, 0, 300, 2000);
+    stores.network.loss_percent = 5;
+    stores_start(2, 0);
+    stores_until_equal(SELKIE_S(20));
+    assert_int_equal(stores.hosts[2].removals, 0);
+}
+
+/* ---- Repairs ---- */
+
+/* Rules: P39.17 */
+static void digests_repair_a_path_that_fails_while_both_members_are_alive(void **state) {
+    (void)state;
+    stores_form(4, LIMIT);
+    stores_run(SELKIE_S(20));
+    assert_int_equal(stores_stats(0).kv_repairs + stores_stats(3).kv_repairs, 0);
+    stores_cut(0, 3);
+    stores_set(1, "a", "1");
+    stores_until_equal(SELKIE_S(30));
+    stores_run(SELKIE_S(3));
+    assert_true(stores_parent(3) > 0);
+    assert_int_equal(stores_status(3).links, 1);
+    stores_set(1, "a", "2");
+    stores_until_equal(SELKIE_MS(50));
+}
+
+/* Rules: P39.17 */
+static void members_that_differ_only_in_tombstones_do_not_repair(void **state) {
+    (void)state;
+    stores_form(2, LIMIT);
+    kv_set_tombstone_lifetimes(stores_node(1), SELKIE_S(1), SELKIE_S(1));
+    stores_set_ttl(0, "a", "1", SELKIE_MS(100));
+    stores_run(SELKIE_S(60));
+    assert_true(stores_status(0).tombstones == 1 && stores_status(1).tombstones == 0);
+    assert_int_equal(stores_stats(0).kv_repairs + stores_stats(1).kv_repairs, 0);
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        STORES_TEST(members_form_a_tree_that_survives_its_root),
+        STORES_TEST(a_member_without_the_store_gets_nothing),
+        STORES_TEST(a_member_whose_parent_is_silent_or_full_takes_another),
+        STORES_TEST(a_member_leaves_a_parent_that_accepts_and_then_is_silent),
+        STORES_TEST(a_write_is_sent_at_once_and_later_writes_share_frames),
+        STORES_TEST(news_goes_to_the_other_links_and_an_outdated_update_is_answered),
+        STORES_TEST(a_slow_neighbour_costs_no_memory),
+        STORES_TEST(links_do_not_wait_for_a_program_that_handles_no_messages),
+        STORES_TEST(a_link_opens_anew_after_a_lost_frame),
+        STORES_TEST(a_link_opens_anew_10_s_after_an_invalid_record),
+        STORES_TEST(if_both_ends_open_at_once_the_session_of_the_younger_counts),
+        STORES_TEST(each_step_of_a_session_waits_for_the_neighbour),
+        STORES_TEST(equal_stores_skip_reconciliation_and_an_empty_store_gets_no_list),
+        STORES_TEST(the_number_of_buckets_follows_the_smaller_store),
+        STORES_TEST(a_member_that_returns_gets_only_what_it_has_missed),
+        STORES_TEST(lists_of_large_buckets_are_split_without_a_gap),
+        STORES_TEST(a_replaced_value_is_never_missing_while_a_member_catches_up),
+        STORES_TEST(digests_repair_a_path_that_fails_while_both_members_are_alive),
+        STORES_TEST(members_that_differ_only_in_tombstones_do_not_repair),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
