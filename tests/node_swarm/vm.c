@@ -83,7 +83,7 @@ void vm_drop_snapshot(struct process *process) {
     vm->snapshot = NULL;
 }
 
-/* A write in progress has a scheduled action, and the encryption keys have their own memory. Neither is in a snapshot. */
+/* A write in progress has a scheduled action, and the encryption keys have their own memory. A snapshot has neither. */
 static bool is_quiet(const struct process *process) {
     return process_is_responsive(process) && process->kv.keys != NULL && !process->is_leaving && !process->is_storing &&
            !process->machine->kv_disk.is_writing && process->machine->kv_disk.temporary.written.size == 0 &&

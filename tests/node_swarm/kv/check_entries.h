@@ -7,8 +7,8 @@
  *                a loaded value of a process that is not synced, if its wall clock says that the file is older than
  *                tombstones last, and a tombstone that is later than the whole file may have been collected.
  *   kv-no-gap    If none of its rivals is deleted or has expired, one of them follows a value directly.
- *   kv-ttl       A process keeps a copy for the time that it has announced, and no longer. A new copy has all of its TTL
- *                left, unless a wrong wall clock has aged it or its source. A TTL also runs while a machine is off.
+ *   kv-ttl       A process keeps a copy for the time that it has announced, and no longer. A new copy has all of its
+ *                TTL left, unless a wrong wall clock has aged it or its source. A TTL also runs while a machine is off.
  *   kv-final     A process never goes back to a write that has ended or lost, until its tombstone is collected. What a
  *                process knows passes to its successor with the file. Only a value that a wall clock has aged can
  *                return after it has expired.

@@ -3,8 +3,8 @@
  *   kv-wait     When a wait succeeds, each member that was listed as live throughout has the writes before it, and so
  *               has the synced part of the process's own file. A wait ends once and in time. It succeeds in a settled
  *               cluster in which all stores have space.
- *   kv-effect   A confirmed write takes effect: no wait succeeds after a write from before the first sync has lost to an
- *               earlier write whose time is more than a second in the process's future. That is reported once.
+ *   kv-effect   A confirmed write takes effect: no wait succeeds after a write from before the first sync has lost to
+ *               an earlier write whose time is more than a second in the process's future. That is reported once.
  *   kv-durable  A wait promises two disks, unless fewer members have a working file, and as many as it was asked for or
  *               reports. While fewer disks than that are lost, the settled cluster has the writes, or their rivals. */
 #ifndef NODE_SWARM_KV_CHECK_WAITS_H

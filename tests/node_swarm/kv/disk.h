@@ -1,9 +1,9 @@
 /* The store's file on the disk of a machine, and what that file is known to hold.
  *
- *   kv-file  A file loads as intact unless it was cut or damaged, and is refused exactly if it has another cluster's name
- *            or none of the process's keys. It holds what its process showed half a second earlier while the disk worked,
- *            or when it was drained or the status said that it was flushed. After a merge, the store has all of that.
- *            It is rewritten after a step of the wall clock of more than 2 s. */
+ *   kv-file  A file loads as intact unless it was cut or damaged. Its entries are refused exactly if it has another
+ *            cluster's name or none of the process's keys. It holds what its process showed half a second earlier while
+ *            the disk worked, or when it was drained or the status said that it was flushed. After a merge, the store
+ *            has all of that. A step of the wall clock of more than 2 s causes a rewrite. */
 #ifndef NODE_SWARM_KV_DISK_H
 #define NODE_SWARM_KV_DISK_H
 

@@ -147,7 +147,7 @@ void kv_faults_on_confirmed(struct process *process) {
     }
 }
 
-/* The victim writes and waits. Directly after the next confirmation, all machines lose power, and one loses its disk. */
+/* The victim writes and waits. At the next confirmation, all machines lose power, and one loses its disk. */
 bool inject_power_cut(const struct fault *fault) {
     if (!process_can_call(fault->process) || fault->process->kv.keys == NULL) {
         return false;
