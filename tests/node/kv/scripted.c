@@ -74,11 +74,6 @@ void scripted_forget(void) {
 
 /* ---- Membership ---- */
 
-static void set_section(enum data_section section, uint8_t byte) {
-    selkie_node *node = call_begin(stores_node(scripted.member));
-    assert_int_equal(call_end(node, tags_set_section(node, section, &byte, sizeof byte)), 0);
-}
-
 static bool is_known_to_neighbour(void) {
     const struct selkie_inet *identity = node_self(stores_node(scripted.member));
     return kv_peer_of(stores_node(scripted.neighbour), identity).kind >= KV_PEER_LEGACY;
@@ -91,13 +86,11 @@ void scripted_start(unsigned member, unsigned neighbour, enum data_section secti
     stores.network.options.kv_size = 0;
     stores_start(member, clock_error_s);
     stores.network.options.kv_size = limit;
-    set_section(section, section == SECTION_KV_LEGACY);
+    const uint8_t first_byte = section == SECTION_KV_LEGACY;
+    selkie_node *node = call_begin(stores_node(member));
+    assert_int_equal(call_end(node, tags_set_section(node, section, &first_byte, sizeof first_byte)), 0);
     STORES_UNTIL(is_known_to_neighbour(), SELKIE_S(10));
     stores_run(SELKIE_MS(200));
-}
-
-void scripted_announce(uint8_t flags) {
-    set_section(SECTION_KV, flags);
 }
 
 /* ---- Sending ---- */
@@ -152,7 +145,7 @@ void scripted_open(struct kv_opening opening) {
 }
 
 void scripted_connect(bool is_synced, uint64_t horizon) {
-    scripted_open((struct kv_opening){.is_synced = is_synced, .horizon = horizon});
+    scripted_open((struct kv_opening){.is_synced = is_synced, .was_synced = is_synced, .horizon = horizon});
     if (scripted.opening.sum != 0) {
         scripted_send_record((struct kv_record){.type = KV_SUMS}, &(uint64_t){0}, 1);
         scripted_send_empty_list();

@@ -26,9 +26,6 @@ extern struct scripted {
 /* Starts the member, and runs until the neighbour knows its data. `section` is SECTION_KV or SECTION_KV_LEGACY. */
 void scripted_start(unsigned member, unsigned neighbour, enum data_section section, int64_t clock_error_s);
 
-/* Sets the flags in its member data. */
-void scripted_announce(uint8_t flags);
-
 void scripted_forget(void);
 
 /* Starts a session as the neighbour's child. The limit and the buckets default to those of LIMIT. */

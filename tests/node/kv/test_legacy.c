@@ -14,6 +14,16 @@ static const char legacy_file[] =
     "706c616365646e65770000";
 enum { FIRST_BLOCK_END = 133, FILE_AGE_S = 300 };
 
+/* The same after a rewrite. Only its version vector tells that `listed` is deleted. */
+static const char rewritten_file[] =
+    "73656c6b69656b76010000001eb66ac0eded640670c04a359f0f2f550000000041000000af9f2358240a06007dd0355067c2816309e1711a"
+    "d7a9ceba06ecbc7ae6fc351f0100f0c7899fc5c4820304086b6570743102070864656c65746564330108187265706c616365646f6c640103"
+    "0aaaafd70174746c3400c0843d010000002e000000c1496b58240a06002b6a1e05fc23f9a83f693bc8d6c8c6ea06ecbc7ae6fc351f01b4cc"
+    "c69fc5c48203c0d1e123070164656c657465640108187265706c616365646e65770000";
+
+#define WRITER UINT64_C(0x011f35fce67abcec)
+#define FIRST_TIME UINT64_C(1700001002710000) /* of `kept` */
+
 /* What a member sends to a new, empty child, without the numbers of the frames. First Accept, its vector, a=1, t=2 for
  * 84 s, a tombstone for `gone`, its ephemeral entry e=3, DeltasEnd and Synced. Then Digest, Settled and Checked. */
 static const char first_frame[] =
@@ -32,8 +42,8 @@ static struct stores_file decode(const char *hex) {
 
 /* ---- Files ---- */
 
-static void start_from_legacy_file(unsigned member, size_t size) {
-    const struct stores_file file = decode(legacy_file);
+static void start_from_legacy_file(unsigned member, const char *hex, size_t size) {
+    const struct stores_file file = decode(hex);
     stores_put_file(member, file.bytes, (size_t)kv_min(size, file.size));
     stores_start(member, FILE_AGE_S);
 }
@@ -46,13 +56,13 @@ static void a_file_of_version_1_is_loaded_in_any_cluster_and_converted(void **st
     stores.network.options.cluster = "other";
     stores.network.options.keys = key;
     stores.network.options.key_count = 1;
-    start_from_legacy_file(0, SIZE_MAX);
+    start_from_legacy_file(0, legacy_file, SIZE_MAX);
     assert_string_equal(stores_status(0).backup_suffix, ".v1");
     for (unsigned run = 0; run < 2; run++) {
         assert_int_equal(stores.hosts[0].loaded, SELKIE_KV_FILE_INTACT);
         assert_string_equal(stores_list(0), "kept=1 replaced=new ttl=4");
-        assert_int_equal(stores_update(0, "kept").time, UINT64_C(1700001002710000));
-        assert_int_equal(stores_update(0, "kept").tag, UINT64_C(0x011f35fce67abcec));
+        assert_int_equal(stores_update(0, "kept").time, FIRST_TIME);
+        assert_int_equal(stores_update(0, "kept").tag, WRITER);
         assert_in_range(stores_entry(0, "ttl").ttl_us, SELKIE_S(3600 - FILE_AGE_S), SELKIE_S(3603 - FILE_AGE_S));
         assert_true(stores_update(0, "deleted").ttl_us > DAYS(29) && stores_update(0, "listed").ttl_us > DAYS(29));
         stores_run(SELKIE_MS(100));
@@ -64,12 +74,37 @@ static void a_file_of_version_1_is_loaded_in_any_cluster_and_converted(void **st
 /* Rules: P39.28 */
 static void the_deletes_in_a_file_of_version_1_reach_a_member_with_an_older_file(void **state) {
     (void)state;
-    stores_init(2, LIMIT);
-    start_from_legacy_file(0, FIRST_BLOCK_END);
-    assert_string_equal(stores_list(0), "deleted=3 kept=1 listed=2 replaced=old ttl=4");
-    start_from_legacy_file(1, SIZE_MAX);
-    stores_until_equal(SELKIE_S(5));
-    stores_expect_everywhere("kept=1 replaced=new ttl=4");
+    for (unsigned is_rewritten = 0; is_rewritten <= 1; is_rewritten++) {
+        stores_init(2, LIMIT);
+        start_from_legacy_file(0, legacy_file, FIRST_BLOCK_END);
+        assert_string_equal(stores_list(0), "deleted=3 kept=1 listed=2 replaced=old ttl=4");
+        start_from_legacy_file(1, is_rewritten ? rewritten_file : legacy_file, SIZE_MAX);
+        stores_until_equal(SELKIE_S(5));
+        stores_expect_everywhere("kept=1 replaced=new ttl=4");
+    }
+}
+
+/* Rules: P39.28 */
+static void a_version_vector_deletes_only_permanent_values_that_it_covers_and_only_if_it_is_undamaged(void **state) {
+    (void)state;
+    enum { REWRITE_END = 125 };
+    for (unsigned is_damaged = 0; is_damaged <= 1; is_damaged++) {
+        const struct stores_file file = decode(rewritten_file);
+        file.bytes[REWRITE_END] ^= (unsigned char)is_damaged;
+        stores_init(2, LIMIT);
+        stores_put_file(0, file.bytes, file.size);
+        stores_start(0, FILE_AGE_S);
+        scripted_start(1, 0, SECTION_KV, FILE_AGE_S);
+        scripted_connect(false, 0);
+        scripted_send_value("covered", "1", FIRST_TIME + 1, WRITER);
+        scripted_send_value("later", "1", FIRST_TIME + HOURS(1), WRITER);
+        scripted_send_value("other writer", "1", FIRST_TIME + 1, WRITER - 2);
+        scripted_send_update((struct kv_update){"brief", "1", 5, 1, FIRST_TIME + 1, WRITER, .ttl_us = HOURS(1)});
+        assert_string_equal(stores_get(0, "covered"), is_damaged ? "1" : "-");
+        assert_string_equal(stores_get(0, "later"), "1");
+        assert_string_equal(stores_get(0, "other writer"), "1");
+        assert_string_equal(stores_get(0, "brief"), "1");
+    }
 }
 
 /* Rules: P39.28 */
@@ -159,6 +194,7 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         STORES_TEST(a_file_of_version_1_is_loaded_in_any_cluster_and_converted),
         STORES_TEST(the_deletes_in_a_file_of_version_1_reach_a_member_with_an_older_file),
+        STORES_TEST(a_version_vector_deletes_only_permanent_values_that_it_covers_and_only_if_it_is_undamaged),
         STORES_TEST(a_file_of_version_1_loads_completely_or_fails_and_cannot_be_merged),
         STORES_TEST(the_root_joins_a_member_of_version_0_3_as_an_empty_child_and_only_listens),
         STORES_TEST(a_list_of_version_0_3_removes_nothing),

@@ -66,6 +66,25 @@ static void a_stalled_root_keeps_its_older_value_and_becomes_a_leaf(void **state
     assert_int_equal(stores.hosts[0].removals + stores.hosts[1].removals + stores.hosts[2].removals, 0);
 }
 
+/* Rules: P39.11 */
+static void a_stalled_member_is_not_the_parent_of_another_stalled_member(void **state) {
+    (void)state;
+    stores_init(3, 4000);
+    stores_start(0, 0);
+    stores_start(1, 0);
+    stores.network.options.kv_size = LIMIT;
+    stores_start(2, 0);
+    stores_until_equal(SELKIE_S(5));
+    stores_fill(2, 0, 8, 1000);
+    stores_run(SELKIE_S(5));
+    for (unsigned second = 0; second < 40; second++) {
+        for (unsigned i = 0; i < 2; i++) {
+            assert_true(stores_status(i).is_stalled && stores_parent(i) == 2);
+        }
+        stores_run(SELKIE_S(1));
+    }
+}
+
 /* Rules: P39.11, P39.18 */
 static void nobody_becomes_synced_from_a_stalled_member(void **state) {
     (void)state;
@@ -288,6 +307,7 @@ int main(void) {
         STORES_TEST(a_member_accepts_twice_its_limit_and_then_stalls_without_harm),
         STORES_TEST(both_ends_of_a_link_warn_of_unequal_limits),
         STORES_TEST(a_stalled_root_keeps_its_older_value_and_becomes_a_leaf),
+        STORES_TEST(a_stalled_member_is_not_the_parent_of_another_stalled_member),
         STORES_TEST(nobody_becomes_synced_from_a_stalled_member),
         STORES_TEST(a_member_that_has_refused_much_retries_late_unless_something_is_deleted),
         STORES_TEST(deletes_recover_a_cluster_in_which_all_members_stall),

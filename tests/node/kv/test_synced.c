@@ -64,11 +64,38 @@ static void a_catch_up_that_is_cut_short_counts_after_60_s_and_without_a_horizon
     scripted_start(1, 0, SECTION_KV, 0);
     scripted_connect(false, 0);
     scripted_send(KV_SYNCED); /* which it can have from us */
-    scripted_connect(true, 0);
-    assert_int_equal(scripted.opening.horizon, 0);
+    assert_true(scripted.opening.horizon == 0 && !scripted.opening.was_synced);
+    scripted_open((struct kv_opening){.was_synced = true}); /* the source, which has restarted */
+    assert_true(stores_status(0).is_incomplete);
+    scripted_send(KV_CHECKED);
     assert_false(stores_status(0).is_incomplete);
     scripted_connect(true, 0);
-    assert_int_equal(scripted.opening.horizon, 1000);
+    assert_true(scripted.opening.horizon == 1000 && scripted.opening.was_synced);
+}
+
+/* Rules: P39.18 */
+static void an_opening_says_whether_the_member_was_synced_in_the_run_of_its_file(void **state) {
+    (void)state;
+    for (unsigned was_synced = 0; was_synced <= 1; was_synced++) {
+        stores_init(2, LIMIT);
+        stores_start(0, 0);
+        stores_set(0, "a", "1");
+        stores_run(SELKIE_S(was_synced ? 16 : 1));
+        stores_restart(0, 0);
+        scripted_start(1, 0, SECTION_KV, 0);
+        scripted_open((struct kv_opening){0});
+        assert_true(!scripted.opening.is_synced && scripted.opening.was_synced == was_synced);
+    }
+}
+
+/* Rules: P39.17, P39.18 */
+static void a_child_becomes_synced_although_its_parent_has_lost_their_idle_link(void **state) {
+    (void)state;
+    stores_start_all(2, LIMIT);
+    stores_run(SELKIE_S(1));
+    assert_true(stores_status(1).has_met_member && !stores_status(1).is_synced);
+    kv_link_free(stores_node(0), stores_link(0, 1)); /* as in a restore from a VM snapshot */
+    stores_until_equal(SELKIE_S(15));
 }
 
 /* ---- By itself ---- */
@@ -418,6 +445,8 @@ int main(void) {
         STORES_TEST(an_empty_store_does_not_pass_for_the_truth),
         STORES_TEST(synced_counts_only_after_checked),
         STORES_TEST(a_catch_up_that_is_cut_short_counts_after_60_s_and_without_a_horizon),
+        STORES_TEST(an_opening_says_whether_the_member_was_synced_in_the_run_of_its_file),
+        STORES_TEST(a_child_becomes_synced_although_its_parent_has_lost_their_idle_link),
         STORES_TEST(the_oldest_of_a_new_cluster_is_synced_after_a_short_wait),
         STORES_TEST(the_oldest_waits_until_each_neighbour_has_sent_checked),
         STORES_TEST(an_empty_store_waits_for_its_seeds),

@@ -40,8 +40,9 @@ static void expect_format(const char *sample, size_t size, size_t hash_count, st
 static void records_have_the_documented_format(void **state) {
     (void)state;
     EXPECT_FORMAT("\x03", 0, .type = KV_CLOSE);
-    EXPECT_FORMAT("\x12\x01\x04\x80\x08\x05\x06" TAG, 0, KV_OPEN, .opening = {true, false, 4, 1024, 5, 6, TAG_NUMBER});
-    EXPECT_FORMAT("\x13\x02\x04\x01\x02\x03" TAG, 0, KV_ACCEPT, .opening = {false, true, 4, 1, 2, 3, TAG_NUMBER});
+    EXPECT_FORMAT("\x12\x01\x04\x80\x08\x05\x06" TAG, 0, KV_OPEN,
+                  .opening = {true, false, false, 4, 1024, 5, 6, TAG_NUMBER});
+    EXPECT_FORMAT("\x13\x06\x04\x01\x02\x03" TAG, 0, KV_ACCEPT, .opening = {false, true, true, 4, 1, 2, 3, TAG_NUMBER});
     EXPECT_FORMAT("\x14\x04\xac\x02" TAG "\x03\x01\x02kon", 0, KV_UPDATE,
                   .update = {"k", "on", 1, 2, 300, TAG_NUMBER, .ttl_us = 2001, .is_estimated = true});
     EXPECT_FORMAT("\x14\x03\x01" TAG "\x01\x01\0k", 0, KV_UPDATE,
@@ -311,6 +312,21 @@ static void a_machine_that_is_restored_from_a_vm_snapshot_is_merely_stale(void *
     }
 }
 
+/* Rules: P39.24 */
+static void a_restored_machine_whose_clock_was_set_back_does_not_repeat_a_mark(void **state) {
+    (void)state;
+    take_vm_snapshot(false);
+    stores.hosts[1].clock_error_s = -DAY_S;
+    assert_int_equal(stores_wait(1, 0), 0);
+    stores_run(SELKIE_MS(100));
+    arena = vm_snapshot;
+    stores_set_ephemeral(1, "new", "3");
+    assert_int_equal(selkie_node_kv_wait(stores_node(1), SELKIE_S(30), NULL), 0);
+    STORES_UNTIL(stores.hosts[1].waits == 3, SELKIE_S(30));
+    assert_int_equal(stores.hosts[1].waited.error, 0);
+    assert_string_equal(stores_list(0), "deleted=1 here@1=2 new@1=3");
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         STORES_TEST(records_have_the_documented_format),
@@ -324,6 +340,7 @@ int main(void) {
         STORES_TEST(clones_that_write_a_key_in_the_same_microsecond_agree),
         STORES_TEST(a_write_keeps_its_version_through_syncing_and_restarts),
         STORES_TEST(a_machine_that_is_restored_from_a_vm_snapshot_is_merely_stale),
+        STORES_TEST(a_restored_machine_whose_clock_was_set_back_does_not_repeat_a_mark),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -343,6 +343,24 @@ static void a_wait_for_an_early_write_lasts_until_the_member_has_caught_up(void 
     assert_true(stores.network.now - start >= SELKIE_MS(1500));
 }
 
+/* Rules: P39.26 */
+static void a_loss_after_the_sync_is_reported_unless_a_wait_has_confirmed_the_write(void **state) {
+    (void)state;
+    for (unsigned is_confirmed = 0; is_confirmed <= 1; is_confirmed++) {
+        stores_init(2, LIMIT);
+        stores_start(0, 0);
+        stores_delete(0, "flag");
+        stores_until_equal(SELKIE_S(16));
+        if (is_confirmed) {
+            assert_int_equal(stores_wait(0, 0), 0);
+        }
+        stores_start(1, DAY_S);
+        stores_set(1, "flag", "on");
+        stores_until_equal(SELKIE_S(5));
+        assert_int_equal(stores_wait(0, 0), is_confirmed ? 0 : SELKIE_NODE_E_KV_SUPERSEDED);
+    }
+}
+
 /* ---- Leaving ---- */
 
 /* Rules: P39.27 */
@@ -412,6 +430,7 @@ int main(void) {
         STORES_TEST(a_write_that_loses_to_a_time_in_the_future_fails_one_wait_and_wins_when_repeated),
         STORES_TEST(a_write_that_loses_to_a_concurrent_write_is_confirmed),
         STORES_TEST(a_wait_for_an_early_write_lasts_until_the_member_has_caught_up),
+        STORES_TEST(a_loss_after_the_sync_is_reported_unless_a_wait_has_confirmed_the_write),
         STORES_TEST(a_member_that_leaves_at_once_stores_and_passes_on_its_writes),
         STORES_TEST(a_leaving_member_finishes_its_waits_and_starts_no_other),
         STORES_TEST(a_leaving_member_first_serves_a_neighbour_that_is_catching_up),
