@@ -103,7 +103,7 @@ static void a_step_of_the_wall_clock_causes_a_rewrite(void **state) {
 /* Rules: P39.22 */
 static void after_a_failed_write_the_file_is_rewritten(void **state) {
     (void)state;
-    stores_start_all(1, LIMIT);
+    stores_form(1, LIMIT); /* becoming synced also causes a rewrite */
     struct stores_host *host = &stores.hosts[0];
     stores_set(0, "a", "1");
     stores_run(SELKIE_MS(100));
