@@ -128,7 +128,7 @@ static void retries_of_a_failed_write_back_off_to_16_s(void **state) {
     stores.hosts[0].disk_error = "no space left";
     stores_set(0, "a", "1");
     stores_run(SELKIE_MS(100));
-    static const unsigned delays_s[] = {1, 2, 4, 8, 16, 16};
+    static const unsigned delays_s[] = {1, 2, 4, 8, 16, 16, 16};
     for (unsigned i = 0; i < sizeof delays_s / sizeof *delays_s; i++) {
         stores_run(SELKIE_S(delays_s[i]) - SELKIE_MS(100));
         assert_int_equal(stores_stats(0).kv_file_errors, i + 1);
