@@ -1,79 +1,84 @@
-"""The seed corpora of fuzz_kv.c and fuzz_kv_file.c, which fuzz/seeds.py writes."""
+"""The seed corpora of fuzz_kv.c, fuzz_kv_legacy.c and fuzz_kv_file.c, which fuzz/seeds.py writes."""
 
 from __future__ import annotations
 
 import struct
 from collections.abc import Iterator
 
+import kv_legacy_records as legacy
+from kv_legacy_records import identity, number, word
+
 Seeds = Iterator[tuple[str, bytes]]
 
-# ---- Records ----
+# ---- Records: docs/protocol.md, section 39 ----
 
-OPEN, ACCEPT, CLOSE, VECTOR, VECTOR_END, DELTA, EPHEMERAL_DELTA, DELTAS_END, DIGEST, SUM = range(1, 11)
-SUMS_END, LIST, LISTS_END, CHECKED, SYNCED, UNSETTLED, SETTLED = range(11, 18)
-TOMBSTONE, TTL, DATE = 1, 2, 4
-CURRENT, FORMER, EPHEMERAL = range(3)
-LATE = 2**40  # a time after all writes of the nodes
-
-
-def number(value: int) -> bytes:
-    return bytes([value]) if value < 128 else bytes([value & 127 | 128]) + number(value >> 7)
+CLOSE = 3
+OPEN, ACCEPT, UPDATE, SUMS, LIST, LISTS_END, CHECKED, SYNCED, MARK, CLUSTER = range(18, 28)
+TOMBSTONE, LASTING, ESTIMATED, EPHEMERAL = 1, 2, 4, 8
+LATE = 2**55  # a time after all writes of the nodes
+LAST_HASH = 2**64 - 1
 
 
-def writer(value: int) -> bytes:
-    return struct.pack("<Q", value)
+def hashes(*values: int) -> bytes:
+    return number(len(values)) + b"".join(map(word, values))
 
 
-def writer_of(node: int, role: int = CURRENT) -> bytes:
-    return bytes([0xF0 + 2 * role + node]) + b"\xff" * 7
+def open_record(count: int = 0, limit: int = 65536, kind: int = OPEN) -> bytes:
+    """That of a synced child with the highest horizon."""
+    return bytes([kind, 3, 4]) + number(limit) + number(2**62) + number(count) + word(1)
 
 
-def identity(last_byte: int) -> bytes:
-    return bytes([0, 10, 0, 0, last_byte, 0x1F, 0x0A, 0, 0, 0, 0x0F, 0x42, 0x40])
+def update(
+    key: bytes, value: bytes = b"", flags: int = 0, ttl_ms: int = 0, time: int = 1, member: bytes = b""
+) -> bytes:
+    version = number(time) + word(len(value))
+    content = bytes([len(key)]) + number(len(value)) + key + value
+    return bytes([UPDATE, flags]) + member + version + number(ttl_ms) + content
 
 
-def item(key: bytes, value: bytes = b"", flags: int = 0, ttl_ms: int = 5000, date: int = 0) -> bytes:
-    expiry = (number(ttl_ms) if flags & TTL else b"") + (number(date) if flags & DATE else b"")
-    return number(1) + bytes([len(key)]) + number(len(value) << 3 | flags) + expiry + key + value
+def listing(*values: int) -> bytes:
+    return bytes([LIST]) + word(0) + word(LAST_HASH) + hashes(*values)
 
 
-def delta(source: bytes, start: int, *items: bytes, beyond: int = 0) -> bytes:
-    kind = DELTA if len(source) == 8 else EPHEMERAL_DELTA
-    return bytes([kind]) + source + number(start) + b"".join(items) + number(0) + number(beyond)
+def mark(member: int, origin: int, count: int) -> bytes:
+    return bytes([MARK]) + identity(member) + word(origin) + word(count)
 
 
-def listing(source: bytes, start: int, *distances: int, beyond: int = 0) -> bytes:
-    return bytes([LIST]) + source + number(start) + b"".join(map(number, distances)) + number(0) + number(beyond)
-
-
-def range_sum(source: bytes) -> bytes:
-    return bytes([SUM]) + source + number(0) + number(LATE) + bytes(8)
-
-
-ITEMS = item(b"a", b"value"), item(b"b", b"", TTL), item(b"c", b"", TOMBSTONE), item(b"a", b"again")
+UPDATES = (
+    update(b"a", b"value")
+    + update(b"b", b"", 0, 5000)
+    + update(b"c", b"", TOMBSTONE | LASTING, 5000)
+    + update(b"a", b"again", time=LATE)
+)
 INVALID = (
     b"\0",
-    bytes([SETTLED + 1]),
-    bytes([VECTOR]) + writer(0) + number(1),
-    bytes([VECTOR]) + writer(2) + number(2**62),
-    bytes([VECTOR]) + writer(2) + b"\x80" * 10,
-    delta(writer(3), 0),
-    delta(identity(3)[:5] + bytes(8), 0),
-    delta(writer(2), 0, item(b"")),
-    delta(writer(2), 0, item(b"a\nb")),
-    delta(writer(2), 0, item(b"a", b"v", TOMBSTONE)),
-    delta(writer(2), 0, item(b"a", b"", TTL, 0)),
-    delta(writer(2), 0, item(b"a", b"", DATE)),
-    delta(writer(2), 0, item(b"a", b"value"))[:-4],
-    delta(writer(2), 0, item(b"a"))[:-4],
+    bytes([CLUSTER + 1]),
+    bytes([CLUSTER, 0, 0]) + hashes(),
+    open_record(),
+    bytes([UPDATE, 0]) + b"\x80" * 10,
+    update(b"a", flags=16),
+    update(b"a", time=2**62),
+    update(b"a", flags=EPHEMERAL, member=identity(3)),
+    update(b"a", flags=EPHEMERAL, member=bytes(13)),
+    update(b""),
+    update(b"a\nb"),
+    update(b"a", b"v", TOMBSTONE, 1),
+    update(b"a", b"", TOMBSTONE),
+    update(b"a", ttl_ms=2**40),
+    update(b"a", b"value")[:-4],
+    bytes([SUMS]) + number(1025),
+    bytes([SUMS]) + hashes(1, 2),
+    bytes([MARK, 0]),
 )
 
 # ---- fuzz_kv.c ----
 
-WRITE, WRITE_MANY, FRAME, DATAGRAM, FAIL_ALLOCATION, PARTITION, RUN = range(7)
+WRITE, WRITE_MANY, FRAME, DATAGRAM, FAIL_ALLOCATION, PARTITION, NEAR_UPDATE, RUN = range(8)
 SECOND_NODE = 8
 IS_EPHEMERAL, IS_DELETE, HAS_TTL, WAITS = 16, 32, 64, 128
 NEW_SESSION, FIRST_FRAME = 64, 128
+LATER, EARLIER, HIGHER_TAG, LOWER_TAG = 16, 32, 64, 128
+OWN_ORIGIN = 0xF0F0F0F0F0F0F0F0
 
 
 def run(milliseconds: int) -> bytes:
@@ -84,75 +89,148 @@ def frame(records: bytes, sender: int = 2, node: int = 0) -> bytes:
     return bytes([FRAME + SECOND_NODE * node, sender, len(records)]) + records
 
 
-def datagram(is_times: bool, body: bytes, node: int = 0) -> bytes:
-    return bytes([DATAGRAM + SECOND_NODE * node, is_times, len(body)]) + body
+def opening(sender: int, node: int = 0, record: bytes = open_record()) -> bytes:
+    return frame(record, sender + NEW_SESSION + FIRST_FRAME, node)
 
 
-def opening(sender: int, node: int = 0) -> bytes:
-    return frame(bytes([OPEN, 1, 9, VECTOR_END]), sender + NEW_SESSION + FIRST_FRAME, node)
+def digest(body: bytes) -> bytes:
+    return bytes([DATAGRAM, 0, len(body)]) + body
+
+
+def confirmation(flags: int, sender: int, origin: int, count: int) -> bytes:
+    body = bytes([flags]) + identity(sender) + word(origin) + word(count) + word(count)
+    return bytes([DATAGRAM, 1, len(body)]) + body
+
+
+def near_update(key: int, flags: int, member: int = 1) -> bytes:
+    return bytes([NEAR_UPDATE, key + 16 * (member - 1), flags, 20])
 
 
 def links() -> Seeds:
-    kinds = (0, 1 + IS_EPHEMERAL, 2 + HAS_TTL, 3 + WAITS, IS_DELETE, 4 + IS_EPHEMERAL + WAITS)
+    kinds = (0, 1 + IS_EPHEMERAL, 2 + HAS_TTL, 3 + WAITS, IS_DELETE + 5, 4 + IS_EPHEMERAL + WAITS)
     writes = b"".join(bytes([WRITE + node, kind, 3]) for kind in kinds for node in (0, SECOND_NODE)) + run(256)
-    many, reopen = bytes([WRITE_MANY, 0]) + run(256), opening(2) + run(512)
-    yield "honest", writes + run(8192) + bytes([PARTITION, 31]) + writes + run(65536)
-    yield "dropped-tombstones", many + bytes([WRITE_MANY + SECOND_NODE, 1]) + run(4096)
-    yield "deltas", b"".join(frame(delta(source, 0, *ITEMS)) for source in (writer(2), writer(4), identity(3)) * 2)
-    yield "unsettled", frame(bytes([UNSETTLED]) + delta(writer(2), 0, *ITEMS)) + frame(bytes([SETTLED])) + run(2048)
-    yield "gap", frame(delta(writer(2), 9, *ITEMS) * 2) + run(256)
-    yield "own-writers", writes + b"".join(
-        frame(record) + run(512)
-        for source in (writer_of(0), writer_of(0, EPHEMERAL))
-        for record in (listing(source, 0, beyond=LATE), bytes([VECTOR]) + source + number(LATE))
-    ) + frame(delta(identity(1), 0, *ITEMS))
-    lists = listing(writer(2), 0, 2, beyond=9) + listing(writer(8), 0)
-    yield "lists", many + frame(delta(writer(2), 0, *ITEMS) + lists)
-    sums = range_sum(writer_of(0)) + range_sum(writer(8)) + bytes([SUMS_END, DIGEST]) + bytes(8)
-    yield "sums", writes + many + frame(sums + bytes([LISTS_END, CHECKED, SYNCED, DELTAS_END])) + run(512)
-    yield "invalid", b"".join(reopen + frame(record) for record in INVALID) + frame(b"")
+    many = bytes([WRITE_MANY, 0]) + run(256)
+    yield "honest", writes + run(8192) + bytes([PARTITION, 31]) + writes + run(8192)
+    yield "reconciliation", many + bytes([PARTITION, 31, WRITE_MANY + SECOND_NODE, 1]) + opening(2) + run(4096)
+    yield "updates", writes + frame(UPDATES) * 2 + run(8192)
+    changes = (0, EARLIER, LOWER_TAG, HIGHER_TAG, LATER)
+    yield "near-versions", writes + b"".join(
+        near_update(key, kind | change) for key in (0, 2) for change in changes for kind in (TOMBSTONE, 0)
+    )
+    yield "ephemeral", writes + b"".join(
+        near_update(key, EPHEMERAL | LATER | kind, member)
+        for key in (1, 6)
+        for member in (1, 2, 3)
+        for kind in (TOMBSTONE, 0)
+    )
+    sums = bytes([SUMS]) + hashes(0, 1) + bytes([SUMS]) + hashes(1, 2)
+    ends = bytes([LISTS_END, CHECKED, SYNCED])
+    lists = listing() + listing(1, 2**63, LAST_HASH - 1)
+    yield "lists", writes + many + opening(2, record=open_record(100)) + frame(sums + lists + ends) + run(512)
+    tombstones = b"".join(bytes([WRITE_MANY, 1 + 2 * keys]) for keys in range(4))
+    yield "long-list", tombstones + frame(listing())
+    yield "other-limit", opening(2, record=open_record(limit=1024)) * 2
+    marks = mark(2, 5, 1) * 2 + mark(9, 6, 1) + mark(2, 5, 2)
+    yield "marks", frame(marks) + confirmation(2, 2, 5, 2) + confirmation(0, 2, 7, 1) + run(32768)
+    yield "invalid", b"".join(opening(2) + frame(record) for record in INVALID) + frame(b"")
     closed = frame(bytes([CLOSE]), 1, 1) + bytes([PARTITION, 2])
-    yield "sessions", closed + opening(1, 1) + closed + frame(bytes([ACCEPT, 0, 0])) + frame(bytes([SYNCED]), 5)
+    strays = frame(open_record(kind=ACCEPT)) + frame(bytes([SYNCED]), 5) + opening(5, record=bytes([legacy.OPEN]))
+    yield "sessions", closed + opening(1, 1) + closed + strays
     yield "many-links", b"".join(opening(sender) for sender in range(3, 45)) + run(4096)
     large = b"".join(bytes([WRITE + node, key + node, 127]) for key in range(4) for node in (0, SECOND_NODE))
-    filler = b"".join(item(bytes([65 + key])) for key in range(40))
-    full = large + run(1024) + b"".join(frame(delta(writer(2 + 2 * n), 0, filler)) for n in range(3))
+    fillers = (b"".join(update(bytes([65 + n, 65 + key])) for key in range(15)) for n in range(3))
+    full = large + run(1024) + b"".join(map(frame, fillers))
     yield "full", full
     yield "stall-ends", full + 4 * run(4096)
-    yield "no-memory", b"".join(
-        bytes([FAIL_ALLOCATION, n]) + frame(delta(writer(2 + 2 * n), 0, *ITEMS)) + run(2048) for n in range(4)
+    yield "no-memory", b"".join(bytes([FAIL_ALLOCATION, n]) + frame(UPDATES) + run(2048) for n in range(4))
+    digests = digest(identity(2) + word(0)) + digest(identity(9) + word(0)) + digest(b"\0")
+    answers = b"".join(
+        confirmation(flags, *fields)
+        for flags in (0, 5)
+        for fields in ((9, 0, 0), (2, 0, 0), (2, OWN_ORIGIN, 1), (2, OWN_ORIGIN, LATE))
     )
-    times = b"".join(writer_of(0, role) + writer(LATE) for role in range(3))
-    bodies = [(False, identity(sender) + bytes(8)) for sender in (2, 9)] + [(False, b"\0"), (True, b"\0")]
-    bodies += [(True, bytes([is_answer]) + identity(sender) + times) for is_answer in (0, 1) for sender in (2, 9)]
-    yield "datagrams", writes + run(2048) + bytes([WRITE, WAITS, 1]) + b"".join(datagram(*body) for body in bodies)
+    yield "datagrams", writes + run(2048) + digests + bytes([WRITE, WAITS, 1]) + answers + bytes([DATAGRAM, 1, 1, 0])
+
+
+# ---- fuzz_kv_legacy.c ----
+
+LEGACY_FRAME, LEGACY_WRITE, LEGACY_FAIL_ALLOCATION, LEGACY_RUN = range(4)
+
+
+def legacy_links() -> Seeds:
+    def send(records: bytes, flags: int = 0) -> bytes:
+        return bytes([LEGACY_FRAME, flags, len(records)]) + records
+
+    def wait(milliseconds: int) -> bytes:
+        return bytes([LEGACY_RUN + 16 * (milliseconds.bit_length() - 2)])
+
+    accept = send(bytes([legacy.ACCEPT, 0, 9]))
+    deltas = b"".join(send(legacy.delta(source, 0, *legacy.ITEMS)) for source in (word(2), word(4), identity(2)) * 2)
+    ends = send(bytes([legacy.DELTAS_END, legacy.CHECKED, legacy.SYNCED]))
+    yield "deltas", bytes([LEGACY_WRITE, 0]) + accept + deltas + ends + wait(8192)
+    lists = legacy.listing(word(2), 0, 2, beyond=9) + legacy.listing(word(4), 0, beyond=9)
+    yield "lists", accept + deltas + send(lists)
+    yield "skipped", accept + send(legacy.SKIPPED)
+    yield "second-accept", accept + send(bytes([legacy.SYNCED, legacy.ACCEPT, 0, 9]))
+    yield "open", accept + send(bytes([legacy.OPEN, 1, 9]), NEW_SESSION + FIRST_FRAME) + wait(512)
+    yield "close", send(bytes([CLOSE])) + wait(2048)
+    yield "full", accept + send(legacy.delta(word(2), 0, *(legacy.item(bytes([65 + key])) for key in range(50)))) + ends
+    yield "no-memory", accept + bytes([LEGACY_FAIL_ALLOCATION + 4]) + deltas + wait(2048)
+    reopen = send(bytes([CLOSE])) + wait(128)
+    for first in (0, 6):
+        yield f"invalid-{first}", b"".join(accept + send(bad) + reopen for bad in legacy.INVALID[first:][:6])
 
 
 # ---- fuzz_kv_file.c ----
 
-IS_RAW, IS_CUT, IS_DAMAGED, LACKS_MEMORY = 1, 2, 4, 8
+IS_RAW, IS_CUT, IS_DAMAGED, LACKS_MEMORY, IS_LEGACY, IS_NEWER, IS_STALE, IS_UNFINISHED = (1 << n for n in range(8))
+HAS_CLUSTER_RECORD, MERGES_ANY_CLUSTER = 256, 512
 
 
 def file(*blocks: tuple[int, bytes], flags: int = 0, position: int = 0) -> bytes:
     """A block is its age in seconds, and its records."""
-    return struct.pack(">BH", flags, position) + b"".join(struct.pack("bB", age, len(b)) + b for age, b in blocks)
+    return struct.pack(">HH", flags, position) + b"".join(struct.pack("bB", age, len(b)) + b for age, b in blocks)
 
 
-def files() -> Seeds:
-    first, second = delta(writer(2), 0, *ITEMS, beyond=5), delta(writer(4), 0, item(b"a", b"", TOMBSTONE), item(b"d"))
-    blocks = (2, first), (1, second + first), (0, listing(writer(2), 0, 2, beyond=9))
+def current_files() -> Seeds:
+    blocks = (2, UPDATES), (1, update(b"a", b"", TOMBSTONE, 500) + update(b"d")), (0, update(b"a", b"earlier"))
     yield "intact", file(*blocks)
     yield "empty", file(flags=IS_RAW)
     yield "foreign", file(flags=IS_RAW) + b"this is not the file of a store"
-    expiring = item(b"t", b"", TTL), item(b"u", b"", TTL | DATE, 9000, 1)
-    yield "ttls", file((100, first), (20, delta(writer(4), 0, *expiring)))
-    yield "future", file((-100, first))
-    yield "gap", file((0, delta(writer(2), 9, *ITEMS)))
-    yield "ephemeral", file((0, delta(identity(3), 0, *ITEMS)))
-    yield "record-of-a-link", file((0, first + bytes([SYNCED])))
-    for position in (3, 20, 40, 70, 130, 170):
+    yield "newer", file(*blocks, flags=IS_NEWER)
+    yield "stale", file(*blocks, flags=IS_STALE)
+    yield "unfinished", file(*blocks, flags=IS_UNFINISHED)
+    yield "ttls", file((100, UPDATES), (2, update(b"t", ttl_ms=9000)))
+    yield "future", file((-100, UPDATES))
+    yield "too-large", file(*((0, update(bytes([65 + key]), bytes(200))) for key in range(8)))
+    yield "record-of-a-link", file((0, UPDATES), (0, bytes([SYNCED])))
+    yield "invalid-record", file((0, UPDATES), (0, update(b"")))
+    yield "no-cluster-record", file(*blocks, flags=HAS_CLUSTER_RECORD)
+    other = bytes([CLUSTER, 3, 9]) + hashes(1, 2)
+    yield "other-cluster", file((0, other + UPDATES), flags=HAS_CLUSTER_RECORD)
+    yield "other-cluster-empty", file((0, other), flags=HAS_CLUSTER_RECORD)
+    yield "other-cluster-merged", file((0, other + UPDATES), flags=HAS_CLUSTER_RECORD | MERGES_ANY_CLUSTER)
+    for position in (3, 40, 70, 170, 200):
         yield f"cut-{position}", file(*blocks, flags=IS_CUT, position=position)
-    for position in (0, 15, 40, 70):
+    for position in (0, 15, 40, 200):
         yield f"damaged-{position}", file(*blocks, flags=IS_DAMAGED, position=position)
-    for position in (1, 2, 3, 4):
-        yield f"no-memory-{position}", file(*blocks, flags=LACKS_MEMORY, position=position)
+    yield "no-memory", file(*blocks, flags=LACKS_MEMORY, position=2)
+
+
+def legacy_files() -> Seeds:
+    first = legacy.delta(word(2), 0, *legacy.ITEMS, beyond=5)
+    second = legacy.delta(word(4), 0, legacy.item(b"a", b"", legacy.TOMBSTONE), legacy.item(b"d"), legacy.item(b"e"))
+    lists = legacy.listing(word(2), 0, 2, beyond=9) + legacy.listing(word(4), 2, beyond=9) * 2
+    blocks = (2, first), (1, second + first), (0, lists)
+    yield "0.3-intact", file(*blocks, flags=IS_LEGACY)
+    yield "0.3-only-lists", file((0, lists), flags=IS_LEGACY)
+    dates = (legacy.item(key, b"", legacy.TTL | legacy.DATE, 9000, date) for key, date in ((b"t", 1), (b"u", LATE)))
+    yield "0.3-ttls", file((100, first), (2, legacy.delta(word(4), 0, *dates)), flags=IS_LEGACY)
+    yield "0.3-ephemeral", file((0, legacy.delta(identity(3), 0, *legacy.ITEMS)), flags=IS_LEGACY)
+    for position in range(12, 18):  # the allocations after those of the entries
+        yield f"0.3-no-memory-{position}", file(*blocks, flags=IS_LEGACY | LACKS_MEMORY, position=position)
+
+
+def files() -> Seeds:
+    yield from current_files()
+    yield from legacy_files()

@@ -871,6 +871,7 @@ def all_seeds() -> Iterator[tuple[pathlib.Path, bytes]]:
         ("frames", frame_seeds.frames),
         ("kv", kv_seeds.links),
         ("kv_file", kv_seeds.files),
+        ("kv_legacy", kv_seeds.legacy_links),
         ("snapshot", snapshot),
         ("tags", tags),
         ("payloads", payloads),

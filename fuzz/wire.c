@@ -89,9 +89,14 @@ void wire_announce(struct wire *wire, unsigned to) {
 }
 
 void wire_begin(struct wire *wire, const struct selkie_node_options *options) {
+    wire_begin_unlike(wire, options, options);
+}
+
+void wire_begin_unlike(struct wire *wire, const struct selkie_node_options *first,
+                       const struct selkie_node_options *second) {
     wire->count = wire->next = 0;
     for (unsigned i = 0; i < WIRE_NODES; i++) {
-        struct selkie_node_options own = *options;
+        struct selkie_node_options own = i == 0 ? *first : *second;
         struct host *host = &wire->hosts[i];
         host->target = wire;
         host->sent = keep_datagram;

@@ -22,6 +22,8 @@ struct wire {
 
 /* Make both nodes and let them join. The options are for both, but for the address. */
 void wire_begin(struct wire *wire, const struct selkie_node_options *options);
+void wire_begin_unlike(struct wire *wire, const struct selkie_node_options *first,
+                       const struct selkie_node_options *second);
 void wire_end(struct wire *wire);
 
 /* The next datagram on its way; NULL: there is none. If nobody takes them, the oldest ones get lost. */
