@@ -54,7 +54,7 @@ static void step(struct input *input) {
     } else if (what % 4 == 2) {
         wire.hosts[0].allocations_until_failure = what / 4;
     } else {
-        wire_run(&wire, SELKIE_MS(2) << what / 16);
+        wire_run(&wire, SELKIE_MS(2) << what / 16 % 12);
     }
 }
 

@@ -167,7 +167,7 @@ def legacy_links() -> Seeds:
     accept = send(bytes([legacy.ACCEPT, 0, 9]))
     deltas = b"".join(send(legacy.delta(source, 0, *legacy.ITEMS)) for source in (word(2), word(4), identity(2)) * 2)
     ends = send(bytes([legacy.DELTAS_END, legacy.CHECKED, legacy.SYNCED]))
-    yield "deltas", bytes([LEGACY_WRITE, 0]) + accept + deltas + ends + wait(8192)
+    yield "deltas", bytes([LEGACY_WRITE, 0]) + accept + deltas + ends + wait(4096)
     lists = legacy.listing(word(2), 0, 2, beyond=9) + legacy.listing(word(4), 0, beyond=9)
     yield "lists", accept + deltas + send(lists)
     yield "skipped", accept + send(legacy.SKIPPED)
