@@ -1,4 +1,4 @@
-/* Nodes with the key-value store on the in-memory network, each with a file, a wall clock and an allocator of its own. */
+/* Nodes with the key-value store on the in-memory network, each with its own file, wall clock and allocator. */
 #ifndef STORES_H
 #define STORES_H
 

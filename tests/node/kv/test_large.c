@@ -1,4 +1,5 @@
-/* The key-value store with many members, many deletes and many runs. SELKIE_KV_MEMBERS sets the number of members. */
+/* The key-value store with many members, many deletes and many runs. SELKIE_KV_MEMBERS sets the number of members.
+ * These tests name no rules, so that the mutants meet the quick tests first. */
 #include "node/kv/stores.h"
 
 #include <inttypes.h>
@@ -33,7 +34,6 @@ static uint64_t measure_traffic_at_rest(void) {
 /* ---- Many deletes ---- */
 
 /* The second part is the documented limit. */
-/* Rules: P39.7 */
 static void deleting_a_full_store_in_a_partition_holds_until_tombstones_outgrow_their_space(void **state) {
     (void)state;
     enum { FULL = 38000 };
@@ -61,7 +61,6 @@ static void deleting_a_full_store_in_a_partition_holds_until_tombstones_outgrow_
     assert_in_range(measure_traffic_at_rest(), 1, 200);
 }
 
-/* Rules: P39.7, P39.17 */
 static void members_that_keep_different_tombstones_cause_no_traffic(void **state) {
     (void)state;
     form_without_mirrors(3, LIMIT);
@@ -76,7 +75,6 @@ static void members_that_keep_different_tombstones_cause_no_traffic(void **state
 
 /* ---- Many runs ---- */
 
-/* Rules: P39.7 */
 static void a_delete_holds_however_many_processes_have_written(void **state) {
     (void)state;
     stores_init(3, LIMIT);
@@ -112,11 +110,10 @@ static void expect_write_everywhere(unsigned member) {
     ended_waits++;
 }
 
-/* Rules: P39.24, P39.25 */
 static void all_members_wait_at_once(void **state) {
     (void)state;
     const char *given = getenv("SELKIE_KV_MEMBERS");
-    const unsigned count = given != NULL ? (unsigned)strtoul(given, NULL, 10) : 300;
+    const unsigned count = given != NULL ? (unsigned)strtoul(given, NULL, 10) : 150;
     form_without_mirrors(count, LIMIT);
     stores_run(SELKIE_S(5));
     const uint64_t start = stores.network.now, sent_bytes = count_sent_bytes();

@@ -79,7 +79,7 @@ static void records_beyond_the_limits_are_invalid(void **state) {
     assert_true(is_record(large, HEAD_SIZE + SELKIE_KV_VALUE_MAX));
     large[SIZE_OFFSET]++;
     assert_false(is_record(large, HEAD_SIZE + SELKIE_KV_VALUE_MAX + 1));
-    memcpy(large, "\x15\x80\x08", 3);
+    snprintf(large, sizeof large, "\x15\x80\x08");
     assert_true(is_record(large, 3 + 8 * 1024));
     large[1]++;
     assert_false(is_record(large, 3 + 8 * 1025));
