@@ -60,22 +60,38 @@ static void raise_own_mark(selkie_node *node) {
     const uint64_t wall_clock = kv_wall_clock(node);
     const uint64_t wall_clock_growth = wall_clock - kv_min(wall_clock, state->raised_wall_clock);
     state->number += 1 + kv_max(wall_clock_growth, node->now - state->raised_at);
+    state->is_raise_deferred = false;
     state->raised_at = node->now;
     state->raised_wall_clock = wall_clock;
     state->raise_at = node->now + KV_RAISE_EVERY_US;
-    kv_marks_raise(node, &(struct kv_mark_record){*node_self(node), state->origin, state->number}, KV_ALL_LINKS);
+    kv_marks_raise(node, &(struct kv_mark_record){*node_self(node), state->origin, state->number}, 0);
 }
 
+static void check_echo(selkie_node *node) {
+    struct kv_confirmations *state = &node->kv->confirmations;
+    const struct kv_mark *mark = kv_marks_find(node, state->origin);
+    if (mark != NULL && mark->awaited == 0) {
+        state->echoed = kv_min(mark->record.number, state->number);
+    }
+}
+
+/* A higher mark starts the echo anew. So while a wait needs the echo, a stream of further waits must not raise it. */
 uint64_t kv_confirmations_request(selkie_node *node) {
     struct kv_confirmations *state = &node->kv->confirmations;
-    raise_own_mark(node);
+    const uint64_t number = state->number + 1;
+    check_echo(node);
+    if (node->kv->own.early_revision != 0 && node->kv->waits.count > 0 && state->echoed < state->number) {
+        state->is_raise_deferred = true;
+    } else {
+        raise_own_mark(node);
+    }
     state->backoff_us = KV_ASK_FIRST_US;
     if (node->kv->waits.count == 0) {
         state->count_at = node->now; /* there may be nobody to ask */
         state->ask_at = NEVER;
     }
     state->ask_at = kv_min(state->ask_at, node->now + KV_ASK_FIRST_US);
-    return state->number;
+    return kv_max(number, state->number);
 }
 
 /* ---- Counting ---- */
@@ -154,7 +170,8 @@ static void ask_members(selkie_node *node, uint64_t number, uint32_t disks) {
 
 void kv_confirmations_run(selkie_node *node, uint64_t number, uint32_t disks) {
     struct kv_confirmations *state = &node->kv->confirmations;
-    if (kv_has_come(node, state->raise_at)) {
+    check_echo(node);
+    if (kv_has_come(node, state->raise_at) || (state->is_raise_deferred && state->echoed == state->number)) {
         raise_own_mark(node);
     }
     if (kv_has_come(node, state->ask_at)) {

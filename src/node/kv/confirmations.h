@@ -22,6 +22,8 @@ struct kv_tally {
 
 struct kv_confirmations {
     uint64_t origin, number; /* our mark */
+    uint64_t echoed;         /* the highest number whose echo has returned */
+    bool is_raise_deferred;  /* until the echo has returned */
     uint64_t raise_at;
     uint64_t raised_at, raised_wall_clock; /* when it was last raised, on both clocks */
     struct kv_confirmation *by_slot;       /* of the member */
@@ -35,7 +37,7 @@ struct kv_confirmations {
 /* Draws a new origin for our mark: at the start, and whenever the others may have marks that we do not remember. */
 void kv_confirmations_restart(selkie_node *node);
 
-/* Raises our mark, starts to ask for it, and returns its number. */
+/* Raises our mark, now or soon, and starts to ask for it. Returns a number that only such a new mark reaches. */
 uint64_t kv_confirmations_request(selkie_node *node);
 
 /* Timer, while a wait is open. `disks`: the number of other files that should sync our mark `number`. */

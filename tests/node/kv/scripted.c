@@ -76,7 +76,9 @@ void scripted_forget(void) {
 
 static bool is_known_to_neighbour(void) {
     const struct selkie_inet *identity = node_self(stores_node(scripted.member));
-    return kv_peer_of(stores_node(scripted.neighbour), identity).kind >= KV_PEER_LEGACY;
+    const selkie_node *neighbour = stores_node(scripted.neighbour);
+    struct selkie_member member;
+    return kv_find_active(neighbour, identity, &member) && kv_peer_of(neighbour, identity).kind >= KV_PEER_LEGACY;
 }
 
 void scripted_start(unsigned member, unsigned neighbour, enum data_section section, int64_t clock_error_s) {

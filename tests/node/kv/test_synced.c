@@ -74,6 +74,28 @@ static void a_catch_up_that_is_cut_short_counts_after_60_s_and_without_a_horizon
 }
 
 /* Rules: P39.18 */
+static void a_member_that_became_synced_from_us_does_not_complete_our_store(void **state) {
+    (void)state;
+    stores_init(3, LIMIT);
+    stores_start(0, 0);
+    scripted_start(1, 0, SECTION_KV, 0);
+    scripted_open((struct kv_opening){.is_synced = true, .was_synced = true, .count = 2, .sum = 1});
+    scripted_send_value("a", "1", 5, 1);
+    stores_crash(1);
+    stores_run(SELKIE_S(61));
+    stores_start(2, 0);
+    stores_run(SELKIE_S(5));
+    stores_restart(2, 0);
+    stores_run(SELKIE_S(5));
+    assert_true(stores_status(0).is_incomplete);
+
+    stores_restart(2, 0); /* now it has something that we lack, as a member at another address might */
+    stores_set(2, "b", "2");
+    stores_run(SELKIE_S(5));
+    assert_false(stores_status(0).is_incomplete);
+}
+
+/* Rules: P39.18 */
 static void an_opening_says_whether_the_member_was_synced_in_the_run_of_its_file(void **state) {
     (void)state;
     for (unsigned was_synced = 0; was_synced <= 1; was_synced++) {
@@ -445,6 +467,7 @@ int main(void) {
         STORES_TEST(an_empty_store_does_not_pass_for_the_truth),
         STORES_TEST(synced_counts_only_after_checked),
         STORES_TEST(a_catch_up_that_is_cut_short_counts_after_60_s_and_without_a_horizon),
+        STORES_TEST(a_member_that_became_synced_from_us_does_not_complete_our_store),
         STORES_TEST(an_opening_says_whether_the_member_was_synced_in_the_run_of_its_file),
         STORES_TEST(a_child_becomes_synced_although_its_parent_has_lost_their_idle_link),
         STORES_TEST(the_oldest_of_a_new_cluster_is_synced_after_a_short_wait),

@@ -72,7 +72,7 @@ static void a_mark_counts_after_checked_goes_on_while_its_member_is_active_and_i
         assert_int_equal(kv_marks_find(stores_node(0), origin) != NULL, origin >= 2);
         assert_int_equal(kv_marks_find(stores_node(1), origin) != NULL, origin == 2);
     }
-    assert_int_equal(scripted.records[KV_MARK], 0);
+    assert_int_equal(scripted.records[KV_MARK], 1); /* the echo of origin 2 */
     stores_run(SELKIE_S(22));
     assert_null(kv_marks_find(stores_node(0), 2));
 }
@@ -361,6 +361,41 @@ static void a_loss_after_the_sync_is_reported_unless_a_wait_has_confirmed_the_wr
     }
 }
 
+/* Member 1 has an unconfirmed write from before it was synced, and member 2 a clock that is ahead. */
+static void form_with_early_write(void) {
+    stores_init(3, LIMIT);
+    stores_start(0, 0);
+    stores_start(1, 0);
+    stores_set(1, "flag", "off");
+    stores_start(2, DAY_S);
+    stores_until_equal(SELKIE_S(5));
+    stores.network.delay_us = SELKIE_MS(20);
+}
+
+/* Rules: P39.24, P39.26 */
+static void confirmations_do_not_overtake_the_update_that_supersedes_an_early_write(void **state) {
+    (void)state;
+    form_with_early_write();
+    stores_fill(2, 0, 500, 10000);
+    stores_set(2, "flag", "on"); /* it is queued behind the others */
+    assert_int_equal(selkie_node_kv_wait(stores_node(1), SELKIE_S(60), NULL), 0);
+    STORES_UNTIL(stores.hosts[1].waits > 0, SELKIE_S(60));
+    assert_int_equal(stores.hosts[1].waited.error, SELKIE_NODE_E_KV_SUPERSEDED);
+}
+
+/* Rules: P39.26 */
+static void a_stream_of_waits_does_not_hold_up_the_echo(void **state) {
+    (void)state;
+    form_with_early_write();
+    for (unsigned i = 0; i < 100; i++) {
+        assert_int_equal(selkie_node_kv_wait(stores_node(1), 0, NULL), 0);
+        stores_run(SELKIE_MS(10));
+    }
+    assert_true(stores.hosts[1].waits > 0);
+    STORES_UNTIL(stores.hosts[1].waits == 100, SELKIE_S(1));
+    assert_int_equal(stores.hosts[1].waited.error, 0);
+}
+
 /* ---- Leaving ---- */
 
 /* Rules: P39.27 */
@@ -431,6 +466,8 @@ int main(void) {
         STORES_TEST(a_write_that_loses_to_a_concurrent_write_is_confirmed),
         STORES_TEST(a_wait_for_an_early_write_lasts_until_the_member_has_caught_up),
         STORES_TEST(a_loss_after_the_sync_is_reported_unless_a_wait_has_confirmed_the_write),
+        STORES_TEST(confirmations_do_not_overtake_the_update_that_supersedes_an_early_write),
+        STORES_TEST(a_stream_of_waits_does_not_hold_up_the_echo),
         STORES_TEST(a_member_that_leaves_at_once_stores_and_passes_on_its_writes),
         STORES_TEST(a_leaving_member_finishes_its_waits_and_starts_no_other),
         STORES_TEST(a_leaving_member_first_serves_a_neighbour_that_is_catching_up),
