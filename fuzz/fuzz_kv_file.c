@@ -214,7 +214,7 @@ static void check_merge(const selkie_node *loaded, enum selkie_kv_file loaded_st
     store_must_cover(host.node, &before);
     store_copy_free(&before);
     const struct kv_entries *entries = &host.node->kv->entries;
-    FUZZ_MUST(entries->size <= 2 * LIMIT);
+    FUZZ_MUST(entries->size <= UINT64_C(2) * LIMIT);
     if (error == 0) {
         FUZZ_MUST(state == loaded_state || state == SELKIE_KV_FILE_OTHER_CLUSTER || (what & MERGES_ANY_CLUSTER));
         FUZZ_MUST(state != SELKIE_KV_FILE_OTHER_CLUSTER || entries->visible_count + entries->tombstone_count == 1);
