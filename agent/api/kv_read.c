@@ -83,6 +83,9 @@ static void respond_with_entry(struct agent *agent, struct http_request *request
     bool has_ephemeral = kv_has_only_ephemeral(node, query.text);
     error_set(&error, "the key \"%s\" %s", query.text,
               has_ephemeral ? "has only ephemeral entries: `selkie kv list` shows them" : "does not exist");
+    if (kv_status_of(agent).is_stalled) {
+        error_prefix(&error, "this agent's store is too full for the writes of other members, and here ");
+    }
     respond_error(request, 404, error.text);
 }
 

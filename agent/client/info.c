@@ -104,7 +104,7 @@ static void add_sync_problems(struct table *table, const json_t *store) {
         add(table, "", member_text(store, "unsynced_reason"));
     }
     if (json_is_true(json_object_get(store, "incomplete"))) {
-        add(table, "", "incomplete: its catch-up was cut short, so entries may be missing");
+        add(table, "", "incomplete: its catch-up was cut short or partial, so entries may be missing");
     } else if (is_synced && json_is_false(json_object_get(store, "has_met_member"))) {
         add(table, "", "not compared with another member's store since the start");
     }

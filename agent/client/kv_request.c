@@ -97,7 +97,7 @@ const char *kv_why_behind(const json_t *status) {
         return "the agent is not synced";
     }
     if (json_is_true(json_object_get(status, "incomplete"))) {
-        return "the agent's catch-up was cut short, and no synced member has returned";
+        return "the agent's catch-up was cut short, or came from a partial store";
     }
     if (json_is_true(json_object_get(status, "stalled"))) {
         return "the agent's store is too full for the writes of other members";

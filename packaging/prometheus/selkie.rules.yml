@@ -265,7 +265,7 @@ groups:
         annotations:
           summary: 'the key-value store of {{ $labels.instance }} may lack entries'
           description: >-
-            Its catch-up was cut short, and no synced member has returned. Reads and handlers use what it has. Start a
+            Its catch-up was cut short, or came from a partial store. Reads and handlers use what it has. Start a
             member that has the whole store, or import a backup.
 
       - alert: SelkieStoreDeletesForgotten

@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "uv/inner.h"
 
@@ -80,8 +81,8 @@ static int keep_backup(struct selkie_uv_inner *inner, const struct file_content 
     char copy[KV_PATH_SIZE];
     const int error = keep_copy(inner, content, suffix, copy);
     if (error == 0) {
-        inner_log(inner, SELKIE_LOG_INFO, "the store's file is of version 0.3, or older than 30 days: a backup is %s",
-                  copy);
+        const char *reason = strcmp(suffix, ".stale") == 0 ? "older than 30 days" : "of version 0.3";
+        inner_log(inner, SELKIE_LOG_INFO, "the store's file is %s: a backup is kept as %s", reason, copy);
     }
     return error;
 }
@@ -91,6 +92,7 @@ static int set_file_aside(struct selkie_uv_inner *inner, const struct file_conte
     const int error = keep_copy(inner, content, ASIDE_SUFFIX, copy);
     if (error == 0) {
         selkie_node_kv_set_aside(inner->handle->node, true);
+        inner_log(inner, SELKIE_LOG_INFO, "the store's file is kept as %s", copy);
     }
     return error;
 }
@@ -188,6 +190,15 @@ static int merge_file(struct selkie_uv_inner *inner, const char *path, bool any_
     return error != 0 ? explain_merge_error(inner, path, error) : explain_merged_state(inner, path, state);
 }
 
+/* By name: until the first rewrite, a copy is a hard link to it. */
+static bool is_own_file(const struct selkie_uv_inner *inner, const char *path) {
+    uv_fs_t request;
+    const char *own = inner->kv.disk.path;
+    const bool is_own = uv_fs_realpath(NULL, &request, path, NULL) == 0 && own != NULL && strcmp(request.ptr, own) == 0;
+    uv_fs_req_cleanup(&request);
+    return is_own;
+}
+
 int selkie_uv_kv_merge(selkie_uv *handle, const char *path) {
     struct selkie_uv_inner *inner = handle->inner;
     if (inner == NULL) {
@@ -198,6 +209,11 @@ int selkie_uv_kv_merge(selkie_uv *handle, const char *path) {
     }
     if (inner->closing || handle->node == NULL) {
         return describe_file_error(inner, path, UV_EINVAL, "cannot merge it, because the member is not running");
+    }
+    if (is_own_file(inner, path)) {
+        return describe_file_error(
+            inner, path, UV_EINVAL,
+            "it is this member's own file, which is loaded: expected one such as PATH" ASIDE_SUFFIX);
     }
     return merge_file(inner, path, true);
 }

@@ -70,6 +70,7 @@ class Merge(unittest.TestCase):
             self.assertRegex(error, rf"seeds has answered.*\({file}.aside, {file}.aside2\).*`selkie kv merge FILE`")
         error = other.run("wait", "--synced", "--timeout", "0")[2]
         self.assertRegex(error, "1 other member has kept a file aside.*`selkie kv merge FILE` there")
+        self.assertIn("own file", run(aside, "merge", self.folder / "link")[2])
         self.assertEqual(run(aside, "merge", f"{file}.aside2")[0], 0)
         self.assertEqual(run(other, "get", "ban")[:2], (0, b"ssh"))
 

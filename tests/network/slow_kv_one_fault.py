@@ -281,6 +281,8 @@ class Shortage(Case):
         self.write(2, make_entries("big/", "x" * 10000, 20), wait=False)
         self.write(2, make_entries("flags/", "new " * 50), wait=False)
         _agents.until(lambda: _kv.status(self.agents[FAULTY])["stalled"])
+        self.assertIn("too full", self.agents[FAULTY].run("wait", "--synced", "--timeout", "0")[2])
+        self.assertIn("too full", _kv.run(self.agents[FAULTY], "get", "missing")[2])
         self.check(is_faulty_converging=False)
         self.stop(self.agents[2])  # the writer
         _kv.until_synced(self.start(2))

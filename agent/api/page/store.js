@@ -35,7 +35,7 @@ function diagnoseStoreSync(store) {
   }
   if (store.incomplete) {
     return diagnosis('suspect', 'store incomplete', 'The store of this agent may lack entries: ',
-      'its catch-up was cut short.');
+      'its catch-up was cut short or partial.');
   }
   if (store.synced || agent.uptime_s < STORE_SYNC_GRACE_S) return null;
   if (store.file_aside_members > 0) {

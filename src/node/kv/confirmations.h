@@ -15,7 +15,7 @@ struct kv_confirmation {
 
 /* The confirmations of the other members that are alive or suspect. */
 struct kv_tally {
-    uint64_t reached;                     /* the number that all of them have */
+    uint64_t reached;                     /* the number that all of them have; UINT64_MAX: there is none */
     uint64_t stored[SELKIE_KV_DISKS_MAX]; /* the highest numbers in their files, in descending order */
     uint32_t files;                       /* that work */
 };

@@ -2,7 +2,11 @@
 
 #include "node/kv/store.h"
 
-enum { KV_PEER_STALLED = 1, KV_PEER_FILE_ASIDE = 2 }; /* the flags in the section's first byte */
+enum {
+    KV_PEER_STALLED = 1,
+    KV_PEER_FILE_ASIDE = 2,
+    KV_PEER_INCOMPLETE = 4
+}; /* the flags in the section's first byte */
 
 struct kv_peer kv_peer_of(const selkie_node *node, const void *identity) {
     size_t size;
@@ -15,19 +19,23 @@ struct kv_peer kv_peer_of(const selkie_node *node, const void *identity) {
     if (selkie_get_u8(&section, &flags)) {
         return (struct kv_peer){.kind = KV_PEER_CURRENT,
                                 .is_stalled = (flags & KV_PEER_STALLED) != 0,
-                                .is_file_aside = (flags & KV_PEER_FILE_ASIDE) != 0};
+                                .is_file_aside = (flags & KV_PEER_FILE_ASIDE) != 0,
+                                .is_incomplete = (flags & KV_PEER_INCOMPLETE) != 0};
     }
     const bool is_legacy = tags_read_section(data, size, SECTION_KV_LEGACY).left > 0;
     return (struct kv_peer){.kind = is_legacy ? KV_PEER_LEGACY : KV_PEER_WITHOUT_STORE};
 }
 
 static uint8_t peer_flags(const struct kv_peer *peer) {
-    return (uint8_t)((peer->is_stalled ? KV_PEER_STALLED : 0) | (peer->is_file_aside ? KV_PEER_FILE_ASIDE : 0));
+    unsigned flags = peer->is_stalled ? KV_PEER_STALLED : 0;
+    flags |= peer->is_file_aside ? KV_PEER_FILE_ASIDE : 0;
+    flags |= peer->is_incomplete ? KV_PEER_INCOMPLETE : 0;
+    return (uint8_t)flags;
 }
 
 int kv_peers_announce(selkie_node *node) {
     struct kv *kv = node->kv;
-    const struct kv_peer own = {KV_PEER_CURRENT, kv->stall.is_stalled, kv->file.is_aside};
+    const struct kv_peer own = {KV_PEER_CURRENT, kv->stall.is_stalled, kv->file.is_aside, kv_is_incomplete(node)};
     const uint8_t flags = peer_flags(&own);
     if (kv->announced.kind == own.kind && peer_flags(&kv->announced) == flags) {
         return 0;

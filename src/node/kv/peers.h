@@ -13,7 +13,7 @@ enum kv_peer_kind {
 
 struct kv_peer {
     enum kv_peer_kind kind;
-    bool is_stalled, is_file_aside;
+    bool is_stalled, is_file_aside, is_incomplete;
 };
 
 struct kv_peer kv_peer_of(const selkie_node *node, const void *identity);

@@ -11,6 +11,12 @@ void kv_tombstones_raise_horizon(selkie_node *node, uint64_t time) {
     }
 }
 
+uint64_t kv_tombstones_proven_horizon(const selkie_node *node) {
+    const struct kv_tombstones *tombstones = &node->kv->tombstones;
+    const uint64_t wall_clock = kv_wall_clock(node);
+    return wall_clock > tombstones->lasting_us ? kv_min(tombstones->horizon, wall_clock - tombstones->lasting_us) : 0;
+}
+
 /* ---- Values ---- */
 
 /* If the expiry is an estimate, the neighbours get the tombstone, and one that still has the value returns it (P39.6).

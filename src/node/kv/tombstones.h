@@ -18,6 +18,10 @@ struct kv_tombstones {
 /* Raises the horizon, but not into our future. */
 void kv_tombstones_raise_horizon(selkie_node *node, uint64_t time);
 
+/* Returns the horizon, but no time within the lifetime of a lasting tombstone. Evictions raise the horizon early, and
+ * do not prove that a file is old (P39.16). */
+uint64_t kv_tombstones_proven_horizon(const selkie_node *node);
+
 /* Timer. */
 void kv_tombstones_run(selkie_node *node);
 

@@ -87,12 +87,30 @@ static void a_member_that_became_synced_from_us_does_not_complete_our_store(void
     stores_run(SELKIE_S(5));
     stores_restart(2, 0);
     stores_run(SELKIE_S(5));
-    assert_true(stores_status(0).is_incomplete);
+    assert_true(stores_status(0).is_incomplete && stores_status(2).is_incomplete);
 
     stores_restart(2, 0); /* now it has something that we lack, as a member at another address might */
     stores_set(2, "b", "2");
     stores_run(SELKIE_S(5));
-    assert_false(stores_status(0).is_incomplete);
+    assert_false(stores_status(0).is_incomplete || stores_status(2).is_incomplete);
+}
+
+/* Rules: P39.18 */
+static void a_member_that_can_only_catch_up_from_a_stalled_member_is_incomplete(void **state) {
+    (void)state;
+    stores_init(2, 20000);
+    stores_start(0, 0);
+    stores.network.options.kv_size = 2000;
+    stores_start(1, 0);
+    stores_until_equal(SELKIE_S(5));
+    stores_fill(0, 0, 8, 1000);
+    stores_run(SELKIE_S(2));
+    stores_crash(0);
+    stores_put_file(0, NULL, 0);
+    stores.network.options.kv_size = 20000;
+    stores_start(0, 0);
+    STORES_UNTIL(stores_status(0).is_synced, SELKIE_S(30));
+    assert_true(stores_status(0).is_incomplete && stores_status(0).entries < 8);
 }
 
 /* Rules: P39.18 */
@@ -411,6 +429,26 @@ static void a_cluster_whose_key_was_replaced_offline_waits_for_a_merge(void **st
     }
 }
 
+/* Rules: P39.18, P39.23 */
+static void a_file_aside_outlasts_a_new_cluster_and_a_merge_of_its_successor(void **state) {
+    (void)state;
+    enum selkie_kv_file loaded;
+    form_and_stop(3);
+    stores_put_file(0, NULL, 0);
+    stores.network.members[0].snapshot_size = 0;
+    use_keys(1, 1);
+    stores_start(0, 0);
+    STORES_UNTIL(stores_status(0).is_synced, SELKIE_S(16));
+    start_with_mismatch(1, true);
+    stores_run(SELKIE_S(40));
+    const struct stores_file *own = &stores.hosts[1].file;
+    assert_int_equal(selkie_node_kv_merge(stores_node(1), own->bytes, own->size, true, &loaded), 0);
+    stores_run(SELKIE_S(20));
+    assert_true(stores_status(1).is_file_aside && !stores_status(1).is_synced);
+    stores_set(0, "b", "2");
+    stores_until_equal(SELKIE_S(1));
+}
+
 /* Rules: P39.23 */
 static void the_host_can_end_the_state_of_a_file_that_it_has_discarded(void **state) {
     (void)state;
@@ -468,6 +506,7 @@ int main(void) {
         STORES_TEST(synced_counts_only_after_checked),
         STORES_TEST(a_catch_up_that_is_cut_short_counts_after_60_s_and_without_a_horizon),
         STORES_TEST(a_member_that_became_synced_from_us_does_not_complete_our_store),
+        STORES_TEST(a_member_that_can_only_catch_up_from_a_stalled_member_is_incomplete),
         STORES_TEST(an_opening_says_whether_the_member_was_synced_in_the_run_of_its_file),
         STORES_TEST(a_child_becomes_synced_although_its_parent_has_lost_their_idle_link),
         STORES_TEST(the_oldest_of_a_new_cluster_is_synced_after_a_short_wait),
@@ -482,6 +521,7 @@ int main(void) {
         STORES_TEST(a_staging_machine_cannot_overwrite_production),
         STORES_TEST(a_machine_that_missed_a_key_rotation_catches_up_even_if_it_is_the_oldest),
         STORES_TEST(a_cluster_whose_key_was_replaced_offline_waits_for_a_merge),
+        STORES_TEST(a_file_aside_outlasts_a_new_cluster_and_a_merge_of_its_successor),
         STORES_TEST(the_host_can_end_the_state_of_a_file_that_it_has_discarded),
         STORES_TEST(a_file_that_the_host_has_not_kept_is_never_overwritten),
         STORES_TEST(a_file_has_matched_only_if_it_is_whole_and_its_member_was_synced),

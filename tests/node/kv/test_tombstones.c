@@ -262,6 +262,9 @@ static void tombstones_beyond_their_space_are_evicted_nearest_end_first(void **s
         assert_int_equal(horizon_of(0), i == 2 ? oldest_time : 0);
         stores_delete(0, stores_key(CAPACITY + i));
     }
+
+    /* An eviction does not show that a file is older than 30 days. */
+    assert_int_equal(kv_tombstones_proven_horizon(stores_node(0)), stores_wall_clock(0) - DAYS(30));
 }
 
 /* Rules: P39.7 */

@@ -396,6 +396,20 @@ static void a_stream_of_waits_does_not_hold_up_the_echo(void **state) {
     assert_int_equal(stores.hosts[1].waited.error, 0);
 }
 
+/* Rules: P39.25 */
+static void a_write_that_is_only_in_memory_is_not_confirmed_while_the_seeds_are_silent(void **state) {
+    (void)state;
+    for (unsigned has_file = 0; has_file <= 1; has_file++) {
+        stores_init(2, LIMIT);
+        stores.hosts[1].has_no_file = !has_file;
+        stores_start(1, 0);
+        stores_set(1, "a", "1");
+        assert_int_equal(selkie_node_kv_wait(stores_node(1), SELKIE_S(30), NULL), 0);
+        STORES_UNTIL(stores.hosts[1].waits > 0, SELKIE_S(31));
+        assert_int_equal(stores.hosts[1].waited.error, has_file ? 0 : SELKIE_NODE_E_KV_UNCONFIRMED);
+    }
+}
+
 /* ---- Leaving ---- */
 
 /* Rules: P39.27 */
@@ -468,6 +482,7 @@ int main(void) {
         STORES_TEST(a_loss_after_the_sync_is_reported_unless_a_wait_has_confirmed_the_write),
         STORES_TEST(confirmations_do_not_overtake_the_update_that_supersedes_an_early_write),
         STORES_TEST(a_stream_of_waits_does_not_hold_up_the_echo),
+        STORES_TEST(a_write_that_is_only_in_memory_is_not_confirmed_while_the_seeds_are_silent),
         STORES_TEST(a_member_that_leaves_at_once_stores_and_passes_on_its_writes),
         STORES_TEST(a_leaving_member_finishes_its_waits_and_starts_no_other),
         STORES_TEST(a_leaving_member_first_serves_a_neighbour_that_is_catching_up),

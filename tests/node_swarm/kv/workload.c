@@ -251,9 +251,15 @@ static void make_space(struct world *world) {
     }
 }
 
-static bool is_any_synced(struct world *world) {
+/* A member with a file aside cannot tell a synced store without entries from a cluster that has lost its store. */
+static bool is_any_synced_with_entries(struct world *world) {
+    struct selkie_kv_entry entry;
     FOR_EACH_PROCESS(world, process) {
-        if (selkie_node_kv_is_synced(process->node)) {
+        bool has_entry = selkie_node_kv_next(process->node, "k/", NULL, &entry);
+        while (has_entry && entry.is_ephemeral) {
+            has_entry = selkie_node_kv_next(process->node, "k/", &entry, &entry);
+        }
+        if (has_entry && selkie_node_kv_is_synced(process->node)) {
             return true;
         }
     }
@@ -262,7 +268,9 @@ static bool is_any_synced(struct world *world) {
 
 static void resolve_file_aside(struct process *process) {
     const struct kv_file_copy *aside = &process->machine->kv_disk.aside;
-    if (aside->written.size > 0 && !aside->is_foreign && kv_disk_merge(process, aside, true) == 0) {
+    bool is_merged = aside->written.size > 0 && !aside->is_foreign && kv_disk_merge(process, aside, true) == 0;
+    if (is_merged &&
+        (process->node == NULL || !kv_status(process).is_file_aside)) { /* unless it stood in for another */
         return;
     }
     trace(process->world, TOPIC_FAULTS, process, "discards the file that it has aside");
@@ -272,7 +280,7 @@ static void resolve_file_aside(struct process *process) {
 
 void kv_workload_operate(struct world *world) {
     FOR_EACH_PROCESS(world, process) {
-        if (process_can_call(process) && kv_status(process).is_file_aside && !is_any_synced(world)) {
+        if (process_can_call(process) && kv_status(process).is_file_aside && !is_any_synced_with_entries(world)) {
             resolve_file_aside(process);
         }
     }
