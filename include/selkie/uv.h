@@ -52,7 +52,8 @@ struct selkie_uv_options {
 
     /* The snapshot file, which speeds up restarts (see struct selkie_node_options). selkie_uv_start reads it if it
      * exists, and a background thread replaces it as a whole. A failed write, for example to a full disk, is logged
-     * once and retried every 10 s. NULL: none. */
+     * once and retried every 10 s. A file that is not a snapshot is never overwritten: the node logs an error, and runs
+     * without a snapshot. NULL: none. */
     const char *snapshot_path;
 
     /* All other options of the node, or NULL. `address` is not used. `host` may be NULL. Its now, send, search and
@@ -120,7 +121,8 @@ SELKIE_API void selkie_uv_found(selkie_uv *handle, uint32_t lookup, const char *
 /* Returns how often the snapshot could not be written. */
 SELKIE_API uint64_t selkie_uv_snapshot_errors(const selkie_uv *handle);
 
-/* Returns 1 while the snapshot is being written, and otherwise the result of the last write: 0 or a libuv error. */
+/* Returns 1 while the snapshot is being written, and otherwise the result of the last write: 0 or a libuv error.
+ * UV_EEXIST: the file at snapshot_path is not a snapshot. */
 SELKIE_API int selkie_uv_snapshot_status(const selkie_uv *handle);
 
 /* Returns the file descriptor that locks kv_path, or -1. A child of fork that does not exec must close its copy, or the

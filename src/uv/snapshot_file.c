@@ -8,6 +8,40 @@
 
 enum { RETRY_MS = 10000 }; /* delay after a failed write */
 
+/* ---- Loading ---- */
+
+/* A damaged snapshot still begins like one (P33.1), or a power failure has left it full of zeros. */
+static bool may_be_snapshot(const struct file_content *content) {
+    static const char magic[] = "selkie"; /* with its NUL */
+    const char *bytes = content->bytes;
+    size_t zeros = 0;
+    while (zeros < content->size && bytes[zeros] == 0) {
+        zeros++;
+    }
+    return zeros == content->size || (content->size >= sizeof magic && memcmp(bytes, magic, sizeof magic) == 0);
+}
+
+int snapshot_file_load(struct selkie_uv_inner *inner, struct file_content *content) {
+    struct snapshot_file *file = &inner->snapshot;
+    const int error = file_content_read(file->path, SNAPSHOT_FILE_MAX, content);
+    if (error != 0 && error != UV_EFBIG) {
+        return error;
+    }
+    file->is_foreign = error == UV_EFBIG || !may_be_snapshot(content);
+    if (file->is_foreign) {
+        content->size = 0;
+        inner_log(inner, SELKIE_LOG_ERROR,
+                  "%s is not a snapshot, so it is left as it is, and no snapshot is kept: choose another path, or move "
+                  "the file away, and restart",
+                  file->path);
+    } else if (content->bytes != NULL && content->size == 0) {
+        inner_log(inner, SELKIE_LOG_WARNING,
+                  "the snapshot %s is empty: the members, drains and maintenance of any earlier run are forgotten",
+                  file->path);
+    }
+    return 0;
+}
+
 /* ---- Writing, on the thread pool ---- */
 
 static void write_snapshot(uv_work_t *work) {
@@ -95,6 +129,11 @@ static void start_next_write(struct selkie_uv_inner *inner) {
 
 void snapshot_file_store(struct selkie_uv_inner *inner, const void *bytes, size_t size) {
     struct snapshot_file *file = &inner->snapshot;
+    if (file->is_foreign) {
+        file->errors++;
+        confirm_store(inner);
+        return;
+    }
     void *copy = malloc(size);
     if (copy == NULL) {
         inner_log(inner, SELKIE_LOG_ERROR, "cannot write the snapshot %s: out of memory", file->path);

@@ -19,11 +19,15 @@ struct snapshot_file {
     struct file_content writing; /* owned by the worker thread while `busy` */
     struct file_content next;    /* the next content to write */
     bool busy;
+    bool is_foreign;                     /* the path has another file, which is never overwritten */
     int error;                           /* the libuv error of the last write, or 0 */
     uint64_t errors;                     /* number of failed writes */
     bool is_in_place, in_place_reported; /* the last write was in place; see selkie/file.h */
     int reported;                        /* the last logged error, or 0 after a successful write */
 };
+
+/* Reads the snapshot of the previous run. The content is empty if there is none. Returns 0 or a libuv error. */
+int snapshot_file_load(struct selkie_uv_inner *inner, struct file_content *content);
 
 /* Copies the bytes, and writes them asynchronously. */
 void snapshot_file_store(struct selkie_uv_inner *inner, const void *bytes, size_t size);

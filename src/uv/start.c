@@ -141,17 +141,13 @@ static int uv_error_of(int node_error) {
 
 static int make_node(struct selkie_uv_inner *inner, struct selkie_node_options *options, const char *snapshot_path) {
     struct file_content snapshot = {NULL, 0};
-    int error = snapshot_path != NULL ? file_content_read(snapshot_path, SNAPSHOT_FILE_MAX, &snapshot) : 0;
+    int error = snapshot_path != NULL ? snapshot_file_load(inner, &snapshot) : 0;
     if (error != 0) {
         return set_error(inner, error, "snapshot %s: %s", snapshot_path, uv_strerror(error));
     }
     if (snapshot.size > 0) {
         options->snapshot = snapshot.bytes;
         options->snapshot_size = snapshot.size;
-    } else if (snapshot.bytes != NULL) {
-        inner_log(inner, SELKIE_LOG_WARNING,
-                  "the snapshot %s is empty: the members, drains and maintenance of any earlier run are forgotten",
-                  snapshot_path);
     }
     error = selkie_node_new(&inner->handle->node, options);
     free(snapshot.bytes);
@@ -268,6 +264,7 @@ static void undo_start(struct selkie_uv_inner *inner) {
     selkie_node_free(inner->handle->node);
     inner->handle->node = NULL;
     kv_storage_abandon(inner);
+    inner->snapshot.is_foreign = false;
     inner->wake_at = NEVER;
     (void)uv_timer_stop(&inner->timer);
     (void)uv_timer_stop(&inner->address_timer);

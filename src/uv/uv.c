@@ -47,6 +47,9 @@ int selkie_uv_snapshot_status(const selkie_uv *handle) {
     if (handle->inner == NULL) {
         return 0;
     }
+    if (handle->inner->snapshot.is_foreign) {
+        return UV_EEXIST;
+    }
     return handle->inner->snapshot.busy ? 1 : handle->inner->snapshot.reported;
 }
 

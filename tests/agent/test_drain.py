@@ -66,6 +66,23 @@ class Snapshot(Case):
             self.assertEqual(code, 0)
             self.assertIn("cannot write its snapshot", err)
 
+    def test_another_file_at_its_path_is_never_overwritten(self):
+        for content in (_selkie.run("keygen")[1].encode(), b"selkie\n", 2**21 * b"x"):
+            self.snapshot.write_bytes(content)
+            agent = self.start(*WEB, "--lead", "--quorum", "1")
+            self.assertRegex(agent.text(), "error .* is not a snapshot")
+            self.assertIn("cannot write its snapshot: the file is not a snapshot", agent.run("drain", "web")[2])
+            self.assertRegex(agent.run("stats", "--prometheus")[1], r"(?m)^selkie_snapshot_errors_total [1-9]")
+            if len(content) > 2**20:  # a vote waits for the snapshot
+                until(lambda: agent.run("leader")[0] == 0, agent)
+            stop(agent)
+            self.assertTrue(self.snapshot.read_bytes() == content)
+
+    def test_a_snapshot_of_zeros_is_replaced(self):
+        self.snapshot.write_bytes(bytes(100))
+        stop(self.start())
+        self.assertTrue(self.snapshot.read_bytes().startswith(b"selkie"))
+
 
 class Mistakes(Case):
     def test_the_address_of_the_member_makes_no_second_instance(self):
