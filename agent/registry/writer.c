@@ -109,7 +109,7 @@ static void on_written(uv_work_t *work, int status) {
 
 static void write_in_thread(uv_work_t *work) {
     struct writer *writer = work->data;
-    writer->job.error = selkie_file_replace(writer->path, writer->job.text, strlen(writer->job.text), NULL);
+    writer->job.error = selkie_file_save(writer->path, writer->job.text, strlen(writer->job.text), NULL);
 }
 
 static void start_write(struct writer *writer) {

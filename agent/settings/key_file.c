@@ -85,7 +85,7 @@ bool key_file_change(const char *path, const struct selkie_node_key_change *chan
     char *changed = memory_resize(NULL, capacity, 1);
     size_t size = selkie_keys_write(changed, capacity, text, old_size, change);
     bool good = key_file_parse(changed, path, &keys, error);
-    int failed = good ? selkie_file_replace(path, changed, size, is_in_place) : 0;
+    int failed = good ? selkie_file_save(path, changed, size, is_in_place) : 0;
     free_text(text, old_size);
     free_text(changed, size);
     cluster_keys_wipe(&keys);

@@ -136,8 +136,6 @@ static int replace(const char *target, const struct stat *old, const void *bytes
     }
     if (error != 0) {
         (void)unlink(temporary.path);
-    } else {
-        (void)file_sync_directory(target);
     }
     close(temporary.file);
     return error;
@@ -148,14 +146,17 @@ static bool needs_place(int error) {
     return error == -EBUSY || error == -EXDEV || error == -EACCES || error == -EPERM || error == -EROFS;
 }
 
-int selkie_file_replace(const char *path, const void *bytes, size_t size, bool *is_in_place) {
+enum hard_links { UPDATE_HARD_LINKS, DETACH_HARD_LINKS };
+
+static int replace_path(const char *path, const void *bytes, size_t size, enum hard_links links, bool *is_in_place) {
     char target[PATH_MAX];
     struct stat old;
     int error = follow_links(path, target);
     if (error != 0) {
         return error;
     }
-    bool exists = stat(target, &old) == 0, has_names = exists && old.st_nlink > 1;
+    bool exists = stat(target, &old) == 0;
+    bool has_names = exists && old.st_nlink > 1 && links == UPDATE_HARD_LINKS;
     if (exists && !S_ISREG(old.st_mode)) {
         return S_ISDIR(old.st_mode) ? -EISDIR : -EINVAL;
     }
@@ -163,9 +164,19 @@ int selkie_file_replace(const char *path, const void *bytes, size_t size, bool *
     bool in_place = has_names || (exists && needs_place(error));
     if (in_place) {
         error = write_in_place(target, &old, bytes, size);
+    } else if (error == 0) {
+        error = file_sync_directory(target);
     }
     if (is_in_place != NULL) {
         *is_in_place = in_place;
     }
     return error;
+}
+
+int selkie_file_replace(const char *path, const void *bytes, size_t size, bool *is_in_place) {
+    return replace_path(path, bytes, size, UPDATE_HARD_LINKS, is_in_place);
+}
+
+int selkie_file_save(const char *path, const void *bytes, size_t size, bool *is_in_place) {
+    return replace_path(path, bytes, size, DETACH_HARD_LINKS, is_in_place);
 }

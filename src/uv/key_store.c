@@ -66,7 +66,7 @@ const char *key_store_change(const char *path, const struct selkie_node_key_chan
     int error = size < 0 ? (int)size : 0;
     if (error == 0) {
         size_t changed_size = selkie_keys_write(changed, sizeof changed, text, (size_t)size, change);
-        error = selkie_file_replace(path, changed, changed_size, NULL);
+        error = selkie_file_save(path, changed, changed_size, NULL);
     }
     wipe(text, sizeof text);
     wipe(changed, sizeof changed);

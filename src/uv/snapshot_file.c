@@ -46,7 +46,7 @@ int snapshot_file_load(struct selkie_uv_inner *inner, struct file_content *conte
 
 static void write_snapshot(uv_work_t *work) {
     struct snapshot_file *file = &((struct selkie_uv_inner *)work->data)->snapshot;
-    file->error = selkie_file_replace(file->path, file->writing.bytes, file->writing.size, &file->is_in_place);
+    file->error = selkie_file_save(file->path, file->writing.bytes, file->writing.size, &file->is_in_place);
 }
 
 /* ---- On the loop thread ---- */

@@ -78,6 +78,19 @@ class Snapshot(Case):
             stop(agent)
             self.assertTrue(self.snapshot.read_bytes() == content)
 
+    def test_hard_links_to_it_and_to_the_registrations_keep_their_contents(self):
+        agent = self.start()
+        self.register(agent, "web:80")
+        stop(agent)
+        backups = {file: file.with_name(f"{file.name}.backup") for file in (self.snapshot, self.file)}
+        for file, backup in backups.items():
+            backup.hardlink_to(file)
+        agent = self.start()
+        self.register(agent, "db:1")
+        stop(agent)
+        for file, backup in backups.items():
+            self.assertNotEqual(file.read_bytes(), backup.read_bytes())
+
     def test_a_snapshot_of_zeros_is_replaced(self):
         self.snapshot.write_bytes(bytes(100))
         stop(self.start())

@@ -41,7 +41,7 @@ static _Thread_local struct {
 } disk;
 
 static unsigned dies_at; /* the step at which the process is killed; 0: never */
-static int rename_error;
+static int rename_error, directory_sync_error;
 static unsigned sync_us;                     /* how long fsync takes */
 static _Thread_local size_t room = SIZE_MAX; /* on the disk, for all that is written */
 
@@ -112,6 +112,10 @@ int fsync(int file) {
     clean(file);
     usleep(sync_us);
     if (fstat(file, &about) == 0 && S_ISDIR(about.st_mode)) {
+        if (directory_sync_error != 0) {
+            errno = directory_sync_error;
+            return -1;
+        }
         disk.named[0] = inode_of(path);
         disk.named_count = 1;
     }
@@ -180,7 +184,7 @@ static int begin(void **state) {
     snprintf(path, sizeof path, "%s/file", folder);
     memset(&disk, 0, sizeof disk);
     dies_at = 0;
-    rename_error = 0;
+    rename_error = directory_sync_error = 0;
     sync_us = 0;
     room = SIZE_MAX;
     put(path, old_text);
@@ -266,6 +270,30 @@ static void a_file_with_several_names_keeps_them(void **state) {
     assert_int_equal(replace(path, &is_in_place), 0);
     assert_true(is_in_place);
     must_have(other, new_text);
+}
+
+static void saving_leaves_the_old_contents_to_other_names(void **state) {
+    (void)state;
+    char other[120];
+    bool is_in_place = true;
+    snprintf(other, sizeof other, "%s/other", folder);
+    assert_int_equal(link(path, other), 0);
+    assert_int_equal(selkie_file_save(path, new_text, strlen(new_text), &is_in_place), 0);
+    assert_false(is_in_place);
+    must_have(path, new_text);
+    must_have(other, old_text);
+}
+
+/* EROFS from an earlier step would lead to a write in place. */
+static void a_failed_sync_of_the_directory_is_an_error(void **state) {
+    (void)state;
+    directory_sync_error = EIO;
+    assert_int_equal(replace(path, NULL), -EIO);
+    directory_sync_error = EROFS;
+    assert_int_equal(replace(path, NULL), -EROFS);
+    directory_sync_error = EINVAL; /* the file system cannot sync directories */
+    assert_int_equal(replace(path, NULL), 0);
+    assert_int_equal(count_files(false), 1);
 }
 
 /* As if it were mounted by itself. */
@@ -361,6 +389,8 @@ int main(void) {
         cmocka_unit_test_setup_teardown(a_killed_process_leaves_the_old_or_the_new_contents, begin, end),
         cmocka_unit_test_setup_teardown(links_and_modes_stay, begin, end),
         cmocka_unit_test_setup_teardown(a_file_with_several_names_keeps_them, begin, end),
+        cmocka_unit_test_setup_teardown(saving_leaves_the_old_contents_to_other_names, begin, end),
+        cmocka_unit_test_setup_teardown(a_failed_sync_of_the_directory_is_an_error, begin, end),
         cmocka_unit_test_setup_teardown(a_file_that_cannot_be_renamed_over_is_written_in_place, begin, end),
         cmocka_unit_test_setup_teardown(a_full_disk_leaves_the_old_contents, begin, end),
         cmocka_unit_test_setup_teardown(several_processes_can_write_the_same_file, begin, end),
