@@ -13,7 +13,10 @@
 #include <sys/time.h>
 #include <unistd.h>
 
-enum { CLIENTS_WAITING = 64, CONNECT_SECONDS = 5 };
+enum {
+    CLIENTS_WAITING = 4096, /* beyond the backlog, a client with a non-blocking socket fails instead of waiting */
+    CONNECT_SECONDS = 5
+};
 
 /* ---- Paths ---- */
 

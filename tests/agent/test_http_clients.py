@@ -3,6 +3,7 @@
 import base64
 import json
 import shutil
+import signal
 import socket
 import subprocess
 import time
@@ -44,6 +45,19 @@ class Clients(unittest.TestCase):
             self.assertEqual((self.status(f"GET {path} HTTP/1.0"), self.get(path)), (200, 200), path)
         self.assertEqual(self.status("GET /healthz HTTP/1.1"), 400)
         self.assertEqual(self.status("GET /healthz HTTP/1.0", "Host: a", "Host: b"), 400)
+
+    def test_a_burst_of_clients_that_do_not_block_waits(self):
+        self.start()
+        clients = [self.enterContext(socket.socket(socket.AF_UNIX)) for _ in range(200)]
+        self.agent.signal(signal.SIGSTOP)
+        for client in clients:
+            client.settimeout(_agents.DEADLINE)  # which makes the socket non-blocking, as in curl and Go
+            client.connect(str(self.agent.socket))
+            client.sendall(b"GET /v1/agent HTTP/1.1\r\nHost: localhost\r\n\r\n")
+        self.agent.signal(signal.SIGCONT)
+        for client in clients:
+            with client:
+                self.assertEqual(client.recv(100).split()[1], b"200")
 
     def test_spaces_after_a_header_do_not_count(self):
         self.start()
