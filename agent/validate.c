@@ -1,17 +1,21 @@
 /* `selkie validate`: checks settings without an agent.
  *
- * It takes the first steps of the agent's own startup, so that the two cannot disagree. Its member gets a free port and
- * no files, never joins, and the event loop never runs: nothing is sent, written or started. */
+ * It takes the first steps of the agent's own startup, so that the two cannot disagree. Its member gets a free port,
+ * writes no files, never joins, and the event loop never runs: nothing is sent, written or started. */
+#define _XOPEN_SOURCE 700 /* for realpath */
+
 #include "agent/commands.h"
 #include "agent/settings/address_text.h"
 #include "agent/settings/member.h"
 #include "agent/settings/programs.h"
 #include "agent/start.h"
+#include "agent/validate_ports.h"
 #include "cli/help.h"
 #include "cli/memory.h"
 
 #include <errno.h>
 #include <libgen.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -21,7 +25,9 @@
 #define PACKAGED_FILE "/etc/selkie/agent.conf"
 #define PACKAGED_DIRECTORY "/etc/selkie/conf.d"
 
-/* ---- Seeds ---- */
+enum { KV_HEAD_SIZE = 4096 /* enough of a kv-file to tell its format */ };
+
+/* ---- A node without a network ---- */
 
 static uint64_t stopped_clock(void *context) {
     (void)context;
@@ -37,13 +43,17 @@ static void drop_lookup(void *context, uint32_t lookup, const char *name) {
     (void)context, (void)lookup, (void)name;
 }
 
-/* A node contacts its seeds as soon as it gets them, so they are given to a node without a network. */
-static bool check_seeds(struct agent *agent, struct error *error) {
+static int create_offline_node(selkie_node **node) {
     static const struct selkie_host host = {
         .struct_size = sizeof host, .now = stopped_clock, .send = drop_datagram, .look_up = drop_lookup};
-    struct selkie_node_options options = {.struct_size = sizeof options, .host = &host};
-    int failed = selkie_inet_parse(&options.address, "127.0.0.1:7946") ? selkie_node_new(&agent->member.node, &options)
-                                                                       : SELKIE_NODE_E_INVALID;
+    struct selkie_node_options options = {.struct_size = sizeof options, .host = &host, .kv_size = SELKIE_KV_SIZE_MIN};
+    return selkie_inet_parse(&options.address, "127.0.0.1:7946") ? selkie_node_new(node, &options)
+                                                                 : SELKIE_NODE_E_INVALID;
+}
+
+/* A node contacts its seeds as soon as it gets them. */
+static bool check_seeds(struct agent *agent, struct error *error) {
+    int failed = create_offline_node(&agent->member.node);
     bool good = failed == 0 ? member_set_seeds(agent, agent->options.seeds, error)
                             : error_set(error, "%s", selkie_node_strerror(failed));
     if (!good) {
@@ -55,28 +65,6 @@ static bool check_seeds(struct agent *agent, struct error *error) {
 }
 
 /* ---- Addresses ---- */
-
-/* Ports are not checked, because a running agent holds them. */
-static bool check_local(const char *setting, const char *addresses, struct error *error) {
-    const char *item;
-    size_t length;
-    bool good = true;
-    while (good && (item = address_text_next(&addresses, &length)) != NULL) {
-        char *text = memory_copy_part(item, length);
-        struct selkie_inet address;
-        good = address_text_read(text, 0, &address, error);
-        if (good && !selkie_inet_is_unspecified(&address)) {
-            selkie_inet_set_port(&address, 0);
-            int file = selkie_inet_open(&address);
-            good = file >= 0 ? close(file) == 0 : error_set(error, "this machine has no such address");
-        }
-        if (!good) {
-            error_prefix(error, "--%s %s: ", setting, text);
-        }
-        free(text);
-    }
-    return good;
-}
 
 /* ":0" keeps the default IP address. */
 static void bind_to_free_port(char bind[ADDRESS_SIZE + 4], const char *given) {
@@ -97,6 +85,83 @@ static bool check_state_file(const char *setting, const char *path, struct error
         return error_set(error, "--%s %s: %s", setting, path, strerror(errno));
     }
     return S_ISREG(about.st_mode) || error_set(error, "--%s %s: a regular file is expected", setting, path);
+}
+
+/* A missing directory is left to check_directory. */
+static bool check_directory_is_writable(const char *setting, const char *path, struct error *error) {
+    char *copy = memory_copy(path);
+    const char *directory = dirname(copy);
+    bool good =
+        access(directory, W_OK | X_OK) == 0 || errno == ENOENT ||
+        error_set(error, "--%s %s: cannot write to the directory %s: %s", setting, path, directory, strerror(errno));
+    free(copy);
+    return good;
+}
+
+static bool check_kv_permissions(const char *path, struct error *error) {
+    char target[PATH_MAX], lock[PATH_MAX + sizeof ".lock"];
+    if (realpath(path, target) == NULL) {
+        return check_directory_is_writable("kv-file", path, error);
+    }
+    snprintf(lock, sizeof lock, "%s.lock", target);
+    if (access(lock, W_OK) != 0 && errno != ENOENT) {
+        return error_set(error, "--kv-file %s: cannot write to %s: %s", path, lock, strerror(errno));
+    }
+    return check_directory_is_writable("kv-file", target, error);
+}
+
+/* A file that is missing, or that cannot be loaded for lack of memory, counts as intact. */
+static enum selkie_kv_file read_kv_state(const char *path) {
+    unsigned char head[KV_HEAD_SIZE];
+    FILE *file = fopen(path, "rb");
+    if (file == NULL) {
+        return SELKIE_KV_FILE_INTACT;
+    }
+    const size_t size = fread(head, 1, sizeof head, file);
+    (void)fclose(file);
+    selkie_node *node = NULL;
+    enum selkie_kv_file state;
+    const bool is_loaded = create_offline_node(&node) == 0 && selkie_node_kv_load(node, head, size, &state) == 0;
+    selkie_node_free(node);
+    return is_loaded ? state : SELKIE_KV_FILE_INTACT;
+}
+
+/* The agent starts with a damaged file, and with that of another cluster: it keeps them under another name. */
+static bool check_kv_format(const char *path, struct error *error) {
+    switch (read_kv_state(path)) {
+    case SELKIE_KV_FILE_FOREIGN:
+        return error_set(error, "--kv-file %s: it is not the file of a key-value store", path);
+    case SELKIE_KV_FILE_NEWER:
+        return error_set(error, "--kv-file %s: a later version of selkie wrote it", path);
+    default:
+        return true;
+    }
+}
+
+static bool check_kv_file(const char *path, struct error *error) {
+    return path[0] == '\0' || (check_state_file("kv-file", path, error) && check_kv_permissions(path, error) &&
+                               check_kv_format(path, error));
+}
+
+static bool check_socket(const char *path, struct error *error) {
+    struct stat about;
+    if (stat(path, &about) == 0 && !S_ISSOCK(about.st_mode)) {
+        return error_set(error, "--socket %s: there is a file that is not a socket", path);
+    }
+    return check_directory_is_writable("socket", path, error);
+}
+
+static void drop_snapshot(void *context, const void *snapshot, size_t size) {
+    (void)context, (void)snapshot, (void)size;
+}
+
+static void report_foreign_snapshot(const struct agent *agent, struct origins *origins) {
+    struct error message;
+    if (selkie_uv_snapshot_status(&agent->member) == UV_EEXIST) {
+        error_set(&message, "--snapshot %s: the file is not a snapshot", agent->options.snapshot);
+        origins_locate(origins, &message);
+        origins_add_notice(origins, SELKIE_LOG_ERROR, &message);
+    }
 }
 
 /* Only a notice: systemd or a container runtime may create the directory when it starts the agent. */
@@ -125,22 +190,24 @@ static void check_directories(const struct agent_options *options, struct origin
 /* ---- All checks ---- */
 
 static bool check_startup(struct agent *agent, struct origins *origins, struct error *error) {
+    static const struct selkie_host host = {.struct_size = sizeof host, .store = drop_snapshot};
     struct agent_options *options = &agent->options;
     char bind[ADDRESS_SIZE + 4];
     options->log = (struct log){.level = SELKIE_LOG_WARNING, .format = LOG_TEXT};
     check_directories(options, origins);
-    bool good = check_state_file("snapshot", options->snapshot, error) &&
-                check_state_file("kv-file", options->kv.file, error) && check_seeds(agent, error);
-    options->snapshot[0] = options->kv.file[0] = '\0';
+    bool good = check_state_file("snapshot", options->snapshot, error) && check_kv_file(options->kv.file, error) &&
+                check_socket(options->socket, error) && check_seeds(agent, error);
+    options->kv.file[0] = '\0';
     bind_to_free_port(bind, options->bind);
     int failed = uv_loop_init(&agent->loop);
     if (failed != 0 || (failed = selkie_uv_init(&agent->loop, &agent->member)) != 0) {
         return error_set(error, "%s", uv_strerror(failed));
     }
     agent->member.data = agent;
-    good = good && start_member(agent, NULL, bind, error) &&
+    good = good && start_member(agent, &host, bind, error) &&
            http_token_read(options->http_token, &agent->keys, agent->http_token, error) &&
-           check_local("http", options->http, error) && check_local("dns", options->dns, error);
+           validate_ports(options, selkie_uv_bound(&agent->member), error);
+    report_foreign_snapshot(agent, origins);
     if (!good) {
         origins_locate(origins, error);
     }

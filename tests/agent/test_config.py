@@ -2,10 +2,13 @@
 
 import os
 import re
+import shutil
 import socket
+import subprocess
 import unittest
 
 import _agents
+import _loopback
 from _agents import _selkie, until
 
 
@@ -70,7 +73,7 @@ class Sources(Files):
 
     def test_each_overridden_value_is_reported_without_the_value(self):
         lines = ["http 127.0.0.1:1", "tag a=1", "tag b = 1", "name x", "on event=true secret", "cluster same"]
-        path = self.write("a.conf", *lines, "http 127.0.0.1:2", "tag a=2", "cluster same", "dns :1", "dns :2")
+        path = self.write("a.conf", *lines, "http 127.0.0.1:0", "tag a=2", "cluster same", "dns :0", "dns :5353")
         flags = ["--on", "query=true", "--profile", "lan", "--profile", "wan"]
         code, err = self.validate(path, *flags, env={**os.environ, "SELKIE_NAME": "y", "SELKIE_TAG": "c=1,b=2"})
         self.assertEqual(code, 0)
@@ -147,6 +150,48 @@ class Validate(Files):
                 self.assertEqual(code, status)
                 self.assertRegex(refusal, f"a.conf:3: .*{error}")
 
+    def assert_both_refuse(self, flags, error, program=_selkie.SELKIE, **options):
+        flags = ("--socket", self.directory / "socket", "--bind", "127.0.0.1:0", *flags)
+        options = {"capture_output": True, "text": True, "timeout": _agents.DEADLINE, "cwd": "/", **options}
+        done = subprocess.run([program, "validate", *flags], **options)
+        self.assertEqual((done.returncode, error in done.stderr), (1, True), (flags, done.stderr))
+        self.assertEqual(subprocess.run([program, "agent", *flags], **options).returncode, 1, flags)
+
+    def test_it_refuses_a_port_that_is_used_twice(self):
+        address = _loopback.free_address()
+        self.assert_both_refuse(("--http", address, "--dns", address), "--http already uses this port")
+        self.assert_both_refuse(("--bind", address, "--dns", address), "--bind already uses this port")
+        self.assertEqual(self.validate("--bind", address, "--http", address), (0, ""))  # UDP and TCP
+        self.assertEqual(self.validate("--dns", f"{address},{address}", "--http", "127.0.0.1:0"), (0, ""))
+        self.assertIn("already uses", self.validate("--dns", address, "--http", ":" + address.split(":")[1])[1])
+
+    def test_it_refuses_the_files_of_other_programs(self):
+        other = self.write("other", "some other file")
+        self.assert_both_refuse(("--kv-file", other), "not the file of a key-value store")
+        self.assert_both_refuse(("--socket", other), "not a socket")
+        code, err = self.validate("--snapshot", other)
+        self.assertEqual((code, "is not a snapshot" in err), (1, True), err)
+
+    def test_it_accepts_the_files_of_a_running_agent_and_of_another_cluster(self):
+        files = ("--kv-file", self.folder / "kv", "--snapshot", self.folder / "snapshot")
+        agent = self.agents.start(*files)
+        self.assertEqual(agent.run("kv", "set", "--wait", "key", 8000 * "x")[0], 0)
+        self.assertEqual(self.validate(*files), (0, ""))
+        self.assertEqual(self.validate(*files, "--cluster", "other"), (0, ""))
+
+    def test_it_refuses_what_the_user_may_not_do(self):
+        program = shutil.copy(_selkie.SELKIE, self.folder)  # another user may not reach the build
+        self.folder.chmod(0o755)
+        self.directory.chmod(0o777)
+        (self.folder / "closed").mkdir(0o555)
+        nobody = {"user": 65534, "group": 65534, "extra_groups": []} if os.geteuid() == 0 else {}
+        for flag in ("--kv-file", "--socket"):
+            self.assert_both_refuse((flag, self.folder / "closed" / "file"), "cannot write", program, **nobody)
+        with open("/proc/sys/net/ipv4/ip_unprivileged_port_start") as setting:
+            if int(setting.read()) > 53:
+                for flag in ("--bind", "--http", "--dns"):
+                    self.assert_both_refuse((flag, "127.0.0.1:53"), "ports below 1024", program, **nobody)
+
     def test_it_refuses_member_data_that_does_not_fit(self):
         path = self.write("a.conf", "name " + 200 * "n", "tag a=" + 900 * "x")
         self.assertRegex(self.validate(path)[1], r"\d+ bytes")
@@ -170,7 +215,8 @@ class Validate(Files):
         agent = self.agents.start("--http", "127.0.0.1:0")
         http = until(lambda: re.search(r"http://(\S+)", agent.text()), agent)[1]
         touch = f"touch {self.directory}/ran"
-        lines = [f"bind {agent.address}", f"socket {agent.socket}", f"http {http}", f"dns {http}", "lead"]
+        lines = [f"bind {agent.address}", f"socket {agent.socket}", f"http {http}", "lead"]
+        lines += [f"kv-file {self.directory}/kv"]
         lines += [f"snapshot {self.directory}/snapshot", "join 127.0.0.1:%d" % listener.getsockname()[1]]
         lines += [f"join exec:{touch}", "service web:80", f"check web={touch}", f"on *,service,leader={touch}"]
         self.assertEqual(self.validate(self.write("a.conf", *lines)), (0, ""))
@@ -179,7 +225,7 @@ class Validate(Files):
         self.assertEqual(len(agent.members()), 1)
 
     def test_it_accepts_each_form_of_an_address(self):
-        for bind in ("127.0.0.1", "127.0.0.1:1", ":1"):
+        for bind in ("127.0.0.1", "127.0.0.1:7000", ":7000"):
             self.assertEqual(self.validate("--bind", bind), (0, ""))
 
     def test_it_warns_of_a_missing_directory(self):
