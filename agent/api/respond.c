@@ -104,6 +104,13 @@ void respond_list(struct http_request *request, json_t *object, const char *fiel
 
 /* ---- Requests ---- */
 
+static bool is_valid_except_for_nul(const char *text, size_t size) {
+    json_t *value = json_loadb(text, size, JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL, NULL);
+    const bool is_valid = value != NULL;
+    json_decref(value);
+    return is_valid;
+}
+
 /* Some programs put a byte-order mark before the text. */
 static json_t *parse(const struct http_request *request, struct error *error) {
     static const char mark[] = "\xef\xbb\xbf";
@@ -113,6 +120,11 @@ static json_t *parse(const struct http_request *request, struct error *error) {
     json_t *value = json_loadb(text, request->body_size - skipped, JSON_REJECT_DUPLICATES, &invalid);
     if (text[strspn(text, " \t\r\n")] == '\0') {
         error_set(error, "the body is empty: a JSON object is expected");
+    } else if (value == NULL && is_valid_except_for_nul(text, request->body_size - skipped)) {
+        error_set(error,
+                  "line %d, column %d: a string cannot contain \\u0000: send a binary value of the store as "
+                  "\"value_base64\"",
+                  invalid.line, invalid.column);
     } else if (value == NULL) {
         error_set(error, "the body is not JSON: line %d, column %d: %s", invalid.line, invalid.column, invalid.text);
     } else if (!json_is_object(value)) {

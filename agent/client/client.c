@@ -56,6 +56,11 @@ static bool check_words(const struct command *command, const struct arguments *a
     return arguments->word_count >= command->least_words || error_set(error, "%s is expected", command->words);
 }
 
+/* jansson's parser reports a failed allocation as invalid JSON. */
+static void *allocate_or_exit(size_t size) {
+    return memory_resize(NULL, size, 1);
+}
+
 int client_main(const struct command *command, int argc, char **argv) {
     struct client_options none = {0}, *options = command->options != NULL ? command->options : &none;
     const struct setting_group groups[] = {command->flags, {.title = "Flags", .settings = settings_of(command)}};
@@ -64,6 +69,7 @@ int client_main(const struct command *command, int argc, char **argv) {
     struct arguments arguments;
     struct error error = {""};
     int code = EXIT_USAGE;
+    json_set_alloc_funcs(allocate_or_exit, free);
     if (command->options != NULL) {
         signal(SIGPIPE, SIG_DFL); /* `selkie members | head -1` exits silently, as other tools do */
     }

@@ -4,6 +4,7 @@
 #include "agent/kv/entry.h"
 #include "cli/memory.h"
 #include "cli/printable.h"
+#include "cli/standard_streams.h"
 #include "cli/table.h"
 
 #include <stdlib.h>
@@ -94,6 +95,7 @@ static bool print_value(const json_t *entry, struct error *error) {
 static void print_json_line(const json_t *object, const char *before, const char *after) {
     char *line = json_line(json_incref((json_t *)object));
     printf("%s%s%s", before, line, after);
+    (void)standard_output_has_failed(); /* parsing the next entry would clear errno */
     free(line);
 }
 
@@ -169,7 +171,7 @@ static int print_listing(const struct kv_options *options, const char *prefix, s
     table_end(&listing->table, stdout);
     if (is_complete && listing->format != AS_TABLE) {
         fputs(listing->count == 0 ? "{\"entries\":[\n]}\n" : "\n]}\n", stdout);
-    } else if (!is_complete && listing->count > 0 && !ferror(stdout)) {
+    } else if (!is_complete && listing->count > 0 && !standard_output_has_failed()) {
         error_prefix(error, "the output is incomplete: ");
     }
     return is_complete ? EXIT_SUCCESS : code;
@@ -252,7 +254,7 @@ static bool on_change(void *context, const json_t *change) {
         print_change(change);
     }
     fflush(stdout);
-    return !ferror(stdout);
+    return !standard_output_has_failed();
 }
 
 int kv_action_watch(const struct kv_options *options, const char *const *words, struct error *error) {
@@ -265,7 +267,7 @@ int kv_action_watch(const struct kv_options *options, const char *const *words, 
     char *target = kv_make_target(options, "/v1/kv/watch", "prefix", prefix);
     if (client_request_lines(&options->common, "GET", target, NULL, on_change, &watching, &code, error)) {
         code = EXIT_FAILURE;
-        if (!ferror(stdout)) {
+        if (!standard_output_has_failed()) {
             error_set(error, "%s", watching.is_lost ? "fell behind: changes were lost" : "the agent exited");
         }
     }

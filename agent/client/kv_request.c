@@ -4,6 +4,7 @@
 #include "agent/kv/entry.h"
 #include "cli/memory.h"
 #include "cli/printable.h"
+#include "cli/standard_streams.h"
 
 #include <stdarg.h>
 #include <stdlib.h>
@@ -122,7 +123,7 @@ static bool read_entries(FILE *response, kv_on_entry *on_entry, void *context) {
         json_error_t invalid;
         json_t *entry = json_loads(line, JSON_DISABLE_EOF_CHECK, &invalid); /* a comma may follow */
         is_complete = strcmp(line, "]}\n") == 0;
-        goes_on = entry != NULL && !ferror(stdout);
+        goes_on = entry != NULL && !standard_output_has_failed();
         if (goes_on) {
             on_entry(context, entry);
         }
@@ -151,7 +152,7 @@ bool kv_request_entries(const struct kv_options *options, const char *prefix, kv
     const bool is_complete = read_entries(response, on_entry, context);
     (void)fclose(response);
     *code = EXIT_FAILURE;
-    if (!is_complete && !ferror(stdout)) {
+    if (!is_complete && !standard_output_has_failed()) {
         error_set(error, "the agent stopped responding");
     }
     return is_complete;

@@ -4,6 +4,7 @@
 #include "agent/member_filter.h"
 #include "agent/services/filter.h"
 #include "cli/memory.h"
+#include "cli/standard_streams.h"
 #include "cli/table.h"
 
 #include <stdlib.h>
@@ -216,7 +217,7 @@ static int watch(const struct members_options *options, struct error *error) {
     char *before = memory_copy("");
     json_t *members;
     int code = EXIT_FAILURE;
-    while (!ferror(stdout) && (members = get_matching(options, &code, error)) != NULL) {
+    while (!standard_output_has_failed() && (members = get_matching(options, &code, error)) != NULL) {
         char *now = describe(members);
         if (is_screen) {
             printf("\033[H\033[J"); /* from the first line, on an empty screen */
@@ -224,6 +225,7 @@ static int watch(const struct members_options *options, struct error *error) {
         if (is_screen || strcmp(before, now) != 0) {
             print_members(options, members);
             fflush(stdout);
+            (void)standard_output_has_failed();
         } else {
             json_decref(members);
         }

@@ -4,6 +4,7 @@
 #include "agent/commands.h"
 #include "agent/services/filter.h"
 #include "cli/printable.h"
+#include "cli/standard_streams.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -66,7 +67,7 @@ static bool on_line(void *context, const json_t *line) {
         print_line(line);
     }
     fflush(stdout);
-    return !ferror(stdout);
+    return !standard_output_has_failed();
 }
 
 /* NULL after an error. */
@@ -128,7 +129,7 @@ static int monitor(void *values, const struct arguments *arguments, struct error
     if (!client_request_lines(&options->common, "POST", "/v1/monitor", body, on_line, options, &code, error)) {
         return code;
     }
-    if (!ferror(stdout)) {
+    if (!standard_output_has_failed()) {
         bool has_lost = options->has_lost || is_agent_running(&options->common);
         error_set(error, "%s", has_lost ? "fell behind: events were lost" : "the agent exited");
     }

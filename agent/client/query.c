@@ -4,6 +4,7 @@
 #include "agent/commands.h"
 #include "cli/memory.h"
 #include "cli/printable.h"
+#include "cli/standard_streams.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -85,7 +86,7 @@ static bool on_reply(void *context, const json_t *line) {
         json_append(output->missing, json_deep_copy(line));
     }
     fflush(stdout);
-    return !ferror(stdout);
+    return !standard_output_has_failed();
 }
 
 static void print_missing(const json_t *missing) {

@@ -24,9 +24,19 @@ void standard_streams_prepare(void) {
     signal(SIGXFSZ, SIG_IGN);
 }
 
+static int output_errno; /* of the first failure that was noticed */
+
+bool standard_output_has_failed(void) {
+    if (output_errno == 0 && ferror(stdout)) {
+        output_errno = errno != 0 ? errno : EIO;
+    }
+    return output_errno != 0;
+}
+
 int standard_streams_finish(int code) {
-    if (fflush(stdout) != 0 || ferror(stdout)) {
-        fprintf(stderr, "selkie: standard output: %s\n", strerror(errno));
+    (void)fflush(stdout);
+    if (standard_output_has_failed()) {
+        fprintf(stderr, "selkie: standard output: %s\n", strerror(output_errno));
         return EXIT_FAILURE;
     }
     return code;

@@ -18,6 +18,16 @@ struct bytes {
 
 /* ---- Reading ---- */
 
+/* Three zeros in a row are a NUL character in UTF-16, too. */
+static bool has_three_zeros(const unsigned char *at, size_t count) {
+    size_t zeros = 0;
+    for (size_t i = 0; i < count && zeros < 3; i++) {
+        zeros = at[i] == 0 ? zeros + 1 : 0;
+    }
+    return zeros == 3;
+}
+
+/* Stops early in a binary file, which may be endless, and which check_text refuses. */
 static bool read_all(FILE *in, const char *path, size_t max_mib, struct bytes *bytes, struct error *error) {
     size_t capacity = 4096, got;
     bytes->at = memory_resize(NULL, capacity, 1);
@@ -26,6 +36,9 @@ static bool read_all(FILE *in, const char *path, size_t max_mib, struct bytes *b
         bytes->count += got;
         if (bytes->count > max_mib << 20) {
             return error_set(error, "%s: a text file has at most %zu MiB", path, max_mib);
+        }
+        if (has_three_zeros(bytes->at + bytes->count - got, got)) {
+            break;
         }
         if (capacity - bytes->count < capacity / 2) {
             capacity *= 2;

@@ -93,7 +93,10 @@ class Instances(unittest.TestCase):
         )
         self.assertRegex(second.run("services")[1], r"TAGS +REASON\n(.*\n)*.* 127.0.0.1:80 +a, b, weight=5\n")
         self.assertIn("web:80, web:81, web:10.0.0.2:80", second.run("members")[1])
-        self.assertEqual(second.run("wait", "--service", "web", "--instances", "3")[0], 0)
+        code, out, _ = second.run("wait", "--service", "web", "--instances", "3")
+        self.assertEqual((code, out), (0, "3 instances of web are passing\n"))
+        err = second.run("wait", "--service", "db", "--instances", "2", "--timeout", "0")[2]
+        self.assertIn("0 of 2 instances of db are passing", err)
         self.assertEqual(second.run("wait", "--service", "web:10.0.0.2:80")[0], 0)
         code, _, err = second.run("wait", "--service", "web:81", "--instances", "2", "--timeout", "0")
         self.assertEqual(code, 1)

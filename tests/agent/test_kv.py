@@ -5,6 +5,7 @@ import http.client
 import json
 import os
 import pty
+import resource
 import socket
 import subprocess
 import types
@@ -238,10 +239,39 @@ class Limits(Case):
             done = subprocess.run(_kv.command(one, "set", "k", "-"), stdin=zeros, capture_output=True, timeout=DEADLINE)
         self.assertRefused((done.returncode, done.stdout, done.stderr.decode()), 2, "the limit of 16384 bytes")
 
+    def test_an_import_of_endless_zeros_is_refused_at_once(self):
+        self.assertRefused(run(one, "import", "/dev/zero"), 2, "a binary file")
+
+    def test_an_import_without_memory_says_so(self):
+        def limit():
+            if _agents._selkie.BUILD.name not in ("asan", "clang-asan", "tsan"):  # these reserve terabytes
+                resource.setrlimit(resource.RLIMIT_DATA, (2**23, 2**23))
+
+        options = "allocator_may_return_null=1:max_allocation_size_mb=3:detect_leaks=0"
+        done = subprocess.run(
+            _kv.command(one, "import", "-"),
+            input=b"[" + 300_000 * b"0," + b"0]",
+            capture_output=True,
+            timeout=DEADLINE,
+            env={**os.environ, "ASAN_OPTIONS": options, "TSAN_OPTIONS": options},
+            preexec_fn=limit,
+        )
+        self.assertRefused((done.returncode, done.stdout, done.stderr.decode()), 1, "selkie: out of memory")
+
+    def test_an_export_to_a_full_disk_says_so(self):
+        for number in range(3):
+            put(one, f"full/{number}", 5000 * "x", ttl_s=3600)  # parsing a number clears errno
+        with open("/dev/full", "wb") as full:
+            command = _kv.command(one, "export", "full/")
+            done = subprocess.run(command, stdout=full, stderr=subprocess.PIPE, text=True, timeout=DEADLINE)
+        self.assertEqual((done.returncode, done.stderr), (1, "selkie: standard output: No space left on device\n"))
+        self.assertEqual(run(one, "delete", "--prefix", "full/")[0], 0)
+
     def test_the_api_refuses_with_the_limit(self):
         for fields, message in (
             ({"key": ""}, "1 to 255 bytes"),
             ({"key": "k" * 256}, "255"),
+            ({"key": "k", "value": "a\0b"}, "value_base64"),
             ({"key": 1}, '"key" is expected'),
             ({"key": "selkie/x"}, "reserved"),
             ({"value": "v" * 16385}, "16384"),
