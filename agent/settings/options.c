@@ -263,7 +263,7 @@ static const struct setting service_settings[] = {
     {"service", "INSTANCE",
      "offer an instance of a service: NAME:[ADDRESS:]PORT, such as web:8080, followed by options: tag=TAG, weight=N, "
      "strict, check=tcp or check-path=/PATH, check-port=PORT, and those of --check with the prefix check-. Can be "
-     "repeated, or separated by commas",
+     "repeated, or separated by commas; after the ? of a path, only a comma and a space separate",
      SETTING_READ(SETTING_FUNCTION, read_services, ON_RELOAD)},
     {"check", "NAME=CHECK",
      "a health check for the instances of a service: tcp, http:/PATH, tcp:[HOST:]PORT, http://HOST:PORT/PATH, or a "

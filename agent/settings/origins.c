@@ -12,6 +12,8 @@ struct origin {
     unsigned source, line;
     char *name;
     bool is_overridden;
+    size_t next; /* the index of the next live value of its group; 0: none */
+    size_t last; /* in the first live value of a group: the index of the last */
 };
 
 /* ---- Overriding ---- */
@@ -39,21 +41,22 @@ static bool have_same_start(const char *a, const char *b, const char *ends) {
     return length == strcspn(b, ends) && strncmp(a, b, length) == 0;
 }
 
+/* Only values of the same group can override each other. The caller frees the name. */
+static char *name_group(const struct origin *origin) {
+    const enum repetition repetition = repetition_of(origin->setting);
+    const size_t key_length = repetition == REPLACES_SAME_KEY    ? strcspn(origin->value, "=")
+                              : repetition == REPLACES_SAME_NAME ? strcspn(origin->value, ":")
+                                                                 : 0;
+    const size_t size = strlen(origin->setting->name) + key_length + sizeof " ";
+    char *name = memory_resize(NULL, size, 1);
+    snprintf(name, size, "%s %.*s", origin->setting->name, (int)key_length, origin->value);
+    return name;
+}
+
+/* For two values of one group. */
 static bool overrides(const struct origin *later, const struct origin *earlier) {
-    if (later->setting != earlier->setting || earlier->is_overridden) {
-        return false;
-    }
-    switch (repetition_of(later->setting)) {
-    case REPLACES_SAME_KEY:
-        return have_same_start(later->value, earlier->value, "=");
-    case REPLACES_OTHER_SOURCE:
-        return later->source != earlier->source;
-    case REPLACES_SAME_NAME:
-        return later->source != earlier->source && have_same_start(later->value, earlier->value, ":");
-    case REPLACES:
-    default:
-        return true;
-    }
+    const enum repetition repetition = repetition_of(later->setting);
+    return repetition == REPLACES || repetition == REPLACES_SAME_KEY || later->source != earlier->source;
 }
 
 /* "agent.conf:3: " or "SELKIE_HTTP: ". An error about a flag starts with the flag. */
@@ -84,23 +87,52 @@ static void report_override(struct origins *origins, const struct origin *later,
     origins_add_notice(origins, is_same_place ? SELKIE_LOG_WARNING : SELKIE_LOG_INFO, &message);
 }
 
+static void override_group(struct origins *origins, const struct origin *later, size_t first) {
+    size_t at = first;
+    do {
+        struct origin *earlier = &origins->items[at];
+        earlier->is_overridden = true;
+        if (strcmp(earlier->value, later->value) != 0) {
+            report_override(origins, later, earlier);
+        }
+        at = earlier->next;
+    } while (at != 0);
+}
+
+/* The live values of a group have one source, so a new value overrides all of them or none. */
+static void add_to_group(struct origins *origins, size_t index) {
+    struct origin *origin = &origins->items[index];
+    char *name = name_group(origin);
+    const json_t *group = json_object_get(origins->groups, name);
+    const size_t first = (size_t)json_integer_value(group);
+    if (group != NULL && !overrides(origin, &origins->items[first])) {
+        origins->items[origins->items[first].last].next = index;
+        origins->items[first].last = index;
+        free(name);
+        return;
+    }
+    if (group != NULL) {
+        override_group(origins, origin, first);
+    }
+    origin->last = index;
+    if (origins->groups == NULL) {
+        origins->groups = json_object();
+    }
+    if (json_object_set_new_nocheck(origins->groups, name, json_count(index)) != 0) { /* a flag need not be UTF-8 */
+        memory_exhausted();
+    }
+    free(name);
+}
+
 void origins_add(struct origins *origins, const struct setting *setting, const char *value, struct place place) {
     struct origin origin = {.setting = setting,
                             .value = setting->kind == SETTING_PAIR_FUNCTION ? plain_pair(value) : memory_copy(value),
                             .source = place.source,
                             .line = place.line,
                             .name = memory_copy(place.name != NULL ? place.name : "")};
-    for (size_t i = 0; i < origins->count; i++) {
-        struct origin *earlier = &origins->items[i];
-        if (overrides(&origin, earlier)) {
-            earlier->is_overridden = true;
-            if (strcmp(earlier->value, origin.value) != 0) {
-                report_override(origins, &origin, earlier);
-            }
-        }
-    }
     origins->items = memory_for_one_more(origins->items, origins->count, &origins->capacity, sizeof origin);
-    origins->items[origins->count++] = origin;
+    origins->items[origins->count] = origin;
+    add_to_group(origins, origins->count++);
 }
 
 /* ---- Notices ---- */
@@ -183,5 +215,6 @@ void origins_free(struct origins *origins) {
     }
     free(origins->items);
     free(origins->notices);
+    json_decref(origins->groups);
     *origins = (struct origins){.count = 0};
 }

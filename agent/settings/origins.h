@@ -4,6 +4,7 @@
 #define SELKIE_AGENT_SETTINGS_ORIGINS_H
 
 #include "agent/base/log.h"
+#include "cli/json.h"
 #include "cli/setting.h"
 
 /* In the order in which they are read. Each overrides those before it. */
@@ -27,6 +28,7 @@ struct origin;
 struct origins {
     struct origin *items;
     size_t count, capacity;
+    json_t *groups; /* for each group of values that can override each other: the index of its first live value */
     struct notice *notices;
     size_t notice_count, notice_capacity;
 };

@@ -29,11 +29,17 @@ static struct instance_id stored_id(const char *text) {
     return id;
 }
 
+/* Compares without parsing, since each new instance is compared with all others. */
+static bool begins_with(const char *text, const char *word, size_t length, const char *ends) {
+    return strncasecmp(text + 1, word, length) == 0 && strchr(ends, text[1 + length]) != NULL;
+}
+
 /* Returns NULL if there is none. */
 static const char *find_text(const struct service_settings *settings, const struct instance_id *id) {
+    char word[INSTANCE_ID_SIZE];
+    const size_t length = strlen(instance_id_format(id, word));
     for (const char *text = settings->texts; *text != '\0'; text = next_text(text)) {
-        const struct instance_id other = stored_id(text);
-        if (instance_id_equal(&other, id)) {
+        if (begins_with(text, word, length, " ")) {
             return text;
         }
     }
@@ -44,7 +50,7 @@ static void remove_overridden(struct service_settings *settings, const char *ser
     char *end = settings->texts;
     for (const char *text = settings->texts, *next; *text != '\0'; text = next) {
         next = next_text(text);
-        if (text[0] == source || strcasecmp(stored_id(text).service, service) != 0) {
+        if (text[0] == source || !begins_with(text, service, strlen(service), ":")) {
             memmove(end, text, (size_t)(next - text));
             end += next - text;
         }
@@ -76,19 +82,21 @@ static bool store_instance(struct service_settings *settings, const struct insta
     return good;
 }
 
-/* A comma within the value of an option, as in `tag=a,b`, separates instances only if NAME: or a space follows. */
+/* A comma within the value of an option, as in `tag=a,b`, separates instances only if NAME: or a space follows. After a
+ * `?`, as in `check-path=/health?a=1,b:2`, it does so only if a space follows. */
 static size_t instance_length(const char *text) {
-    bool is_in_value = false;
+    bool is_in_value = false, is_in_query = false;
     size_t at = 0;
     for (; text[at] != '\0'; at++) {
         if (text[at] == ',') {
             const char *next = text + at + 1;
-            size_t word = strcspn(next, BLANKS ",:/=");
-            if (!is_in_value || next[word] == ':' || strcspn(next, BLANKS) == 0) {
+            bool precedes_name = next[strcspn(next, BLANKS ",:/=")] == ':';
+            if (!is_in_value || (precedes_name && !is_in_query) || strchr(BLANKS, *next) != NULL) {
                 break;
             }
         }
         is_in_value = text[at] == '=' || (is_in_value && strchr(BLANKS, text[at]) == NULL);
+        is_in_query = is_in_value && (is_in_query || text[at] == '?');
     }
     return at;
 }

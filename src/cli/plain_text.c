@@ -144,8 +144,11 @@ static bool is_quote(const char *value, size_t before, const char *text) {
 char *plain_value(const char *text) {
     char *value = plain_text(text);
     size_t length = 0;
+    bool is_in_query = false;
     for (const char *at = value; *at != '\0'; at++) {
-        if (!is_quote(value, length, at) && (*at != ' ' || !is_redundant(value, length, at))) {
+        const bool ends_query = is_in_query && value[length - 1] == ',';
+        if (!is_quote(value, length, at) && (*at != ' ' || ends_query || !is_redundant(value, length, at))) {
+            is_in_query = *at == '?' || (is_in_query && *at != ' ');
             value[length++] = *at;
         }
     }

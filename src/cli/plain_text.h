@@ -33,7 +33,7 @@ char *plain_pair(const char *text);
 char *plain_join_pair(const char *key, const char *value);
 
 /* Like plain_text, for a value such as `10@20s,for=5s`. Also removes quotes, and spaces around `@ , = :`, ranges and
- * signs. The caller frees the result. */
+ * signs. A space stays after a comma that ends the query of a URL. The caller frees the result. */
 char *plain_value(const char *text);
 
 /* Compares names, ignoring case and treating `-` and `_` as equal. */

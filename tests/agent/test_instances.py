@@ -239,6 +239,11 @@ class Instances(unittest.TestCase):
         self.assertIn("sh -c", instances(agent)["db:1"]["reason"])
         self.assertIn("put tcp: or http:// before it", instances(agent)["web:2"]["reason"])
 
+    def test_a_comma_in_the_query_of_a_check_starts_no_service(self):
+        agent = self.agents.start("--service", "web:1 check-path=/h?a=1,b:2, db:3 check-path=/h,api:4 tag=a,dns:5")
+        names = sorted(one["id"] for one in agent.json("services")["services"])
+        self.assertEqual(names, ["api:4", "db:3", "dns:5", "web:1"])
+
     def test_a_lack_of_descriptors_fails_no_service(self):
         server = self.server()
         services = f"{server.id} check=tcp check-failures=1,db:1"
