@@ -46,7 +46,21 @@ static void update_distance(const struct host_list *list, const struct directory
     member->distance_expires_ms = list->now_ms + (us > 0 ? DISTANCE_MS : FIRST_DISTANCE_MS);
 }
 
-/* ---- Loopback addresses ---- */
+/* ---- Loopback and link-local addresses ---- */
+
+static bool is_link_local_v6(const struct selkie_inet *address) {
+    return address->ip[0] == 0xfe && (address->ip[1] & 0xc0) == 0x80;
+}
+
+static bool is_link_local_v4(const struct selkie_inet *address) {
+    return selkie_inet_is_v4(address) && address->ip[12] == 169 && address->ip[13] == 254;
+}
+
+/* If the member has a link-local address too, the whole cluster shares that link. */
+static bool is_local_to_member(const struct listing *listing) {
+    return selkie_inet_is_loopback(&listing->address) ||
+           (is_link_local_v4(&listing->address) && !is_link_local_v4(&listing->member->address));
+}
 
 /* A member with a loopback address can be on another machine, where a second agent relays its gossip. It is on this
  * machine if the whole cluster is, or if it has answered a direct probe: only those have a round-trip time. */
@@ -63,7 +77,10 @@ static bool is_on_this_machine(const struct host_list *list, const struct direct
  * help for an instance that says itself that it listens on loopback. */
 static bool is_reachable(const struct host_list *list, const struct directory *directory,
                          const struct listing *listing) {
-    if (!selkie_inet_is_loopback(&listing->address)) {
+    if (is_link_local_v6(&listing->address)) { /* it is useless without an interface, which DNS cannot name */
+        return false;
+    }
+    if (!is_local_to_member(listing)) {
         return true;
     }
     return (list->is_client_local || !listing->has_own_address) && is_on_this_machine(list, directory, listing->member);

@@ -135,6 +135,23 @@ static void a_loopback_instance_is_only_for_its_own_machine(void **state) {
     assert_string_equal(addresses("7f000002.addr.selkie"), "NXDOMAIN");
 }
 
+static void link_local_instances_are_only_for_clients_that_can_use_them(void **state) {
+    struct selkie_node_member *self = add("self", "10.0.0.1:7946", ""), *other = add("other", "10.0.0.2:7946", "");
+    (void)state;
+    self->is_self = true;
+    offer(other, "web", "[fe80::1]:80", PASSING);
+    offer(other, "web", "169.254.0.2:80", PASSING);
+    offer(other, "web", "10.1.0.3:80", WITH(.health = SELKIE_HEALTH_FAILING));
+    assert_string_equal(addresses("web.service.selkie"), "3");
+    offer(self, "web", "[fe80::2]:80", PASSING);
+    offer(self, "web", "169.254.0.4:80", PASSING);
+    assert_string_equal(addresses("web.service.selkie"), "4");
+    assert_null(strstr(ask_as(PRIVATE, "web.service.selkie", AAAA, 0), "fe80"));
+    assert_string_equal(ask_as(PRIVATE, "web.service.selkie", A, 0), "NOERROR\nweb.service.selkie A 10.1.0.3\n");
+    offer(add("neighbour", "169.254.0.5:7946", ""), "db", "169.254.0.6:80", PASSING);
+    assert_string_equal(addresses("db.service.selkie"), "6");
+}
+
 /* ---- Large services, whose selections are cached ---- */
 
 enum { MANY = 40 };
@@ -257,6 +274,7 @@ int main(void) {
         TEST(a_tag_selects_instances),
         TEST(the_states_of_all_instances_decide),
         TEST(a_loopback_instance_is_only_for_its_own_machine),
+        TEST(link_local_instances_are_only_for_clients_that_can_use_them),
         TEST(repeated_queries_of_different_kinds_get_their_own_answers),
         TEST(a_change_shows_in_the_next_answer_of_a_large_service),
         TEST(each_instance_of_a_truncated_answer_comes_first_equally_often),
