@@ -3,9 +3,9 @@
 #include "agent/checks/attempt.h"
 #include "agent/programs/invocation.h"
 #include "agent/programs/program.h"
+#include "base/panic.h"
 #include "cli/memory.h"
 
-#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -121,7 +121,7 @@ static void record_result(struct check *check, enum health_result result, const 
 static void on_timer(uv_timer_t *timer);
 
 static void enter_phase(struct check *check, enum check_phase phase, uint64_t timer_ms) {
-    assert((check->attempt == NULL) == (phase == CHECK_NEW || phase == CHECK_WAITING));
+    SELKIE_ASSERT((check->attempt == NULL) == (phase == CHECK_NEW || phase == CHECK_WAITING));
     check->phase = phase;
     (void)uv_timer_start(&check->timer, on_timer, timer_ms, 0);
 }
@@ -316,7 +316,7 @@ static void close_checks(struct check *first) {
 void checks_use(struct checks *checks, const char *const *targets, const struct check_options *defaults,
                 uint64_t delay_ms) {
     struct check *before = checks->first, **last = &checks->first;
-    assert(defaults->every_ms > 0);
+    SELKIE_ASSERT(defaults->every_ms > 0);
     checks->first = NULL;
     for (; *targets != NULL; targets++, last = &(*last)->next) {
         *last = unlink_check(&before, *targets);

@@ -3,6 +3,7 @@
 #include "agent/http/parser.h"
 #include "cli/help.h"
 #include "cli/memory.h"
+#include "selkie/basics.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -16,8 +17,8 @@
 
 enum { RESPONSE_MAX = 1 << 28, WAIT_SECONDS = 15, LONG_WAIT_SECONDS = 60 };
 
-/* How agents of all versions begin the error for a path that they do not have. */
-#define UNKNOWN_ROUTE "there is no /v1/"
+#define OLDER_AGENT "the agent is older than this command"
+#define RESTART_ADVICE "restart the agent after an upgrade (`selkie info` shows its version)"
 
 #define FIELD(field, kind) SETTING_FIELD(struct client_options, field, kind, 0, 1)
 
@@ -193,25 +194,60 @@ static bool is_responsive(const struct client_options *options, int *code, struc
     return message != NULL;
 }
 
-bool client_set_older_agent_error(struct error *error) {
-    return error_set(error, "the agent is older than this command, and does not support it: restart the agent after an "
-                            "upgrade (`selkie info` shows its version)");
+/* ---- Refusals ---- */
+
+/* Status 404 can also mean that a key or a member is missing. But a path that exists has status 405 for OPTIONS. */
+static bool lacks_path(const struct client_options *options, const char *target) {
+    struct error ignored;
+    int code;
+    struct http_message *message = exchange(options, "OPTIONS", target, NULL, &code, &ignored);
+    const bool is_missing = message != NULL && http_message_status(message) == 404;
+    http_message_free(message);
+    return is_missing;
+}
+
+static json_t *load_body(const struct http_message *message, json_error_t *invalid) {
+    size_t size;
+    const char *text = http_message_body(message, &size);
+    return json_loadb(text, size, 0, invalid);
+}
+
+static bool is_agent_older(const struct client_options *options) {
+    struct error ignored;
+    int code;
+    unsigned major, minor;
+    struct http_message *message = exchange(options, "GET", "/v1/agent", NULL, &code, &ignored);
+    json_t *agent = message != NULL ? load_body(message, NULL) : NULL;
+    const char *version = json_string_value(json_object_get(agent, "version"));
+    const bool is_older = version != NULL && sscanf(version, "%u.%u", &major, &minor) == 2 &&
+                          1000 * major + minor < 1000 * SELKIE_VERSION_MAJOR + SELKIE_VERSION_MINOR;
+    json_decref(agent);
+    http_message_free(message);
+    return is_older;
+}
+
+/* An older agent refuses a new path with status 404, and a new field or parameter with status 400. */
+static void explain_older_agent(const struct client_options *options, const char *target, unsigned status,
+                                struct error *error) {
+    const struct error refusal = *error;
+    if (status == 404 && lacks_path(options, target)) {
+        error_set(error, OLDER_AGENT ", and does not support it: " RESTART_ADVICE);
+    } else if (status == 400 && is_agent_older(options)) {
+        error_set(error, "%s; " OLDER_AGENT ", and may not support it: " RESTART_ADVICE, refusal.text);
+    }
 }
 
 static bool set_refusal_error(const json_t *answer, struct error *error) {
     const char *refusal = json_string_value(json_object_get(answer, "error"));
-    if (refusal != NULL && strncmp(refusal, UNKNOWN_ROUTE, strlen(UNKNOWN_ROUTE)) == 0) {
-        return client_set_older_agent_error(error);
-    }
     return error_set(error, "%s", refusal != NULL ? refusal : "the agent refused the request");
 }
+
+/* ---- Requests ---- */
 
 /* Frees the message. */
 static json_t *parse_response(struct http_message *message, struct error *error) {
     json_error_t invalid;
-    size_t size;
-    const char *text = http_message_body(message, &size);
-    json_t *object = json_loadb(text, size, 0, &invalid);
+    json_t *object = load_body(message, &invalid);
     if (object == NULL) {
         error_set(error, "the response is not valid: %s", invalid.text);
     } else if (http_message_status(message) >= 300) {
@@ -228,7 +264,13 @@ json_t *client_request(const struct client_options *options, const char *method,
     bool is_there = !options->takes_long || is_responsive(options, code, error);
     struct http_message *message = is_there ? exchange(options, method, target, body, code, error) : NULL;
     json_decref(body);
-    return message != NULL ? parse_response(message, error) : NULL;
+    if (message == NULL) {
+        return NULL;
+    }
+    const unsigned status = http_message_status(message);
+    json_t *answer = parse_response(message, error);
+    explain_older_agent(options, target, status, error);
+    return answer;
 }
 
 int client_request_send(const struct client_options *options, const char *method, const char *target, json_t *body,
@@ -334,6 +376,7 @@ int client_stream_open(const struct client_options *options, const char *method,
         *code = EXIT_NO_AGENT;
     }
     close(file);
+    explain_older_agent(options, target, status, error);
     return -1;
 }
 
@@ -381,6 +424,7 @@ char *client_get_text(const struct client_options *options, const char *target, 
         json_t *answer = json_loadb(body, size, 0, &invalid);
         set_refusal_error(answer, error);
         json_decref(answer);
+        explain_older_agent(options, target, http_message_status(message), error);
     }
     http_message_free(message);
     return text;

@@ -48,7 +48,4 @@ json_t *client_stream_read(int file);
 /* GETs a response that is not JSON. The caller frees the text. */
 char *client_get_text(const struct client_options *options, const char *target, int *code, struct error *error);
 
-/* Says that the agent does not know a request. Returns false. */
-bool client_set_older_agent_error(struct error *error);
-
 #endif

@@ -10,8 +10,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define UNKNOWN_FIELD "unknown field "
-
 /* ---- Text ---- */
 
 void kv_warn(const char *format, ...) {
@@ -59,9 +57,6 @@ json_t *kv_post(const struct kv_options *options, const char *target, json_t *bo
     const char *warning = json_string_value(json_object_get(answer, "warning"));
     if (warning != NULL) {
         kv_warn("%s", warning);
-    }
-    if (answer == NULL && strncmp(error->text, UNKNOWN_FIELD, strlen(UNKNOWN_FIELD)) == 0) {
-        client_set_older_agent_error(error);
     }
     return answer;
 }

@@ -3,7 +3,6 @@
 #include "agent/commands.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 static void print_waiting(const json_t *names) {
     size_t i;
@@ -26,10 +25,6 @@ static int reload(void *options, const struct arguments *arguments, struct error
     (void)arguments;
     json_t *answer = client_request(options, "POST", "/v1/reload", NULL, &code, error);
     if (answer == NULL) {
-        if (strstr(error->text, "the agent is older") != NULL) {
-            error_set(error, "the agent is older than this command, and cannot confirm a reload: restart it, or send "
-                             "it SIGHUP and read its log");
-        }
         return code;
     }
     if (((struct client_options *)options)->json) {

@@ -4,9 +4,9 @@
 #include "agent/base/systemd.h"
 #include "agent/events/notify.h"
 #include "agent/own_member.h"
+#include "base/panic.h"
 #include "cli/memory.h"
 
-#include <assert.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -19,7 +19,7 @@ enum {
     LABEL_SIZE = sizeof "election : " + ELECTION_NAME_SIZE
 };
 
-static_assert(ELECTION_NAME_SIZE == SELKIE_NODE_ELECTION_NAME_MAX + 1, "an entry holds any name of the node");
+_Static_assert(ELECTION_NAME_SIZE == SELKIE_NODE_ELECTION_NAME_MAX + 1, "an entry holds any name of the node");
 
 static const struct selkie_node_leader nobody = {.struct_size = sizeof nobody};
 
@@ -323,7 +323,7 @@ static void finish_leaving(struct agent *agent, const struct election *unfinishe
 }
 
 void elections_end(struct agent *agent, void (*ended)(struct agent *agent)) {
-    assert(agent->is_leaving);
+    SELKIE_ASSERT(agent->is_leaving);
     elections_review(agent);
     if (find_stopping(agent) == NULL) {
         ended(agent);

@@ -1,6 +1,6 @@
 #include "agent/elections/supervision.h"
 
-#include <assert.h>
+#include "base/panic.h"
 
 #define SILENCE_US SELKIE_S(2) /* after which a supervisor counts as disconnected */
 
@@ -31,7 +31,7 @@ bool supervision_grant(struct supervision *supervision, const struct supervisor_
     if (!election->is_self || election->quorum == 0 || !may_run || report->is_exiting) {
         return false;
     }
-    assert(report->supervisor == supervision->supervisor);
+    SELKIE_ASSERT(report->supervisor == supervision->supervisor);
     uint64_t until = now + election->lease_us;
     supervision->granted_until = until > supervision->granted_until ? until : supervision->granted_until;
     return true;

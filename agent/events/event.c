@@ -4,8 +4,8 @@
 #include "agent/base/tag_text.h"
 #include "agent/events/describe.h"
 #include "agent/services/instance.h"
+#include "base/panic.h"
 
-#include <assert.h>
 #include <string.h>
 
 static const struct {
@@ -38,7 +38,7 @@ struct agent_event agent_event_from_service(const struct selkie_node_member *mem
     for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
         event.kind = strcmp(kinds[i] + strlen("service-"), state) == 0 ? kinds[i] : event.kind;
     }
-    assert(event.kind != NULL);
+    SELKIE_ASSERT(event.kind != NULL);
     return event;
 }
 

@@ -4,9 +4,9 @@
 #include "agent/handlers/run.h"
 #include "agent/kv/feed.h"
 #include "agent/kv/lines.h"
+#include "base/panic.h"
 #include "cli/memory.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -178,7 +178,7 @@ static void settle_changes(uv_timer_t *timer) {
     struct kv_handler *handler = timer->data;
     struct kv_change_set *changes = &handler->feed.changes;
     struct kv_run *run = &handler->run;
-    assert(handler->state == KV_HANDLER_SETTLING);
+    SELKIE_ASSERT(handler->state == KV_HANDLER_SETTLING);
     run->unsettled = handler->feed.state == KV_FEED_RECORDING ? run->unsettled : 0;
     for (unsigned i = 0; i < KV_CHANGES_PER_STEP && run->unsettled > 0; i++, run->unsettled--) {
         if (changes->first->number <= run->last_number) {
@@ -198,7 +198,7 @@ static void settle_changes(uv_timer_t *timer) {
 static void on_run_ended(void *context, const struct program_end *end) {
     struct kv_handler *handler = context;
     struct agent *agent = handler->agent;
-    assert(handler->state == KV_HANDLER_RUNNING || handler->state == KV_HANDLER_RETIRED);
+    SELKIE_ASSERT(handler->state == KV_HANDLER_RUNNING || handler->state == KV_HANDLER_RETIRED);
     if (!agent->handlers.has_stopped) {
         record_result(handler, end);
     }
@@ -229,7 +229,7 @@ static void on_time_to_run(uv_timer_t *timer) {
     struct kv_handler *handler = timer->data;
     struct agent *agent = handler->agent;
     struct kv_run *run = &handler->run;
-    assert(handler->state == KV_HANDLER_SCHEDULED);
+    SELKIE_ASSERT(handler->state == KV_HANDLER_SCHEDULED);
     handler->state = KV_HANDLER_RUNNING;
     *run = (struct kv_run){.invocation = invocation_make(handler_program(handler->text), agent->options.serf_handlers),
                            .is_full = needs_full_run(handler)};

@@ -2,9 +2,9 @@
 #include "agent/kv/change_set.h"
 
 #include "base/fnv.h"
+#include "base/panic.h"
 #include "cli/memory.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -81,7 +81,7 @@ static void reset_set(struct kv_change_set *set) {
 
 void kv_change_set_remove_first(struct kv_change_set *set) {
     struct kv_change *change = set->first;
-    assert(change != NULL);
+    SELKIE_ASSERT(change != NULL);
     struct kv_change **at = bucket_of(set, change->hash);
     while (*at != change) {
         at = &(*at)->next_in_bucket;
@@ -98,7 +98,7 @@ void kv_change_set_remove_first(struct kv_change_set *set) {
 
 void kv_change_set_rotate(struct kv_change_set *set) {
     struct kv_change *change = set->first;
-    assert(change != NULL);
+    SELKIE_ASSERT(change != NULL);
     set->last->next = change;
     set->last = change;
     set->first = change->next;

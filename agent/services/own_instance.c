@@ -5,9 +5,9 @@
 #include "agent/dns/local_address.h"
 #include "agent/events/notify.h"
 #include "agent/own_member.h"
+#include "base/panic.h"
 #include "cli/memory.h"
 
-#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -105,7 +105,7 @@ bool own_instance_offer(struct own_instance *instance, const struct instance_spe
 bool own_instance_withdraw(struct own_instance *instance, struct error *error) {
     const struct instance_id *id = &instance->spec.id;
     struct selkie_node_instance in_node;
-    assert(instance->is_offered);
+    SELKIE_ASSERT(instance->is_offered);
     bool is_drained = find_view(instance, &in_node) && in_node.is_draining;
     int failed = selkie_node_remove_instance(instance->agent->member.node, id->service, &id->address);
     if (failed != 0 && failed != SELKIE_NODE_E_UNKNOWN_SERVICE /* only the tags have it */) {

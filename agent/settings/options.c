@@ -6,12 +6,12 @@
 #include "agent/settings/seed_list.h"
 #include "agent/settings/sources.h"
 #include "agent/settings/warnings.h"
+#include "base/panic.h"
 #include "cli/config_value.h"
 #include "cli/memory.h"
 #include "cli/plain_text.h"
 #include "selkie/uv.h"
 
-#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -403,7 +403,7 @@ static const struct setting *next_restart_setting(const char *after) {
     for (size_t i = 0; i < agent_settings.count; i++) {
         for (const struct setting *setting = groups[i].settings; setting->name != NULL; setting++) {
             /* A setting without a field of its own cannot be compared or kept. */
-            assert(setting->id == ON_RELOAD || (setting->id == ON_RESTART && setting->size > 0));
+            SELKIE_ASSERT(setting->id == ON_RELOAD || (setting->id == ON_RESTART && setting->size > 0));
             if (is_past && setting->id == ON_RESTART) {
                 return setting;
             }

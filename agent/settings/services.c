@@ -3,10 +3,10 @@
 #include "agent/base/text_list.h"
 #include "agent/checks/target.h"
 #include "agent/settings/options.h"
+#include "base/panic.h"
 #include "cli/memory.h"
 #include "cli/plain_text.h"
 
-#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -104,7 +104,7 @@ static size_t instance_length(const char *text) {
 bool service_settings_add(struct service_settings *settings, const char *text, unsigned source, struct error *error) {
     struct instance_spec spec;
     bool good = true;
-    assert(source <= 9);
+    SELKIE_ASSERT(source <= 9);
     while (*text != '\0' && good) {
         size_t length = instance_length(text);
         char *words = plain_trimmed(text, length);

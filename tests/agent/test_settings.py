@@ -1,9 +1,11 @@
 """Where the settings of the agent come from, what can change while it runs, and what it tells systemd."""
 
+import http.server
 import json
 import re
 import signal
 import socket
+import socketserver
 import threading
 import unittest
 
@@ -128,28 +130,31 @@ class Settings(unittest.TestCase):
         self.assertEqual(agent.json("reload"), {"waiting_for_restart": ["name"]})
         self.assertEqual(agent.json("tags"), {"role": "db", "by": "hand"})
 
-    def refused(self, *command):
-        """Exit code and outputs of a command at an agent that does not have what it asks for."""
+    def refused(self, *command, status=404, version="0.3.0"):
+        """Exit code and outputs of a command at an agent that refuses what it asks for, in unknown words."""
+
+        class OldAgent(http.server.BaseHTTPRequestHandler):
+            def answer(self):
+                self.rfile.read(int(self.headers.get("Content-Length", 0)))
+                is_info = self.path == "/v1/agent"
+                body = json.dumps({"version": version} if is_info else {"error": "nein"}).encode()
+                head = b"HTTP/1.1 %d X\r\nContent-Length: %d\r\n\r\n" % (200 if is_info else status, len(body))
+                self.wfile.write(head + body)
+
+            do_GET = do_POST = do_OPTIONS = answer
+
         path = self.agents.folder / "old.sock"
         path.unlink(missing_ok=True)
-        body = b'{"error": "there is no /v1/reload: docs/api.md lists what there is"}'
-        with socket.socket(socket.AF_UNIX, socket.SOCK_STREAM) as server:
-            server.bind(str(path))
-            server.listen()
+        with socketserver.UnixStreamServer(str(path), OldAgent) as server:
+            threading.Thread(target=server.serve_forever, args=(0.01,)).start()
+            try:
+                return _selkie.run(*command, "--socket", path)
+            finally:
+                server.shutdown()
 
-            def answer():
-                with server.accept()[0] as client:
-                    client.recv(10000)
-                    client.sendall(b"HTTP/1.1 404 Not Found\r\nContent-Length: %d\r\n\r\n%s" % (len(body), body))
-                    client.shutdown(socket.SHUT_WR)
-                    while client.recv(10000):  # the request's body may still be on its way
-                        pass
-
-            thread = threading.Thread(target=answer)
-            thread.start()
-            result = _selkie.run(*command, "--socket", path)
-            thread.join()
-        return result
+    def test_a_refused_field_points_to_the_version_only_if_the_agent_is_older(self):
+        self.assertIn("nein; the agent is older than this command", self.refused("reload", status=400)[2])
+        self.assertEqual(self.refused("reload", status=400, version="1.0.0"), (1, "", "selkie reload: nein\n"))
 
     def test_an_agent_of_an_earlier_version_is_named(self):
         code, out, err = self.refused("reload")

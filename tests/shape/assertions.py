@@ -1,0 +1,15 @@
+"""The product asserts with SELKIE_ASSERT, because assert vanishes in release builds."""
+
+import re
+
+import _tree
+
+EXEMPT = {"agent/client/supervisor.c"}
+
+files = [path for path in _tree.c_files("src", "agent") if _tree.name_of(path) not in EXEMPT]
+complaints = [
+    f"{_tree.name_of(path)}: use SELKIE_ASSERT of base/panic.h instead of assert"
+    for path in files
+    if re.search(r"\bassert\(", _tree.without_comments(path.read_text()))
+]
+_tree.finish(complaints, len(files), "files")
