@@ -15,7 +15,7 @@ static bool has_kv_handler(const struct agent_options *options) {
     return *text != '\0';
 }
 
-/* Only a warning for the file and the size: the container image sets the file, and a shared configuration may. */
+/* Only a warning for the file and the size: a shared configuration may set them. */
 static bool check_unused(struct agent_options *options, struct origins *origins, struct error *error) {
     struct kv_settings *kv = &options->kv;
     struct error message;

@@ -242,6 +242,19 @@ class Settings(unittest.TestCase):
         self.assertEqual(agent.wait(_agents.DEADLINE), 0)
         self.assertTrue((state / "snapshot").exists())
 
+    def test_a_file_overrides_the_paths_of_the_container_image(self):
+        folder = self.agents.folder
+        variables = re.findall(r'"([A-Z_]+)=/var/lib/selkie([^"]*)"', (_selkie.SOURCE / "scripts/image").read_text())
+        environment = {name: f"{folder}/image{rest}" for name, rest in variables}
+        (folder / "image").mkdir()
+        (folder / "own.conf").write_text(f"snapshot {folder}/snapshot\nkv-file {folder}/kv\n")
+        for directory, flags in ((folder, ("--config", folder / "own.conf")), (folder / "image", ())):
+            self.assertEqual(list((folder / "image").iterdir()), [])
+            agent = self.agents.start(*flags, environment=environment)
+            agent.signal(signal.SIGTERM)
+            agent.exit_code()
+            self.assertTrue((directory / "snapshot").exists() and (directory / "kv").exists())
+
     def test_each_line_of_the_log_has_its_time_in_milliseconds(self):
         agent = self.agents.start()
         self.assertRegex(agent.text(), r"(?m)^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z info +\S+ runs at 127\.[\d.:]+$")

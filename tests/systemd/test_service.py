@@ -99,6 +99,13 @@ class Service(unittest.TestCase):
         self.assertIn("alive", self.succeed(debian, "selkie members --socket /run/selkie/other.sock"))
         self.succeed(debian, "selkie members && systemctl reload selkie")  # which find it, too
         self.succeed(debian, "systemctl stop selkie && test -s /var/lib/selkie/other")
+        self.succeed(debian, "sed -i /^socket/d /etc/selkie/agent.conf && systemctl start selkie && selkie members")
+
+    def test_a_mount_of_its_runtime_directory_has_the_socket_after_a_restart(self):
+        debian = self.boot(LOCAL)
+        self.succeed(debian, "mkdir /run/container && mount --bind /run/selkie /run/container")
+        self.succeed(debian, "systemctl restart selkie && systemctl stop selkie && systemctl start selkie")
+        self.assertIn("alive", self.succeed(debian, "selkie members --socket /run/container/agent.sock"))
 
 
 if __name__ == "__main__":
