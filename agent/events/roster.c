@@ -168,12 +168,17 @@ static void deliver_gone(const struct change_context *to, enum selkie_node_chang
     free_texts(&gone);
 }
 
+/* A member that joined before its data arrived has no name yet, so no name contradicts it. */
+static bool is_other_member(const struct known_member *known, const struct selkie_node_member *member) {
+    return known->name[0] != '\0' && strcmp(known->name, member->name) != 0;
+}
+
 /* Another member that was at this address may run elsewhere by now, as when two hosts swap their addresses: that is no
  * failure. */
 static void join(const struct change_context *to, enum selkie_node_change change,
                  const struct selkie_node_member *member) {
     struct known_member *before = find(to->roster, &member->address, member->is_self);
-    if (before != NULL && before->has_joined && strcmp(before->name, member->name) != 0) {
+    if (before != NULL && before->has_joined && is_other_member(before, member)) {
         deliver_gone(to, SELKIE_NODE_LEFT, before);
     }
     const struct known_member previous = record_member(to->roster, member, true);
@@ -209,7 +214,7 @@ static void update(const struct change_context *to, const struct selkie_node_mem
 static void end(const struct change_context *to, enum selkie_node_change change,
                 const struct selkie_node_member *member) {
     struct known_member *found = find(to->roster, &member->address, false);
-    if (found != NULL && strcmp(found->name, member->name) != 0) {
+    if (found != NULL && is_other_member(found, member)) {
         deliver_gone(to, SELKIE_NODE_LEFT, found);
         found = NULL;
     }

@@ -3,7 +3,7 @@
  * - When a member is gone and another member has the same name, the other member joins again afterwards: MOVED.
  * - When a member starts with a new name at an address that was in use, the previous member is gone from there.
  * - A member whose name has not arrived inherits the name of the previous member at its address. If a different name
- *   arrives later, it is a different member.
+ *   arrives later, it is a different member. Without a previous member, it joins without a name, and again with it.
  * - An update that changes nothing is not delivered. The start and end of maintenance are updates.
  * - Service events follow the event of their member. When a member is gone, so are its services. */
 #ifndef SELKIE_AGENT_EVENTS_ROSTER_H

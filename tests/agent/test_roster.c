@@ -15,7 +15,7 @@
 
 enum { ADDRESSES = 6, NAMES = 4, STEPS = 60, SEEDS = 3000 };
 
-/* The last one is that of members whose name is not known: no list keeps it. */
+/* The last one is that of members whose name is not known: a list that goes by names has to ignore them. */
 static const char *const names[NAMES + 1] = {"web-1", "web-2", "db", "cache", ""};
 
 static struct selkie_node_member member_at(unsigned address, const char *name, const char *tags, uint64_t generation) {
@@ -105,11 +105,15 @@ static void a_name_can_come_late(void **state) {
     struct heard heard = {.text = ""};
     (void)state;
     assert_string_equal(told(&heard, SELKIE_NODE_JOINED, member_at(1, "", "", 1)), "joined 1 ;");
-    assert_string_equal(told(&heard, SELKIE_NODE_UPDATED, member_at(1, "web", "", 1)), "left 1 ;joined 1 web;");
+    assert_string_equal(told(&heard, SELKIE_NODE_UPDATED, member_at(1, "web", "", 1)), "joined 1 web;");
     assert_string_equal(told(&heard, SELKIE_NODE_UPDATED, member_at(1, "web", "", 1)), "");
     assert_string_equal(told(&heard, SELKIE_NODE_RESTARTED, member_at(1, "", "", 2)), "restarted 1 web;");
     assert_string_equal(told(&heard, SELKIE_NODE_FAILED, member_at(1, "", "", 2)), "failed 1 web;");
     assert_string_equal(told(&heard, SELKIE_NODE_FORGOTTEN, member_at(1, "", "", 2)), "forgotten 1 ;");
+    (void)told(&heard, SELKIE_NODE_JOINED, member_at(2, "", "", 1));
+    assert_string_equal(told(&heard, SELKIE_NODE_FAILED, member_at(2, "db", "", 1)), "failed 2 db;");
+    (void)told(&heard, SELKIE_NODE_JOINED, member_at(3, "", "", 1));
+    assert_string_equal(told(&heard, SELKIE_NODE_RESTARTED, member_at(3, "db", "", 2)), "restarted 3 db;");
     roster_clear(&heard.roster);
 }
 
@@ -272,7 +276,7 @@ static void check(const struct world *world, uint64_t seed) {
             by_name[j] = by_name[j] || strcmp(name, names[j]) == 0;
         }
     }
-    for (unsigned i = 0; i <= NAMES; i++) {
+    for (unsigned i = 0; i < NAMES; i++) {
         if (world->by_name[i] != by_name[i]) {
             fail_msg("seed %llu: the name \"%s\" is wrong", (unsigned long long)seed, names[i]);
         }
