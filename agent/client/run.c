@@ -1,8 +1,8 @@
-/* `selkie run`: with --one, a job in the crontab of all machines runs on one of them. supervisor.h describes --leader. */
+/* `selkie run`: with --one, a job in the crontab of all machines runs on one of them. leader_command.h has --leader. */
 #include "agent/client/job_run.h"
+#include "agent/client/leader_command.h"
 #include "agent/client/member_list.h"
 #include "agent/client/owner_request.h"
-#include "agent/client/supervisor.h"
 #include "agent/commands.h"
 #include "selkie/selkie.h"
 
@@ -128,7 +128,7 @@ static int run(void *values, const struct arguments *arguments, struct error *er
         return EXIT_USAGE;
     }
     if (options->election[0] != '\0') {
-        return supervisor_run(&options->common, options->election, arguments, error);
+        return leader_command_run(&options->common, options->election, arguments, error);
     }
     if (options->job.name[0] == '\0') {
         error_set(error, "--one JOB is expected before the command, or --leader ELECTION");

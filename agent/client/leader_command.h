@@ -8,13 +8,13 @@
  *
  * The supervisor needs nothing from the agent to stop the command: it has its own deadline, which only an answer of the
  * agent extends. agent/elections/supervision.h describes the requests. */
-#ifndef SELKIE_AGENT_CLIENT_SUPERVISOR_H
-#define SELKIE_AGENT_CLIENT_SUPERVISOR_H
+#ifndef SELKIE_AGENT_CLIENT_LEADER_COMMAND_H
+#define SELKIE_AGENT_CLIENT_LEADER_COMMAND_H
 
 #include "agent/client/client.h"
 
 /* The words of the arguments are the command. Returns the exit status. */
-int supervisor_run(const struct client_options *options, const char *election, const struct arguments *arguments,
-                   struct error *error);
+int leader_command_run(const struct client_options *options, const char *election, const struct arguments *arguments,
+                       struct error *error);
 
 #endif

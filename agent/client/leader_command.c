@@ -1,4 +1,4 @@
-#include "agent/client/supervisor.h"
+#include "agent/client/leader_command.h"
 
 #include "agent/client/child.h"
 #include "agent/client/containment.h"
@@ -281,8 +281,8 @@ static int supervise(struct supervisor *supervisor, struct error *error) {
     return supervisor->exit_status;
 }
 
-int supervisor_run(const struct client_options *options, const char *election, const struct arguments *arguments,
-                   struct error *error) {
+int leader_command_run(const struct client_options *options, const char *election, const struct arguments *arguments,
+                       struct error *error) {
     struct supervisor supervisor = {.options = options, .election = election, .arguments = arguments, .request = -1};
     if (!election_name_check(election, strlen(election), error)) {
         return EXIT_USAGE;
