@@ -2,6 +2,8 @@
 #include "agent/commands.h"
 #ifdef SELKIE_AGENT
 #include "agent/settings/options.h"
+#include "agent/supervisor/guard.h"
+#include "agent/supervisor/signals.h"
 #endif
 #include "cli/engine_config.h"
 #include "cli/error.h"
@@ -140,6 +142,10 @@ static int run(int argc, char **argv) {
 }
 
 int main(int argc, char **argv) {
+#ifdef SELKIE_AGENT
+    signals_record_inherited();
+    guard_record_command_line(argv);
+#endif
     standard_streams_prepare();
     return standard_streams_finish(run(argc, argv));
 }

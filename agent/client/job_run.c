@@ -1,8 +1,8 @@
 #include "agent/client/job_run.h"
 
-#include "agent/client/job_process.h"
 #include "agent/client/member_list.h"
 #include "agent/jobs/runs.h"
+#include "agent/supervisor/wrapper.h"
 #include "cli/memory.h"
 #include "cli/printable.h"
 #include "selkie/schedule.h"
@@ -12,7 +12,6 @@
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
 #include <uv.h>
 
@@ -23,16 +22,17 @@ enum {
     FINISH_MS = 5000 /* how long a result waits for an agent that restarts */
 };
 
-struct wrapper {
+struct job_wrapper {
     struct client_options options;
     const struct job_options *job;
     char id[JOB_RUN_ID_SIZE];
     uint64_t started_ms; /* wall-clock time */
     uint64_t begin_us;   /* the same moment, on a clock that is never set */
     int stream;          /* -1: not attached */
+    struct wrapper command;
 };
 
-static void warn(const struct wrapper *wrapper, const char *what, const char *why) {
+static void warn(const struct job_wrapper *wrapper, const char *what, const char *why) {
     char *name = printable_copy(wrapper->job->name);
     fprintf(stderr, "selkie run: warning: %s: %s: %s\n", name, what, why);
     free(name);
@@ -64,7 +64,7 @@ static json_t *describe_job(const struct job_options *job) {
     return body;
 }
 
-static json_t *describe_run(const struct wrapper *wrapper) {
+static json_t *describe_run(const struct job_wrapper *wrapper) {
     json_t *body = describe_job(wrapper->job);
     json_put(body, "id", json_text(wrapper->id));
     json_put(body, "started_ms", json_count(wrapper->started_ms));
@@ -91,26 +91,26 @@ enum admission {
     UNSUPPORTED /* by an agent of version 0.2 */
 };
 
-static void draw_id(struct wrapper *wrapper) {
+static void draw_id(struct job_wrapper *wrapper) {
     uint64_t number = selkie_clock_us() ^ (uint64_t)getpid() << 40; /* in case there is no source of randomness */
     (void)uv_random(NULL, NULL, &number, sizeof number, 0, NULL);
     snprintf(wrapper->id, sizeof wrapper->id, "%016" PRIx64, number);
 }
 
-static void detach(struct wrapper *wrapper) {
+static void detach(struct job_wrapper *wrapper) {
     if (wrapper->stream >= 0) {
         close(wrapper->stream);
         wrapper->stream = -1;
     }
 }
 
-static void warn_of_overlap(const struct wrapper *wrapper, const char *why) {
+static void warn_of_overlap(const struct job_wrapper *wrapper, const char *why) {
     if (wrapper->job->no_overlap && *why != '\0') {
         warn(wrapper, "it may overlap with another run", why);
     }
 }
 
-static enum admission read_admission(struct wrapper *wrapper, struct error *error) {
+static enum admission read_admission(struct job_wrapper *wrapper, struct error *error) {
     json_t *line = client_stream_read(wrapper->stream);
     bool is_skipped = strcmp(member_text(line, "event"), "skipped") == 0;
     if (is_skipped) {
@@ -127,7 +127,7 @@ static enum admission read_admission(struct wrapper *wrapper, struct error *erro
     return is_skipped ? SKIPPED : ADMITTED;
 }
 
-static enum admission ask_to_start(struct wrapper *wrapper, struct error *error) {
+static enum admission ask_to_start(struct job_wrapper *wrapper, struct error *error) {
     struct client_options options = wrapper->options;
     struct error problem;
     int code;
@@ -145,7 +145,7 @@ static enum admission ask_to_start(struct wrapper *wrapper, struct error *error)
 /* ---- Staying attached ---- */
 
 /* Does not wait for the response, since signals must be forwarded meanwhile. */
-static void resume(struct wrapper *wrapper) {
+static void resume(struct job_wrapper *wrapper) {
     struct error ignored;
     int code;
     json_t *body = describe_run(wrapper);
@@ -154,7 +154,7 @@ static void resume(struct wrapper *wrapper) {
 }
 
 /* Only the end of the stream matters. */
-static void read_stream(struct wrapper *wrapper) {
+static void read_stream(struct job_wrapper *wrapper) {
     char bytes[512];
     ssize_t size = read(wrapper->stream, bytes, sizeof bytes);
     if (size == 0 || (size < 0 && errno != EINTR)) {
@@ -162,7 +162,7 @@ static void read_stream(struct wrapper *wrapper) {
     }
 }
 
-static void stay_attached(struct wrapper *wrapper, bool is_readable) {
+static void stay_attached(struct job_wrapper *wrapper, bool is_readable) {
     if (is_readable) {
         read_stream(wrapper);
     } else if (wrapper->stream < 0) {
@@ -172,28 +172,41 @@ static void stay_attached(struct wrapper *wrapper, bool is_readable) {
 
 /* The wrapper is dead and the command is not, so the guard keeps the run attached. */
 static void on_orphaned(void *context) {
-    struct wrapper *wrapper = context;
+    struct job_wrapper *wrapper = context;
     stay_attached(wrapper, poll(&(struct pollfd){.fd = wrapper->stream, .events = POLLIN}, 1, RETRY_MS) > 0);
 }
 
-static void supervise(struct wrapper *wrapper, struct job_process *process) {
-    enum job_process_event event;
-    while ((event = job_process_wait(process, wrapper->stream, wrapper->stream < 0 ? RETRY_MS : -1)) !=
-           JOB_PROCESS_EXITED) {
-        stay_attached(wrapper, event == JOB_PROCESS_READABLE);
+static void supervise(struct job_wrapper *wrapper) {
+    for (;;) {
+        int timeout_ms = wrapper->stream < 0 ? RETRY_MS : -1;
+        enum wrapper_event event = wrapper_wait(&wrapper->command, wrapper->stream, timeout_ms);
+        if (event == WRAPPER_EXITED) {
+            return;
+        }
+        stay_attached(wrapper, event == WRAPPER_READABLE);
     }
 }
 
 /* ---- Finishing ---- */
 
+/* `file` may be -1. Returns false after the timeout, and at once after a stop request, which sets *is_interrupted. */
+static bool wait_for_file(struct job_wrapper *wrapper, int file, int timeout_ms, bool *is_interrupted) {
+    enum wrapper_event event = wrapper_wait(&wrapper->command, file, timeout_ms);
+    if (event == WRAPPER_STOP_REQUEST) {
+        *is_interrupted = true;
+    }
+    return event == WRAPPER_READABLE;
+}
+
 /* A signal ends the retries, but the agent still has a moment to respond: the signal may be meant for the command. */
-static json_t *send_result(const struct wrapper *wrapper, json_t *body, bool *is_interrupted, struct error *error) {
+static json_t *send_result(struct job_wrapper *wrapper, json_t *body, bool *is_interrupted, struct error *error) {
     int code;
     int file = client_request_send(&wrapper->options, "POST", "/v1/jobs/finish", json_incref(body), &code, error);
     if (file < 0) {
         return NULL;
     }
-    if (job_process_linger(file, FINISH_MS, is_interrupted) || job_process_linger(file, RETRY_MS, is_interrupted)) {
+    if (wait_for_file(wrapper, file, FINISH_MS, is_interrupted) ||
+        wait_for_file(wrapper, file, RETRY_MS, is_interrupted)) {
         return client_request_receive(file, error);
     }
     close(file);
@@ -201,17 +214,21 @@ static json_t *send_result(const struct wrapper *wrapper, json_t *body, bool *is
     return NULL;
 }
 
-static void report_result(const struct wrapper *wrapper, int status) {
+static void report_result(struct job_wrapper *wrapper) {
+    int fatal_signal = wrapper_fatal_signal(&wrapper->command);
     uint64_t end_us = selkie_clock_us();
     struct error problem;
     bool is_interrupted = false;
     json_t *body = describe_run(wrapper), *answer;
     json_put(body, "duration_ms", json_count((end_us - wrapper->begin_us) / 1000));
-    json_put(body, WIFEXITED(status) ? "exit_status" : "signal",
-             json_count((uint64_t)(WIFEXITED(status) ? WEXITSTATUS(status) : WTERMSIG(status))));
+    if (fatal_signal != 0) {
+        json_put(body, "signal", json_count((uint64_t)fatal_signal));
+    } else {
+        json_put(body, "exit_status", json_count((uint64_t)wrapper_exit_status(&wrapper->command)));
+    }
     while ((answer = send_result(wrapper, body, &is_interrupted, &problem)) == NULL && !is_interrupted &&
            selkie_clock_us() - end_us < SELKIE_MS(FINISH_MS)) {
-        (void)job_process_linger(-1, RETRY_MS, &is_interrupted);
+        (void)wait_for_file(wrapper, -1, RETRY_MS, &is_interrupted);
     }
     const char *why = answer != NULL ? member_text(answer, "warning") : problem.text;
     if (*why != '\0') {
@@ -223,17 +240,22 @@ static void report_result(const struct wrapper *wrapper, int status) {
 
 /* ---- The whole run ---- */
 
-static char **copy_words(const struct arguments *arguments) {
-    char **words = memory_zeroed(arguments->word_count + 1, sizeof *words);
-    for (size_t i = 0; i < arguments->word_count; i++) {
-        words[i] = (char *)arguments->words[i].text;
+/* If no process can be created, the job still runs, in place of the wrapper. */
+static void run_and_report(struct job_wrapper *wrapper, struct error *error) {
+    struct supervisor *supervisor = &wrapper->command.supervisor;
+    supervisor->guard.on_orphaned = on_orphaned;
+    supervisor->guard.context = wrapper;
+    if (wrapper_start(&wrapper->command, error)) {
+        supervise(wrapper);
+    } else if (supervisor->state == SUPERVISOR_IDLE) {
+        wrapper_exec(&wrapper->command, error);
     }
-    return words;
+    report_result(wrapper);
 }
 
 int job_run(const struct client_options *options, const struct job_options *job, const struct arguments *arguments,
             struct error *error) {
-    struct wrapper wrapper = {
+    struct job_wrapper wrapper = {
         .options = *options, .job = job, .started_ms = job_clock_ms(), .begin_us = selkie_clock_us()};
     wrapper.options.wait_s = RESPONSE_SECONDS;
     wrapper.options.will_retry = true;
@@ -242,18 +264,14 @@ int job_run(const struct client_options *options, const struct job_options *job,
     if (admission == SKIPPED) {
         return EXIT_FAILURE;
     }
-    struct job_process process = {.words = copy_words(arguments),
-                                  .command_line = job->command_line,
-                                  .on_orphaned = on_orphaned,
-                                  .context = &wrapper};
-    if (admission == UNSUPPORTED || !job_process_start(&process)) {
-        int code = job_process_exec(process.words);
-        free(process.words);
-        return code;
+    wrapper_init(&wrapper.command, WRAPPER_JOB, arguments, 0);
+    if (admission == UNSUPPORTED) {
+        wrapper_exec(&wrapper.command, error);
+    } else {
+        run_and_report(&wrapper, error);
     }
-    supervise(&wrapper, &process);
-    report_result(&wrapper, process.status);
     detach(&wrapper);
-    free(process.words);
-    return job_process_exit(&process);
+    wrapper_free(&wrapper.command);
+    wrapper_die_like_command(&wrapper.command);
+    return wrapper_exit_status(&wrapper.command);
 }

@@ -14,7 +14,6 @@ struct job_options {
     char name[JOB_NAME_SIZE];
     uint64_t interval_us; /* 0: the job has none. JOB_INTERVAL_KEEP: not given */
     bool no_overlap;
-    char **command_line; /* of this process; ends with NULL */
 };
 
 /* The name under which a job is recorded and shown: with escapes for what is not printable, and for backslashes, so

@@ -1,8 +1,8 @@
 #include "agent/client/registered_command.h"
 
-#include "agent/client/child.h"
 #include "agent/client/member_list.h"
 #include "agent/client/rotation.h"
+#include "agent/supervisor/wrapper.h"
 #include "selkie/schedule.h"
 
 #include <stdlib.h>
@@ -14,47 +14,46 @@
 #define RETRY_US 200000
 enum { RESPONSE_SECONDS = 2 };
 
-enum wrapper_state {
-    WRAPPER_RETRYING,   /* not registered; tries again at `due_us` */
-    WRAPPER_REGISTERED, /* the stream is open */
-    WRAPPER_DRAINING,   /* passes `stop_signal` on at `due_us` */
-    WRAPPER_PASSIVE     /* the command is stopping, or the instance was deregistered: it is not registered again */
+enum registration_state {
+    STATE_RETRYING,   /* not registered; tries again at `due_us` */
+    STATE_REGISTERED, /* the stream is open */
+    STATE_DRAINING,   /* forwards the stop request at `due_us` */
+    STATE_PASSIVE     /* the command is stopping, or the instance was deregistered: it is not registered again */
 };
 
-struct wrapper {
+struct service_wrapper {
     struct client_options options;
     struct definition definition;
     char id[INSTANCE_ID_SIZE];
     uint64_t drain_delay_us;
-    struct child child;
-    enum wrapper_state state;
+    struct wrapper command;
+    enum registration_state state;
     int stream; /* -1: none */
     uint64_t due_us;
-    int stop_signal;
     struct error reported; /* why the instance is not registered, as last printed */
 };
 
 /* ---- Registering ---- */
 
 /* Returns an exit status. */
-static int try_to_register(struct wrapper *wrapper, struct error *error) {
+static int try_to_register(struct service_wrapper *wrapper, struct error *error) {
     int code;
     wrapper->stream = client_stream_open(&wrapper->options, "POST", "/v1/register",
                                          definition_describe(&wrapper->definition), &code, error);
-    wrapper->state = wrapper->stream >= 0 ? WRAPPER_REGISTERED : WRAPPER_RETRYING;
+    wrapper->state = wrapper->stream >= 0 ? STATE_REGISTERED : STATE_RETRYING;
     wrapper->due_us = selkie_clock_us() + RETRY_US;
     wrapper->definition.is_resumed |= wrapper->stream >= 0;
     return wrapper->stream >= 0 ? EXIT_SUCCESS : code;
 }
 
-static void report_problem(struct wrapper *wrapper, const struct error *problem) {
+static void report_problem(struct service_wrapper *wrapper, const struct error *problem) {
     if (strcmp(problem->text, wrapper->reported.text) != 0) {
         fprintf(stderr, "selkie register: %s is not registered, retrying: %s\n", wrapper->id, problem->text);
         wrapper->reported = *problem;
     }
 }
 
-static void retry(struct wrapper *wrapper) {
+static void retry(struct service_wrapper *wrapper) {
     struct error problem;
     if (try_to_register(wrapper, &problem) != EXIT_SUCCESS) {
         report_problem(wrapper, &problem);
@@ -64,18 +63,18 @@ static void retry(struct wrapper *wrapper) {
     }
 }
 
-static void read_stream(struct wrapper *wrapper) {
+static void read_stream(struct service_wrapper *wrapper) {
     json_t *line = client_stream_read(wrapper->stream);
     if (line == NULL) {
         close(wrapper->stream);
         wrapper->stream = -1;
     }
-    if (wrapper->state == WRAPPER_REGISTERED && line == NULL) {
-        wrapper->state = WRAPPER_RETRYING;
+    if (wrapper->state == STATE_REGISTERED && line == NULL) {
+        wrapper->state = STATE_RETRYING;
         wrapper->due_us = selkie_clock_us() + RETRY_US;
-    } else if (wrapper->state == WRAPPER_REGISTERED && strcmp(member_text(line, "event"), "deregistered") == 0) {
+    } else if (wrapper->state == STATE_REGISTERED && strcmp(member_text(line, "event"), "deregistered") == 0) {
         fprintf(stderr, "selkie register: %s was deregistered; the command keeps running\n", wrapper->id);
-        wrapper->state = WRAPPER_PASSIVE;
+        wrapper->state = STATE_PASSIVE;
     }
     json_decref(line);
 }
@@ -83,7 +82,7 @@ static void read_stream(struct wrapper *wrapper) {
 /* ---- Stopping ---- */
 
 /* Failures are only reported: the command must stop in any case. */
-static void drain(const struct wrapper *wrapper) {
+static void drain(const struct service_wrapper *wrapper) {
     struct error error;
     int code;
     json_t *body = json_object();
@@ -96,47 +95,48 @@ static void drain(const struct wrapper *wrapper) {
     json_decref(answer);
 }
 
-/* A second signal to stop skips the rest of the delay. */
-static void handle_signal(struct wrapper *wrapper, int number) {
-    if (!child_is_stop_signal(number)) {
-        child_forward(&wrapper->child, number);
-    } else if (wrapper->state == WRAPPER_REGISTERED) {
+static void forward_stop(struct service_wrapper *wrapper) {
+    wrapper->state = STATE_PASSIVE;
+    wrapper_forward_stop(&wrapper->command);
+}
+
+/* A second request skips the rest of the delay, or kills what the command has left behind. */
+static void handle_stop_request(struct service_wrapper *wrapper) {
+    if (wrapper->state == STATE_REGISTERED) {
         drain(wrapper);
-        wrapper->state = WRAPPER_DRAINING;
-        wrapper->stop_signal = number;
+        wrapper->state = STATE_DRAINING;
         wrapper->due_us = selkie_clock_us() + wrapper->drain_delay_us;
+    } else if (wrapper->command.supervisor.state == SUPERVISOR_LINGERING) {
+        supervisor_kill(&wrapper->command.supervisor);
     } else {
-        wrapper->state = WRAPPER_PASSIVE;
-        child_forward(&wrapper->child, number);
+        forward_stop(wrapper);
     }
 }
 
 /* ---- The loop ---- */
 
-static int timeout_ms(const struct wrapper *wrapper) {
+static int timeout_ms(const struct service_wrapper *wrapper) {
     uint64_t now_us = selkie_clock_us();
-    if (wrapper->state != WRAPPER_RETRYING && wrapper->state != WRAPPER_DRAINING) {
+    if (wrapper->state != STATE_RETRYING && wrapper->state != STATE_DRAINING) {
         return -1;
     }
     return wrapper->due_us > now_us ? (int)((wrapper->due_us - now_us + 999) / 1000) : 0;
 }
 
-static void handle_timeout(struct wrapper *wrapper) {
-    if (wrapper->state == WRAPPER_DRAINING) {
-        wrapper->state = WRAPPER_PASSIVE;
-        child_forward(&wrapper->child, wrapper->stop_signal);
+static void handle_timeout(struct service_wrapper *wrapper) {
+    if (wrapper->state == STATE_DRAINING) {
+        forward_stop(wrapper);
     } else {
         retry(wrapper);
     }
 }
 
-static void supervise(struct wrapper *wrapper) {
-    enum child_event event;
-    int number;
-    while ((event = child_wait(&wrapper->child, wrapper->stream, timeout_ms(wrapper), &number)) != CHILD_EXITED) {
-        if (event == CHILD_SIGNAL) {
-            handle_signal(wrapper, number);
-        } else if (event == CHILD_READABLE) {
+static void supervise(struct service_wrapper *wrapper) {
+    enum wrapper_event event;
+    while ((event = wrapper_wait(&wrapper->command, wrapper->stream, timeout_ms(wrapper))) != WRAPPER_EXITED) {
+        if (event == WRAPPER_STOP_REQUEST) {
+            handle_stop_request(wrapper);
+        } else if (event == WRAPPER_READABLE) {
             read_stream(wrapper);
         } else {
             handle_timeout(wrapper);
@@ -146,24 +146,27 @@ static void supervise(struct wrapper *wrapper) {
 
 int registered_command_run(const struct client_options *options, const struct definition *definition,
                            uint64_t drain_delay_us, const struct arguments *arguments, struct error *error) {
-    struct wrapper wrapper = {.options = *options, .definition = *definition, .drain_delay_us = drain_delay_us};
+    struct service_wrapper wrapper = {.options = *options, .definition = *definition, .drain_delay_us = drain_delay_us};
     struct error problem;
     wrapper.options.wait_s = RESPONSE_SECONDS;
     wrapper.options.will_retry = true;
     instance_id_format(&definition->spec.id, wrapper.id);
-    child_catch_signals();
+    wrapper_init(&wrapper.command, WRAPPER_SERVICE, arguments, arguments->word_count - arguments->literal_count);
     int code = try_to_register(&wrapper, &problem);
     if (code == EXIT_NO_AGENT) {
         report_problem(&wrapper, &problem);
     } else if (code != EXIT_SUCCESS) { /* a refusal, which a retry would not change */
         *error = problem;
+        wrapper_free(&wrapper.command);
         return code;
     }
-    if (child_start(&wrapper.child, arguments, arguments->word_count - arguments->literal_count, NULL, error)) {
+    if (wrapper_start(&wrapper.command, error)) {
         supervise(&wrapper);
     }
     if (wrapper.stream >= 0) {
         close(wrapper.stream);
     }
-    return wrapper.child.exit_status;
+    wrapper_free(&wrapper.command);
+    wrapper_die_like_command(&wrapper.command);
+    return wrapper_exit_status(&wrapper.command);
 }

@@ -137,15 +137,10 @@ static int run(void *values, const struct arguments *arguments, struct error *er
     return run_job(options, arguments, error);
 }
 
-static int run_main(const struct command *command, int argc, char **argv) {
-    ((struct run_options *)command->options)->job.command_line = argv;
-    return client_main(command, argc, argv);
-}
-
 const struct command run_command = {
     .name = "run",
     .summary = "run a command on one machine of the cluster",
-    .main = run_main,
+    .main = client_main,
     .words = "COMMAND...",
     .description =
         "Runs a job on only one machine, even though it is in the crontab of every machine. The same machine runs\n"

@@ -6,7 +6,6 @@
 #include "agent/handlers/order.h"
 #include "agent/handlers/run.h"
 #include "agent/own_member.h"
-#include "agent/programs/reaper.h"
 #include "cli/memory.h"
 
 #include <inttypes.h>
@@ -397,7 +396,7 @@ static void begin(struct agent *agent) {
     struct handlers *handlers = &agent->handlers;
     (void)uv_timer_init(&agent->loop, &handlers->starter);
     handlers->starter.data = agent;
-    reaper_start(&agent->loop, &handlers->reaper);
+    program_reaper_start(&agent->loop, &handlers->reaper);
     handlers->has_begun = true;
 }
 

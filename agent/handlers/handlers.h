@@ -28,7 +28,7 @@ struct handlers {
     unsigned running;
     uint64_t event_count; /* the number of events so far */
     uv_timer_t starter;   /* defers starting programs until simultaneous events are queued */
-    uv_timer_t reaper;
+    uv_signal_t reaper;
     bool has_begun, has_stopped;
     /* A run that starts or stops the leader's work has failed. */
     void (*duty_failed)(struct agent *agent, const struct agent_event *event, const char *program);

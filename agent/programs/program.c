@@ -1,12 +1,13 @@
 #include "agent/programs/program.h"
 
-#include "agent/programs/lifeline.h"
+#include "agent/supervisor/supervisor.h"
 #include "cli/memory.h"
 
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #define ABORT_MS 100
@@ -17,13 +18,12 @@ struct program_run {
     struct program program;
     struct program_end end;
     struct output output;
-    uv_process_t process;
+    struct supervisor supervisor;
+    uv_signal_t child_signal;
     uv_pipe_t pipes[PIPES];
-    struct lifeline lifeline;
-    uv_timer_t timer;
+    uv_timer_t timer; /* the timeout of the program, and after a stop that of the supervisor */
     uv_write_t write;
     unsigned open_handles;
-    bool is_running;
     char bytes[4096];
     char answer[];
 };
@@ -107,60 +107,71 @@ static void close_handle(uv_handle_t *handle) {
     }
 }
 
-/* Children that outlive the program keep their output pipes. The agent does not wait for them when it stops. */
-static void detach_children(struct program_run *run) {
-    for (unsigned i = OUTPUT; i <= ERRORS; i++) {
-        uv_unref((uv_handle_t *)&run->pipes[i]);
+/* Children that outlive the program may keep their output pipes. The agent does not wait for them when it stops. */
+static void release_output(struct program_run *run, uv_pipe_t *pipe) {
+    read_rest(run, pipe);
+    if (run->program.ends_children) {
+        close_handle((uv_handle_t *)pipe);
+    } else {
+        uv_unref((uv_handle_t *)pipe);
     }
 }
 
-/* Children are in the program's process group, unless they created their own. Those lose their output pipes. */
-static void end_children(struct program_run *run) {
-    (void)kill(-run->process.pid, SIGKILL);
-    for (unsigned i = OUTPUT; i <= ERRORS; i++) {
-        close_handle((uv_handle_t *)&run->pipes[i]);
-    }
-}
-
-static void on_exit(uv_process_t *process, int64_t exit_code, int signal) {
-    struct program_run *run = process->data;
-    run->end.exit_code = exit_code;
-    run->end.signal = signal;
-    run->is_running = false;
-    lifeline_close(&run->lifeline);
-    close_handle((uv_handle_t *)process);
+static void finish_run(struct program_run *run) {
+    int status = run->supervisor.status;
+    run->end.exit_code = WIFEXITED(status) ? WEXITSTATUS(status) : 0;
+    run->end.signal = WIFSIGNALED(status) ? WTERMSIG(status) : 0;
+    close_handle((uv_handle_t *)&run->child_signal);
     close_handle((uv_handle_t *)&run->timer);
     close_handle((uv_handle_t *)&run->pipes[INPUT]);
-    for (unsigned i = OUTPUT; i <= ERRORS; i++) {
-        read_rest(run, &run->pipes[i]);
-    }
-    if (run->program.ends_children) {
-        end_children(run);
-    } else {
-        detach_children(run);
-    }
+    release_output(run, &run->pipes[OUTPUT]);
+    release_output(run, &run->pipes[ERRORS]);
     report_end(run);
 }
 
-/* The program leads its own process group, so its children are killed with it. */
-static void on_grace_period_over(uv_timer_t *timer) {
-    struct program_run *run = timer->data;
-    (void)kill(-run->process.pid, SIGKILL);
+/* ---- Driving the supervisor ---- */
+
+static void on_supervisor_timeout(uv_timer_t *timer);
+
+static void advance(struct program_run *run) {
+    supervisor_reap();
+    supervisor_advance(&run->supervisor);
+    int timeout_ms = supervisor_timeout_ms(&run->supervisor);
+    if (run->supervisor.state == SUPERVISOR_EXITED) {
+        finish_run(run);
+    } else if (timeout_ms != SUPERVISOR_NO_TIMEOUT) {
+        (void)uv_timer_start(&run->timer, on_supervisor_timeout, (uint64_t)timeout_ms, 0);
+    }
+}
+
+static void on_supervisor_timeout(uv_timer_t *timer) {
+    advance(timer->data);
+}
+
+static void on_child_signal(uv_signal_t *handle, int number) {
+    (void)number;
+    advance(handle->data);
+}
+
+/* The timer advances the supervisor, so that `ended` is not called from within the caller. */
+static void stop_run(struct program_run *run, int grace_ms) {
+    if (supervisor_is_active(&run->supervisor)) {
+        run->end.was_stopped = true;
+        supervisor_stop(&run->supervisor, grace_ms);
+        (void)uv_timer_start(&run->timer, on_supervisor_timeout, 0, 0);
+    }
 }
 
 static void on_timeout(uv_timer_t *timer) {
-    struct program_run *run = timer->data;
-    run->end.was_stopped = true;
-    (void)kill(-run->process.pid, SIGTERM);
-    (void)uv_timer_start(timer, on_grace_period_over, PROGRAM_GRACE_MS, 0);
+    stop_run(timer->data, PROGRAM_GRACE_MS);
 }
 
 /* ---- Pipes ---- */
 
 static void on_written(uv_write_t *write, int status) {
     struct program_run *run = write->data;
-    bool wants_more =
-        status == 0 && run->is_running && run->program.more_input != NULL; /* it need not read its input */
+    bool is_reading = status == 0 && supervisor_is_active(&run->supervisor); /* it need not read its input */
+    bool wants_more = is_reading && run->program.more_input != NULL;
     const char *more = wants_more ? run->program.more_input(run->program.context) : NULL;
     uv_buf_t input = uv_buf_init((char *)more, more != NULL ? (unsigned)strlen(more) : 0);
     if (more == NULL || uv_write(write, (uv_stream_t *)&run->pipes[INPUT], &input, 1, on_written) != 0) {
@@ -179,7 +190,7 @@ static void on_output(uv_stream_t *pipe, ssize_t size, const uv_buf_t *buffer) {
     (void)buffer; /* run->bytes */
     if (size < 0) {
         close_handle((uv_handle_t *)pipe);
-    } else if (run->is_running) {
+    } else if (supervisor_is_active(&run->supervisor)) {
         keep(run, (uv_pipe_t *)pipe, (size_t)size);
     }
 }
@@ -205,36 +216,23 @@ static int open_pipes(struct program_run *run, uv_file ends[PIPES]) {
     return error;
 }
 
-static int spawn(struct program_run *run, uv_loop_t *loop) {
+static int start_process(struct program_run *run, const uv_file ends[PIPES]) {
     const struct program *program = &run->program;
-    uv_stdio_container_t stdio[LIFELINE_FILE + 1] = {{.flags = UV_IGNORE}};
+    const int streams[] = {ends[INPUT], ends[OUTPUT], ends[program->answers_with_errors ? OUTPUT : ERRORS]};
+    const struct launch launch = {.words = program->arguments, .environment = program->environment, .streams = streams};
+    run->supervisor.policy =
+        (struct supervisor_policy){.group = GROUP_OWN_SESSION,
+                                   .leftovers = program->ends_children ? LEFTOVERS_KILL_GROUP : LEFTOVERS_STAY,
+                                   .protection = program->dies_with_agent ? PROTECTION_LIFELINE : PROTECTION_NONE};
+    (void)uv_signal_start(&run->child_signal, on_child_signal, SIGCHLD);
+    return uv_translate_sys_error(supervisor_start(&run->supervisor, &launch));
+}
+
+static int start_with_pipes(struct program_run *run) {
     uv_file ends[PIPES] = {-1, -1, -1};
     int error = open_pipes(run, ends);
-    for (unsigned i = 0; i < PIPES; i++) {
-        stdio[i].flags = UV_INHERIT_FD;
-        stdio[i].data.fd = ends[i == ERRORS && program->answers_with_errors ? OUTPUT : i];
-    }
-    if (error == 0 && program->dies_with_agent) {
-        error = lifeline_open(&run->lifeline);
-        stdio[LIFELINE_FILE] = (uv_stdio_container_t){.flags = UV_INHERIT_FD, .data.fd = run->lifeline.ends[0]};
-    }
-    const uv_process_options_t options = {.exit_cb = on_exit,
-                                          .file = program->arguments[0],
-                                          .args = program->arguments,
-                                          .env = program->environment,
-                                          .flags = UV_PROCESS_DETACHED,
-                                          .stdio = stdio,
-                                          .stdio_count = program->dies_with_agent ? LIFELINE_FILE + 1 : PIPES};
     if (error == 0) {
-        run->open_handles++;
-        error = uv_spawn(loop, &run->process, &options);
-        run->is_running = error == 0;
-        if (error != 0) {
-            close_handle((uv_handle_t *)&run->process);
-            lifeline_close(&run->lifeline);
-        } else if (program->dies_with_agent) {
-            lifeline_attach(&run->lifeline, run->process.pid);
-        }
+        error = start_process(run, ends);
     }
     for (unsigned i = 0; i < PIPES; i++) {
         if (ends[i] >= 0) {
@@ -249,6 +247,7 @@ static void close_all(struct program_run *run) {
         close_handle((uv_handle_t *)&run->pipes[i]);
     }
     close_handle((uv_handle_t *)&run->timer);
+    close_handle((uv_handle_t *)&run->child_signal);
 }
 
 struct program_run *program_start(uv_loop_t *loop, const struct program *program) {
@@ -262,9 +261,10 @@ struct program_run *program_start(uv_loop_t *loop, const struct program *program
         run->pipes[i].data = run;
     }
     (void)uv_timer_init(loop, &run->timer);
-    run->timer.data = run->process.data = run->write.data = run;
-    run->open_handles = PIPES + 1;
-    run->end.error = spawn(run, loop);
+    (void)uv_signal_init(loop, &run->child_signal);
+    run->timer.data = run->child_signal.data = run->write.data = run;
+    run->open_handles = PIPES + 2;
+    run->end.error = start_with_pipes(run);
     if (run->end.error != 0) {
         close_all(run);
         return run;
@@ -282,15 +282,22 @@ struct program_run *program_start(uv_loop_t *loop, const struct program *program
 }
 
 void program_stop(struct program_run *run) {
-    if (run->is_running) {
-        on_timeout(&run->timer);
-    }
+    stop_run(run, PROGRAM_GRACE_MS);
 }
 
 void program_abort(struct program_run *run) {
-    if (run->is_running) {
-        run->program.ends_children = true;
-        on_timeout(&run->timer);
-        (void)uv_timer_start(&run->timer, on_grace_period_over, ABORT_MS, 0);
-    }
+    run->program.ends_children = true;
+    stop_run(run, ABORT_MS);
+}
+
+/* ---- Orphans ---- */
+
+static void on_orphan_signal(uv_signal_t *handle, int number) {
+    (void)handle, (void)number;
+    supervisor_reap();
+}
+
+void program_reaper_start(uv_loop_t *loop, uv_signal_t *reaper) {
+    (void)uv_signal_init(loop, reaper);
+    (void)uv_signal_start(reaper, on_orphan_signal, SIGCHLD);
 }

@@ -1,5 +1,5 @@
 /* Runs a program with some input, and captures its output until it exits. Output of children that outlive it is read
- * and discarded, so that they do not block. */
+ * and discarded, so that they do not block. The supervisor starts, stops and reaps the program. */
 #ifndef SELKIE_AGENT_PROGRAMS_PROGRAM_H
 #define SELKIE_AGENT_PROGRAMS_PROGRAM_H
 
@@ -42,7 +42,7 @@ struct program {
     size_t answer_max;        /* how many bytes of the answer are kept; 0: OUTPUT_MAX */
     bool answers_with_errors; /* standard error is part of the answer */
     bool ends_children;       /* kill its remaining children when it exits */
-    bool dies_with_agent;     /* if the agent dies while it runs, kill it and its process group (lifeline.h) */
+    bool dies_with_agent;     /* if the agent dies while it runs, kill it and its process group */
     void (*ended)(void *context, const struct program_end *end); /* called once, also if it could not start */
     void *context;
 };
@@ -52,10 +52,13 @@ struct program_run;
 /* Starts a program. The result is valid until `ended` is called, which happens later, when the program exits. */
 struct program_run *program_start(uv_loop_t *loop, const struct program *program);
 
-/* Asks the program to exit, and kills it after 2 seconds. */
+/* Sends SIGTERM to the program's process group, and SIGKILL after 2 seconds. `ended` waits for the whole group. */
 void program_stop(struct program_run *run);
 
-/* The same with a grace period of 0.1 seconds. The program's children are killed when it exits. */
+/* The same with a grace period of 0.1 seconds. */
 void program_abort(struct program_run *run);
+
+/* Reaps the orphans that process 1 of a container inherits, until the handle is closed. */
+void program_reaper_start(uv_loop_t *loop, uv_signal_t *reaper);
 
 #endif

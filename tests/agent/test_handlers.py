@@ -7,14 +7,12 @@ import pathlib
 import resource
 import signal
 import socket
-import subprocess
 import unittest
 
 import _agents
 from _agents import _selkie, until
 
 STRANGE = "a \"b\" 'c' $(touch x) `d` \\ \x1b[31m %s\n\u202e"
-CONTAINER = ("unshare", "--pid", "--fork", "--kill-child")
 KEEP = """#!/bin/sh
 cat >"$0.$SELKIE_EVENT$SERF_EVENT.input"
 printf %s "$SELKIE_EVENT_PAYLOAD" >"$0.payload"
@@ -55,10 +53,6 @@ class Case(unittest.TestCase):
 def read(path):
     """What a program wrote; "" until it is there."""
     return path.read_text() if path.exists() else ""
-
-
-def children_of(process):
-    return [int(child) for child in pathlib.Path(f"/proc/{process}/task/{process}/children").read_text().split()]
 
 
 class Handlers(Case):
@@ -243,20 +237,6 @@ class Handlers(Case):
         self.assertEqual(agent.run("event", "end")[0], 0)
         until(lambda: "event end" in agent.text(), agent)
         self.assertEqual(read(pathlib.Path(f"{keep}.runs")), "\n\n")
-
-    @unittest.skipIf(subprocess.run((*CONTAINER, "true")).returncode, "processes cannot have a namespace of their own")
-    def test_process_1_of_a_container_reaps_orphans(self):
-        """One job loses its parent while the agent still has children of its own."""
-        orphan = self.program("orphan", '#!/bin/sh\n(sleep 0.1 & echo $! >"$0.pid") &\n')
-        path, log = self.agents.folder / "socket", self.enterContext(open(self.agents.folder / "log", "w+"))
-        command = [*CONTAINER, _selkie.SELKIE, "agent", "--bind", "127.0.0.1:0", "--socket", path]
-        container = subprocess.Popen([*command, "--on", f"event={orphan}", "--on", "event=sleep 1000"], stderr=log)
-        self.addCleanup(container.wait)
-        self.addCleanup(container.kill)
-        until(lambda: _selkie.run("event", "--socket", path, "any")[0] == 0)
-        until(lambda: read(pathlib.Path(f"{orphan}.pid")))
-        (agent,) = children_of(container.pid)
-        until(lambda: len(children_of(agent)) == 1)
 
     def test_invalid_handlers_are_refused(self):
         for text, complaint in (

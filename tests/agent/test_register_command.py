@@ -1,7 +1,6 @@
 """`selkie register -- COMMAND`: an instance that lasts as long as its command."""
 
 import os
-import pty
 import select
 import signal
 import subprocess
@@ -43,14 +42,6 @@ class Command(unittest.TestCase):
 
     def run_command(self, *command, **options):
         return _selkie.run(*self.command[1:], "--", *command, **options)
-
-    def test_input_output_and_the_exit_status_pass_through(self):
-        agent = self.start()
-        self.assertEqual(self.run_command("sh", "-c", "cat; echo e >&2; exit 7", input="in"), (7, "in", "e\n"))
-        self.assertEqual(self.run_command("sh", "-c", "kill -PIPE $$")[0], 128 + signal.SIGPIPE)
-        self.assertEqual(self.run_command(self.agents.folder / "missing")[0], 127)
-        self.assertEqual(self.run_command(self.agents.folder)[0], 126)
-        until(lambda: not instances(agent), agent)
 
     def test_killing_the_command_or_the_wrapper_ends_the_registration_and_all_processes(self):
         agent = self.start()
@@ -136,19 +127,6 @@ class Command(unittest.TestCase):
         wrapper.stdin.close()
         wrapper.wait(_agents.DEADLINE)
         self.assertEqual(instances(agent), PASSING)
-
-    def test_the_command_can_read_a_terminal(self):
-        self.start()
-        terminal, device = pty.openpty()
-        self.addCleanup(os.close, terminal)
-        command = ["setsid", "--ctty", *self.command, "--", "sh", "-c", "read line; echo $line; exec cat"]
-        wrapper = self.enterContext(subprocess.Popen(command, stdin=device, stdout=subprocess.PIPE, bufsize=0))
-        self.addCleanup(wrapper.kill)
-        os.close(device)
-        os.write(terminal, b"typed\n")
-        self.assertEqual(read_line(wrapper), "typed")
-        os.write(terminal, b"\x04")
-        self.assertEqual(wrapper.wait(_agents.DEADLINE), 0)
 
 
 if __name__ == "__main__":

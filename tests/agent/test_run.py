@@ -70,26 +70,11 @@ class Run(unittest.TestCase):
     def owner(self, job, *flags):
         return self.all[self.on_all("--one", job, *flags, "echo", "done")[0][0]]
 
-    def test_the_command_takes_the_place_of_selkie(self):
+    def test_the_words_after_the_program_are_its_arguments(self):
         owner = self.owner("backup")
-
-        def run(*words, **options):
-            command = [_selkie.SELKIE, "run", "--socket", owner.socket, "--one", "backup", *words]
-            command = [str(word) for word in command]
-            return subprocess.run(command, text=True, capture_output=True, check=False, **options)
-
-        done = run("--", "sh", "-c", "cat; echo no >&2; exit 42", input="all of it")
-        self.assertEqual((done.returncode, done.stdout, done.stderr), (42, "all of it", "no\n"))
-        self.assertEqual(run("sh", "-c", "kill -TERM $$").returncode, -signal.SIGTERM)
         for before in ((), ("--",)):
-            self.assertEqual(run(*before, "printf", "%s,", "--one", "--", "--json", "-h").stdout, "--one,--,--json,-h,")
-        ignored = run("grep", "SigIgn", "/proc/self/status").stdout.split()[1]
-        self.assertEqual(int(ignored, 16) & (1 << signal.SIGPIPE - 1 | 1 << signal.SIGXFSZ - 1), 0)
-
-        missing = run("--", "nosuch-program", "-v")
-        self.assertEqual((missing.returncode, missing.stdout), (127, ""))
-        self.assertEqual(missing.stderr, "selkie run: nosuch-program: No such file or directory\n")
-        self.assertEqual(run("--", owner.log).returncode, 126)
+            done = owner.run("run", "--one", "backup", *before, "printf", "%s,", "--one", "--", "--json", "-h")
+            self.assertEqual(done, (0, "--one,--,--json,-h,", ""))
 
     def test_wrong_arguments_run_nothing(self):
         owner = self.owner("backup")

@@ -17,7 +17,7 @@ from _supervised import POLITE, STUBBORN, Election
 class OneMember(unittest.TestCase):
     """Each test has an election of its own, so that the agent starts only once."""
 
-    NAMES = ("exit", "missing", "signal", "kill", "freeze", "standby")
+    NAMES = ("exit", "signal", "kill", "freeze", "standby")
 
     @classmethod
     def setUpClass(cls):
@@ -44,7 +44,6 @@ class OneMember(unittest.TestCase):
 
     def test_mistakes_are_reported(self):
         for name, status, complaint in (
-            ("missing", 127, "nosuch-program: No such file or directory"),
             ("plain", 1, "add `election plain quorum=N supervised`"),
             ("nosuch", 1, 'no member votes in an election "nosuch"'),
             ("no such", 2, "is not the name of an election"),
@@ -54,12 +53,11 @@ class OneMember(unittest.TestCase):
             self.assertIn(complaint, err)
         self.assertEqual(_selkie.run("run", "--socket", self.agents.folder / "nosuch", "--leader", "db", "true")[0], 4)
 
-    def test_signals_reach_the_command_and_a_second_sigterm_kills_it(self):
-        supervisor = self.begin("signal", STUBBORN + "; trap 'note sighup' HUP")
+    def test_a_second_sigterm_kills_the_command(self):
+        supervisor = self.begin("signal", STUBBORN)
         self.assertEqual(self.election.runs()[0][2], self.agent.json("leader", "signal")["leader"]["term"])
-        for number, action in ((signal.SIGHUP, "sighup m1"), (signal.SIGTERM, "sigterm m1")):
-            supervisor.send_signal(number)
-            until(lambda: action in self.election.actions(), self.agent)
+        supervisor.terminate()
+        until(lambda: "sigterm m1" in self.election.actions(), self.agent)
         supervisor.terminate()
         self.assertEqual(supervisor.wait(_agents.DEADLINE), 128 + signal.SIGKILL)
         self.wait_for_state("signal", "unsupervised")

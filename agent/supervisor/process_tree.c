@@ -1,4 +1,4 @@
-#include "agent/client/process_tree.h"
+#include "agent/supervisor/process_tree.h"
 
 #include "cli/memory.h"
 
@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 enum { STOP_MS = 200, STAT_SIZE = 128 /* enough for the fields up to the parent */ };
@@ -16,6 +17,20 @@ struct process_stat {
     char state; /* as in ps */
     pid_t parent;
 };
+
+void process_list_add(struct process_list *list, pid_t process) {
+    list->pids = memory_for_one_more(list->pids, list->count, &list->capacity, sizeof *list->pids);
+    list->pids[list->count++] = process;
+}
+
+bool process_list_has(const struct process_list *list, pid_t process) {
+    for (size_t i = 0; i < list->count; i++) {
+        if (list->pids[i] == process) {
+            return true;
+        }
+    }
+    return false;
+}
 
 /* A /proc of another PID namespace describes strangers. */
 static bool is_proc_ours(void) {
@@ -57,27 +72,45 @@ static void freeze(pid_t process) {
     }
 }
 
-pid_t *process_tree_freeze(pid_t root, size_t *count) {
-    size_t capacity = 0;
-    pid_t *tree = memory_for_one_more(NULL, 0, &capacity, sizeof *tree);
-    tree[0] = root;
-    *count = 1;
-    DIR *processes = is_proc_ours() ? opendir("/proc") : NULL;
-    if (processes == NULL) {
-        return tree;
+/* The kernel knows the children of this process, so a /proc of another PID namespace can hide one but not add one. */
+static bool is_child(pid_t process, pid_t parent) {
+    siginfo_t ignored;
+    struct process_stat stat;
+    if (parent == getpid()) {
+        return waitid(P_PID, (id_t)process, &ignored, WEXITED | WNOHANG | WNOWAIT) == 0;
     }
-    for (size_t i = 0; i < *count; i++) {
-        freeze(tree[i]);
-        rewinddir(processes);
-        for (const struct dirent *entry; (entry = readdir(processes)) != NULL;) {
-            pid_t process = (pid_t)strtol(entry->d_name, NULL, 10);
-            struct process_stat stat;
-            if (process > 0 && read_stat(process, &stat) && stat.parent == tree[i]) {
-                tree = memory_for_one_more(tree, *count, &capacity, sizeof *tree);
-                tree[(*count)++] = process;
-            }
+    return read_stat(process, &stat) && stat.parent == parent;
+}
+
+static void add_children(struct process_list *list, pid_t parent) {
+    DIR *processes = opendir("/proc");
+    if (processes == NULL) {
+        return;
+    }
+    for (const struct dirent *entry; (entry = readdir(processes)) != NULL;) {
+        pid_t process = (pid_t)strtol(entry->d_name, NULL, 10);
+        if (process > 0 && is_child(process, parent)) {
+            process_list_add(list, process);
         }
     }
     (void)closedir(processes);
-    return tree;
+}
+
+struct process_list process_list_children(void) {
+    struct process_list children = {.count = 0};
+    add_children(&children, getpid());
+    return children;
+}
+
+void process_list_add_descendants(struct process_list *list) {
+    for (size_t i = 0; i < list->count && is_proc_ours(); i++) {
+        add_children(list, list->pids[i]);
+    }
+}
+
+void process_list_freeze_descendants(struct process_list *list) {
+    for (size_t i = 0; i < list->count && is_proc_ours(); i++) {
+        freeze(list->pids[i]);
+        add_children(list, list->pids[i]);
+    }
 }
