@@ -4,8 +4,11 @@
 #include "agent/client/member_list.h"
 #include "agent/client/owner_request.h"
 #include "agent/commands.h"
+#include "agent/supervisor/shell_syntax.h"
+#include "agent/supervisor/spawn.h"
 #include "selkie/selkie.h"
 
+#include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <time.h>
@@ -111,7 +114,11 @@ static int run_job(const struct run_options *options, const struct arguments *ar
         job_announce(&options->common, &options->job, member_text(owner, "address"));
     }
     json_decref(answer);
-    return is_here ? job_run(&options->common, &options->job, arguments, error) : code;
+    if (is_here) {
+        return job_run(&options->common, &options->job, arguments, error);
+    }
+    /* After a status of 0, the shell would run the rest of `cd DIRECTORY && ...` on all other machines. */
+    return shell_syntax_check(arguments->words[0].text, error) ? code : spawn_failure_status(ENOENT);
 }
 
 static bool has_job_flags(const struct run_options *options) {
@@ -146,6 +153,8 @@ const struct command run_command = {
         "Runs a job on only one machine, even though it is in the crontab of every machine. The same machine runs\n"
         "it each time, until that machine leaves or fails. On the other machines, this command prints nothing and\n"
         "exits with status 0. `selkie jobs` shows when and where each job last ran.\n\n"
+        "If the crontab line has &&, a pipe, a redirection, cd or VAR=x, write all of it as sh -c '...'. Otherwise\n"
+        "cron's shell runs the rest of the line on every machine.\n\n"
         "With --leader, it supervises a long-running command, which runs only while this member leads the election.\n"
         "The command gets its term in SELKIE_LEADER_TERM. When the term ends, it gets SIGTERM, and SIGKILL before the\n"
         "lease expires. If it exits by itself, the member steps down and `selkie run` exits with the same status.\n",

@@ -1,5 +1,6 @@
 #include "agent/supervisor/wrapper.h"
 
+#include "agent/supervisor/shell_syntax.h"
 #include "cli/memory.h"
 #include "selkie/schedule.h"
 
@@ -48,12 +49,24 @@ static bool is_in_foreground(void) {
 }
 
 static bool fail_to_start(struct wrapper *wrapper, int why, struct error *error) {
+    const char *program = wrapper->words[0];
     wrapper->start_error = why;
-    return error_set(error, "%s: %s", wrapper->words[0], strerror(why));
+    return error_set(error, "%s: %s%s", program, strerror(why), shell_syntax_advice(program));
+}
+
+static bool check_program(struct wrapper *wrapper, struct error *error) {
+    if (!shell_syntax_check(wrapper->words[0], error)) {
+        wrapper->start_error = ENOENT;
+        return false;
+    }
+    return true;
 }
 
 bool wrapper_start(struct wrapper *wrapper, struct error *error) {
     struct supervisor *supervisor = &wrapper->supervisor;
+    if (!check_program(wrapper, error)) {
+        return false;
+    }
     if (signals_file() < 0) {
         return fail_to_start(wrapper, EMFILE, error);
     }
@@ -75,7 +88,9 @@ bool wrapper_start(struct wrapper *wrapper, struct error *error) {
 }
 
 void wrapper_exec(struct wrapper *wrapper, struct error *error) {
-    (void)fail_to_start(wrapper, spawn_exec(wrapper->words), error);
+    if (check_program(wrapper, error)) {
+        (void)fail_to_start(wrapper, spawn_exec(wrapper->words), error);
+    }
 }
 
 /* ---- Forwarding signals ---- */

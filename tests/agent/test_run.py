@@ -1,11 +1,16 @@
 """`selkie run --one`: a job in the crontab of all machines runs on one of them."""
 
+import gzip
 import os
+import pathlib
+import re
 import signal
 import subprocess
+import tempfile
 import unittest
 
 import _agents
+import _jobs
 from _agents import _selkie, until
 
 MEMBERS = 5
@@ -75,6 +80,38 @@ class Run(unittest.TestCase):
         for before in ((), ("--",)):
             done = owner.run("run", "--one", "backup", *before, "printf", "%s,", "--one", "--", "--json", "-h")
             self.assertEqual(done, (0, "--one,--,--json,-h,", ""))
+
+    def cron(self, line):
+        """Run a crontab line on each machine, in a directory of its own. Returns the results and the directories."""
+        results = []
+        for agent in self.all:
+            folder = pathlib.Path(tempfile.mkdtemp(dir=self.agents.folder))
+            path = f"{_selkie.BUILD}:{os.environ['PATH']}"
+            environment = {**os.environ, "SELKIE_SOCKET": str(agent.socket), "PATH": path}
+            (folder / "dump").symlink_to("/bin/date")
+            done = subprocess.run(line, shell=True, cwd=folder, env=environment, capture_output=True, text=True)
+            results.append((done, folder))
+        return results
+
+    def test_the_documented_crontab_line_runs_on_one_machine(self):
+        line = re.search("selkie run --one dump .*", (_selkie.SOURCE / "docs/jobs.md").read_text()).group()
+        results = self.cron(line.replace("/srv", "."))
+        self.assertEqual({(done.returncode, done.stderr) for done, _ in results}, {(0, "")})
+        (archive,) = [path for _, folder in results for path in folder.glob("dump.gz")]
+        self.assertIn(b"UTC", gzip.decompress(archive.read_bytes()))
+
+    def test_errors_for_shell_syntax_point_to_sh(self):
+        for line, machines in (
+            ("cd / && echo ran", MEMBERS),
+            ("TOKEN=secret true && echo ran", MEMBERS),
+            ("'true && echo ran'", 1),
+            ("umask 077", 1),
+        ):
+            results = [done for done, _ in self.cron(f"selkie run --one shell -- {line}")]
+            self.assertEqual([done.stdout for done in results], [""] * MEMBERS)
+            self.assertEqual(sum(done.returncode == 127 and "sh -c '...'" in done.stderr for done in results), machines)
+            self.assertNotIn("secret", "".join(done.stderr for done in results))
+            self.assertEqual(_jobs.until_state(self.all[0], "shell", "failed")["last"]["exit_status"], 127)
 
     def test_wrong_arguments_run_nothing(self):
         owner = self.owner("backup")
