@@ -36,6 +36,7 @@ TERMINATIONS = (signal.SIGTERM, signal.SIGINT, signal.SIGQUIT)
 NOT_FORWARDED = {getattr(signal, f"SIG{name}") for name in "KILL STOP CHLD SEGV BUS FPE ILL".split()}
 QUEUED, MARKER = signal.SIGRTMIN + 1, signal.SIGRTMIN + 2  # a duplicate of a real-time signal cannot go unnoticed
 AS_NOBODY = "setpriv --reuid 65534"
+NOBODY_SLEEPER = f"exec {AS_NOBODY} sh -c 'echo $$; exec sleep 1000' >>log"
 CONTAINER = ("unshare", "--pid", "--fork", "--kill-child", "--mount", "--mount-proc")
 NUMBERS = itertools.count()
 
@@ -164,7 +165,7 @@ class Command:
 
     def test_sigkill_for_all_selkie_processes_kills_a_command_that_has_dropped_its_privileges(self):
         self.require(*AS_NOBODY.split())
-        command = self.start(f"exec {AS_NOBODY} sh -c 'echo $$; exec sleep 1000' >>log")
+        command = self.start(NOBODY_SLEEPER)
         kill_together(self.selkie_processes())
         until_gone(command)
 
@@ -321,6 +322,15 @@ class Wrapper(Command):
         self.parent.kill()
         until_gone(child)
 
+    def test_sigkill_kills_a_command_of_another_user_if_the_wrapper_has_only_capabilities(self):
+        """As in a user namespace, the lifeline may not kill it."""
+        capabilities = "+setuid,+kill,+dac_override"
+        user = ("setpriv", "--reuid", "65533", "--inh-caps", capabilities, "--ambient-caps", capabilities)
+        self.require(*user, *AS_NOBODY.split())
+        command = self.start(NOBODY_SLEEPER, before=user)
+        self.parent.kill()
+        until_gone(command)
+
     def test_the_guard_has_another_name_and_signals_are_forwarded_without_it(self):
         self.start(SLEEPER)
         _, guard = self.selkie_processes()
@@ -414,8 +424,7 @@ class Job(Wrapper, unittest.TestCase):
     def test_a_process_that_cannot_be_killed_still_counts_as_running(self):
         without_kill = ("setpriv", "--bounding-set", "-kill")
         self.require(*without_kill, *AS_NOBODY.split())
-        for form in ("exec {}", "{}; true"):
-            text = form.format(f"{AS_NOBODY} sh -c 'echo $$; exec sleep 1000' >>log")
+        for text in (NOBODY_SLEEPER, f"({NOBODY_SLEEPER}); true"):
             survivor = self.start(text, before=without_kill)
             self.parent.kill()
             self.assertEqual(self.agent.run("run", "--one", self.name, "--no-overlap", "echo", "x")[:2], (1, ""))
