@@ -24,7 +24,7 @@ selkie_test_set(test 600 release/install/make)
 selkie_test_set(install 1800 release/install/.* release/python/slow_.* release/shape/amalgamation)
 selkie_test_set(fuzz 1800 release/fuzz/coverage clang/fuzz/smoke_.*)
 selkie_test_set(swarm 1800 release/.*swarm/more_seeds release/model/.*)
-set(large lab/test_help cluster/test_scale examples/test_simulated_cache examples/test_simulator
+set(large agent/slow_processes lab/test_help cluster/test_scale examples/test_simulated_cache examples/test_simulator
     node/kv/test_large)
 list(JOIN large "|" large)
 selkie_test_set(large 1800 "release/(${large}|leader_model/slow_.*|bench/.*)"
@@ -47,6 +47,10 @@ foreach(test IN LISTS simulations)
     selkie_test_set(manual 900 clang/${test})
 endforeach()
 selkie_test_set(sanitizers 1800 asan/model/.*)
+
+# The same for a test that starts hundreds of processes.
+selkie_test_set(test 900 release/agent/test_processes)
+selkie_test_set(sanitizers 1800 asan/agent/test_processes)
 
 # Each other test runs in one build: with sanitizers, which find most, or optimised if it computes for long.
 set(optimised
