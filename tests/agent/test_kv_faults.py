@@ -159,7 +159,8 @@ class Waiting(Case):
         outputs = [process.communicate(timeout=DEADLINE)[0] for process in waiting]
         self.assertEqual((outputs[0], len(outputs[1].splitlines())), (b"1", 4))
         self.assertEqual([json.loads(watch.readline()).get("key") for _ in range(4)], ["a", "b", job, None])
-        self.assertEqual([json.loads(stale.readline()).get("key") for _ in range(4)], ["b", "a", job, None])
+        own, *caught_up, synced = [json.loads(stale.readline()).get("key") for _ in range(4)]
+        self.assertEqual((own, sorted(caught_up), synced), ("b", ["a", job], None))  # writes arrive in any order
         self.assertEqual(json.load(restore.getresponse())["skipped"], 1)
         self.assertEqual(values(late, job), {job: "newer"})
         self.assertIn("the key-value store is synced", late.text())
