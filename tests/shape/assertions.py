@@ -4,9 +4,7 @@ import re
 
 import _tree
 
-EXEMPT = {"agent/client/supervisor.c"}
-
-files = [path for path in _tree.c_files("src", "agent") if _tree.name_of(path) not in EXEMPT]
+files = _tree.c_files("src", "agent")
 complaints = [
     f"{_tree.name_of(path)}: use SELKIE_ASSERT of base/panic.h instead of assert"
     for path in files
