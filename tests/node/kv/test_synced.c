@@ -85,14 +85,34 @@ static void a_member_that_became_synced_from_us_does_not_complete_our_store(void
     stores_run(SELKIE_S(61));
     stores_start(2, 0);
     stores_run(SELKIE_S(5));
+    assert_true(stores_status(2).is_incomplete);
     stores_restart(2, 0);
     stores_run(SELKIE_S(5));
-    assert_true(stores_status(0).is_incomplete && stores_status(2).is_incomplete);
+    assert_true(stores_status(0).is_incomplete);
 
     stores_restart(2, 0); /* now it has something that we lack, as a member at another address might */
     stores_set(2, "b", "2");
     stores_run(SELKIE_S(5));
     assert_false(stores_status(0).is_incomplete || stores_status(2).is_incomplete);
+}
+
+/* Rules: P39.18 */
+static void an_inherited_incomplete_state_outlasts_its_source_for_a_day(void **state) {
+    (void)state;
+    stores_init(3, LIMIT);
+    stores_start(0, 0);
+    scripted_start(1, 0, SECTION_KV, 0);
+    scripted_open((struct kv_opening){.is_synced = true, .was_synced = true, .count = 2, .sum = 1});
+    stores_crash(1);
+    stores_run(SELKIE_S(61));
+    stores_start(2, 0);
+    stores_run(SELKIE_S(5));
+    stores_crash(0);
+    stores_run(SELKIE_S(60));
+    stores_skip(HOURS(23));
+    assert_true(stores_status(2).is_incomplete);
+    stores_skip(HOURS(1));
+    assert_false(stores_status(2).is_incomplete);
 }
 
 /* Rules: P39.18 */
@@ -506,6 +526,7 @@ int main(void) {
         STORES_TEST(synced_counts_only_after_checked),
         STORES_TEST(a_catch_up_that_is_cut_short_counts_after_60_s_and_without_a_horizon),
         STORES_TEST(a_member_that_became_synced_from_us_does_not_complete_our_store),
+        STORES_TEST(an_inherited_incomplete_state_outlasts_its_source_for_a_day),
         STORES_TEST(a_member_that_can_only_catch_up_from_a_stalled_member_is_incomplete),
         STORES_TEST(an_opening_says_whether_the_member_was_synced_in_the_run_of_its_file),
         STORES_TEST(a_child_becomes_synced_although_its_parent_has_lost_their_idle_link),
