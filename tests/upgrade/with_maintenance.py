@@ -1,13 +1,13 @@
-"""An agent of the previous release agrees that a machine in maintenance has neither services nor jobs."""
+"""An agent of the previous release agrees that a machine in maintenance has neither services nor jobs.
 
-import pathlib
-import sys
+Maintenance also outlasts the documented rollback to that release, and the next upgrade.
+"""
+
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "agent"))
-import _agents  # noqa: E402
-import _earlier  # noqa: E402
-from _registration import request  # noqa: E402
+import _earlier
+import _machines
+from _machines import NEW, OLD, _agents, _network, documented_commands, request
 
 
 def view(agent):
@@ -19,6 +19,7 @@ def view(agent):
 
 class Maintenance(unittest.TestCase):
     def test_the_previous_release_sees_it_when_the_commands_return(self):
+        _network.run("ip", "link", "set", "lo", "up")
         agents = self.enterContext(_agents.Agents())
         old = agents.start("--name", "old", program=_earlier.previous() / "bin/selkie")
         new = agents.start("--name", "new", "--service", "web:80", join=old)
@@ -31,5 +32,34 @@ class Maintenance(unittest.TestCase):
         self.assertEqual(view(old), in_service)
 
 
+class Rollback(_machines.Case):
+    def assert_in_maintenance(self, machine, observer):
+        self.until_synced()
+        self.assertEqual(view(machine.agent)[0], {"web": "draining", "mail": "draining", "api": "draining"})
+        _agents.until(lambda: view(observer.agent) == (view(machine.agent)[0], {observer.name}), observer.agent)
+        reasons = {member["name"]: member.get("maintenance") for member in observer.agent.json("members")["members"]}
+        self.assertIn("new disk", str(reasons[machine.name]))
+
+    def test_maintenance_outlasts_a_rollback_and_the_next_upgrade(self):
+        observer, machine = self.add_machine(), self.add_machine("--service", "web:80", "--service", "mail:25")
+        for one in self.machines:
+            one.version = NEW
+            one.start()
+        self.until_synced()
+        machine.run("selkie register api:7000", "selkie drain mail", "selkie drain --all --reason 'new disk'")
+
+        export, _, downgrade_first, downgrade_other = documented_commands("Rolling back to 0.3")
+        observer.run("selkie kv set key value", *export)
+        observer.version = machine.version = OLD
+        observer.run(*downgrade_first)
+        machine.run(*downgrade_other)
+        self.assert_in_maintenance(machine, observer)
+
+        self.upgrade(machine)
+        self.assert_in_maintenance(machine, observer)
+        machine.run("selkie undrain --all")
+        self.assertEqual(view(observer.agent)[0], {"web": "passing", "mail": "draining", "api": "passing"})
+
+
 if __name__ == "__main__":
-    unittest.main()
+    _network.main()
