@@ -315,7 +315,10 @@ static enum dns_result answer_member(struct task *task) {
         return DNS_WAS_NOT_READY;
     }
     names_below(task->name.key, below);
-    return directory_find(&task->responder->directory, below) != NULL ? DNS_WAS_EMPTY : DNS_WAS_MISSING;
+    const struct directory *directory = &task->responder->directory;
+    const struct directory_entry *entry = directory_find(directory, below);
+    return entry != NULL && hosts_has_member(&task->responder->hosts, directory, entry) ? DNS_WAS_EMPTY
+                                                                                        : DNS_WAS_MISSING;
 }
 
 /* While joining, even the known instances are withheld: a load balancer would drop all the others. */
@@ -327,6 +330,7 @@ static enum dns_result answer_instances(struct task *task, struct dns_reply *rep
     }
     bool has_instances = answer_selected_hosts(task, entry);
     reply->failing = responder->hosts.all_fail ? entry : NULL;
+    reply->kept = responder->hosts.has_kept ? entry : NULL;
     return has_instances ? DNS_WAS_EMPTY : responder->hosts.has_unchecked ? DNS_WAS_NOT_READY : DNS_WAS_MISSING;
 }
 
@@ -402,7 +406,7 @@ void dns_answer(struct dns_responder *responder, const struct dns_client *client
     enum dns_code code = dns_read(&question, bytes, size);
     reply->size = 0;
     reply->result = DNS_WAS_INVALID;
-    reply->failing = NULL;
+    reply->failing = reply->kept = NULL;
     reply->is_capped = false;
     if (code == DNS_SILENCE) {
         return;

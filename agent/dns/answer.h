@@ -48,6 +48,7 @@ struct dns_reply {
     size_t size; /* 0: send no response */
     enum dns_result result;
     struct directory_entry *failing; /* a service whose instances are all failing; NULL: none */
+    struct directory_entry *kept;    /* a service whose answer has instances of failed members; NULL: none */
     bool is_capped;                  /* records were left out because the client has a public address */
 };
 

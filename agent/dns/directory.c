@@ -147,6 +147,7 @@ static void list_instance(struct directory *directory, struct directory_member *
         names_by_address(&instance->address, key);
         (void)add_listing(directory, key, &like);
     }
+    like.is_instance = true;
     like.state = state_of(instance);
     like.weight = instance->weight;
     like.is_strict = instance->is_strict;
@@ -190,8 +191,11 @@ const struct listing *directory_find_listing(const struct directory *directory, 
                                              const char *service) {
     char key[DNS_NAME_SIZE];
     const struct directory_member *member = tree_find(&directory->members, address, compare_members);
-    if (member == NULL || service[0] == '\0') {
-        return member != NULL ? &member->listings[0] : NULL;
+    if (member == NULL || member->status == SELKIE_MEMBER_FAILED) {
+        return NULL;
+    }
+    if (service[0] == '\0') {
+        return &member->listings[0];
     }
     names_by_service(service, key);
     const struct directory_entry *entry = directory_find(directory, key);
@@ -204,6 +208,43 @@ const struct listing *directory_find_listing(const struct directory *directory, 
         }
     }
     return count == 1 ? found : NULL;
+}
+
+/* ---- Suspect and failed members ---- */
+
+static void append_failed(struct directory *directory, struct directory_member *member) {
+    struct directory_member *last = directory->last_failed;
+    member->failed_at_ms = directory->now_ms;
+    member->previous_failed = last;
+    member->next_failed = NULL;
+    *(last != NULL ? &last->next_failed : &directory->first_failed) = member;
+    directory->last_failed = member;
+}
+
+static void unlink_failed(struct directory *directory, const struct directory_member *member) {
+    struct directory_member *previous = member->previous_failed, *next = member->next_failed;
+    *(previous != NULL ? &previous->next_failed : &directory->first_failed) = next;
+    *(next != NULL ? &next->previous_failed : &directory->last_failed) = previous;
+}
+
+static void set_status(struct directory *directory, struct directory_member *member, enum selkie_member_status status) {
+    if (status == member->status) {
+        return;
+    }
+    if (member->status == SELKIE_MEMBER_FAILED) {
+        unlink_failed(directory, member);
+    } else if (status == SELKIE_MEMBER_FAILED) {
+        append_failed(directory, member);
+    }
+    directory->silent_count -= member->status != SELKIE_MEMBER_ALIVE;
+    directory->silent_count += status != SELKIE_MEMBER_ALIVE;
+    directory->version++;
+    member->status = status;
+}
+
+/* An agent that is cut off notices it one member at a time, so no larger number or share of the cluster would do. */
+bool directory_suspects_partition(const struct directory *directory) {
+    return directory->silent_count >= 2;
 }
 
 /* ---- Members ---- */
@@ -236,12 +277,14 @@ static bool update_source(struct directory_member *member, const struct selkie_n
 static struct directory_member *add_member(struct directory *directory, const struct selkie_inet *address) {
     struct directory_member *member = memory_zeroed(1, sizeof *member);
     member->address = *address;
+    member->status = SELKIE_MEMBER_ALIVE;
     tree_add(&directory->members, member, compare_members);
     directory->routable_count += !selkie_inet_is_loopback(address);
     return member;
 }
 
 static void remove_member(struct directory *directory, struct directory_member *member) {
+    set_status(directory, member, SELKIE_MEMBER_ALIVE);
     directory->routable_count -= !selkie_inet_is_loopback(&member->address);
     free_listings(directory, member->listings, member->count);
     (void)tdelete(member, &directory->members, compare_members);
@@ -258,19 +301,45 @@ bool directory_get_member(const struct directory *directory, const struct selkie
 bool directory_follow(struct directory *directory, const struct selkie_inet *address) {
     struct directory_member *member = tree_find(&directory->members, address, compare_members);
     struct selkie_node_member source;
-    if (!directory_get_member(directory, address, &source)) {
+    if (!directory->find(directory->context, address, &source) || source.status == SELKIE_MEMBER_LEFT) {
         if (member != NULL) {
             remove_member(directory, member);
         }
         return false;
     }
-    bool is_new = member == NULL;
-    member = is_new ? add_member(directory, address) : member;
+    if (source.status == SELKIE_MEMBER_FAILED) {
+        if (member != NULL) { /* otherwise it has expired, or failed before this agent knew it */
+            set_status(directory, member, SELKIE_MEMBER_FAILED);
+        }
+        return false;
+    }
+    bool is_new = member == NULL || member->status == SELKIE_MEMBER_FAILED;
+    member = member != NULL ? member : add_member(directory, address);
+    set_status(directory, member, source.status);
     member->is_self = source.is_self;
     if (update_source(member, &source)) {
         replace_listings(directory, member, &source);
     }
     return is_new;
+}
+
+void directory_follow_failed(struct directory *directory) {
+    struct directory_member *next;
+    for (struct directory_member *member = directory->first_failed; member != NULL; member = next) {
+        const struct selkie_inet address = member->address;
+        next = member->next_failed;
+        (void)directory_follow(directory, &address);
+    }
+}
+
+void directory_expire(struct directory *directory, uint64_t now_ms, uint64_t keep_ms) {
+    struct directory_member *member = directory->first_failed;
+    directory->now_ms = now_ms;
+    while (member != NULL && now_ms - member->failed_at_ms >= keep_ms) {
+        struct directory_member *next = member->next_failed;
+        remove_member(directory, member);
+        member = next;
+    }
 }
 
 void directory_clear(struct directory *directory) {

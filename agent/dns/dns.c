@@ -14,6 +14,7 @@
 enum {
     WARNING_INTERVAL_MS = 60000, /* the interval between two warnings of one kind */
     INTERFACES_MS = 10000,       /* how long the addresses of this machine are cached */
+    FAILED_MS = 1000,            /* the interval at which failed members are read again */
     JOINING_MS = 15000,          /* how long the seeds may be silent before the agent answers as a cluster of one */
     SETTLING_MS = 150            /* joining is over when no further member has appeared for this long */
 };
@@ -23,7 +24,7 @@ struct dns {
     struct dns_responder responder;
     struct dns_reply reply;
     struct selkie_inet self; /* the address of this member when the cache was filled */
-    uint64_t interfaces_read_at_ms;
+    uint64_t interfaces_read_at_ms, failed_read_at_ms;
     uint64_t member_added_at_ms;  /* 0: no other member has appeared yet */
     uint64_t warned_of_cap_at_ms; /* see is_warning_due */
     struct dns_listener *listeners;
@@ -43,6 +44,20 @@ static const struct listing *find_leader(const struct directory *directory, cons
     struct selkie_node_election election;
     bool has_leader = selkie_node_election(node, name, &election) && election.term != 0;
     return has_leader ? directory_find_listing(directory, &election.leader, election.service) : NULL;
+}
+
+static void expire_failed(struct dns *dns) {
+    uint64_t keep_ms = dns->responder.settings->keep_failed_us / 1000;
+    directory_expire(&dns->responder.directory, uv_now(&dns->agent->loop), keep_ms);
+}
+
+static void follow_failed(struct dns *dns) {
+    uint64_t now = uv_now(&dns->agent->loop);
+    expire_failed(dns);
+    if (now - dns->failed_read_at_ms >= FAILED_MS) {
+        directory_follow_failed(&dns->responder.directory);
+        dns->failed_read_at_ms = now;
+    }
 }
 
 /* The node does not report changes of the local member. */
@@ -93,6 +108,7 @@ void dns_follow(struct dns *dns, const struct selkie_node_member *member) {
     if (dns == NULL) {
         return;
     }
+    expire_failed(dns);
     dns->responder.is_joining = is_still_joining(dns);
     if (directory_follow(&dns->responder.directory, &member->address) && !member->is_self) {
         dns->member_added_at_ms = uv_now(&dns->agent->loop);
@@ -118,6 +134,15 @@ static void warn_all_failing(const struct dns *dns, struct directory_entry *serv
     }
 }
 
+static void warn_of_kept(const struct dns *dns, struct directory_entry *service) {
+    if (is_warning_due(dns, &service->warned_at_ms)) {
+        log_write(&dns->agent->options.log, SELKIE_LOG_WARNING,
+                  "the service %.*s has no passing instance, but several members are suspect or failed, so gossip may "
+                  "be cut: DNS keeps the instances of the failed members",
+                  (int)strcspn(service->key, "."), service->key);
+    }
+}
+
 static void warn_of_cap(struct dns *dns, const struct dns_client *client) {
     char text[SELKIE_INET_TEXT_SIZE];
     if (is_warning_due(dns, &dns->warned_of_cap_at_ms)) {
@@ -137,6 +162,7 @@ static bool is_answer_imminent(const struct dns *dns) {
 static const struct dns_reply *on_question(void *context, const struct dns_client *client, const void *bytes,
                                            size_t size) {
     struct dns *dns = context;
+    follow_failed(dns);
     follow_self(dns);
     dns->responder.is_joining = is_still_joining(dns);
     dns->responder.hosts.now_ms = uv_now(&dns->agent->loop);
@@ -147,6 +173,9 @@ static const struct dns_reply *on_question(void *context, const struct dns_clien
     dns->queries[dns->reply.result]++;
     if (dns->reply.failing != NULL) {
         warn_all_failing(dns, dns->reply.failing);
+    }
+    if (dns->reply.kept != NULL) {
+        warn_of_kept(dns, dns->reply.kept);
     }
     if (dns->reply.is_capped) {
         warn_of_cap(dns, client);
@@ -268,8 +297,11 @@ bool dns_open(struct agent *agent, const struct agent_options *options, struct e
     char text[ADDRESS_SIZE];
     struct selkie_inet wanted;
     bool good = true;
-    if (addresses[0] == '\0' && (settings->ttl_s != 0 || strcmp(settings->domain, DNS_DEFAULT_DOMAIN) != 0)) {
-        log_write(&options->log, SELKIE_LOG_WARNING, "--dns-domain and --dns-ttl have no effect without --dns");
+    bool has_defaults = settings->ttl_s == 0 && strcmp(settings->domain, DNS_DEFAULT_DOMAIN) == 0 &&
+                        settings->keep_failed_us == DNS_DEFAULT_KEEP_FAILED_US;
+    if (addresses[0] == '\0' && !has_defaults) {
+        log_write(&options->log, SELKIE_LOG_WARNING,
+                  "--dns-domain, --dns-ttl and --dns-keep-failed have no effect without --dns");
     }
     while (good && next_wanted(&addresses, text, &wanted)) {
         if (agent->dns == NULL) {

@@ -86,12 +86,62 @@ static bool is_reachable(const struct host_list *list, const struct directory *d
     return (list->is_client_local || !listing->has_own_address) && is_on_this_machine(list, directory, listing->member);
 }
 
+/* ---- Failed members ---- */
+
+static bool has_failed(const struct listing *listing) {
+    return listing->member->status == SELKIE_MEMBER_FAILED;
+}
+
+static bool keeps_failed(const struct host_list *list, const struct directory *directory,
+                         const struct directory_entry *entry) {
+    bool keeps = directory_suspects_partition(directory);
+    for (size_t i = 0; i < entry->count && keeps; i++) {
+        const struct listing *listing = entry->listings[i];
+        bool is_passing = !has_failed(listing) && listing->state == LISTING_PASSING;
+        keeps = !listing->is_strict && !(is_passing && is_reachable(list, directory, listing));
+    }
+    return keeps;
+}
+
+static bool has_kept_instance(const struct host_list *list, const struct directory *directory,
+                              const struct directory_member *member) {
+    const struct directory_entry *checked = NULL;
+    for (size_t i = 0; i < member->count; i++) {
+        const struct listing *listing = &member->listings[i];
+        if (listing->is_instance && listing->state == LISTING_PASSING && listing->entry != checked) {
+            checked = listing->entry;
+            if (keeps_failed(list, directory, checked)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* For a listing of a failed member, in an entry that keeps such listings. */
+static bool is_kept(const struct host_list *list, const struct directory *directory, const struct listing *listing) {
+    return listing->is_instance ? listing->state == LISTING_PASSING
+                                : has_kept_instance(list, directory, listing->member);
+}
+
+bool hosts_has_member(const struct host_list *list, const struct directory *directory,
+                      const struct directory_entry *entry) {
+    bool found = false;
+    for (size_t i = 0; i < entry->count && !found; i++) {
+        found = !has_failed(entry->listings[i]);
+    }
+    for (size_t i = 0; i < entry->count && !found; i++) {
+        found = has_kept_instance(list, directory, entry->listings[i]->member);
+    }
+    return found;
+}
+
 /* ---- Selection ---- */
 
 static void clear_list(struct host_list *list) {
     list->count = 0;
     list->highest = UINT32_MAX;
-    list->all_fail = list->has_unchecked = false;
+    list->all_fail = list->has_kept = list->has_unchecked = false;
 }
 
 /* Drops half of the hosts, always the same half. */
@@ -128,6 +178,9 @@ static enum listing_state find_eligible_state(const struct host_list *list, cons
     enum listing_state best = LISTING_FAILING;
     for (size_t i = 0; i < entry->count && best != LISTING_PASSING; i++) {
         const struct listing *listing = entry->listings[i];
+        if (has_failed(listing)) {
+            continue;
+        }
         if (listing->is_strict) {
             best = LISTING_PASSING;
         } else if (listing->state < best && is_reachable(list, directory, listing)) {
@@ -186,19 +239,25 @@ void hosts_keep(struct host_list *list, size_t count) {
 void hosts_list(struct host_list *list, const struct directory *directory, const struct directory_entry *entry,
                 const char *tag) {
     enum listing_state eligible = find_eligible_state(list, directory, entry);
+    bool keeps = keeps_failed(list, directory, entry);
     clear_list(list);
     for (size_t i = 0; i < entry->count; i++) {
         const struct listing *listing = entry->listings[i];
         if (listing->rank > list->highest || !has_tag(listing, tag) || !is_reachable(list, directory, listing)) {
             continue;
         }
-        if (listing->state == eligible) {
+        if (has_failed(listing)) {
+            if (keeps && is_kept(list, directory, listing)) {
+                add_host(list, listing);
+                list->has_kept = true;
+            }
+        } else if (listing->state == eligible) {
             add_host(list, listing);
         } else if (listing->state == LISTING_UNCHECKED) {
             list->has_unchecked = true;
         }
     }
-    list->all_fail = eligible == LISTING_FAILING && list->count > 0;
+    list->all_fail = eligible == LISTING_FAILING && list->count > 0 && !list->has_kept;
     set_distances(list, directory);
     sort(list);
 }

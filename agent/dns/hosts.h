@@ -20,6 +20,7 @@ struct host_list {
     struct host hosts[HOSTS_MAX];
     size_t count;
     bool all_fail;      /* the hosts are failing instances, because the service has no others */
+    bool has_kept;      /* some hosts are instances of failed members */
     bool has_unchecked; /* an instance was left out only because it has not been checked yet */
 
     uint32_t highest; /* private: hosts with a higher rank do not fit */
@@ -30,9 +31,17 @@ struct host_list {
  *
  * The whole service decides which instances are eligible, whatever the tag: the passing instances; if there are none, the
  * unchecked instances; if there are none either, the failing instances, because their checks may be wrong. If any
- * instance is strict, only passing instances are eligible. */
+ * instance is strict, only passing instances are eligible.
+ *
+ * Those rules are about live members. If none of them has a passing instance, no instance is strict and the directory
+ * suspects a partition, the instances that were passing when their members failed are kept as well. The names of
+ * those members then resolve too, because they are the targets of SRV records. */
 void hosts_list(struct host_list *list, const struct directory *directory, const struct directory_entry *entry,
                 const char *tag);
+
+/* Returns true if an entry of names has a member that is live, or whose instances are kept. */
+bool hosts_has_member(const struct host_list *list, const struct directory *directory,
+                      const struct directory_entry *entry);
 
 /* Lists one host whatever its state, unless the client cannot reach it. */
 void hosts_list_one(struct host_list *list, const struct directory *directory, const struct listing *listing);

@@ -12,7 +12,7 @@ struct selection {
     struct selection_key key;
     struct selection_outcome outcome;
     uint64_t version, expires_ms;
-    bool all_fail, has_unchecked;
+    bool all_fail, has_kept, has_unchecked;
     size_t count;
     struct host hosts[];
 };
@@ -34,6 +34,7 @@ bool selection_load(struct host_list *list, const struct directory *directory, c
             memcpy(list->hosts, selection->hosts, selection->count * sizeof *list->hosts);
             hosts_keep(list, selection->count);
             list->all_fail = selection->all_fail;
+            list->has_kept = selection->has_kept;
             list->has_unchecked = selection->has_unchecked;
             *outcome = selection->outcome;
             return true;
@@ -69,6 +70,7 @@ void selection_store(const struct host_list *list, const struct directory *direc
                                     .version = directory->version,
                                     .expires_ms = list->now_ms + LIFETIME_MS,
                                     .all_fail = list->all_fail,
+                                    .has_kept = list->has_kept,
                                     .has_unchecked = list->has_unchecked,
                                     .count = list->count};
     memcpy(selection->hosts, list->hosts, hosts_size);

@@ -257,6 +257,10 @@ static const struct setting member_settings[] = {
      FIELD(dns_settings), NULL, dns_settings_read_domain, ON_RELOAD},
     {"dns-ttl", "TIME", "how long clients may cache DNS records, except those of leaders (0)", SETTING_FUNCTION, 0, 0,
      FIELD(dns_settings), NULL, dns_settings_read_ttl, ON_RELOAD},
+    {"dns-keep-failed", "TIME",
+     "how long DNS keeps the instances of failed members, if their service has no passing instance and several members "
+     "are suspect or failed, as when only gossip is cut; 0 turns this off (15m)",
+     DURATION(dns_settings.keep_failed_us, 0, DNS_KEEP_FAILED_MAX_US, ON_RELOAD)},
     SETTING_END};
 
 static const struct setting service_settings[] = {
@@ -381,6 +385,7 @@ bool agent_options_read(struct agent_options *options, int argc, char **argv, st
     struct arguments arguments;
     *options = (struct agent_options){.log = {.level = SELKIE_LOG_INFO},
                                       .check_every_us = SELKIE_S(10),
+                                      .dns_settings = {.keep_failed_us = DNS_DEFAULT_KEEP_FAILED_US},
                                       .propagation_every_us = SELKIE_S(60),
                                       .kv = {.is_on = true, .size = SELKIE_KV_SIZE_DEFAULT}};
     size_t name_size = sizeof options->name;

@@ -67,6 +67,28 @@ class Dns(_dns_case.Case):
         self.assertIn(struct.pack(">IH4B", 0, 4, 127, 0, 0, 1), response(address, "web.service.selkie"))
         self.assertIn("have no effect without --dns", self.agents.start("--dns-ttl", "1s").text())
 
+    def test_instances_of_failed_members_are_kept_until_the_setting_or_force_leave_ends_it(self):
+        config = self.agents.folder / "agent.conf"
+        config.write_text("# the defaults\n")
+        agent, address = self.start("--config", config)
+        flags = "--profile", "local", "--service", "web:80"
+        webs = [self.agents.start(*flags, "--name", f"web-{n}", join=agent) for n in range(3)]
+
+        def ask():
+            return _dns.ask(address, "web.service.selkie", _dns.SRV)
+
+        until(lambda: ask() == ("NOERROR", 3))
+        for web in webs:
+            web.process.kill()
+        until(lambda: list(agent.members().values()).count("failed") == 3)
+        self.assertEqual(ask(), ("NOERROR", 3))
+        self.assertIn("DNS keeps the instances of the failed members", agent.text())
+        self.assertEqual(agent.run("force-leave", "web-0")[0], 0)
+        until(lambda: ask() == ("NOERROR", 2))
+        config.write_text("dns-keep-failed 0\n")
+        self.assertEqual(agent.run("reload")[0], 0)
+        self.assertEqual(ask(), ("NXDOMAIN", 0))
+
     def test_pipelined_responses_do_not_wait_for_an_ack(self):
         _, address = self.start(*WEB)
         with _dns.tcp(address) as client:

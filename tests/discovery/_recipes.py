@@ -14,6 +14,16 @@ import _selkie
 PAGES = [_selkie.SOURCE / "docs" / name for name in ("discovery.md", "dns.md", "health-checks.md")]
 BLOCK = r"((?:    .*\n|\n)+)"
 
+HAPROXY_BASE = """global
+    stats socket {socket}
+    maxconn 200
+defaults
+    mode http
+    timeout connect 5s
+    timeout client 50s
+    timeout server 50s
+"""
+
 
 def find_block(pattern):
     for page in PAGES:

@@ -18,15 +18,6 @@ WARM_UP_S = 4
 PER_SECOND = 60  # for each of the two load balancers
 HAPROXY, NGINX = "172.17.0.2", "172.17.0.3"
 
-HAPROXY_BASE = """global
-    stats socket {folder}/haproxy.sock
-    maxconn 200
-defaults
-    mode http
-    timeout connect 5s
-    timeout client 50s
-    timeout server 50s
-"""
 NGINX_BASE = """daemon off; master_process off; pid nginx.pid; events {{}}
 http {{
     access_log off;
@@ -69,7 +60,8 @@ class Containers(unittest.TestCase):
             machine.route_to((*self.machines, self.balancer))
             self.start_agent(machine)
         haproxy, nginx = self.folder / "haproxy.cfg", self.folder / "nginx.conf"
-        haproxy.write_text(HAPROXY_BASE.format(folder=self.folder) + for_container("/etc/haproxy/haproxy.cfg"))
+        base = _recipes.HAPROXY_BASE.format(socket=self.folder / "haproxy.sock")
+        haproxy.write_text(base + for_container("/etc/haproxy/haproxy.cfg"))
         nginx.write_text(NGINX_BASE.format(server=for_container("/etc/nginx/conf.d/selkie.conf")))
         self.start_in_container(HAPROXY, "haproxy", "-db", "-q", "-f", haproxy)
         self.start_in_container(NGINX, "nginx", "-e", "stderr", "-p", self.folder, "-c", nginx)
@@ -179,11 +171,11 @@ class Containers(unittest.TestCase):
     def servers_in_use(self):
         return [s for s in _recipes.haproxy_servers(self.folder / "haproxy.sock") if s["status"].startswith("UP")]
 
-    def test_haproxy_weighs_a_canary_among_the_ports_of_one_machine(self):
+    def test_haproxy_weighs_the_ports_of_one_machine(self):
         self.start_cluster(1, 0)
         machine = self.machines[0]
-        machine.settings = _recipes.example("/etc/selkie/conf.d/canary.conf") + "service web:8082,web:8083\n"
-        weights = {8080: "9", 8081: "1", 8082: "1", 8083: "1"}
+        machine.settings = "service web:8080 weight=512\nservice web:8081 weight=256\nservice web:8082,web:8083\n"
+        weights = {8080: "2", 8081: "1", 8082: "1", 8083: "1"}
         for port in weights:
             self.servers.start(machine.namespace, machine.address, port)
         self.stop_agent(machine)
@@ -191,7 +183,7 @@ class Containers(unittest.TestCase):
         expected = {f"{machine.address}:{port}": weight for port, weight in weights.items()}
         self.until_haproxy_uses(set(expected))
         self.assertEqual({server["addr"]: server["weight"] for server in self.servers_in_use()}, expected)
-        self.follow(machine, _recipes.commands("selkie drain web:8081"))
+        self.follow(machine, ["selkie drain web:8081"])
         self.until_haproxy_uses(set(expected) - {f"{machine.address}:8081"})
 
     def test_haproxy_uses_a_container_as_long_as_its_command_runs(self):

@@ -1,0 +1,137 @@
+/* When gossip may be cut, DNS keeps the instances of failed members. */
+#include "responder.h"
+
+#include <stdio.h>
+
+enum { KEEP_MS = 900000, MANY = 20 /* enough for the cache of selections */ };
+
+#define WEB "web.service.selkie"
+
+static const struct selkie_node_instance passing = {.health = SELKIE_HEALTH_PASSING};
+
+static struct selkie_node_member *add_web(unsigned number, struct selkie_node_instance instance) {
+    static char names[MANY + 1][16];
+    char address[32];
+    snprintf(names[number], sizeof names[number], "web-%u.rack", number);
+    snprintf(address, sizeof address, "10.0.1.%u:7946", number);
+    struct selkie_node_member *member = add(names[number], address, "");
+    offer(member, "web", "0.0.0.0:80", instance);
+    return member;
+}
+
+static void set(struct selkie_node_member *member, enum selkie_member_status status) {
+    member->status = status;
+    directory_follow(&responder.directory, &member->address);
+}
+
+static size_t count_addresses(const char *name) {
+    (void)ask(name, A);
+    return count(" A 10.");
+}
+
+static void all_instances_return_when_the_last_one_fails(void **state) {
+    struct selkie_node_member *members[MANY];
+    (void)state;
+    for (unsigned i = 0; i < MANY; i++) {
+        members[i] = add_web(i + 1, passing);
+    }
+    for (unsigned i = 0; i < MANY; i++) {
+        assert_int_equal(count_addresses(WEB), MANY - i);
+        assert_null(reply.kept);
+        set(members[i], SELKIE_MEMBER_FAILED);
+    }
+    for (int i = 0; i < 2; i++) {
+        assert_int_equal(count_addresses(WEB), MANY);
+        assert_non_null(reply.kept);
+        assert_null(reply.failing);
+    }
+    set(members[7], SELKIE_MEMBER_ALIVE);
+    assert_string_equal(ask(WEB, A), "NOERROR\n" WEB " A 10.0.1.8\n");
+}
+
+static void one_failure_needs_a_second_member_that_is_suspect_or_failed(void **state) {
+    struct selkie_node_member *other = add("other", "10.0.0.2:7946", "");
+    (void)state;
+    set(add_web(1, passing), SELKIE_MEMBER_FAILED);
+    assert_string_equal(ask(WEB, A), "NXDOMAIN\n" AUTHORITY);
+    set(other, SELKIE_MEMBER_SUSPECT);
+    assert_int_equal(count_addresses(WEB), 1);
+    set(other, SELKIE_MEMBER_ALIVE);
+    assert_int_equal(count_addresses(WEB), 0);
+    set(other, SELKIE_MEMBER_FAILED);
+    assert_int_equal(count_addresses(WEB), 1);
+    set(other, SELKIE_MEMBER_LEFT);
+    assert_int_equal(count_addresses(WEB), 0);
+}
+
+static void only_instances_that_were_passing_are_kept(void **state) {
+    (void)state;
+    set(add_web(1, passing), SELKIE_MEMBER_FAILED);
+    set(add_web(2, (struct selkie_node_instance){.health = SELKIE_HEALTH_FAILING}), SELKIE_MEMBER_FAILED);
+    set(add_web(3, (struct selkie_node_instance){.health = SELKIE_HEALTH_UNCHECKED}), SELKIE_MEMBER_FAILED);
+    set(add_web(4, (struct selkie_node_instance){.health = SELKIE_HEALTH_PASSING, .is_draining = true}),
+        SELKIE_MEMBER_FAILED);
+    set(add_web(5, passing), SELKIE_MEMBER_LEFT);
+    assert_string_equal(ask(WEB, A), "NOERROR\n" WEB " A 10.0.1.1\n");
+    assert_string_equal(ask("canary." WEB, A), "NXDOMAIN\n" AUTHORITY);
+    (void)add_web(6, (struct selkie_node_instance){.health = SELKIE_HEALTH_FAILING});
+    assert_int_equal(count_addresses(WEB), 2);
+}
+
+static void strict_services_and_leaders_are_not_kept(void **state) {
+    struct selkie_node_member *one = add_web(1, passing);
+    (void)state;
+    set(one, SELKIE_MEMBER_FAILED);
+    set(add_web(2, passing), SELKIE_MEMBER_FAILED);
+    assert_null(directory_find_listing(&responder.directory, &one->address, "web"));
+    assert_null(directory_find_listing(&responder.directory, &one->address, ""));
+    set(add_web(3, (struct selkie_node_instance){.health = SELKIE_HEALTH_FAILING, .is_strict = true}),
+        SELKIE_MEMBER_FAILED);
+    assert_string_equal(ask(WEB, A), "NXDOMAIN\n" AUTHORITY);
+}
+
+static void the_targets_of_kept_instances_resolve(void **state) {
+    struct selkie_node_member *one = add_web(1, passing);
+    (void)state;
+    offer(one, "web", "10.1.1.2:80", passing);
+    set(one, SELKIE_MEMBER_FAILED);
+    assert_string_equal(ask("rack.node.selkie", A), "NXDOMAIN\n" AUTHORITY);
+    set(add("other", "10.0.0.2:7946", ""), SELKIE_MEMBER_FAILED);
+    (void)ask(WEB, SRV);
+    assert_int_equal(count("80 web-1.rack.node.selkie\n") + count("80 0a010102.addr.selkie\n"), 2);
+    assert_int_equal(count_addresses("web-1.rack.node.selkie") + count_addresses("0a010102.addr.selkie"), 2);
+    assert_string_equal(ask("rack.node.selkie", A), "NOERROR\n" AUTHORITY);
+    assert_int_equal(count_addresses("other.node.selkie"), 0);
+    (void)add_web(2, passing);
+    assert_int_equal(count_addresses("web-1.rack.node.selkie") + count_addresses("0a010102.addr.selkie"), 0);
+}
+
+static void each_failure_counts_for_the_configured_time(void **state) {
+    struct selkie_node_member *members[3];
+    (void)state;
+    for (unsigned i = 0; i < 3; i++) {
+        members[i] = add_web(i + 1, passing);
+        directory_expire(&responder.directory, i, KEEP_MS);
+        set(members[i], SELKIE_MEMBER_FAILED);
+    }
+    directory_expire(&responder.directory, KEEP_MS - 1, KEEP_MS);
+    set(members[0], SELKIE_MEMBER_FAILED); /* another notification does not restart its time */
+    assert_int_equal(count_addresses(WEB), 3);
+    directory_expire(&responder.directory, KEEP_MS, KEEP_MS);
+    set(members[0], SELKIE_MEMBER_FAILED); /* or bring it back */
+    assert_int_equal(count_addresses(WEB), 2);
+    directory_expire(&responder.directory, KEEP_MS + 1, KEEP_MS);
+    assert_int_equal(count_addresses(WEB), 0);
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        TEST(all_instances_return_when_the_last_one_fails),
+        TEST(one_failure_needs_a_second_member_that_is_suspect_or_failed),
+        TEST(only_instances_that_were_passing_are_kept),
+        TEST(strict_services_and_leaders_are_not_kept),
+        TEST(the_targets_of_kept_instances_resolve),
+        TEST(each_failure_counts_for_the_configured_time),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
