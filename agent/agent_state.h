@@ -28,6 +28,13 @@ struct dns;
 struct seed_search;
 struct watchdog;
 
+/* An address of --http. It has no server if a wildcard address with the same port covers it. */
+struct http_listener {
+    struct selkie_inet address;
+    bool has_server;
+    struct http_server server;
+};
+
 struct agent {
     int argc; /* the command line, which a reload parses again */
     char **argv;
@@ -39,16 +46,16 @@ struct agent {
     uint64_t started_at;      /* in seconds since the Unix epoch */
     uv_loop_t loop;
     selkie_uv member;
-    const struct selkie_host *host;           /* the node's callbacks; agent_host, except in tests */
-    struct http_server server;                /* serves the control socket */
-    struct http_server remote_server;         /* serves --http */
-    struct selkie_inet remote_server_address; /* the address that --http listens on */
-    char http_token[HTTP_TOKEN_SIZE];         /* required for the API over TCP; "": none */
-    struct dns *dns;                          /* NULL: off */
-    struct seed_search *searches;             /* the programs that list hosts to join */
-    struct registry *registry;                /* NULL: not used yet */
-    struct job_runs *job_runs;                /* NULL: not used yet */
-    struct watchdog *watchdog;                /* NULL: systemd does not watch the agent */
+    const struct selkie_host *host;                          /* the node's callbacks; agent_host, except in tests */
+    struct http_server server;                               /* serves the control socket */
+    struct http_listener http_listeners[HTTP_ADDRESSES_MAX]; /* of --http, in the order of the settings */
+    size_t http_listener_count;
+    struct http_tokens http_tokens;
+    struct dns *dns;              /* NULL: off */
+    struct seed_search *searches; /* the programs that list hosts to join */
+    struct registry *registry;    /* NULL: not used yet */
+    struct job_runs *job_runs;    /* NULL: not used yet */
+    struct watchdog *watchdog;    /* NULL: systemd does not watch the agent */
     uv_signal_t signals[SIGNAL_COUNT];
     bool is_leaving;
     bool remembers_members;                                  /* the snapshot had other members */

@@ -80,14 +80,19 @@ static bool change_node(struct agent *agent, const struct agent_options *options
     return good;
 }
 
-/* ---- The HTTP token ---- */
+/* ---- The HTTP tokens ---- */
 
 /* Every pending request was authorized by the old token, or by the lack of one. /metrics and /healthz need no token,
  * but a scrape of a large cluster may be aborted, too. */
-static void set_http_token(struct agent *agent, const char *token) {
-    if (strcmp(agent->http_token, token) != 0) {
-        memcpy(agent->http_token, token, strlen(token) + 1);
-        http_server_abort_pending(&agent->remote_server);
+static void set_http_tokens(struct agent *agent, const struct http_tokens *tokens) {
+    if (strcmp(agent->http_tokens.full, tokens->full) == 0 && strcmp(agent->http_tokens.view, tokens->view) == 0) {
+        return;
+    }
+    agent->http_tokens = *tokens;
+    for (size_t i = 0; i < agent->http_listener_count; i++) {
+        if (agent->http_listeners[i].has_server) {
+            http_server_abort_pending(&agent->http_listeners[i].server);
+        }
     }
 }
 
@@ -106,14 +111,14 @@ static json_t *list_waiting(const struct agent *agent, const struct agent_option
 static json_t *apply_settings(struct agent *agent, struct agent_options *options, struct origins *origins,
                               struct error *error) {
     struct cluster_keys keys;
-    char http_token[HTTP_TOKEN_SIZE];
+    struct http_tokens http_tokens;
     json_t *waiting = NULL;
-    if (read_keys(agent, options, &keys, error) && http_token_read(options->http_token, &keys, http_token, error) &&
+    if (read_keys(agent, options, &keys, error) && http_tokens_read(options, &keys, &http_tokens, error) &&
         dns_open(agent, options, error) && change_node(agent, options, &keys, error)) {
         waiting = list_waiting(agent, options);
         agent_options_keep(options, &agent->options);
         agent->options = *options;
-        set_http_token(agent, http_token);
+        set_http_tokens(agent, &http_tokens);
         handlers_use_settings(agent);
     } else {
         origins_locate(origins, error);

@@ -4,7 +4,9 @@
 #include "agent/base/systemd.h"
 #include "agent/dns/dns.h"
 #include "agent/http/tcp_socket.h"
+#include "agent/settings/address_text.h"
 
+#include <stdio.h>
 #include <time.h>
 
 static void on_accept_error(void *agent, int why) {
@@ -28,31 +30,60 @@ static bool serve_commands(struct agent *agent, struct error *error) {
     return failed == 0 || error_set(error, "%s: %s", agent->options.socket, uv_strerror(failed));
 }
 
+/* The system refuses two sockets whose addresses overlap. Of equal addresses, the first gets the socket. */
+static bool is_covered(const struct selkie_inet *wanted, size_t count, size_t index) {
+    for (size_t i = 0; i < count; i++) {
+        if (tcp_socket_covers(&wanted[i], &wanted[index]) &&
+            (i < index || !tcp_socket_covers(&wanted[index], &wanted[i]))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool start_listener(struct agent *agent, struct http_listener *listener, const char *text, struct error *error) {
+    int file = tcp_socket_open(text, HTTP_PORT, &listener->address, error);
+    if (file < 0) {
+        return false;
+    }
+    listener->server = (struct http_server){.handler = api_handle_remote,
+                                            .on_error = on_remote_accept_error,
+                                            .context = agent,
+                                            .is_tcp = true,
+                                            .address = listener->address};
+    int failed = http_server_start(&listener->server, &agent->loop, file);
+    listener->has_server = failed == 0;
+    return failed == 0 || error_set(error, "%s", uv_strerror(failed));
+}
+
+static void log_listener_address(struct agent *agent, const struct selkie_inet *address) {
+    char text[SELKIE_INET_TEXT_SIZE];
+    bool has_api = http_tokens_are_set(&agent->http_tokens) || selkie_inet_is_loopback(address);
+    log_write(&agent->options.log, SELKIE_LOG_INFO, "serving /metrics%s /healthz%s at http://%s",
+              has_api ? "," : " and", has_api ? " and the API" : "", selkie_inet_format(address, text));
+}
+
 /* Off by default. */
 static bool serve_http(struct agent *agent, struct error *error) {
-    char address[SELKIE_INET_TEXT_SIZE];
-    if (!http_token_read(agent->options.http_token, &agent->keys, agent->http_token, error)) {
-        return false;
+    char texts[HTTP_ADDRESSES_MAX][ADDRESS_SIZE];
+    struct selkie_inet wanted[HTTP_ADDRESSES_MAX];
+    const char *rest = agent->options.http, *text;
+    size_t count = 0, length;
+    bool good = http_tokens_read(&agent->options, &agent->keys, &agent->http_tokens, error);
+    for (; good && count < HTTP_ADDRESSES_MAX && (text = address_text_next(&rest, &length)) != NULL; count++) {
+        snprintf(texts[count], ADDRESS_SIZE, "%.*s", (int)length, text);
+        good = address_text_read(texts[count], HTTP_PORT, &wanted[count], error);
     }
-    if (agent->options.http[0] == '\0') {
-        return true;
+    for (size_t i = 0; good && i < count; i++) {
+        struct http_listener *listener = &agent->http_listeners[agent->http_listener_count++];
+        listener->address = wanted[i];
+        if (!is_covered(wanted, count, i) && !start_listener(agent, listener, texts[i], error)) {
+            error_prefix(error, "--http %s: ", texts[i]);
+            return false;
+        }
+        log_listener_address(agent, &listener->address);
     }
-    int file = tcp_socket_open(agent->options.http, HTTP_PORT, &agent->remote_server_address, error);
-    if (file < 0) {
-        error_prefix(error, "--http %s: ", agent->options.http);
-        return false;
-    }
-    agent->remote_server = (struct http_server){
-        .handler = api_handle_remote, .on_error = on_remote_accept_error, .context = agent, .is_tcp = true};
-    int failed = http_server_start(&agent->remote_server, &agent->loop, file);
-    if (failed != 0) {
-        return error_set(error, "--http %s: %s", agent->options.http, uv_strerror(failed));
-    }
-    bool has_api = agent->http_token[0] != '\0' || selkie_inet_is_loopback(&agent->remote_server_address);
-    log_write(&agent->options.log, SELKIE_LOG_INFO, "serving /metrics%s /healthz%s at http://%s",
-              has_api ? "," : " and", has_api ? " and the API" : "",
-              selkie_inet_format(&agent->remote_server_address, address));
-    return true;
+    return good;
 }
 
 bool serve(struct agent *agent, struct error *error) {
@@ -64,8 +95,10 @@ bool serve(struct agent *agent, struct error *error) {
 
 void serve_stop(struct agent *agent) {
     http_server_stop(&agent->server);
-    if (agent->options.http[0] != '\0') {
-        http_server_stop(&agent->remote_server);
+    for (size_t i = 0; i < agent->http_listener_count; i++) {
+        if (agent->http_listeners[i].has_server) {
+            http_server_stop(&agent->http_listeners[i].server);
+        }
     }
     dns_stop(agent);
 }

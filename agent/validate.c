@@ -205,7 +205,7 @@ static bool check_startup(struct agent *agent, struct origins *origins, struct e
     }
     agent->member.data = agent;
     good = good && start_member(agent, &host, bind, error) &&
-           http_token_read(options->http_token, &agent->keys, agent->http_token, error) &&
+           http_tokens_read(options, &agent->keys, &agent->http_tokens, error) &&
            validate_ports(options, selkie_uv_bound(&agent->member), error);
     report_foreign_snapshot(agent, origins);
     if (!good) {

@@ -41,21 +41,13 @@ static int try_bind(const struct selkie_inet *address) {
     return failed;
 }
 
-/* The IPv6 wildcard includes IPv4. */
-static bool includes(const struct selkie_inet *outer, const struct selkie_inet *inner) {
-    if (selkie_inet_is_unspecified(outer)) {
-        return !selkie_inet_is_v4(outer) || selkie_inet_is_v4(inner);
-    }
-    return memcmp(outer->ip, inner->ip, sizeof outer->ip) == 0;
-}
-
 static bool collide(const struct listener *a, const struct listener *b) {
-    const uint16_t port = selkie_inet_port(&a->address);
-    const bool is_repeated = strcmp(a->setting, b->setting) == 0 && selkie_inet_same_address(&a->address, &b->address);
-    if (is_repeated || port == 0 || port != selkie_inet_port(&b->address) || (a->protocols & b->protocols) == 0) {
+    /* Addresses of --http that overlap share a socket. */
+    const bool can_share = strcmp(a->setting, "http") == 0 || selkie_inet_same_address(&a->address, &b->address);
+    if ((strcmp(a->setting, b->setting) == 0 && can_share) || (a->protocols & b->protocols) == 0) {
         return false;
     }
-    return includes(&a->address, &b->address) || includes(&b->address, &a->address);
+    return tcp_socket_covers(&a->address, &b->address) || tcp_socket_covers(&b->address, &a->address);
 }
 
 static bool add_listener(struct listeners *all, struct listener listener, struct error *error) {

@@ -63,8 +63,10 @@ static bool choose_listener(struct agent *agent, char part) {
     bool is_tcp = part == TCP_WITH_TOKEN || part == TCP_LOOPBACK || part == TCP_PUBLIC;
     agent->server.is_tcp = is_tcp;
     agent->server.handler = is_tcp ? api_handle_remote : api_handle;
-    snprintf(agent->http_token, sizeof agent->http_token, "%s", part == TCP_WITH_TOKEN ? TOKEN : "");
-    FUZZ_MUST(selkie_inet_parse(&agent->remote_server_address, part == TCP_LOOPBACK ? "127.0.0.1:80" : "10.0.0.1:80"));
+    snprintf(agent->http_tokens.full, sizeof agent->http_tokens.full, "%s", part == TCP_WITH_TOKEN ? TOKEN : "");
+    FUZZ_MUST(selkie_inet_parse(&agent->server.address, part == TCP_LOOPBACK ? "127.0.0.1:80" : "10.0.0.1:80"));
+    agent->http_listeners[0].address = agent->server.address;
+    agent->http_listener_count = 1;
     return is_tcp;
 }
 

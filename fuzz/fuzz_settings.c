@@ -188,11 +188,15 @@ static void try_lines(char *text, enum source source) {
 
 static void try_token(const char *text) {
     static const struct cluster_keys keys = {.count = 1};
-    char path[] = "/tmp/selkie-token-XXXXXX", token[HTTP_TOKEN_SIZE], field[HTTP_TOKEN_SIZE + 10];
+    char path[] = "/tmp/selkie-token-XXXXXX", field[HTTP_TOKEN_SIZE + 10];
+    static struct agent_options options;
+    struct http_tokens tokens;
+    const char *token = tokens.full;
     struct error error = {""};
     int file = mkstemp(path);
     FUZZ_MUST(file >= 0 && write(file, text, strlen(text)) == (ssize_t)strlen(text) && close(file) == 0);
-    bool good = http_token_read(path, &keys, token, &error);
+    memcpy(options.http_token, path, sizeof path);
+    bool good = http_tokens_read(&options, &keys, &tokens, &error);
     (void)unlink(path);
     if (!good) {
         must_be_one_line(&error);

@@ -28,19 +28,39 @@ static bool is_address(const char *host) {
     return strcasecmp(text, "localhost") == 0 || uv_inet_pton(is_v6 ? AF_INET6 : AF_INET, text, address) == 0;
 }
 
+/* A wildcard address does not count, also if the client used 127.0.0.1: a local proxy may forward remote clients. */
+static bool is_at_loopback_listener(const struct agent *agent, const struct http_request *request) {
+    struct selkie_inet local;
+    if (!http_request_local_address(request, &local) || !selkie_inet_is_loopback(&local)) {
+        return false;
+    }
+    for (size_t i = 0; i < agent->http_listener_count; i++) {
+        if (selkie_inet_same_address(&agent->http_listeners[i].address, &local)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool has_token(const struct http_request *request, const char *token) {
+    return http_token_matches(token, http_request_field(request, HTTP_AUTHORIZATION));
+}
+
 static bool authenticate(const struct agent *agent, struct http_request *request) {
-    if (agent->http_token[0] != '\0') {
-        if (http_token_matches(agent->http_token, http_request_field(request, HTTP_AUTHORIZATION))) {
+    if (http_tokens_are_set(&agent->http_tokens)) {
+        if (has_token(request, agent->http_tokens.full) || has_token(request, agent->http_tokens.view)) {
             return true;
         }
         request->fields = COMMON_FIELDS "WWW-Authenticate: Basic realm=\"selkie\", charset=\"UTF-8\"\r\n";
         respond_error(request, 401,
-                      "authentication required: send the token of --http-token as a password or as \"Bearer TOKEN\"");
+                      "authentication required: send the token of --http-token or --http-view-token as a password or "
+                      "as \"Bearer TOKEN\"");
         return false;
     }
-    if (!selkie_inet_is_loopback(&agent->remote_server_address)) {
+    if (!is_at_loopback_listener(agent, request)) {
         respond_error(request, 403,
-                      "this is not a loopback address: only /metrics and /healthz are served without --http-token");
+                      "this address of --http is not a loopback address: only /metrics and /healthz are served without "
+                      "--http-token or --http-view-token. For local clients, add --http 127.0.0.1 with the same port");
         return false;
     }
     if (!is_address(http_request_field(request, HTTP_HOST))) {
@@ -81,11 +101,15 @@ static bool is_cross_site(const struct http_request *request) {
 
 /* Any site may link to the web UI. A browser never adds a bearer token by itself, so whoever sends one knows it. */
 bool access_authorize(const struct agent *agent, struct http_request *request) {
-    bool has_bearer = agent->http_token[0] != '\0' && field_begins(request, HTTP_AUTHORIZATION, "Bearer ");
+    bool has_bearer = http_tokens_are_set(&agent->http_tokens) && field_begins(request, HTTP_AUTHORIZATION, "Bearer ");
     request->fields = COMMON_FIELDS;
     if (strcmp(request->path, "/") != 0 && !has_bearer && is_cross_site(request)) {
         respond_error(request, 403, "requests from the pages of other sites are refused");
         return false;
     }
     return authenticate(agent, request);
+}
+
+bool access_may_read_store(const struct agent *agent, const struct http_request *request) {
+    return has_token(request, agent->http_tokens.full);
 }

@@ -36,6 +36,14 @@ static json_t *list_handlers(const struct agent *agent) {
     return list;
 }
 
+static json_t *list_http(const struct agent *agent) {
+    json_t *list = json_array();
+    for (size_t i = 0; i < agent->http_listener_count; i++) {
+        json_append(list, describe_address(&agent->http_listeners[i].address));
+    }
+    return list;
+}
+
 static json_t *list_dns(const struct dns *dns) {
     json_t *list = json_array();
     for (const struct selkie_inet *address = NULL; (address = dns_next_address(dns, address)) != NULL;) {
@@ -178,7 +186,8 @@ void get_agent(struct agent *agent, struct http_request *request) {
     json_put(object, "propagation", describe_propagation(agent));
     json_put(object, "version", json_string(selkie_version()));
     json_put(object, "http",
-             agent->options.http[0] != '\0' ? describe_address(&agent->remote_server_address) : json_null());
+             agent->http_listener_count > 0 ? describe_address(&agent->http_listeners[0].address) : json_null());
+    json_put(object, "http_addresses", list_http(agent));
     json_put(object, "dns", list_dns(agent->dns));
     if (!request->is_tcp) { /* they may contain passwords */
         json_put(object, "handlers", list_handlers(agent));

@@ -159,6 +159,10 @@ static void print_table(const json_t *agent) {
     if (json_is_string(json_object_get(agent, "http"))) {
         add(&table, "metrics at", member_text(agent, "http"));
     }
+    const json_t *addresses = json_object_get(agent, "http_addresses");
+    for (size_t i = 1; json_is_string(json_array_get(addresses, i)); i++) {
+        add(&table, "", json_string_value(json_array_get(addresses, i)));
+    }
     add_store(&table, json_object_get(agent, "kv"));
     add_lists(&table, agent);
     table_end(&table, stdout);

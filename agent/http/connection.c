@@ -389,6 +389,18 @@ const char *http_request_field(const struct http_request *request, enum http_fie
     return http_message_field(((const struct http_connection *)(const void *)request)->message, field);
 }
 
+bool http_request_local_address(const struct http_request *request, struct selkie_inet *address) {
+    const struct http_connection *connection = (const void *)request;
+    struct sockaddr_storage at;
+    int size = sizeof at;
+    if (!selkie_inet_is_unspecified(&connection->server->address)) {
+        *address = connection->server->address;
+        return true;
+    }
+    return uv_tcp_getsockname(&connection->client.tcp, (struct sockaddr *)&at, &size) == 0 &&
+           selkie_inet_from_sockaddr(address, (const struct sockaddr *)&at, (socklen_t)size);
+}
+
 struct http_server *http_request_server(const struct http_request *request) {
     return ((const struct http_connection *)(const void *)request)->server;
 }

@@ -5,6 +5,7 @@
 
 #include "agent/http/acceptor.h"
 #include "agent/http/parser.h"
+#include "selkie/inet.h"
 
 #include <stddef.h>
 
@@ -23,6 +24,9 @@ struct http_request {
 /* Returns the value of a header; "": it is missing. */
 const char *http_request_field(const struct http_request *request, enum http_field field);
 
+/* Gets the address of this machine that a TCP client connected to. Returns false if it is not known. */
+bool http_request_local_address(const struct http_request *request, struct selkie_inet *address);
+
 /* Called for each request. It calls http_respond once, now or later. */
 typedef void http_handler(void *context, struct http_request *request);
 
@@ -36,7 +40,8 @@ struct http_server {
     http_handler *handler;
     http_accept_error_cb *on_error;
     void *context;
-    bool is_tcp; /* otherwise it is a Unix socket */
+    bool is_tcp;                /* otherwise it is a Unix socket */
+    struct selkie_inet address; /* with is_tcp: the address that it listens on */
     /* The remaining fields are private. */
     uv_loop_t *loop;
     struct acceptor clients;

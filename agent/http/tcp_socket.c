@@ -43,6 +43,17 @@ static bool read_bound(int file, struct selkie_inet *bound) {
            selkie_inet_from_sockaddr(bound, (const struct sockaddr *)&at, size);
 }
 
+/* The IPv6 wildcard includes IPv4. */
+bool tcp_socket_covers(const struct selkie_inet *outer, const struct selkie_inet *inner) {
+    if (selkie_inet_port(outer) == 0 || selkie_inet_port(outer) != selkie_inet_port(inner)) {
+        return false;
+    }
+    if (selkie_inet_is_unspecified(outer)) {
+        return !selkie_inet_is_v4(outer) || selkie_inet_is_v4(inner);
+    }
+    return memcmp(outer->ip, inner->ip, sizeof outer->ip) == 0;
+}
+
 const char *tcp_socket_advice(int number) {
     return number == EADDRINUSE      ? ": does another program use this port?"
            : number == EACCES        ? ": only root, and programs with CAP_NET_BIND_SERVICE, may use ports below 1024"

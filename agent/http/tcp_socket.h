@@ -12,4 +12,7 @@ int tcp_socket_open(const char *text, unsigned port, struct selkie_inet *bound, 
 /* Returns advice to append to the message of a bind error, or "" if the error explains itself. */
 const char *tcp_socket_advice(int number);
 
+/* Returns true if a socket at `outer` also gets the connections to `inner`. Port 0 covers nothing. */
+bool tcp_socket_covers(const struct selkie_inet *outer, const struct selkie_inet *inner);
+
 #endif

@@ -61,40 +61,56 @@ static bool read_seeds(void *values, const struct setting *setting, const char *
 /* The node explains what is wrong with a link-local address, which has a %. */
 static bool read_address(void *values, const struct setting *setting, const char *text, struct error *error) {
     struct selkie_inet address;
-    unsigned port = strcmp(setting->name, "http") == 0 ? HTTP_PORT : SELKIE_UV_PORT;
     int length = snprintf((char *)values + setting->offset, setting->size, "%s", text);
     return ((size_t)length < setting->size ||
             error_set(error, "an address has at most %zu characters", setting->size - 1)) &&
            address_text_check(text, 0, error) &&
-           (strchr(text, '%') != NULL || address_text_read(text, port, &address, error));
+           (strchr(text, '%') != NULL || address_text_read(text, SELKIE_UV_PORT, &address, error));
 }
 
-static bool check_dns(const char *list, struct error *error) {
+static bool check_addresses(const char *list, unsigned port, struct error *error) {
     const char *text;
     size_t length;
     bool good = true;
     while (good && (text = address_text_next(&list, &length)) != NULL) {
         char *address = memory_copy_part(text, length);
         struct selkie_inet ignored;
-        good = address_text_check(address, 0, error) && address_text_read(address, DNS_PORT, &ignored, error);
+        good = address_text_check(address, 0, error) && address_text_read(address, port, &ignored, error);
         free(address);
     }
     return good;
 }
 
 /* Addresses from the same source accumulate, and replace those from other sources. */
+static bool add_addresses(char list[ADDRESS_LIST_SIZE], unsigned *list_source, unsigned source, const char *text,
+                          struct error *error) {
+    if (*list_source != source) {
+        list[0] = '\0';
+        *list_source = source;
+    }
+    size_t length = strlen(list);
+    int more = snprintf(list + length, ADDRESS_LIST_SIZE - length, "%s%s", length > 0 ? "," : "", text);
+    return (size_t)more < ADDRESS_LIST_SIZE - length ||
+           error_set(error, "the addresses exceed the limit of %d characters in total", ADDRESS_LIST_SIZE - 1);
+}
+
 static bool read_dns(void *values, const struct setting *setting, const char *text, struct error *error) {
     struct agent_options *options = values;
     (void)setting;
-    if (options->dns_source != options->source) {
-        options->dns[0] = '\0';
-        options->dns_source = options->source;
+    return check_addresses(text, DNS_PORT, error) &&
+           add_addresses(options->dns, &options->dns_source, options->source, text, error);
+}
+
+static bool read_http(void *values, const struct setting *setting, const char *text, struct error *error) {
+    struct agent_options *options = values;
+    (void)setting;
+    if (address_text_count(text) == 0) {
+        return error_set(error, "\"%s\" is not an address: expected one such as 127.0.0.1:%d", text, HTTP_PORT);
     }
-    size_t length = strlen(options->dns);
-    int more = snprintf(options->dns + length, sizeof options->dns - length, "%s%s", length > 0 ? "," : "", text);
-    return check_dns(text, error) &&
-           ((size_t)more < sizeof options->dns - length ||
-            error_set(error, "the addresses exceed the limit of %d characters in total", DNS_SIZE - 1));
+    return check_addresses(text, HTTP_PORT, error) &&
+           add_addresses(options->http, &options->http_source, options->source, text, error) &&
+           (address_text_count(options->http) <= HTTP_ADDRESSES_MAX ||
+            error_set(error, "at most %d addresses are expected", HTTP_ADDRESSES_MAX));
 }
 
 static bool set_tag(struct agent_options *options, const char *text, struct error *error) {
@@ -239,13 +255,15 @@ static const struct setting member_settings[] = {
     {"socket", "PATH", "the control socket, which the other commands connect to (" SOCKET_OF_SYSTEM " for root)",
      TEXT(socket, ON_RESTART)},
     {"http", "ADDRESS",
-     "serve /metrics, /healthz, the web UI and the read-only API on this address and port, such as 127.0.0.1:9746 "
-     "(off)",
-     ADDRESS(http, ON_RESTART)},
+     "serve /metrics, /healthz, the web UI and the read-only API on this address and port, such as 127.0.0.1:9746; "
+     "can be repeated, or separated by commas (off)",
+     SETTING_FUNCTION, 0, 0, FIELD(http), NULL, read_http, ON_RESTART},
     {"http-token", "FILE",
      "require the token in this file for the API on --http; without a token, the API is only served on loopback "
      "addresses",
      TEXT(http_token, ON_RELOAD)},
+    {"http-view-token", "FILE", "like --http-token, but this token cannot read the key-value store; both can be set",
+     TEXT(http_view_token, ON_RELOAD)},
     {"metrics-omit-alive", NULL,
      "export selkie_member_status only for members that are not alive; recommended for more than 100 members",
      SWITCH(metrics_omit_alive, ON_RELOAD)},
@@ -420,7 +438,7 @@ static const struct setting *next_restart_setting(const char *after) {
 
 static bool differs(const struct setting *setting, const struct agent_options *a, const struct agent_options *b) {
     const char *in_a = (const char *)a + setting->offset, *in_b = (const char *)b + setting->offset;
-    bool is_text = setting->kind == SETTING_TEXT || setting->read == read_address;
+    bool is_text = setting->kind == SETTING_TEXT || setting->read == read_address || setting->read == read_http;
     return is_text ? strcmp(in_a, in_b) != 0 : memcmp(in_a, in_b, setting->size) != 0;
 }
 

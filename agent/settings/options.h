@@ -15,7 +15,8 @@
 #include "agent/settings/tag_list.h"
 #include "cli/setting_groups.h"
 
-enum { PATH_SIZE = 1024, ADDRESS_SIZE = 80, DNS_SIZE = 1024, SEEDS_SIZE = 8192, NAME_SIZE = 256 };
+enum { PATH_SIZE = 1024, ADDRESS_SIZE = 80, ADDRESS_LIST_SIZE = 1024, SEEDS_SIZE = 8192, NAME_SIZE = 256 };
+enum { HTTP_ADDRESSES_MAX = 8 };
 
 /* Default ports. */
 #define HTTP_PORT 9746u
@@ -34,9 +35,10 @@ struct agent_options {
     char cluster[NAME_SIZE];
     char key[PATH_SIZE], snapshot[PATH_SIZE], config[PATH_SIZE];
     char socket[SOCKET_PATH_SIZE];
-    char http[ADDRESS_SIZE], http_token[PATH_SIZE];
+    char http[ADDRESS_LIST_SIZE]; /* addresses, separated by commas */
+    char http_token[PATH_SIZE], http_view_token[PATH_SIZE];
     bool metrics_omit_alive;
-    char dns[DNS_SIZE]; /* addresses, separated by commas */
+    char dns[ADDRESS_LIST_SIZE]; /* addresses, separated by commas */
     struct dns_settings dns_settings;
     enum agent_profile profile;
     uint64_t failed_after_us;      /* 0: the profile's default */
@@ -56,7 +58,7 @@ struct agent_options {
     struct log log;
     bool help;
     unsigned source; /* the source being read: the file, the environment or the flags */
-    unsigned seeds_source, handlers_source, checks_source, dns_source; /* the source of each list */
+    unsigned seeds_source, handlers_source, checks_source, dns_source, http_source; /* the source of each list */
 };
 
 extern const struct setting_groups agent_settings;

@@ -27,7 +27,7 @@ enum repetition {
 };
 
 static enum repetition repetition_of(const struct setting *setting) {
-    if (setting->size > 0) {
+    if (setting->size > 0 && strcmp(setting->name, "http") != 0) { /* a list, with a size because it needs a restart */
         return REPLACES;
     }
     if (setting->kind == SETTING_PAIR_FUNCTION) {

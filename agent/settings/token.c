@@ -1,6 +1,7 @@
 #include "agent/settings/token.h"
 
 #include "agent/base/base64.h"
+#include "agent/settings/options.h"
 #include "cli/plain_text.h"
 #include "cli/text_file.h"
 
@@ -40,15 +41,15 @@ static bool check(const char *token, const struct cluster_keys *keys, struct err
                                                     "generate a separate token with `selkie keygen`");
 }
 
-bool http_token_read(const char *path, const struct cluster_keys *keys, char token[HTTP_TOKEN_SIZE],
-                     struct error *error) {
+static bool read_token(const char *setting, const char *path, const struct cluster_keys *keys,
+                       char token[HTTP_TOKEN_SIZE], struct error *error) {
     if (path[0] == '\0') {
         token[0] = '\0';
         return true;
     }
     char *text = text_file_read(path, error);
     if (text == NULL) {
-        error_prefix(error, "--http-token: ");
+        error_prefix(error, "--%s: ", setting);
         return false;
     }
     char *trimmed = plain_trimmed(text, strlen(text));
@@ -56,11 +57,32 @@ bool http_token_read(const char *path, const struct cluster_keys *keys, char tok
     if (good) {
         memcpy(token, trimmed, strlen(trimmed) + 1);
     } else {
-        error_prefix(error, "--http-token: %s: ", path);
+        error_prefix(error, "--%s: %s: ", setting, path);
     }
     free(trimmed);
     free(text);
     return good;
+}
+
+bool http_tokens_read(const struct agent_options *options, const struct cluster_keys *keys, struct http_tokens *tokens,
+                      struct error *error) {
+    struct http_tokens found = {"", ""};
+    if (!read_token("http-token", options->http_token, keys, found.full, error) ||
+        !read_token("http-view-token", options->http_view_token, keys, found.view, error)) {
+        return false;
+    }
+    if (found.view[0] != '\0' && strcmp(found.view, found.full) == 0) {
+        return error_set(error,
+                         "--http-view-token: %s: this is the token of --http-token, which can read the store: generate "
+                         "a separate token with `selkie keygen`",
+                         options->http_view_token);
+    }
+    *tokens = found;
+    return true;
+}
+
+bool http_tokens_are_set(const struct http_tokens *tokens) {
+    return tokens->full[0] != '\0' || tokens->view[0] != '\0';
 }
 
 /* ---- Requests ---- */

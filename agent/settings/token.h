@@ -1,4 +1,4 @@
-/* The token of --http-token, which remote clients need to read the API. */
+/* The tokens of --http-token and --http-view-token, which remote clients need to read the API. */
 #ifndef SELKIE_AGENT_SETTINGS_TOKEN_H
 #define SELKIE_AGENT_SETTINGS_TOKEN_H
 
@@ -8,10 +8,21 @@
 
 enum { HTTP_TOKEN_SIZE = 201 };
 
-/* Reads the token file; an empty `path` means no token. A token that equals one of the cluster's `keys` is rejected,
- * because it would leak that key. `token` is written only on success. */
-bool http_token_read(const char *path, const struct cluster_keys *keys, char token[HTTP_TOKEN_SIZE],
-                     struct error *error);
+struct agent_options;
+
+/* "": not set. */
+struct http_tokens {
+    char full[HTTP_TOKEN_SIZE];
+    char view[HTTP_TOKEN_SIZE]; /* for everything but the key-value store */
+};
+
+/* Reads the token files of the settings. A token that equals one of the cluster's `keys` is rejected,
+ * because it would leak that key. `tokens` is written only on success. */
+bool http_tokens_read(const struct agent_options *options, const struct cluster_keys *keys, struct http_tokens *tokens,
+                      struct error *error);
+
+/* Returns true if either token is set. */
+bool http_tokens_are_set(const struct http_tokens *tokens);
 
 /* Returns true if an Authorization header has the token, as "Bearer TOKEN" or as the password of "Basic". */
 bool http_token_matches(const char *token, const char *authorization);

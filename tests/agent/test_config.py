@@ -72,15 +72,15 @@ class Sources(Files):
         self.assertEqual(self.validate(path, self.directory, path)[1].count("overridden"), 1)
 
     def test_each_overridden_value_is_reported_without_the_value(self):
-        lines = ["http 127.0.0.1:1", "tag a=1", "tag b = 1", "name x", "on event=true secret", "cluster same"]
-        path = self.write("a.conf", *lines, "http 127.0.0.1:0", "tag a=2", "cluster same", "dns :0", "dns :5353")
+        lines = ["check-every 1s", "tag a=1", "tag b = 1", "name x", "on event=true secret", "cluster same"]
+        path = self.write("a.conf", *lines, "check-every 2s", "tag a=2", "cluster same", "dns :0", "dns :5353")
         flags = ["--on", "query=true", "--profile", "lan", "--profile", "wan"]
         code, err = self.validate(path, *flags, env={**os.environ, "SELKIE_NAME": "y", "SELKIE_TAG": "c=1,b=2"})
         self.assertEqual(code, 0)
         self.assertEqual(
             err.splitlines(),
             [
-                "warning: a.conf:1: http is overridden by a.conf:7",
+                "warning: a.conf:1: check-every is overridden by a.conf:7",
                 "warning: a.conf:2: tag a is overridden by a.conf:8",
                 "info: a.conf:4: name is overridden by SELKIE_NAME",
                 "info: a.conf:3: tag b is overridden by SELKIE_TAG",

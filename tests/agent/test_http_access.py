@@ -63,6 +63,43 @@ class RemoteClients(unittest.TestCase):
         for host in ("localhost", "LOCALHOST:80", "127.0.0.1", "[::1]:9746", "10.0.0.5:80"):
             self.assertEqual(self.ask(agent, "/v1/members", Host=host)[0], 200, host)
 
+    def get_status(self, address, path):
+        with contextlib.closing(http.client.HTTPConnection(address, timeout=_agents.DEADLINE)) as connection:
+            connection.request("GET", path)
+            return connection.getresponse().status
+
+    def test_each_address_has_its_own_rules(self):
+        agent = self.agents.start("--http", "0.0.0.0:0", "--http", "127.0.0.1:0")
+        info = agent.json("info")
+        self.assertNotIn("overridden", agent.text())
+        public, local = info["http_addresses"]
+        self.assertEqual(info["http"], public)
+        self.assertIn(local, agent.run("info")[1])
+        public = public.replace("0.0.0.0", "127.0.0.1")
+        self.assertEqual([self.get_status(public, path) for path in ("/", "/metrics")], [403, 200])
+        self.assertEqual([self.get_status(local, path) for path in ("/", "/metrics", "/v1/kv")], [200, 200, 403])
+        agent.signal(signal.SIGTERM)
+        self.assertEqual(agent.exit_code(), 0)
+        code, _, err = _selkie.run("validate", "--http", ",".join(["127.0.0.1:0"] * 9))
+        self.assertEqual((code != 0, "at most 8 addresses" in err), (True, True))
+
+    def test_the_view_token_opens_everything_but_the_store(self):
+        view, full = self.write("view", f"view-{TOKEN}"), self.write("full", TOKEN)
+        flags = "--http", "0.0.0.0:0", "--http-view-token", view
+        paths = "/", "/v1/members", "/v1/jobs", "/v1/kv?stale=true", "/v1/kv/get?key=a", "/v1/kv/watch"
+        for agent in (self.agents.start(*flags), self.agents.start(*flags, "--http-token", full)):
+            statuses = [self.ask(agent, path, Authorization=f"Bearer view-{TOKEN}")[0] for path in paths]
+            self.assertEqual(statuses, [200, 200, 200, 403, 403, 403])
+            for fields in ({}, {"Authorization": "Bearer "}):
+                self.assertEqual(self.ask(agent, "/v1/members", **fields)[0], 401)
+        self.assertEqual(self.ask(agent, "/v1/kv?stale=true", Authorization=f"Bearer {TOKEN}")[0], 200)
+        view.write_text(TOKEN)
+        self.assertIn("this is the token of --http-token", agent.run("reload")[2])
+        view.write_text(f"new-{TOKEN}")
+        self.assertEqual(agent.run("reload")[0], 0)
+        statuses = [self.ask(agent, "/", Authorization=f"Bearer {word}-{TOKEN}")[0] for word in ("view", "new")]
+        self.assertEqual(statuses, [401, 200])
+
     def test_others_need_a_token(self):
         agent = self.agents.start("--http", "0.0.0.0:0")
         status, _, text = self.ask(agent, "/v1/members")
