@@ -40,20 +40,26 @@ static bool set_entry(struct agent *agent, const char *key, char *value, bool is
 
 /* ---- Reading a job ---- */
 
+static bool is_definition(const struct selkie_kv_entry *entry) {
+    const char *suffix = strrchr(entry->key, '/');
+    return !entry->is_ephemeral && (strcmp(suffix, "/job") == 0 || strcmp(suffix, "/seen") == 0);
+}
+
 /* Sets the name, which the caller frees, and the other fields of the definition. */
 static bool parse_definition(const struct selkie_kv_entry *entry, struct job *job) {
     char key[JOB_KEY_SIZE];
     struct job_definition definition;
     struct error ignored;
-    const char *suffix = strrchr(entry->key, '/');
-    if (entry->is_ephemeral || strcmp(suffix, "/job") != 0) {
+    const char *suffix = strrchr(entry->key, '/') + 1;
+    if (!is_definition(entry)) {
         return false;
     }
     json_t *object = json_loadb(entry->value, entry->value_size, 0, NULL);
     bool is_valid = job_definition_read(&definition, object, &ignored) &&
-                    strcmp(job_key(key, definition.name, "job"), entry->key) == 0;
+                    strcmp(job_key(key, definition.name, suffix), entry->key) == 0;
     if (is_valid) {
         *job = (struct job){.name = memory_copy(definition.name),
+                            .is_only_seen = strcmp(suffix, "seen") == 0,
                             .first_seen_ms = definition.first_seen_ms,
                             .interval_s = definition.interval_s != JOB_INTERVAL_ABSENT ? definition.interval_s : 0,
                             .is_unrecorded = definition.is_unrecorded,
@@ -133,7 +139,8 @@ static void read_runs(const struct agent *agent, const char *name, struct job *j
 static bool find_definition(const struct agent *agent, const char *name, struct job *job) {
     struct selkie_kv_entry entry;
     *job = (struct job){.name = NULL};
-    bool is_known = get_entry(agent, name, "job", &entry) && parse_definition(&entry, job);
+    bool has_entry = get_entry(agent, name, "job", &entry) || get_entry(agent, name, "seen", &entry);
+    bool is_known = has_entry && parse_definition(&entry, job);
     free(job->name);
     job->name = NULL;
     return is_known;
@@ -155,6 +162,17 @@ bool job_is_failing(const struct job *job) {
 }
 
 /* ---- The list ---- */
+
+/* Moves the cursor to the definition of the next job. The key `job` comes before `seen`, and so hides it. */
+static bool next_definition(const struct agent *agent, struct selkie_kv_entry *cursor) {
+    const char *previous = cursor->key != NULL ? cursor->key : "";
+    while (next_entry(agent, JOB_KEY_PREFIX, cursor)) {
+        if (is_definition(cursor) && strncmp(cursor->key, previous, JOB_KEY_STEM_LENGTH) != 0) {
+            return true;
+        }
+    }
+    return false;
+}
 
 static int compare_names(const void *a, const void *b) {
     return strcmp(((const struct job *)a)->name, ((const struct job *)b)->name);
@@ -184,7 +202,7 @@ bool catalog_list(const struct agent *agent, struct job_list *list) {
     if (!memory_reserve(size * RESERVE_PER_BYTE)) {
         return false;
     }
-    for (struct selkie_kv_entry cursor = {0}; list->count < JOBS_MAX && next_entry(agent, JOB_KEY_PREFIX, &cursor);) {
+    for (struct selkie_kv_entry cursor = {0}; list->count < JOBS_MAX && next_definition(agent, &cursor);) {
         if (parse_definition(&cursor, &job)) {
             read_runs(agent, job.name, &job);
             list->jobs = memory_for_one_more(list->jobs, list->count, &capacity, sizeof job);
@@ -209,7 +227,7 @@ void job_list_free(struct job_list *list) {
 
 /* The definition goes last, so a failure leaves no runs without a job. */
 bool catalog_forget(struct agent *agent, const char *name, struct error *error) {
-    static const char *const suffixes[] = {"success", "last", "job"};
+    static const char *const suffixes[] = {"success", "last", "seen", "job"};
     char key[JOB_KEY_SIZE];
     for (size_t i = 0; i < sizeof suffixes / sizeof *suffixes; i++) {
         int failed = selkie_node_kv_delete_reserved(agent->member.node, job_key(key, name, suffixes[i]), false);
@@ -239,8 +257,8 @@ static const struct job *choose_evicted(const struct job_list *list) {
 
 static size_t count_jobs(const struct agent *agent) {
     size_t count = 0;
-    for (struct selkie_kv_entry cursor = {0}; next_entry(agent, JOB_KEY_PREFIX, &cursor);) {
-        count += strcmp(strrchr(cursor.key, '/'), "/job") == 0;
+    for (struct selkie_kv_entry cursor = {0}; next_definition(agent, &cursor);) {
+        count++;
     }
     return count;
 }
@@ -280,8 +298,10 @@ bool catalog_define(struct agent *agent, const struct job_definition *wanted, st
     }
     const bool was_unrecorded = job.is_unrecorded || (job.may_be_unrecorded && trusts_flag_of_version_0_3(agent));
     definition.first_seen_ms = is_known && !was_unrecorded ? job.first_seen_ms : job_clock_ms();
+    const bool is_only_seen = wanted->interval_s == JOB_INTERVAL_ABSENT && (!is_known || job.is_only_seen);
+    job_key(key, wanted->name, is_only_seen ? "seen" : "job");
     return (is_known || make_space(agent, error)) &&
-           set_entry(agent, job_key(key, wanted->name, "job"), job_definition_format(&definition), false, error);
+           set_entry(agent, key, job_definition_format(&definition), false, error);
 }
 
 /* ---- Writing runs ---- */

@@ -18,6 +18,7 @@ struct job {
     uint64_t first_seen_ms, interval_s;
     uint64_t latest_start_ms;              /* of all its runs; 0: there is none */
     bool is_unrecorded, may_be_unrecorded; /* as in struct job_definition */
+    bool is_only_seen;                     /* its definition has the key `seen` */
     struct job_run last;                   /* RUNNING only while it is going on. NEVER_RAN: there is none */
     struct job_run success;                /* likewise NEVER_RAN, or SUCCEEDED */
     size_t claim_count;                    /* of runs that are going on */

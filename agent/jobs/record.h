@@ -2,6 +2,7 @@
  * key and contain any character. The values are JSON objects; readers ignore fields that they do not know.
  *
  *     selkie/jobs/HASH/job       the definition: name, first_seen_ms, interval_s, unrecorded, owner_has_no_store
+ *     selkie/jobs/HASH/seen      the same, from callers that give no interval; it counts only while there is no `job`
  *     selkie/jobs/HASH/last      the run that started or ended last
  *     selkie/jobs/HASH/success   the run that succeeded last
  *     selkie/jobs/HASH/run/ID    ephemeral: the claim of a run that is going on, or about to start
@@ -12,7 +13,8 @@
  * Version 0.3 sets `unrecorded` also if the owner has a later version, which it takes for one without a store. So later
  * versions add `owner_has_no_store`.
  *
- * Each key is written as a whole, so an agent that is not synced destroys nothing that it has not seen. */
+ * An agent that lacks a definition cannot tell whether another member has one: it may be new, or beyond a partition. So
+ * only a caller that gives an interval creates `job`, and no other caller can erase an interval that it has not seen. */
 #ifndef SELKIE_AGENT_JOBS_RECORD_H
 #define SELKIE_AGENT_JOBS_RECORD_H
 
@@ -27,7 +29,8 @@ enum {
     JOB_ESCAPED_NAME_MAX = 4 * (JOB_NAME_SIZE - 1), /* JSON has `\xff` for a byte that is not UTF-8 */
     JOB_RUN_ID_SIZE = 17,
     JOB_MEMBER_SIZE = 256,
-    JOB_KEY_SIZE = 64
+    JOB_KEY_SIZE = 64,
+    JOB_KEY_STEM_LENGTH = sizeof JOB_KEY_PREFIX + 16 /* of "selkie/jobs/HASH/" */
 };
 
 enum job_state {

@@ -9,6 +9,7 @@ import unittest
 
 import _agents
 from _jobs import PATIENT, Run, jobs, on, start_cluster, stopped, until_state
+from _registration import request
 
 
 class Faults(unittest.TestCase):
@@ -79,6 +80,20 @@ class Faults(unittest.TestCase):
             code, out, err = first.run("run", "--one", "backup", "--no-overlap", *on(0), "echo", "x")
         self.assertEqual((code, out), (0, "x\n"))
         self.assertIn("warning: backup: it may overlap with another run", err)
+
+    def test_a_run_on_an_agent_that_does_not_know_the_job_keeps_its_interval(self):
+        first, new = self.agents.start(*PATIENT), self.agents.start("--name", "new", *PATIENT)
+        first.run("run", "--one", "backup", "--expect-every", "1d", "true")
+        before = jobs(first)["backup"]
+        new.run("run", "--one", "backup", "false")
+        self.assertEqual(jobs(new)["backup"]["state"], "failed")
+        self.assertEqual(new.run("join", first.address)[0], 0)
+        for agent in (first, new):
+            _agents.until(lambda: request(agent, "GET", "jobs")[1]["synced"], agent)
+            until_state(agent, "backup", "failed", interval_s=86400, first_seen=before["first_seen"])
+            self.assertEqual(len(request(agent, "GET", "jobs")[1]["jobs"]), 1)
+        self.assertEqual(request(first, "POST", "jobs/forget", {"name": "backup"})[0], 200)
+        self.assertEqual(jobs(first), {})
 
     def test_a_new_agent_learns_of_a_run_before_it_starts_one(self):
         first, _ = start_cluster(self.agents, 2, *PATIENT)
