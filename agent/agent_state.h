@@ -56,6 +56,7 @@ struct agent {
     struct registry *registry;    /* NULL: not used yet */
     struct job_runs *job_runs;    /* NULL: not used yet */
     struct watchdog *watchdog;    /* NULL: systemd does not watch the agent */
+    json_t *job_future_times;     /* when each time from a wrong clock was first read; or NULL */
     uv_signal_t signals[SIGNAL_COUNT];
     bool is_leaving;
     bool remembers_members;                                  /* the snapshot had other members */

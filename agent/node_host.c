@@ -4,6 +4,7 @@
 #include "agent/base/watchdog.h"
 #include "agent/dns/dns.h"
 #include "agent/events/notify.h"
+#include "agent/jobs/catalog.h"
 #include "agent/jobs/runs.h"
 #include "agent/join/seed_search.h"
 #include "agent/kv/feed.h"
@@ -100,6 +101,7 @@ static void on_left(void *ctx, bool heard) {
     accusers_clear(&agent->accused);
     registry_stop(agent);
     job_runs_stop(agent);
+    catalog_stop(agent);
     serve_stop(agent);
     watchdog_stop(agent->watchdog);
     for (size_t i = 0; i < SIGNAL_COUNT; i++) {

@@ -22,12 +22,10 @@ static const struct {
 
 /* The label is not `job`, which Prometheus sets. */
 static void print_series(FILE *out, enum metric metric, const struct job *job) {
-    const uint64_t values[METRIC_COUNT] = {[FIRST_SEEN] = job->first_seen_ms / 1000,
-                                           [LAST_START] = job->latest_start_ms / 1000,
-                                           [LAST_SUCCESS] = (job->success.started_ms + job->success.duration_ms) / 1000,
-                                           [INTERVAL] = job->interval_s,
-                                           [RUNNING] = job_get_state(job) == JOB_RUNNING,
-                                           [FAILING] = job_is_failing(job)};
+    const uint64_t values[METRIC_COUNT] = {
+        [FIRST_SEEN] = job->first_seen_ms / 1000,      [LAST_START] = job->latest_start_ms / 1000,
+        [LAST_SUCCESS] = job->success_end_ms / 1000,   [INTERVAL] = job->interval_s,
+        [RUNNING] = job_get_state(job) == JOB_RUNNING, [FAILING] = job_is_failing(job)};
     char *shown = printable_copy(job->name);
     fprintf(out, "selkie_%s{name=\"", metrics[metric].name);
     for (const char *c = shown; *c != '\0'; c++) {
@@ -38,7 +36,7 @@ static void print_series(FILE *out, enum metric metric, const struct job *job) {
 }
 
 /* If memory is short, the other metrics matter more. Those of an unrecorded job would raise false alerts. */
-void jobs_metrics_print(FILE *out, const struct agent *agent) {
+void jobs_metrics_print(FILE *out, struct agent *agent) {
     struct job_list list;
     (void)catalog_list(agent, &list);
     for (unsigned metric = 0; metric < METRIC_COUNT; metric++) {

@@ -6,6 +6,6 @@
 
 struct agent;
 
-void jobs_metrics_print(FILE *out, const struct agent *agent);
+void jobs_metrics_print(FILE *out, struct agent *agent);
 
 #endif

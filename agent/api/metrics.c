@@ -178,7 +178,7 @@ static void print_node(FILE *out, const selkie_node *node) {
 
 /* A response in progress. No step reads the member list more than once. */
 struct scrape {
-    const struct agent *agent;
+    struct agent *agent;
     enum { SCRAPE_NODE, SCRAPE_MEMBERS, SCRAPE_LEADER, SCRAPE_ELECTIONS, SCRAPE_REST, SCRAPE_DONE } stage;
     bool omits_alive;
     struct selkie_cursor members;
@@ -187,7 +187,7 @@ struct scrape {
 
 /* Returns true if the stage has more to do. */
 static bool print_stage(FILE *out, struct scrape *scrape) {
-    const struct agent *agent = scrape->agent;
+    struct agent *agent = scrape->agent;
     const selkie_node *node = agent->member.node;
     switch (scrape->stage) {
     case SCRAPE_NODE:

@@ -4,10 +4,12 @@
 #include "agent/kv/store.h"
 #include "cli/memory.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
 enum { RESERVE_PER_BYTE = 16 }; /* of a job's entries: for the list, and for the response that is made of it */
+enum { CLOCK_SKEW_MS = 60000, FUTURE_TIMES_MAX = 6 * JOBS_MAX };
 
 /* ---- Entries ---- */
 
@@ -125,6 +127,7 @@ static void read_runs(const struct agent *agent, const char *name, struct job *j
     bool is_last_claimed = false;
     job->last = get_run(agent, name, "last");
     job->success = job->last.state == JOB_SUCCEEDED ? job->last : get_run(agent, name, "success");
+    job->success_end_ms = job->success.started_ms + job->success.duration_ms;
     job->latest_start_ms = later(job->last.started_ms, job->last.latest_start_ms);
     for (struct selkie_kv_entry cursor = {0}; catalog_next_claim(agent, name, &cursor, &claim);) {
         job->claim_count += claim.state == JOB_RUNNING;
@@ -161,6 +164,41 @@ bool job_is_failing(const struct job *job) {
     return state == JOB_FAILED || state == JOB_LOST || (state == JOB_RUNNING && job->last.follows_failure);
 }
 
+/* ---- Times from a wrong clock ---- */
+
+static bool is_in_future(uint64_t time_ms) {
+    return time_ms > job_clock_ms() + CLOCK_SKEW_MS;
+}
+
+/* A time in the future would silence the alert until then, so it counts as the moment when this agent first read it.
+ * The record stays as it is, because the wrong clock may be ours. */
+static uint64_t correct_time(struct agent *agent, uint64_t time_ms) {
+    char key[sizeof "18446744073709551615"];
+    if (!is_in_future(time_ms)) {
+        return time_ms;
+    }
+    if (agent->job_future_times == NULL || json_object_size(agent->job_future_times) > FUTURE_TIMES_MAX) {
+        json_decref(agent->job_future_times);
+        agent->job_future_times = json_object();
+    }
+    snprintf(key, sizeof key, "%" PRIu64, time_ms);
+    if (json_object_get(agent->job_future_times, key) == NULL) {
+        json_put(agent->job_future_times, key, json_count(job_clock_ms()));
+    }
+    return (uint64_t)json_integer_value(json_object_get(agent->job_future_times, key));
+}
+
+static void correct_times(struct agent *agent, struct job *job) {
+    job->first_seen_ms = correct_time(agent, job->first_seen_ms);
+    job->latest_start_ms = correct_time(agent, job->latest_start_ms);
+    job->success_end_ms = correct_time(agent, job->success_end_ms);
+}
+
+void catalog_stop(struct agent *agent) {
+    json_decref(agent->job_future_times);
+    agent->job_future_times = NULL;
+}
+
 /* ---- The list ---- */
 
 /* Moves the cursor to the definition of the next job. The key `job` comes before `seen`, and so hides it. */
@@ -192,7 +230,7 @@ static void apply_flags_of_version_0_3(const struct agent *agent, struct job_lis
     }
 }
 
-bool catalog_list(const struct agent *agent, struct job_list *list) {
+bool catalog_list(struct agent *agent, struct job_list *list) {
     size_t capacity = 0, size = 0;
     struct job job;
     *list = (struct job_list){.count = 0};
@@ -205,6 +243,7 @@ bool catalog_list(const struct agent *agent, struct job_list *list) {
     for (struct selkie_kv_entry cursor = {0}; list->count < JOBS_MAX && next_definition(agent, &cursor);) {
         if (parse_definition(&cursor, &job)) {
             read_runs(agent, job.name, &job);
+            correct_times(agent, &job);
             list->jobs = memory_for_one_more(list->jobs, list->count, &capacity, sizeof job);
             list->jobs[list->count++] = job;
         }
@@ -293,11 +332,12 @@ bool catalog_define(struct agent *agent, const struct job_definition *wanted, st
         definition.interval_s = job.interval_s;
     }
     const bool has_same_flags = definition.is_unrecorded == job.is_unrecorded && !job.may_be_unrecorded;
-    if (is_known && definition.interval_s == job.interval_s && has_same_flags) {
+    const bool has_valid_time = is_known && !is_in_future(job.first_seen_ms);
+    if (has_valid_time && definition.interval_s == job.interval_s && has_same_flags) {
         return true;
     }
     const bool was_unrecorded = job.is_unrecorded || (job.may_be_unrecorded && trusts_flag_of_version_0_3(agent));
-    definition.first_seen_ms = is_known && !was_unrecorded ? job.first_seen_ms : job_clock_ms();
+    definition.first_seen_ms = has_valid_time && !was_unrecorded ? job.first_seen_ms : job_clock_ms();
     const bool is_only_seen = wanted->interval_s == JOB_INTERVAL_ABSENT && (!is_known || job.is_only_seen);
     job_key(key, wanted->name, is_only_seen ? "seen" : "job");
     return (is_known || make_space(agent, error)) &&

@@ -17,6 +17,7 @@ struct job {
     char *name;
     uint64_t first_seen_ms, interval_s;
     uint64_t latest_start_ms;              /* of all its runs; 0: there is none */
+    uint64_t success_end_ms;               /* 0: no run has succeeded */
     bool is_unrecorded, may_be_unrecorded; /* as in struct job_definition */
     bool is_only_seen;                     /* its definition has the key `seen` */
     struct job_run last;                   /* RUNNING only while it is going on. NEVER_RAN: there is none */
@@ -29,8 +30,8 @@ struct job_list {
     size_t count;
 };
 
-/* Lists at most JOBS_MAX jobs. Returns false if memory is short. */
-bool catalog_list(const struct agent *agent, struct job_list *list);
+/* Lists at most JOBS_MAX jobs, and corrects their times that are in the future. Returns false if memory is short. */
+bool catalog_list(struct agent *agent, struct job_list *list);
 void job_list_free(struct job_list *list);
 
 /* Returns false if the job is not known. job->name is not set. */
@@ -55,5 +56,7 @@ bool catalog_claim(struct agent *agent, const char *name, const struct job_run *
 void catalog_release(struct agent *agent, const char *name, const struct job_run *run);
 
 bool catalog_forget(struct agent *agent, const char *name, struct error *error);
+
+void catalog_stop(struct agent *agent);
 
 #endif

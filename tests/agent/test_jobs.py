@@ -4,6 +4,7 @@ import contextlib
 import datetime
 import json
 import os
+import re
 import time
 import unittest
 
@@ -23,6 +24,26 @@ def metrics(agent, name):
         for series, _, value in lines
         if series.startswith("selkie_job_") and series.endswith(f'{{name="{name}"}}')
     }
+
+
+class WrongClock(unittest.TestCase):
+    def test_times_in_the_future_neither_silence_the_alert_nor_stay(self):
+        agents = self.enterContext(_agents.Agents())
+        source, agent = agents.start(), agents.start()
+        source.run("run", "--one", "backup", "--expect-every", "1d", "true")
+        export = source.run("kv", "export", "--stale")[1]
+        records = json.loads(re.sub(r'(first_seen_ms|started_ms)\\":\d+', r'\1\\":9000000000000', export))
+        self.assertEqual(request(agent, "POST", "kv/import", {**records, "stale": True})[0], 200)
+        began = int(time.time())
+        shown = metrics(agent, "backup")
+        for name in ("first_seen", "last_start", "last_success"):
+            self.assertTrue(began <= shown[f"{name}_timestamp_seconds"] <= time.time(), shown)
+        first_seen = jobs(agent)["backup"]["first_seen"]
+        time.sleep(0.002)
+        self.assertEqual(jobs(agent)["backup"]["first_seen"], first_seen)  # or the job would never become overdue
+        agent.run("run", "--one", "backup", "true")
+        self.assertNotIn("9000000000000", agent.run("kv", "export", "--stale")[1])
+        self.assertEqual(jobs(agent)["backup"]["interval_s"], 86400)
 
 
 class Cluster(unittest.TestCase):
