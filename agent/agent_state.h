@@ -20,6 +20,7 @@ enum { SIGNAL_COUNT = 3, LEAVE_REQUESTS_MAX = 64 };
 struct reachability;
 struct registry;
 struct job_runs;
+struct job_quorum;
 struct reachability_matrix;
 struct query_request;
 struct survey;
@@ -51,12 +52,13 @@ struct agent {
     struct http_listener http_listeners[HTTP_ADDRESSES_MAX]; /* of --http, in the order of the settings */
     size_t http_listener_count;
     struct http_tokens http_tokens;
-    struct dns *dns;              /* NULL: off */
-    struct seed_search *searches; /* the programs that list hosts to join */
-    struct registry *registry;    /* NULL: not used yet */
-    struct job_runs *job_runs;    /* NULL: not used yet */
-    struct watchdog *watchdog;    /* NULL: systemd does not watch the agent */
-    json_t *job_future_times;     /* when each time from a wrong clock was first read; or NULL */
+    struct dns *dns;               /* NULL: off */
+    struct seed_search *searches;  /* the programs that list hosts to join */
+    struct registry *registry;     /* NULL: not used yet */
+    struct job_runs *job_runs;     /* NULL: not used yet */
+    struct watchdog *watchdog;     /* NULL: systemd does not watch the agent */
+    json_t *job_future_times;      /* when each time from a wrong clock was first read; or NULL */
+    struct job_quorum *job_quorum; /* NULL: no quorum is being checked */
     uv_signal_t signals[SIGNAL_COUNT];
     bool is_leaving;
     bool remembers_members;                                  /* the snapshot had other members */

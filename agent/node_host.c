@@ -5,6 +5,7 @@
 #include "agent/dns/dns.h"
 #include "agent/events/notify.h"
 #include "agent/jobs/catalog.h"
+#include "agent/jobs/quorum.h"
 #include "agent/jobs/runs.h"
 #include "agent/join/seed_search.h"
 #include "agent/kv/feed.h"
@@ -57,6 +58,7 @@ static void on_look_up(void *ctx, uint32_t lookup, const char *name) {
 
 static void on_answered(void *ctx, const struct selkie_inet *address, uint64_t round_trip_us) {
     reachability_answered(agent_of(ctx), address, round_trip_us);
+    job_quorum_answered(agent_of(ctx), address, round_trip_us);
 }
 
 static const char *on_explain_service(void *ctx, const char *service) {
@@ -100,6 +102,7 @@ static void on_left(void *ctx, bool heard) {
     seed_search_stop(agent);
     accusers_clear(&agent->accused);
     registry_stop(agent);
+    job_quorum_stop(agent);
     job_runs_stop(agent);
     catalog_stop(agent);
     serve_stop(agent);

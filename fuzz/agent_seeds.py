@@ -115,7 +115,7 @@ QUERIES = {
     "members": ("status=gone", "x", "&".join(["tag=a"] * 65), "name=a+b%20c&&"),
     "services": ("state=gone", "x", "self=true"),
     "why": ("member=node", "member=10.0.0.1", "member=nobody", "x", ""),
-    "owners": ("key=a&among=role&count=2", "key=a&job=true", "job=maybe", "count=0", "x", ""),
+    "owners": ("key=a&among=role&count=2", "key=a&job=true", "key=a&quorum=2", "job=maybe", "count=0", "x", ""),
     "reachability": ("from=me", "x"),
     "events": ("last=5&event=log&event=log:error&event=leader", "last=-1", "event=log:loud", "event=x", "x", ""),
 }

@@ -1,7 +1,8 @@
-/* The route that finds the owners of a key. */
+/* The route that finds the owners of a key, and checks the quorum of a job. */
 #include "agent/api/requests.h"
 #include "agent/events/describe.h"
 #include "agent/http/target.h"
+#include "agent/jobs/quorum.h"
 #include "cli/memory.h"
 #include "cli/suggestion.h"
 #include "cli/value.h"
@@ -12,7 +13,8 @@
 struct asked {
     const char *key, *among; /* in the query */
     uint64_t count;
-    bool is_job; /* only agents are eligible */
+    uint64_t quorum; /* 0: none */
+    bool is_job;     /* only agents are eligible */
 };
 
 static bool read_job(struct asked *asked, const char *value, struct error *error) {
@@ -22,7 +24,7 @@ static bool read_job(struct asked *asked, const char *value, struct error *error
 
 /* Read "key=user:42&among=service=web&count=2". */
 static bool read_query(struct asked *asked, char *query, struct error *error) {
-    static const char *const names[] = {"key", "among", "count", "job", NULL};
+    static const char *const names[] = {"key", "among", "count", "job", "quorum", NULL};
     const char *name, *value;
     bool good = true;
     while (good && http_target_next(&query, &name, &value)) {
@@ -34,6 +36,8 @@ static bool read_query(struct asked *asked, char *query, struct error *error) {
             good = parse_count(value, 1, SELKIE_NODE_OWNERS_MAX, &asked->count, error);
         } else if (strcmp(name, "job") == 0) {
             good = read_job(asked, value, error);
+        } else if (strcmp(name, "quorum") == 0) {
+            good = parse_count(value, 1, JOB_QUORUM_MAX, &asked->quorum, error);
         } else {
             good = suggestion_refuse("parameter", name, names, error);
         }
@@ -42,7 +46,7 @@ static bool read_query(struct asked *asked, char *query, struct error *error) {
         error_set(error, "the parameter key is missing");
         return false;
     }
-    return good;
+    return good && (asked->quorum == 0 || asked->is_job || error_set(error, "the parameter quorum needs job=true"));
 }
 
 static json_t *list(const selkie_node *node, const struct selkie_inet *owners, size_t count) {
@@ -78,6 +82,7 @@ static json_t *find_owners(const selkie_node *node, const struct asked *asked) {
         size_t count = selkie_node_job_owners(node, key, size, asked->among, owners, asked->count, &alive);
         json_put(object, "owners", list(node, owners, count));
         json_put(object, "alive", json_count(alive));
+        json_put(object, "answering", json_null());
         json_put(object, "isolated", json_boolean(is_isolated(node)));
     } else {
         size_t count = selkie_node_owners(node, key, size, asked->among, owners, asked->count);
@@ -87,14 +92,47 @@ static json_t *find_owners(const selkie_node *node, const struct asked *asked) {
     return object;
 }
 
-void get_owners(struct agent *agent, struct http_request *request) {
-    struct asked asked = {.count = 1};
-    struct error error;
-    char *query = memory_copy(request->query);
-    if (read_query(&asked, query, &error)) {
-        respond(request, 200, find_owners(agent->member.node, &asked));
+struct owner_lookup {
+    struct agent *agent;
+    struct http_request *request;
+    struct asked asked;
+    char query[];
+};
+
+/* Finds the owners only now. If a partition has healed meanwhile, the old owner must not borrow the others' quorum. */
+static void on_quorum_checked(void *context, size_t answering) {
+    struct owner_lookup *lookup = context;
+    if (lookup->agent->is_leaving) {
+        respond_error(lookup->request, 503, "the agent is leaving the cluster");
     } else {
-        respond_error(request, 400, error.text);
+        json_t *object = find_owners(lookup->agent->member.node, &lookup->asked);
+        json_put(object, "answering", json_count(answering));
+        respond(lookup->request, 200, object);
     }
-    free(query);
+    free(lookup);
+}
+
+/* Remote readers must not use up the checks that jobs need. */
+void get_owners(struct agent *agent, struct http_request *request) {
+    struct error error;
+    const size_t query_size = strlen(request->query) + 1;
+    struct owner_lookup *lookup = memory_zeroed(1, sizeof *lookup + query_size);
+    *lookup = (struct owner_lookup){.agent = agent, .request = request, .asked.count = 1};
+    memcpy(lookup->query, request->query, query_size);
+    const struct asked *asked = &lookup->asked;
+    if (!read_query(&lookup->asked, lookup->query, &error)) {
+        respond_error(request, 400, error.text);
+    } else if (asked->quorum == 0) {
+        respond(request, 200, find_owners(agent->member.node, asked));
+    } else if (request->is_tcp) {
+        respond_error(request, 403, "the parameter quorum is only accepted on the control socket");
+    } else if (agent->is_leaving) {
+        respond_error(request, 503, "the agent is leaving the cluster");
+    } else if (!job_quorum_check(agent, asked->among, asked->quorum, on_quorum_checked, lookup)) {
+        respond_error(request, 503, "too many jobs are waiting for their quorum");
+    } else {
+        http_defer(request);
+        return;
+    }
+    free(lookup);
 }

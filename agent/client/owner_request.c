@@ -13,6 +13,10 @@ static char *make_target(const struct owner_request *request, const char *key) {
     if (request->is_job) {
         target = http_target_add(target, "job", "true");
     }
+    if (request->quorum != 0) {
+        snprintf(count, sizeof count, "%u", (unsigned)request->quorum);
+        target = http_target_add(target, "quorum", count);
+    }
     if (request->service[0] != '\0') {
         snprintf(service, sizeof service, "service=%s", request->service);
         return http_target_add(target, "among", service);

@@ -9,6 +9,7 @@ enum { AMONG_SIZE = 1024 };
 struct owner_request {
     char service[AMONG_SIZE], tag[AMONG_SIZE]; /* restrict the eligible members; "": any */
     uint32_t count;                            /* how many members to return */
+    uint64_t quorum;                           /* of a job: how many members the agent must reach; 0: none */
     bool is_job;                               /* only agents are eligible */
 };
 

@@ -4,6 +4,7 @@
 #include "agent/client/member_list.h"
 #include "agent/client/owner_request.h"
 #include "agent/commands.h"
+#include "agent/jobs/quorum.h"
 #include "agent/supervisor/shell_syntax.h"
 #include "agent/supervisor/spawn.h"
 #include "selkie/selkie.h"
@@ -14,7 +15,7 @@
 #include <time.h>
 
 enum { POLL_NS = 50000000 };
-enum { ELECTION_SIZE = 1024, QUORUM_MAX = 16384 };
+enum { ELECTION_SIZE = 1024 };
 
 struct run_options {
     struct client_options common;
@@ -41,8 +42,8 @@ static const struct setting run_settings[] = {
      SETTING_FIELD(struct run_options, request.service, SETTING_TEXT, 0, 0)},
     {"tag", "KEY=VALUE", "only on machines with this tag; KEY alone matches any value",
      SETTING_FIELD(struct run_options, request.tag, SETTING_TEXT, 0, 0)},
-    {"quorum", "N", "only while at least N eligible machines are alive, including this one (1)",
-     SETTING_FIELD(struct run_options, quorum, SETTING_COUNT, 1, QUORUM_MAX)},
+    {"quorum", "N", "only if at least N eligible machines answer now, including this one (1)",
+     SETTING_FIELD(struct run_options, quorum, SETTING_COUNT, 1, JOB_QUORUM_MAX)},
     {"no-overlap", NULL, "do not start while an earlier run of the job is going on anywhere",
      SETTING_FIELD(struct run_options, job.no_overlap, SETTING_SWITCH, 0, 1)},
     {"expect-every", "TIME", "the longest time between two scheduled runs, for the alert for missed runs; 0: none",
@@ -53,11 +54,28 @@ static const struct setting run_settings[] = {
 
 /* ---- Placement ---- */
 
+static bool owns_job(const json_t *answer) {
+    return json_is_true(json_object_get(json_array_get(json_object_get(answer, "owners"), 0), "self"));
+}
+
+/* An agent of version 0.3 pings nobody, so only its member list counts. */
 static bool check_quorum(const struct run_options *options, const json_t *answer, struct error *error) {
-    uint64_t alive = (uint64_t)json_integer_value(json_object_get(answer, "alive"));
-    return alive >= options->quorum ||
-           error_set(error, "%s does not run: --quorum is %" PRIu64 ", and %" PRIu64 " %s", options->job.name,
-                     options->quorum, alive, alive == 1 ? "eligible machine is alive" : "eligible machines are alive");
+    const json_t *pinged = json_object_get(answer, "answering");
+    const uint64_t alive = (uint64_t)json_integer_value(json_object_get(answer, "alive"));
+    const uint64_t answering = json_is_integer(pinged) ? (uint64_t)json_integer_value(pinged) : alive;
+    if (answering >= options->quorum) {
+        return true;
+    }
+    if (answering == alive) {
+        return error_set(error, "%s does not run: --quorum is %" PRIu64 ", and %" PRIu64 " %s", options->job.name,
+                         options->quorum, alive,
+                         alive == 1 ? "eligible machine is alive" : "eligible machines are alive");
+    }
+    return error_set(error,
+                     "%s does not run: --quorum is %" PRIu64 ", and %" PRIu64 " eligible %s within %d s: "
+                     "see `selkie reachability`",
+                     options->job.name, options->quorum, answering,
+                     answering == 1 ? "machine answered" : "machines answered", JOB_QUORUM_MS / 1000);
 }
 
 /* A member that is still joining knows no other, and so would own every job. */
@@ -73,6 +91,19 @@ static json_t *find_owner(const struct run_options *options, int *code, struct e
     }
 }
 
+/* Only the owner needs the quorum, so only the owner asks again, and makes its agent ping the others. */
+static json_t *find_owner_with_quorum(const struct run_options *options, int *code, struct error *error) {
+    json_t *answer = find_owner(options, code, error);
+    const bool can_ping = json_object_get(answer, "answering") != NULL;
+    if (options->quorum <= 1 || !owns_job(answer) || !can_ping) {
+        return answer;
+    }
+    struct owner_request request = options->request;
+    request.quorum = options->quorum;
+    json_decref(answer);
+    return owner_request_send(&request, options->job.name, &options->common, code, error);
+}
+
 static void warn_if_isolated(const struct run_options *options, const json_t *answer) {
     if (options->quorum == 0 && json_is_true(json_object_get(answer, "isolated"))) {
         fprintf(
@@ -86,7 +117,7 @@ static void warn_if_isolated(const struct run_options *options, const json_t *an
 /* Returns true if the job runs here. Otherwise *code becomes the exit code. */
 static bool runs_here(const struct run_options *options, const json_t *answer, int *code, struct error *error) {
     const json_t *owner = json_array_get(json_object_get(answer, "owners"), 0);
-    bool is_self = json_is_true(json_object_get(owner, "self"));
+    bool is_self = owns_job(answer);
     bool is_possible = owner != NULL ||
                        error_set(error, "no machine can run %s: `selkie members` lists their tags", options->job.name);
     if (is_possible && is_self) {
@@ -104,7 +135,7 @@ static bool runs_here(const struct run_options *options, const json_t *answer, i
 
 static int run_job(const struct run_options *options, const struct arguments *arguments, struct error *error) {
     int code;
-    json_t *answer = find_owner(options, &code, error);
+    json_t *answer = find_owner_with_quorum(options, &code, error);
     if (answer == NULL) {
         return code;
     }

@@ -17,6 +17,7 @@ extern "C" {
 #endif
 
 typedef struct selkie_node selkie_node;
+struct selkie_node_member;
 
 /* The maximum number of owners that one call returns. */
 #define SELKIE_NODE_OWNERS_MAX 16u
@@ -46,9 +47,14 @@ SELKIE_API size_t selkie_node_owners(const selkie_node *node, const void *key, s
 
 /* Like selkie_node_owners, for a job of `selkie run`. Only members with the option `runs_jobs`, such as agents, can own
  * jobs. A member of version 0.2 counts as an agent if it accepts no messages. *alive is set to the number of members
- * that are alive and can own the job, for a quorum. */
+ * that can own the job and are considered alive, which members beyond a new network partition still are. */
 SELKIE_API size_t selkie_node_job_owners(const selkie_node *node, const void *job, size_t job_size, const char *among,
                                          struct selkie_inet *owners, size_t most, size_t *alive);
+
+/* Returns true if selkie_node_job_owners counts this member as a candidate: it is alive or suspect, runs jobs, matches
+ * `among`, and has a weight above 0. For a quorum, count the candidates that answer selkie_node_ping. */
+SELKIE_API bool selkie_node_can_own_jobs(const selkie_node *node, const struct selkie_node_member *member,
+                                         const char *among);
 
 #ifdef __cplusplus
 }

@@ -95,6 +95,29 @@ class Faults(unittest.TestCase):
         self.assertEqual(request(first, "POST", "jobs/forget", {"name": "backup"})[0], 200)
         self.assertEqual(jobs(first), {})
 
+    def test_a_quorum_counts_only_eligible_members_that_answer_now(self):
+        first, second, third = start_cluster(self.agents, 3, *PATIENT)
+        self.assertEqual(third.run("tags", "set", "weight=0")[0], 0)
+        _agents.until(lambda: request(first, "GET", "owners?job=true&key=x")[1]["alive"] == 2, first)
+        job = next(name for name in map(str, range(200)) if first.json("owner", "--job", name)["owners"][0]["self"])
+        words = ("run", "--one", job, "--quorum", "2", "echo", "x")
+        _agents.until(lambda: first.run(*words) == (0, "x\n", ""), first)
+        with stopped(second):
+            code, out, err = first.run(*words)
+        self.assertEqual((code, out), (1, ""))
+        self.assertRegex(err, "--quorum is 2, and 1 eligible machine (answered within 3 s|is alive)")
+
+    def test_an_agent_that_leaves_ends_the_wait_for_a_quorum(self):
+        agent = self.agents.start()
+        self.assertEqual(request(agent, "GET", "owners?key=x&quorum=2")[0], 400)
+        with socket.socket(socket.AF_UNIX) as client:
+            client.connect(str(agent.socket))
+            client.sendall(b"GET /v1/owners?key=x&job=true&quorum=2 HTTP/1.1\r\n\r\n")
+            self.assertEqual(request(agent, "GET", "owners?key=x&job=true&quorum=1")[1]["answering"], 1)
+            agent.signal(signal.SIGTERM)
+            self.assertRegex(client.makefile("rb").read(), b'is leaving|"answering": 1')
+        self.assertEqual(agent.exit_code(), 0)
+
     def test_a_new_agent_learns_of_a_run_before_it_starts_one(self):
         first, _ = start_cluster(self.agents, 2, *PATIENT)
         Run(self, first, "backup", *on(0)).started()

@@ -91,6 +91,11 @@ static unsigned eligible_weight(const selkie_node *node, const struct selkie_nod
     return can_own && !(filter->is_for_message && is_passed_over(node, member)) ? weight_of(member) : 0;
 }
 
+bool selkie_node_can_own_jobs(const selkie_node *node, const struct selkie_node_member *member, const char *among) {
+    const struct candidate_filter filter = {among, .is_job = true};
+    return eligible_weight(node, member, &filter) > 0;
+}
+
 static void describe_candidate(const selkie_node *node, const struct selkie_node_member *member,
                                const struct candidate_filter *filter, struct candidate *candidate) {
     struct selkie_member found;

@@ -1,0 +1,183 @@
+#include "agent/jobs/quorum.h"
+
+#include "agent/agent_state.h"
+#include "agent/own_member.h"
+#include "cli/memory.h"
+#include "selkie/schedule.h"
+
+#include <limits.h>
+#include <stdlib.h>
+
+enum {
+    TICK_MS = 10,
+    ROUND_MS = 100,        /* at 20 % loss, a member misses all of 30 rounds with a probability below 1e-13 */
+    PINGS_PER_TICK = 100,  /* so that the answers do not overflow the socket buffer */
+    PAIRS_PER_TICK = 4096, /* of a member and a check; this and the next limit keep a tick short */
+    RESULTS_PER_TICK = 8,
+    SLOT_COUNT = 2 * JOB_QUORUM_MAX /* more than the member table has */
+};
+
+struct quorum_check {
+    struct quorum_check *next;
+    const char *among;
+    size_t quorum, answering;
+    uint64_t began_us;
+    job_quorum_cb *done;
+    void *context;
+    unsigned char counted[SLOT_COUNT / CHAR_BIT]; /* a bit for each slot of the member table */
+};
+
+/* It exists while there are checks. */
+struct job_quorum {
+    struct quorum_check *first; /* oldest first */
+    size_t count;
+    uv_timer_t timer;
+    struct selkie_cursor cursor; /* the next member of the round */
+    bool is_in_round;
+    uint64_t next_round_ms; /* in loop time */
+};
+
+/* ---- Counting ---- */
+
+static bool find_slot(const selkie_node *node, const struct selkie_node_member *member, uint32_t *slot) {
+    struct selkie_member found;
+    if (member->is_self || !selkie_find(selkie_node_engine(node), &member->address, &found)) {
+        return false;
+    }
+    *slot = found.slot;
+    return found.slot < SLOT_COUNT;
+}
+
+static bool lacks_answer(const struct quorum_check *check, const selkie_node *node,
+                         const struct selkie_node_member *member, uint32_t slot) {
+    const bool is_counted = (check->counted[slot / CHAR_BIT] & 1U << slot % CHAR_BIT) != 0;
+    return check->answering < check->quorum && !is_counted && selkie_node_can_own_jobs(node, member, check->among);
+}
+
+void job_quorum_answered(struct agent *agent, const struct selkie_inet *address, uint64_t round_trip_us) {
+    const selkie_node *node = agent->member.node;
+    struct selkie_node_member member;
+    uint32_t slot;
+    if (agent->job_quorum == NULL || !selkie_node_find(node, address, &member) || !find_slot(node, &member, &slot)) {
+        return;
+    }
+    const uint64_t now_us = selkie_clock_us();
+    for (struct quorum_check *check = agent->job_quorum->first; check != NULL; check = check->next) {
+        const bool is_fresh = round_trip_us <= now_us - check->began_us;
+        if (is_fresh && lacks_answer(check, node, &member, slot)) {
+            check->counted[slot / CHAR_BIT] |= (unsigned char)(1U << slot % CHAR_BIT);
+            check->answering++;
+        }
+    }
+}
+
+/* ---- Pinging ---- */
+
+static bool needs_ping(const struct agent *agent, const struct selkie_node_member *member) {
+    uint32_t slot;
+    if (!find_slot(agent->member.node, member, &slot)) {
+        return false;
+    }
+    const struct quorum_check *check = agent->job_quorum->first;
+    while (check != NULL && !lacks_answer(check, agent->member.node, member, slot)) {
+        check = check->next;
+    }
+    return check != NULL;
+}
+
+static void continue_round(struct agent *agent) {
+    struct job_quorum *checks = agent->job_quorum;
+    struct selkie_node_member member;
+    if (!checks->is_in_round && uv_now(&agent->loop) >= checks->next_round_ms) {
+        checks->is_in_round = true;
+        checks->cursor = (struct selkie_cursor){0};
+        checks->next_round_ms = uv_now(&agent->loop) + ROUND_MS;
+    }
+    size_t pings = 0;
+    for (size_t pairs = 0; checks->is_in_round && pings < PINGS_PER_TICK && pairs < PAIRS_PER_TICK;
+         pairs += checks->count) {
+        checks->is_in_round = selkie_node_next(agent->member.node, &checks->cursor, &member);
+        if (checks->is_in_round && needs_ping(agent, &member)) {
+            (void)selkie_node_ping(agent->member.node, &member.address); /* a failure is like a lost packet */
+            pings++;
+        }
+    }
+}
+
+/* ---- The list of checks ---- */
+
+static void finish_check(struct job_quorum *checks, struct quorum_check **at) {
+    struct quorum_check *check = *at;
+    *at = check->next;
+    checks->count--;
+    check->done(check->context, check->answering);
+    free(check);
+}
+
+static void free_checks(uv_handle_t *timer) {
+    free(timer->data);
+}
+
+void job_quorum_stop(struct agent *agent) {
+    struct job_quorum *checks = agent->job_quorum;
+    if (checks == NULL) {
+        return;
+    }
+    while (checks->first != NULL) {
+        finish_check(checks, &checks->first);
+    }
+    agent->job_quorum = NULL;
+    checks->timer.data = checks;
+    uv_close((uv_handle_t *)&checks->timer, free_checks);
+}
+
+static void on_tick(uv_timer_t *timer) {
+    struct agent *agent = timer->data;
+    struct job_quorum *checks = agent->job_quorum;
+    const uint64_t now_us = selkie_clock_us();
+    unsigned results = 0;
+    for (struct quorum_check **at = &checks->first; *at != NULL && results < RESULTS_PER_TICK;) {
+        if ((*at)->answering >= (*at)->quorum || now_us - (*at)->began_us >= SELKIE_MS(JOB_QUORUM_MS)) {
+            finish_check(checks, at);
+            results++;
+        } else {
+            at = &(*at)->next;
+        }
+    }
+    if (checks->first == NULL) {
+        job_quorum_stop(agent);
+    } else {
+        continue_round(agent);
+    }
+}
+
+static struct job_quorum *checks_of(struct agent *agent) {
+    if (agent->job_quorum == NULL) {
+        agent->job_quorum = memory_zeroed(1, sizeof *agent->job_quorum);
+        (void)uv_timer_init(&agent->loop, &agent->job_quorum->timer);
+        agent->job_quorum->timer.data = agent;
+        (void)uv_timer_start(&agent->job_quorum->timer, on_tick, 0, TICK_MS);
+    }
+    return agent->job_quorum;
+}
+
+bool job_quorum_check(struct agent *agent, const char *among, size_t quorum, job_quorum_cb *done, void *context) {
+    struct job_quorum *checks = checks_of(agent);
+    if (checks->count == JOB_QUORUM_CHECKS_MAX) {
+        return false;
+    }
+    struct quorum_check **end = &checks->first;
+    while (*end != NULL) {
+        end = &(*end)->next;
+    }
+    const struct selkie_node_member self = own_member(agent->member.node);
+    *end = memory_zeroed(1, sizeof **end);
+    **end = (struct quorum_check){.among = among,
+                                  .quorum = quorum,
+                                  .answering = selkie_node_can_own_jobs(agent->member.node, &self, among),
+                                  .began_us = selkie_clock_us(),
+                                  .done = done,
+                                  .context = context};
+    checks->count++;
+    return true;
+}
