@@ -1,10 +1,13 @@
 /* The routes of jobs: the list, and the reports of `selkie run`. */
 #include "agent/api/requests.h"
+#include "agent/http/slices.h"
 #include "agent/jobs/catalog.h"
 #include "agent/jobs/runs.h"
 #include "agent/kv/diagnosis.h"
 #include "agent/kv/waits.h"
+#include "cli/memory.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 /* ---- The list ---- */
@@ -40,23 +43,55 @@ static json_t *describe_job(const struct agent *agent, const struct job *job) {
     return object;
 }
 
-void get_jobs(struct agent *agent, struct http_request *request) {
+/* The jobs are first read, since they have to be sorted, and then described. Both happen in slices. */
+struct job_listing {
+    struct agent *agent;
+    struct http_request *request;
     struct job_list list;
+    size_t next;
+    bool was_synced; /* before the first job was read */
+};
+
+static bool read_next_jobs(void *context, struct http_body *body) {
+    struct job_listing *listing = context;
+    const enum job_list_state state = catalog_continue_list(listing->agent, &listing->list);
+    body->is_out_of_memory = state == JOB_LIST_NO_MEMORY;
+    return state == JOB_LIST_PARTIAL;
+}
+
+static bool describe_next_job(void *context, json_t *jobs) {
+    struct job_listing *listing = context;
+    if (listing->next == listing->list.count) {
+        return false;
+    }
+    json_append(jobs, describe_job(listing->agent, &listing->list.jobs[listing->next++]));
+    return true;
+}
+
+static void free_job_listing(void *context) {
+    struct job_listing *listing = context;
+    job_list_free(&listing->list);
+    free(listing);
+}
+
+static void respond_with_jobs(void *context) {
+    struct job_listing *listing = context;
+    json_t *object = json_object();
+    json_put(object, "synced", json_boolean(listing->was_synced));
+    respond_list(listing->request, object, "jobs", (struct list_source){describe_next_job, free_job_listing, listing});
+}
+
+void get_jobs(struct agent *agent, struct http_request *request) {
     if (!kv_require_store(agent, request)) {
         return;
     }
-    if (!catalog_list(agent, &list)) {
-        http_refuse(request, 503, "out of memory: try again later");
-        return;
-    }
-    json_t *object = json_object(), *jobs = json_array();
-    for (size_t i = 0; i < list.count; i++) {
-        json_append(jobs, describe_job(agent, &list.jobs[i]));
-    }
-    job_list_free(&list);
-    json_put(object, "jobs", jobs);
-    json_put(object, "synced", json_boolean(selkie_node_kv_is_synced(agent->member.node)));
-    respond(request, 200, object);
+    struct job_listing *listing = memory_zeroed(1, sizeof *listing);
+    listing->agent = agent;
+    listing->request = request;
+    listing->was_synced = selkie_node_kv_is_synced(agent->member.node);
+    const struct http_producer producer = {
+        .step = read_next_jobs, .release = free_job_listing, .context = listing, .respond = respond_with_jobs};
+    http_respond_in_slices(request, "application/json", producer);
 }
 
 /* ---- Changes ---- */

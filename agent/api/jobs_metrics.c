@@ -1,10 +1,12 @@
 #include "agent/api/jobs_metrics.h"
 
-#include "agent/jobs/catalog.h"
 #include "cli/printable.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
+#include <string.h>
+
+enum { SERIES_PER_STEP = 32 };
 
 enum metric { FIRST_SEEN, LAST_START, LAST_SUCCESS, INTERVAL, RUNNING, FAILING, METRIC_COUNT };
 
@@ -28,25 +30,44 @@ static void print_series(FILE *out, enum metric metric, const struct job *job) {
         [RUNNING] = job_get_state(job) == JOB_RUNNING, [FAILING] = job_is_failing(job)};
     char *shown = printable_copy(job->name);
     fprintf(out, "selkie_%s{name=\"", metrics[metric].name);
-    for (const char *c = shown; *c != '\0'; c++) {
-        fprintf(out, "%s%c", *c == '\\' || *c == '"' ? "\\" : "", *c);
+    for (const char *rest = shown; *rest != '\0';) {
+        const size_t length = strcspn(rest, "\\\"");
+        (void)fwrite(rest, 1, length, out);
+        rest += length;
+        if (*rest != '\0') {
+            fprintf(out, "\\%c", *rest++);
+        }
     }
     fprintf(out, "\"} %" PRIu64 "\n", values[metric]);
     free(shown);
 }
 
-/* If memory is short, the other metrics matter more. Those of an unrecorded job would raise false alerts. */
-void jobs_metrics_print(FILE *out, struct agent *agent) {
-    struct job_list list;
-    (void)catalog_list(agent, &list);
-    for (unsigned metric = 0; metric < METRIC_COUNT; metric++) {
-        const char *name = metrics[metric].name;
+/* If memory is short, the other metrics matter more. */
+bool jobs_metrics_read_next(struct jobs_metrics *progress, struct agent *agent) {
+    const enum job_list_state state = catalog_continue_list(agent, &progress->list);
+    if (state == JOB_LIST_NO_MEMORY) {
+        job_list_free(&progress->list);
+        progress->list = (struct job_list){.count = 0};
+    }
+    return state == JOB_LIST_PARTIAL;
+}
+
+/* The metrics of an unrecorded job would raise false alerts. */
+bool jobs_metrics_print_next(FILE *out, struct jobs_metrics *progress) {
+    const enum metric metric = (enum metric)progress->metric;
+    const char *name = metrics[metric].name;
+    if (progress->next == 0) {
         fprintf(out, "# HELP selkie_%s %s\n# TYPE selkie_%s gauge\n", name, metrics[metric].help, name);
-        for (size_t i = 0; i < list.count; i++) {
-            if (!list.jobs[i].is_unrecorded) {
-                print_series(out, (enum metric)metric, &list.jobs[i]);
-            }
+    }
+    for (unsigned i = 0; i < SERIES_PER_STEP && progress->next < progress->list.count; i++) {
+        const struct job *job = &progress->list.jobs[progress->next++];
+        if (!job->is_unrecorded) {
+            print_series(out, metric, job);
         }
     }
-    job_list_free(&list);
+    if (progress->next == progress->list.count) {
+        progress->next = 0;
+        progress->metric++;
+    }
+    return progress->metric < METRIC_COUNT;
 }

@@ -179,10 +179,20 @@ static void print_node(FILE *out, const selkie_node *node) {
 /* A response in progress. No step reads the member list more than once. */
 struct scrape {
     struct agent *agent;
-    enum { SCRAPE_NODE, SCRAPE_MEMBERS, SCRAPE_LEADER, SCRAPE_ELECTIONS, SCRAPE_REST, SCRAPE_DONE } stage;
+    enum {
+        SCRAPE_NODE,
+        SCRAPE_MEMBERS,
+        SCRAPE_LEADER,
+        SCRAPE_ELECTIONS,
+        SCRAPE_READ_JOBS,
+        SCRAPE_JOBS,
+        SCRAPE_REST,
+        SCRAPE_DONE
+    } stage;
     bool omits_alive;
     struct selkie_cursor members;
     struct election_metrics elections;
+    struct jobs_metrics jobs;
 };
 
 /* Returns true if the stage has more to do. */
@@ -203,11 +213,14 @@ static bool print_stage(FILE *out, struct scrape *scrape) {
         return false;
     case SCRAPE_ELECTIONS:
         return election_metrics_read_next(&scrape->elections, node);
+    case SCRAPE_READ_JOBS:
+        return jobs_metrics_read_next(&scrape->jobs, agent);
+    case SCRAPE_JOBS:
+        return jobs_metrics_print_next(out, &scrape->jobs);
     case SCRAPE_REST:
     case SCRAPE_DONE:
     default:
         election_metrics_print(out, agent, &scrape->elections);
-        jobs_metrics_print(out, agent);
         print_agent(out, agent);
         return false;
     }
@@ -233,6 +246,7 @@ static bool continue_scrape(void *context, struct http_body *body) {
 static void free_scrape(void *context) {
     struct scrape *scrape = context;
     election_metrics_free(&scrape->elections);
+    job_list_free(&scrape->jobs.list);
     free(scrape);
 }
 

@@ -53,6 +53,7 @@ struct http_connection {
     char head[HTTP_HEAD_SIZE];
     char *body;
     struct http_body blocks; /* instead of `body`: what is left to send, from the block that is being written */
+    struct http_turn turn;   /* waits to call the handler, or `drained` */
     enum phase phase;
     unsigned open_handles;
     bool is_closing;
@@ -148,6 +149,7 @@ static void on_closed(uv_handle_t *handle) {
 static void leave_lines(struct http_connection *connection) {
     void (*ended)(void *context) = connection->ended;
     if (ended != NULL) {
+        (void)http_turns_cancel(&connection->server->turns, &connection->turn);
         connection->ended = NULL;
         connection->phase = PHASE_WRITTEN;
         ended(connection->ended_context);
@@ -292,6 +294,14 @@ struct line {
     char text[];
 };
 
+/* If more lines were sent while the turn waited, their end takes another turn. */
+static void call_drained(void *context) {
+    struct http_connection *connection = context;
+    if (connection->lines == 0 && !connection->has_last_line) {
+        connection->drained(connection->ended_context);
+    }
+}
+
 static void on_line_written(uv_write_t *write, int status) {
     struct line *line = write->data;
     struct http_connection *connection = line->connection;
@@ -303,7 +313,7 @@ static void on_line_written(uv_write_t *write, int status) {
         leave_lines(connection);
         finish(connection, 0);
     } else if (connection->lines == 0 && connection->ended != NULL && connection->drained != NULL) {
-        connection->drained(connection->ended_context);
+        http_turns_take(&connection->server->turns, &connection->turn, call_drained, connection);
     }
 }
 
@@ -373,6 +383,7 @@ void http_send_last_line(struct http_request *request, const char *line) {
 
 void http_end_lines(struct http_request *request) {
     struct http_connection *connection = (struct http_connection *)(void *)request;
+    (void)http_turns_cancel(&connection->server->turns, &connection->turn);
     connection->ended = NULL;
     connection->phase = PHASE_WRITTEN;
     connection->has_last_line = true;
@@ -409,9 +420,15 @@ bool http_request_is_abandoned(const struct http_request *request) {
     return ((const struct http_connection *)(const void *)request)->is_closing;
 }
 
+/* Also if the client has gone meanwhile: it may not need the response. */
+static void call_handler(void *context) {
+    struct http_connection *connection = context;
+    connection->server->handler(connection->server->context, &connection->request);
+}
+
 static void handle(struct http_connection *connection) {
     const struct http_message *message = connection->message;
-    const struct http_server *server = connection->server;
+    struct http_server *server = connection->server;
     struct http_request *request = &connection->request;
     request->method = http_message_method(message);
     if (!http_message_has_valid_host(message, !server->is_tcp)) {
@@ -428,7 +445,7 @@ static void handle(struct http_connection *connection) {
     request->is_tcp = server->is_tcp;
     connection->phase = PHASE_HANDLER;
     (void)uv_timer_stop(&connection->timer);
-    server->handler(server->context, request);
+    http_turns_take(&server->turns, &connection->turn, call_handler, connection);
 }
 
 static void read_request(struct http_connection *connection, const char *bytes, size_t size) {
@@ -535,6 +552,8 @@ void http_connection_stop(struct http_connection *connection) {
     bool is_due = connection->phase == PHASE_HANDLER || connection->phase == PHASE_WRITTEN;
     if (!is_due || connection->ended != NULL) {
         close_connection(connection);
+    } else if (http_turns_cancel(&connection->server->turns, &connection->turn)) {
+        http_refuse(&connection->request, 503, "the agent is stopping");
     }
 }
 

@@ -55,6 +55,7 @@ int http_server_start(struct http_server *server, uv_loop_t *loop, int socket) {
     if (error == 0) {
         (void)uv_timer_init(loop, &server->retry);
         (void)uv_idle_init(loop, &server->next_slice);
+        http_turns_init(&server->turns, loop);
         server->retry.data = server->next_slice.data = server;
     }
     return error;
@@ -81,4 +82,5 @@ void http_server_stop(struct http_server *server) {
         uv_close((uv_handle_t *)&server->next_slice, NULL);
     }
     for_each_connection(server, http_connection_stop);
+    http_turns_stop(&server->turns);
 }

@@ -5,6 +5,7 @@
 
 #include "agent/http/acceptor.h"
 #include "agent/http/parser.h"
+#include "agent/http/turns.h"
 #include "selkie/inet.h"
 
 #include <stddef.h>
@@ -50,6 +51,7 @@ struct http_server {
     uv_timer_t retry;                    /* runs while the limit is reached and no connection is idle */
     struct http_production *productions; /* the queue of slices.h */
     uv_idle_t next_slice;                /* runs while that queue is not empty */
+    struct http_turns turns;
     bool has_stopped;
 };
 

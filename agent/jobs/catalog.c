@@ -8,7 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { RESERVE_PER_BYTE = 16 }; /* of a job's entries: for the list, and for the response that is made of it */
+enum { LIST_RESERVE = 2 << 20 /* for the array of all jobs, and the JSON of one */, JOBS_PER_STEP = 8 };
+enum { EVICTIONS_MAX = 2 }; /* for one new job */
 enum { CLOCK_SKEW_MS = 60000, FUTURE_TIMES_MAX = 6 * JOBS_MAX };
 
 /* ---- Entries ---- */
@@ -230,29 +231,33 @@ static void apply_flags_of_version_0_3(const struct agent *agent, struct job_lis
     }
 }
 
-bool catalog_list(struct agent *agent, struct job_list *list) {
-    size_t capacity = 0, size = 0;
+static enum job_list_state finish_list(const struct agent *agent, struct job_list *list) {
+    apply_flags_of_version_0_3(agent, list);
+    if (list->count > 0) {
+        qsort(list->jobs, list->count, sizeof *list->jobs, compare_names);
+    }
+    return JOB_LIST_COMPLETE;
+}
+
+enum job_list_state catalog_continue_list(struct agent *agent, struct job_list *list) {
+    struct selkie_kv_entry cursor = {.key = list->last_key[0] != '\0' ? list->last_key : NULL};
     struct job job;
-    *list = (struct job_list){.count = 0};
-    for (struct selkie_kv_entry cursor = {0}; next_entry(agent, JOB_KEY_PREFIX, &cursor);) {
-        size += cursor.value_size;
+    if (!memory_reserve(LIST_RESERVE)) {
+        return JOB_LIST_NO_MEMORY;
     }
-    if (!memory_reserve(size * RESERVE_PER_BYTE)) {
-        return false;
-    }
-    for (struct selkie_kv_entry cursor = {0}; list->count < JOBS_MAX && next_definition(agent, &cursor);) {
+    for (unsigned i = 0; i < JOBS_PER_STEP; i++) {
+        if (list->count == JOBS_MAX || !next_definition(agent, &cursor)) {
+            return finish_list(agent, list);
+        }
         if (parse_definition(&cursor, &job)) {
             read_runs(agent, job.name, &job);
             correct_times(agent, &job);
-            list->jobs = memory_for_one_more(list->jobs, list->count, &capacity, sizeof job);
+            list->jobs = memory_for_one_more(list->jobs, list->count, &list->capacity, sizeof job);
             list->jobs[list->count++] = job;
         }
     }
-    apply_flags_of_version_0_3(agent, list);
-    if (list->count > 0) {
-        qsort(list->jobs, list->count, sizeof job, compare_names);
-    }
-    return true;
+    snprintf(list->last_key, sizeof list->last_key, "%s", cursor.key);
+    return JOB_LIST_PARTIAL;
 }
 
 void job_list_free(struct job_list *list) {
@@ -277,18 +282,40 @@ bool catalog_forget(struct agent *agent, const char *name, struct error *error) 
     return true;
 }
 
-static uint64_t last_seen_ms(const struct job *job) {
-    return later(job->latest_start_ms, job->first_seen_ms);
+/* Without parsing. In JSON, the quotes cannot be part of a name. */
+static bool has_interval(const struct selkie_kv_entry *definition) {
+    static const char field[] = "\"interval_s\":";
+    const char *found = strstr(definition->value, field);
+    return found != NULL && strtoull(found + strlen(field), NULL, 10) != 0;
 }
 
-/* A job with an interval is never evicted: that would silence its alert. NULL: there is no candidate. */
-static const struct job *choose_evicted(const struct job_list *list) {
-    const struct job *oldest = NULL;
-    for (size_t i = 0; i < list->count; i++) {
-        const struct job *job = &list->jobs[i];
-        if (job->interval_s == 0 && job_get_state(job) != JOB_RUNNING &&
-            (oldest == NULL || last_seen_ms(job) < last_seen_ms(oldest))) {
-            oldest = job;
+/* Returns the store's time of the job's last run, or else of its definition. */
+static uint64_t last_write_time(const struct agent *agent, const struct selkie_kv_entry *definition) {
+    char key[JOB_KEY_SIZE];
+    struct selkie_kv_entry last;
+    snprintf(key, sizeof key, "%.*slast", JOB_KEY_STEM_LENGTH, definition->key);
+    return later(definition->time, selkie_node_kv_get(agent->member.node, key, &last) ? last.time : 0);
+}
+
+/* Returns the name of the job that has been idle for the longest time, which the caller frees, or NULL. A job with an
+ * interval is never evicted: that would silence its alert. Parsing all jobs would hold the loop for too long, so it
+ * parses only those that are older than the oldest so far. */
+static char *choose_evicted(const struct agent *agent) {
+    char *oldest = NULL;
+    uint64_t oldest_time = UINT64_MAX;
+    struct job job;
+    for (struct selkie_kv_entry cursor = {0}; next_definition(agent, &cursor);) {
+        const uint64_t time = has_interval(&cursor) ? UINT64_MAX : last_write_time(agent, &cursor);
+        if (time >= oldest_time || !parse_definition(&cursor, &job)) {
+            continue;
+        }
+        read_runs(agent, job.name, &job);
+        if (job.interval_s == 0 && job_get_state(&job) != JOB_RUNNING) {
+            free(oldest);
+            oldest = job.name;
+            oldest_time = time;
+        } else {
+            free(job.name);
         }
     }
     return oldest;
@@ -302,22 +329,19 @@ static size_t count_jobs(const struct agent *agent) {
     return count;
 }
 
-/* Members that add jobs at the same moment can exceed the limit, so this may take several rounds. */
+/* Members that add jobs at the same moment can exceed the limit. Each further new job then evicts more than one. */
 static bool make_space(struct agent *agent, struct error *error) {
-    bool good = true, is_full = true;
-    while (good && is_full && count_jobs(agent) >= JOBS_MAX) {
-        struct job_list list;
-        good = catalog_list(agent, &list) || error_set(error, "out of memory");
-        is_full = list.count == JOBS_MAX;
-        const struct job *evicted = choose_evicted(&list);
-        if (is_full && evicted == NULL) {
-            good = error_set(error, "the limit of %d jobs is reached: see `selkie jobs forget`", JOBS_MAX);
-        } else if (is_full) {
-            log_write(&agent->options.log, SELKIE_LOG_WARNING, "forgetting the job %s: the limit is %d jobs",
-                      evicted->name, JOBS_MAX);
-            good = catalog_forget(agent, evicted->name, error);
+    bool good = true;
+    const size_t count = count_jobs(agent);
+    for (size_t evictions = 0; good && evictions < EVICTIONS_MAX && count - evictions >= JOBS_MAX; evictions++) {
+        char *evicted = choose_evicted(agent);
+        if (evicted == NULL) {
+            return error_set(error, "the limit of %d jobs is reached: see `selkie jobs forget`", JOBS_MAX);
         }
-        job_list_free(&list);
+        log_write(&agent->options.log, SELKIE_LOG_WARNING, "forgetting the job %s: the limit is %d jobs", evicted,
+                  JOBS_MAX);
+        good = catalog_forget(agent, evicted, error);
+        free(evicted);
     }
     return good;
 }

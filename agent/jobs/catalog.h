@@ -25,13 +25,18 @@ struct job {
     size_t claim_count;                    /* of runs that are going on */
 };
 
+/* Start with all fields zero. */
 struct job_list {
-    struct job *jobs; /* sorted by name */
-    size_t count;
+    struct job *jobs; /* sorted by name, when the list is complete */
+    size_t count, capacity;
+    char last_key[SELKIE_KV_KEY_MAX + 1]; /* of the last definition that was read */
 };
 
-/* Lists at most JOBS_MAX jobs, and corrects their times that are in the future. Returns false if memory is short. */
-bool catalog_list(struct agent *agent, struct job_list *list);
+enum job_list_state { JOB_LIST_PARTIAL, JOB_LIST_COMPLETE, JOB_LIST_NO_MEMORY };
+
+/* Adds a few more jobs, up to JOBS_MAX, and corrects their times that are in the future. Reading all at once would hold
+ * the loop for too long. The store may change between two calls. */
+enum job_list_state catalog_continue_list(struct agent *agent, struct job_list *list);
 void job_list_free(struct job_list *list);
 
 /* Returns false if the job is not known. job->name is not set. */

@@ -60,7 +60,7 @@ static void start_node(struct served *served) {
                                           .host = &host,
                                           .name = "node",
                                           .trusted_network = true,
-                                          .kv_size = SELKIE_KV_SIZE_MIN};
+                                          .kv_size = served->agent.options.kv.size};
     served->agent.host = &agent_host;
     host.ctx = &served->agent.member;
     host.now = now;
@@ -83,13 +83,17 @@ static void serve(struct served *served) {
 }
 
 void served_init(struct served *served) {
+    served_init_with_store(served, SELKIE_KV_SIZE_MIN);
+}
+
+void served_init_with_store(struct served *served, uint64_t kv_size) {
     struct agent *agent = &served->agent;
     memset(served, 0, sizeof *served);
     reserve_init();
     served->now = SELKIE_S(1000);
     served->clock = &served->now;
     agent->options.log.level = SELKIE_LOG_ERROR;
-    agent->options.kv = (struct kv_settings){.is_on = true, .size = SELKIE_KV_SIZE_MIN};
+    agent->options.kv = (struct kv_settings){.is_on = true, .size = kv_size};
     demand(uv_loop_init(&agent->loop) == 0 && selkie_uv_init(&agent->loop, &agent->member) == 0, "the loop");
     agent->member.data = agent; /* the first field of *served */
     history_init(&agent->history);
@@ -103,7 +107,7 @@ void served_init(struct served *served) {
 static void run_loop(struct served *served) {
     for (unsigned i = 0; i < IDLE_ROUNDS; i++) {
         (void)uv_run(&served->agent.loop, UV_RUN_NOWAIT);
-        i = served->agent.server.productions != NULL ? 0 : i;
+        i = served->agent.server.productions != NULL || served->agent.server.turns.first != NULL ? 0 : i;
     }
 }
 

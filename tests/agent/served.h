@@ -19,7 +19,9 @@ struct served {
     const char *answer; /* replaces the node's own answers to queries, as if a member had sent it; NULL: it does not */
 };
 
+/* The first has the smallest store. */
 void served_init(struct served *served);
+void served_init_with_store(struct served *served, uint64_t kv_size);
 
 /* Let the agent leave, if it did not yet, and check that nothing is left open. */
 void served_free(struct served *served);

@@ -72,10 +72,12 @@ class Limits(unittest.TestCase):
             return request(agent, "POST", "jobs/announce", {"name": name, "interval_s": interval})[1]["warning"]
 
         agent = self.agents.start()
+        announce("ran last", 0)
         announce("unwatched", 0)
+        agent.run("run", "--one", "ran last", "true")
         for number in range(1000):
             self.assertIsNone(announce(f"job {number}"))
-        self.assertIn("forgetting the job unwatched", agent.text())
+        self.assertRegex(agent.text(), "(?s)forgetting the job unwatched.*forgetting the job ran last")
         code, out, err = agent.run("run", "--one", "one more", "echo", "x")
         self.assertEqual((code, out, "the limit of 1000 jobs" in err), (0, "x\n", True), err)
         self.assertEqual(set(jobs(agent)), {f"job {number}" for number in range(1000)})

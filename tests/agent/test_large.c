@@ -5,6 +5,7 @@
 #include "agent/api/election_cursor.h"
 #include "agent/api/respond.h"
 #include "agent/http/slices.h"
+#include "agent/jobs/catalog.h"
 #include "common/crowd.h"
 #include "served.h"
 
@@ -102,6 +103,11 @@ static void handle_slowly(void *agent, struct http_request *request) {
     if (strcmp(request->path, "/slow") == 0) {
         respond_list(request, json_pack("{s[i]}", "first", 1), "items",
                      (struct list_source){list_slowly, release_list, calloc(1, sizeof(unsigned))});
+    } else if (strcmp(request->path, "/step") == 0) {
+        unsigned number = 0;
+        json_t *items = json_array();
+        (void)list_slowly(&number, items);
+        respond(request, 200, items);
     } else {
         api_handle(agent, request);
     }
@@ -109,7 +115,7 @@ static void handle_slowly(void *agent, struct http_request *request) {
 
 static int set_up(void **state) {
     (void)state;
-    served_init(&served);
+    served_init_with_store(&served, SELKIE_KV_SIZE_DEFAULT);
     served.agent.server.handler = handle_slowly;
     steps = releases = 0;
     return 0;
@@ -182,6 +188,68 @@ static void a_stopping_agent_refuses_what_is_unfinished(void **state) {
     assert_string_equal(read_response(client, NULL), "{\"error\": \"the agent is stopping\"}\n");
     assert_int_equal(steps, 1);
     assert_int_equal(releases, 1);
+}
+
+/* ---- Bursts ---- */
+
+/* All arrive in one iteration of the loop, in which the first uses up the budget. */
+static void send_burst(int *clients, unsigned client_count) {
+    for (unsigned i = 0; i < client_count; i++) {
+        clients[i] = served_connect(&served);
+        run_once();
+    }
+    for (unsigned i = 0; i < client_count; i++) {
+        assert_true(dprintf(clients[i], "GET /step HTTP/1.1\r\n\r\n") > 0);
+    }
+    run_once();
+    assert_int_equal(steps, 1);
+}
+
+static void a_burst_is_spread_over_iterations_also_if_its_clients_leave(void **state) {
+    (void)state;
+    int clients[4];
+    send_burst(clients, 4);
+    for (unsigned i = 0; i < 4; i++) {
+        close(clients[i]);
+    }
+    for (unsigned expected = 2; expected <= 4; expected++) {
+        run_once();
+        assert_int_equal(steps, expected);
+    }
+}
+
+static void a_stopping_agent_refuses_the_rest_of_a_burst(void **state) {
+    (void)state;
+    int clients[3];
+    size_t refused = 0;
+    send_burst(clients, 3);
+    assert_int_equal(selkie_node_leave(served.agent.member.node, SELKIE_S(1)), 0);
+    served.agent.is_leaving = true;
+    for (unsigned i = 0; i < 3; i++) {
+        refused += count(read_response(clients[i], NULL), "the agent is stopping");
+    }
+    assert_int_equal(refused, 2);
+}
+
+static unsigned slices;
+
+static void count_slice(void) {
+    slices += served.agent.server.productions != NULL;
+}
+
+static void all_jobs_are_listed_in_slices(void **state) {
+    (void)state;
+    char name[16];
+    struct error error;
+    for (unsigned i = 0; i < JOBS_MAX; i++) {
+        snprintf(name, sizeof name, "job %u", i);
+        assert_true(catalog_define(&served.agent, &(struct job_definition){.name = name}, &error));
+    }
+    assert_int_equal(count(read_response(send_request("GET", "/v1/jobs", ""), count_slice), "never-ran"), JOBS_MAX);
+    assert_true(slices > 0);
+    const char *metrics = get("/v1/metrics");
+    assert_int_equal(count(metrics, "selkie_job_failing{"), JOBS_MAX);
+    assert_int_equal(count(metrics, "# TYPE selkie_job_"), 6);
 }
 
 /* ---- Changes between slices ---- */
@@ -305,6 +373,9 @@ int main(void) {
         TEST(many_requests_share_one_slice_per_iteration),
         TEST(the_work_ends_when_the_client_leaves),
         TEST(a_stopping_agent_refuses_what_is_unfinished),
+        TEST(a_burst_is_spread_over_iterations_also_if_its_clients_leave),
+        TEST(a_stopping_agent_refuses_the_rest_of_a_burst),
+        TEST(all_jobs_are_listed_in_slices),
         TEST(a_stream_has_no_gap_between_its_history_and_live_lines),
         TEST(each_member_is_listed_once_while_others_change),
     };

@@ -168,6 +168,7 @@ static void start_member(struct crowd *crowd) {
                                      .random = member_random,
                                      .asked = crowd->asked};
     const struct selkie_node_options options = {.struct_size = sizeof options,
+                                                .runs_jobs = member->crowd->runs_jobs,
                                                 .host = &host,
                                                 .address = member->address,
                                                 .name = name,

@@ -36,6 +36,7 @@ struct crowd {
     const unsigned char *key; /* NULL: none */
     uint64_t now, seed;
     unsigned elections; /* so many members are each the only voter of an election, shard-000 and so on */
+    bool runs_jobs;     /* the members can own jobs, as agents do */
     /* The members' callback, whose context is their struct crowd_member. May be NULL. */
     void (*asked)(void *member, const struct selkie_node_question *question);
 
