@@ -9,6 +9,7 @@
 #include "agent/handlers/handlers.h"
 #include "agent/http/server.h"
 #include "agent/kv/store.h"
+#include "agent/services/lost.h"
 #include "agent/services/services.h"
 #include "agent/settings/key_file.h"
 #include "agent/settings/options.h"
@@ -17,6 +18,7 @@
 
 enum { SIGNAL_COUNT = 3, LEAVE_REQUESTS_MAX = 64 };
 
+struct join_wait;
 struct reachability;
 struct registry;
 struct job_runs;
@@ -61,8 +63,10 @@ struct agent {
     struct job_quorum *job_quorum; /* NULL: no quorum is being checked */
     uv_signal_t signals[SIGNAL_COUNT];
     bool is_leaving;
-    bool remembers_members;                                  /* the snapshot had other members */
-    bool has_joined;                                         /* at any time since the start */
+    bool remembers_members;               /* the snapshot had other members */
+    bool has_joined;                      /* at any time since the start */
+    uint64_t joined_ms, member_joined_ms; /* in loop time: when it first joined, and the latest other member */
+    struct join_wait *join_waits;
     struct http_request *leave_requests[LEAVE_REQUESTS_MAX]; /* answered when the agent has left */
     size_t leave_request_count;
     struct reachability *reachability;               /* the test in progress; NULL: none */
@@ -74,6 +78,7 @@ struct agent {
     struct handlers handlers;
     struct elections elections;
     struct services services;
+    struct lost_instances lost;
     struct kv_readers kv;
     struct monitor *monitors; /* clients that stream events */
     uv_timer_t *heartbeat;    /* for server-sent event streams; NULL: there are none */

@@ -1,6 +1,7 @@
 /* The node's callbacks: how the agent reacts to what happens in the cluster. */
 #include "agent/agent_state.h"
 #include "agent/api/api.h"
+#include "agent/api/join_waits.h"
 #include "agent/base/watchdog.h"
 #include "agent/dns/dns.h"
 #include "agent/events/notify.h"
@@ -13,6 +14,7 @@
 #include "agent/member_keys.h"
 #include "agent/registry/registry.h"
 #include "agent/serve.h"
+#include "agent/services/lost.h"
 
 #include <stdlib.h>
 
@@ -22,6 +24,9 @@ static struct agent *agent_of(void *member) {
 
 static void on_changed(void *ctx, enum selkie_node_change change, const struct selkie_node_member *member) {
     struct agent *agent = agent_of(ctx);
+    if (change == SELKIE_NODE_JOINED) {
+        agent->member_joined_ms = uv_now(&agent->loop);
+    }
     dns_follow(agent->dns, member);
     if (change != SELKIE_NODE_NAME_TAKEN && change != SELKIE_NODE_ACCUSED) { /* the node logs the first itself */
         notify_change(agent, change, member);
@@ -70,11 +75,13 @@ static void on_election(void *ctx, const struct selkie_node_election *election) 
 }
 
 static void on_kv_changed(void *ctx, const struct selkie_kv_entry *entry) {
+    lost_follow_entry(agent_of(ctx), entry);
     kv_feeds_record(agent_of(ctx), entry);
 }
 
 static void on_kv_synced(void *ctx) {
     log_write(&agent_of(ctx)->options.log, SELKIE_LOG_INFO, "the key-value store is synced");
+    lost_notify_synced(agent_of(ctx));
     kv_feeds_notify_synced(agent_of(ctx));
     kv_waits_notify_synced(agent_of(ctx));
 }
@@ -86,7 +93,10 @@ static void on_kv_waited(void *ctx, const struct selkie_kv_wait_result *result) 
 
 static void on_state_changed(void *ctx, enum selkie_node_state state) {
     struct agent *agent = agent_of(ctx);
-    agent->has_joined = agent->has_joined || state == SELKIE_NODE_STATE_JOINED;
+    if (!agent->has_joined && state == SELKIE_NODE_STATE_JOINED) {
+        agent->has_joined = true;
+        agent->joined_ms = uv_now(&agent->loop);
+    }
 }
 
 static void on_left(void *ctx, bool heard) {
@@ -97,6 +107,7 @@ static void on_left(void *ctx, bool heard) {
     api_notify_left(agent, heard);
     handlers_stop(agent);
     kv_waits_stop(agent);
+    join_waits_stop(agent);
     elections_stop(&agent->elections);
     services_stop(agent);
     seed_search_stop(agent);
@@ -106,6 +117,7 @@ static void on_left(void *ctx, bool heard) {
     job_runs_stop(agent);
     catalog_stop(agent);
     serve_stop(agent);
+    lost_free(agent);
     watchdog_stop(agent->watchdog);
     for (size_t i = 0; i < SIGNAL_COUNT; i++) {
         uv_close((uv_handle_t *)&agent->signals[i], NULL);

@@ -5,6 +5,7 @@
 #include "agent/leave.h"
 #include "agent/own_member.h"
 #include "agent/reload.h"
+#include "agent/services/lost.h"
 #include "agent/settings/member.h"
 #include "agent/settings/seed_list.h"
 #include "cli/memory.h"
@@ -105,9 +106,11 @@ static bool force_leave(struct agent *agent, const json_t *address, struct error
         return error_set(error, "%s is alive: run `selkie leave` on its machine instead", text);
     }
     if (member.status == SELKIE_MEMBER_LEFT) {
+        lost_forget_member(agent, &wanted);
         return true;
     }
     log_write(&agent->options.log, SELKIE_LOG_INFO, "force-leave: marked %s %s as left", member.name, text);
+    lost_forget_member(agent, &wanted);
     int failed = selkie_node_force_leave(agent->member.node, &wanted);
     return failed == 0 || error_set(error, "%s", selkie_node_strerror(failed));
 }

@@ -35,6 +35,7 @@ static json_t *describe_job(const struct agent *agent, const struct job *job) {
     json_put(object, "name", json_text(job->name));
     json_put(object, "state", json_text(job_state_names[job_get_state(job)]));
     json_put(object, "failing", json_boolean(job_is_failing(job)));
+    json_put(object, "overdue", json_boolean(job_is_overdue(job, job_clock_ms())));
     json_put(object, "interval_s", job->interval_s != 0 ? json_count(job->interval_s) : json_null());
     json_put(object, "first_seen", json_text(log_time_at(time, job->first_seen_ms)));
     json_put(object, "last", job_run_describe(&job->last));

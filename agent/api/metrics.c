@@ -1,4 +1,5 @@
 /* Routes for Prometheus and load balancers: metrics, and the health of the agent. */
+#include "agent/api/cluster_metrics.h"
 #include "agent/api/election_metrics.h"
 #include "agent/api/jobs_metrics.h"
 #include "agent/api/requests.h"
@@ -43,13 +44,15 @@ static void print_label(FILE *out, const char *before, const char *text) {
 }
 
 /* One line for each of the next members, whose value is 1. Returns false after the last. */
-static bool print_members(FILE *out, const selkie_node *node, struct selkie_cursor *cursor, bool omits_alive) {
+static bool print_members(FILE *out, const selkie_node *node, struct selkie_cursor *cursor, bool omits_alive,
+                          struct cluster_metrics *cluster) {
     char address[SELKIE_INET_TEXT_SIZE];
     struct selkie_node_member member;
     for (unsigned i = 0; i < MEMBERS_PER_STEP; i++) {
         if (!selkie_node_next(node, cursor, &member)) {
             return false;
         }
+        cluster_metrics_add(cluster, &member);
         if (omits_alive && member.status == SELKIE_MEMBER_ALIVE) {
             continue;
         }
@@ -182,6 +185,7 @@ struct scrape {
     enum {
         SCRAPE_NODE,
         SCRAPE_MEMBERS,
+        SCRAPE_CLUSTER,
         SCRAPE_LEADER,
         SCRAPE_ELECTIONS,
         SCRAPE_READ_JOBS,
@@ -191,6 +195,7 @@ struct scrape {
     } stage;
     bool omits_alive;
     struct selkie_cursor members;
+    struct cluster_metrics cluster;
     struct election_metrics elections;
     struct jobs_metrics jobs;
 };
@@ -205,7 +210,10 @@ static bool print_stage(FILE *out, struct scrape *scrape) {
         print_header(out, "member_status", "gauge", "1 for each member, labelled with its status");
         return false;
     case SCRAPE_MEMBERS:
-        return print_members(out, node, &scrape->members, scrape->omits_alive);
+        return print_members(out, node, &scrape->members, scrape->omits_alive, &scrape->cluster);
+    case SCRAPE_CLUSTER:
+        cluster_metrics_print(out, agent, &scrape->cluster);
+        return false;
     case SCRAPE_LEADER:
         print_seeds(out, agent);
         print_services(out, node);
@@ -245,6 +253,7 @@ static bool continue_scrape(void *context, struct http_body *body) {
 
 static void free_scrape(void *context) {
     struct scrape *scrape = context;
+    cluster_metrics_free(&scrape->cluster);
     election_metrics_free(&scrape->elections);
     job_list_free(&scrape->jobs.list);
     free(scrape);

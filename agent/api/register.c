@@ -1,6 +1,7 @@
 /* Routes that register and deregister instances at run time. */
 #include "agent/api/requests.h"
 #include "agent/registry/registry.h"
+#include "agent/services/lost.h"
 #include "cli/memory.h"
 
 #include <stdlib.h>
@@ -60,9 +61,11 @@ static void deregister(struct agent *agent, struct http_request *request, const 
     char text[INSTANCE_ID_SIZE];
     bool was_stored;
     json_t *object = json_object(), *removed = registry_remove(agent, id, &was_stored);
+    const size_t forgotten = lost_forget(agent, id);
     json_put(object, "removed", removed);
+    json_put(object, "forgotten", json_count(forgotten));
     json_put(object, "warning", json_null());
-    if (json_array_size(removed) == 0) {
+    if (json_array_size(removed) == 0 && forgotten == 0) {
         json_decref(object);
         error_set(&error,
                   "%s is not registered with this agent: `selkie services` lists the instances, and only a reload "

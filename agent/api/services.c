@@ -1,8 +1,10 @@
 /* Routes about services: listing and draining. */
+#include "agent/api/join_waits.h"
 #include "agent/api/requests.h"
 #include "agent/events/describe.h"
 #include "agent/http/target.h"
 #include "agent/services/filter.h"
+#include "agent/services/lost.h"
 #include "cli/memory.h"
 #include "cli/suggestion.h"
 #include "cli/value.h"
@@ -13,8 +15,8 @@
 /* ---- Listing ---- */
 
 /* Read "name=web&state=failing&member=web-*". The texts of the filter are in the query. */
-static bool read_filter(struct service_filter *filter, char *query, struct error *error) {
-    static const char *const names[] = {"name", "state", "member", "self", NULL};
+static bool read_filter(struct service_filter *filter, bool *may_be_stale, char *query, struct error *error) {
+    static const char *const names[] = {"name", "state", "member", "self", "stale", NULL};
     const char *name, *value;
     bool good = true;
     while (good && http_target_next(&query, &name, &value)) {
@@ -26,6 +28,8 @@ static bool read_filter(struct service_filter *filter, char *query, struct error
             filter->member = value;
         } else if (strcmp(name, "self") == 0) {
             good = parse_yes_or_no(value, &filter->is_only_self, error);
+        } else if (strcmp(name, "stale") == 0) {
+            good = parse_yes_or_no(value, may_be_stale, error);
         } else {
             good = suggestion_refuse("parameter", name, names, error);
         }
@@ -64,13 +68,15 @@ struct service_listing {
     const struct agent *agent;
     struct selkie_cursor cursor;
     struct service_filter filter;
+    bool may_be_stale;
     char query[];
 };
 
 static bool list_next_services(void *context, json_t *list) {
     struct service_listing *listing = context;
     struct selkie_node_member member;
-    if (!selkie_node_next(listing->agent->member.node, &listing->cursor, &member)) {
+    if (service_filter_wants_only_lost(&listing->filter) ||
+        !selkie_node_next(listing->agent->member.node, &listing->cursor, &member)) {
         return false;
     }
     if (member.status == SELKIE_MEMBER_ALIVE || member.status == SELKIE_MEMBER_SUSPECT) {
@@ -79,17 +85,41 @@ static bool list_next_services(void *context, json_t *list) {
     return !listing->filter.is_only_self; /* this member comes first */
 }
 
-void get_services(struct agent *agent, struct http_request *request) {
+/* Returns NULL after an error response. */
+static struct service_listing *read_listing(const struct agent *agent, struct http_request *request) {
     struct error error;
     size_t query_size = strlen(request->query) + 1;
     struct service_listing *listing = memory_zeroed(1, sizeof *listing + query_size);
     listing->agent = agent;
     memcpy(listing->query, request->query, query_size);
-    if (read_filter(&listing->filter, listing->query, &error)) {
-        respond_list(request, json_object(), "services", (struct list_source){list_next_services, free, listing});
-    } else {
+    if (!read_filter(&listing->filter, &listing->may_be_stale, listing->query, &error)) {
         respond_error(request, 400, error.text);
         free(listing);
+        return NULL;
+    }
+    return listing;
+}
+
+static void list_services(struct agent *agent, struct http_request *request) {
+    struct service_listing *listing = read_listing(agent, request);
+    if (listing != NULL) {
+        json_t *object = json_object();
+        json_put(object, "lost", listing->filter.is_only_self ? json_array() : lost_list(agent, &listing->filter));
+        respond_list(request, object, "services", (struct list_source){list_next_services, free, listing});
+    }
+}
+
+void get_services(struct agent *agent, struct http_request *request) {
+    struct service_listing *listing = read_listing(agent, request);
+    if (listing == NULL) {
+        return;
+    }
+    const bool needs_cluster = !listing->may_be_stale && !listing->filter.is_only_self;
+    free(listing);
+    if (needs_cluster) {
+        join_wait(agent, request, list_services);
+    } else {
+        list_services(agent, request);
     }
 }
 

@@ -66,10 +66,20 @@ static const char *format_member(const json_t *run) {
     return *name != '\0' ? name : *address != '\0' ? address : "-";
 }
 
+/* "failed, overdue". That the last run succeeded would be misleading beside "overdue". */
+static const char *format_state(const json_t *job, char text[RESULT_TEXT_SIZE]) {
+    const char *state = member_text(job, "state");
+    if (!json_is_true(json_object_get(job, "overdue"))) {
+        return state;
+    }
+    snprintf(text, RESULT_TEXT_SIZE, "%s, overdue", state);
+    return strcmp(state, "succeeded") == 0 ? "overdue" : text;
+}
+
 static void add_row(struct table *table, const json_t *job, const json_t *run) {
     char result[RESULT_TEXT_SIZE], since[SINCE_TEXT_SIZE], duration[HUMAN_TEXT_SIZE];
     table_add(table, member_text(job, "name"));
-    table_add(table, member_text(job, "state"));
+    table_add(table, format_state(job, result));
     table_add(table, json_array_size(json_object_get(job, "running")) > 0 ? "-" : format_result(job, result));
     table_add(table, format_member(run));
     table_add(table, format_start(run, since));
@@ -161,7 +171,8 @@ const struct command jobs_command = {
     .words = "[forget JOB]",
     .description =
         "Lists the jobs of `selkie run --one` in the whole cluster, with the last run of each: its member, start and\n"
-        "exit status. A run is `lost` if its machine, its agent or `selkie run` died before it had a result.\n\n"
+        "exit status. A run is `lost` if its machine, its agent or `selkie run` died before it had a result.\n"
+        "A job is `overdue` if it has not run or succeeded as often as its --expect-every says.\n\n"
         "`selkie jobs forget JOB` removes a job that no longer exists, with its metrics and alerts.\n",
     .most_words = 2,
     .options = &(struct client_options){.socket = ""},

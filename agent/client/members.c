@@ -67,13 +67,17 @@ static json_t *get_matching(const struct members_options *options, int *code, st
 
 /* ---- Output ---- */
 
-/* "role=web zone=a" */
+/* "role=web zone=a". Maintenance is published with the tag weight=0, but has a column of its own. */
 static char *format_tags(const json_t *member) {
     const char *key;
     json_t *value, *tags = json_object_get(member, "tags");
     char *text = memory_copy("");
     json_object_foreach(tags, key, value) {
         const char *tag = json_string_value(value);
+        if (strcmp(key, "weight") == 0 && strcmp(member_text(tags, key), "0") == 0 &&
+            json_is_string(json_object_get(member, "maintenance"))) {
+            continue;
+        }
         size_t length = strlen(text), more = strlen(key) + (tag != NULL ? strlen(tag) : 0) + 3;
         text = memory_resize(text, length + more, 1);
         snprintf(text + length, more, "%s%s=%s", length > 0 ? " " : "", key, tag != NULL ? tag : "");

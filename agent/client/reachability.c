@@ -77,7 +77,7 @@ static void print_misses(const json_t *members, const json_t *misses) {
 }
 
 /* Prints a line for each member that does not reach all others, or did not report. */
-static void print_paths(const json_t *members) {
+static void print_paths(const json_t *members, const json_t *failed) {
     size_t i, reaching = 0;
     const json_t *member;
     json_array_foreach(members, i, member) {
@@ -97,7 +97,17 @@ static void print_paths(const json_t *members) {
         }
         printf("\n");
     }
-    printf("%zu of %zu members reach all others\n", reaching, json_array_size(members));
+    json_array_foreach(failed, i, member) {
+        print_text(member_text(member, "name"));
+        printf("%s%s has failed\n", *member_text(member, "name") != '\0' ? " " : "", member_text(member, "address"));
+    }
+    if (json_array_size(failed) == 0) {
+        printf("%zu of %zu members reach all others\n", reaching, json_array_size(members));
+    } else {
+        printf("%zu of %zu members reach all live members, and %zu %s failed: down, or beyond a network partition\n",
+               reaching, json_array_size(members) + json_array_size(failed), json_array_size(failed),
+               json_array_size(failed) == 1 ? "has" : "have");
+    }
 }
 
 /* ---- The command ---- */
@@ -118,6 +128,24 @@ static size_t count_fine(const json_t *members) {
     return count;
 }
 
+/* The test leaves out failed members, so each side of a network partition would look complete. */
+static bool add_failed(const struct client_options *options, json_t *answer, int *code, struct error *error) {
+    json_t *members = member_list_get(options, code, error), *member;
+    size_t i;
+    if (members == NULL) {
+        return false;
+    }
+    json_t *failed = json_array();
+    json_array_foreach(members, i, member) {
+        if (strcmp(member_text(member, "status"), "failed") == 0) {
+            json_append(failed, json_incref(member));
+        }
+    }
+    json_put(answer, "failed", failed);
+    json_decref(members);
+    return true;
+}
+
 static int check(void *values, const struct arguments *arguments, struct error *error) {
     const struct reachability_options *options = values;
     const char *target = options->all ? "/v1/reachability?from=all" : "/v1/reachability";
@@ -127,14 +155,18 @@ static int check(void *values, const struct arguments *arguments, struct error *
     if (answer == NULL) {
         return code;
     }
-    const json_t *members = json_object_get(answer, "members");
-    size_t count = json_array_size(members), fine = count_fine(members);
+    if (options->all && !add_failed(&options->common, answer, &code, error)) {
+        json_decref(answer);
+        return code;
+    }
+    const json_t *members = json_object_get(answer, "members"), *failed = json_object_get(answer, "failed");
+    size_t count = json_array_size(members) + json_array_size(failed), fine = count_fine(members);
     if (options->common.json) {
         json_print(stdout, answer);
         return fine == count ? EXIT_SUCCESS : EXIT_FAILURE;
     }
     if (options->all) {
-        print_paths(members);
+        print_paths(members, failed);
     } else {
         print_reachable(members, fine);
     }
@@ -150,7 +182,8 @@ const struct command reachability_command = {
         "Pings all members that are alive or suspect, and lists the members that did not answer within 1.5 seconds.\n"
         "A member can be alive and still not answer: other members reach it, but packets between it and this\n"
         "machine are lost, often at a firewall. With --all, every member pings every other member, which takes a\n"
-        "few seconds. The exit status is 1 if a member did not answer or cannot reach another member.\n",
+        "few seconds. The exit status is 1 if a member did not answer or cannot reach another member. With\n"
+        "--all, it is also 1 if a member has failed, because it may be beyond a network partition.\n",
     .flags = {.title = "Scope", .settings = reachability_settings},
     .options = &(struct reachability_options){.common = {.takes_long = true}},
     .run = check};

@@ -191,7 +191,9 @@ const struct command deregister_command = {
     .words = "SERVICE...",
     .description =
         "Removes instances that `selkie register` added. SERVICE is a name for all its registered instances, or\n"
-        "NAME:PORT or NAME:ADDRESS:PORT for one. Instances of the agent's settings stay.\n",
+        "NAME:PORT or NAME:ADDRESS:PORT for one. Instances of the agent's settings stay.\n"
+        "\n"
+        "It also forgets lost instances, which ends their alert. A name forgets those of all members.\n",
     .least_words = 1,
     .most_words = INSTANCES_AT_ONCE,
     .options = &(struct client_options){.json = false},

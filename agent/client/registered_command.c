@@ -29,17 +29,30 @@ struct service_wrapper {
     struct wrapper command;
     enum registration_state state;
     int stream; /* -1: none */
+    bool was_asked_to_stop, was_deregistered;
     uint64_t due_us;
     struct error reported; /* why the instance is not registered, as last printed */
 };
 
 /* ---- Registering ---- */
 
+static void open_stream(struct service_wrapper *wrapper, bool reports_loss, int *code, struct error *error) {
+    wrapper->definition.reports_loss = reports_loss;
+    wrapper->stream = client_stream_open(&wrapper->options, "POST", "/v1/register",
+                                         definition_describe(&wrapper->definition), code, error);
+}
+
 /* Returns an exit status. */
 static int try_to_register(struct service_wrapper *wrapper, struct error *error) {
+    struct error refusal;
     int code;
-    wrapper->stream = client_stream_open(&wrapper->options, "POST", "/v1/register",
-                                         definition_describe(&wrapper->definition), &code, error);
+    open_stream(wrapper, true, &code, &refusal);
+    if (wrapper->stream < 0 && code != EXIT_NO_AGENT) { /* perhaps an agent of version 0.3 */
+        open_stream(wrapper, false, &code, &refusal);
+    }
+    if (wrapper->stream < 0) {
+        *error = refusal;
+    }
     wrapper->state = wrapper->stream >= 0 ? STATE_REGISTERED : STATE_RETRYING;
     wrapper->due_us = selkie_clock_us() + RETRY_US;
     wrapper->definition.is_resumed |= wrapper->stream >= 0;
@@ -69,10 +82,11 @@ static void read_stream(struct service_wrapper *wrapper) {
         close(wrapper->stream);
         wrapper->stream = -1;
     }
+    wrapper->was_deregistered |= strcmp(member_text(line, "event"), "deregistered") == 0;
     if (wrapper->state == STATE_REGISTERED && line == NULL) {
         wrapper->state = STATE_RETRYING;
         wrapper->due_us = selkie_clock_us() + RETRY_US;
-    } else if (wrapper->state == STATE_REGISTERED && strcmp(member_text(line, "event"), "deregistered") == 0) {
+    } else if (wrapper->state == STATE_REGISTERED && wrapper->was_deregistered) {
         fprintf(stderr, "selkie register: %s was deregistered; the command keeps running\n", wrapper->id);
         wrapper->state = STATE_PASSIVE;
     }
@@ -102,6 +116,7 @@ static void forward_stop(struct service_wrapper *wrapper) {
 
 /* A second request skips the rest of the delay, or kills what the command has left behind. */
 static void handle_stop_request(struct service_wrapper *wrapper) {
+    wrapper->was_asked_to_stop = true;
     if (wrapper->state == STATE_REGISTERED) {
         drain(wrapper);
         wrapper->state = STATE_DRAINING;
@@ -111,6 +126,21 @@ static void handle_stop_request(struct service_wrapper *wrapper) {
     } else {
         forward_stop(wrapper);
     }
+}
+
+/* The agent takes a stream that just closes for a crash, so that it also reports a wrapper that was killed. Ctrl-C in a
+ * terminal can end the command before the wrapper has seen the signal. */
+static void close_stream(const struct service_wrapper *wrapper) {
+    const bool is_planned = wrapper->was_asked_to_stop || wrapper_exit_status(&wrapper->command) == EXIT_SUCCESS ||
+                            wrapper_fatal_signal(&wrapper->command) == SIGINT;
+    if (is_planned && wrapper->definition.reports_loss && !wrapper->was_deregistered) {
+        struct error ignored;
+        int code;
+        json_t *body = json_object();
+        json_put(body, "service", json_text(wrapper->id));
+        json_decref(client_request(&wrapper->options, "POST", "/v1/deregister", body, &code, &ignored));
+    }
+    close(wrapper->stream);
 }
 
 /* ---- The loop ---- */
@@ -164,7 +194,7 @@ int registered_command_run(const struct client_options *options, const struct de
         supervise(&wrapper);
     }
     if (wrapper.stream >= 0) {
-        close(wrapper.stream);
+        close_stream(&wrapper);
     }
     wrapper_free(&wrapper.command);
     wrapper_die_like_command(&wrapper.command);

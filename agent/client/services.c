@@ -17,6 +17,7 @@ struct services_options {
     struct client_options common;
     char name[PATTERN_SIZE], member[PATTERN_SIZE]; /* "": all */
     struct service_filter filter;
+    bool stale;
 };
 
 static bool read_state(void *values, const struct setting *setting, const char *text, struct error *error) {
@@ -28,10 +29,12 @@ static const struct setting filters[] = {
     {"name", "NAME", "only services with this name, which can contain * and ?",
      SETTING_FIELD(struct services_options, name, SETTING_TEXT, 0, 0)},
     {"state", "STATE",
-     "only services in this state: passing, failing (includes starting), starting or draining; can be repeated",
+     "only services in this state: passing, failing (includes starting), starting, draining or lost; can be repeated",
      SETTING_READ(SETTING_FUNCTION, read_state, 0)},
     {"member", "NAME", "only services of members with this name, which can contain * and ?",
      SETTING_FIELD(struct services_options, member, SETTING_TEXT, 0, 0)},
+    {"stale", NULL, "answer at once, even if the agent has not joined its cluster yet",
+     SETTING_FIELD(struct services_options, stale, SETTING_SWITCH, 0, 1)},
     SETTING_END};
 
 /* ---- Failure reasons, which only the service's member knows ---- */
@@ -105,21 +108,53 @@ static void ask_for_reasons(const struct client_options *options, json_t *servic
 
 /* ---- The list ---- */
 
-/* A list of those that match. NULL after an error. */
-static json_t *get_services(const struct services_options *options, int *code, struct error *error) {
-    size_t i;
-    json_t *answer = client_request(&options->common, "GET", "/v1/services", NULL, code, error), *service;
-    if (answer == NULL) {
-        return NULL;
+/* The agent knows its own instances before it has joined. */
+static bool wants_only_own(const struct services_options *options) {
+    struct error ignored;
+    int code;
+    if (options->filter.member == NULL || strpbrk(options->filter.member, "*?[") != NULL) {
+        return false;
     }
-    json_t *matching = json_array();
-    json_array_foreach(json_object_get(answer, "services"), i, service) {
-        if (service_filter_matches(&options->filter, service)) {
+    json_t *agent = client_request(&options->common, "GET", "/v1/agent", NULL, &code, &ignored);
+    const bool is_own = strcmp(member_text(agent, "name"), options->filter.member) == 0;
+    json_decref(agent);
+    return is_own;
+}
+
+/* An agent of version 0.3 refuses the parameter `stale`, and never waits. */
+static json_t *request_services(const struct services_options *options, int *code, struct error *error) {
+    struct client_options patient = options->common;
+    struct error ignored;
+    json_t *answer = NULL;
+    if (options->stale || wants_only_own(options)) {
+        answer = client_request(&options->common, "GET", "/v1/services?stale=true", NULL, code, &ignored);
+    }
+    patient.takes_long = true;
+    return answer != NULL ? answer : client_request(&patient, "GET", "/v1/services", NULL, code, error);
+}
+
+static json_t *select_matching(const struct service_filter *filter, const json_t *services) {
+    json_t *matching = json_array(), *service;
+    size_t i;
+    json_array_foreach(services, i, service) {
+        if (service_filter_matches(filter, service)) {
             json_append(matching, json_incref(service));
         }
     }
+    return matching;
+}
+
+/* Returns an object with the lists `services` and `lost`, or NULL after an error. */
+static json_t *get_services(const struct services_options *options, int *code, struct error *error) {
+    json_t *answer = request_services(options, code, error);
+    if (answer == NULL) {
+        return NULL;
+    }
+    json_t *matching = json_object();
+    json_put(matching, "services", select_matching(&options->filter, json_object_get(answer, "services")));
+    json_put(matching, "lost", select_matching(&options->filter, json_object_get(answer, "lost")));
     json_decref(answer);
-    ask_for_reasons(&options->common, matching);
+    ask_for_reasons(&options->common, json_object_get(matching, "services"));
     return matching;
 }
 
@@ -156,11 +191,26 @@ static char *format_options(const json_t *service) {
     return text;
 }
 
+/* "its command failed at 02:41:07, 18.0 min" */
+static void append_loss(char **text, const json_t *service) {
+    const char *cause = member_text(service, "cause");
+    char since[SINCE_TEXT_SIZE];
+    append(text, "; ",
+           strcmp(cause, "member-failed") == 0    ? "its member failed"
+           : strcmp(cause, "command-failed") == 0 ? "its command failed"
+           : strcmp(cause, "ttl-expired") == 0    ? "its TTL expired"
+                                                  : cause);
+    append(text, " at ", member_since(service, since));
+}
+
 /* "maintenance: kernel update; tcp:10.0.0.5:80: connection refused". The caller frees the text. */
 static char *format_reason(const json_t *service) {
     char *text = memory_copy(json_is_string(json_object_get(service, "maintenance")) ? "maintenance" : "");
     append(&text, ": ", member_text(service, "maintenance"));
     append(&text, "; ", member_text(service, "reason"));
+    if (json_object_get(service, "cause") != NULL) {
+        append_loss(&text, service);
+    }
     return text;
 }
 
@@ -221,17 +271,17 @@ static int list_services(void *values, const struct arguments *arguments, struct
     (void)arguments;
     options->filter.name = options->name[0] != '\0' ? options->name : NULL;
     options->filter.member = options->member[0] != '\0' ? options->member : NULL;
-    json_t *services = get_services(options, &code, error);
-    if (services == NULL) {
+    json_t *lists = get_services(options, &code, error);
+    if (lists == NULL) {
         return code;
     }
     if (options->common.json) {
-        json_t *object = json_object();
-        json_put(object, "services", services);
-        json_print(stdout, object);
+        json_print(stdout, lists);
     } else {
+        json_t *services = json_object_get(lists, "services");
+        (void)json_array_extend(services, json_object_get(lists, "lost"));
         print_table(services);
-        json_decref(services);
+        json_decref(lists);
     }
     return EXIT_SUCCESS;
 }
@@ -242,7 +292,10 @@ const struct command services_command = {
     .main = client_main,
     .description =
         "Lists the service instances of all members that are alive or suspect, with their health and the reason for\n"
-        "any failing health check or maintenance.\n",
+        "any failing health check or maintenance. It also lists lost instances: their member or their command has\n"
+        "failed, or their TTL has expired.\n"
+        "\n"
+        "If the agent has not joined its cluster yet, the command waits up to 20 seconds, and then fails.\n",
     .flags = {.title = "Filters", .settings = filters},
     .options = &(struct services_options){.name = ""},
     .run = list_services};

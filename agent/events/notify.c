@@ -2,6 +2,7 @@
 
 #include "agent/api/api.h"
 #include "agent/own_member.h"
+#include "agent/services/lost.h"
 
 unsigned notify_event(struct agent *agent, const struct agent_event *event) {
     api_publish_event(agent, event);
@@ -35,6 +36,7 @@ static void log_and_deliver(void *context, enum selkie_node_change change, const
         event = agent_event_from_service(member, service_change);
         log_service(agent, &event);
         (void)notify_event(agent, &event);
+        lost_follow_service(agent, member, service_change);
         return;
     }
     if (change != SELKIE_NODE_MOVED) { /* the join has already been logged */
@@ -55,4 +57,5 @@ void notify_change(struct agent *agent, enum selkie_node_change change, const st
 void notify_own_data(struct agent *agent) {
     struct selkie_node_member self = own_member(agent->member.node);
     notify_change(agent, SELKIE_NODE_UPDATED, &self);
+    lost_delete_obsolete(agent);
 }

@@ -165,6 +165,18 @@ bool job_is_failing(const struct job *job) {
     return state == JOB_FAILED || state == JOB_LOST || (state == JOB_RUNNING && job->last.follows_failure);
 }
 
+bool job_is_overdue(const struct job *job, uint64_t now_ms) {
+    const uint64_t grace_ms = 600000, interval_ms = job->interval_s * 1000;
+    if (job->is_unrecorded || now_ms <= job->first_seen_ms + grace_ms) {
+        return false;
+    }
+    if (job->latest_start_ms == 0 || interval_ms == 0) {
+        return job->latest_start_ms == 0;
+    }
+    const uint64_t since_ms = later(job->success_end_ms, job->first_seen_ms);
+    return now_ms > job->latest_start_ms + interval_ms + grace_ms || now_ms > since_ms + 2 * interval_ms + grace_ms;
+}
+
 /* ---- Times from a wrong clock ---- */
 
 static bool is_in_future(uint64_t time_ms) {

@@ -47,6 +47,10 @@ enum job_state job_get_state(const struct job *job);
 /* Returns true if the last run that has ended did not succeed. */
 bool job_is_failing(const struct job *job);
 
+/* Returns true if the job never ran, or has not started or succeeded as often as it should. The alert SelkieJobMissed
+ * has the same rules. */
+bool job_is_overdue(const struct job *job, uint64_t now_ms);
+
 /* Iterates over the claims of a job. Start with a cursor of zeros, and do not write meanwhile. */
 bool catalog_next_claim(const struct agent *agent, const char *name, struct selkie_kv_entry *cursor,
                         struct job_run *run);

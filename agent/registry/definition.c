@@ -92,8 +92,8 @@ static bool read_field(struct instance_spec *spec, const struct field *field, co
 }
 
 static bool check_name(const char *name, struct error *error) {
-    enum { OTHERS = 4 };
-    const char *known[OTHERS + FIELDS_SIZE + 1] = {"service", "ttl_s", "attached", "resumed"};
+    enum { OTHERS = 5 };
+    const char *known[OTHERS + FIELDS_SIZE + 1] = {"service", "ttl_s", "attached", "resumed", "report_loss"};
     for (size_t i = 0; i < FIELDS_SIZE; i++) {
         known[OTHERS + i] = fields[i].name;
     }
@@ -135,6 +135,9 @@ bool definition_read(struct definition *definition, json_t *object, struct error
     return read_spec(&definition->spec, object, error) &&
            read_switch(object, "attached", &definition->is_attached, error) &&
            read_switch(object, "resumed", &definition->is_resumed, error) &&
+           read_switch(object, "report_loss", &definition->reports_loss, error) &&
+           (definition->is_attached || !definition->reports_loss ||
+            error_set(error, "\"report_loss\" needs \"attached\"")) &&
            definition_read_ttl(json_object_get(object, "ttl_s"), &definition->ttl_us, error) &&
            (!definition->is_attached || definition->ttl_us == 0 ||
             error_set(error, "\"ttl_s\" and \"attached\" cannot be used together"));
@@ -184,5 +187,8 @@ json_t *definition_describe(const struct definition *definition) {
     put_seconds(object, "ttl_s", definition->ttl_us);
     json_put(object, "attached", json_boolean(definition->is_attached));
     json_put(object, "resumed", json_boolean(definition->is_resumed));
+    if (definition->reports_loss) { /* version 0.3 refuses the field */
+        json_put(object, "report_loss", json_true());
+    }
     return object;
 }

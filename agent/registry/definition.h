@@ -9,9 +9,10 @@
 
 struct definition {
     struct instance_spec spec;
-    uint64_t ttl_us;  /* 0: it does not expire */
-    bool is_attached; /* it lasts as long as the client's connection, and is not stored */
-    bool is_resumed;  /* it was registered with the previous run of the agent, so it may still be draining */
+    uint64_t ttl_us;   /* 0: it does not expire */
+    bool is_attached;  /* it lasts as long as the client's connection, and is not stored */
+    bool is_resumed;   /* it was registered with the previous run of the agent, so it may still be draining */
+    bool reports_loss; /* if its connection closes before it is deregistered, the instance is lost */
 };
 
 /* Reads and validates a JSON object. */

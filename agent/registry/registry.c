@@ -2,6 +2,7 @@
 
 #include "agent/agent_state.h"
 #include "agent/registry/file.h"
+#include "agent/services/lost.h"
 #include "cli/memory.h"
 
 #include <stdlib.h>
@@ -114,6 +115,9 @@ static void on_expiry(uv_timer_t *timer) {
     }
     for (struct registration **at = &agent->registry->first; *at != NULL;) {
         if ((*at)->definition.ttl_us != 0 && (*at)->expires_ms <= uv_now(&agent->loop)) {
+            if ((*at)->is_offered) {
+                lost_announce(agent, &(*at)->definition.spec.id, "ttl-expired");
+            }
             remove_registration(at, ": its TTL has expired");
             has_removed = true;
         } else {
@@ -133,6 +137,9 @@ static void on_stream_ended(void *context) {
     struct registry *registry = registration->agent->registry;
     registration->stream = NULL;
     if (!registration->is_dismissed) {
+        if (registration->definition.reports_loss && !registration->agent->is_leaving) {
+            lost_announce(registration->agent, &registration->definition.spec.id, "command-failed");
+        }
         remove_registration(find_link(registry, &registration->definition.spec.id), ": its client has disconnected");
     }
 }

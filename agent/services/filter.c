@@ -8,7 +8,8 @@
 #include <stdio.h>
 #include <string.h>
 
-static const char *const state_names[FILTER_STATE_COUNT + 1] = {"passing", "failing", "draining", "starting", NULL};
+static const char *const state_names[FILTER_STATE_COUNT + 1] = {"passing",  "failing", "draining",
+                                                                "starting", "lost",    NULL};
 
 bool service_filter_add_state(struct service_filter *filter, const char *state, struct error *error) {
     size_t i = 0;
@@ -20,6 +21,15 @@ bool service_filter_add_state(struct service_filter *filter, const char *state, 
     }
     filter->has_state[i] = filter->has_any_state = true;
     return true;
+}
+
+bool service_filter_wants_only_lost(const struct service_filter *filter) {
+    for (size_t i = 0; i < FILTER_STATE_COUNT; i++) {
+        if (filter->has_state[i] && strcmp(state_names[i], "lost") != 0) {
+            return false;
+        }
+    }
+    return filter->has_any_state;
 }
 
 static const char *text_of(const json_t *service, const char *field) {

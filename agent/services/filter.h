@@ -7,7 +7,7 @@
 
 #include <jansson.h>
 
-enum { FILTER_STATE_COUNT = 4 };
+enum { FILTER_STATE_COUNT = 5 };
 
 /* Names can contain * and ?. NULL: any. */
 struct service_filter {
@@ -17,6 +17,9 @@ struct service_filter {
 };
 
 bool service_filter_add_state(struct service_filter *filter, const char *state, struct error *error);
+
+/* Returns true if no instance of a live member can match. */
+bool service_filter_wants_only_lost(const struct service_filter *filter);
 
 /* A starting instance matches both "starting" and, as in version 0.2, "failing". */
 bool service_filter_matches(const struct service_filter *filter, const json_t *service);

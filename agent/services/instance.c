@@ -6,6 +6,7 @@
 #include "cli/suggestion.h"
 #include "cli/value.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -23,6 +24,14 @@ static bool is_label(const char *text, size_t length) {
 
 bool service_name_is_valid(const char *name) {
     return is_label(name, strlen(name));
+}
+
+const char *service_name_lower(const char *name, char lower[SERVICE_NAME_SIZE]) {
+    snprintf(lower, SERVICE_NAME_SIZE, "%s", name);
+    for (char *c = lower; *c != '\0'; c++) {
+        *c = (char)tolower((unsigned char)*c);
+    }
+    return lower;
 }
 
 /* ---- Identity ---- */

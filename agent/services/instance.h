@@ -15,6 +15,9 @@ enum {
 /* Returns true for a DNS label, which names of services and tags of instances must be. */
 bool service_name_is_valid(const char *name);
 
+/* Writes the name in lower case, and returns `lower`. */
+const char *service_name_lower(const char *name, char lower[SERVICE_NAME_SIZE]);
+
 /* ---- Identity ---- */
 
 /* Identifies an instance within its member. */

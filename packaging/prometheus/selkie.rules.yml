@@ -17,18 +17,20 @@ groups:
             The member does not respond to probes. Restart it. If its machine is gone for good, run
             `selkie force-leave {{ $labels.address }}`.
 
-      # Each agent reports only its own instances, so scrape all agents.
+      # One agent that sees a passing instance is enough, because the others may be cut off. Agents of version 0.3 have
+      # only selkie_service_state, with their own instances.
       - alert: SelkieServiceDown
         expr: >-
-          count by (job, service) (selkie_service_state)
-          unless count by (job, service) (selkie_service_state{state="passing"})
+          count by (job, service) (selkie_service_passing_instances or selkie_service_state)
+          unless count by (job, service) (selkie_service_passing_instances > 0 or selkie_service_state{state="passing"})
         for: 2m
         labels: {severity: critical}
         annotations:
           summary: 'the service {{ $labels.service }} has no instance in use'
           description: >-
-            All instances are failing, starting or draining. Run `selkie services --name {{ $labels.service }}` to see
-            why, and `selkie undrain` where an instance was left draining.
+            All instances are lost, failing, starting or draining. Run `selkie services --name {{ $labels.service }}` to
+            see why, and `selkie undrain` where an instance was left draining. If the service is gone for good, run
+            `selkie deregister {{ $labels.service }}`.
 
       # Agents of version 0.2 have only selkie_service_state.
       - alert: SelkieServiceFails
@@ -49,15 +51,18 @@ groups:
           summary: 'Prometheus cannot scrape the agent on {{ $labels.instance }}'
           description: Check `systemctl status selkie` on that machine, and that Prometheus can reach the --http port.
 
-      # Agents are scraped at different times, so fire only if one agent sees fewer members than another for minutes.
+      # Agents are scraped at different times, so fire only if one agent sees fewer members than another for minutes,
+      # or if agents keep different member lists. The equal halves of a partition differ only in their lists.
       - alert: SelkieMembersDisagree
         expr: >-
           max by (job) (min_over_time(selkie_members{status="alive"}[3m]))
           > min by (job) (max_over_time(selkie_members{status="alive"}[3m]))
+          or count by (job)
+          (count_values by (job) ("hash", selkie_members_hash and changes(selkie_members_hash[2m]) == 0)) > 1
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: agents see different numbers of live members
+          summary: agents see different live members
           description: >-
             There is a network partition, or some agents have a different key or cluster name. Compare `selkie info` and
             `selkie reachability` on one machine of each side.

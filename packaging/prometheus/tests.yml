@@ -94,6 +94,37 @@ tests:
           - labels: ALERTS{alertname="SelkieMembersDisagree", alertstate="firing", severity="critical"}
             value: 1
 
+  - name: a partition of equal halves, which heals
+    interval: 1m
+    input_series:
+      - {series: 'selkie_members{status="alive", instance="a"}', values: 8x3 4x10 8x9}
+      - {series: 'selkie_members{status="alive", instance="b"}', values: 8x3 4x10 8x9}
+      - {series: 'selkie_members_hash{instance="a"}', values: 4000000001x3 4000000002x10 4000000001x9}
+      - {series: 'selkie_members_hash{instance="b"}', values: 4000000001x3 4000000003x10 4000000001x9}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertstate="firing"}', eval_time: 5m}
+      - expr: count by (alertname, severity) (ALERTS{alertstate="firing"})
+        eval_time: 8m
+        exp_samples: [{labels: '{alertname="SelkieMembersDisagree", severity="critical"}', value: 1}]
+      - {expr: 'ALERTS{alertstate="firing"}', eval_time: 16m}
+
+  - name: one service loses its last instance and is deregistered later, one has another, and one is only cut off
+    interval: 1m
+    input_series:
+      - {series: 'selkie_service_state{service="api", state="passing", instance="b"}', values: 1x2 stale}
+      - {series: 'selkie_service_passing_instances{service="api", instance="a"}', values: 1x2 0x6 stale}
+      - {series: 'selkie_service_lost_instances{service="api", instance="a"}', values: 0x2 1x6 stale}
+      - {series: 'selkie_service_passing_instances{service="web", instance="a"}', values: 2x2 1x12}
+      - {series: 'selkie_service_lost_instances{service="web", instance="a"}', values: 0x2 1x12}
+      - {series: 'selkie_service_passing_instances{service="db", instance="a"}', values: 1x2 0x12}
+      - {series: 'selkie_service_passing_instances{service="db", instance="c"}', values: 1x15}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertstate="firing"}', eval_time: 4m}
+      - expr: count by (alertname, severity, service) (ALERTS{alertstate="firing"})
+        eval_time: 6m
+        exp_samples: [{labels: '{alertname="SelkieServiceDown", severity="critical", service="api"}', value: 1}]
+      - {expr: 'ALERTS{alertstate="firing"}', eval_time: 11m}
+
   - name: a cluster with one leader, then with none, and then with two
     interval: 1m
     input_series:
@@ -205,6 +236,9 @@ tests:
       - {series: 'selkie_members{status="alive", instance="a"}', values: 9 8 9 8 9 8 9 8 9 8 9 8 1 9 9 9}
       - {series: 'selkie_members{status="alive", instance="b"}', values: 9 9 8 9 8 9 8 9 8 9 8 9 8 9 9 9}
       - {series: 'selkie_members{status="alive", instance="c"}', values: 9 9 9 stale _x4 1 8 8 8 8 9 9 9}
+      - {series: 'selkie_members_hash{instance="a"}', values: 9 1 9 2 9 3 9 4 9 5 9 6 7 9 9 9}
+      - {series: 'selkie_members_hash{instance="b"}', values: 9 9 1 9 2 9 3 9 4 9 5 9 6 9 9 9}
+      - {series: 'selkie_members_hash{instance="c"}', values: 9 9 9 stale _x4 7 8 8 8 8 9 9 9}
       - {series: 'up{job="selkie", instance="c"}', values: 1 1 1 0x4 1x7}
       - {series: 'selkie_member_status{name="c", status="left", instance="a"}', values: _x3 1x4 stale}
       - {series: 'selkie_leader{instance="a"}', values: 1 0 0 0 0 0 0 1 0 0 0 0 0 0 0 0}

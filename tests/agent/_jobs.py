@@ -1,9 +1,11 @@
 """Runs of jobs that last until a test ends them."""
 
 import contextlib
+import json
 import pathlib
 import signal
 import subprocess
+import time
 
 from _agents import DEADLINE, _selkie, until
 from _registration import request
@@ -57,6 +59,23 @@ def process_state(pid):
 
 def jobs(agent):
     return {job["name"]: job for job in request(agent, "GET", "jobs")[1]["jobs"]}
+
+
+def import_record(agent, name, interval_s, started_ago_s, state="succeeded"):
+    """Give the store a job that was first seen a day ago, and ran once."""
+    key = 0xCBF29CE484222325
+    for byte in name.encode():
+        key = (key ^ byte) * 0x100000001B3 % 2**64
+    now_ms = int(time.time() * 1000)
+    started_ms = now_ms - 1000 * started_ago_s
+    run = {"id": 16 * "1", "state": state, "member": "m0", "address": "127.0.0.1:1", "generation": 1}
+    run |= {"started_ms": started_ms, "latest_start_ms": started_ms, "exit_status": int(state != "succeeded")}
+    records = {"job": {"name": name, "first_seen_ms": now_ms - 86400000, "interval_s": interval_s}, "last": run}
+    records |= {"success": run} if state == "succeeded" else {}
+    entries = [{"key": f"selkie/jobs/{key:016x}/{kind}", "value": json.dumps(one)} for kind, one in records.items()]
+    status, answer = request(agent, "POST", "kv/import", {"entries": entries, "stale": True})
+    if status != 200:
+        raise AssertionError(answer)
 
 
 def until_state(agent, name, state, **more):

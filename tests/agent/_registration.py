@@ -10,7 +10,8 @@ import _agents
 
 def instances(agent):
     """The state of each instance that the agent knows, by its id."""
-    return {service["id"]: service["state"] for service in request(agent, "GET", "services")[1]["services"]}
+    listed = request(agent, "GET", "services?stale=true")[1]["services"]
+    return {service["id"]: service["state"] for service in listed}
 
 
 def request(agent, method, path, body=None):

@@ -15,7 +15,7 @@ RARELY = ("--check-every", "1h")
 
 
 def instances(agent):
-    return {one["id"]: one for one in agent.json("services")["services"]}
+    return {one["id"]: one for one in agent.json("services", "--stale")["services"]}
 
 
 def states(agent):

@@ -45,7 +45,7 @@ class Maintenance(unittest.TestCase):
         self.assertIn("db has no passing instance left", err)
         self.assertEqual(instances(b), {"web:80": "draining", "db:5432": "draining", "web:81": "passing"})
         self.assertEqual(job_owners(b), {"b"})
-        self.assertRegex(b.run("members")[1], r"MAINTENANCE\na .* weight=0 .* kernel update\nb ")
+        self.assertRegex(b.run("members")[1], r"MAINTENANCE\na [^=]* kernel update\nb ")
         request(a, "POST", "register", {"service": "new:1"})
         self.assertEqual(instances(a)["new:1"], "draining")
         self.assertIn("until `selkie undrain --all`", a.run("undrain", "web")[2])

@@ -9,6 +9,7 @@ import unittest
 
 import _agents
 import _browser
+import _jobs
 from _agents import _selkie, until
 
 MARKUP = '<img src=x onerror="document.title=1">'
@@ -139,6 +140,29 @@ class InBrowser(unittest.TestCase):
         self.assertEqual(browser.errors, [])
         first.signal(signal.SIGKILL)
         browser.wait_for_text("The agent has not responded for")
+
+    def test_the_summary_names_lost_services_and_jobs(self):
+        agents = self.enterContext(_agents.Agents())
+        browser = self.enterContext(_browser.Browser())
+        agent = agents.start("--name", "web-1", "--http", "127.0.0.1:0", "--service", "web:80", "--tag", "zone=a")
+        agent.run("register", "api:7000", "--", "false")
+        agent.run("run", "--one", "backup", "--", "false")
+        _jobs.import_record(agent, "reports", interval_s=3600, started_ago_s=2 * 3600)
+        browser.open(f"http://{agent.json('info')['http']}/")
+        browser.wait_for_text(
+            "api has no instance in use: 1 lost.", "The job backup has failed.", "The job reports is overdue."
+        )
+        browser.wait_for_text("api: 0 of 1", "its command failed", selector="#services")
+        browser.wait_for_text("api on web-1 is removed", selector="#events")
+        browser.check_widths("lost")
+
+        agent.run("deregister", "api")
+        agent.run("drain", "--all")
+        browser.wait_for_text("web has no instance in use: 1 draining.")
+        browser.wait_for_text("in maintenance", "zone=a", selector="#table")
+        self.assertNotIn("weight=0", browser.value("document.body.innerText"))
+        self.assertNotIn("weight=0", agent.run("members")[1])
+        self.assertEqual(browser.errors, [])
 
     def test_the_ui_shows_the_problems_of_the_store(self):
         agents = self.enterContext(_agents.Agents())

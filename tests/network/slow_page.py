@@ -192,6 +192,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
             answers = {
                 "/v1/members": {"members": members},
                 "/v1/agent": self.server.describe_agent(),
+                "/v1/services": {"lost": [], "services": []},
+                "/v1/jobs": {"jobs": []},
                 "/v1/elections": {"elections": []},
                 "/v1/reachability": {"members": [{**member, "reachable": True} for member in members[1:]]},
                 "/v1/views": {"members": [self.server.describe_view(member) for member in members]},

@@ -11,6 +11,8 @@ const unhealthyServices = new Set();   /* the key of each instance that is not p
 const link = {polling: false, events: false};
 let agent = {};
 let elections = [];
+let lostInstances = [];
+let jobs = [];
 let lastEvent = {run: null, number: 0};
 let lostAt = null;            /* null while connected */
 let refreshedAt = 0;
@@ -27,7 +29,9 @@ const compare = (a, b) => a < b ? -1 : a > b ? 1 : 0;
 function updateMember(update) {
   const member = {...members.get(update.address), ...update};
   if (update.since) member.since = localTime(update.since);
-  member.pairs = Object.entries(member.tags || {}).map(([key, value]) => `${key}=${value}`);
+  /* Maintenance is published with the tag weight=0, which is not the operator's. */
+  member.pairs = Object.entries(member.tags || {}).map(([key, value]) => `${key}=${value}`)
+    .filter((pair) => pair !== 'weight=0' || !inMaintenance(member));
   member.serviceLabels = (member.services || []).map((instance) => {
     const {id, name, port} = instance, state = instanceState(instance);
     return `${id || `${name}${port ? `:${port}` : ''}`}${state === 'passing' ? '' : ` ${state}`}`;
@@ -39,10 +43,12 @@ function updateMember(update) {
   members.set(member.address, member);
 }
 
-/* A new member reports each of its services as passing. Show that event only if the service has recovered. */
+/* A new member reports each of its services as passing. Show that event only if the service has recovered. Nor
+ * does a member that is gone need a line for each of its instances. */
 function isNoteworthy({kind, service, member}) {
   if (!service) return true;
   const key = instanceKey({...service, member});
+  if (kind === 'service-removed' && ['failed', 'left'].includes(member.status)) return false;
   if (kind === 'service-passing') return unhealthyServices.delete(key);
   unhealthyServices.add(key);
   return true;
@@ -90,12 +96,15 @@ function refreshSoon() {
 
 async function refresh() {
   try {
-    const [list, about, leaders] = await Promise.all([get('v1/members'), get('v1/agent'), get('v1/elections')]);
+    const [list, about, leaders, catalog] = await Promise.all([get('v1/members'), get('v1/agent'), get('v1/elections'),
+      get('v1/services?state=lost&stale=true')]);
     const listed = new Set(list.members.map((member) => member.address));
     [...members.keys()].forEach((address) => listed.has(address) || members.delete(address));
     list.members.forEach(updateMember);
     agent = about;
     elections = leaders.elections;
+    lostInstances = catalog.lost;
+    jobs = about.kv ? (await get('v1/jobs')).jobs : [];
     refreshedAt = Date.now();
     setLinkState('polling', true);
   } catch (error) {

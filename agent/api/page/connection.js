@@ -3,7 +3,8 @@
 /* Omits any user name and password in the URL, because fetch() rejects URLs with credentials. */
 const BASE = location.origin + location.pathname;
 const STREAM_TIMEOUT_MS = 25000;    /* the agent sends a heartbeat every 10 s */
-const KINDS = ['*', 'service-passing', 'service-failing', 'service-draining', 'leader:*', 'log:warning'];
+const KINDS = ['*', 'service-passing', 'service-failing', 'service-draining', 'service-removed', 'leader:*',
+  'log:warning'];
 let clockOffset = 0;               /* the agent's clock minus the browser's, in milliseconds */
 
 /* The Date header has a resolution of one second, so ignore small offsets. */

@@ -7,7 +7,7 @@ const memberEvents = {
 };
 const serviceEvents = {
   'service-passing': ['alive', 'healthy'], 'service-failing': ['failed', 'failing'],
-  'service-draining': ['draining', 'draining'],
+  'service-draining': ['draining', 'draining'], 'service-removed': ['left', 'removed'],
 };
 
 /* Merges events of one kind about members, or about one service, that are close in time. A rack that loses power then
@@ -65,7 +65,7 @@ function describeService(batch) {
   const [{kind, service, member}] = batch, [state, word] = serviceEvents[kind], name = make('bdi', '', service.name);
   if (batch.length === 1) {
     const {services} = members.get(member.address) || member;
-    const hasSiblings = (services || []).filter((other) => other.name === service.name).length > 1;
+    const hasSiblings = (services || []).some((other) => other.name === service.name && other.id !== service.id);
     const subject = hasSiblings && service.id ? make('bdi', '', service.id) : name;
     return {state, title: [subject, ' on ', nameElement(member), ` is ${word}`], detail: []};
   }

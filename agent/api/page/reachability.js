@@ -47,7 +47,9 @@ function drawMatrix(answers) {
   $('matrix').tBodies[0].replaceChildren(...rows);
   $('matrix-frame').hidden = asked.length < 2;
   const known = asked.filter(({misses}) => misses), reaching = known.filter(({misses}) => misses.size === 0);
-  setText($('paths'), `${reaching.length} of ${asked.length} members can reach all others.` +
+  const failed = withStatus(presentMembers(), 'failed').length;
+  const scope = failed === 0 ? 'others' : `live members; ${failed} failed, and may be beyond a network partition`;
+  setText($('paths'), `${reaching.length} of ${asked.length + failed} members can reach all ${scope}.` +
     (known.length < asked.length ? ` ${asked.length - known.length} did not report results.` : ''));
 }
 

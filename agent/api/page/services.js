@@ -7,10 +7,14 @@ const MAX_DOTS = 200;
 /* By severity. `state` is the class of the mark. */
 const conditions = {
   unreachable: {state: 'failed', count: 'on a failed member', plural: 'on failed members'},
+  lost: {state: 'failed', count: 'lost'},
   failing: {state: 'failed', count: 'failing'},
   starting: {state: 'left', count: 'starting'},
   draining: {state: 'draining', count: 'draining'},
   passing: {state: 'alive'},
+};
+const lossCauses = {
+  'member-failed': 'its member failed', 'command-failed': 'its command failed', 'ttl-expired': 'its TTL expired',
 };
 const reasons = new Map();    /* why instances fail, by member address; each is an object by instance */
 const reasonPoll = {startedAt: 0, isPending: false};
@@ -25,11 +29,28 @@ function reasonOf({member, id, name}) {
   return key && known[key];
 }
 
+/* A member that is still listed as failed shows its instances itself. */
+function listLostInstances(shown) {
+  const keys = new Set(shown.map(instanceKey));
+  const memberOf = ({member: name, member_address: address}) => members.get(address) || {name, address, services: []};
+  return lostInstances.map((instance) => ({...instance, member: memberOf(instance), condition: 'lost'}))
+    .filter((instance) => !keys.has(instanceKey(instance)));
+}
+
+/* The instances of failed members stop counting when the agent has forgotten the loss of their service. */
+function listInstances(present) {
+  const lostNames = new Set(lostInstances.map(({name}) => name.toLowerCase()));
+  const isCurrent = ({member, name}) =>
+    member.status !== 'failed' || lostNames.has(name.toLowerCase()) || member.since > refreshedAt;
+  const shown = present.flatMap((member) => (member.services || []).map((instance) =>
+    ({...instance, member, condition: member.status === 'failed' ? 'unreachable' : instanceState(instance)})))
+    .filter(isCurrent);
+  return [...shown, ...listLostInstances(shown)];
+}
+
 function listServices(present) {
   const order = Object.keys(conditions);
-  const instances = present.flatMap((member) => (member.services || []).map((instance) =>
-    ({...instance, member, condition: member.status === 'failed' ? 'unreachable' : instanceState(instance)})));
-  const services = groupBy(instances, ({name}) => name.toLowerCase()).map(([name, all]) => {
+  const services = groupBy(listInstances(present), ({name}) => name.toLowerCase()).map(([name, all]) => {
     const inUse = all.filter(isInUse), problems = all.filter((instance) => !isInUse(instance))
       .sort((a, b) => order.indexOf(a.condition) - order.indexOf(b.condition));
     const isFailing = problems.some(({condition}) => conditions[condition].state === 'failed');
@@ -41,7 +62,7 @@ function listServices(present) {
 
 /* Without a passing instance, DNS falls back on the starting or failing ones, unless a live instance is strict. */
 function hasFallback({problems}) {
-  const live = problems.filter(({condition}) => condition !== 'unreachable');
+  const live = problems.filter(({condition}) => condition !== 'unreachable' && condition !== 'lost');
   return !live.some(({strict}) => strict) && live.some(({condition}) => condition !== 'draining');
 }
 
@@ -115,6 +136,7 @@ function instanceDetails({member, name, id, port, tags}) {
 function explainProblem(instance) {
   const {member, condition} = instance;
   if (condition === 'unreachable') return ['member failed', ''];
+  if (condition === 'lost') return ['lost', lossCauses[instance.cause] || instance.cause];
   if (condition === 'draining' && inMaintenance(member)) return ['in maintenance', member.maintenance];
   return [condition, condition === 'failing' && reasonOf(instance) || ''];
 }

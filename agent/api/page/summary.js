@@ -15,7 +15,8 @@ function diagnoseAll(present, services) {
   const connection = diagnoseConnection(), network = first(networkDiagnoses);
   if (connection) return [connection];
   const problems = [network, diagnoseUnavailable(services), diagnoseLeaders(), !network && first(memberDiagnoses),
-    diagnoseFailingInstances(services), diagnoseQuorums(), ...diagnoseStore(), diagnoseAgent()].filter(Boolean);
+    diagnoseLostInstances(services), diagnoseFailingInstances(services), diagnoseFailedJobs(), diagnoseOverdueJobs(),
+    diagnoseQuorums(), ...diagnoseStore(), diagnoseAgent()].filter(Boolean);
   return [...problems.length ? problems : [diagnoseHealthy(present)], diagnoseMaintenance(present)].filter(Boolean);
 }
 
@@ -97,6 +98,32 @@ function diagnoseUnavailable(services) {
   return {brief: `${single ? down[0].name : count(down.length, 'service')} down`,
     ...diagnosis('failed', `down ${namesOf(down)}`, ...listNames(down),
       single ? ` has ${what}: ${countProblems(down[0])}.` : ` have ${what}.`, ...served.length > 0 ? fallback : [])};
+}
+
+function diagnoseLostInstances(services) {
+  const lostOf = ({problems}) => problems.filter(({condition}) => condition === 'lost');
+  const degraded = services.filter((service) => service.inUse.length > 0 && lostOf(service).length > 0);
+  if (degraded.length === 0) return null;
+  const lost = degraded.flatMap(lostOf);
+  return diagnosis('suspect', `lost ${namesOf(degraded)} ${lost.length}`, ...listNames(degraded),
+    degraded.length === 1 ? ' has' : ' have', ` lost ${count(lost.length, 'instance')}.`);
+}
+
+/* "The job backup has failed." */
+function diagnoseJobs(subset, topic, singular, plural) {
+  if (subset.length === 0) return null;
+  const single = subset.length === 1;
+  return {brief: `${count(subset.length, 'job')} ${topic}`,
+    ...diagnosis('suspect', `jobs ${topic} ${namesOf(subset)}`, single ? 'The job ' : 'The jobs ', ...listNames(subset),
+      ` ${single ? singular : plural} ${topic}.`)};
+}
+
+function diagnoseFailedJobs() {
+  return diagnoseJobs(jobs.filter(({failing, state}) => failing && state !== 'unrecorded'), 'failed', 'has', 'have');
+}
+
+function diagnoseOverdueJobs() {
+  return diagnoseJobs(jobs.filter(({overdue}) => overdue), 'overdue', 'is', 'are');
 }
 
 function diagnoseFailingInstances(services) {

@@ -1,0 +1,112 @@
+#include "agent/api/join_waits.h"
+
+#include "agent/agent_state.h"
+#include "agent/api/respond.h"
+#include "cli/memory.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+enum {
+    TIMEOUT_S = 20,
+    WAITS_MAX = 256,
+    TICK_MS = 50,
+    QUIET_MS = 150,     /* a long member list arrives in parts: it is complete when no member joins for this long */
+    QUIET_MAX_MS = 2000 /* in a busy cluster, members never stop joining */
+};
+
+struct join_wait {
+    struct join_wait *next;
+    struct agent *agent;
+    struct http_request *request;
+    join_wait_ready *ready;
+    uv_timer_t timer;
+    uint64_t deadline_ms;
+};
+
+/* `lan` does not say that anybody is there. */
+static bool expects_members(const struct agent *agent) {
+    struct selkie_node_seed seed;
+    for (struct selkie_cursor cursor = {0}; selkie_node_next_seed(agent->member.node, &cursor, &seed);) {
+        if (!seed.is_self && strcmp(seed.text, "lan") != 0) {
+            return true;
+        }
+    }
+    return agent->remembers_members;
+}
+
+static bool knows_cluster(const struct agent *agent) {
+    const uint64_t now_ms = uv_now(&agent->loop);
+    if (agent->has_joined) {
+        return now_ms - agent->member_joined_ms >= QUIET_MS || now_ms - agent->joined_ms >= QUIET_MAX_MS;
+    }
+    return !expects_members(agent) && selkie_node_get_state(agent->member.node) != SELKIE_NODE_STATE_JOINING;
+}
+
+static void free_wait(uv_handle_t *timer) {
+    free(timer->data);
+}
+
+/* The wait stays readable until the next iteration of the loop. */
+static void remove_wait(struct join_wait *wait) {
+    struct join_wait **at = &wait->agent->join_waits;
+    while (*at != wait) {
+        at = &(*at)->next;
+    }
+    *at = wait->next;
+    uv_close((uv_handle_t *)&wait->timer, free_wait);
+}
+
+static void on_tick(uv_timer_t *timer) {
+    struct join_wait *wait = timer->data;
+    struct error error;
+    if (knows_cluster(wait->agent)) {
+        remove_wait(wait);
+        wait->ready(wait->agent, wait->request);
+    } else if (!wait->agent->has_joined && uv_now(timer->loop) >= wait->deadline_ms) {
+        remove_wait(wait);
+        error_set(&error,
+                  "the agent has not joined its cluster after %d s: no seed%s has answered. Check --join and the "
+                  "network, or use what the agent has with --stale",
+                  TIMEOUT_S, wait->agent->remembers_members ? " and no member of its snapshot" : "");
+        respond_error(wait->request, 503, error.text);
+    }
+}
+
+static size_t count_waits(const struct agent *agent) {
+    size_t count = 0;
+    for (const struct join_wait *wait = agent->join_waits; wait != NULL; wait = wait->next) {
+        count++;
+    }
+    return count;
+}
+
+void join_wait(struct agent *agent, struct http_request *request, join_wait_ready *ready) {
+    if (knows_cluster(agent)) {
+        ready(agent, request);
+        return;
+    }
+    if (count_waits(agent) == WAITS_MAX) {
+        respond_error(request, 503, "too many requests are waiting for the agent to join: try again later");
+        return;
+    }
+    struct join_wait *wait = memory_zeroed(1, sizeof *wait);
+    *wait = (struct join_wait){.next = agent->join_waits,
+                               .agent = agent,
+                               .request = request,
+                               .ready = ready,
+                               .deadline_ms = uv_now(&agent->loop) + TIMEOUT_S * UINT64_C(1000)};
+    agent->join_waits = wait;
+    (void)uv_timer_init(&agent->loop, &wait->timer);
+    wait->timer.data = wait;
+    (void)uv_timer_start(&wait->timer, on_tick, TICK_MS, TICK_MS);
+    http_defer(request);
+}
+
+void join_waits_stop(struct agent *agent) {
+    while (agent->join_waits != NULL) {
+        struct join_wait *wait = agent->join_waits;
+        remove_wait(wait);
+        respond_error(wait->request, 503, "the agent has stopped");
+    }
+}

@@ -1,0 +1,17 @@
+/* Requests that wait until the agent knows its cluster, because a partial answer would pass for the truth. */
+#ifndef SELKIE_AGENT_API_JOIN_WAITS_H
+#define SELKIE_AGENT_API_JOIN_WAITS_H
+
+#include "agent/http/server.h"
+
+struct agent;
+
+typedef void join_wait_ready(struct agent *agent, struct http_request *request);
+
+/* Calls `ready` now, or when the agent has joined or knows that it is a cluster of one. Responds with an error instead
+ * after 20 s, if too many requests wait, or if the agent stops. */
+void join_wait(struct agent *agent, struct http_request *request, join_wait_ready *ready);
+
+void join_waits_stop(struct agent *agent);
+
+#endif
