@@ -245,7 +245,7 @@ class Limits(Case):
     def test_an_import_without_memory_says_so(self):
         def limit():
             if _agents._selkie.BUILD.name not in ("asan", "clang-asan", "tsan"):  # these reserve terabytes
-                resource.setrlimit(resource.RLIMIT_DATA, (2**23, 2**23))
+                resource.setrlimit(resource.RLIMIT_DATA, (2**24, 2**24))  # half of it is static data
 
         options = "allocator_may_return_null=1:max_allocation_size_mb=3:detect_leaks=0"
         done = subprocess.run(
