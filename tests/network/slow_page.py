@@ -140,7 +140,7 @@ class Mock(http.server.ThreadingHTTPServer):
             "address": f"10.0.{number // 250}.{number % 250 + 1}:7946",
             "status": "alive",
             "tags": {"zone": ZONES[number % 3], "role": "web"},
-            "services": [{"name": "web", "port": 80, "state": "passing"}],
+            "services": [{"name": "web", "id": "web:80", "port": 80, "state": "passing"}],
             "self": number == 0,
             "rtt_s": 0.001 if number else None,
             "suspected_by": None,
@@ -165,6 +165,11 @@ class Mock(http.server.ThreadingHTTPServer):
         missed = self.members[2::3] if member["tags"]["zone"] == ZONES[0] else []
         misses = [other["address"] for other in missed]
         return {"name": member["name"], "address": member["address"], "answered": True, "misses": misses}
+
+    def list_lost(self):
+        failed = [member for member in self.members if member["status"] == "failed"]
+        lost = {"name": "web", "id": "web:80", "state": "lost", "cause": "member-failed"}
+        return [{**lost, "member": member["name"], "member_address": member["address"]} for member in failed[:200]]
 
     def fail(self, numbers):
         for number in numbers:
@@ -192,7 +197,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
             answers = {
                 "/v1/members": {"members": members},
                 "/v1/agent": self.server.describe_agent(),
-                "/v1/services": {"lost": [], "services": []},
+                "/v1/services": {"lost": self.server.list_lost(), "services": []},
                 "/v1/jobs": {"jobs": []},
                 "/v1/elections": {"elections": []},
                 "/v1/reachability": {"members": [{**member, "reachable": True} for member in members[1:]]},
