@@ -144,6 +144,7 @@ static void ask_members(selkie_node *node, uint64_t number, uint32_t disks) {
     struct kv_confirmations *state = &node->kv->confirmations;
     const bool needs_disks = kv_confirmations_disks(node, number) < disks;
     uint64_t syncs_left = needs_disks ? disks * (state->backoff_us / KV_ASK_FIRST_US) : 0;
+    const bool is_overdue = state->backoff_us == KV_ASK_MAX_US;
     unsigned asked = 0;
     struct selkie_member member;
     while (asked < KV_ASKS_PER_BURST && kv_next_active(node, &state->cursor, &member)) {
@@ -153,7 +154,8 @@ static void ask_members(selkie_node *node, uint64_t number, uint32_t disks) {
         if ((known.number >= number && !must_sync) || kv_peer_of(node, member.identity).kind != KV_PEER_CURRENT) {
             continue;
         }
-        const struct kv_confirmation_payload request = {.flags = must_sync ? KV_MUST_SYNC : 0, .origin = state->origin};
+        const struct kv_confirmation_payload request = {
+            .flags = must_sync ? KV_MUST_SYNC : 0, .origin = state->origin, .number = is_overdue ? number : 0};
         send_confirmation_payload(node, &known.member, request);
         syncs_left -= must_sync;
         asked++;
@@ -236,6 +238,9 @@ static void answer_confirmation_request(selkie_node *node, const struct kv_confi
     if (mark != NULL) {
         answer.number = mark->record.number;
         answer.stored = mark->stored;
+    }
+    if (answer.number < request->number && !node->kv->stall.is_stalled) {
+        kv_repair_doubt_parent(node); /* our end of the link may be stuck, as after a restore from a VM snapshot */
     }
     send_confirmation_payload(node, &request->sender, answer);
 }

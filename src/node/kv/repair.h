@@ -19,7 +19,7 @@ void kv_repair_run(selkie_node *node);
 void kv_repair_receive_digest(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,
                               size_t size);
 
-/* A temporary link has brought something that our parent should have brought. */
+/* Our parent should have brought something, and has not. Opens its link anew if it has been silent. */
 void kv_repair_doubt_parent(selkie_node *node);
 
 #endif
