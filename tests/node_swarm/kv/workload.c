@@ -251,7 +251,8 @@ static void make_space(struct world *world) {
     }
 }
 
-/* A member with a file aside cannot tell a synced store without entries from a cluster that has lost its store. */
+/* A member with a file aside cannot tell a synced store without entries from a cluster that has lost its store.
+ * And nobody becomes synced from a stalled member. */
 static bool is_any_synced_with_entries(struct world *world) {
     struct selkie_kv_entry entry;
     FOR_EACH_PROCESS(world, process) {
@@ -259,7 +260,7 @@ static bool is_any_synced_with_entries(struct world *world) {
         while (has_entry && entry.is_ephemeral) {
             has_entry = selkie_node_kv_next(process->node, "k/", &entry, &entry);
         }
-        if (has_entry && selkie_node_kv_is_synced(process->node)) {
+        if (has_entry && kv_status(process).is_synced && !kv_status(process).is_stalled) {
             return true;
         }
     }
