@@ -138,6 +138,12 @@ uint32_t kv_confirmations_disks(const selkie_node *node, uint64_t number) {
 
 /* ---- Asking ---- */
 
+/* Earlier versions log our request as invalid, so we first give a member's data time to arrive. */
+static bool may_ask(const selkie_node *node, const struct selkie_member *member, bool is_overdue) {
+    const enum kv_peer_kind kind = kv_peer_of(node, member->identity).kind;
+    return kind == KV_PEER_CURRENT || (kind == KV_PEER_UNKNOWN && is_overdue);
+}
+
 /* Asks in bursts, so that the answers fit into our socket's buffer. Each round asks twice as many members to sync, in
  * case a disk is slow. */
 static void ask_members(selkie_node *node, uint64_t number, uint32_t disks) {
@@ -151,7 +157,7 @@ static void ask_members(selkie_node *node, uint64_t number, uint32_t disks) {
         const struct kv_confirmation known = kv_confirmation_of(node, &member);
         const bool may_have_file = known.has_file || !known.has_answered;
         const bool must_sync = syncs_left > 0 && may_have_file && known.stored < number;
-        if ((known.number >= number && !must_sync) || kv_peer_of(node, member.identity).kind != KV_PEER_CURRENT) {
+        if ((known.number >= number && !must_sync) || !may_ask(node, &member, is_overdue)) {
             continue;
         }
         const struct kv_confirmation_payload request = {

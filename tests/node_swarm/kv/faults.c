@@ -171,6 +171,9 @@ static void restore_vm(struct world *world, const struct action *action) {
         trace(world, TOPIC_FAULTS, action->process, "is restored from its VM snapshot%s",
               clock_continues ? ", with the clock of that time" : "");
         count_situation(world, VM_RESTORED);
+        if (action->process->kv.keys != NULL) {
+            kv_entries_observe_all(action->process); /* its timers may have been set back, and end later now */
+        }
     }
 }
 
