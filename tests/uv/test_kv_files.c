@@ -410,7 +410,7 @@ static void a_merge_keeps_newer_writes_and_deletes_and_is_stored(void **state) {
     assert_string_equal(value_of(first, "other"), "old");
     set(first, "other", "new");
     assert_int_equal(selkie_uv_kv_merge(&first->handle, "kv.aside"), 0);
-    assert_int_equal(selkie_uv_kv_merge(&first->handle, "kv"), UV_EINVAL); /* its own file */;
+    assert_int_equal(selkie_uv_kv_merge(&first->handle, "kv"), UV_EINVAL); /* its own file */
     assert_string_equal(value_of(first, "other"), "new");
 }
 
