@@ -9,6 +9,7 @@
 #include "agent/api/api.h"
 #include "agent/http/parser.h"
 #include "agent/leave.h"
+#include "agent/services/lost.h"
 #include "fuzz/input.h"
 #include "selkie/codec.h"
 #include "tests/agent/served.h"
@@ -23,7 +24,8 @@ enum part {
     TCP_PUBLIC = '3',     /* to one without a token, at a public address */
     ANSWER = '4',         /* what members answer to the agent's queries from now on */
     PAYLOAD = '5',        /* what a member sends to the node, so that there are other members to ask about */
-    STOP = '6'            /* the agent gets SIGTERM, and serves requests until it has left */
+    STOP = '6',           /* the agent gets SIGTERM, and serves requests until it has left */
+    ENTRY = '7'           /* a key, a newline and a value: any member can write the agent's own keys in the store */
 };
 
 static void must_be_json(const char *body, size_t size) {
@@ -94,6 +96,23 @@ static void receive_payload(const struct served *served, const char *payload, si
     selkie_node_receive(served->agent.member.node, &from, datagram, prefix + size);
 }
 
+static void store_entry(struct agent *agent, const char *part, size_t size) {
+    char key[SELKIE_KV_KEY_MAX + 1] = "";
+    const char *newline = memchr(part, '\n', size < sizeof key ? size : sizeof key);
+    if (newline == NULL) {
+        return;
+    }
+    memcpy(key, part, (size_t)(newline - part));
+    const struct selkie_kv_entry entry = {.struct_size = sizeof entry,
+                                          .key = key,
+                                          .value = newline + 1,
+                                          .value_size = (size_t)(part + size - newline) - 1,
+                                          .may_be_reserved = true};
+    if (selkie_node_kv_set(agent->member.node, &entry) == 0) {
+        lost_follow_entry(agent, &entry);
+    }
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size) {
     static const char separator[] = "---\n";
     static struct served served;
@@ -116,6 +135,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size) {
             served.answer = answer;
         } else if (*at == STOP) {
             agent_leave(&served.agent);
+        } else if (*at == ENTRY) {
+            store_entry(&served.agent, at + 1, (size_t)(next - at) - 1);
         } else if (*at == PAYLOAD) {
             receive_payload(&served, at + 1, (size_t)(next - at) - 1);
         } else {

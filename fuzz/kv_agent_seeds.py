@@ -47,7 +47,11 @@ def kv_requests() -> Seeds:
     imports = [post("import", {"entries": GOOD_ENTRIES, "stale": True, name: True}) for name in ("dry_run", "wait")]
     deletes = [post("delete", {"key": "room", "ephemeral": value, "wait": True}) for value in (True, 1)]
     wrong = ("/get", "?stale=1", "?x", "?prefix=%ff", "/watch?prefix=%0a")
+    record = json.dumps(dict.fromkeys(("name", "id", "state", "member", "member_address", "cause", "since"), "web"))
+    lost = (f"web/10.0.0.2:7946/web\n{record}", "web/x/y\n{}", "web/x/z\n[", "web\n{}", f"{'w' * 99}/x\n")
+    entries = [*(f"7selkie/lost/{text}".encode() for text in lost), b"7other\n"]
     groups = {
+        "lost": [*entries, get("?stale=true").replace(b"/kv", b"/services"), get("").replace(b"v1/kv", b"metrics")],
         "write": [get("/watch?stale=true"), *writes, *reads],
         "import": [*imports, *(post("import", {"entries": bad, "stale": True}) for bad in (1, [1])), *deletes],
         "keys": [
