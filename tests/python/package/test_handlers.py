@@ -152,7 +152,7 @@ class Requests(Case):
 
     @mock.patch("selkie._handlers.EXIT_GRACE_SECONDS", SECONDS)
     async def test_the_next_owner_gets_the_work_of_a_program_that_ends(self):
-        first, begun, messages = await self.start(), [], []
+        first, started, begun, messages = await self.start(), [], [], []
         second = self.make(first, leave_timeout=1)
         first.on_request()(lambda request: f"{request.redeliveries}")
         first.on_message()(messages.append)
@@ -163,12 +163,13 @@ class Requests(Case):
 
         async def program():
             await second.start()
+            started.append(True)
             await until(lambda: len(begun) == 2)
 
         second.on_request()(hang)
         second.on_message()(hang)
         running = asyncio.create_task(asyncio.to_thread(asyncio.run, program()))
-        await until(lambda: len(first.owners("key", 2)) == 2)
+        await until(lambda: started and len(first.owners("key", 2)) == 2)
         key = key_of(second, first)
         first.send_to_owner(key, "")
         request = asyncio.create_task(first.request_owner(key, "", timeout=SECONDS))
