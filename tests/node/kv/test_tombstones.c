@@ -369,6 +369,29 @@ static void ephemeral_entries_move_with_their_member_even_if_memory_is_short(voi
     stores_expect_everywhere("a@7=1");
 }
 
+/* Rules: P39.8 */
+static void a_member_that_has_moved_refuses_old_values_of_its_former_identity(void **state) {
+    (void)state;
+    stores_form(2, LIMIT);
+    selkie_node *node = stores_node(1);
+    const struct kv_update old = {.key = "a",
+                                  .key_size = 1,
+                                  .value = "old",
+                                  .value_size = 3,
+                                  .time = 1,
+                                  .is_ephemeral = true,
+                                  .member = node->kv->own.identity};
+    stores_set_ephemeral(1, "a", "1");
+    stores.network.members[1].address.ip[15] = 8;
+    assert_int_equal(selkie_node_move(node, &stores.network.members[1].address), 0);
+    stores_run(SELKIE_S(1));
+    assert_int_equal(kv_merge(node, old, 0), 0);
+    assert_true(kv_entries_find_for(node, &old)->is_tombstone);
+    stores_run(SELKIE_S(70));
+    assert_null(kv_entries_find_for(node, &old));
+    stores_expect_everywhere("a@7=1");
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         STORES_TEST(a_delete_of_a_key_that_we_lack_beats_a_write_that_arrives_later),
@@ -389,6 +412,7 @@ int main(void) {
         STORES_TEST(the_entry_of_an_unknown_member_is_hidden_and_left_out_of_reconciliation),
         STORES_TEST(a_member_overwrites_unknown_versions_of_its_own_entries),
         STORES_TEST(ephemeral_entries_move_with_their_member_even_if_memory_is_short),
+        STORES_TEST(a_member_that_has_moved_refuses_old_values_of_its_former_identity),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
