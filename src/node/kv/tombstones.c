@@ -24,7 +24,12 @@ uint64_t kv_tombstones_proven_horizon(const selkie_node *node) {
 static bool expire_value(selkie_node *node, struct kv_entry *entry) {
     const struct kv_update tombstone = kv_entry_to_update(node, entry);
     const uint64_t links = entry->is_estimated ? KV_ALL_LINKS : entry->due;
-    return kv_entries_put(node, entry, &tombstone, links) != NULL;
+    const uint8_t source = entry->source; /* an early write can still lose after it has expired (P39.26) */
+    entry = kv_entries_put(node, entry, &tombstone, links);
+    if (entry != NULL) {
+        entry->source = source;
+    }
+    return entry != NULL;
 }
 
 static void end_values(selkie_node *node) {

@@ -316,6 +316,16 @@ static void a_write_that_loses_to_a_time_in_the_future_fails_one_wait_and_wins_w
 }
 
 /* Rules: P39.26 */
+static void a_write_that_expires_before_it_loses_fails_the_wait(void **state) {
+    (void)state;
+    write_before_catching_up(DAY_S);
+    stores.network.delay_us = SELKIE_MS(20);
+    stores_set_ttl(1, "flag", "off", SELKIE_MS(10));
+    assert_int_equal(stores_wait(1, 0), SELKIE_NODE_E_KV_SUPERSEDED);
+    stores_expect_everywhere("flag=on");
+}
+
+/* Rules: P39.26 */
 static void a_write_that_loses_to_a_concurrent_write_is_confirmed(void **state) {
     (void)state;
     write_before_catching_up(1);
@@ -477,6 +487,7 @@ int main(void) {
         STORES_TEST(ephemeral_writes_need_no_disk),
         STORES_TEST(a_member_that_has_loaded_unsynced_data_syncs_it_before_it_confirms),
         STORES_TEST(a_write_that_loses_to_a_time_in_the_future_fails_one_wait_and_wins_when_repeated),
+        STORES_TEST(a_write_that_expires_before_it_loses_fails_the_wait),
         STORES_TEST(a_write_that_loses_to_a_concurrent_write_is_confirmed),
         STORES_TEST(a_wait_for_an_early_write_lasts_until_the_member_has_caught_up),
         STORES_TEST(a_loss_after_the_sync_is_reported_unless_a_wait_has_confirmed_the_write),
