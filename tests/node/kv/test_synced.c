@@ -134,6 +134,23 @@ static void a_member_that_can_only_catch_up_from_a_stalled_member_is_incomplete(
 }
 
 /* Rules: P39.18 */
+static void a_catch_up_in_which_we_stalled_was_cut_short(void **state) {
+    (void)state;
+    stores_init(2, 20000);
+    stores_start(0, 0);
+    stores_fill(0, 0, 8, 1000);
+    stores_run(SELKIE_S(16));
+    stores.network.options.kv_size = 2000;
+    stores_start(1, 0);
+    STORES_UNTIL(stores_status(1).is_stalled && stores_status(1).has_met_member, SELKIE_S(5));
+    stores_crash(0);
+    stores_run(SELKIE_S(59));
+    assert_false(stores_status(1).is_synced);
+    stores_run(SELKIE_S(2));
+    assert_true(stores_status(1).is_synced && stores_status(1).is_incomplete);
+}
+
+/* Rules: P39.18 */
 static void an_opening_says_whether_the_member_was_synced_in_the_run_of_its_file(void **state) {
     (void)state;
     for (unsigned was_synced = 0; was_synced <= 1; was_synced++) {
@@ -167,6 +184,20 @@ static void the_oldest_of_a_new_cluster_is_synced_after_a_short_wait(void **stat
     stores_start(0, 0);
     stores_start(1, 0);
     assert_in_range(stores_until_equal(SELKIE_S(5)), SELKIE_MS(1500), SELKIE_MS(2200));
+}
+
+/* Rules: P39.19 */
+static void the_oldest_gives_each_new_member_time_for_its_link_but_waits_at_most_15_s(void **state) {
+    (void)state;
+    stores_init(20, LIMIT);
+    stores_start(0, 0);
+    for (unsigned i = 1; i <= 15; i++) {
+        stores_start(i, 0);
+        stores_run(SELKIE_S(1));
+        assert_false(stores_status(0).is_synced);
+    }
+    stores_start(16, 0);
+    STORES_UNTIL(stores_status(0).is_synced, SELKIE_MS(500));
 }
 
 /* Rules: P39.19 */
@@ -469,6 +500,32 @@ static void a_file_aside_outlasts_a_new_cluster_and_a_merge_of_its_successor(voi
     stores_until_equal(SELKIE_S(1));
 }
 
+/* Rules: P39.19, P39.23 */
+static void a_file_stays_aside_until_the_only_synced_member_is_no_longer_stalled(void **state) {
+    (void)state;
+    stores_init(2, 20000);
+    stores_start(0, 0);
+    stores.network.options.kv_size = 2000;
+    stores_start(1, 0);
+    stores_until_equal(SELKIE_S(5));
+    stores_fill(0, 0, 8, 1000);
+    STORES_UNTIL(stores_status(1).is_stalled, SELKIE_S(2));
+    stores_crash(0);
+    stores.network.options.kv_size = 20000;
+    stores.network.options.cluster = "staging";
+    stores_put_file(0, NULL, 0);
+    stores_start(0, 0);
+    stores_set(0, "a", "staging");
+    stores_run(SELKIE_MS(200));
+    stores_crash(0);
+    stores.network.options.cluster = NULL;
+    start_with_mismatch(0, true);
+    STORES_UNTIL(stores_status(0).entries > 0, SELKIE_S(5));
+    assert_true(stores_status(1).is_stalled && !stores_status(0).is_synced);
+    stores_until_equal(SELKIE_S(30));
+    assert_false(stores_status(1).is_stalled || stores_status(0).is_file_aside);
+}
+
 /* Rules: P39.23 */
 static void the_host_can_end_the_state_of_a_file_that_it_has_discarded(void **state) {
     (void)state;
@@ -528,9 +585,11 @@ int main(void) {
         STORES_TEST(a_member_that_became_synced_from_us_does_not_complete_our_store),
         STORES_TEST(an_inherited_incomplete_state_outlasts_its_source_for_a_day),
         STORES_TEST(a_member_that_can_only_catch_up_from_a_stalled_member_is_incomplete),
+        STORES_TEST(a_catch_up_in_which_we_stalled_was_cut_short),
         STORES_TEST(an_opening_says_whether_the_member_was_synced_in_the_run_of_its_file),
         STORES_TEST(a_child_becomes_synced_although_its_parent_has_lost_their_idle_link),
         STORES_TEST(the_oldest_of_a_new_cluster_is_synced_after_a_short_wait),
+        STORES_TEST(the_oldest_gives_each_new_member_time_for_its_link_but_waits_at_most_15_s),
         STORES_TEST(the_oldest_waits_until_each_neighbour_has_sent_checked),
         STORES_TEST(an_empty_store_waits_for_its_seeds),
         STORES_TEST(silent_seeds_hold_up_only_an_empty_store),
@@ -543,6 +602,7 @@ int main(void) {
         STORES_TEST(a_machine_that_missed_a_key_rotation_catches_up_even_if_it_is_the_oldest),
         STORES_TEST(a_cluster_whose_key_was_replaced_offline_waits_for_a_merge),
         STORES_TEST(a_file_aside_outlasts_a_new_cluster_and_a_merge_of_its_successor),
+        STORES_TEST(a_file_stays_aside_until_the_only_synced_member_is_no_longer_stalled),
         STORES_TEST(the_host_can_end_the_state_of_a_file_that_it_has_discarded),
         STORES_TEST(a_file_that_the_host_has_not_kept_is_never_overwritten),
         STORES_TEST(a_file_has_matched_only_if_it_is_whole_and_its_member_was_synced),
