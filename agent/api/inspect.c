@@ -2,6 +2,7 @@
 #include "agent/api/requests.h"
 #include "agent/dns/dns.h"
 #include "agent/events/describe.h"
+#include "agent/kv/diagnosis.h"
 #include "agent/own_member.h"
 #include "cli/memory.h"
 

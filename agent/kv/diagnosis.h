@@ -27,4 +27,7 @@ void kv_add_warning(json_t *response, const char *warning);
 /* For the response to a write: adds the warning of kv_explain_outdated, if there is one. */
 void kv_warn_if_outdated(const struct agent *agent, json_t *response);
 
+/* Returns the size and the state of the store, without any key or value; null if it is off. */
+json_t *kv_describe_status(const struct agent *agent);
+
 #endif

@@ -28,7 +28,4 @@ bool kv_has_only_ephemeral(const selkie_node *node, const char *key);
 /* Returns the names of the live members that have the store of version 0.3. */
 json_t *kv_list_outdated_members(const selkie_node *node);
 
-/* Returns the size and the state of the store, without any key or value; null if it is off. */
-json_t *kv_describe_status(const struct agent *agent);
-
 #endif
