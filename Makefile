@@ -16,8 +16,6 @@
 #   make bench-sim    how fast and how large a simulated cluster is (BENCH_SIZES="100 1000")
 #   make bench-detection  how soon members know of simulated faults (BENCH_ARGS=--full: with many seeds)
 #   make bench-count  the same operations as instruction counts, under valgrind
-#   make tuning       the tables and charts of lab/docs/tuning.md, anew: a quarter of an hour (TUNING="crash loss": only these)
-#   make papers       rerun the experiments of the papers on SWIM, Lifeguard and Rapid (PAPERS_ARGS=--full: lab/docs/papers.md and its charts)
 #   make lint         the linters of C, shell and Python
 #   make format       clang-format, in place
 #   make amalgamation one .c and one .h, in build/amalgamation
@@ -33,11 +31,9 @@ BENCH_SIZES ?= 100 1000 10000
 BENCH_ARGS ?=
 TEST_ARGS ?=
 PHASES ?=
-TUNING ?=
-PAPERS_ARGS ?=
 JOBS ?= $(shell nproc 2>/dev/null || echo 2)
 
-.PHONY: all lab demo check test slow mutants soak fuzz cross bench bench-build bench-sim bench-agents bench-detection bench-count papers tuning lint tidy format amalgamation install uninstall packages release clean
+.PHONY: all lab demo check test slow mutants soak fuzz cross bench bench-build bench-sim bench-agents bench-detection bench-count lint tidy format amalgamation install uninstall packages release clean
 
 all:
 	@scripts/build default --target product -j $(JOBS)
@@ -103,16 +99,6 @@ bench-count:
 	@scripts/setup --check bench
 	@scripts/build release -j $(JOBS)
 	@bench/instructions
-
-tuning:
-	@scripts/setup --check test
-	@scripts/build release -j $(JOBS)
-	@lab/tuning/run --jobs $(JOBS) $(TUNING)
-
-papers:
-	@scripts/setup --check papers
-	@scripts/build default -j $(JOBS)
-	@lab/papers/run --program build/default/selkie --jobs $(JOBS) $(PAPERS_ARGS)
 
 lint:
 	@scripts/setup lint

@@ -10,7 +10,7 @@ selkie_waiting_tests(".*/(agent|api|examples|mosquitto|network|python|serf|threa
 # ---- tools, and checks before a release ----
 
 selkie_test_set(manual 3600
-    .*/lab/papers .*/lab/test_tuning .*/shape/lint
+    .*/shape/lint
     .*/determinism/.* # scripts/cross runs it, with more machines
     ".*/(packages|static)/test_same_bytes") # build everything a second time
 
@@ -56,7 +56,7 @@ selkie_test_set(sanitizers 1800 asan/agent/test_processes)
 set(optimised
     cluster/test_codecs cluster/test_waiting convergence/.*
     examples/test_guide examples/test_poll40 examples/test_tuning examples/test_udp_agent
-    lab/pages lab/test_program node/.*test_event_delivery node/.*test_owner_changes sim_node/test_nodes)
+    lab/pages lab/test_manual lab/test_program node/.*test_event_delivery node/.*test_owner_changes sim_node/test_nodes)
 foreach(test IN LISTS optimised)
     selkie_test_set(test 900 release/${test})
     selkie_test_set(manual 900 "(asan|clang)/${test}")
