@@ -35,7 +35,7 @@ LIBRARIES = {
     '"selkie/': "selkie",
 }
 SYSTEM_LIBRARIES = {"selkie-uv": "-luv -lresolv -pthread", "selkie": "-lsodium"}  # what ours need
-SONAMES = {"86b5a87": "0.1", "cf4a4946": "0.2", "b6a0e4a6": "0.2"}  # of versions whose headers are in include/
+SONAMES = {"cf4a4946": "0.2", "b6a0e4a6": "0.2"}  # of versions whose headers are in include/
 ONLY_BUILT = {"simulated_cache"}  # takes 10 s, and headers/ covers its calls
 
 
