@@ -24,12 +24,17 @@ def build(*architectures):
     return [_selkie.SOURCE / f"build/static/selkie-linux-{architecture}" for architecture in architectures]
 
 
+def build_or_exit(*architectures):
+    """The same before any test runs."""
+    try:
+        return build(*architectures)
+    except unittest.SkipTest as reason:
+        print(f"skipped: {reason}")
+        sys.exit(_network.SKIPPED)
+
+
 def main():
     """Run the tests of the program in a network of their own. The build downloads packages, so it comes before that."""
     if "SELKIE_TEST_NETWORK" not in os.environ:
-        try:
-            build("amd64", "arm64")
-        except unittest.SkipTest as reason:
-            print(f"skipped: {reason}")
-            sys.exit(_network.SKIPPED)
+        build_or_exit("amd64", "arm64")
     _network.main()
