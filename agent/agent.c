@@ -70,6 +70,7 @@ static int run(struct agent *agent, struct origins *origins, struct error *error
     systemd_notify("READY=1");
     (void)uv_run(&agent->loop, UV_RUN_DEFAULT);
     (void)uv_loop_close(&agent->loop);
+    json_decref(agent->kv.owner_names);
     (void)unlink(agent->options.socket);
     return EXIT_SUCCESS;
 }

@@ -77,7 +77,7 @@ static void respond_with_entry(struct agent *agent, struct http_request *request
         return;
     }
     if (selkie_node_kv_get(node, query.text, &entry)) {
-        respond(request, 200, kv_describe_entry(node, NULL, &entry));
+        respond(request, 200, kv_describe_entry(agent, NULL, &entry));
         return;
     }
     bool has_ephemeral = kv_has_only_ephemeral(node, query.text);
@@ -143,7 +143,7 @@ static void continue_listing(void *context) {
             kv_chunk_append(&chunk, has_more ? ",\n" : "\n");
         }
         free(listing->held_line);
-        listing->held_line = has_more ? json_line(kv_describe_entry(node, NULL, &entry)) : NULL;
+        listing->held_line = has_more ? json_line(kv_describe_entry(listing->agent, NULL, &entry)) : NULL;
     }
     kv_chunk_append(&chunk, has_more ? "" : "]}\n");
     send_chunk(listing->request, chunk, !has_more);
@@ -196,15 +196,14 @@ static bool is_synced_due(const struct kv_watch *watch) {
 }
 
 static void fill_watch_chunk(struct kv_watch *watch, struct kv_chunk *chunk) {
-    const selkie_node *node = watch->agent->member.node;
     struct kv_change_set *changes = &watch->feed.changes;
-    kv_chunk_add_walk(chunk, &watch->walk, node);
+    kv_chunk_add_walk(chunk, &watch->walk, watch->agent);
     while (!kv_chunk_is_full(chunk)) {
         if (is_synced_due(watch)) {
             watch->has_sent_synced = true;
             kv_chunk_append(chunk, "{\"kind\":\"synced\"}\n");
         } else if (changes->first != NULL) {
-            kv_chunk_add_line(chunk, kv_describe_change(node, changes->first));
+            kv_chunk_add_line(chunk, kv_describe_change(watch->agent, changes->first));
             kv_change_set_remove_first(changes);
         } else {
             break;

@@ -50,7 +50,7 @@ struct kv_handler {
 static void add_changes(struct kv_handler *handler) {
     struct kv_run *run = &handler->run;
     while (run->changes_left > 0 && handler->feed.state == KV_FEED_RECORDING && !kv_chunk_is_full(&run->chunk)) {
-        kv_chunk_add_line(&run->chunk, kv_describe_change(handler->agent->member.node, run->next_change));
+        kv_chunk_add_line(&run->chunk, kv_describe_change(handler->agent, run->next_change));
         run->next_change = run->next_change->next;
         run->changes_left--;
     }
@@ -65,7 +65,7 @@ static const char *next_input(void *context) {
         return NULL;
     }
     if (run->is_full) {
-        kv_chunk_add_walk(&run->chunk, &handler->walk, handler->agent->member.node);
+        kv_chunk_add_walk(&run->chunk, &handler->walk, handler->agent);
     } else {
         add_changes(handler);
     }

@@ -1,6 +1,6 @@
 #include "agent/kv/lines.h"
 
-#include "agent/events/describe.h"
+#include "agent/agent_state.h"
 #include "cli/memory.h"
 
 #include <stdlib.h>
@@ -8,6 +8,8 @@
 
 /* Small, because libuv completes up to nine writes in a row before it polls. The last line can exceed it. */
 enum { CHUNK_SIZE = 8 << 10 };
+
+enum { OWNER_NAMES_MAX = 16384 };
 
 /* ---- Walking ---- */
 
@@ -37,23 +39,43 @@ static json_t *describe_key(const char *kind, const char *key) {
     return object;
 }
 
-/* `address` is NULL for a shared entry. */
-static void put_owner(json_t *object, const selkie_node *node, const struct selkie_inet *address) {
-    json_t *owner = address != NULL ? json_object() : json_null();
-    if (address != NULL) {
-        struct selkie_node_member member;
-        json_put(owner, "name", json_text(selkie_node_find(node, address, &member) ? member.name : ""));
-        json_put(owner, "address", describe_address(address));
+/* The node forgets a name when its member restarts or moves, but the delete of an entry must have the name that the
+ * entry had. The object keeps its keys in the order of insertion, so the first is the least recently used. */
+static void remember_owner_name(struct agent *agent, const char *address, const char *name) {
+    if (agent->kv.owner_names == NULL) {
+        agent->kv.owner_names = json_object();
     }
-    json_put(object, "ephemeral", json_boolean(address != NULL));
-    json_put(object, "member", owner);
+    json_t *names = agent->kv.owner_names;
+    (void)json_object_del(names, address);
+    json_put(names, address, json_text(name));
+    if (json_object_size(names) > OWNER_NAMES_MAX) {
+        (void)json_object_del(names, json_object_iter_key(json_object_iter(names)));
+    }
 }
 
-json_t *kv_describe_entry(const selkie_node *node, const char *kind, const struct selkie_kv_entry *entry) {
+static json_t *describe_owner(struct agent *agent, const struct selkie_inet *identity, bool is_delete) {
+    char address[SELKIE_INET_TEXT_SIZE];
+    struct selkie_node_member member;
+    selkie_inet_format(identity, address);
+    const char *name = selkie_node_find(agent->member.node, identity, &member) ? member.name : "";
+    const char *remembered = json_string_value(json_object_get(agent->kv.owner_names, address));
+    if (is_delete && remembered != NULL) {
+        name = remembered;
+    } else if (name[0] != '\0') {
+        remember_owner_name(agent, address, name);
+    }
+    json_t *owner = json_object();
+    json_put(owner, "name", json_text(name));
+    json_put(owner, "address", json_string(address));
+    return owner;
+}
+
+json_t *kv_describe_entry(struct agent *agent, const char *kind, const struct selkie_kv_entry *entry) {
     json_t *object = describe_key(kind, entry->key);
     kv_value_put(object, entry->value, entry->value_size);
     json_put(object, "ttl_s", entry->ttl_us > 0 ? json_seconds(entry->ttl_us) : json_null());
-    put_owner(object, node, entry->is_ephemeral ? &entry->member : NULL);
+    json_put(object, "ephemeral", json_boolean(entry->is_ephemeral));
+    json_put(object, "member", entry->is_ephemeral ? describe_owner(agent, &entry->member, false) : json_null());
     return object;
 }
 
@@ -67,13 +89,15 @@ static bool find_ephemeral(const selkie_node *node, const struct kv_change *chan
            selkie_inet_same_address(&entry->member, &change->member);
 }
 
-json_t *kv_describe_change(const selkie_node *node, const struct kv_change *change) {
+json_t *kv_describe_change(struct agent *agent, const struct kv_change *change) {
+    const selkie_node *node = agent->member.node;
     struct selkie_kv_entry entry;
     if (change->is_ephemeral ? find_ephemeral(node, change, &entry) : selkie_node_kv_get(node, change->key, &entry)) {
-        return kv_describe_entry(node, "set", &entry);
+        return kv_describe_entry(agent, "set", &entry);
     }
     json_t *object = describe_key("delete", change->key);
-    put_owner(object, node, change->is_ephemeral ? &change->member : NULL);
+    json_put(object, "ephemeral", json_boolean(change->is_ephemeral));
+    json_put(object, "member", change->is_ephemeral ? describe_owner(agent, &change->member, true) : json_null());
     return object;
 }
 
@@ -100,9 +124,9 @@ bool kv_chunk_is_full(const struct kv_chunk *chunk) {
     return chunk->size >= CHUNK_SIZE;
 }
 
-void kv_chunk_add_walk(struct kv_chunk *chunk, struct kv_walk *walk, const selkie_node *node) {
+void kv_chunk_add_walk(struct kv_chunk *chunk, struct kv_walk *walk, struct agent *agent) {
     struct selkie_kv_entry entry;
-    while (!kv_chunk_is_full(chunk) && kv_walk_next(walk, node, &entry)) {
-        kv_chunk_add_line(chunk, kv_describe_entry(node, "set", &entry));
+    while (!kv_chunk_is_full(chunk) && kv_walk_next(walk, agent->member.node, &entry)) {
+        kv_chunk_add_line(chunk, kv_describe_entry(agent, "set", &entry));
     }
 }

@@ -16,6 +16,7 @@ struct kv_readers {
     struct kv_feed *feeds;       /* feed.h */
     struct kv_wait *waits;       /* waits.h */
     struct kv_handler *handlers; /* handlers/kv_handlers.h */
+    json_t *owner_names;         /* lines.c: what readers were told, by the address of the member */
     unsigned wait_count, watch_count, listing_count;
 };
 

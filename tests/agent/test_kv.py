@@ -132,6 +132,21 @@ class Commands(Case):
                 change()
             self.assertEqual(watch.stdout.readline().decode(), line + "\n")
 
+    def test_the_delete_of_an_ephemeral_entry_names_a_member_whose_address_another_has_taken(self):
+        first = agents.start()
+        before = agents.start("--name", "mover", join=first)
+        _kv.until_synced(first, before)
+        put(before, "here", "1", ephemeral=True, wait=True)
+        until(lambda: entries(first)[0]["member"]["name"])
+        watch = self.enterContext(_kv.start(first, "watch"))
+        self.addCleanup(watch.kill)
+        self.assertEqual([watch.stdout.readline() for _ in range(2)], [b"set@mover here 1\n", b"synced\n"])
+        address = before.address
+        before.process.kill()
+        before.exit_code()
+        agents.start("--name", "other", bind=address, join=first)
+        self.assertEqual(watch.stdout.readline(), b"delete@mover here\n")
+
 
 class Warnings(Case):
     """A command that does not do what it seems to do says so, and still succeeds."""
