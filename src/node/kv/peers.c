@@ -35,7 +35,7 @@ static uint8_t peer_flags(const struct kv_peer *peer) {
 
 int kv_peers_announce(selkie_node *node) {
     struct kv *kv = node->kv;
-    const struct kv_peer own = {KV_PEER_CURRENT, kv->stall.is_stalled, kv->file.is_aside, kv->sync.is_incomplete};
+    const struct kv_peer own = {KV_PEER_CURRENT, kv->stall.is_stalled, kv->file.is_aside, kv_is_incomplete(node)};
     const uint8_t flags = peer_flags(&own);
     if (kv->announced.kind == own.kind && peer_flags(&kv->announced) == flags) {
         return 0;

@@ -20,7 +20,7 @@ void kv_log(const selkie_node *node, enum selkie_log_level level, const char *fo
     if (node->host.log == NULL) {
         return;
     }
-    char line[300];
+    char line[400]; /* enough for a key */
     va_list arguments;
     va_start(arguments, format);
     vsnprintf(line, sizeof line, format, arguments);

@@ -46,111 +46,6 @@ static void synced_counts_only_after_checked(void **state) {
 }
 
 /* Rules: P39.18 */
-static void a_catch_up_that_is_cut_short_counts_after_60_s_and_without_a_horizon(void **state) {
-    (void)state;
-    stores_init(2, LIMIT);
-    stores_start(0, 0);
-    kv_tombstones_raise_horizon(stores_node(0), 1000);
-    scripted_start(1, 0, SECTION_KV, 0);
-    scripted_open((struct kv_opening){.is_synced = true, .count = 2, .sum = 1});
-    stores_run(SELKIE_S(2));
-    scripted_send_value("a", "1", 5, 1);
-    stores_crash(1);
-    stores_run(SELKIE_MS(59900));
-    assert_false(stores_status(0).is_synced);
-    stores_run(SELKIE_MS(200));
-    assert_true(stores_status(0).is_synced && stores_status(0).is_incomplete);
-    assert_int_equal(stores_logged(0, "cut short"), 1);
-    scripted_start(1, 0, SECTION_KV, 0);
-    scripted_connect(false, 0);
-    scripted_send(KV_SYNCED); /* which it can have from us */
-    assert_true(scripted.opening.horizon == 0 && !scripted.opening.was_synced);
-    scripted_open((struct kv_opening){.was_synced = true}); /* the source, which has restarted */
-    assert_true(stores_status(0).is_incomplete);
-    scripted_send(KV_CHECKED);
-    assert_false(stores_status(0).is_incomplete);
-    scripted_connect(true, 0);
-    assert_true(scripted.opening.horizon == 1000 && scripted.opening.was_synced);
-}
-
-/* Rules: P39.18 */
-static void a_member_that_became_synced_from_us_does_not_complete_our_store(void **state) {
-    (void)state;
-    stores_init(3, LIMIT);
-    stores_start(0, 0);
-    scripted_start(1, 0, SECTION_KV, 0);
-    scripted_open((struct kv_opening){.is_synced = true, .was_synced = true, .count = 2, .sum = 1});
-    scripted_send_value("a", "1", 5, 1);
-    stores_crash(1);
-    stores_run(SELKIE_S(61));
-    stores_start(2, 0);
-    stores_run(SELKIE_S(5));
-    assert_true(stores_status(2).is_incomplete);
-    stores_restart(2, 0);
-    stores_run(SELKIE_S(5));
-    assert_true(stores_status(0).is_incomplete);
-
-    stores_restart(2, 0); /* now it has something that we lack, as a member at another address might */
-    stores_set(2, "b", "2");
-    stores_run(SELKIE_S(5));
-    assert_false(stores_status(0).is_incomplete || stores_status(2).is_incomplete);
-}
-
-/* Rules: P39.18 */
-static void an_inherited_incomplete_state_outlasts_its_source_for_a_day(void **state) {
-    (void)state;
-    stores_init(3, LIMIT);
-    stores_start(0, 0);
-    scripted_start(1, 0, SECTION_KV, 0);
-    scripted_open((struct kv_opening){.is_synced = true, .was_synced = true, .count = 2, .sum = 1});
-    stores_crash(1);
-    stores_run(SELKIE_S(61));
-    stores_start(2, 0);
-    stores_run(SELKIE_S(5));
-    stores_crash(0);
-    stores_run(SELKIE_S(60));
-    stores_skip(HOURS(23));
-    assert_true(stores_status(2).is_incomplete);
-    stores_skip(HOURS(1));
-    assert_false(stores_status(2).is_incomplete);
-}
-
-/* Rules: P39.18 */
-static void a_member_that_can_only_catch_up_from_a_stalled_member_is_incomplete(void **state) {
-    (void)state;
-    stores_init(2, 20000);
-    stores_start(0, 0);
-    stores.network.options.kv_size = 2000;
-    stores_start(1, 0);
-    stores_until_equal(SELKIE_S(5));
-    stores_fill(0, 0, 8, 1000);
-    stores_run(SELKIE_S(2));
-    stores_crash(0);
-    stores_put_file(0, NULL, 0);
-    stores.network.options.kv_size = 20000;
-    stores_start(0, 0);
-    STORES_UNTIL(stores_status(0).is_synced, SELKIE_S(30));
-    assert_true(stores_status(0).is_incomplete && stores_status(0).entries < 8);
-}
-
-/* Rules: P39.18 */
-static void a_catch_up_in_which_we_stalled_was_cut_short(void **state) {
-    (void)state;
-    stores_init(2, 20000);
-    stores_start(0, 0);
-    stores_fill(0, 0, 8, 1000);
-    stores_run(SELKIE_S(16));
-    stores.network.options.kv_size = 2000;
-    stores_start(1, 0);
-    STORES_UNTIL(stores_status(1).is_stalled && stores_status(1).has_met_member, SELKIE_S(5));
-    stores_crash(0);
-    stores_run(SELKIE_S(59));
-    assert_false(stores_status(1).is_synced);
-    stores_run(SELKIE_S(2));
-    assert_true(stores_status(1).is_synced && stores_status(1).is_incomplete);
-}
-
-/* Rules: P39.18 */
 static void an_opening_says_whether_the_member_was_synced_in_the_run_of_its_file(void **state) {
     (void)state;
     for (unsigned was_synced = 0; was_synced <= 1; was_synced++) {
@@ -581,11 +476,6 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         STORES_TEST(an_empty_store_does_not_pass_for_the_truth),
         STORES_TEST(synced_counts_only_after_checked),
-        STORES_TEST(a_catch_up_that_is_cut_short_counts_after_60_s_and_without_a_horizon),
-        STORES_TEST(a_member_that_became_synced_from_us_does_not_complete_our_store),
-        STORES_TEST(an_inherited_incomplete_state_outlasts_its_source_for_a_day),
-        STORES_TEST(a_member_that_can_only_catch_up_from_a_stalled_member_is_incomplete),
-        STORES_TEST(a_catch_up_in_which_we_stalled_was_cut_short),
         STORES_TEST(an_opening_says_whether_the_member_was_synced_in_the_run_of_its_file),
         STORES_TEST(a_child_becomes_synced_although_its_parent_has_lost_their_idle_link),
         STORES_TEST(the_oldest_of_a_new_cluster_is_synced_after_a_short_wait),

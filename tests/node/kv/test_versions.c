@@ -41,8 +41,9 @@ static void records_have_the_documented_format(void **state) {
     (void)state;
     EXPECT_FORMAT("\x03", 0, .type = KV_CLOSE);
     EXPECT_FORMAT("\x12\x01\x04\x80\x08\x05\x06" TAG, 0, KV_OPEN,
-                  .opening = {true, false, false, 4, 1024, 5, 6, TAG_NUMBER});
-    EXPECT_FORMAT("\x13\x06\x04\x01\x02\x03" TAG, 0, KV_ACCEPT, .opening = {false, true, true, 4, 1, 2, 3, TAG_NUMBER});
+                  .opening = {true, false, false, false, 4, 1024, 5, 6, TAG_NUMBER});
+    EXPECT_FORMAT("\x13\x0e\x04\x01\x02\x03" TAG, 0, KV_ACCEPT,
+                  .opening = {false, true, true, true, 4, 1, 2, 3, TAG_NUMBER});
     EXPECT_FORMAT("\x14\x04\xac\x02" TAG "\x03\x01\x02kon", 0, KV_UPDATE,
                   .update = {"k", "on", 1, 2, 300, TAG_NUMBER, .ttl_us = 2001, .is_estimated = true});
     EXPECT_FORMAT("\x14\x03\x01" TAG "\x01\x01\0k", 0, KV_UPDATE,
@@ -54,8 +55,8 @@ static void records_have_the_documented_format(void **state) {
     EXPECT_FORMAT("\x19", 0, .type = KV_SYNCED);
     EXPECT_FORMAT("\x1a" IDENTITY TAG "\x09\0\0\0\0\0\0\0", 0, KV_MARK,
                   .mark = {network_address("10.0.0.1:7946"), TAG_NUMBER, 9});
-    EXPECT_FORMAT("\x1b\x01\x07\x01" TAG, 1, KV_CLUSTER, .cluster = {true, false, 7});
-    EXPECT_FORMAT("\x1b\x02\x07\0", 0, KV_CLUSTER, .cluster = {false, true, 7});
+    EXPECT_FORMAT("\x1b\x01\x07\x01" TAG, 1, KV_CLUSTER, .cluster = {true, false, false, 7});
+    EXPECT_FORMAT("\x1b\x06\x07\0", 0, KV_CLUSTER, .cluster = {false, true, true, 7});
 }
 
 /* Rules: P39.1 */

@@ -308,6 +308,7 @@ static void a_write_that_loses_to_a_time_in_the_future_fails_one_wait_and_wins_w
         write_before_catching_up(DAY_S);
         stores_run(is_wait_late ? SELKIE_S(5) : 0);
         assert_int_equal(stores_wait(1, 0), SELKIE_NODE_E_KV_SUPERSEDED);
+        assert_int_equal(stores_logged(1, "has lost to a time in the future: flag"), 1);
         stores_expect_everywhere("flag=on");
         stores_set(1, "flag", "off");
         assert_int_equal(stores_wait(1, 0), 0);
