@@ -79,7 +79,7 @@ static bool field_begins(const struct http_request *request, enum http_field fie
 /* These requests make all members send packets. */
 static bool is_costly(const struct http_request *request) {
     return strcmp(request->path, "/v1/reachability") == 0 || strcmp(request->path, "/v1/views") == 0 ||
-           strcmp(request->path, "/v1/reasons") == 0;
+           strcmp(request->path, "/v1/versions") == 0 || strcmp(request->path, "/v1/reasons") == 0;
 }
 
 /* Browsers send Sec-Fetch-Site only to loopback and over HTTPS. Elsewhere a script's request has an Origin, but the request

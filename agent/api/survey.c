@@ -1,5 +1,6 @@
-/* Routes that ask all members the same built-in query: for their views of the membership, and for the reasons why their
- * instances fail. The answers are cached for a few seconds, so that many clients cause no more traffic than one. */
+/* Routes that ask all members the same built-in query: for their views of the membership, their versions, and the
+ * reasons why their instances fail. The answers are cached for a few seconds, so that many clients cause no more
+ * traffic than one. */
 #include "agent/api/api.h"
 #include "agent/api/member_table.h"
 #include "agent/api/requests.h"
@@ -14,7 +15,8 @@ enum {
     ANSWER_TICKS = 40, /* after these ticks, respond without waiting for the end of the query */
     KEPT_TICKS = 50,
     REQUESTS_MAX = 64,
-    VIEW_LENGTH = 16
+    VIEW_LENGTH = 16,
+    VERSION_LENGTH_MAX = 32
 };
 
 struct survey_kind {
@@ -145,6 +147,26 @@ static void describe_view(const struct member_table *table, const struct member_
 void get_views(struct agent *agent, struct http_request *request) {
     static const struct survey_kind views = {"selkie:view", read_view, describe_view};
     serve_survey(agent, &views, request);
+}
+
+static json_t *read_version(const struct selkie_node_reply *reply) {
+    size_t size = reply->answer_size;
+    bool is_version = size > 0 && size <= VERSION_LENGTH_MAX &&
+                      strspn(reply->answer, "0123456789.+-abcdefghijklmnopqrstuvwxyz") == size;
+    return is_version ? json_bytes(reply->answer, size) : json_null();
+}
+
+/* Every member since version 0.4 tells its version, so one that replies without a version is older. */
+static void describe_version(const struct member_table *table, const struct member_row *row, json_t *object) {
+    (void)table;
+    bool is_older = row->answered && json_is_null(row->result);
+    json_put(object, "version", is_older ? json_string("<0.4") : json_incref(row->result));
+    json_put(object, "answered", json_boolean(row->answered));
+}
+
+void get_versions(struct agent *agent, struct http_request *request) {
+    static const struct survey_kind versions = {"selkie:version", read_version, describe_version};
+    serve_survey(agent, &versions, request);
 }
 
 /* Each line is "web: connection refused", or starts with "web:8080" if the member has several instances of web. */

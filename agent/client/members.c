@@ -20,7 +20,7 @@ struct members_options {
     struct client_options common;
     char name[PATTERN_SIZE]; /* "": all */
     struct member_filter filter;
-    bool watch;
+    bool versions, watch;
 };
 
 /* ---- Settings ---- */
@@ -44,9 +44,31 @@ static const struct setting filters[] = {
      SETTING_READ(SETTING_TEXT_FUNCTION, read_tag, 0)},
     {"name", "NAME", "only members with this name, which can contain * and ?",
      SETTING_FIELD(struct members_options, name, SETTING_TEXT, 0, 0)},
+    {"versions", NULL, "also ask the members for their versions of selkie, which takes up to 3 seconds",
+     SETTING_FIELD(struct members_options, versions, SETTING_SWITCH, 0, 1)},
     {"watch", NULL, "refresh the list whenever it changes, until Ctrl-C",
      SETTING_FIELD(struct members_options, watch, SETTING_SWITCH, 0, 1)},
     SETTING_END};
+
+/* Gives each member the field `version`, which is null unless the member has answered. */
+static bool add_versions(const struct client_options *options, json_t *members, int *code, struct error *error) {
+    json_t *response = client_request(options, "GET", "/v1/versions", NULL, code, error);
+    if (response == NULL) {
+        return false;
+    }
+    size_t i;
+    json_t *member, *by_address = json_object();
+    json_array_foreach(json_object_get(response, "members"), i, member) {
+        (void)json_object_set(by_address, member_text(member, "address"), json_object_get(member, "version"));
+    }
+    json_array_foreach(members, i, member) {
+        json_t *version = json_object_get(by_address, member_text(member, "address"));
+        json_put(member, "version", version != NULL ? json_incref(version) : json_null());
+    }
+    json_decref(by_address);
+    json_decref(response);
+    return true;
+}
 
 /* NULL after an error. */
 static json_t *get_matching(const struct members_options *options, int *code, struct error *error) {
@@ -57,11 +79,12 @@ static json_t *get_matching(const struct members_options *options, int *code, st
             json_append(matching, json_incref(member));
         }
     }
-    if (all == NULL) {
+    bool good = all != NULL && (!options->versions || add_versions(&options->common, matching, code, error));
+    json_decref(all);
+    if (!good) {
         json_decref(matching);
         return NULL;
     }
-    json_decref(all);
     return matching;
 }
 
@@ -110,14 +133,15 @@ static const char *format_maintenance(const json_t *member) {
 
 /* The columns that appear only if a member has something to show there. */
 struct optional_columns {
-    bool services, maintenance;
+    bool version, services, maintenance;
 };
 
 static struct optional_columns choose_columns(const json_t *members) {
-    struct optional_columns columns = {false, false};
+    struct optional_columns columns = {false, false, false};
     size_t i;
     const json_t *member;
     json_array_foreach(members, i, member) {
+        columns.version |= json_object_get(member, "version") != NULL;
         columns.services |= json_array_size(json_object_get(member, "services")) > 0;
         columns.maintenance |= *format_maintenance(member) != '\0';
     }
@@ -150,6 +174,10 @@ static void add_member(struct table *table, const json_t *member, struct optiona
     table_add(table, member_since(member, since));
     table_add(table, json_is_true(json_object_get(member, "self")) ? "self" : member_rtt(member, rtt));
     table_add(table, tags);
+    if (optional.version) {
+        const char *version = member_text(member, "version");
+        table_add(table, *version != '\0' ? version : "-");
+    }
     if (optional.services) {
         table_add(table, services);
     }
@@ -164,7 +192,7 @@ static void print_table(const json_t *members) {
     static const char *const titles[FIXED_COLUMNS] = {"NAME", "ADDRESS", "STATUS", "SINCE", "RTT", "TAGS"};
     struct table table;
     struct optional_columns optional = choose_columns(members);
-    unsigned columns = (unsigned)(FIXED_COLUMNS + optional.services + optional.maintenance);
+    unsigned columns = (unsigned)(FIXED_COLUMNS + optional.version + optional.services + optional.maintenance);
     size_t count = json_array_size(members);
     json_t **sorted = memory_zeroed(count + 1, sizeof *sorted);
     for (size_t i = 0; i < count; i++) {
@@ -174,6 +202,9 @@ static void print_table(const json_t *members) {
     table_begin(&table, columns, columns);
     for (size_t i = 0; i < FIXED_COLUMNS; i++) {
         table_add(&table, titles[i]);
+    }
+    if (optional.version) {
+        table_add(&table, "VERSION");
     }
     if (optional.services) {
         table_add(&table, "SERVICES");

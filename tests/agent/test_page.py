@@ -66,6 +66,22 @@ class Page(unittest.TestCase):
         answers = json.loads(get(first, "/v1/views")[2])["members"]
         self.assertEqual([member["answered"] for member in answers], 3 * [True])
 
+    def test_members_report_their_versions(self):
+        agents = self.enterContext(_agents.Agents())
+        first = agents.start("--name", "first", *_jobs.PATIENT)
+        full = agents.start("--name", "full", "--kv", "off", "--tag", "a=" + 987 * "x", *_jobs.PATIENT, join=first)
+        version = first.json("info")["version"]
+
+        def versions():
+            return {member["name"]: member["version"] for member in first.json("members", "--versions")["members"]}
+
+        until(lambda: versions() == {"first": version, "full": version}, first)
+        self.assertNotIn("VERSION", first.run("members")[1])
+        full.signal(signal.SIGSTOP)
+        table = first.until_prints(r"(?m)^full .* -$", "members", "--versions")
+        self.assertRegex(table, rf"(?m)^first .* {version}$")
+        self.assertEqual(versions(), {"first": version, "full": None})
+
     def test_members_report_why_their_instances_fail(self):
         agents = self.enterContext(_agents.Agents())
         first = agents.start("--http", "127.0.0.1:0", "--name", "first")
@@ -96,7 +112,7 @@ class InBrowser(unittest.TestCase):
         until(lambda: len(first.members()) == 5, first)
         browser.open(f"http://:{TOKEN}@{first.json('info')['http']}/")
         browser.wait_for_text("Healthy: all 5 members are alive and agree on the member list.")
-        browser.wait_for_text(MARKUP, f"zone={MARKUP}", selector="#table")
+        browser.wait_for_text(MARKUP, f"zone={MARKUP}", first.json("info")["version"], selector="#table")
         browser.wait_for_text("web: 2 of 2", selector="#services")
         first.run("kv", "set", "password", "hunter2 " * 230)
         browser.wait_for_text("synced", "1 entry, 1.9 KiB of 2 KiB", selector="#store")

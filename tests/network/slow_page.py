@@ -201,6 +201,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
                 "/v1/jobs": {"jobs": []},
                 "/v1/elections": {"elections": []},
                 "/v1/reachability": {"members": [{**member, "reachable": True} for member in members[1:]]},
+                "/v1/versions": {"members": [{**member, "version": "0.4.0"} for member in members]},
                 "/v1/views": {"members": [self.server.describe_view(member) for member in members]},
             }
             self.answer("application/json", json.dumps(answers[path]).encode())

@@ -88,6 +88,13 @@ function hasStatus({address, status}) {
   return members.has(address) && members.get(address).status === status;
 }
 
+/* Members are asked along with their views, and so soon after one has restarted. A failed member keeps its version. */
+async function pollVersions() {
+  const answers = await get('v1/versions').catch(() => ({members: []}));
+  answers.members.forEach(({address, version}) => version && members.has(address) && updateMember({address, version}));
+  drawSoon();
+}
+
 /* A member list that was in flight during an event is already stale, so fetch the list again. */
 function refreshSoon() {
   clearTimeout(link.timer);

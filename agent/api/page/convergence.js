@@ -23,6 +23,7 @@ async function pollViews() {
   if (answers) {
     updateViews(answers.members);
     drawSoon();
+    pollVersions();
   }
   viewsDue = Infinity;
   scheduleViewPoll(viewPollInterval());

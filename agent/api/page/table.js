@@ -7,6 +7,7 @@ const columns = [
   {title: 'RTT', text: (member) => member.self ? 'self' : milliseconds(member.rtt_s),
     order: (member) => member.rtt_s || 0},
   {title: 'Address', text: (member) => member.address, order: (member) => sortKey(member.address)},
+  {title: 'Version', text: (member) => member.version || '', order: (member) => sortKey(member.version || '')},
   {title: 'Services', text: (member) => member.serviceLabels.join(', '),
     order: (member) => member.serviceLabels.join()},
   {title: 'Tags', text: (member) => member.pairs.join('  '), order: (member) => member.pairs.join()},

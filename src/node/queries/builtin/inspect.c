@@ -60,6 +60,12 @@ size_t view_query_answer(const selkie_node *node, const struct selkie_node_quest
                : (size_t)snprintf(answer, capacity, "%016" PRIx64, selkie_view_digest(selkie_node_engine(node)));
 }
 
+/* ---- selkie:version ---- */
+
+size_t version_query_answer(char *answer, size_t capacity) {
+    return (size_t)snprintf(answer, capacity, "%s", selkie_version());
+}
+
 /* ---- selkie:services ---- */
 
 enum { REASON_SHARE = 5 }; /* one reason takes at most a fifth of the answer, so that several fit */

@@ -18,6 +18,10 @@ size_t rtt_query_answer(const selkie_node *node, const struct selkie_node_questi
 size_t view_query_answer(const selkie_node *node, const struct selkie_node_question *question, char *answer,
                          size_t capacity);
 
+/* The version of selkie, for `selkie members --versions`: "0.4.0". Versions before 0.4 reply without an answer. */
+#define VERSION_QUERY "selkie:version"
+size_t version_query_answer(char *answer, size_t capacity);
+
 /* Why services fail, for `selkie services`. The answer has one line per instance that does not pass, as many as fit:
  * "web: connection refused". If the service has several instances, the line begins with "web:8081: " or
  * "web:172.17.0.2:80: ". */
