@@ -60,7 +60,7 @@ SELKIE_API bool selkie_inet_is_loopback(const struct selkie_inet *inet);
 SELKIE_API struct selkie_inet selkie_inet_placeholder(uint16_t port);
 SELKIE_API bool selkie_inet_is_placeholder(const struct selkie_inet *inet);
 
-/* Returns NULL if a member can have this address. Otherwise returns a static error message ("complaint") to print
+/* Returns NULL if a member can have this address. Otherwise returns a static error message to print
  * after the address and a colon: the address is 0.0.0.0, ::, multicast or broadcast, or the port is 0.
  *
  * To listen on every address of the machine, bind to one address and advertise another:

@@ -97,7 +97,7 @@ struct selkie_sim_options {
 #define SELKIE_SIM_OPTIONS(...)                                                                                        \
     (&(struct selkie_sim_options){.struct_size = sizeof(struct selkie_sim_options), __VA_ARGS__})
 
-/* Returns NULL if the options are valid, otherwise a static error message ("complaint"). */
+/* Returns NULL if the options are valid, otherwise a static error message. */
 SELKIE_API const char *selkie_sim_options_complaint(const struct selkie_sim_options *options);
 
 /* Creates a cluster. No member runs yet. */

@@ -1,17 +1,17 @@
 /* A node (selkie/node.h) on a background thread, for programs without an event loop, such as server plugins.
  * A complete member:
  *
- *     char complaint[SELKIE_THREAD_COMPLAINT_SIZE];
+ *     char error[SELKIE_THREAD_COMPLAINT_SIZE];
  *     struct selkie_thread_options options = {.struct_size = sizeof options, .seeds = "host1,host2", .key_file = path};
- *     selkie_thread *cluster = selkie_thread_start(&options, complaint);
+ *     selkie_thread *cluster = selkie_thread_start(&options, error);
  *     if (cluster == NULL)
- *         errx(1, "%s", complaint);
- *     for (struct selkie_news *news; (news = selkie_thread_wait(cluster, UINT64_MAX)) != NULL; selkie_news_free(news))
- *         puts(news->text);
+ *         errx(1, "%s", error);
+ *     for (struct selkie_news *next; (next = selkie_thread_wait(cluster, UINT64_MAX)) != NULL; selkie_news_free(next))
+ *         puts(next->text);
  *
  * General rules:
  * - All functions can be called from any thread, also at the same time.
- * - There are no callbacks. Notifications ("news") wait in a queue that your program reads with selkie_thread_next.
+ * - There are no callbacks. Notifications wait in a queue that your program reads with selkie_thread_next.
  *   The node stays a member even if the program never reads them.
  * - The thread blocks all signals.
  * - The node does not survive fork; a child that needs a node starts its own. The fork closes the child's copy of the

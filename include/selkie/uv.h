@@ -94,7 +94,7 @@ SELKIE_API int selkie_uv_init(uv_loop_t *loop, selkie_uv *handle) SELKIE_CHECK;
  * call can be repeated with other options. UV_EACCES: others can reach the address, and there is no key. */
 SELKIE_API int selkie_uv_start(selkie_uv *handle, const struct selkie_uv_options *options) SELKIE_CHECK;
 
-/* Returns the error message ("complaint") of the last selkie_uv_start, which names the option, or of the last
+/* Returns the error message of the last selkie_uv_start, which names the option, or of the last
  * selkie_uv_kv_merge. Valid until the next such call. */
 SELKIE_API const char *selkie_uv_complaint(const selkie_uv *handle);
 
