@@ -1,0 +1,896 @@
+openapi: 3.1.0
+info:
+  title: The HTTP API of the selkie agent
+  version: '1'
+  description: >
+    All routes under /v1 are on the control socket, and the GET routes also on TCP. Later versions add response fields.
+    For a stream, the schema describes one line or the data of one server-sent event.
+externalDocs: {url: api.md, description: 'The meaning of each field, limits and examples'}
+servers:
+  - {url: 'http://agent', description: 'The Unix socket /run/selkie/agent.sock, with any host name'}
+  - {url: 'http://127.0.0.1:9746', description: The address of the setting `http`}
+security: [{}, {token: []}, {browser: []}]
+
+paths:
+  /v1/members:
+    get:
+      summary: List the members
+      parameters:
+        - {name: status, in: query, schema: {$ref: '#/components/schemas/Status'}}
+        - {name: tag, in: query, schema: {type: array, items: {type: string}}}
+        - {name: name, in: query, schema: {type: string}}
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema: {type: object, properties: {members: {type: array, items: {$ref: '#/components/schemas/Member'}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/why:
+    get:
+      summary: Explain the status of a member
+      parameters: [{name: member, in: query, required: true, schema: {type: string}}]
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                properties:
+                  members: {type: array, items: {$ref: '#/components/schemas/Member'}}
+                  events: {type: array, items: {$ref: '#/components/schemas/Event'}}
+                  names: {$ref: '#/components/schemas/Strings'}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/owners:
+    get:
+      summary: Find the owners of a key
+      parameters:
+        - {name: key, in: query, required: true, schema: {type: string}}
+        - {name: among, in: query, schema: {type: string}}
+        - {name: count, in: query, schema: {type: integer, minimum: 1, maximum: 16}}
+        - {name: job, in: query, schema: {type: boolean}}
+        - {name: quorum, in: query, schema: {type: integer}}
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                properties:
+                  owners: {type: array, items: {$ref: '#/components/schemas/Member'}}
+                  joining: {type: boolean}
+                  alive: {type: integer}
+                  answering: {type: [integer, 'null']}
+                  isolated: {type: boolean}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/join:
+    post:
+      summary: Add seeds
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {type: object, required: [seeds], properties: {seeds: {type: array, items: {type: string}}}}
+      responses: {'200': {$ref: '#/components/responses/Empty'}, default: {$ref: '#/components/responses/Error'}}
+  /v1/tags:
+    patch:
+      summary: Set tags, or remove them with null
+      requestBody:
+        required: true
+        content: {application/json: {schema: {type: object, additionalProperties: {type: [string, 'null']}}}}
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema: {type: object, properties: {tags: {$ref: '#/components/schemas/Strings'}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/services:
+    get:
+      summary: List the service instances
+      parameters:
+        - {name: name, in: query, schema: {type: string}}
+        - {name: state, in: query, schema: {type: string, enum: [passing, failing, draining, starting, lost]}}
+        - {name: member, in: query, schema: {type: string}}
+        - {name: self, in: query, schema: {type: boolean}}
+        - {name: stale, in: query, schema: {type: boolean}}
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                properties:
+                  services: {type: array, items: {$ref: '#/components/schemas/Instance'}}
+                  lost: {type: array, items: {$ref: '#/components/schemas/LostInstance'}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/register:
+    post:
+      summary: Add, replace or renew a registration
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [service]
+              properties:
+                service: {type: string}
+                tags: {type: array, items: {type: string}}
+                weight: {type: integer}
+                strict: {type: boolean}
+                check: {type: string}
+                check_path: {type: string}
+                check_host: {type: string}
+                check_status: {type: string}
+                check_port: {type: integer}
+                check_failures: {type: integer}
+                check_every_s: {type: number}
+                check_timeout_s: {type: number}
+                check_grace_s: {type: number}
+                ttl_s: {type: number, minimum: 1}
+                attached: {type: boolean}
+                resumed: {type: boolean}
+                report_loss: {type: boolean}
+      responses:
+        '200':
+          description: OK, or a stream for an attached registration
+          content:
+            application/json:
+              schema:
+                type: object
+                properties: {id: {type: string}, renewed: {type: boolean}, warning: {type: [string, 'null']}}
+            application/x-ndjson:
+              schema:
+                type: object
+                properties: {event: {type: string, enum: [registered, deregistered]}, id: {type: string}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/drain:
+    post:
+      summary: Take local instances out of rotation
+      requestBody: {$ref: '#/components/requestBodies/Service'}
+      responses: {'200': {$ref: '#/components/responses/Empty'}, default: {$ref: '#/components/responses/Error'}}
+  /v1/undrain:
+    post:
+      summary: Put local instances back into rotation
+      requestBody: {$ref: '#/components/requestBodies/Service'}
+      responses: {'200': {$ref: '#/components/responses/Empty'}, default: {$ref: '#/components/responses/Error'}}
+  /v1/deregister:
+    post:
+      summary: Remove registered instances
+      requestBody: {$ref: '#/components/requestBodies/Service'}
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                properties:
+                  removed: {type: array, items: {type: string}}
+                  forgotten: {type: integer}
+                  warning: {type: [string, 'null']}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/leader:
+    get:
+      summary: Describe an election
+      parameters: [{name: election, in: query, schema: {type: string}}]
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Election'}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/elections:
+    get:
+      summary: List the elections
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                properties: {elections: {type: array, items: {$ref: '#/components/schemas/Election'}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/transfer:
+    post:
+      summary: Ask the leader to hand over
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {type: object, properties: {election: {type: string}, address: {type: string}}}
+      responses:
+        '200':
+          description: OK
+          content: {application/json: {schema: {type: object, properties: {term: {type: integer, format: int64}}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/raise-term:
+    post:
+      summary: Raise all future terms
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [term]
+              properties: {election: {type: string}, term: {type: integer, format: int64}}
+      responses: {'200': {$ref: '#/components/responses/Empty'}, default: {$ref: '#/components/responses/Error'}}
+  /v1/jobs:
+    get:
+      summary: List the jobs
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                properties: {synced: {type: boolean}, jobs: {type: array, items: {$ref: '#/components/schemas/Job'}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/jobs/forget:
+    post:
+      summary: Remove a job
+      requestBody:
+        required: true
+        content: {application/json: {schema: {type: object, required: [name], properties: {name: {type: string}}}}}
+      responses: {'200': {$ref: '#/components/responses/Written'}, default: {$ref: '#/components/responses/Error'}}
+  /v1/kv/set:
+    post:
+      summary: Write an entry
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [key]
+              properties:
+                key: {type: string}
+                value: {type: string}
+                value_base64: {type: string}
+                ttl_s: {type: number}
+                ephemeral: {type: boolean}
+                wait: {type: boolean}
+                disks: {type: integer, minimum: 1, maximum: 16}
+      responses: {'200': {$ref: '#/components/responses/Written'}, default: {$ref: '#/components/responses/Error'}}
+  /v1/kv/get:
+    get:
+      summary: Read a shared entry
+      parameters:
+        - {name: key, in: query, required: true, schema: {type: string}}
+        - {name: stale, in: query, schema: {type: boolean}}
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Entry'}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/kv:
+    get:
+      summary: List entries
+      parameters:
+        - {name: prefix, in: query, schema: {type: string}}
+        - {name: stale, in: query, schema: {type: boolean}}
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema: {type: object, properties: {entries: {type: array, items: {$ref: '#/components/schemas/Entry'}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/kv/watch:
+    get:
+      summary: Stream entries, and then their changes
+      parameters:
+        - {name: prefix, in: query, schema: {type: string}}
+        - {name: stale, in: query, schema: {type: boolean}}
+      responses:
+        '200': {description: A stream, content: {application/x-ndjson: {schema: {$ref: '#/components/schemas/Change'}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/kv/delete:
+    post:
+      summary: Delete entries
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              properties:
+                key: {type: string}
+                ephemeral: {type: boolean}
+                keys: {type: array, items: {type: string}, maxItems: 256}
+                wait: {type: boolean}
+                disks: {type: integer, minimum: 1, maximum: 16}
+      responses: {'200': {$ref: '#/components/responses/Written'}, default: {$ref: '#/components/responses/Error'}}
+  /v1/kv/import:
+    post:
+      summary: Write the entries of an export
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [entries]
+              properties:
+                entries: {type: array, items: {$ref: '#/components/schemas/Entry'}, maxItems: 256}
+                dry_run: {type: boolean}
+                stale: {type: boolean}
+                wait: {type: boolean}
+                disks: {type: integer, minimum: 1, maximum: 16}
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                properties:
+                  imported: {type: integer}
+                  skipped: {type: integer}
+                  skipped_entries: {type: array, items: {$ref: '#/components/schemas/SkippedEntry'}}
+                  growth: {type: integer}
+                  available: {type: integer}
+                  warning: {type: string}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/kv/merge:
+    post:
+      summary: Merge a store's file into the store
+      requestBody:
+        required: true
+        content: {application/json: {schema: {type: object, required: [path], properties: {path: {type: string}}}}}
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema: {type: object, properties: {entries: {type: integer}, warning: {type: string}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/event:
+    post:
+      summary: Send an event to all members
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {type: object, required: [name], properties: {name: {type: string}, payload: {type: string}}}
+      responses: {'200': {$ref: '#/components/responses/Empty'}, default: {$ref: '#/components/responses/Error'}}
+  /v1/query:
+    post:
+      summary: Send a query, and stream the answers
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [name]
+              properties:
+                name: {type: string}
+                payload: {type: string}
+                tags: {type: array, items: {type: string}}
+                names: {type: array, items: {type: string}}
+                timeout_s: {type: number, minimum: 0.001, maximum: 3600}
+      responses:
+        '200':
+          description: A stream
+          content:
+            application/x-ndjson:
+              schema:
+                type: object
+                properties:
+                  reply: {type: string, enum: [answer, none, silent, end]}
+                  name: {type: string}
+                  address: {type: string}
+                  answer: {type: string}
+                  cut: {type: boolean}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/monitor:
+    post:
+      summary: Stream events
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              properties: {events: {type: array, items: {type: string}}, last: {type: integer}, follow: {type: boolean}}
+      responses:
+        '200': {description: A stream, content: {application/x-ndjson: {schema: {$ref: '#/components/schemas/Event'}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/events:
+    get:
+      summary: Stream events to a browser
+      parameters:
+        - {name: event, in: query, schema: {type: array, items: {type: string}}}
+        - {name: last, in: query, schema: {type: integer}}
+      responses:
+        '200': {description: A stream, content: {text/event-stream: {schema: {$ref: '#/components/schemas/Event'}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/reachability:
+    get:
+      summary: Ping all members, or make them ping each other
+      parameters: [{name: from, in: query, schema: {type: string, enum: [all]}}]
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                properties: {members: {type: array, items: {$ref: '#/components/schemas/Reachability'}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/views:
+    get:
+      summary: Compare the member lists of all members
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema: {type: object, properties: {members: {type: array, items: {$ref: '#/components/schemas/View'}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/versions:
+    get:
+      summary: Ask all members for their versions
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                properties: {members: {type: array, items: {$ref: '#/components/schemas/Version'}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/reasons:
+    get:
+      summary: Ask all members why their instances fail
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                properties: {members: {type: array, items: {$ref: '#/components/schemas/Reasons'}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/stats:
+    get:
+      summary: Read all counters
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                properties:
+                  node: {$ref: '#/components/schemas/Counters'}
+                  engine: {$ref: '#/components/schemas/Counters'}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/metrics:
+    get:
+      summary: Read the metrics
+      responses: {'200': {$ref: '#/components/responses/Metrics'}, default: {$ref: '#/components/responses/Error'}}
+  /v1/agent:
+    get:
+      summary: Describe this agent
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Agent'}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/maintenance:
+    post:
+      summary: Begin or end maintenance
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [enabled]
+              properties: {enabled: {type: boolean}, reason: {type: [string, 'null']}}
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                properties: {maintenance: {type: [string, 'null']}, warning: {type: [string, 'null']}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/reload:
+    post:
+      summary: Reload the settings
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                properties:
+                  waiting_for_restart: {type: array, items: {type: string}}
+                  warnings: {type: array, items: {type: string}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/force-leave:
+    post:
+      summary: Mark a failed member as left
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {type: object, required: [address], properties: {address: {type: string}}}
+      responses: {'200': {$ref: '#/components/responses/Empty'}, default: {$ref: '#/components/responses/Error'}}
+  /v1/leave:
+    post:
+      summary: Leave the cluster, and stop the agent
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema: {type: object, properties: {heard: {type: boolean}, stop_error: {type: [string, 'null']}}}
+        default: {$ref: '#/components/responses/Error'}
+  /metrics:
+    get:
+      summary: Read the metrics (only over TCP)
+      responses: {'200': {$ref: '#/components/responses/Metrics'}, default: {$ref: '#/components/responses/Error'}}
+  /healthz:
+    get:
+      summary: Check the health of the agent (only over TCP)
+      responses:
+        '200': {description: Healthy, content: {text/plain: {schema: {type: string}}}}
+        '503': {description: Leaving or considered failed, content: {text/plain: {schema: {type: string}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /:
+    get:
+      summary: Load the web UI (only over TCP)
+      responses:
+        '200': {description: OK, content: {text/html: {schema: {type: string}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/supervise:
+    post:
+      summary: Internal to `selkie run --leader`
+      x-internal: true
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [supervisor]
+              properties:
+                election: {type: string}
+                supervisor: {type: integer, format: int64}
+                term: {type: integer, format: int64}
+                failed_term: {type: integer, format: int64}
+                exiting: {type: boolean}
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                properties:
+                  term: {type: integer, format: int64}
+                  lease_us: {type: integer}
+                  stop: {type: boolean}
+                  standby: {type: boolean}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/jobs/announce:
+    post:
+      summary: Internal to `selkie run --one`
+      x-internal: true
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [name]
+              properties: {name: {type: string}, interval_s: {type: integer}, owner: {type: string}}
+      responses: {'200': {$ref: '#/components/responses/Written'}, default: {$ref: '#/components/responses/Error'}}
+  /v1/jobs/start:
+    post:
+      summary: Internal to `selkie run --one`
+      x-internal: true
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [name, id]
+              properties:
+                name: {type: string}
+                interval_s: {type: integer}
+                id: {type: string}
+                started_ms: {type: integer, format: int64}
+                no_overlap: {type: boolean}
+                resumed: {type: boolean}
+      responses:
+        '200':
+          description: A stream
+          content:
+            application/x-ndjson:
+              schema:
+                type: object
+                properties:
+                  event: {type: string, enum: [started, skipped]}
+                  warning: {type: [string, 'null']}
+                  other: {$ref: '#/components/schemas/Run'}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/jobs/finish:
+    post:
+      summary: Internal to `selkie run --one`
+      x-internal: true
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [name, id]
+              properties:
+                name: {type: string}
+                interval_s: {type: integer}
+                id: {type: string}
+                started_ms: {type: integer, format: int64}
+                duration_ms: {type: integer}
+                exit_status: {type: integer}
+                signal: {type: integer}
+      responses: {'200': {$ref: '#/components/responses/Written'}, default: {$ref: '#/components/responses/Error'}}
+
+components:
+  securitySchemes:
+    token: {type: http, scheme: bearer, description: The secret of `http-token` or `http-view-token`}
+    browser: {type: http, scheme: basic, description: 'The same secret as the password, with any user name'}
+  requestBodies:
+    Service:
+      required: true
+      content: {application/json: {schema: {type: object, required: [service], properties: {service: {type: string}}}}}
+  responses:
+    Empty: {description: OK, content: {application/json: {schema: {type: object}}}}
+    Metrics: {description: The Prometheus text format, content: {text/plain: {schema: {type: string}}}}
+    Written:
+      description: OK
+      content: {application/json: {schema: {type: object, properties: {warning: {type: [string, 'null']}}}}}
+    Error:
+      description: An error. `missing` lists the members that have not confirmed a write.
+      content:
+        application/json:
+          schema:
+            type: object
+            required: [error]
+            properties: {error: {type: string}, missing: {type: array, items: {type: string}}}
+  schemas:
+    Strings: {type: object, additionalProperties: {type: string}}
+    Counters: {type: object, additionalProperties: {type: integer, format: int64}}
+    Time: {type: string, format: date-time}
+    Status: {type: string, enum: [alive, suspect, left, failed]}
+    MemberId:
+      type: object
+      required: [name, address]
+      properties: {name: {type: string}, address: {type: string}}
+    Member:
+      allOf: [{$ref: '#/components/schemas/MemberId'}]
+      type: object
+      required: [status, tags, services, maintenance, self, rtt_s, suspected_by, confirmed_by, generation]
+      properties:
+        status: {$ref: '#/components/schemas/Status'}
+        tags: {$ref: '#/components/schemas/Strings'}
+        services: {type: array, items: {$ref: '#/components/schemas/Service'}}
+        maintenance: {type: [string, 'null']}
+        self: {type: boolean}
+        rtt_s: {type: [number, 'null']}
+        suspected_by: {type: [string, 'null']}
+        confirmed_by: {type: array, items: {type: string}}
+        generation: {type: integer, format: int64}
+        since: {$ref: '#/components/schemas/Time'}
+    Service:
+      type: object
+      required: [name, id, port, address, state, passing, health, drained, tags, weight, strict]
+      properties:
+        name: {type: string}
+        id: {type: string}
+        port: {type: [integer, 'null']}
+        address: {type: [string, 'null']}
+        state: {type: string, enum: [passing, failing, draining, removed]}
+        passing: {type: boolean}
+        health: {type: string, enum: [passing, failing, starting]}
+        drained: {type: boolean}
+        tags: {type: array, items: {type: string}}
+        weight: {type: integer}
+        strict: {type: boolean}
+    Instance:
+      allOf: [{$ref: '#/components/schemas/Service'}]
+      type: object
+      required: [member, member_address, self, maintenance, origin, reason]
+      properties:
+        member: {type: string}
+        member_address: {type: string}
+        self: {type: boolean}
+        maintenance: {type: [string, 'null']}
+        origin: {type: [string, 'null'], enum: [settings, registration, tags, null]}
+        reason: {type: [string, 'null']}
+    LostInstance:
+      type: object
+      required: [name, id, address, member, member_address, state, cause, since]
+      properties:
+        name: {type: string}
+        id: {type: string}
+        address: {type: [string, 'null']}
+        member: {type: string}
+        member_address: {type: string}
+        state: {type: string, enum: [lost]}
+        cause: {type: string, enum: [member-failed, command-failed, ttl-expired]}
+        since: {$ref: '#/components/schemas/Time'}
+    Leader:
+      allOf: [{$ref: '#/components/schemas/Member'}]
+      type: object
+      required: [term]
+      properties: {term: {type: integer, format: int64}}
+    Election:
+      type: object
+      required: [name, leader, can_lead, voters, quorum, state, backoff_s, stop_error]
+      properties:
+        name: {type: string}
+        leader: {oneOf: [{$ref: '#/components/schemas/Leader'}, {type: 'null'}]}
+        can_lead: {type: integer}
+        voters: {type: integer}
+        quorum: {type: [integer, 'null']}
+        state: {type: string}
+        backoff_s: {type: number}
+        stop_error: {type: [string, 'null']}
+    Job:
+      type: object
+      required: [name, state, failing, overdue, interval_s, first_seen, last, last_success, running]
+      properties:
+        name: {type: string}
+        state: {type: string}
+        failing: {type: boolean}
+        overdue: {type: boolean}
+        interval_s: {type: [integer, 'null']}
+        first_seen: {$ref: '#/components/schemas/Time'}
+        last: {oneOf: [{$ref: '#/components/schemas/Run'}, {type: 'null'}]}
+        last_success: {oneOf: [{$ref: '#/components/schemas/Run'}, {type: 'null'}]}
+        running: {type: array, items: {$ref: '#/components/schemas/Run'}}
+    Run:
+      type: object
+      required: [id, state, member, address, started, duration_s, exit_status, signal]
+      properties:
+        id: {type: string}
+        state: {type: string}
+        member: {type: string}
+        address: {type: string}
+        started: {$ref: '#/components/schemas/Time'}
+        duration_s: {type: [number, 'null']}
+        exit_status: {type: [integer, 'null']}
+        signal: {type: [integer, 'null']}
+    Entry:
+      type: object
+      properties:
+        key: {type: string}
+        value: {type: string}
+        value_base64: {type: string, contentEncoding: base64}
+        ttl_s: {type: [number, 'null']}
+        ephemeral: {type: boolean}
+        member: {oneOf: [{$ref: '#/components/schemas/MemberId'}, {type: 'null'}]}
+    Change:
+      allOf: [{$ref: '#/components/schemas/Entry'}]
+      type: object
+      required: [kind]
+      properties: {kind: {type: string, enum: [set, delete, synced, lost]}}
+    SkippedEntry:
+      type: object
+      required: [key, reason]
+      properties: {key: {type: string}, reason: {type: string}}
+    Event:
+      type: object
+      properties:
+        time: {$ref: '#/components/schemas/Time'}
+        kind: {type: string}
+        member: {oneOf: [{$ref: '#/components/schemas/Member'}, {type: 'null'}]}
+        service: {$ref: '#/components/schemas/Service'}
+        election: {type: string}
+        term: {type: integer, format: int64}
+        name: {type: string}
+        payload: {type: string}
+        level: {type: string, enum: [error, warning, info]}
+        message: {type: string}
+    Reachability:
+      allOf: [{$ref: '#/components/schemas/MemberId'}]
+      type: object
+      properties:
+        status: {$ref: '#/components/schemas/Status'}
+        reachable: {type: boolean}
+        rtt_s: {type: [number, 'null']}
+        answered: {type: boolean}
+        misses: {type: [array, 'null'], items: {type: string}}
+    View:
+      allOf: [{$ref: '#/components/schemas/MemberId'}]
+      type: object
+      required: [answered, view]
+      properties: {answered: {type: boolean}, view: {type: [string, 'null']}}
+    Version:
+      allOf: [{$ref: '#/components/schemas/MemberId'}]
+      type: object
+      required: [answered, version]
+      properties: {answered: {type: boolean}, version: {type: [string, 'null']}}
+    Reasons:
+      allOf: [{$ref: '#/components/schemas/MemberId'}]
+      type: object
+      required: [answered, reasons]
+      properties:
+        answered: {type: boolean}
+        reasons: {oneOf: [{$ref: '#/components/schemas/Strings'}, {type: 'null'}]}
+    Agent:
+      allOf: [{$ref: '#/components/schemas/MemberId'}]
+      type: object
+      required: [tags, bound, cluster, encrypted, members, isolated, snapshot, kv, view, impairment, failed_after_s,
+        propagation, uptime_s, version, http, http_addresses, dns, seeds]
+      properties:
+        tags: {$ref: '#/components/schemas/Strings'}
+        bound: {type: string}
+        cluster: {type: string}
+        encrypted: {type: boolean}
+        members: {$ref: '#/components/schemas/Counters'}
+        isolated: {type: boolean}
+        snapshot: {oneOf: [{$ref: '#/components/schemas/Snapshot'}, {type: 'null'}]}
+        kv: {oneOf: [{$ref: '#/components/schemas/Store'}, {type: 'null'}]}
+        view: {type: string}
+        impairment: {type: integer}
+        failed_after_s: {type: number}
+        propagation: {$ref: '#/components/schemas/Propagation'}
+        uptime_s: {type: number}
+        version: {type: string}
+        http: {type: [string, 'null']}
+        http_addresses: {type: array, items: {type: string}}
+        dns: {type: array, items: {type: string}}
+        handlers: {type: array, items: {type: string}}
+        seeds: {type: array, items: {$ref: '#/components/schemas/Seed'}}
+    Snapshot:
+      type: object
+      required: [writing, error]
+      properties: {writing: {type: boolean}, error: {type: [string, 'null']}}
+    Store:
+      type: object
+      required: [entries, size, limit, synced, unsynced_reason, stalled, file, has_met_member, incomplete, file_aside,
+        file_aside_members, outdated_members]
+      properties:
+        entries: {type: integer}
+        size: {type: integer}
+        limit: {type: integer}
+        synced: {type: boolean}
+        unsynced_reason: {type: [string, 'null']}
+        stalled: {type: boolean}
+        file: {type: [object, 'null'], properties: {size: {type: integer}, failing: {type: boolean}}}
+        has_met_member: {type: boolean}
+        incomplete: {type: boolean}
+        file_aside: {type: boolean}
+        file_aside_members: {type: integer}
+        outdated_members: {type: array, items: {type: string}}
+    Propagation:
+      type: object
+      required: [every_s, buckets, latest]
+      properties:
+        every_s: {type: [number, 'null']}
+        buckets:
+          type: array
+          items: {type: object, properties: {up_to_s: {type: [number, 'null']}, count: {type: integer}}}
+        latest:
+          type: [object, 'null']
+          properties: {count: {type: integer}, slowest_s: {type: number}, age_s: {type: number}}
+    Seed:
+      type: object
+      required: [seed, address, addresses, error, member, self, silent_s]
+      properties:
+        seed: {type: string}
+        address: {type: [string, 'null']}
+        addresses: {type: integer}
+        error: {type: [string, 'null']}
+        member: {type: boolean}
+        self: {type: boolean}
+        silent_s: {type: [number, 'null']}
