@@ -155,6 +155,16 @@ class Haproxy(unittest.TestCase):
             time.sleep(2)
         self.assertEqual(set(load.answers), site.instances)
 
+    def test_a_canary_with_a_tag_is_an_ordinary_instance_with_a_name_of_its_own(self):
+        site = Site(self, 1)
+        web = site.webs[0]
+        self.servers.start(web.namespace, web.host, 8081)
+        web.config.write_text(web.config.read_text() + _recipes.find_block(r"`(service web:\d+ tag=canary .*?)`"))
+        self.assertEqual(web.run("reload")[0], 0)
+        site.until_haproxy_uses(site.instances | {f"{web.host}:8081"})
+        answer = _namespaces.call(site.balancer.namespace, _dns.ask, "127.0.0.1:8600", "canary.web.service.selkie")
+        self.assertEqual(answer, ("NOERROR", 1))
+
 
 if __name__ == "__main__":
     _network.main()
