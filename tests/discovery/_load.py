@@ -1,4 +1,4 @@
-"""Sends requests to a web server until its standard input ends: _load.py HOST PER_SECOND
+"""Sends requests to a web server until its standard input ends: _load.py HOST PER_SECOND [--reconnect]
 
 Prints how many were answered by whom, as JSON, and what went wrong."""
 
@@ -12,14 +12,26 @@ import time
 CONNECTIONS = 20
 
 
+def get(connection):
+    """A reload of nginx closes idle connections. With --reconnect, open a new one then, as browsers and curl do."""
+    may_reconnect = "--reconnect" in sys.argv and connection.sock is not None
+    try:
+        connection.request("GET", "/")
+        return connection.getresponse()
+    except ConnectionError:
+        if not may_reconnect:
+            raise
+    connection.close()
+    return get(connection)
+
+
 def send(host, pause, ended, results):
     """Send over a connection that stays open, as browsers do, and over a new one after each tenth request."""
     connection = http.client.HTTPConnection(host, timeout=60)
     due = time.monotonic()
     while not ended.is_set():
         try:
-            connection.request("GET", "/")
-            response = connection.getresponse()
+            response = get(connection)
             text = response.read().decode().strip()
             results.append(text if response.status == 200 else f"{response.status} {time.time():.2f}")
         except (OSError, http.client.HTTPException) as error:

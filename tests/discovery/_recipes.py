@@ -58,9 +58,10 @@ def haproxy_uses(admin_socket):
 class Load:
     """Requests from a network namespace to a web server, until the `with` block ends."""
 
-    def __init__(self, namespace_path, server, per_second):
+    def __init__(self, namespace_path, server, per_second, *flags):
         program = pathlib.Path(__file__).with_name("_load.py")
         self.command = ["nsenter", f"--net={namespace_path}", sys.executable, program, server, str(per_second)]
+        self.command += flags
 
     def __enter__(self):
         self.process = subprocess.Popen(self.command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)

@@ -6,6 +6,7 @@ import unittest
 
 import _debian
 import _machine
+import _recipes
 
 FIRST, DYING, LAST = 2, 3, 4  # members: their addresses end so
 MANY = 60
@@ -79,6 +80,11 @@ class Clients(unittest.TestCase):
         self.check_names()
 
     def test_nginx(self):
+        script = "/usr/local/bin/selkie-upstream"
+        self.machine.write(script, _recipes.example(script))
+        self.machine.succeed(f"chmod +x {script}")
+        self.use("/etc/systemd/system/selkie-upstream.service", "selkie-upstream")
+        self.machine.until("cat /etc/nginx/conf.d/selkie-upstream.conf", "upstream web")
         self.use("/etc/nginx/conf.d/selkie.conf", "nginx")
         self.check("for i in 1 2 3 4 5 6 7 8 9; do curl -sS 127.0.0.1:81; done")
 

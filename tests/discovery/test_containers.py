@@ -8,6 +8,7 @@ import subprocess
 import time
 import unittest
 
+import _nginx
 import _recipes
 from _containers import Machine, WebServers, _network
 from _network import _agents, _selkie
@@ -17,14 +18,6 @@ PORT = 8080
 WARM_UP_S = 4
 PER_SECOND = 60  # for each of the two load balancers
 HAPROXY, NGINX = "172.17.0.2", "172.17.0.3"
-
-NGINX_BASE = """daemon off; master_process off; pid nginx.pid; events {{}}
-http {{
-    access_log off;
-    client_body_temp_path temp; proxy_temp_path temp; fastcgi_temp_path temp; uwsgi_temp_path temp; scgi_temp_path temp;
-    {server}
-}}
-"""
 
 
 def for_container(path):
@@ -37,7 +30,7 @@ def instances_of(*machines):
 
 class Containers(unittest.TestCase):
     def setUp(self):
-        for program in ("haproxy", "nginx"):
+        for program in ("haproxy", "nginx", "dig"):
             if shutil.which(program) is None:
                 self.skipTest(f"there is no {program}")
         self.network = self.enterContext(_network.Network())
@@ -59,13 +52,11 @@ class Containers(unittest.TestCase):
         for machine in (*self.machines, self.balancer):
             machine.route_to((*self.machines, self.balancer))
             self.start_agent(machine)
-        haproxy, nginx = self.folder / "haproxy.cfg", self.folder / "nginx.conf"
+        haproxy = self.folder / "haproxy.cfg"
         base = _recipes.HAPROXY_BASE.format(socket=self.folder / "haproxy.sock")
         haproxy.write_text(base + for_container("/etc/haproxy/haproxy.cfg"))
-        nginx.write_text(NGINX_BASE.format(server=for_container("/etc/nginx/conf.d/selkie.conf")))
         self.start_in_container(HAPROXY, "haproxy", "-db", "-q", "-f", haproxy)
-        self.start_in_container(NGINX, "nginx", "-e", "stderr", "-p", self.folder, "-c", nginx)
-        _agents.until(lambda: (self.folder / "haproxy.sock").exists() and (self.folder / "nginx.pid").exists())
+        _agents.until((self.folder / "haproxy.sock").exists)
         self.until_haproxy_uses(instances_of(*self.machines))
 
     def start_agent(self, machine):
@@ -95,8 +86,10 @@ class Containers(unittest.TestCase):
     @contextlib.contextmanager
     def no_request_fails(self):
         namespace = f"/run/netns/{self.balancer.namespace}"
+        proxy = _nginx.Nginx(self, self.folder, self.balancer.containers[NGINX], for_container)
+        proxy.start(instances_of(*self.machines))
         with _recipes.Load(namespace, HAPROXY, PER_SECOND) as haproxy:
-            with _recipes.Load(namespace, f"{NGINX}:81", PER_SECOND) as nginx:
+            with _recipes.Load(namespace, f"{NGINX}:81", PER_SECOND, "--reconnect") as nginx:
                 yield
         for name, load in (("haproxy", haproxy), ("nginx", nginx)):
             print(f"{self.id()}: {name}: {sum(load.answers.values())} requests, {len(load.answers)} kinds of response")
