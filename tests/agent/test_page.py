@@ -78,7 +78,7 @@ class Page(unittest.TestCase):
         until(lambda: versions() == {"first": version, "full": version}, first)
         self.assertNotIn("VERSION", first.run("members")[1])
         full.signal(signal.SIGSTOP)
-        table = first.until_prints(r"(?m)^full .* -$", "members", "--versions")
+        table = first.until_prints(r"(?m)^full .* (alive|suspect) .* -$", "members", "--versions")
         self.assertRegex(table, rf"(?m)^first .* {version}$")
         self.assertEqual(versions(), {"first": version, "full": None})
 
