@@ -25,8 +25,9 @@ class BanList(unittest.TestCase):
         self.until_banned(set())
 
     def start(self, host):
-        line = documented(r"on kv:ban/=\S+ FILE").replace("/etc/selkie/apply-bans", str(self.script))
-        (config := self.folder / f"{host}.conf").write_text(line.replace("FILE", f"{self.folder}/{host}-banned\n"))
+        line = documented(r"on kv:ban/=.*").replace("/etc/selkie/apply-bans", str(self.script))
+        line = line.replace("/var/lib/selkie/banned", f"{self.folder}/{host}-banned")
+        (config := self.folder / f"{host}.conf").write_text(f"{line}\n")
         flags = "--config", config, "--kv-file", self.folder / f"{host}.kv", "--join", "10.0.0.1,10.0.0.2"
         return self.network.start_member(host, *flags, name=host)
 
