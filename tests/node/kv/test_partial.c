@@ -239,6 +239,91 @@ static void the_merge_of_a_damaged_file_leaves_the_store_incomplete(void **state
     free(file.bytes);
 }
 
+/* Member 0 is off, and its file of 20 entries is damaged in the middle. */
+static void damage_only_file(unsigned count) {
+    stores_init(count, LIMIT);
+    stores_start(0, 0);
+    stores_fill(0, 0, 20, 1000);
+    stores_run(SELKIE_S(16));
+    stores_crash(0);
+    stores.hosts[0].file.bytes[stores.hosts[0].file.size / 2] ^= 1;
+}
+
+static void expect_incomplete(unsigned member) {
+    assert_true(stores_status(member).is_incomplete);
+}
+
+/* Rules: P39.18 */
+static void a_member_is_incomplete_from_the_moment_that_it_is_synced_from_an_incomplete_one(void **state) {
+    (void)state;
+    damage_only_file(2);
+    stores.hosts[1].on_synced = expect_incomplete;
+    stores_start(0, 0);
+    stores_start(1, 0);
+    stores_until_equal(SELKIE_S(5));
+    stores_run(SELKIE_MS(100));
+    stores_restart(1, 0);
+    stores_run(SELKIE_S(30));
+    assert_true(stores_status(0).is_incomplete && stores_status(1).is_incomplete);
+}
+
+/* Rules: P39.18 */
+static void a_member_is_complete_once_its_source_is(void **state) {
+    (void)state;
+    enum selkie_kv_file loaded;
+    damage_only_file(2);
+    const struct stores_file whole = stores_copy_file(0);
+    whole.bytes[whole.size / 2] ^= 1;
+    stores_start(0, 0);
+    stores_start(1, 0);
+    stores_run(SELKIE_S(30));
+    assert_int_equal(selkie_node_kv_merge(stores_node(0), whole.bytes, whole.size, false, &loaded), 0);
+    STORES_UNTIL(!stores_status(1).is_incomplete, SELKIE_S(5));
+    assert_int_equal(stores_status(1).entries, 20);
+    free(whole.bytes);
+}
+
+/* Rules: P39.18 */
+static void neither_an_old_file_nor_a_new_cluster_completes_a_store(void **state) {
+    (void)state;
+    for (unsigned is_first = 0; is_first <= 1; is_first++) {
+        damage_only_file(2);
+        assert_int_equal(stores.hosts[1].file.size, 0);
+        stores_start(1, 0);
+        stores_set(1, "other", "1");
+        STORES_UNTIL(stores_status(1).is_synced, SELKIE_S(16));
+        stores_run(SELKIE_S(1));
+        if (!is_first) {
+            stores_crash(1);
+        }
+        stores_start(0, 0);
+        if (!is_first) {
+            stores_run(SELKIE_S(16));
+            stores_start(1, 0);
+        }
+        stores_until_equal(SELKIE_S(30));
+        stores_run(SELKIE_S(30));
+        assert_true(stores_status(0).is_incomplete);
+    }
+}
+
+/* Rules: P39.18 */
+static void a_newcomer_can_pass_a_whole_store_to_a_member_with_a_damaged_file(void **state) {
+    (void)state;
+    stores_form(3, LIMIT);
+    stores_fill(0, 0, 20, 1000);
+    stores_run(SELKIE_S(1));
+    stores_put_file(0, NULL, 0);
+    stores.hosts[1].file.bytes[stores.hosts[1].file.size / 2] ^= 1;
+    for (unsigned i = 0; i < 3; i++) {
+        stores_restart(i, 0);
+    }
+    stores_until_equal(SELKIE_S(5));
+    for (unsigned i = 0; i < 3; i++) {
+        assert_int_equal(stores_logged(i, "entries may be missing"), 0);
+    }
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         STORES_TEST(a_catch_up_that_is_cut_short_counts_after_60_s_and_without_a_horizon),
@@ -254,6 +339,10 @@ int main(void) {
         STORES_TEST(a_stalled_member_is_complete_after_deletes_or_a_restart_with_a_larger_limit),
         STORES_TEST(a_damaged_file_leaves_the_store_incomplete_unless_another_member_was_synced),
         STORES_TEST(the_merge_of_a_damaged_file_leaves_the_store_incomplete),
+        STORES_TEST(a_member_is_incomplete_from_the_moment_that_it_is_synced_from_an_incomplete_one),
+        STORES_TEST(a_member_is_complete_once_its_source_is),
+        STORES_TEST(neither_an_old_file_nor_a_new_cluster_completes_a_store),
+        STORES_TEST(a_newcomer_can_pass_a_whole_store_to_a_member_with_a_damaged_file),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

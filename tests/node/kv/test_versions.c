@@ -52,7 +52,8 @@ static void records_have_the_documented_format(void **state) {
     EXPECT_FORMAT("\x16\x01\0\0\0\0\0\0\0" TAG "\x01" TAG, 1, KV_LIST, .range = {1, TAG_NUMBER});
     EXPECT_FORMAT("\x17", 0, .type = KV_LISTS_END);
     EXPECT_FORMAT("\x18", 0, .type = KV_CHECKED);
-    EXPECT_FORMAT("\x19", 0, .type = KV_SYNCED);
+    EXPECT_FORMAT("\x19\0", 0, .type = KV_SYNCED);
+    EXPECT_FORMAT("\x19\x01", 0, KV_SYNCED, .is_incomplete = true);
     EXPECT_FORMAT("\x1a" IDENTITY TAG "\x09\0\0\0\0\0\0\0", 0, KV_MARK,
                   .mark = {network_address("10.0.0.1:7946"), TAG_NUMBER, 9});
     EXPECT_FORMAT("\x1b\x01\x07\x01" TAG, 1, KV_CLUSTER, .cluster = {true, false, false, 7});
