@@ -103,6 +103,30 @@ static void a_member_leaves_a_parent_that_accepts_and_then_is_silent(void **stat
     assert_int_equal(stores_parent(1), 0);
 }
 
+static bool is_no_segment_of_member_1(struct network *network, struct datagram *datagram) {
+    return !selkie_inet_same_address(&datagram->from, &network->members[1].address) ||
+           datagram->bytes[SELKIE_CLUSTER_PREFIX] != PAYLOAD_SEGMENT;
+}
+
+/* Rules: P39.13 */
+static void a_link_opens_anew_if_the_parent_keeps_sending_but_handles_nothing(void **state) {
+    (void)state;
+    for (unsigned waits = 0; waits <= 1; waits++) {
+        stores_form(2, LIMIT);
+        stores_run(SELKIE_S(1));
+        stores.network.on_datagram = is_no_segment_of_member_1;
+        const uint32_t session = stores_link(1, 0)->session.id;
+        stores_set(1, "a", "1");
+        assert_true(!waits || selkie_node_kv_wait(stores_node(1), 0, NULL) == 0);
+        for (unsigned i = 0; i < (waits ? 5 : 11); i++) {
+            stores_set(0, "b", stores_key(i));
+            stores_run(SELKIE_MS(500));
+        }
+        assert_string_not_equal(stores_get(1, "b"), "-");
+        assert_int_not_equal(stores_link(1, 0)->session.id, session);
+    }
+}
+
 /* ---- Flooding ---- */
 
 /* Rules: P39.14 */
@@ -366,6 +390,7 @@ int main(void) {
         STORES_TEST(a_member_without_the_store_gets_nothing),
         STORES_TEST(a_member_whose_parent_is_silent_or_full_takes_another),
         STORES_TEST(a_member_leaves_a_parent_that_accepts_and_then_is_silent),
+        STORES_TEST(a_link_opens_anew_if_the_parent_keeps_sending_but_handles_nothing),
         STORES_TEST(a_write_is_sent_at_once_and_later_writes_share_frames),
         STORES_TEST(news_goes_to_the_other_links_and_an_outdated_update_is_answered),
         STORES_TEST(a_slow_neighbour_costs_no_memory),
