@@ -3,6 +3,7 @@
 #include "agent/base/redact.h"
 #include "agent/programs/invocation.h"
 #include "agent/settings/address_text.h"
+#include "agent/supervisor/executable.h"
 #include "cli/memory.h"
 
 #include <stdio.h>
@@ -281,7 +282,7 @@ const char *target_mistake(const struct target *target) {
     const char *mistake = NULL;
     if (invocation.has_shell_syntax) {
         mistake = SHELL_SYNTAX_ADVICE;
-    } else if (looks_like_address(invocation.words[0]) && invocation_check(&invocation) != NULL) {
+    } else if (looks_like_address(invocation.words[0]) && executable_find(invocation.words[0]) != 0) {
         mistake = "there is no such program: to check an address, put tcp: or http:// before it";
     }
     invocation_free(&invocation);

@@ -1,14 +1,12 @@
 #include "agent/programs/invocation.h"
 
 #include "agent/base/redact.h"
+#include "agent/supervisor/executable.h"
 #include "cli/memory.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 #include <uv.h>
 
 /* ---- Words ---- */
@@ -92,60 +90,28 @@ char *invocation_redact(const struct invocation *invocation, const char *output)
 
 /* ---- Missing programs ---- */
 
-static int check_file(const char *path) {
-    struct stat status;
-    if (stat(path, &status) != 0) {
-        return errno;
-    }
-    if (S_ISDIR(status.st_mode)) {
-        return EISDIR;
-    }
-    return access(path, X_OK) == 0 ? 0 : errno;
-}
-
-/* Searches PATH as execvp does. */
-static int search(const char *name) {
-    const char *directory = getenv("PATH");
-    int why = ENOENT;
-    for (size_t length; directory != NULL && why != 0;
-         directory = directory[length] == ':' ? directory + length + 1 : NULL) {
-        length = strcspn(directory, ":");
-        size_t size = length + strlen(name) + 3;
-        char *path = memory_resize(NULL, size, 1);
-        snprintf(path, size, "%.*s/%s", length > 0 ? (int)length : 1, length > 0 ? directory : ".", name);
-        why = check_file(path) == 0 ? 0 : why;
-        free(path);
-    }
-    return why;
-}
-
-/* Checks the path at the start of a shell command, if it has no shell syntax. */
-static int check_command(const char *command) {
-    char *word = memory_copy_part(command, strcspn(command, " ;&|\n"));
-    bool is_path = strchr(word, '/') != NULL && strpbrk(word, "=$`'\"\\*?[](){}<>~#") == NULL;
-    int why = is_path ? check_file(word) : 0;
-    free(word);
-    return why;
-}
-
-const char *invocation_check(const struct invocation *invocation) {
-    const char *program = invocation->words[0];
-    int why;
-    if (invocation->uses_shell) {
-        why = check_command(invocation->text);
-    } else if (strchr(program, '/') != NULL) {
-        why = check_file(program);
-    } else {
-        why = search(program);
-    }
+static const char *check_program(const char *program) {
+    const int why = executable_find(program);
     if (why == ENOENT && (program[0] == '"' || program[0] == '\'')) { /* next_word removes those that are complete */
         return "the closing quote is missing";
     }
-    return why != 0 ? uv_strerror(uv_translate_sys_error(why)) : NULL;
+    return why != 0 ? uv_strerror(uv_translate_sys_error(why)) : executable_check_interpreter(program);
+}
+
+/* Checks the path at the start of a shell command, if it has no shell syntax. */
+static const char *check_command(const char *command) {
+    char *word = memory_copy_part(command, strcspn(command, " ;&|\n"));
+    bool is_path = strchr(word, '/') != NULL && strpbrk(word, "=$`'\"\\*?[](){}<>~#") == NULL;
+    const char *problem = is_path ? check_program(word) : NULL;
+    free(word);
+    return problem;
+}
+
+const char *invocation_check(const struct invocation *invocation) {
+    return invocation->uses_shell ? check_command(invocation->text) : check_program(invocation->words[0]);
 }
 
 const char *invocation_error(const struct invocation *invocation, int error) {
     const char *problem = error == UV_ENOENT ? invocation_check(invocation) : uv_strerror(error);
-    return problem != NULL ? problem
-                           : "the interpreter in its first line is missing, or that line has a Windows line ending";
+    return problem != NULL ? problem : "its interpreter or its dynamic loader is missing";
 }

@@ -1,5 +1,6 @@
 #include "agent/supervisor/wrapper.h"
 
+#include "agent/supervisor/executable.h"
 #include "agent/supervisor/shell_syntax.h"
 #include "cli/memory.h"
 #include "selkie/schedule.h"
@@ -50,7 +51,11 @@ static bool is_in_foreground(void) {
 
 static bool fail_to_start(struct wrapper *wrapper, int why, struct error *error) {
     const char *program = wrapper->words[0];
+    const char *problem = why == ENOENT || why == EACCES ? executable_check_interpreter(program) : NULL;
     wrapper->start_error = why;
+    if (problem != NULL) {
+        return error_set(error, "%s: %s", program, problem);
+    }
     return error_set(error, "%s: %s%s", program, strerror(why), shell_syntax_advice(program));
 }
 

@@ -210,6 +210,34 @@ class Validate(Files):
             self.assertEqual(code, 1)
             self.assertRegex(err, r"^a.conf:3: the [a-z ]+ /missing cannot run: no such file")
 
+    def script(self, first_line):
+        path = self.write("script", first_line)
+        path.chmod(0o755)
+        return path
+
+    def test_it_refuses_a_script_only_if_its_first_line_cannot_work(self):
+        bad = ("#!/missing", "#!/bin/sh\r", "#! /bin/sh -e\r", "#!/usr/bin/env sh\r", "#!/usr/bin/env missing", "#!/")
+        good = ("#!/bin/sh", "#! /bin/sh -e", "#!/usr/bin/env sh", "#!/usr/bin/env -S sh -e", "#!/bin/true -w\r")
+        for first_line in (*bad, *good, "#!", "true"):
+            code, err = self.validate("--on", f"event={self.script(first_line)}")
+            self.assertEqual((code, "the interpreter" in err), (int(first_line in bad), first_line in bad), first_line)
+
+    def test_a_missing_interpreter_stops_a_reload_but_no_start(self):
+        script = self.script("#!/missing")
+        path = self.write("a.conf", "service web:80")
+        agent = self.agents.start("--config", path)
+        lines = (f"on event={script}", f"check web={script}", f"join exec:{script}")
+        for line in lines:
+            self.write("a.conf", "service web:80", line)
+            self.assertRegex(self.validate(path)[1], "^a.conf:2: .* cannot run: the interpreter")
+            code, _, err = agent.run("reload")
+            self.assertEqual((code, "cannot run: the interpreter" in err), (1, True), err)
+        for words in (("run", "--one", "job"), ("register", "db:1")):
+            code, _, err = agent.run(*words, "--", script)
+            self.assertEqual((code, "script: the interpreter" in err), (127, True), err)
+        agent = self.agents.start("--config", self.write("a.conf", "service web:80", *lines))
+        self.assertEqual(agent.run("reload")[0], 0)
+
     def test_it_fails_for_an_error_that_the_agent_only_logs(self):
         code, err = self.validate(self.write("a.conf", "on event=true | true"))
         self.assertEqual(code, 1)
