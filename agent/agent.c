@@ -55,7 +55,6 @@ static int run(struct agent *agent, struct origins *origins, struct error *error
         return EXIT_FAILURE;
     }
     agent->member.data = agent;
-    agent->start_ms = uv_now(&agent->loop);
     origins_log_notices(origins, &agent->options.log);
     if (!start_agent(agent, &agent_host, error)) {
         origins_locate(origins, error);

@@ -14,6 +14,7 @@
 #include "agent/settings/key_file.h"
 #include "agent/settings/options.h"
 #include "agent/settings/token.h"
+#include "agent/snapshot_lock.h"
 #include "selkie/uv.h"
 
 enum { SIGNAL_COUNT = 3, LEAVE_REQUESTS_MAX = 64 };
@@ -62,6 +63,9 @@ struct agent {
     json_t *job_future_times;      /* when each time from a wrong clock was first read; or NULL */
     struct job_quorum *job_quorum; /* NULL: no quorum is being checked */
     uv_signal_t signals[SIGNAL_COUNT];
+    struct snapshot_lock snapshot_lock;
+    const char *snapshot_conflict; /* why the agent does not use its --snapshot; or NULL */
+    uint64_t snapshots_dropped;    /* for that reason */
     bool is_leaving;
     bool remembers_members;               /* the snapshot had other members */
     bool has_joined;                      /* at any time since the start */

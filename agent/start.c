@@ -43,11 +43,18 @@ static bool explain(const struct agent *agent, int failed, struct error *error) 
     return error_set(error, "%s%s", message, is_privileged ? ": only root may use ports below 1024" : "");
 }
 
+static void drop_snapshot(void *member, const void *snapshot, size_t size) {
+    struct agent *agent = ((selkie_uv *)member)->data;
+    (void)snapshot, (void)size;
+    agent->snapshots_dropped++;
+}
+
 static bool start_node(struct agent *agent, const char *bind, struct error *error) {
     const struct agent_options *options = &agent->options;
+    struct selkie_host host = *agent->host;
     struct selkie_config config;
     struct selkie_node_options node = {.struct_size = sizeof node,
-                                       .host = agent->host,
+                                       .host = &host,
                                        .name = options->name,
                                        .cluster = options->cluster,
                                        .keys = agent->keys.bytes,
@@ -67,6 +74,10 @@ static bool start_node(struct agent *agent, const char *bind, struct error *erro
                                        .kv_path = given(options->kv.file),
                                        .node = &node,
                                        .wait_for_address = true};
+    if (agent->snapshot_conflict != NULL) {
+        member.snapshot_path = NULL;
+        host.store = drop_snapshot;
+    }
     profile_fill(options->profile, &config);
     config.observe |= SELKIE_OBSERVE_MEMBER_ACCUSED;
     int failed = selkie_uv_start(&agent->member, &member);
@@ -100,7 +111,24 @@ bool start_member(struct agent *agent, const struct selkie_host *host, const cha
            elections_use_settings(agent, &agent->options, error);
 }
 
+static void claim_snapshot(struct agent *agent) {
+    const struct agent_options *options = &agent->options;
+    if (options->snapshot[0] != '\0' && !snapshot_lock_take(&agent->snapshot_lock, options->snapshot, &options->log)) {
+        agent->snapshot_conflict = "another agent uses the file";
+    }
+    if (agent->snapshot_conflict != NULL) {
+        log_write(
+            &options->log, SELKIE_LOG_ERROR,
+            "--snapshot %s: %s, so this agent keeps no snapshot and stores no registrations: choose another path, "
+            "and restart",
+            options->snapshot, agent->snapshot_conflict);
+    }
+}
+
 bool start_agent(struct agent *agent, const struct selkie_host *host, struct error *error) {
+    claim_snapshot(agent);
+    uv_update_time(&agent->loop); /* that may have waited */
+    agent->start_ms = uv_now(&agent->loop);
     if (!start_member(agent, host, agent->options.bind, error)) {
         return false;
     }

@@ -156,6 +156,9 @@ static json_t *describe_snapshot(const struct agent *agent) {
     }
     int status = selkie_uv_snapshot_status(&agent->member);
     const char *why = status == UV_EEXIST ? "the file is not a snapshot" : status < 0 ? uv_strerror(status) : NULL;
+    if (agent->snapshot_conflict != NULL) {
+        why = agent->snapshot_conflict;
+    }
     json_t *object = json_object();
     json_put(object, "writing", json_boolean(status > 0));
     json_put(object, "error", why != NULL ? json_string(why) : json_null());

@@ -160,8 +160,8 @@ static void print_agent(FILE *out, const struct agent *agent) {
                  "events and queries that were dropped because a handler's queue was full");
     print_number(out, "checks_failed_total", "counter", agent->services.check_host.failed_runs,
                  "health checks that failed or timed out");
-    print_number(out, "snapshot_errors_total", "counter", selkie_uv_snapshot_errors(&agent->member),
-                 "failed writes of the snapshot");
+    print_number(out, "snapshot_errors_total", "counter",
+                 selkie_uv_snapshot_errors(&agent->member) + agent->snapshots_dropped, "failed writes of the snapshot");
     print_dns(out, agent->dns);
     print_number(out, "start_time_seconds", "gauge", agent->started_at,
                  "when the agent started, in seconds since the Unix epoch");

@@ -293,7 +293,9 @@ static void restore_from(struct agent *agent, const char *path) {
 
 void registry_restore(struct agent *agent) {
     char path[sizeof agent->options.snapshot + sizeof FILE_SUFFIX];
-    if (agent->options.snapshot[0] != '\0') {
+    if (agent->snapshot_conflict != NULL) {
+        error_set(&registry_of(agent)->no_writer, "the agent cannot use its --snapshot: %s", agent->snapshot_conflict);
+    } else if (agent->options.snapshot[0] != '\0') {
         struct registry *registry = registry_of(agent);
         snprintf(path, sizeof path, "%s" FILE_SUFFIX, agent->options.snapshot);
         restore_from(agent, path);

@@ -3,12 +3,43 @@
 import unittest
 
 from _agents import until
+from _jobs import stopped
 from _registration import Case, instances, request, stop
 
 # Later versions must read this.
 VERSION_1 = """{"version": 1, "registrations": [
  {"instance": "web:172.17.0.5:8080 tag=canary,v2 weight=3 strict=yes"},
  {"instance": "worker:9000", "ttl_s": 3600.0}]}"""
+
+
+class Sharing(Case):
+    def test_a_second_agent_neither_reads_nor_writes_the_files_of_the_first(self):
+        first = self.start()
+        self.register(first, "web:80")
+        self.assertEqual(first.run("drain", "--all")[0], 0)
+        link = self.agents.folder / "link"
+        link.symlink_to(".")
+        second = self.agents.start("--snapshot", link / "snapshot", "--lead", "--quorum", "1")
+        self.assertRegex(second.text(), "error .* another agent uses the file")
+        self.assertEqual(instances(second), {})
+        self.assertNotIn("maintenance", second.text())
+        self.assertIn("another agent", self.register(second, "db:1")["warning"])
+        self.assertIn("cannot write its snapshot: another agent", second.run("drain", "--all")[2])
+        self.assertRegex(second.run("stats", "--prometheus")[1], r"(?m)^selkie_snapshot_errors_total [1-9]")
+        self.assertNotIn("restart", second.run("reload")[1])
+        self.assertEqual(self.stored(), ["web:80"])
+
+    def test_an_agent_waits_for_a_predecessor_that_is_leaving(self):
+        first = self.start("--failed-after", "1m")
+        self.register(first, "web:80")
+        other = self.agents.start(join=first)
+        until(lambda: len(first.members()) == 2, first)
+        with stopped(other):  # nobody confirms the leave, so it outlasts the wait for an agent that is running
+            first.process.terminate()
+            second = self.start()
+        self.assertIn("no other member confirmed", first.text())
+        self.assertEqual(request(second, "GET", "agent")[1]["snapshot"]["error"], None)
+        self.assertIn("web:80", instances(second))
 
 
 class Storing(Case):
