@@ -3,6 +3,7 @@
 #include "agent/banner.h"
 #include "agent/maintenance.h"
 #include "agent/member_keys.h"
+#include "agent/own_files.h"
 #include "agent/registry/registry.h"
 #include "agent/serve.h"
 #include "agent/settings/member.h"
@@ -38,6 +39,9 @@ static bool explain(const struct agent *agent, int failed, struct error *error) 
         char bind[ADDRESS_SIZE];
         return error_set(error, "%s: is another agent running? --bind %s picks a free port", message,
                          banner_free_port(options, bind));
+    }
+    if (failed == UV_EADDRNOTAVAIL && cause == SELKIE_UV_CAUSE_BIND) {
+        return error_set(error, "--bind %s: this machine has no such address", options->bind);
     }
     bool is_privileged = failed == UV_EACCES && cause == SELKIE_UV_CAUSE_BIND;
     return error_set(error, "%s%s", message, is_privileged ? ": only root may use ports below 1024" : "");
@@ -113,7 +117,9 @@ bool start_member(struct agent *agent, const struct selkie_host *host, const cha
 
 static void claim_snapshot(struct agent *agent) {
     const struct agent_options *options = &agent->options;
-    if (options->snapshot[0] != '\0' && !snapshot_lock_take(&agent->snapshot_lock, options->snapshot, &options->log)) {
+    agent->snapshot_conflict = own_files_snapshot_conflict(options);
+    if (agent->snapshot_conflict == NULL && options->snapshot[0] != '\0' &&
+        !snapshot_lock_take(&agent->snapshot_lock, options->snapshot, &options->log)) {
         agent->snapshot_conflict = "another agent uses the file";
     }
     if (agent->snapshot_conflict != NULL) {
@@ -126,6 +132,9 @@ static void claim_snapshot(struct agent *agent) {
 }
 
 bool start_agent(struct agent *agent, const struct selkie_host *host, struct error *error) {
+    if (!own_files_check(&agent->options, error)) {
+        return false;
+    }
     claim_snapshot(agent);
     uv_update_time(&agent->loop); /* that may have waited */
     agent->start_ms = uv_now(&agent->loop);

@@ -2,9 +2,9 @@
  *
  * It takes the first steps of the agent's own startup, so that the two cannot disagree. Its member gets a free port,
  * writes no files, never joins, and the event loop never runs: nothing is sent, written or started. */
-#define _XOPEN_SOURCE 700 /* for realpath */
-
+#include "agent/base/path.h"
 #include "agent/commands.h"
+#include "agent/own_files.h"
 #include "agent/settings/address_text.h"
 #include "agent/settings/member.h"
 #include "agent/settings/programs.h"
@@ -15,7 +15,6 @@
 
 #include <errno.h>
 #include <libgen.h>
-#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -99,15 +98,13 @@ static bool check_directory_is_writable(const char *setting, const char *path, s
 }
 
 static bool check_kv_permissions(const char *path, struct error *error) {
-    char target[PATH_MAX], lock[PATH_MAX + sizeof ".lock"];
-    if (realpath(path, target) == NULL) {
-        return check_directory_is_writable("kv-file", path, error);
-    }
-    snprintf(lock, sizeof lock, "%s.lock", target);
-    if (access(lock, W_OK) != 0 && errno != ENOENT) {
-        return error_set(error, "--kv-file %s: cannot write to %s: %s", path, lock, strerror(errno));
-    }
-    return check_directory_is_writable("kv-file", target, error);
+    char *target = path_resolve(path), *lock = path_with_suffix(target, ".lock");
+    const bool good = check_directory_is_writable("kv-file", target, error) &&
+                      (access(lock, W_OK) == 0 || errno == ENOENT ||
+                       error_set(error, "--kv-file %s: cannot write to %s: %s", path, lock, strerror(errno)));
+    free(lock);
+    free(target);
+    return good;
 }
 
 /* A file that is missing, or that cannot be loaded for lack of memory, counts as intact. */
@@ -143,30 +140,20 @@ static bool check_kv_file(const char *path, struct error *error) {
                                check_kv_format(path, error));
 }
 
-static bool check_socket(const char *path, struct error *error) {
-    struct stat about;
-    if (stat(path, &about) == 0 && !S_ISSOCK(about.st_mode)) {
-        return error_set(error, "--socket %s: there is a file that is not a socket", path);
-    }
-    return check_directory_is_writable("socket", path, error);
-}
-
 static void drop_snapshot(void *context, const void *snapshot, size_t size) {
     (void)context, (void)snapshot, (void)size;
 }
 
-static void report_foreign_snapshot(const struct agent *agent, struct origins *origins) {
+static void report_unused_snapshot(const struct agent_options *options, const char *why, struct origins *origins) {
     struct error message;
-    if (selkie_uv_snapshot_status(&agent->member) == UV_EEXIST) {
-        error_set(&message, "--snapshot %s: the file is not a snapshot", agent->options.snapshot);
-        origins_locate(origins, &message);
-        origins_add_notice(origins, SELKIE_LOG_ERROR, &message);
-    }
+    error_set(&message, "--snapshot %s: %s", options->snapshot, why);
+    origins_locate(origins, &message);
+    origins_add_notice(origins, SELKIE_LOG_ERROR, &message);
 }
 
 /* Only a notice: systemd or a container runtime may create the directory when it starts the agent. */
 static void check_directory(const char *setting, const char *path, struct origins *origins) {
-    char *copy = memory_copy(path);
+    char *copy = path_resolve(path);
     const char *directory = dirname(copy);
     struct error message;
     if (access(directory, F_OK) != 0 && errno == ENOENT) {
@@ -195,8 +182,11 @@ static bool check_startup(struct agent *agent, struct origins *origins, struct e
     char bind[ADDRESS_SIZE + 4];
     options->log = (struct log){.level = SELKIE_LOG_WARNING, .format = LOG_TEXT};
     check_directories(options, origins);
-    bool good = check_state_file("snapshot", options->snapshot, error) && check_kv_file(options->kv.file, error) &&
-                check_socket(options->socket, error) && check_seeds(agent, error);
+    agent->snapshot_conflict = own_files_snapshot_conflict(options);
+    const char *snapshot = agent->snapshot_conflict == NULL ? options->snapshot : "";
+    bool good = own_files_check(options, error) && check_state_file("snapshot", snapshot, error) &&
+                check_kv_file(options->kv.file, error) &&
+                check_directory_is_writable("socket", options->socket, error) && check_seeds(agent, error);
     options->kv.file[0] = '\0';
     bind_to_free_port(bind, options->bind);
     int failed = uv_loop_init(&agent->loop);
@@ -207,7 +197,11 @@ static bool check_startup(struct agent *agent, struct origins *origins, struct e
     good = good && start_member(agent, &host, bind, error) &&
            http_tokens_read(options, &agent->keys, &agent->http_tokens, error) &&
            validate_ports(options, selkie_uv_bound(&agent->member), error);
-    report_foreign_snapshot(agent, origins);
+    if (good && agent->snapshot_conflict != NULL) {
+        report_unused_snapshot(options, agent->snapshot_conflict, origins);
+    } else if (selkie_uv_snapshot_status(&agent->member) == UV_EEXIST) {
+        report_unused_snapshot(options, "the file is not a snapshot", origins);
+    }
     if (!good) {
         origins_locate(origins, error);
     }

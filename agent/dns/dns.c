@@ -4,6 +4,7 @@
 #include "agent/dns/listener.h"
 #include "agent/dns/local_address.h"
 #include "agent/dns/tcp.h"
+#include "agent/http/tcp_socket.h"
 #include "agent/own_member.h"
 #include "agent/settings/address_text.h"
 #include "cli/memory.h"
@@ -248,13 +249,31 @@ static const struct dns_listener *find_overlap(const struct dns *dns, const stru
     return listener;
 }
 
+static bool addresses_overlap(const struct selkie_inet *a, const struct selkie_inet *b) {
+    return tcp_socket_covers(a, b) || tcp_socket_covers(b, a);
+}
+
+/* Returns the other setting for which this agent listens at the address, or NULL. */
+static const char *find_other_use(const struct agent *agent, const struct selkie_inet *wanted) {
+    const struct selkie_inet member = selkie_uv_bound(&agent->member);
+    for (size_t i = 0; i < agent->http_listener_count; i++) {
+        if (addresses_overlap(&agent->http_listeners[i].address, wanted)) {
+            return "http";
+        }
+    }
+    return addresses_overlap(&member, wanted) ? "bind" : NULL;
+}
+
 /* Appends the listener, to keep the order of the settings. */
 static bool open_one(struct dns *dns, const char *domain, const char *address, const struct selkie_inet *wanted,
                      struct error *error) {
     char text[SELKIE_INET_TEXT_SIZE];
     struct dns_listener **end = &dns->listeners, *listener = dns_listener_open(&dns->tcp, address, error);
     const struct dns_listener *overlap = listener == NULL ? find_overlap(dns, wanted) : NULL;
-    if (overlap != NULL) {
+    const char *setting = listener == NULL ? find_other_use(dns->agent, wanted) : NULL;
+    if (setting != NULL) {
+        error_set(error, "--%s already uses this port", setting);
+    } else if (overlap != NULL) {
         error_set(error, "this agent already uses the port at %s: restart it without that address",
                   selkie_inet_format(&overlap->bound, text));
     }

@@ -8,6 +8,8 @@
 
 #include "agent/registry/definition.h"
 
+#define REGISTRY_FILE_SUFFIX ".registrations" /* after the path of the snapshot */
+
 enum registry_file_state {
     REGISTRY_FILE_INTACT,   /* also if it does not exist */
     REGISTRY_FILE_DAMAGED,  /* its valid entries, if any, were read */

@@ -9,8 +9,6 @@
 #include <string.h>
 #include <strings.h>
 
-#define FILE_SUFFIX ".registrations"
-
 struct registration {
     struct registration *next;
     struct agent *agent;
@@ -292,12 +290,12 @@ static void restore_from(struct agent *agent, const char *path) {
 }
 
 void registry_restore(struct agent *agent) {
-    char path[sizeof agent->options.snapshot + sizeof FILE_SUFFIX];
+    char path[sizeof agent->options.snapshot + sizeof REGISTRY_FILE_SUFFIX];
     if (agent->snapshot_conflict != NULL) {
         error_set(&registry_of(agent)->no_writer, "the agent cannot use its --snapshot: %s", agent->snapshot_conflict);
     } else if (agent->options.snapshot[0] != '\0') {
         struct registry *registry = registry_of(agent);
-        snprintf(path, sizeof path, "%s" FILE_SUFFIX, agent->options.snapshot);
+        snprintf(path, sizeof path, "%s" REGISTRY_FILE_SUFFIX, agent->options.snapshot);
         restore_from(agent, path);
         schedule_expiry(registry);
     }

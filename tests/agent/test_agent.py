@@ -83,7 +83,7 @@ class Refusals(unittest.TestCase):
             ("--bind 127.0.0.1:0 --join a:b", "--join a:b: a seed is not host"),
             ("--bind 127.0.0.1:0 --join srv:", "or srv:NAME"),
             ("--bind 127.0.0.1:0 --socket /nonexistent/a.sock/b", "cannot open the socket /nonexistent/a.sock/b"),
-            ("--bind 127.0.0.1:0 --socket /tmp", "cannot open the socket /tmp"),
+            ("--bind 127.0.0.1:0 --socket /tmp", "--socket /tmp: there is a file that is not a socket"),
             ("--jion host", "did you mean --join?"),
             ("host", "did you mean --join host?"),
         ):

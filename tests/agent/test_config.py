@@ -155,12 +155,17 @@ class Validate(Files):
         options = {"capture_output": True, "text": True, "timeout": _agents.DEADLINE, "cwd": "/", **options}
         done = subprocess.run([program, "validate", *flags], **options)
         self.assertEqual((done.returncode, error in done.stderr), (1, True), (flags, done.stderr))
-        self.assertEqual(subprocess.run([program, "agent", *flags], **options).returncode, 1, flags)
+        done = subprocess.run([program, "agent", *flags], **options)
+        self.assertEqual(done.returncode, 1, flags)
+        return done.stderr
+
+    def assert_both_say(self, flags, error):
+        self.assertIn(error, self.assert_both_refuse(flags, error))
 
     def test_it_refuses_a_port_that_is_used_twice(self):
         address = _loopback.free_address()
-        self.assert_both_refuse(("--http", address, "--dns", address), "--http already uses this port")
-        self.assert_both_refuse(("--bind", address, "--dns", address), "--bind already uses this port")
+        self.assert_both_say(("--http", address, "--dns", address), "--http already uses this port")
+        self.assert_both_say(("--bind", address, "--dns", address), "--bind already uses this port")
         self.assertEqual(self.validate("--bind", address, "--http", address), (0, ""))  # UDP and TCP
         self.assertEqual(self.validate("--dns", f"{address},{address}", "--http", "127.0.0.1:0"), (0, ""))
         self.assertIn("already uses", self.validate("--dns", address, "--http", ":" + address.split(":")[1])[1])
@@ -168,9 +173,34 @@ class Validate(Files):
     def test_it_refuses_the_files_of_other_programs(self):
         other = self.write("other", "some other file")
         self.assert_both_refuse(("--kv-file", other), "not the file of a key-value store")
-        self.assert_both_refuse(("--socket", other), "not a socket")
+        self.assert_both_say(("--socket", other), "not a socket")
+        self.assert_both_say(("--socket", self.directory), "not a socket")
+        self.assert_both_say(("--socket", other / "x"), "Not a directory")
         code, err = self.validate("--snapshot", other)
         self.assertEqual((code, "is not a snapshot" in err), (1, True), err)
+
+    def test_it_names_an_address_as_it_was_given(self):
+        flags = ("--bind", "192.0.2.1", "--trusted-network")
+        self.assert_both_say(flags, "--bind 192.0.2.1: this machine has no such address")
+
+    def test_it_refuses_paths_that_lead_to_the_same_file_or_nowhere(self):
+        file, link, dangling = self.directory / "file", self.folder / "link", self.folder / "dangling"
+        link.symlink_to("conf.d/file")
+        dangling.symlink_to("missing/file")
+        for path in (f"{self.directory}/./file", link):
+            self.assert_both_say(("--snapshot", file, "--kv-file", path), "is also the snapshot")
+            self.assert_both_say(("--socket", file, "--kv-file", path), "is also the socket")
+        self.assert_both_say(("--kv-file", dangling), "a link into the missing directory")
+        self.assertEqual(list(self.directory.iterdir()), [])
+
+    def test_the_store_and_the_registrations_never_share_a_file(self):
+        files = ("--snapshot", self.folder / "state", "--kv-file", self.folder / "state.registrations")
+        code, err = self.validate(*files)
+        self.assertEqual((code, "--kv-file needs the same file" in err), (1, True), err)
+        agent = self.agents.start(*files)
+        self.assertRegex(agent.text(), "error .*--kv-file needs the same file")
+        self.assertIn("--kv-file needs the same file", agent.run("register", "web:80")[2])
+        self.assertEqual(agent.run("kv", "set", "--wait", "key", "value")[0], 0)
 
     def test_it_accepts_the_files_of_a_running_agent_and_of_another_cluster(self):
         files = ("--kv-file", self.folder / "kv", "--snapshot", self.folder / "snapshot")
