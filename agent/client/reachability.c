@@ -146,6 +146,16 @@ static bool add_failed(const struct client_options *options, json_t *answer, int
     return true;
 }
 
+/* An agent of an earlier version may not say. */
+static bool is_isolated(const struct client_options *options) {
+    struct error ignored;
+    int code;
+    json_t *agent = client_request(options, "GET", "/v1/agent", NULL, &code, &ignored);
+    const bool result = json_is_true(json_object_get(agent, "isolated"));
+    json_decref(agent);
+    return result;
+}
+
 static int check(void *values, const struct arguments *arguments, struct error *error) {
     const struct reachability_options *options = values;
     const char *target = options->all ? "/v1/reachability?from=all" : "/v1/reachability";
@@ -161,6 +171,10 @@ static int check(void *values, const struct arguments *arguments, struct error *
     }
     const json_t *members = json_object_get(answer, "members"), *failed = json_object_get(answer, "failed");
     size_t count = json_array_size(members) + json_array_size(failed), fine = count_fine(members);
+    if (count == (options->all ? 1 : 0) && is_isolated(&options->common)) {
+        error_set(error, "warning: the agent has not joined its cluster, or all other members have failed, so this "
+                         "result is incomplete");
+    }
     if (options->common.json) {
         json_print(stdout, answer);
         return fine == count ? EXIT_SUCCESS : EXIT_FAILURE;

@@ -121,6 +121,13 @@ class Jobs(Case):
 
 
 class BeforeTheJoin(Case):
+    def test_reachability_warns_only_if_members_are_expected(self):
+        lonely, single = self.agents.start("--join", "127.0.0.1:1"), self.agents.start()
+        for flags in ((), ("--all",)):
+            code, _, err = lonely.run("reachability", *flags)
+            self.assertEqual((code, "warning: the agent has not joined" in err), (0, True), err)
+            self.assertEqual(single.run("reachability", *flags)[2], "")
+
     def test_the_catalog_waits_for_a_seed_and_fails_without_one(self):
         seed = _loopback.free_address()
         agent = self.agents.start("--name", "lb", "--join", seed, "--service", "own:1")
