@@ -4,6 +4,7 @@
 #include "agent/jobs/catalog.h"
 #include "agent/jobs/runs.h"
 #include "agent/kv/diagnosis.h"
+#include "agent/kv/entry.h"
 #include "agent/kv/waits.h"
 #include "cli/memory.h"
 
@@ -177,12 +178,13 @@ void post_jobs_finish(struct agent *agent, struct http_request *request) {
     }
 }
 
+static const char *const forget_fields[] = {"name", "stale", NULL};
+
 static void forget(struct agent *agent, struct http_request *request) {
-    static const char *const fields[] = {"name", NULL};
     struct job_definition definition;
     struct job job;
     struct error error;
-    json_t *body = read_job(agent, request, fields, &definition);
+    json_t *body = read_job(agent, request, forget_fields, &definition);
     if (body == NULL) {
         return;
     }
@@ -203,5 +205,18 @@ static void forget(struct agent *agent, struct http_request *request) {
 }
 
 void post_jobs_forget(struct agent *agent, struct http_request *request) {
-    kv_when_synced(agent, request, forget);
+    struct error error;
+    bool allows_stale;
+    json_t *body = kv_require_store(agent, request) ? read_object(request, forget_fields) : NULL;
+    if (body == NULL) {
+        return;
+    }
+    if (!kv_switch_read(&allows_stale, body, "stale", &error)) {
+        respond_error(request, 400, error.text);
+    } else if (allows_stale) {
+        forget(agent, request);
+    } else {
+        kv_when_synced(agent, request, forget);
+    }
+    json_decref(body);
 }

@@ -9,6 +9,15 @@
 
 enum { RESULT_TEXT_SIZE = 40 };
 
+struct jobs_options {
+    struct client_options common;
+    bool stale;
+};
+
+static const struct setting jobs_settings[] = {{"stale", NULL, "forget: do not wait until the agent is synced",
+                                                SETTING_FIELD(struct jobs_options, stale, SETTING_SWITCH, 0, 1)},
+                                               SETTING_END};
+
 /* ---- The table ---- */
 
 static const char *format_result(const json_t *job, char text[RESULT_TEXT_SIZE]) {
@@ -131,11 +140,14 @@ static int list_jobs(const struct client_options *options, struct error *error) 
     return EXIT_SUCCESS;
 }
 
-static int forget_job(const struct client_options *options, const char *name, struct error *error) {
+static int forget_job(const struct jobs_options *options, const char *name, struct error *error) {
     int code;
     json_t *body = json_object();
     json_put(body, "name", job_name_describe(name));
-    json_t *answer = client_request(options, "POST", "/v1/jobs/forget", body, &code, error);
+    if (options->stale) { /* an agent of version 0.3 refuses the field */
+        json_put(body, "stale", json_true());
+    }
+    json_t *answer = client_request(&options->common, "POST", "/v1/jobs/forget", body, &code, error);
     if (answer == NULL) {
         return code;
     }
@@ -143,7 +155,7 @@ static int forget_job(const struct client_options *options, const char *name, st
     if (warning != NULL) {
         fprintf(stderr, "selkie jobs: warning: %s\n", warning);
     }
-    if (options->json) {
+    if (options->common.json) {
         json_print(stdout, answer);
     } else {
         json_decref(answer);
@@ -152,15 +164,15 @@ static int forget_job(const struct client_options *options, const char *name, st
 }
 
 static int run(void *values, const struct arguments *arguments, struct error *error) {
-    struct client_options *options = values;
+    struct jobs_options *options = values;
     if (arguments->word_count == 0) {
-        return list_jobs(options, error);
+        return list_jobs(&options->common, error);
     }
     if (arguments->word_count != 2 || strcmp(arguments->words[0].text, "forget") != 0) {
         error_set(error, "no argument is expected, or `forget JOB`");
         return EXIT_USAGE;
     }
-    options->takes_long = true; /* the agent waits until its store is synced */
+    options->common.takes_long = true; /* the agent waits until its store is synced */
     return forget_job(options, arguments->words[1].text, error);
 }
 
@@ -175,5 +187,6 @@ const struct command jobs_command = {
         "A job is `overdue` if it has not run or succeeded as often as its --expect-every says.\n\n"
         "`selkie jobs forget JOB` removes a job that no longer exists, with its metrics and alerts.\n",
     .most_words = 2,
-    .options = &(struct client_options){.socket = ""},
+    .flags = {.title = "Forgetting", .settings = jobs_settings},
+    .options = &(struct jobs_options){.stale = false},
     .run = run};

@@ -121,6 +121,12 @@ class Jobs(Case):
 
 
 class BeforeTheJoin(Case):
+    def test_a_job_can_be_forgotten_with_stale(self):
+        agent = self.agents.start("--join", "127.0.0.1:1")
+        request(agent, "POST", "jobs/announce", {"name": "old"})
+        self.assertEqual(agent.run("jobs", "forget", "old", "--stale")[0], 0)
+        self.assertEqual(_jobs.jobs(agent), {})
+
     def test_reachability_warns_only_if_members_are_expected(self):
         lonely, single = self.agents.start("--join", "127.0.0.1:1"), self.agents.start()
         for flags in ((), ("--all",)):
