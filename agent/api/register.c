@@ -56,9 +56,30 @@ void post_register(struct agent *agent, struct http_request *request) {
     }
 }
 
+static void explain_unregistered(const struct agent *agent, const struct instance_id *id, struct error *error) {
+    char text[INSTANCE_ID_SIZE];
+    json_t *lost = lost_list(agent, &(struct service_filter){.name = id->service});
+    json_t *selected = service_select(lost, id);
+    const json_t *instance = json_array_get(selected, 0);
+    const char *member = json_string_value(json_object_get(instance, "member"));
+    instance_id_format(id, text);
+    if (member != NULL) {
+        error_set(error,
+                  "%s is a lost instance of %s: deregister %s on that member, or forget all lost instances of the "
+                  "service with `selkie deregister %s`",
+                  text, member, service_id(instance), id->service);
+    } else {
+        error_set(error,
+                  "%s is not registered with this agent: `selkie services` lists the instances, and only a reload "
+                  "removes those of the settings",
+                  text);
+    }
+    json_decref(selected);
+    json_decref(lost);
+}
+
 static void deregister(struct agent *agent, struct http_request *request, const struct instance_id *id) {
     struct error error;
-    char text[INSTANCE_ID_SIZE];
     bool was_stored;
     json_t *object = json_object(), *removed = registry_remove(agent, id, &was_stored);
     const size_t forgotten = lost_forget(agent, id);
@@ -67,10 +88,7 @@ static void deregister(struct agent *agent, struct http_request *request, const 
     json_put(object, "warning", json_null());
     if (json_array_size(removed) == 0 && forgotten == 0) {
         json_decref(object);
-        error_set(&error,
-                  "%s is not registered with this agent: `selkie services` lists the instances, and only a reload "
-                  "removes those of the settings",
-                  instance_id_format(id, text));
+        explain_unregistered(agent, id, &error);
         respond_error(request, 404, error.text);
     } else if (was_stored) {
         respond_when_stored(agent, request, object);

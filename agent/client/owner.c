@@ -51,7 +51,7 @@ static int find_owner(void *values, const struct arguments *arguments, struct er
         json_decref(answer);
     }
     if (!found && !options->common.json) {
-        error_set(error, "no member is eligible: `selkie members` lists their tags");
+        error_set(error, "no member is eligible: %s", owner_request_explain_none(&options->request));
     }
     return found ? EXIT_SUCCESS : EXIT_FAILURE;
 }

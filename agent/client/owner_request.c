@@ -36,3 +36,13 @@ json_t *owner_request_send(const struct owner_request *request, const char *key,
     free(target);
     return answer;
 }
+
+const char *owner_request_explain_none(const struct owner_request *request) {
+    if (request->service[0] != '\0') {
+        return "the service is passing on no live member, or only on members with weight=0: see `selkie services`";
+    }
+    if (request->tag[0] != '\0') {
+        return "all live members lack the tag, are in maintenance or have weight=0: see `selkie members`";
+    }
+    return "all live members are in maintenance or have weight=0: see `selkie members`";
+}

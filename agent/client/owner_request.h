@@ -18,4 +18,7 @@ struct owner_request {
 json_t *owner_request_send(const struct owner_request *request, const char *key, const struct client_options *options,
                            int *code, struct error *error);
 
+/* Returns why a request may have found no owner, as a static string. */
+const char *owner_request_explain_none(const struct owner_request *request);
+
 #endif

@@ -118,8 +118,8 @@ static void warn_if_isolated(const struct run_options *options, const json_t *an
 static bool runs_here(const struct run_options *options, const json_t *answer, int *code, struct error *error) {
     const json_t *owner = json_array_get(json_object_get(answer, "owners"), 0);
     bool is_self = owns_job(answer);
-    bool is_possible = owner != NULL ||
-                       error_set(error, "no machine can run %s: `selkie members` lists their tags", options->job.name);
+    bool is_possible = owner != NULL || error_set(error, "no machine can run %s: %s", options->job.name,
+                                                  owner_request_explain_none(&options->request));
     if (is_possible && is_self) {
         is_possible = check_quorum(options, answer, error);
         warn_if_isolated(options, answer);

@@ -56,6 +56,8 @@ class LostInstances(Case):
         late = self.agents.start(*_jobs.PATIENT, join=second)
         until(lambda: lost(late) == causes, late)
         second.run("register", "api:7001")
+        err = second.run("deregister", "worker:9000")[2]
+        self.assertRegex(err, "lost instance of m0: .*`selkie deregister worker`")
         self.assertEqual(second.run("deregister", "worker")[0], 0)
         until(lambda: list(lost(late)) == ["killed:1"] and counts(late, "api") == (1, 0), late)
         self.assertEqual(counts(late, "worker"), ())
@@ -108,6 +110,13 @@ class LostInstances(Case):
 
 
 class Jobs(Case):
+    def test_maintenance_is_named_if_no_machine_can_run_a_job(self):
+        agent = self.agents.start()
+        agent.run("drain", "--all")
+        for words in (("run", "--one", "backup", "true"), ("owner", "backup")):
+            code, _, err = agent.run(*words)
+            self.assertEqual((code, "in maintenance" in err, "tag" in err), (1, True, False), err)
+
     def test_a_job_is_overdue_as_in_the_alert(self):
         agent = self.agents.start()
         _jobs.import_record(agent, "in-grace", interval_s=3600, started_ago_s=3600 + 300)
