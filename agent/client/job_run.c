@@ -139,7 +139,11 @@ static enum admission ask_to_start(struct job_wrapper *wrapper, struct error *er
         return read_admission(wrapper, error);
     }
     warn_of_overlap(wrapper, problem.text);
-    return code == EXIT_NO_AGENT ? ADMITTED : UNSUPPORTED;
+    if (code != EXIT_NO_AGENT) {
+        return UNSUPPORTED;
+    }
+    warn(wrapper, "it may be missing from `selkie jobs` while it runs", problem.text);
+    return ADMITTED;
 }
 
 /* ---- Staying attached ---- */

@@ -299,11 +299,26 @@ void job_runs_waited(struct agent *agent, const struct selkie_kv_wait_result *re
     }
 }
 
+/* The run starts anyway, and keeps trying to resume. Only its first request is logged. */
+static void refuse_beyond_limit(struct agent *agent, const struct job_report *report, struct http_request *request) {
+    struct error error;
+    error_set(&error, "this machine has reached the limit of %d runs at a time", JOB_RUNS_MAX);
+    if (!report->is_resumed) {
+        log_write(&agent->options.log, SELKIE_LOG_WARNING, "cannot record the start of the job %s: %s",
+                  report->job.name, error.text);
+    }
+    respond_error(request, 503, error.text);
+}
+
 void job_runs_start(struct agent *agent, const struct job_report *report, struct http_request *request) {
     struct job_runs *runs = runs_of(agent);
     struct local_run **at = find_link(runs, report->run.id);
-    if (*at != NULL || runs->count == JOB_RUNS_MAX) {
-        respond_error(request, 503, *at != NULL ? "this run is attached already" : "too many jobs run on this machine");
+    if (*at != NULL) {
+        respond_error(request, 503, "this run is attached already");
+        return;
+    }
+    if (runs->count == JOB_RUNS_MAX) {
+        refuse_beyond_limit(agent, report, request);
         return;
     }
     struct local_run *local = memory_zeroed(1, sizeof *local);

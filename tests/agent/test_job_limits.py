@@ -1,6 +1,7 @@
 """Jobs with a store that is off or full, and the limit on their number."""
 
 import json
+import socket
 import time
 import unittest
 
@@ -66,6 +67,24 @@ class Limits(unittest.TestCase):
         code, out, err = agent.run("run", "--one", "new", "echo", "x")
         self.assertEqual((code, out), (0, "x\n"))
         self.assertRegex(err, "new: its result may be missing from `selkie jobs`: .*full")
+
+    def test_a_run_beyond_the_limit_warns_and_is_listed_when_another_ends(self):
+        def attach(number):
+            stream = self.enterContext(socket.socket(socket.AF_UNIX))
+            stream.connect(str(agent.socket))
+            body = json.dumps({"name": "many", "id": f"{number:016x}", "started_ms": int(time.time() * 1000)})
+            head = f"POST /v1/jobs/start HTTP/1.1\r\nHost: agent\r\nContent-Length: {len(body)}\r\n\r\n"
+            stream.sendall((head + body).encode())
+            self.assertIn(b" 200 ", stream.recv(4096))
+            return stream
+
+        agent = self.agents.start()
+        streams = [attach(number + 1) for number in range(256)]
+        run = Run(self, agent, "more").started()
+        self.assertRegex(agent.text(), "warning .* job more: .*limit of 256 runs")
+        streams[0].close()
+        until_state(agent, "more", "running")
+        self.assertRegex(run.end()[1], "more: it may be missing from `selkie jobs` while it runs: .*limit of 256 runs")
 
     def test_the_number_of_jobs_is_bounded(self):
         def announce(name, interval=60):
