@@ -235,7 +235,9 @@ paths:
       summary: Remove a job
       requestBody:
         required: true
-        content: {application/json: {schema: {type: object, required: [name], properties: {name: {type: string}}}}}
+        content:
+          application/json:
+            schema: {type: object, required: [name], properties: {name: {type: string}, stale: {type: boolean}}}
       responses: {'200': {$ref: '#/components/responses/Written'}, default: {$ref: '#/components/responses/Error'}}
   /v1/kv/set:
     post:
