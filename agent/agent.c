@@ -71,6 +71,7 @@ static int run(struct agent *agent, struct origins *origins, struct error *error
     (void)uv_loop_close(&agent->loop);
     json_decref(agent->kv.owner_names);
     (void)unlink(agent->options.socket);
+    systemd_remove_stale_link();
     return EXIT_SUCCESS;
 }
 

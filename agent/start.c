@@ -1,6 +1,7 @@
 #include "agent/start.h"
 
 #include "agent/banner.h"
+#include "agent/base/systemd.h"
 #include "agent/maintenance.h"
 #include "agent/member_keys.h"
 #include "agent/own_files.h"
@@ -132,6 +133,7 @@ static void claim_snapshot(struct agent *agent) {
 }
 
 bool start_agent(struct agent *agent, const struct selkie_host *host, struct error *error) {
+    systemd_remove_stale_link();
     if (!own_files_check(&agent->options, error)) {
         return false;
     }

@@ -1,5 +1,6 @@
 #include "agent/base/systemd.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <stdint.h>
@@ -29,6 +30,24 @@ void systemd_link_socket(const char *path) {
         strcmp(path, usual) != 0) {
         (void)!symlink(path, usual);
     }
+}
+
+void systemd_remove_stale_link(void) {
+    struct sockaddr_un usual = {.sun_family = AF_UNIX};
+    struct stat about;
+    if (!systemd_path(usual.sun_path, sizeof usual.sun_path, "RUNTIME_DIRECTORY", "agent.sock") ||
+        lstat(usual.sun_path, &about) != 0 || !S_ISLNK(about.st_mode)) {
+        return;
+    }
+    const int file = socket(AF_UNIX, SOCK_STREAM, 0);
+    if (file < 0) {
+        return;
+    }
+    (void)fcntl(file, F_SETFL, O_NONBLOCK);
+    if (connect(file, (struct sockaddr *)&usual, sizeof usual) != 0 && (errno == ENOENT || errno == ECONNREFUSED)) {
+        (void)unlink(usual.sun_path);
+    }
+    close(file);
 }
 
 /* Programs that the service starts inherit the variable, though their standard error may be another file. */

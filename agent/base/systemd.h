@@ -13,6 +13,9 @@ bool systemd_path(char *path, size_t size, const char *directory_variable, const
 /* Links the agent's socket into RUNTIME_DIRECTORY, where the other commands look for it, unless it is already there. */
 void systemd_link_socket(const char *path);
 
+/* Removes that link if no agent listens behind it. The directory outlasts the agent, and the setting may change. */
+void systemd_remove_stale_link(void);
+
 /* Returns true if the journal reads standard error. */
 bool systemd_reads_log(void);
 

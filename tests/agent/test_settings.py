@@ -242,6 +242,17 @@ class Settings(unittest.TestCase):
         self.assertEqual(agent.wait(_agents.DEADLINE), 0)
         self.assertTrue((state / "snapshot").exists())
 
+    def test_the_link_to_the_socket_follows_a_change_of_the_setting(self):
+        """The runtime directory outlasts the agent, also one that was killed."""
+        (run := self.agents.folder / "run").mkdir()
+        environment = {"RUNTIME_DIRECTORY": str(run)}
+        for name, is_killed in (("first", True), ("second", False)):
+            agent = self.agents.start("--name", name, name=name, environment=environment)
+            self.assertIn(name, _selkie.run("info", "--socket", run / "agent.sock")[1])
+            agent.process.kill() if is_killed else agent.process.terminate()
+            agent.exit_code()
+        self.assertEqual(list(run.iterdir()), [])
+
     def test_a_file_overrides_the_paths_of_the_container_image(self):
         folder = self.agents.folder
         variables = re.findall(r'"([A-Z_]+)=/var/lib/selkie([^"]*)"', (_selkie.SOURCE / "scripts/image").read_text())
