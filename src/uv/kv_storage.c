@@ -15,8 +15,8 @@ struct kv_job {
     char bytes[];
 };
 
-static void run_job(uv_work_t *work) {
-    struct kv_job *job = ((struct selkie_uv_inner *)work->data)->kv.first;
+static void run_job(struct selkie_uv_inner *inner) {
+    struct kv_job *job = inner->kv.first;
     job->error = kv_disk_write(job->disk, &job->write);
 }
 
@@ -37,18 +37,15 @@ static void report_failure(struct selkie_uv_inner *inner, int error) {
     }
 }
 
-static void on_job_done(uv_work_t *work, int status);
+static void on_job_done(struct selkie_uv_inner *inner);
 
 static void start_job(struct selkie_uv_inner *inner) {
-    inner->kv.work.data = inner;
-    (void)uv_queue_work(inner->handle->loop, &inner->kv.work, run_job, on_job_done); /* cannot fail */
+    file_writer_start(&inner->kv.writer, inner, run_job, on_job_done);
 }
 
-static void on_job_done(uv_work_t *work, int status) {
-    struct selkie_uv_inner *inner = work->data;
+static void on_job_done(struct selkie_uv_inner *inner) {
     struct kv_storage *file = &inner->kv;
     int error = file->first->error;
-    (void)status; /* the work is never cancelled */
     do {
         remove_job(file);
     } while (error != 0 && file->first != NULL);

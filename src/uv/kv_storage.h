@@ -1,17 +1,16 @@
-/* Runs the node's writes to the file of the key-value store on libuv's thread pool. The node decides what to write and
+/* Runs the node's writes to the file of the key-value store in the background. The node decides what to write and
  * when, waits for each write before the next, and retries and logs after a failure. */
 #ifndef SELKIE_UV_KV_STORAGE_H
 #define SELKIE_UV_KV_STORAGE_H
 
-#include <uv.h>
-
+#include "uv/background.h"
 #include "uv/kv_disk.h"
 
 struct selkie_uv_inner;
 
 struct kv_storage {
-    struct kv_disk disk; /* the worker thread changes disk.current while there is a job */
-    uv_work_t work;
+    struct kv_disk disk; /* the writer's thread changes disk.current while there is a job */
+    struct file_writer writer;
     struct kv_job *first, *last; /* the first is being written. There are others only while the handle closes */
     bool is_running;             /* false: jobs wait, because selkie_uv_start may still fail */
     bool is_incomplete;          /* while closing: a write is missing, so later writes would leave a gap */

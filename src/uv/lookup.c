@@ -2,13 +2,13 @@
 
 #include <netdb.h>
 #include <pthread.h>
-#include <signal.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "uv/address.h"
+#include "uv/background.h"
 #include "uv/inner.h"
 #include "uv/interfaces.h"
 #include "uv/srv.h"
@@ -123,24 +123,6 @@ static void *run_resolver(void *argument) {
     return NULL;
 }
 
-/* Blocks all signals in the new thread, so that they are delivered to the application's threads. */
-static int start_thread(struct lookup *lookup) {
-    sigset_t all, before;
-    pthread_attr_t attributes;
-    pthread_t thread;
-    int error = pthread_attr_init(&attributes);
-    if (error != 0) {
-        return error;
-    }
-    (void)pthread_attr_setdetachstate(&attributes, PTHREAD_CREATE_DETACHED);
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &before);
-    error = pthread_create(&thread, &attributes, run_resolver, lookup);
-    pthread_sigmask(SIG_SETMASK, &before, NULL);
-    pthread_attr_destroy(&attributes);
-    return error;
-}
-
 /* ---- On the loop thread ---- */
 
 static struct lookup *take_done(struct lookups *lookups) {
@@ -213,7 +195,9 @@ void lookup_start(struct selkie_uv_inner *inner, uint32_t number, const char *ho
         pthread_mutex_lock(&inner->lookups->lock);
         inner->lookups->references++;
         pthread_mutex_unlock(&inner->lookups->lock);
-        if (start_thread(lookup) == 0) {
+        pthread_t thread;
+        if (background_thread_start(&thread, run_resolver, lookup) == 0) {
+            (void)pthread_detach(thread);
             return;
         }
         pthread_mutex_lock(&inner->lookups->lock);

@@ -1,5 +1,5 @@
 /* Resolves the host names of seeds. Each lookup has its own thread, because it can block for half a minute if a name
- * server does not respond. On libuv's thread pool, that would delay snapshot writes and the process's exit. */
+ * server does not respond. Nobody joins these threads, so they do not delay the process's exit. */
 #ifndef SELKIE_UV_LOOKUP_H
 #define SELKIE_UV_LOOKUP_H
 

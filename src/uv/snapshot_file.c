@@ -42,10 +42,10 @@ int snapshot_file_load(struct selkie_uv_inner *inner, struct file_content *conte
     return 0;
 }
 
-/* ---- Writing, on the thread pool ---- */
+/* ---- Writing, on the writer's thread ---- */
 
-static void write_snapshot(uv_work_t *work) {
-    struct snapshot_file *file = &((struct selkie_uv_inner *)work->data)->snapshot;
+static void write_snapshot(struct selkie_uv_inner *inner) {
+    struct snapshot_file *file = &inner->snapshot;
     file->error = selkie_file_save(file->path, file->writing.bytes, file->writing.size, &file->is_in_place);
 }
 
@@ -93,10 +93,9 @@ static void confirm_store(const struct selkie_uv_inner *inner) {
     }
 }
 
-static void on_written(uv_work_t *work, int status) {
-    struct selkie_uv_inner *inner = work->data;
+static void on_written(struct selkie_uv_inner *inner) {
     struct snapshot_file *file = &inner->snapshot;
-    int error = status != 0 ? status : file->error;
+    int error = file->error;
     file->busy = false;
     file->errors += error != 0;
     log_result(inner, error);
@@ -122,9 +121,8 @@ static void start_next_write(struct selkie_uv_inner *inner) {
     }
     file->writing = file->next;
     file->next = (struct file_content){NULL, 0};
-    file->work.data = inner;
     file->busy = true;
-    (void)uv_queue_work(inner->handle->loop, &file->work, write_snapshot, on_written); /* cannot fail */
+    file_writer_start(&file->writer, inner, write_snapshot, on_written);
 }
 
 void snapshot_file_store(struct selkie_uv_inner *inner, const void *bytes, size_t size) {

@@ -1,12 +1,12 @@
-/* The node's snapshot file. Writes run on libuv's thread pool, one at a time. */
+/* The node's snapshot file. Writes run in the background, one at a time. */
 #ifndef SELKIE_UV_SNAPSHOT_FILE_H
 #define SELKIE_UV_SNAPSHOT_FILE_H
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
-#include <uv.h>
 
+#include "uv/background.h"
 #include "uv/file_content.h"
 
 enum { SNAPSHOT_FILE_MAX = 1 << 20 }; /* a snapshot is much smaller */
@@ -15,8 +15,8 @@ struct selkie_uv_inner;
 
 struct snapshot_file {
     char *path; /* NULL: there is no file */
-    uv_work_t work;
-    struct file_content writing; /* owned by the worker thread while `busy` */
+    struct file_writer writer;
+    struct file_content writing; /* owned by the writer's thread while `busy` */
     struct file_content next;    /* the next content to write */
     bool busy;
     bool is_foreign;                     /* the path has another file, which is never overwritten */

@@ -7,6 +7,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
+#include <signal.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -403,6 +404,27 @@ static void a_child_gets_errors_and_does_not_keep_the_lock(void **state) {
     assert_int_equal(status, 0);
 }
 
+/* exit runs the destructors of all libraries, which must not wait for threads that only the parent has. */
+static void a_child_can_exit_after_files_were_written(void **state) {
+    int status;
+    (void)state;
+    struct selkie_thread_options options = store_options(NULL, path);
+    options.snapshot_path = beside(".snapshot");
+    selkie_thread *thread = start_with(&options);
+    store(thread, "key", "value");
+    stop(thread);
+    assert_int_equal(unlink(beside(".snapshot")), 0);
+    fflush(NULL);
+    pid_t child = fork();
+    if (child == 0) {
+        signal(SIGSEGV, SIG_DFL); /* cmocka would go on with the next test */
+        alarm(60);
+        exit(0);
+    }
+    assert_int_equal(waitpid(child, &status, 0), child);
+    assert_int_equal(status, 0);
+}
+
 static void a_full_disk_fails_waits_until_it_has_space_again(void **state) {
     (void)state;
     struct selkie_kv_status status;
@@ -651,6 +673,7 @@ int main(void) {
         WITH_DIRECTORY(a_rewrite_takes_a_removed_lock_again),
         WITH_DIRECTORY(a_rewrite_spares_the_file_of_a_node_that_has_taken_the_lock),
         WITH_DIRECTORY(a_child_gets_errors_and_does_not_keep_the_lock),
+        WITH_DIRECTORY(a_child_can_exit_after_files_were_written),
         WITH_DIRECTORY(a_full_disk_fails_waits_until_it_has_space_again),
         WITH_DIRECTORY(a_run_on_a_full_disk_leaves_the_file_intact),
         WITH_DIRECTORY(a_write_is_not_confirmed_if_the_sync_fails_or_the_file_is_gone),
