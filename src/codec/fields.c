@@ -351,18 +351,18 @@ static size_t part_bytes(enum number_format format, const struct selkie_field *f
     size_t size = part_size(field);
     switch (field_shapes[field->kind].part) {
     case PART_NUMBER:
-        return format_bytes(format, most ? format_largest((unsigned)size) : 0, (unsigned)size);
+        return format_size(format, most ? format_largest((unsigned)size) : 0, (unsigned)size);
     case PART_TEXT:
-        return most ? format_bytes(format, size, LENGTH_WIDTH) + size : format_bytes(format, 0, LENGTH_WIDTH);
+        return most ? format_size(format, size, LENGTH_WIDTH) + size : format_size(format, 0, LENGTH_WIDTH);
     case PART_IP:
-        return format_bytes(format, TAG_V6, TAG_WIDTH) + (most ? IPV6_BYTES : IPV4_BYTES);
+        return format_size(format, TAG_V6, TAG_WIDTH) + (most ? IPV6_BYTES : IPV4_BYTES);
     default:
         return size;
     }
 }
 
 static size_t fields_bytes(enum number_format format, const struct selkie_field *fields, bool most) {
-    size_t port = format_bytes(format, most ? UINT16_MAX : 0, PORT_BYTES);
+    size_t port = format_size(format, most ? UINT16_MAX : 0, PORT_BYTES);
     size_t bytes = 0;
     for (; fields->kind != SELKIE_FIELD_END; fields++) {
         bytes += part_bytes(format, fields, most) + (field_shapes[fields->kind].port ? port : 0);

@@ -7,7 +7,7 @@ const struct selkie_format *format_of(enum number_format numbers) {
     return &formats[numbers];
 }
 
-size_t format_bytes(enum number_format format, uint64_t value, unsigned width) {
+size_t format_size(enum number_format format, uint64_t value, unsigned width) {
     unsigned char room[10]; /* the longest number is a u64 of postcard */
     struct selkie_writer writer = {room, sizeof room, false};
     (void)format_put(format, &writer, value, width);

@@ -23,7 +23,7 @@ struct selkie_format {
 const struct selkie_format *format_of(enum number_format numbers);
 
 /* Returns how many bytes a number takes. */
-size_t format_bytes(enum number_format format, uint64_t value, unsigned width);
+size_t format_size(enum number_format format, uint64_t value, unsigned width);
 
 /* Returns the largest number of `width` bytes. */
 static INLINE uint64_t format_largest(unsigned width) {

@@ -93,9 +93,9 @@ static INLINE bool member_get(enum number_format format, const struct selkie_cod
 static void serde_sizes(struct selkie_codec *codec, enum number_format format, const struct selkie_field *fields) {
     size_t least = fields_least(format, fields);
     size_t most = fields_most(format, fields);
-    size_t least_incarnation = format_bytes(format, 0, INCARNATION_WIDTH);
-    size_t most_incarnation = format_bytes(format, UINT16_MAX, INCARNATION_WIDTH);
-    size_t tag = format_bytes(format, LAST_MESSAGE, SERDE_TAG_WIDTH); /* the tag of a state has the same size */
+    size_t least_incarnation = format_size(format, 0, INCARNATION_WIDTH);
+    size_t most_incarnation = format_size(format, UINT16_MAX, INCARNATION_WIDTH);
+    size_t tag = format_size(format, LAST_MESSAGE, SERDE_TAG_WIDTH); /* the tag of a state has the same size */
     codec->header_max = (uint16_t)(2 * most + most_incarnation + tag + PROBE_NUMBER_BYTES);
     codec->member_min = (uint16_t)(least + least_incarnation + tag);
     codec->member_max = (uint16_t)(most + most_incarnation + tag);

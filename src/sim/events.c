@@ -199,7 +199,7 @@ void event_free(const struct event *event) {
     }
 }
 
-void events_free(struct events *events) {
+void sim_events_free(struct events *events) {
     struct event event;
     while (events_pop(events, UINT64_MAX, &event)) {
         event_free(&event);

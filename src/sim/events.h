@@ -55,7 +55,7 @@ void events_push(struct events *events, const struct event *event);
  * last one taken. */
 bool events_pop(struct events *events, uint64_t until_us, struct event *event);
 
-void events_free(struct events *events);
+void sim_events_free(struct events *events);
 void event_free(const struct event *event); /* frees what the event owns */
 
 static inline bool event_has_packet(const struct event *event) {

@@ -146,7 +146,7 @@ void selkie_sim_free(selkie_sim *sim) {
         free(sim->hosts[member].data);
     }
     free_observers(sim);
-    events_free(&sim->events);
+    sim_events_free(&sim->events);
     journal_free(&sim->journal);
     addresses_free(sim);
     links_free(&sim->links);

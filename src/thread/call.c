@@ -3,12 +3,12 @@
 #include "thread/fork.h"
 #include "thread/inner.h"
 
-bool call_is_possible(const selkie_thread *thread) {
+bool thread_call_is_possible(const selkie_thread *thread) {
     return thread->process == fork_process_id();
 }
 
-selkie_node *call_begin(selkie_thread *thread) {
-    if (!call_is_possible(thread)) {
+selkie_node *thread_call_begin(selkie_thread *thread) {
+    if (!thread_call_is_possible(thread)) {
         return NULL;
     }
     ticket_lock_acquire(&thread->lock);
@@ -16,7 +16,7 @@ selkie_node *call_begin(selkie_thread *thread) {
     return thread->member.node;
 }
 
-int call_end(selkie_thread *thread, int result) {
+int thread_call_end(selkie_thread *thread, int result) {
     ticket_lock_release(&thread->lock);
     (void)uv_async_send(&thread->wake); /* the call may have set an earlier timer, or queued notifications */
     return result;
@@ -31,10 +31,10 @@ static uint64_t next_work_ms(const selkie_thread *thread) {
     return wait_ms < 0 ? UINT64_MAX : uv_now(&thread->loop) + (uint64_t)wait_ms;
 }
 
-int call_end_message(selkie_thread *thread, int result) {
+int thread_call_end_message(selkie_thread *thread, int result) {
     if (next_work_ms(thread) < thread->wakes_at_ms) {
         thread->wakes_at_ms = 0;
-        return call_end(thread, result);
+        return thread_call_end(thread, result);
     }
     ticket_lock_release(&thread->lock);
     return result;

@@ -8,16 +8,16 @@
 
 /* Returns false in the child of a fork, which has a copy of the struct, but no thread, and locks that nobody will
  * release. */
-bool call_is_possible(const selkie_thread *thread);
+bool thread_call_is_possible(const selkie_thread *thread);
 
-/* Locks and returns the node, until call_end. Returns NULL in the child of a fork. */
-selkie_node *call_begin(selkie_thread *thread);
+/* Locks and returns the node, until thread_call_end. Returns NULL in the child of a fork. */
+selkie_node *thread_call_begin(selkie_thread *thread);
 
 /* Unlocks the node, wakes its thread, and returns `result`. */
-int call_end(selkie_thread *thread, int result);
+int thread_call_end(selkie_thread *thread, int result);
 
-/* Like call_end, for calls that send or settle a message. These come in streams, so the node's thread is woken only if
- * the call has queued a notification or set an earlier timer. */
-int call_end_message(selkie_thread *thread, int result);
+/* Like thread_call_end, for calls that send or settle a message. These come in streams, so the node's thread is woken
+ * only if the call has queued a notification or set an earlier timer. */
+int thread_call_end_message(selkie_thread *thread, int result);
 
 #endif

@@ -9,7 +9,7 @@
 #include "thread/inner.h"
 
 int kv_call_begin(selkie_thread *thread, selkie_node **node) {
-    *node = call_begin(thread);
+    *node = thread_call_begin(thread);
     if (*node == NULL) {
         return SELKIE_NODE_E_FORKED;
     }
@@ -128,7 +128,7 @@ int selkie_thread_kv_set(selkie_thread *thread, const struct selkie_kv_entry *en
     if (error == 0) {
         error = selkie_node_kv_set(node, entry);
         complaint = error != 0 ? selkie_node_kv_complaint(node, entry, text) : NULL;
-        (void)call_end(thread, 0);
+        (void)thread_call_end(thread, 0);
     }
     if (error != 0 && message != NULL) {
         snprintf(message, SELKIE_KV_COMPLAINT_SIZE, "%s", complaint != NULL ? complaint : selkie_node_strerror(error));
@@ -139,7 +139,7 @@ int selkie_thread_kv_set(selkie_thread *thread, const struct selkie_kv_entry *en
 int selkie_thread_kv_delete(selkie_thread *thread, const char *key, bool is_ephemeral) {
     selkie_node *node;
     int error = kv_call_begin(thread, &node);
-    return error == 0 ? call_end(thread, selkie_node_kv_delete(node, key, is_ephemeral)) : error;
+    return error == 0 ? thread_call_end(thread, selkie_node_kv_delete(node, key, is_ephemeral)) : error;
 }
 
 /* ---- Merging ---- */
@@ -175,8 +175,8 @@ int selkie_thread_kv_merge(selkie_thread *thread, const char *path, char message
     }
     const enum selkie_node_state state = selkie_node_get_state(node);
     if (state == SELKIE_NODE_STATE_LEAVING || state == SELKIE_NODE_STATE_LEFT) {
-        return call_end(thread, explain(SELKIE_NODE_E_LEAVING, NULL, message));
+        return thread_call_end(thread, explain(SELKIE_NODE_E_LEAVING, NULL, message));
     }
     error = merge_file(thread, path);
-    return call_end(thread, explain(error, selkie_uv_complaint(&thread->member), message));
+    return thread_call_end(thread, explain(error, selkie_uv_complaint(&thread->member), message));
 }

@@ -10,7 +10,7 @@ struct thread_kv {
     struct kv_waiter *waiters; /* the threads that are blocked in selkie_thread_kv_wait */
 };
 
-/* Like call_begin, but returns FORKED or NO_KV instead of locking a node that has no store. */
+/* Like thread_call_begin, but returns FORKED or NO_KV instead of locking a node that has no store. */
 int kv_call_begin(selkie_thread *thread, selkie_node **node);
 
 /* Returns a copy for selkie_kv_entry_free, or NULL if out of memory. */

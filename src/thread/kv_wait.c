@@ -102,7 +102,7 @@ int selkie_thread_kv_start_wait(selkie_thread *thread, uint64_t timeout_us, uint
         return error;
     }
     bool is_full = notifications_status(&thread->queue).is_full_of_responses; /* outcomes are never dropped */
-    return call_end(thread, is_full ? SELKIE_NODE_E_BUSY : start_node_wait(node, timeout_us, id));
+    return thread_call_end(thread, is_full ? SELKIE_NODE_E_BUSY : start_node_wait(node, timeout_us, id));
 }
 
 int selkie_thread_kv_wait(selkie_thread *thread, uint64_t timeout_us) {
@@ -114,11 +114,11 @@ int selkie_thread_kv_wait(selkie_thread *thread, uint64_t timeout_us) {
     struct kv_waiter waiter = {.mutex = PTHREAD_MUTEX_INITIALIZER, .ended = PTHREAD_COND_INITIALIZER};
     error = start_node_wait(node, timeout_us, &waiter.wait);
     if (error != 0) {
-        return call_end(thread, error);
+        return thread_call_end(thread, error);
     }
     waiter.next = thread->kv.waiters;
     thread->kv.waiters = &waiter;
-    (void)call_end(thread, 0);
+    (void)thread_call_end(thread, 0);
     pthread_mutex_lock(&waiter.mutex);
     while (!waiter.has_ended) { /* the node keeps the timeout */
         pthread_cond_wait(&waiter.ended, &waiter.mutex);

@@ -200,12 +200,12 @@ int selkie_thread_kv_watch(selkie_thread *thread, const char *prefix, selkie_kv_
     }
     *watch = make_watch(node, prefix != NULL ? prefix : "");
     if (*watch == NULL) {
-        return call_end(thread, SELKIE_NODE_E_NO_MEMORY);
+        return thread_call_end(thread, SELKIE_NODE_E_NO_MEMORY);
     }
     (*watch)->next = thread->kv.watches;
     thread->kv.watches = *watch;
     announce(thread, *watch);
-    return call_end(thread, 0);
+    return thread_call_end(thread, 0);
 }
 
 int selkie_thread_kv_next_change(selkie_thread *thread, selkie_kv_watch *watch, struct selkie_kv_entry **change) {
@@ -227,7 +227,7 @@ int selkie_thread_kv_next_change(selkie_thread *thread, selkie_kv_watch *watch, 
 }
 
 void selkie_thread_kv_unwatch(selkie_thread *thread, selkie_kv_watch *watch) {
-    if (watch == NULL || call_begin(thread) == NULL) {
+    if (watch == NULL || thread_call_begin(thread) == NULL) {
         return;
     }
     selkie_kv_watch **link = &thread->kv.watches;

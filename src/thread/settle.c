@@ -46,8 +46,8 @@ static int settle(struct selkie_news *news, struct outcome outcome) {
     bool is_ours = !notification_is_in_node(item);
     int error = 0;
     if (thread != NULL) {
-        selkie_node *node = call_begin(thread);
-        error = node != NULL ? call_end_message(thread, tell_sender(node, item, outcome)) : SELKIE_NODE_E_FORKED;
+        selkie_node *node = thread_call_begin(thread);
+        error = node != NULL ? thread_call_end_message(thread, tell_sender(node, item, outcome)) : SELKIE_NODE_E_FORKED;
     }
     if (is_ours) {
         free(item);

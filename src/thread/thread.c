@@ -10,22 +10,22 @@
 /* ---- Calls ---- */
 
 int selkie_thread_call(selkie_thread *thread, int (*function)(selkie_node *node, void *ctx), void *ctx) {
-    selkie_node *node = call_begin(thread);
+    selkie_node *node = thread_call_begin(thread);
     if (node == NULL) {
         return SELKIE_NODE_E_FORKED;
     }
     int result = function(node, ctx);
     member_cache_invalidate(&thread->member_cache); /* the function may have changed this member */
-    return call_end(thread, result);
+    return thread_call_end(thread, result);
 }
 
 int selkie_thread_join(selkie_thread *thread, const char *seeds) {
-    selkie_node *node = call_begin(thread);
-    return node != NULL ? call_end(thread, selkie_node_join(node, seeds)) : SELKIE_NODE_E_FORKED;
+    selkie_node *node = thread_call_begin(thread);
+    return node != NULL ? thread_call_end(thread, selkie_node_join(node, seeds)) : SELKIE_NODE_E_FORKED;
 }
 
 int selkie_thread_get_stats_(selkie_thread *thread, struct selkie_node_stats *stats, size_t struct_size) {
-    const selkie_node *node = call_begin(thread);
+    const selkie_node *node = thread_call_begin(thread);
     if (node == NULL) {
         return SELKIE_NODE_E_FORKED;
     }
@@ -35,67 +35,70 @@ int selkie_thread_get_stats_(selkie_thread *thread, struct selkie_node_stats *st
 }
 
 int selkie_thread_set_tag(selkie_thread *thread, const char *key, const char *value) {
-    selkie_node *node = call_begin(thread);
+    selkie_node *node = thread_call_begin(thread);
     if (node == NULL) {
         return SELKIE_NODE_E_FORKED;
     }
     member_cache_invalidate(&thread->member_cache);
-    return call_end(thread, selkie_node_set_tag(node, key, value));
+    return thread_call_end(thread, selkie_node_set_tag(node, key, value));
 }
 
 int selkie_thread_set_service(selkie_thread *thread, const char *name, uint16_t port, bool is_passing) {
-    selkie_node *node = call_begin(thread);
+    selkie_node *node = thread_call_begin(thread);
     if (node == NULL) {
         return SELKIE_NODE_E_FORKED;
     }
     member_cache_invalidate(&thread->member_cache);
-    return call_end(thread, selkie_node_set_service(node, name, port, is_passing));
+    return thread_call_end(thread, selkie_node_set_service(node, name, port, is_passing));
 }
 
 int selkie_thread_send_event(selkie_thread *thread, const char *name, const void *payload, size_t size) {
-    selkie_node *node = call_begin(thread);
-    return node != NULL ? call_end(thread, selkie_node_send_event(node, name, payload, size)) : SELKIE_NODE_E_FORKED;
+    selkie_node *node = thread_call_begin(thread);
+    return node != NULL ? thread_call_end(thread, selkie_node_send_event(node, name, payload, size))
+                        : SELKIE_NODE_E_FORKED;
 }
 
 int selkie_thread_send_query(selkie_thread *thread, const struct selkie_node_query *query, uint64_t *number) {
-    selkie_node *node = call_begin(thread);
-    return node != NULL ? call_end(thread, selkie_node_send_query(node, query, number)) : SELKIE_NODE_E_FORKED;
+    selkie_node *node = thread_call_begin(thread);
+    return node != NULL ? thread_call_end(thread, selkie_node_send_query(node, query, number)) : SELKIE_NODE_E_FORKED;
 }
 
 int selkie_thread_answer(selkie_thread *thread, uint64_t query, const void *answer, size_t size) {
-    selkie_node *node = call_begin(thread);
-    return node != NULL ? call_end(thread, selkie_node_answer(node, query, answer, size)) : SELKIE_NODE_E_FORKED;
+    selkie_node *node = thread_call_begin(thread);
+    return node != NULL ? thread_call_end(thread, selkie_node_answer(node, query, answer, size)) : SELKIE_NODE_E_FORKED;
 }
 
 /* ---- Messages and owners ---- */
 
 int selkie_thread_send(selkie_thread *thread, const struct selkie_inet *to, const struct selkie_node_message *message) {
-    selkie_node *node = call_begin(thread);
-    return node != NULL ? call_end_message(thread, selkie_node_send(node, to, message)) : SELKIE_NODE_E_FORKED;
+    selkie_node *node = thread_call_begin(thread);
+    return node != NULL ? thread_call_end_message(thread, selkie_node_send(node, to, message)) : SELKIE_NODE_E_FORKED;
 }
 
 int selkie_thread_send_to_owner(selkie_thread *thread, const void *key, size_t key_size, const char *among,
                                 const struct selkie_node_message *message) {
-    selkie_node *node = call_begin(thread);
-    return node != NULL ? call_end_message(thread, selkie_node_send_to_owner(node, key, key_size, among, message))
-                        : SELKIE_NODE_E_FORKED;
+    selkie_node *node = thread_call_begin(thread);
+    return node != NULL
+               ? thread_call_end_message(thread, selkie_node_send_to_owner(node, key, key_size, among, message))
+               : SELKIE_NODE_E_FORKED;
 }
 
 int selkie_thread_send_to_all(selkie_thread *thread, const struct selkie_node_message *message) {
-    selkie_node *node = call_begin(thread);
-    return node != NULL ? call_end_message(thread, selkie_node_send_to_all(node, message)) : SELKIE_NODE_E_FORKED;
+    selkie_node *node = thread_call_begin(thread);
+    return node != NULL ? thread_call_end_message(thread, selkie_node_send_to_all(node, message))
+                        : SELKIE_NODE_E_FORKED;
 }
 
 int selkie_thread_send_to_all_among(selkie_thread *thread, const char *among,
                                     const struct selkie_node_message *message) {
-    selkie_node *node = call_begin(thread);
-    return node != NULL ? call_end_message(thread, selkie_node_send_to_all_among(node, among, message))
+    selkie_node *node = thread_call_begin(thread);
+    return node != NULL ? thread_call_end_message(thread, selkie_node_send_to_all_among(node, among, message))
                         : SELKIE_NODE_E_FORKED;
 }
 
 size_t selkie_thread_owners(selkie_thread *thread, const void *key, size_t key_size, const char *among,
                             struct selkie_inet *owners, size_t most) {
-    const selkie_node *node = call_begin(thread);
+    const selkie_node *node = thread_call_begin(thread);
     if (node == NULL) {
         return 0;
     }
@@ -105,7 +108,7 @@ size_t selkie_thread_owners(selkie_thread *thread, const void *key, size_t key_s
 }
 
 bool selkie_thread_owns(selkie_thread *thread, const void *key, size_t key_size, const char *among) {
-    const selkie_node *node = call_begin(thread);
+    const selkie_node *node = thread_call_begin(thread);
     struct selkie_inet owner;
     struct selkie_node_member member;
     if (node == NULL) {
@@ -127,17 +130,17 @@ static int admit_request(selkie_thread *thread) {
 
 int selkie_thread_request(selkie_thread *thread, const struct selkie_inet *to,
                           const struct selkie_node_message *request, uint64_t timeout_us, uint64_t *id) {
-    selkie_node *node = call_begin(thread);
+    selkie_node *node = thread_call_begin(thread);
     if (node == NULL) {
         return SELKIE_NODE_E_FORKED;
     }
     int error = admit_request(thread);
-    return call_end(thread, error != 0 ? error : selkie_node_request(node, to, request, timeout_us, id));
+    return thread_call_end(thread, error != 0 ? error : selkie_node_request(node, to, request, timeout_us, id));
 }
 
 int selkie_thread_request_owner(selkie_thread *thread, const void *key, size_t key_size, const char *among,
                                 const struct selkie_node_message *request, uint64_t timeout_us, uint64_t *id) {
-    selkie_node *node = call_begin(thread);
+    selkie_node *node = thread_call_begin(thread);
     if (node == NULL) {
         return SELKIE_NODE_E_FORKED;
     }
@@ -145,21 +148,21 @@ int selkie_thread_request_owner(selkie_thread *thread, const void *key, size_t k
     if (error == 0) {
         error = selkie_node_request_owner(node, key, key_size, among, request, timeout_us, id);
     }
-    return call_end(thread, error);
+    return thread_call_end(thread, error);
 }
 
 void selkie_thread_cancel(selkie_thread *thread, uint64_t id) {
-    selkie_node *node = call_begin(thread);
+    selkie_node *node = thread_call_begin(thread);
     if (node != NULL) {
         selkie_node_cancel(node, id);
-        (void)call_end(thread, 0);
+        (void)thread_call_end(thread, 0);
     }
 }
 
 /* ---- Life cycle ---- */
 
 enum selkie_node_state selkie_thread_get_state(selkie_thread *thread) {
-    const selkie_node *node = call_begin(thread);
+    const selkie_node *node = thread_call_begin(thread);
     if (node == NULL) {
         return SELKIE_NODE_STATE_LEFT;
     }
@@ -169,19 +172,19 @@ enum selkie_node_state selkie_thread_get_state(selkie_thread *thread) {
 }
 
 int selkie_thread_set_available(selkie_thread *thread, bool is_available) {
-    return call_begin(thread) != NULL ? call_end(thread, stall_set_available(thread, is_available))
-                                      : SELKIE_NODE_E_FORKED;
+    return thread_call_begin(thread) != NULL ? thread_call_end(thread, stall_set_available(thread, is_available))
+                                             : SELKIE_NODE_E_FORKED;
 }
 
 int selkie_thread_leave(selkie_thread *thread, uint64_t timeout_us) {
-    selkie_node *node = call_begin(thread);
-    return node != NULL ? call_end(thread, selkie_node_leave(node, timeout_us)) : SELKIE_NODE_E_FORKED;
+    selkie_node *node = thread_call_begin(thread);
+    return node != NULL ? thread_call_end(thread, selkie_node_leave(node, timeout_us)) : SELKIE_NODE_E_FORKED;
 }
 
 /* ---- Notifications and members ---- */
 
 struct selkie_news *selkie_thread_next(selkie_thread *thread) {
-    struct notification *item = call_is_possible(thread) ? notifications_next(&thread->queue) : NULL;
+    struct notification *item = thread_call_is_possible(thread) ? notifications_next(&thread->queue) : NULL;
     return item != NULL ? &item->news : NULL;
 }
 
@@ -201,9 +204,9 @@ struct selkie_news *selkie_thread_wait(selkie_thread *thread, uint64_t timeout_u
 }
 
 int selkie_thread_fd(const selkie_thread *thread) {
-    return call_is_possible(thread) ? thread->queue.fds[0] : -1;
+    return thread_call_is_possible(thread) ? thread->queue.fds[0] : -1;
 }
 
 const struct selkie_members *selkie_thread_members(selkie_thread *thread) {
-    return call_is_possible(thread) ? member_cache_get(&thread->member_cache) : member_cache_empty_list();
+    return thread_call_is_possible(thread) ? member_cache_get(&thread->member_cache) : member_cache_empty_list();
 }

@@ -127,7 +127,7 @@ static void every_number_near_a_border_is_read_back_and_has_the_stated_size(void
                     unsigned char bytes[ROOM];
                     struct selkie_reader reader = {bytes, put(which, value, width, bytes), false};
                     uint64_t read;
-                    assert_int_equal(format_bytes(format, value, width), reader.left);
+                    assert_int_equal(format_size(format, value, width), reader.left);
                     assert_true(format_get(format, &reader, &read, width));
                     assert_true(read == value);
                     assert_int_equal(reader.left, 0);

@@ -93,7 +93,7 @@ static void play(uint64_t seed) {
     }
     while (pop_both(&events, list, UINT64_MAX, &now_us)) {
     }
-    events_free(&events);
+    sim_events_free(&events);
     free(list);
 }
 
@@ -117,7 +117,7 @@ static void events_of_one_moment_are_many_and_stay_in_order(void **state) {
         assert_true(events_pop(&events, SELKIE_S(3), &event) && event.member == i);
     }
     assert_false(events_pop(&events, UINT64_MAX, &event));
-    events_free(&events);
+    sim_events_free(&events);
 }
 
 static void calls_go_before_packets_and_packets_before_timers(void **state) {
@@ -132,7 +132,7 @@ static void calls_go_before_packets_and_packets_before_timers(void **state) {
     for (unsigned i = 0; i < 4; i++) {
         assert_true(events_pop(&events, 5, &event) && event.kind == order[i]);
     }
-    events_free(&events);
+    sim_events_free(&events);
 }
 
 /* What is pushed while a moment is being worked off takes its place among what is left of it. */
@@ -153,7 +153,7 @@ static void an_event_pushed_for_now_still_comes_now(void **state) {
     assert_true(events_pop(&events, 1000, &event) && event.member == 7);
     assert_false(events_pop(&events, 1000, &event));
     assert_true(events_pop(&events, 1001, &event) && event.member == 1);
-    events_free(&events);
+    sim_events_free(&events);
 }
 
 static void the_end_of_time_is_a_moment_like_others(void **state) {
@@ -166,7 +166,7 @@ static void the_end_of_time_is_a_moment_like_others(void **state) {
     assert_true(events_pop(&events, UINT64_MAX, &event) && event.member == 2);
     assert_true(events_pop(&events, UINT64_MAX, &event) && event.member == 1);
     assert_false(events_pop(&events, UINT64_MAX, &event));
-    events_free(&events);
+    sim_events_free(&events);
 }
 
 static void events_that_are_over_leave_their_place_to_others(void **state) {
@@ -179,7 +179,7 @@ static void events_that_are_over_leave_their_place_to_others(void **state) {
         assert_true(events_pop(&events, UINT64_MAX, &event) && events_pop(&events, UINT64_MAX, &event));
     }
     assert_true(events.room <= 64);
-    events_free(&events);
+    sim_events_free(&events);
 }
 
 /* A sanitizer sees what is left behind. */
@@ -190,7 +190,7 @@ static void packets_that_never_arrived_are_freed_with_the_queue(void **state) {
         struct packet *packet = sim_realloc(NULL, 1, sizeof *packet);
         events_push(&events, &(struct event){.time_us = time_us, .kind = EVENT_PACKET, .what.packet = packet});
     }
-    events_free(&events);
+    sim_events_free(&events);
     assert_int_equal(events.count, 0);
 }
 

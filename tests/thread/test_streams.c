@@ -43,7 +43,7 @@ static void pretend_sleep(selkie_thread *thread, uint64_t sleep_ms) {
 
 static bool empty_call_wakes(selkie_thread *thread) {
     ticket_lock_acquire(&thread->lock);
-    (void)call_end_message(thread, 0);
+    (void)thread_call_end_message(thread, 0);
     return thread->wakes_at_ms == 0;
 }
 

@@ -46,7 +46,7 @@ void known_notify(selkie_node *node, struct election *election, const struct sel
 /* ---- Elections ---- */
 
 struct election *known_add_election(selkie_node *node, const char *name) {
-    struct election *election = table_add(node, name);
+    struct election *election = table_add_election(node, name);
     if (election != NULL) {
         search_leader(node, election);
     }

@@ -16,7 +16,7 @@ struct known_leader {
     bool is_legacy; /* it has version 0.2 */
 };
 
-/* Like table_add, and looks for the leader. */
+/* Like table_add_election, and looks for the leader. */
 struct election *known_add_election(selkie_node *node, const char *name);
 
 /* Adds the elections in which this member votes. Those that cannot be added are logged, and tried again later. */

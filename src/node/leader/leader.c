@@ -9,7 +9,7 @@ enum { RESTORED_ELECTIONS_MAX = SELKIE_NODE_CLUSTER_ELECTIONS_MAX + SELKIE_NODE_
 static void restore_terms(selkie_node *node, const struct terms_record *record) {
     struct election *election = table_find(node, record->name);
     if (election == NULL && entry_is_name(record->name) && node->leader.named_count < RESTORED_ELECTIONS_MAX) {
-        election = table_add(node, record->name);
+        election = table_add_election(node, record->name);
     }
     if (election == NULL) {
         terms_forget(node, record->floor);

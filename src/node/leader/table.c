@@ -81,7 +81,7 @@ bool table_make_room(selkie_node *node) {
     return leader->named_count < SELKIE_NODE_CLUSTER_ELECTIONS_MAX;
 }
 
-struct election *table_add(selkie_node *node, const char *name) {
+struct election *table_add_election(selkie_node *node, const char *name) {
     struct election *election = node_allocate(node, sizeof *election), *previous = &node->leader.unnamed;
     if (election == NULL) {
         return NULL;

@@ -81,6 +81,6 @@ const struct election *table_look_up(const selkie_node *node, const char *name);
 bool table_make_room(selkie_node *node);
 
 /* Adds an election that is not in the list, even if that is full. Returns NULL if there is no memory. */
-struct election *table_add(selkie_node *node, const char *name);
+struct election *table_add_election(selkie_node *node, const char *name);
 
 #endif
