@@ -7,8 +7,8 @@
  *      +<------------------ other members come and go ------->+--+
  *
  * A joining node does not know the other members yet, and would own every key. So its messages and requests for owners
- * wait until it has joined or is alone, and so do its messages to all and its events. host.state_changed reports each
- * change. */
+ * wait until it has joined or is alone, and so do its messages to all and its events. A request that has no receiver
+ * waits until a seed has answered. host.state_changed reports each change. */
 #ifndef SELKIE_LIFE_CYCLE_H
 #define SELKIE_LIFE_CYCLE_H
 

@@ -133,6 +133,11 @@ static inline bool node_is_joining(const selkie_node *node) {
     return node->joining.state == SELKIE_NODE_STATE_JOINING;
 }
 
+/* Returns true if a receiver that this node does not know may yet turn up, because it has not met the cluster. */
+static inline bool node_awaits_members(const selkie_node *node) {
+    return node_is_joining(node) || (node->joining.awaits_seeds && !node_is_leaving(node));
+}
+
 /* A node that leaves while it is joining may still have to deliver its messages. */
 static inline bool node_has_stopped_joining(const selkie_node *node) {
     return node_has_said_farewell(node) || (node_is_leaving(node) && !node_is_joining(node));

@@ -28,6 +28,8 @@ int life_cycle_join(selkie_node *node, const char *seeds) {
     if (error == 0 && joining->state == SELKIE_NODE_STATE_ALONE && expects_members(node)) {
         joining->state = SELKIE_NODE_STATE_JOINING;
         joining->ends_at = node->now + joining->timeout_us;
+        joining->awaits_seeds = true;
+        joining->data_due_at = 0;
         node_lower_deadline(node, DEADLINE_JOINING, joining->ends_at);
     }
     return error;
@@ -65,6 +67,18 @@ static enum selkie_node_state next_state(const selkie_node *node) {
     return has_joined ? SELKIE_NODE_STATE_JOINED : SELKIE_NODE_STATE_ALONE;
 }
 
+/* A seed that answers late gets as much time for the data of its members as one that answers at once. */
+static bool still_awaits_seeds(selkie_node *node) {
+    struct joining *joining = &node->joining;
+    if (selkie_active_count(node->engine) == 0) {
+        return expects_members(node);
+    }
+    if (joining->data_due_at == 0) {
+        joining->data_due_at = node->now + joining->timeout_us;
+    }
+    return node->now < joining->data_due_at && has_member(node, false);
+}
+
 bool life_cycle_deliver(selkie_node *node) {
     struct joining *joining = &node->joining;
     const enum selkie_node_state visible = selkie_node_get_state(node);
@@ -74,6 +88,9 @@ bool life_cycle_deliver(selkie_node *node) {
             node->host.state_changed(node->host.ctx, visible);
         }
         return true;
+    }
+    if (joining->awaits_seeds) {
+        joining->awaits_seeds = still_awaits_seeds(node);
     }
     const enum selkie_node_state before = joining->state;
     joining->state = node_has_said_farewell(node) ? before : next_state(node);

@@ -103,7 +103,7 @@ static int choose_owner(const selkie_node *node, const struct outgoing_request *
         return MUST_WAIT;
     }
     if (!owners_find(node, message_key(message), message->key_size, message_among(message), owner)) {
-        return SELKIE_NODE_E_NO_OWNER;
+        return node_awaits_members(node) ? MUST_WAIT : SELKIE_NODE_E_NO_OWNER; /* P38.4 */
     }
     if (request->error == SELKIE_NODE_E_LEAVING && is_same_process(owner, &request->to)) {
         return MUST_WAIT; /* for the update that it has given up its keys */
@@ -119,7 +119,7 @@ static int choose_owner(const selkie_node *node, const struct outgoing_request *
 static int find_receiver(const selkie_node *node, const struct selkie_inet *to, struct selkie_member *member) {
     size_t size;
     if (!selkie_find(node->engine, to, member) || member->state == SELKIE_DOWN) {
-        return node_is_joining(node) ? MUST_WAIT : SELKIE_NODE_E_UNKNOWN_MEMBER;
+        return node_awaits_members(node) ? MUST_WAIT : SELKIE_NODE_E_UNKNOWN_MEMBER;
     }
     const void *data = selkie_member_data(node->engine, to, &size);
     if (data == NULL) {

@@ -159,6 +159,50 @@ static void requests_wait_for_the_join_even_if_the_node_leaves(void **state) {
     ledger_free();
 }
 
+/* Member 0 owns no keys, and its only seed is down for longer than the join timeout. */
+static void start_before_the_seed(void) {
+    form(2, "10", 0);
+    network_crash(&ledger.network, 1);
+    exchange_restart(0);
+    assert_int_equal(selkie_node_set_tag(ledger_node(0), "weight", "0"), 0);
+}
+
+/* Rules: P38.4 */
+static void requests_wait_for_a_late_seed_until_their_deadline(void **state) {
+    (void)state;
+    start_before_the_seed();
+    assert_int_equal(exchange_ask_owner(key, SELKIE_S(60)), 0);
+    assert_int_equal(exchange_ask_owner(key, SELKIE_S(5)), 0);
+    ledger_run(SELKIE_S(6));
+    assert_int_equal(selkie_node_get_state(ledger_node(0)), SELKIE_NODE_STATE_ALONE);
+    assert_int_equal(exchange.requests[1].error, STILL_OPEN);
+    assert_int_equal(exchange.requests[2].error, SELKIE_NODE_E_DEADLINE);
+    assert_int_equal(exchange_ask(1, "", 0, SELKIE_S(60)), 0);
+    exchange_restart(1);
+    ledger_run(SELKIE_S(5));
+    expect_response(1, 1, 0);
+    expect_response(3, 1, 0);
+
+    network_crash(&ledger.network, 1); /* the seed has answered, so nothing waits for it any more */
+    ledger_run(SELKIE_S(30));
+    assert_int_equal(exchange_ask_owner(key, 0), SELKIE_NODE_E_NO_OWNER);
+    assert_int_equal(exchange_ask(1, "", 0, 0), SELKIE_NODE_E_UNKNOWN_MEMBER);
+    ledger_free();
+}
+
+/* Rules: P38.4 */
+static void a_request_that_waits_for_a_late_seed_does_not_delay_the_leave(void **state) {
+    (void)state;
+    start_before_the_seed();
+    ledger_run(SELKIE_S(4));
+    get();
+    leave(0);
+    ledger_run(SELKIE_S(1));
+    assert_int_equal(exchange.requests[1].error, SELKIE_NODE_E_NO_OWNER);
+    assert_true(ledger.network.members[0].left);
+    ledger_free();
+}
+
 /* Rules: P37.6, P38.10 */
 static void a_leaving_owner_gives_up_its_keys_and_finishes_its_requests(void **state) {
     (void)state;
@@ -285,6 +329,8 @@ int main(void) {
         cmocka_unit_test(an_owner_that_moves_does_not_get_the_request_twice),
         cmocka_unit_test(the_first_response_of_any_owner_counts),
         cmocka_unit_test(requests_wait_for_the_join_even_if_the_node_leaves),
+        cmocka_unit_test(requests_wait_for_a_late_seed_until_their_deadline),
+        cmocka_unit_test(a_request_that_waits_for_a_late_seed_does_not_delay_the_leave),
         cmocka_unit_test(a_leaving_owner_gives_up_its_keys_and_finishes_its_requests),
         cmocka_unit_test(a_program_that_stops_passes_unread_requests_on),
         cmocka_unit_test(open_requests_end_before_the_node_has_left),
