@@ -36,6 +36,14 @@ static void ask_owner(selkie_thread *cluster, uint32_t number, const char *key, 
         warnx("%s: %s", key, selkie_node_strerror(error));
 }
 
+static void move_entries(selkie_thread *cluster) {
+    for (struct entry *entry = entries; entry < entries + SLOTS; entry++)
+        if (entry->key != NULL && !selkie_thread_owns(cluster, entry->key, strlen(entry->key), CACHES)) {
+            ask_owner(cluster, MOVE, entry->key, entry->value);
+            set_entry(entry, NULL, NULL);
+        }
+}
+
 /* Returns the response. */
 static const char *on_request(const struct selkie_node_message *request) {
     struct entry *entry = slot_of(request->key);
@@ -55,11 +63,8 @@ static void on_news(selkie_thread *cluster, struct selkie_news *news) {
         warnx("%s", news->text);
     else if (news->response->number == GET)
         puts(news->response->payload);
-    for (struct entry *entry = entries; news->kind == SELKIE_NEWS_OWNERS && entry < entries + SLOTS; entry++)
-        if (entry->key != NULL && !selkie_thread_owns(cluster, entry->key, strlen(entry->key), CACHES)) {
-            ask_owner(cluster, MOVE, entry->key, entry->value);
-            set_entry(entry, NULL, NULL);
-        }
+    if (news->kind == SELKIE_NEWS_OWNERS)
+        move_entries(cluster);
     selkie_news_free(news);
 }
 
@@ -82,5 +87,7 @@ int main(int argc, char **argv) {
         for (struct selkie_news *news; (news = selkie_thread_next(cluster)) != NULL;)
             on_news(cluster, news);
     }
+    if (selkie_thread_set_available(cluster, false) == 0) /* gives up the keys, but can still send */
+        move_entries(cluster);
     return selkie_thread_stop(cluster, SELKIE_S(5)) != 0;
 }

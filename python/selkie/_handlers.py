@@ -129,11 +129,11 @@ class Runner:
         if request_id in self._requests:
             self._requests.pop(request_id).cancel()
 
-    async def finish(self, timeout: float) -> None:
-        """Waits for the handlers of messages and requests, including those that start meanwhile."""
+    async def finish(self, kinds: tuple[type[News], ...], timeout: float) -> None:
+        """Waits for the handlers of these kinds of notification, including those that start meanwhile."""
         end = time.monotonic() + timeout
         while time.monotonic() < end:
-            tasks = [task for task, news in self._tasks.items() if isinstance(news, (Message, Request))]
+            tasks = [task for task, news in self._tasks.items() if isinstance(news, kinds)]
             if not tasks:
                 return
             await asyncio.wait(tasks, timeout=end - time.monotonic())

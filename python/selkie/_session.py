@@ -15,6 +15,7 @@ from selkie._handle import Handle, NotRunning
 from selkie._handlers import Invoke, Registry
 from selkie._leadership import LeaderJob, Leadership
 from selkie._native import lib
+from selkie._news import Message, OwnersChange, Request
 from selkie._options import Options
 from selkie._stall import StallWatch
 
@@ -80,16 +81,29 @@ class Session:
         self.dispatcher.runner.is_leaving = True
         for leadership in self._leaderships:
             leadership.resign()
-        await self.dispatcher.runner.finish(timeout / 2)
+        await self.dispatcher.runner.finish((Message, Request), timeout / 2)
         if self._leaderships:
             rest = max(0, start + timeout / 2 - time.monotonic())
             await asyncio.wait([leadership.task for leadership in self._leaderships], timeout=rest)
+        await self._hand_over((start + timeout - time.monotonic()) / 2)
         if self.handle.is_running:
             self._release_interrupted_requests()
             self._start_leaving(start + timeout - time.monotonic())
             await self._wait_while(State.LEAVING)
         if self.handle.is_running:
             self.dispatcher.read()  # the last responses and reports of lost messages
+
+    async def _hand_over(self, timeout: float) -> None:
+        """Gives up the keys while the member can still send, so that the handlers of OwnersChange can move their state.
+        They are called from here, because the library sends no notification if the member had no keys to give up."""
+        handlers = [handler for handler in self._registry.handlers if handler.kind is OwnersChange]
+        if not handlers or not self.handle.is_running or self.handle.state() != State.JOINED:
+            return
+        if self.handle.call(lib.selkie_thread_set_available, False) != 0:
+            return
+        for handler in handlers:
+            self.dispatcher.runner.start(handler, OwnersChange("this member gives up its keys"), 0)
+        await self.dispatcher.runner.finish((OwnersChange,), timeout)
 
     def _release_interrupted_requests(self) -> None:
         """Otherwise their requesters would wait until this member has left."""

@@ -53,11 +53,30 @@ class Cache(unittest.TestCase):
         for key in keys:
             self.put(first, key, key, first)
         second = self.start(free_address(), seed)
-        end = time.monotonic() + SECONDS
-        while any(self.ask(second, key) != f"{key}\n" for key in keys):
-            self.assertLess(time.monotonic(), end)
+        self.await_entries(second, keys)
         first.kill()
         self.assertTrue(any(self.ask(second, key) == f"{key}\n" for key in keys))
+
+    def await_entries(self, member, keys):
+        end = time.monotonic() + SECONDS
+        while missing := [key for key in keys if self.ask(member, key) != f"{key}\n"]:
+            self.assertLess(time.monotonic(), end, missing)
+
+    def test_a_rolling_restart_keeps_all_entries(self):
+        address = free_address()
+        old = self.start(address)
+        keys = [f"k{number}" for number in range(30)]
+        for key in keys:
+            self.put(old, key, key, old)
+        for _ in range(2):
+            seed, address = address, free_address()
+            new = self.start(address, seed)
+            self.await_entries(new, keys)
+            self.await_entries(old, keys)
+            old.stdin.close()
+            self.assertEqual(old.wait(SECONDS), 0)
+            self.assertEqual([self.ask(new, key) for key in keys], [f"{key}\n" for key in keys])
+            old = new
 
     def test_all_find_the_entries_and_other_members_answer_for_one_that_was_killed(self):
         seed = free_address()

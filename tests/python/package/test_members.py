@@ -5,7 +5,7 @@ import itertools
 import socket
 
 import selkie
-from _cases import Case, address_of, main, next_news, until
+from _cases import SECONDS, Case, address_of, key_of, main, next_news, until
 
 
 class Members(Case):
@@ -180,6 +180,31 @@ class Members(Case):
         self.assertIsNone(await waiting)
         with self.assertRaises(RuntimeError):
             cluster.members
+
+
+class Handover(Case):
+    async def test_a_handler_of_owners_can_send_while_its_member_leaves(self):
+        first, second = await self.start_two(leave_timeout=SECONDS)
+        entries, moved = {key_of(second, second)}, []
+        first.on_request("move")(lambda request: moved.append(request.key.decode()))
+
+        @second.on(selkie.OwnersChange)
+        async def move(_):
+            for key in [key for key in entries if not second.owns(key)]:
+                entries.remove(key)
+                await asyncio.sleep(0.05)
+                await second.request_owner(key, "move", timeout=SECONDS)
+
+        expected = list(entries)
+        self.assertTrue(await second.stop())
+        self.assertEqual(moved, expected)
+
+    async def test_a_handler_of_owners_that_hangs_does_not_prevent_the_leave(self):
+        first, second = await self.start_two(leave_timeout=1)
+        address = address_of(second)
+        second.on(selkie.OwnersChange)(lambda _: asyncio.Event().wait())
+        await asyncio.wait_for(second.stop(), SECONDS)
+        await until(lambda: first.find_member(address).status == selkie.Status.LEFT)
 
 
 if __name__ == "__main__":
