@@ -110,7 +110,8 @@ enum selkie_news_kind {
     SELKIE_NEWS_HEARTBEAT,  /* see release_when_stalled */
     SELKIE_NEWS_KV_CHANGED, /* a watch of the key-value store has changes: see selkie_thread_kv_watch */
     SELKIE_NEWS_KV_SYNCED, /* the key-value store has caught up with the cluster. It comes once, and is never dropped */
-    SELKIE_NEWS_KV_WAITED  /* a selkie_thread_kv_start_wait has ended: kv_wait. It is never dropped */
+    SELKIE_NEWS_KV_WAITED, /* a selkie_thread_kv_start_wait has ended: kv_wait. It is never dropped */
+    SELKIE_NEWS_INTERRUPTED /* see selkie_thread_interrupt. It is never dropped */
 };
 
 /* A notification. Newer libraries may add kinds: ignore unknown kinds, or log their text. */
@@ -141,6 +142,10 @@ SELKIE_API struct selkie_news *selkie_thread_next(selkie_thread *thread) SELKIE_
 /* Like selkie_thread_next, but waits up to timeout_us (UINT64_MAX: no limit). Also returns NULL when a signal handler
  * has run in the calling thread. */
 SELKIE_API struct selkie_news *selkie_thread_wait(selkie_thread *thread, uint64_t timeout_us) SELKIE_CHECK;
+
+/* Queues one SELKIE_NEWS_INTERRUPTED, which ends one selkie_thread_wait, now or later. Call it once for each thread that
+ * you want to wake, for example to join them before selkie_thread_stop. Not for signal handlers. NO_MEMORY. */
+SELKIE_API int selkie_thread_interrupt(selkie_thread *thread);
 
 /* Each of these frees a notification, so call exactly one of them. You may keep any number of notifications meanwhile.
  *
@@ -213,6 +218,16 @@ SELKIE_API int selkie_thread_request_owner(selkie_thread *thread, const void *ke
                                            const struct selkie_node_message *request, uint64_t timeout_us,
                                            uint64_t *id) SELKIE_CHECK;
 SELKIE_API void selkie_thread_cancel(selkie_thread *thread, uint64_t id);
+
+/* Like the two calls above, but they block until the request has ended, and return its error. *news is set to the
+ * request's SELKIE_NEWS_RESPONSE, which does not pass through the queue, or to NULL if the call itself failed. Free it
+ * with selkie_news_free, also after an error. If this node may get the request, another thread has to respond. */
+SELKIE_API int selkie_thread_request_sync(selkie_thread *thread, const struct selkie_inet *to,
+                                          const struct selkie_node_message *request, uint64_t timeout_us,
+                                          struct selkie_news **news) SELKIE_CHECK;
+SELKIE_API int selkie_thread_request_owner_sync(selkie_thread *thread, const void *key, size_t key_size,
+                                                const char *among, const struct selkie_node_message *request,
+                                                uint64_t timeout_us, struct selkie_news **news) SELKIE_CHECK;
 
 /* Copies the counters (selkie/node_stats.h). */
 #define selkie_thread_get_stats(thread, stats) selkie_thread_get_stats_((thread), (stats), sizeof *(stats))

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "thread/inner.h"
+#include "thread/waiters.h"
 
 enum { TEXT_SIZE = 1500 }; /* enough for the longest names */
 
@@ -207,7 +208,14 @@ static void on_response(void *ctx, const struct selkie_node_response *response) 
         failure.payload_size = 0;
         item = describe_response(&failure);
     }
-    notifications_add(&thread_of(ctx)->queue, item);
+    struct waiter *waiter = waiter_take(&thread_of(ctx)->requesters, response->request);
+    if (waiter == NULL) {
+        notifications_add(&thread_of(ctx)->queue, item);
+    } else if (item == NULL) {
+        waiter_finish(waiter, SELKIE_NODE_E_NO_MEMORY, NULL);
+    } else {
+        waiter_finish(waiter, item->response.error, &item->news);
+    }
 }
 
 static void on_cancelled(void *ctx, uint64_t request) {

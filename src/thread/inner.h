@@ -27,6 +27,7 @@ struct selkie_thread {
     uint64_t undelivered;           /* selkie_node_undelivered when the node stopped */
     struct selkie_inet last_sender; /* of a message, and its text */
     char last_sender_text[SELKIE_INET_TEXT_SIZE];
+    struct waiter *requesters; /* the threads that are blocked in a request */
     struct stall stall;
     struct thread_kv kv;
     struct member_cache member_cache;

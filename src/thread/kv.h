@@ -7,7 +7,7 @@
 struct thread_kv {
     bool is_enabled;
     selkie_kv_watch *watches;
-    struct kv_waiter *waiters; /* the threads that are blocked in selkie_thread_kv_wait */
+    struct waiter *waiters; /* the threads that are blocked in selkie_thread_kv_wait */
 };
 
 /* Like thread_call_begin, but returns FORKED or NO_KV instead of locking a node that has no store. */

@@ -8,6 +8,7 @@
 
 #include "thread/call.h"
 #include "thread/inner.h"
+#include "thread/waiters.h"
 
 enum { SYNCED_POLL_MS = 10 };
 
@@ -43,37 +44,11 @@ int selkie_thread_kv_wait_synced(selkie_thread *thread, uint64_t timeout_us) {
 
 /* ---- Writes ---- */
 
-struct kv_waiter {
-    struct kv_waiter *next;
-    uint64_t wait;
-    pthread_mutex_t mutex; /* protects the following fields */
-    pthread_cond_t ended;
-    bool has_ended;
-    int error;
-};
-
-/* Returns false if no thread is blocked in this wait. */
-static bool release_waiter(struct thread_kv *kv, const struct selkie_kv_wait_result *result) {
-    struct kv_waiter **link = &kv->waiters;
-    while (*link != NULL && (*link)->wait != result->wait) {
-        link = &(*link)->next;
-    }
-    struct kv_waiter *waiter = *link;
-    if (waiter == NULL) {
-        return false;
-    }
-    *link = waiter->next;
-    pthread_mutex_lock(&waiter->mutex);
-    waiter->has_ended = true;
-    waiter->error = result->error;
-    pthread_cond_signal(&waiter->ended);
-    pthread_mutex_unlock(&waiter->mutex);
-    return true;
-}
-
 void kv_on_waited(void *ctx, const struct selkie_kv_wait_result *result) {
     selkie_thread *thread = ((selkie_uv *)ctx)->data;
-    if (release_waiter(&thread->kv, result)) {
+    struct waiter *waiter = waiter_take(&thread->kv.waiters, result->wait);
+    if (waiter != NULL) {
+        waiter_finish(waiter, result->error, NULL);
         return;
     }
     char text[200];
@@ -111,20 +86,8 @@ int selkie_thread_kv_wait(selkie_thread *thread, uint64_t timeout_us) {
     if (error != 0) {
         return error;
     }
-    struct kv_waiter waiter = {.mutex = PTHREAD_MUTEX_INITIALIZER, .ended = PTHREAD_COND_INITIALIZER};
-    error = start_node_wait(node, timeout_us, &waiter.wait);
-    if (error != 0) {
-        return thread_call_end(thread, error);
-    }
-    waiter.next = thread->kv.waiters;
-    thread->kv.waiters = &waiter;
-    (void)thread_call_end(thread, 0);
-    pthread_mutex_lock(&waiter.mutex);
-    while (!waiter.has_ended) { /* the node keeps the timeout */
-        pthread_cond_wait(&waiter.ended, &waiter.mutex);
-    }
-    pthread_mutex_unlock(&waiter.mutex);
-    pthread_cond_destroy(&waiter.ended);
-    pthread_mutex_destroy(&waiter.mutex);
-    return waiter.error;
+    struct waiter waiter;
+    waiter_add(&thread->kv.waiters, &waiter);
+    error = start_node_wait(node, timeout_us, &waiter.id);
+    return waiter_block(thread, &thread->kv.waiters, &waiter, error);
 }

@@ -6,6 +6,7 @@
 
 #include "thread/call.h"
 #include "thread/inner.h"
+#include "thread/waiters.h"
 
 /* ---- Calls ---- */
 
@@ -151,6 +152,38 @@ int selkie_thread_request_owner(selkie_thread *thread, const void *key, size_t k
     return thread_call_end(thread, error);
 }
 
+int selkie_thread_request_sync(selkie_thread *thread, const struct selkie_inet *to,
+                               const struct selkie_node_message *request, uint64_t timeout_us,
+                               struct selkie_news **news) {
+    *news = NULL;
+    selkie_node *node = thread_call_begin(thread);
+    if (node == NULL) {
+        return SELKIE_NODE_E_FORKED;
+    }
+    struct waiter waiter;
+    waiter_add(&thread->requesters, &waiter);
+    int error = selkie_node_request(node, to, request, timeout_us, &waiter.id);
+    error = waiter_block(thread, &thread->requesters, &waiter, error);
+    *news = waiter.news;
+    return error;
+}
+
+int selkie_thread_request_owner_sync(selkie_thread *thread, const void *key, size_t key_size, const char *among,
+                                     const struct selkie_node_message *request, uint64_t timeout_us,
+                                     struct selkie_news **news) {
+    *news = NULL;
+    selkie_node *node = thread_call_begin(thread);
+    if (node == NULL) {
+        return SELKIE_NODE_E_FORKED;
+    }
+    struct waiter waiter;
+    waiter_add(&thread->requesters, &waiter);
+    int error = selkie_node_request_owner(node, key, key_size, among, request, timeout_us, &waiter.id);
+    error = waiter_block(thread, &thread->requesters, &waiter, error);
+    *news = waiter.news;
+    return error;
+}
+
 void selkie_thread_cancel(selkie_thread *thread, uint64_t id) {
     selkie_node *node = thread_call_begin(thread);
     if (node != NULL) {
@@ -201,6 +234,19 @@ struct selkie_news *selkie_thread_wait(selkie_thread *thread, uint64_t timeout_u
             return NULL;
         }
     }
+}
+
+int selkie_thread_interrupt(selkie_thread *thread) {
+    if (thread_call_begin(thread) == NULL) {
+        return SELKIE_NODE_E_FORKED;
+    }
+    struct notification *item = notification_new(SELKIE_NEWS_INTERRUPTED, SELKIE_LOG_INFO, "interrupted", 0);
+    if (item == NULL) {
+        return thread_call_end(thread, SELKIE_NODE_E_NO_MEMORY);
+    }
+    item->size = 0; /* a thread waits for it */
+    notifications_add(&thread->queue, item);
+    return thread_call_end(thread, 0);
 }
 
 int selkie_thread_fd(const selkie_thread *thread) {

@@ -50,6 +50,100 @@ static void expect_response(selkie_thread *thread, uint64_t id, int error, const
     selkie_news_free(news);
 }
 
+/* ---- Blocking requests ---- */
+
+enum { CLIENTS = 4, REQUESTS_PER_CLIENT = 50 };
+
+/* Responds with the name of each request, until it is interrupted. */
+static void *serve(void *thread) {
+    for (bool is_over = false; !is_over;) {
+        struct selkie_news *news = selkie_thread_wait(thread, UINT64_MAX);
+        is_over = news->kind == SELKIE_NEWS_INTERRUPTED;
+        if (news->kind != SELKIE_NEWS_REQUEST) {
+            selkie_news_free(news);
+        } else if (strcmp(news->message->name, "bad") == 0) {
+            selkie_news_reject(news, "why");
+        } else {
+            (void)selkie_news_respond(news, news->message->name, strlen(news->message->name));
+        }
+    }
+    return NULL;
+}
+
+struct client {
+    pthread_t id;
+    selkie_thread *thread;
+    char name[2];
+    unsigned correct_responses;
+};
+
+static void *run_client(void *argument) {
+    struct client *client = argument;
+    const struct selkie_node_message request = message_with(client->name, "");
+    for (int key = 0; key < REQUESTS_PER_CLIENT; key++) {
+        struct selkie_news *news;
+        int error = selkie_thread_request_owner_sync(client->thread, &key, sizeof key, NULL, &request, DEADLINE, &news);
+        client->correct_responses += error == 0 && strcmp(news->response->payload, client->name) == 0;
+        selkie_news_free(news);
+    }
+    return NULL;
+}
+
+static void each_blocked_thread_gets_its_own_response(void **state) {
+    struct pair pair = start_joined_pair(options_with(NULL));
+    struct client clients[CLIENTS];
+    pthread_t first_server, second_server;
+    (void)state;
+    assert_int_equal(pthread_create(&first_server, NULL, serve, pair.first), 0);
+    assert_int_equal(pthread_create(&second_server, NULL, serve, pair.second), 0);
+    for (unsigned i = 0; i < CLIENTS; i++) {
+        clients[i] = (struct client){.thread = pair.first, .name = {(char)('a' + i)}};
+        assert_int_equal(pthread_create(&clients[i].id, NULL, run_client, &clients[i]), 0);
+    }
+    for (unsigned i = 0; i < CLIENTS; i++) {
+        pthread_join(clients[i].id, NULL);
+        assert_int_equal(clients[i].correct_responses, REQUESTS_PER_CLIENT);
+    }
+    assert_int_equal(selkie_thread_interrupt(pair.first), 0);
+    assert_int_equal(selkie_thread_interrupt(pair.second), 0);
+    pthread_join(first_server, NULL);
+    pthread_join(second_server, NULL);
+    stop_pair(pair);
+}
+
+static void a_blocking_request_returns_its_error(void **state) {
+    struct pair pair = start_joined_pair(options_with(NULL));
+    const struct selkie_node_message request = message_with("bad", "");
+    const struct selkie_inet to = inet_of(pair.second);
+    struct selkie_news *news;
+    pthread_t server;
+    (void)state;
+    assert_int_equal(selkie_thread_request_sync(pair.first, &to, &request, 1000, &news), SELKIE_NODE_E_DEADLINE);
+    selkie_news_free(news);
+    assert_int_equal(selkie_thread_request_owner_sync(pair.first, "", 0, "none", &request, 0, &news),
+                     SELKIE_NODE_E_NO_OWNER);
+    assert_null(news);
+    assert_int_equal(pthread_create(&server, NULL, serve, pair.second), 0);
+    assert_int_equal(selkie_thread_request_sync(pair.first, &to, &request, DEADLINE, &news), SELKIE_NODE_E_REJECTED);
+    assert_string_equal(news->response->payload, "why");
+    selkie_news_free(news);
+    assert_null(pair.first->requesters);
+    assert_int_equal(selkie_thread_interrupt(pair.second), 0);
+    pthread_join(server, NULL);
+    stop_pair(pair);
+}
+
+static void an_interrupt_passes_a_full_queue(void **state) {
+    selkie_thread *thread = start(NULL);
+    (void)state;
+    pthread_mutex_lock(&thread->queue.lock);
+    thread->queue.size_max = thread->queue.size;
+    pthread_mutex_unlock(&thread->queue.lock);
+    assert_int_equal(selkie_thread_interrupt(thread), 0);
+    selkie_news_free(await(thread, SELKIE_NEWS_INTERRUPTED));
+    selkie_thread_stop(thread, ENOUGH);
+}
+
 /* ---- Requests and messages ---- */
 
 static void open_requests_are_settled_in_any_order(void **state) {
@@ -326,6 +420,9 @@ static void a_leader_hands_over_after_its_program_has_confirmed(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(each_blocked_thread_gets_its_own_response),
+        cmocka_unit_test(a_blocking_request_returns_its_error),
+        cmocka_unit_test(an_interrupt_passes_a_full_queue),
         cmocka_unit_test(open_requests_are_settled_in_any_order),
         cmocka_unit_test(both_sides_learn_of_a_cancellation),
         cmocka_unit_test(responses_are_never_dropped_but_limit_new_requests),
