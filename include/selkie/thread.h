@@ -277,6 +277,9 @@ SELKIE_API int selkie_thread_kv_delete(selkie_thread *thread, const char *key, b
 SELKIE_API int selkie_thread_kv_get(selkie_thread *thread, const char *key,
                                     struct selkie_kv_entry **entry) SELKIE_CHECK;
 
+/* Sets *exists as selkie_node_kv_exists does, or to false if the call fails. */
+SELKIE_API int selkie_thread_kv_exists(selkie_thread *thread, const char *key, bool *exists) SELKIE_CHECK;
+
 struct selkie_kv_list {
     size_t count;                          /* of entries */
     const struct selkie_kv_entry *entries; /* in the order of selkie_node_kv_next */

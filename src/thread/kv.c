@@ -95,6 +95,17 @@ int selkie_thread_kv_get(selkie_thread *thread, const char *key, struct selkie_k
     return error;
 }
 
+int selkie_thread_kv_exists(selkie_thread *thread, const char *key, bool *exists) {
+    selkie_node *node;
+    *exists = false;
+    int error = kv_call_begin(thread, &node);
+    if (error == 0) {
+        *exists = selkie_node_kv_exists(node, key);
+        ticket_lock_release(&thread->lock);
+    }
+    return error;
+}
+
 int selkie_thread_kv_list(selkie_thread *thread, const char *prefix, struct selkie_kv_list **list) {
     selkie_node *node;
     *list = NULL;

@@ -53,6 +53,24 @@ class Presence(unittest.TestCase):
         bob.terminate()
         self.assertEqual(alice.output.readline(), "lobby/bob has gone\n")
 
+    def test_a_user_on_two_members_is_here_until_both_have_ended(self):
+        key, seed = pathlib.Path(_install.make_directory(), "key"), test_cache.free_address()
+        key.write_text("1" * 64 + "\n")
+
+        def start(name, *addresses):
+            return _terminal.start(self, python, f"{EXAMPLES}/presence.py", name, key, *addresses)
+
+        alice = start("alice", seed)
+        self.assertEqual(alice.output.readline(), "lobby/alice is here\n")
+        again = start("alice", "127.0.0.1:0", seed)
+        self.assertEqual(again.output.readline(), "lobby/alice is here\n")
+        start("bob", "127.0.0.1:0", seed)
+        self.assertEqual(again.output.readline(), "lobby/bob is here\n")
+        again.terminate()
+        again.wait()
+        start("carol", "127.0.0.1:0", seed)
+        self.assertEqual([alice.output.readline() for _ in range(2)], ["lobby/bob is here\n", "lobby/carol is here\n"])
+
 
 class Cache(test_cache.Cache):
     """The test of the cache in C, with one member of that and the others in Python."""

@@ -37,6 +37,21 @@ class Store(Case):
     def temporary_path(self):
         return pathlib.Path(self.stack.enter_context(tempfile.TemporaryDirectory()), "kv")
 
+    async def test_a_key_exists_while_any_member_has_an_entry(self):
+        first = await self.start()
+        second = await self.start(first)
+        first.kv["user/al"] = first.kv["user/alice2"] = "shared"
+        self.assertEqual([first.kv.exists(key) for key in ("user/al", "user/alice", "", "a\0")], [True] + 3 * [False])
+        for cluster in (first, second):
+            cluster.kv.set("user/alice", "here", ephemeral=True)
+        await until(lambda: len(first.kv.entries("user/alice")) == 3)
+        first.kv.delete("user/alice", ephemeral=True)
+        self.assertTrue(first.kv.exists("user/alice"))
+        await second.stop()
+        await until(lambda: not first.kv.exists("user/alice"))
+        with self.fails("NO_KV"):
+            (await self.start(kv=False)).kv.exists("user/alice")
+
     async def test_it_is_a_mapping_of_the_shared_entries(self):
         cluster = await self.start()
         kv = cluster.kv
