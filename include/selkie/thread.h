@@ -89,29 +89,31 @@ SELKIE_API int selkie_thread_stop(selkie_thread *thread, uint64_t timeout_us);
 
 /* ---- Notifications ----------------------------------------------------------------------------------------------- */
 
+/* The numbers never change, so bindings for other languages can copy them. */
 enum selkie_news_kind {
-    SELKIE_NEWS_LOG,      /* a log line */
-    SELKIE_NEWS_MEMBER,   /* another member changed: change, member */
-    SELKIE_NEWS_EVENT,    /* an event arrived: event */
-    SELKIE_NEWS_QUESTION, /* a query arrived: question. Call selkie_thread_answer before you free the notification, or
-                             the sender is told that this member has no answer */
-    SELKIE_NEWS_REPLY,    /* a result of a query that this node sent: reply */
-    SELKIE_NEWS_MISSED,  /* the queue exceeded 16 MiB, so notifications were dropped here: missed. Read the members, the
-                             state and the elections again. Messages, requests and responses are never dropped */
-    SELKIE_NEWS_MESSAGE, /* a message arrived: message. Acknowledge or reject it when you have handled it */
-    SELKIE_NEWS_LOST,    /* a message of this node was lost: message, receiver and error, as in `lost` of the host */
-    SELKIE_NEWS_LEADER,  /* the leader of the unnamed election changed: leader */
-    SELKIE_NEWS_STATE,   /* the state of this node changed: state */
-    SELKIE_NEWS_OWNERS,  /* keys may have moved to other owners */
-    SELKIE_NEWS_REQUEST, /* a request arrived: message. Respond to it or reject it, now or later */
-    SELKIE_NEWS_RESPONSE,   /* a request of this node has ended, with a response or an error: response */
-    SELKIE_NEWS_CANCELLED,  /* the requester cancelled, or its deadline passed: cancelled. Still free that request */
-    SELKIE_NEWS_ELECTION,   /* an election changed, as in `election` of the host: election */
-    SELKIE_NEWS_HEARTBEAT,  /* see release_when_stalled */
-    SELKIE_NEWS_KV_CHANGED, /* a watch of the key-value store has changes: see selkie_thread_kv_watch */
-    SELKIE_NEWS_KV_SYNCED, /* the key-value store has caught up with the cluster. It comes once, and is never dropped */
-    SELKIE_NEWS_KV_WAITED, /* a selkie_thread_kv_start_wait has ended: kv_wait. It is never dropped */
-    SELKIE_NEWS_INTERRUPTED /* see selkie_thread_interrupt. It is never dropped */
+    SELKIE_NEWS_LOG = 0,      /* a log line */
+    SELKIE_NEWS_MEMBER = 1,   /* another member changed: change, member */
+    SELKIE_NEWS_EVENT = 2,    /* an event arrived: event */
+    SELKIE_NEWS_QUESTION = 3, /* a query arrived: question. Call selkie_thread_answer before you free the notification,
+                                 or the sender is told that this member has no answer */
+    SELKIE_NEWS_REPLY = 4,    /* a result of a query that this node sent: reply */
+    SELKIE_NEWS_MISSED = 5,   /* the queue exceeded 16 MiB, so notifications were dropped here: missed. Read the
+                                 members, the state and the elections again. Messages, requests and responses are
+                                 never dropped */
+    SELKIE_NEWS_MESSAGE = 6,  /* a message arrived: message. Acknowledge or reject it when you have handled it */
+    SELKIE_NEWS_LOST = 7,   /* a message of this node was lost: message, receiver and error, as in `lost` of the host */
+    SELKIE_NEWS_LEADER = 8, /* the leader of the unnamed election changed: leader */
+    SELKIE_NEWS_STATE = 9,  /* the state of this node changed: state */
+    SELKIE_NEWS_OWNERS = 10,     /* keys may have moved to other owners */
+    SELKIE_NEWS_REQUEST = 11,    /* a request arrived: message. Respond to it or reject it, now or later */
+    SELKIE_NEWS_RESPONSE = 12,   /* a request of this node has ended, with a response or an error: response */
+    SELKIE_NEWS_CANCELLED = 13,  /* a request was cancelled, or its deadline passed: cancelled. Still free it */
+    SELKIE_NEWS_ELECTION = 14,   /* an election changed, as in `election` of the host: election */
+    SELKIE_NEWS_HEARTBEAT = 15,  /* see release_when_stalled */
+    SELKIE_NEWS_KV_CHANGED = 16, /* a watch of the key-value store has changes: see selkie_thread_kv_watch */
+    SELKIE_NEWS_KV_SYNCED = 17,  /* the key-value store has caught up. It comes once, and is never dropped */
+    SELKIE_NEWS_KV_WAITED = 18,  /* a selkie_thread_kv_start_wait has ended: kv_wait. It is never dropped */
+    SELKIE_NEWS_INTERRUPTED = 19 /* see selkie_thread_interrupt. It is never dropped */
 };
 
 /* A notification. Newer libraries may add kinds: ignore unknown kinds, or log their text. */

@@ -33,7 +33,7 @@ from selkie._news import Event, Message, News, Question, Request
 from selkie._options import CLEAR, PROFILES, Keys, Options, Seeds, c_keys, c_kv, c_seeds, choose
 from selkie._pending import Call
 from selkie._session import Session
-from selkie._values import Address, Election, Leader, Member, c_address
+from selkie._values import Address, Election, Leader, Member, Receiver, c_address
 
 Kind = TypeVar("Kind", bound=News)
 Result = Union[Content, None, Awaitable[Optional[Content]]]
@@ -55,9 +55,16 @@ def c_message(name: str, payload: Content, number: int) -> tuple[Any, bytes, int
     return c_text("the name", name), content, len(content), c_number("the number", number)
 
 
+def c_among(among: Optional[str]) -> Any:
+    text = c_text("among", among)
+    if among is not None and "=" in among.partition(",")[2]:
+        raise ValueError(f"among is {among!r}: expected one tag, not a list. Give these members a tag of their own")
+    return text
+
+
 def c_owner(key: Content, among: Optional[str]) -> tuple[bytes, int, Any]:
     content = c_bytes("the key", key)
-    return content, len(content), c_text("among", among)
+    return content, len(content), c_among(among)
 
 
 def c_election(name: str, quorum: int, priority: int, service: Optional[str], stop_timeout_us: int) -> dict[str, Any]:
@@ -77,7 +84,7 @@ def request_timeout(seconds: float) -> int:
     return microseconds
 
 
-def member_request(to: Address, name: str, payload: Content, number: int, timeout: float) -> Call:
+def member_request(to: Receiver, name: str, payload: Content, number: int, timeout: float) -> Call:
     return lib.request_member, (c_address(to), *c_message(name, payload, number), request_timeout(timeout))
 
 
@@ -323,7 +330,7 @@ class BaseCluster:
 
     # ---- Messages ----
 
-    def send(self, to: Address, name: str, payload: Content = b"", number: int = 0) -> None:
+    def send(self, to: Receiver, name: str, payload: Content = b"", number: int = 0) -> None:
         """Sends a message of up to 64 KiB to a member. Messages are delivered in order and at most once. A message that
         is not acknowledged is reported as selkie.Lost. `name` and `number` are application-defined.
 
@@ -341,7 +348,7 @@ class BaseCluster:
 
     def send_to_all(self, name: str, payload: Content = b"", number: int = 0, *, among: Optional[str] = None) -> None:
         """Sends a message to all other members that accept messages. `among` selects them, as in `owners`."""
-        self._handle.run(lib.send_to_all, c_text("among", among), *c_message(name, payload, number))
+        self._handle.run(lib.send_to_all, c_among(among), *c_message(name, payload, number))
 
     # ---- Owners ----
 
@@ -409,7 +416,7 @@ class BaseCluster:
         """Confirms that the work of a term has stopped, so that the next leader can be elected."""
         self._handle.call(lib.selkie_thread_confirm_stop, c_text("the election", name), term)
 
-    def transfer_leader(self, name: str, to: Optional[Address] = None) -> None:
+    def transfer_leader(self, name: str, to: Optional[Receiver] = None) -> None:
         """Asks the leader to hand over to a candidate, or to the best one. selkie.ElectionChange tells the outcome."""
         successor = ffi.NULL if to is None else c_address(to)
         self._handle.run(lib.selkie_thread_transfer_leader, c_text("the election", name), successor)

@@ -20,7 +20,7 @@ from selkie._native import lib
 from selkie._options import Seeds, c_seeds
 from selkie._resumable import Resumable
 from selkie._session import Session
-from selkie._values import Address, Reply
+from selkie._values import Receiver, Reply
 from selkie._workers import Workers
 
 LeaderFunction = TypeVar("LeaderFunction", bound=Callable[[int, threading.Event], None])
@@ -159,7 +159,7 @@ class BlockingCluster(BaseCluster):
 
     # ---- Requests and queries ----
 
-    def request(self, to: Address, name: str, payload: Content = b"", number: int = 0, *, timeout: float = 5) -> bytes:
+    def request(self, to: Receiver, name: str, payload: Content = b"", number: int = 0, *, timeout: float = 5) -> bytes:
         """As Cluster.request."""
         request = self._running().dispatcher.pending.request(member_request(to, name, payload, number, timeout))
         return self._thread.run(request)

@@ -19,7 +19,7 @@ from selkie._news import News
 from selkie._options import Seeds, c_seeds
 from selkie._resumable import Pause, Resumable
 from selkie._session import Session
-from selkie._values import Address, Reply
+from selkie._values import Receiver, Reply
 
 LeaderTask = TypeVar("LeaderTask", bound=Callable[[int], Awaitable[None]])
 
@@ -96,10 +96,11 @@ class Cluster(BaseCluster):
     # ---- Requests and queries ----
 
     async def request(
-        self, to: Address, name: str, payload: Content = b"", number: int = 0, *, timeout: float = 5
+        self, to: Receiver, name: str, payload: Content = b"", number: int = 0, *, timeout: float = 5
     ) -> bytes:
         """Sends a request of up to 64 KiB to a member, and returns the response. Raises selkie.Rejected if the handler
-        failed, and selkie.Error with the code DEADLINE after the timeout. Cancelling this cancels the handler."""
+        failed, and after the timeout a selkie.Error with the code DEADLINE, which is also a TimeoutError. Cancelling
+        this cancels the handler."""
         return await self._on_this_loop().dispatcher.pending.request(member_request(to, name, payload, number, timeout))
 
     async def request_owner(

@@ -19,7 +19,14 @@ class Error(Exception):
 
     @classmethod
     def of(cls, error: int) -> Error:
-        return cls(text_of(lib.selkie_node_strerror(error)), code_of(error).value)
+        text, code = text_of(lib.selkie_node_strerror(error)), code_of(error)
+        if code in (ErrorCode.DEADLINE, ErrorCode.TIMEOUT):
+            return Timeout(text, code.value)
+        return cls(text, code.value)
+
+
+class Timeout(Error, TimeoutError):
+    """An Error with the code DEADLINE or TIMEOUT, which `except TimeoutError` catches too."""
 
 
 class Rejected(Error):

@@ -6,7 +6,7 @@ import asyncio
 from typing import Any, Optional
 
 from selkie._enums import ErrorCode
-from selkie._errors import Error, code_of
+from selkie._errors import Error, Timeout, code_of
 from selkie._handle import Handle
 from selkie._kv_values import KvStatus, Unconfirmed
 from selkie._native import ffi, lib
@@ -87,7 +87,7 @@ class KvEvents:
         try:
             await asyncio.wait_for(self._until_synced(), timeout)
         except asyncio.TimeoutError:
-            raise Error(f"the key-value store is not synced after {timeout:g} s", "TIMEOUT") from None
+            raise Timeout(f"the key-value store is not synced after {timeout:g} s", "TIMEOUT") from None
 
     async def wait(self, timeout_us: int) -> None:
         number = ffi.new("uint64_t *")

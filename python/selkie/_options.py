@@ -41,9 +41,16 @@ class Struct:
             setattr(self.pointer, field, value)
 
 
+class Key(bytes):
+    """A key whose str() is its line in a key file."""
+
+    def __str__(self) -> str:
+        return self.hex()
+
+
 def keygen() -> bytes:
-    """Returns a new random key, for the option `keys`. A key file contains its hex() on a line."""
-    return os.urandom(lib.SELKIE_KEY_SIZE)
+    """Returns a new random key, for the option `keys`. print(key, file=file) writes a file for `key_file`."""
+    return Key(os.urandom(lib.SELKIE_KEY_SIZE))
 
 
 def c_keys(keys: Keys) -> bytes:

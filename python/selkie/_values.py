@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import dataclasses
 import math
-from typing import Any, Optional
+from typing import Any, Optional, Union
 
 from selkie._convert import FOREVER_US, bytes_of, c_number, c_text, text_of, wrong_type
 from selkie._enums import Candidacy, Status
@@ -58,9 +58,11 @@ class Address(bytes):
         return bytes.__new__(cls, ffi.buffer(ffi.addressof(inet))[:])  # each message has one, so skip the checks
 
 
-def c_address(address: Address) -> Any:
+def c_address(address: Receiver) -> Any:
+    if isinstance(address, Member):
+        address = address.address
     if not isinstance(address, Address):
-        raise wrong_type("the address", address, "a selkie.Address, such as Member.address")
+        raise wrong_type("the address", address, "a selkie.Address or a selkie.Member")
     return ffi.from_buffer("struct selkie_inet[]", address)
 
 
@@ -92,6 +94,9 @@ class Member:
             is_self=member.is_self,
             round_trip=member.round_trip_us / 1e6,
         )
+
+
+Receiver = Union[Address, Member]
 
 
 @dataclasses.dataclass(frozen=True)

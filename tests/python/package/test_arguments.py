@@ -79,6 +79,37 @@ class Arguments(Case):
             replies = [reply.answer async for reply in cluster.query("load", timeout=SECONDS, **filters)]
             self.assertEqual(replies, [b"low"] * count, filters)
 
+    async def test_among_is_not_a_list(self):
+        cluster = await self.start(tags={"role": "x", "zone": "a,b"})
+        self.assertTrue(cluster.owns("key", among="zone=a,b"))
+        for call in (cluster.owns, cluster.owners, cluster.send_to_all):
+            self.assertRaisesRegex(ValueError, "expected one tag", call, "key", among="role=x,zone=a")
+        with self.assertRaisesRegex(ValueError, "expected one tag"):
+            await cluster.request_owner("key", "get", among="role=x,zone=a")
+
+    async def test_a_member_stands_for_its_address(self):
+        first, second = await self.start_two()
+        second.on_request("get")(lambda _: "value")
+        first.send(first.members[1], "hello")
+        self.assertEqual(await first.request(first.members[1], "get", timeout=60), b"value")
+
+    async def test_a_timeout_is_a_timeout_error(self):
+        cluster = await self.start(kv=True)
+        cluster.on_request()(lambda _: asyncio.Event().wait())
+        with self.fails("DEADLINE") as caught:
+            await cluster.request_owner("key", "get", timeout=0.01)
+        copied = pickle.loads(pickle.dumps(caught.exception))
+        self.assertIsInstance(copied, TimeoutError)
+        self.assertEqual((str(copied), copied.code), (str(caught.exception), "DEADLINE"))
+        with self.assertRaises(TimeoutError):
+            await cluster.kv.synced(timeout=0.01)
+
+    async def test_a_printed_key_is_a_key_file(self):
+        key, file = selkie.keygen(), self.stack.enter_context(tempfile.NamedTemporaryFile("w"))
+        print(key, file=file, flush=True)
+        first = await self.start(key_file=file.name)
+        self.assertEqual((await self.start(first, keys=key)).state, "joined")
+
     async def test_values_can_be_hashed_copied_and_serialised(self):
         first, second = await self.start_two()
         member = first.members[1]
