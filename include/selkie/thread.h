@@ -195,6 +195,13 @@ SELKIE_API int selkie_thread_join(selkie_thread *thread, const char *seeds) SELK
 SELKIE_API int selkie_thread_set_tag(selkie_thread *thread, const char *key, const char *value) SELKIE_CHECK;
 SELKIE_API int selkie_thread_set_service(selkie_thread *thread, const char *name, uint16_t port,
                                          bool is_passing) SELKIE_CHECK;
+SELKIE_API int selkie_thread_set_instance(selkie_thread *thread,
+                                          const struct selkie_node_instance *instance) SELKIE_CHECK;
+SELKIE_API int selkie_thread_remove_instance(selkie_thread *thread, const char *service,
+                                             const struct selkie_inet *address) SELKIE_CHECK;
+SELKIE_API int selkie_thread_drain_instance(selkie_thread *thread, const char *service,
+                                            const struct selkie_inet *address, bool is_draining) SELKIE_CHECK;
+SELKIE_API int selkie_thread_set_maintenance(selkie_thread *thread, const char *reason) SELKIE_CHECK;
 SELKIE_API int selkie_thread_set_available(selkie_thread *thread, bool is_available) SELKIE_CHECK;
 SELKIE_API int selkie_thread_send_event(selkie_thread *thread, const char *name, const void *payload,
                                         size_t size) SELKIE_CHECK;

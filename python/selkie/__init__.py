@@ -10,7 +10,7 @@ Programs without asyncio use selkie.BlockingCluster. The package logs to the log
 from selkie import _convert, _native
 from selkie._blocking import BlockingCluster
 from selkie._cluster import Cluster
-from selkie._enums import Candidacy, ChangeKind, ErrorCode, LogLevel, State, Status
+from selkie._enums import Candidacy, ChangeKind, ErrorCode, LogLevel, ServiceState, State, Status
 from selkie._errors import Error, Rejected
 from selkie._kv import BlockingKv, Kv
 from selkie._kv_values import KvChange, KvEntry, KvStatus, Unconfirmed
@@ -30,6 +30,7 @@ from selkie._news import (
     StateChange,
 )
 from selkie._options import keygen
+from selkie._services import Instance
 from selkie._values import Address, Election, Leader, Member, Reply
 
 __version__: str = _convert.text_of(_native.lib.selkie_version())
@@ -47,6 +48,7 @@ __all__ = [
     "Error",
     "ErrorCode",
     "Event",
+    "Instance",
     "Kv",
     "KvChange",
     "KvEntry",
@@ -65,6 +67,7 @@ __all__ = [
     "Rejected",
     "Reply",
     "Request",
+    "ServiceState",
     "State",
     "StateChange",
     "Status",

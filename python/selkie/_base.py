@@ -30,8 +30,9 @@ from selkie._handlers import Handler, Registry
 from selkie._leadership import LeaderJob
 from selkie._native import ffi, lib
 from selkie._news import Event, Message, News, Question, Request
-from selkie._options import CLEAR, PROFILES, Keys, Options, Seeds, c_keys, c_kv, c_seeds, choose
+from selkie._options import CLEAR, PROFILES, Keys, Options, Seeds, Struct, c_keys, c_kv, c_seeds, choose
 from selkie._pending import Call
+from selkie._services import c_instance_address, c_instance_filter, c_instance_tags
 from selkie._session import Session
 from selkie._values import Address, Election, Leader, Member, Receiver, c_address
 
@@ -290,6 +291,47 @@ class BaseCluster:
         arguments = c_text("the name", name), c_number("port", port, maximum=65535), c_flag("is_passing", is_passing)
         self._handle.run(lib.selkie_thread_set_service, *arguments)
 
+    def set_instance(
+        self,
+        service: str,
+        port: int,
+        *,
+        host: Optional[str] = None,
+        is_passing: bool = True,
+        tags: Union[str, Iterable[str]] = (),
+        weight: int = 1,
+        is_strict: bool = False,
+    ) -> None:
+        """Adds an instance of a service to this member, or updates the instance with the same host and port. `host` is
+        an IP address, by default that of this member. Other members find it in Member.instances."""
+        address = c_instance_address(host, port)
+        fields = {
+            "service": c_text("the service", service),
+            "address": address[0],
+            "health": lib.SELKIE_HEALTH_PASSING if c_flag("is_passing", is_passing) else lib.SELKIE_HEALTH_FAILING,
+            "tags": c_instance_tags(tags),
+            "weight": c_number("weight", weight, 1, 65535),
+            "is_strict": c_flag("is_strict", is_strict),
+        }
+        instance = Struct("selkie_node_instance", fields)
+        self._handle.run(lib.selkie_thread_set_instance, instance.pointer)
+
+    def remove_instance(self, service: str, port: Optional[int] = None, *, host: Optional[str] = None) -> None:
+        """Removes an instance, or without a port all instances of the service. `host` is as it was set."""
+        arguments = c_text("the service", service), c_instance_filter(host, port)
+        self._handle.run(lib.selkie_thread_remove_instance, *arguments)
+
+    def drain_instance(
+        self, service: str, port: Optional[int] = None, *, host: Optional[str] = None, is_draining: bool = True
+    ) -> None:
+        """Takes instances out of rotation, or puts them back. They are selected as for remove_instance."""
+        arguments = c_text("the service", service), c_instance_filter(host, port), c_flag("is_draining", is_draining)
+        self._handle.run(lib.selkie_thread_drain_instance, *arguments)
+
+    def set_maintenance(self, reason: Optional[str]) -> None:
+        """Begins maintenance, in which all instances of this member are draining, or ends it if `reason` is None."""
+        self._handle.run(lib.selkie_thread_set_maintenance, c_text("the reason", reason))
+
     # ---- Members ----
 
     @property
@@ -297,7 +339,7 @@ class BaseCluster:
         """All members, including those that have left or failed. The local member is first."""
         members = self._handle.call(lib.selkie_thread_members)
         try:
-            return [Member.of(members.list[index]) for index in range(members.count)]
+            return [Member.of(members.list + index) for index in range(members.count)]
         finally:
             lib.selkie_members_free(members)
 

@@ -62,6 +62,14 @@ class Candidacy(TextEnum):
     CANDIDATE = "candidate"
 
 
+class ServiceState(TextEnum):
+    """The state of a service instance: see selkie/services.h."""
+
+    PASSING = "passing"
+    FAILING = "failing"
+    DRAINING = "draining"
+
+
 class LogLevel(TextEnum):
     """The severity of a log line."""
 

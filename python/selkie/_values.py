@@ -9,6 +9,7 @@ from typing import Any, Optional, Union
 from selkie._convert import FOREVER_US, bytes_of, c_number, c_text, text_of, wrong_type
 from selkie._enums import Candidacy, Status
 from selkie._native import ffi, lib
+from selkie._services import Instance, instances_of
 
 
 def parse_address(text: str) -> bytes:
@@ -76,9 +77,12 @@ class Member:
     status: Status
     is_self: bool
     round_trip: float = dataclasses.field(compare=False)  # the RTT of probes in seconds, or 0 if not measured yet
+    instances: tuple[Instance, ...] = ()  # of the services that it offers
+    maintenance: Optional[str] = None  # the reason, which may be "". None: it is not in maintenance
 
     @classmethod
     def of(cls, member: Any) -> Member:
+        reason = lib.selkie_node_maintenance(member)
         tags = {}
         rest = member.tags
         while rest != ffi.NULL and rest[0] != b"\0":
@@ -93,6 +97,8 @@ class Member:
             status=Status(text_of(lib.selkie_member_status_name(member.status))),
             is_self=member.is_self,
             round_trip=member.round_trip_us / 1e6,
+            instances=instances_of(member),
+            maintenance=None if reason == ffi.NULL else text_of(reason),
         )
 
 

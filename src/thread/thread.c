@@ -53,6 +53,43 @@ int selkie_thread_set_service(selkie_thread *thread, const char *name, uint16_t 
     return thread_call_end(thread, selkie_node_set_service(node, name, port, is_passing));
 }
 
+int selkie_thread_set_instance(selkie_thread *thread, const struct selkie_node_instance *instance) {
+    selkie_node *node = thread_call_begin(thread);
+    if (node == NULL) {
+        return SELKIE_NODE_E_FORKED;
+    }
+    member_cache_invalidate(&thread->member_cache);
+    return thread_call_end(thread, selkie_node_set_instance(node, instance));
+}
+
+int selkie_thread_remove_instance(selkie_thread *thread, const char *service, const struct selkie_inet *address) {
+    selkie_node *node = thread_call_begin(thread);
+    if (node == NULL) {
+        return SELKIE_NODE_E_FORKED;
+    }
+    member_cache_invalidate(&thread->member_cache);
+    return thread_call_end(thread, selkie_node_remove_instance(node, service, address));
+}
+
+int selkie_thread_drain_instance(selkie_thread *thread, const char *service, const struct selkie_inet *address,
+                                 bool is_draining) {
+    selkie_node *node = thread_call_begin(thread);
+    if (node == NULL) {
+        return SELKIE_NODE_E_FORKED;
+    }
+    member_cache_invalidate(&thread->member_cache);
+    return thread_call_end(thread, selkie_node_drain_instance(node, service, address, is_draining));
+}
+
+int selkie_thread_set_maintenance(selkie_thread *thread, const char *reason) {
+    selkie_node *node = thread_call_begin(thread);
+    if (node == NULL) {
+        return SELKIE_NODE_E_FORKED;
+    }
+    member_cache_invalidate(&thread->member_cache);
+    return thread_call_end(thread, selkie_node_set_maintenance(node, reason));
+}
+
 int selkie_thread_send_event(selkie_thread *thread, const char *name, const void *payload, size_t size) {
     selkie_node *node = thread_call_begin(thread);
     return node != NULL ? thread_call_end(thread, selkie_node_send_event(node, name, payload, size))

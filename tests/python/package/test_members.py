@@ -182,6 +182,48 @@ class Members(Case):
             cluster.members
 
 
+class Services(Case):
+    async def test_instances_are_set_drained_and_removed(self):
+        first, second = await self.start_two()
+
+        async def expect(states):
+            for member in (lambda: first.find_member("second"), lambda: second.members[0]):
+                await until(lambda: {instance.port: instance.state for instance in member().instances} == states)
+
+        second.set_instance("web", 80, tags=["canary", "v2"], weight=5, is_strict=True)
+        second.set_instance("web", 81, host="2001:db8::5", is_passing=False)
+        await expect({80: "passing", 81: "failing"})
+        self.assertCountEqual(
+            first.find_member("second").instances,
+            [
+                selkie.Instance("web", "127.0.0.1", 80, selkie.ServiceState.PASSING, ("canary", "v2"), 5, True),
+                selkie.Instance("web", "2001:db8::5", 81, selkie.ServiceState.FAILING, (), 1, False),
+            ],
+        )
+        second.drain_instance("web", 80)
+        await expect({80: "draining", 81: "failing"})
+        second.drain_instance("web", is_draining=False)
+        second.remove_instance("web", 81, host="2001:db8::5")
+        await expect({80: "passing"})
+        second.set_maintenance("disk")
+        await expect({80: "draining"})
+        self.assertEqual([member.maintenance for member in first.members], [None, "disk"])
+        second.set_maintenance(None)
+        await expect({80: "passing"})
+        second.remove_instance("web")
+        await expect({})
+
+    async def test_wrong_instances_are_refused(self):
+        cluster = await self.start()
+        self.assertRaisesRegex(ValueError, "expected an IP address", cluster.set_instance, "web", 80, host="web1")
+        self.assertRaisesRegex(ValueError, "needs a port", cluster.remove_instance, "web", host="10.0.0.5")
+        for name in ("no label", None):
+            with self.fails("INVALID"):
+                cluster.set_instance(name, 80)
+        for call, name in itertools.product((cluster.drain_instance, cluster.remove_instance), ("web", None)):
+            self.assertRaises(selkie.Error, call, name)
+
+
 class Handover(Case):
     async def test_a_handler_of_owners_can_send_while_its_member_leaves(self):
         first, second = await self.start_two(leave_timeout=SECONDS)

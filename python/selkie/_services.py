@@ -1,0 +1,71 @@
+"""The service instances of members."""
+
+from __future__ import annotations
+
+import dataclasses
+from collections.abc import Iterable
+from typing import Any, Optional, Union
+
+from selkie._convert import c_number, c_text, text_of
+from selkie._enums import ServiceState
+from selkie._native import ffi, lib
+
+
+@dataclasses.dataclass(frozen=True)
+class Instance:
+    """An instance of a service: see selkie/services.h."""
+
+    service: str
+    host: str  # an IP address: that of the member, unless the instance has its own
+    port: int
+    state: ServiceState
+    tags: tuple[str, ...]
+    weight: int
+    is_strict: bool  # if all instances of the service fail, clients should use none of them
+
+    @classmethod
+    def of(cls, instance: Any) -> Instance:
+        address = ffi.addressof(instance.address)
+        text = text_of(lib.selkie_inet_format(address, ffi.new("char[]", lib.SELKIE_INET_TEXT_SIZE)))
+        tags = text_of(instance.tags)
+        return cls(
+            service=text_of(instance.service),
+            host=text.rpartition(":")[0].strip("[]"),
+            port=lib.selkie_inet_port(address),
+            state=ServiceState(text_of(lib.selkie_service_state_name(instance.state))),
+            tags=tuple(tags.split(",")) if tags else (),
+            weight=instance.weight,
+            is_strict=instance.is_strict,
+        )
+
+
+def instances_of(member: Any) -> tuple[Instance, ...]:
+    cursor, instance = ffi.new("struct selkie_cursor *"), ffi.new("struct selkie_node_instance *")
+    found = []
+    while lib.selkie_node_next_instance_(member, cursor, instance, ffi.sizeof(instance[0])):
+        found.append(Instance.of(instance))
+    return tuple(found)
+
+
+def c_instance_address(host: Optional[str], port: int) -> Any:
+    """Without a host, the IP address is all zeros, which stands for that of the member."""
+    c_text("host", host)
+    c_number("port", port, maximum=65535)
+    address = ffi.new("struct selkie_inet *")
+    if host is not None:
+        text = f"[{host}]:1" if ":" in host else f"{host}:1"
+        if not lib.selkie_inet_parse(address, c_text("host", text)):
+            raise ValueError(f"host is {host!r}: expected an IP address, such as 10.0.0.5 or 2001:db8::5")
+    lib.selkie_inet_set_port(address, port)
+    return address
+
+
+def c_instance_filter(host: Optional[str], port: Optional[int]) -> Any:
+    """NULL selects all instances of a service."""
+    if port is None and host is not None:
+        raise ValueError("host needs a port")
+    return ffi.NULL if port is None else c_instance_address(host, port)
+
+
+def c_instance_tags(tags: Union[str, Iterable[str]]) -> Any:
+    return c_text("tags", tags if isinstance(tags, str) else ",".join(tags))
