@@ -30,7 +30,6 @@ struct selkie_node_member;
  *   role=cache    members with this tag
  *   role          members with this tag, whatever its value
  *   NULL          all members
- * It is one filter, not a list: messages and requests with "role=cache,zone=a" fail with INVALID.
  *
  * Members that accept messages rank before members that do not, such as agents. A member's tag `weight`, 0 to 100,
  * sets its relative share of the keys. The default is 1.

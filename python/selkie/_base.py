@@ -56,16 +56,9 @@ def c_message(name: str, payload: Content, number: int) -> tuple[Any, bytes, int
     return c_text("the name", name), content, len(content), c_number("the number", number)
 
 
-def c_among(among: Optional[str]) -> Any:
-    text = c_text("among", among)
-    if among is not None and "=" in among.partition(",")[2]:
-        raise ValueError(f"among is {among!r}: expected one tag, not a list. Give these members a tag of their own")
-    return text
-
-
 def c_owner(key: Content, among: Optional[str]) -> tuple[bytes, int, Any]:
     content = c_bytes("the key", key)
-    return content, len(content), c_among(among)
+    return content, len(content), c_text("among", among)
 
 
 def c_election(name: str, quorum: int, priority: int, service: Optional[str], stop_timeout_us: int) -> dict[str, Any]:
@@ -390,7 +383,7 @@ class BaseCluster:
 
     def send_to_all(self, name: str, payload: Content = b"", number: int = 0, *, among: Optional[str] = None) -> None:
         """Sends a message to all other members that accept messages. `among` selects them, as in `owners`."""
-        self._handle.run(lib.send_to_all, c_among(among), *c_message(name, payload, number))
+        self._handle.run(lib.send_to_all, c_text("among", among), *c_message(name, payload, number))
 
     # ---- Owners ----
 

@@ -33,11 +33,6 @@ static bool is_among(const struct selkie_node_member *member, const char *among)
                                                             : tags_match(member, among);
 }
 
-bool candidate_filter_is_list(const char *among) {
-    const char *comma = among != NULL ? strchr(among, ',') : NULL;
-    return comma != NULL && strchr(comma, '=') != NULL;
-}
-
 bool candidate_is_among(const selkie_node *node, const struct selkie_member *member, const char *among) {
     if (among == NULL) {
         return true;

@@ -26,9 +26,6 @@ bool candidates_next(const selkie_node *node, const struct candidate_filter *fil
 bool candidate_is_superseded(const selkie_node *node, const struct candidate *candidate,
                              const struct candidate_filter *filter);
 
-/* Returns true for a filter such as "role=x,zone=a", which reads like two tags but would match as one. */
-bool candidate_filter_is_list(const char *among);
-
 /* Returns true if another member matches `among`, which may be NULL. */
 bool candidate_is_among(const selkie_node *node, const struct selkie_member *member, const char *among);
 

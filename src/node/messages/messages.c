@@ -89,9 +89,6 @@ int messages_validate(const selkie_node *node, const struct selkie_node_message 
 static int copy_message(const selkie_node *node, const struct selkie_node_message *given,
                         const struct receivers *receivers, struct message **message) {
     struct selkie_node_message copy;
-    if (candidate_filter_is_list(receivers->among)) {
-        return SELKIE_NODE_E_INVALID;
-    }
     int error = receivers->key_size > SELKIE_NODE_MESSAGE_MAX
                     ? SELKIE_NODE_E_MESSAGE_TOO_LARGE
                     : messages_validate(node, given, SELKIE_NODE_MESSAGE_MAX, &copy);

@@ -3,7 +3,6 @@
 #include "base/panic.h"
 #include "node/core/state.h"
 #include "node/messages/availability.h"
-#include "node/messages/candidates.h"
 #include "node/messages/inbox.h"
 #include "node/messages/messages.h"
 #include "node/messages/owners.h"
@@ -205,7 +204,7 @@ int requester_send(selkie_node *node, const struct request_target *target, const
                    uint64_t timeout_us, uint64_t *id) {
     struct selkie_node_message copy;
     if (node->host.response == NULL || timeout_us > SELKIE_NODE_REQUEST_TIMEOUT_MAX ||
-        (target->key == NULL && target->key_size > 0) || candidate_filter_is_list(target->among)) {
+        (target->key == NULL && target->key_size > 0)) {
         return SELKIE_NODE_E_INVALID;
     }
     if (target->key_size > SELKIE_NODE_MESSAGE_MAX) {

@@ -79,14 +79,6 @@ class Arguments(Case):
             replies = [reply.answer async for reply in cluster.query("load", timeout=SECONDS, **filters)]
             self.assertEqual(replies, [b"low"] * count, filters)
 
-    async def test_among_is_not_a_list(self):
-        cluster = await self.start(tags={"role": "x", "zone": "a,b"})
-        self.assertTrue(cluster.owns("key", among="zone=a,b"))
-        for call in (cluster.owns, cluster.owners, cluster.send_to_all):
-            self.assertRaisesRegex(ValueError, "expected one tag", call, "key", among="role=x,zone=a")
-        with self.assertRaisesRegex(ValueError, "expected one tag"):
-            await cluster.request_owner("key", "get", among="role=x,zone=a")
-
     async def test_a_member_stands_for_its_address(self):
         first, second = await self.start_two()
         second.on_request("get")(lambda _: "value")
