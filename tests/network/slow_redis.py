@@ -51,6 +51,17 @@ class Failover(_redis.Case):
         frozen.agent.signal(signal.SIGCONT)
         self.until_healthy()
 
+    def test_the_handler_does_not_fail_if_redis_starts_after_its_agent(self):
+        replica, _ = self.replicas_of(self.until_healthy())
+        replica.stop_agent()
+        replica.kill_redis()
+        replica.start_agent()
+        replica.agent.until_prints("db-", "leader", "db")
+        self.write_for(2)
+        replica.start_redis()
+        self.until_healthy()
+        self.assertIn("\nselkie_handlers_failed_total 0\n", replica.agent.run("stats", "--prometheus")[1])
+
     def test_after_a_restart_of_all_the_latest_data_wins(self):
         primary = self.until_healthy()
         stale, replica = self.replicas_of(primary)
