@@ -1,5 +1,6 @@
 """The Redis recipe of docs/failover.md, with its files as they are written there, and a client that keeps writing."""
 
+import json
 import os
 import pathlib
 import re
@@ -45,15 +46,14 @@ def recipe(path):
     return textwrap.dedent(re.search(rf"`{re.escape(path)}`[^`]*?:\n\n((?:    .*\n|\n(?=    ))+)", PAGE.read_text())[1])
 
 
-class Machine:
-    def __init__(self, test, network, number):
-        self.test, self.network, self.name, self.address = test, network, f"db-{number}", f"10.0.0.{number}"
-        self.host = network.add_host(f"{self.address}/24")
-        self.folder = network.agents.folder / self.name
-        self.folder.mkdir()
-        (self.folder / "redis.conf").write_text(recipe("/etc/redis/redis.conf"))
-        (self.folder / "redis-server").symlink_to(SERVER)
-        self.boot()
+class Server:
+    """The Redis of a machine that has the attributes `test` and `host`."""
+
+    def install_redis(self, folder):
+        self.folder = folder
+        folder.mkdir()
+        (folder / "redis.conf").write_text(recipe("/etc/redis/redis.conf"))
+        (folder / "redis-server").symlink_to(SERVER)
 
     def inside(self, *command):
         return ["nsenter", f"--net=/run/netns/{self.host}", *map(str, command)]
@@ -74,6 +74,29 @@ class Machine:
         (self.folder / "dump.rdb").unlink(missing_ok=True)
         (self.folder / "appendonlydir").rename(self.folder / f"lost-{self.redis.pid}")
         self.start_redis(*flags)
+
+    def ask(self, *words):
+        environment = {**os.environ, "REDISCLI_AUTH": PASSWORD}
+        return subprocess.run(self.inside("redis-cli", *words), env=environment, capture_output=True, text=True).stdout
+
+    def is_primary(self):
+        return self.ask("role").startswith("master")
+
+    def cut_replication(self):
+        """Redis takes this server for a replica with a wrong password. Agents and health checks are not affected."""
+        self.ask("config", "set", "masterauth", "wrong")
+        self.ask("client", "kill", "type", "master")
+
+    def restore_replication(self):
+        self.ask("config", "set", "masterauth", PASSWORD)
+
+
+class Machine(Server):
+    def __init__(self, test, network, number):
+        self.test, self.network, self.name, self.address = test, network, f"db-{number}", f"10.0.0.{number}"
+        self.host = network.add_host(f"{self.address}/24")
+        self.install_redis(network.agents.folder / self.name)
+        self.boot()
 
     def start_agent(self):
         flags = ("--config", self.network.agents.folder / "agent.conf", "--join", "10.0.0.1,10.0.0.2,10.0.0.3")
@@ -99,21 +122,6 @@ class Machine:
         status, _, error = self.agent.run(*words)
         self.test.assertEqual(status, 0, error)
 
-    def ask(self, *words):
-        environment = {**os.environ, "REDISCLI_AUTH": PASSWORD}
-        return subprocess.run(self.inside("redis-cli", *words), env=environment, capture_output=True, text=True).stdout
-
-    def is_primary(self):
-        return self.ask("role").startswith("master")
-
-    def cut_replication(self):
-        """Redis takes this server for a replica with a wrong password. Agents and health checks are not affected."""
-        self.ask("config", "set", "masterauth", "wrong")
-        self.ask("client", "kill", "type", "master")
-
-    def restore_replication(self):
-        self.ask("config", "set", "masterauth", PASSWORD)
-
 
 @unittest.skipUnless(SERVER, "redis-tools is missing")
 class Case(unittest.TestCase):
@@ -126,17 +134,21 @@ class Case(unittest.TestCase):
         (folder / "redis-role").write_text(script)
         (folder / "redis-role").chmod(0o755)
         (folder / "agent.conf").write_text(recipe("/etc/selkie/agent.conf").replace("/etc/selkie", str(folder)))
-        self.machines = [Machine(self, self.network, number) for number in (1, 2, 3)]
-        self.start_client(folder)
+        self.start_machines()
+        self.start_client(self.observer.namespace)
 
-    def start_client(self, folder):
-        """Its machine has an agent that only answers DNS. Only the test's mount namespace sees this resolv.conf."""
+    def start_machines(self):
+        """The observer is the agent on the client's machine, and answers its DNS queries."""
+        self.machines = [Machine(self, self.network, number) for number in (1, 2, 3)]
         host = self.network.add_host("10.0.0.9/24")
         self.observer = self.network.start_member(host, "--join", "10.0.0.1,10.0.0.2", "--dns", "127.0.0.1:53")
+
+    def start_client(self, host):
+        """Only the test's mount namespace sees this resolv.conf."""
         settings = pathlib.Path("/run/resolv.conf")
         settings.write_text("nameserver 127.0.0.1\n")
         _network.run("mount", "--bind", str(settings), "/etc/resolv.conf")
-        self.output = folder / "writes"
+        self.output = self.network.agents.folder / "writes"
         with open(self.output, "w") as output:
             client = subprocess.Popen(["nsenter", f"--net=/run/netns/{host}", "python3", "-c", CLIENT], stdout=output)
         self.addCleanup(client.wait)
@@ -156,7 +168,7 @@ class Case(unittest.TestCase):
         return at - since, next(machine for machine in self.machines if machine.address == address)
 
     def until_candidates(self, count):
-        until(lambda: self.observer.json("leader", "db")["can_lead"] == count)
+        until(lambda: json.loads(self.observer.run("leader", "db", "--json")[1]).get("can_lead") == count)
 
     def until_healthy(self):
         """Returns the primary, once the client writes to it, it has two replicas, and all members can vote and lead."""

@@ -1,0 +1,46 @@
+"""The manual's rolling deployment, rolling reboot and key rotation cause no outage in a site under load."""
+
+import re
+
+import _network
+import _site
+
+
+class PlannedWork(_site.Case):
+    def deploy(self):
+        for web in self.webs:
+            web.run(*_site.commands("health-checks.md", "selkie drain web "))
+
+    def reboot(self):
+        """All machines but those of haproxy and the application, which the site has only once."""
+        for machine in (*self.webs, *self.machines):
+            machine.run(*_site.commands("maintenance.md", "selkie drain --all"))
+
+    def fingerprints(self, machine):
+        return set(re.findall(r"\b[0-9a-f]{8,}\b", machine.run("selkie keys")))
+
+    def rotate_key(self):
+        generate, install, *rest = _site.commands("key-rotation.md", "selkie keygen >new.key")
+        (old,) = self.fingerprints(self.app)
+        self.app.run(generate, install)
+        (new,) = self.fingerprints(self.app) - {old}
+        for line in rest:
+            self.write_for(3)
+            self.app.run(line.replace("5d1f", new).replace("9c44", old))
+        self.assertEqual(self.fingerprints(self.app), {new})
+        self.write_for(10)  # a member with the wrong key would fail in this time
+
+    def test_planned_work_causes_no_outage(self):
+        """The reboot comes last, so the agents have to start with the rotated key."""
+        with self.cron():
+            with self.no_outage("rolling deployment"):
+                self.deploy()
+            with self.no_outage("key rotation"):
+                self.rotate_key()
+            with self.no_outage("rolling reboot"):
+                self.reboot()
+        self.assertNotIn("SelkieHandlersFail", self.prometheus.fired("warning"))
+
+
+if __name__ == "__main__":
+    _network.main()
