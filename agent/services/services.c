@@ -301,17 +301,21 @@ static bool refuse_unknown(const json_t *own, const char *instances, struct erro
     return suggestion_complete(&suggestion, "", "`selkie services` lists the services of all members", error);
 }
 
-static bool drain_one(struct agent *agent, const struct instance_id *id, bool is_draining, struct error *error) {
+static bool recheck_if_drained(struct agent *agent, const struct instance_id *id, struct error *error) {
     struct selkie_node_instance in_node;
-    bool is_returning = !is_draining && find_in_node(agent, id, &in_node) && in_node.is_draining;
-    struct own_instance *returning = is_returning ? find_by_view(agent, &in_node) : NULL;
-    if (returning != NULL && !own_instance_recheck(returning, error)) {
-        return false;
-    }
-    int failed = selkie_node_drain_instance(agent->member.node, id->service, &id->address, is_draining);
-    return failed == 0 || error_set(error, "the service %s: %s", id->service, own_member_strerror(failed));
+    bool is_drained = find_in_node(agent, id, &in_node) && in_node.is_draining;
+    struct own_instance *instance = is_drained ? find_by_view(agent, &in_node) : NULL;
+    return instance == NULL || own_instance_recheck(instance, error);
 }
 
+/* `address`: NULL for all instances of the service. */
+static bool drain_in_node(struct agent *agent, const char *service, const struct selkie_inet *address, bool is_draining,
+                          struct error *error) {
+    int failed = selkie_node_drain_instance(agent->member.node, service, address, is_draining);
+    return failed == 0 || error_set(error, "the service %s: %s", service, own_member_strerror(failed));
+}
+
+/* Each change of the member data takes time that grows with the cluster, so a name drains its instances in one. */
 bool services_drain(struct agent *agent, const char *instances, bool is_draining, struct error *error) {
     const struct selkie_node_member self = own_member(agent->member.node);
     struct instance_id id;
@@ -319,11 +323,15 @@ bool services_drain(struct agent *agent, const char *instances, bool is_draining
         return false;
     }
     json_t *own = describe_services(&self), *selected = service_select(own, &id), *service;
+    const bool is_name = selkie_inet_port(&id.address) == 0;
     bool good = json_array_size(selected) > 0 || refuse_unknown(own, instances, error);
     size_t i;
     json_array_foreach(selected, i, service) {
-        good = good && instance_id_read(&id, service_id(service), error) && drain_one(agent, &id, is_draining, error);
+        good = good && instance_id_read(&id, service_id(service), error);
+        good = good && (is_draining || recheck_if_drained(agent, &id, error));
+        good = good && (is_name || drain_in_node(agent, id.service, &id.address, is_draining, error));
     }
+    good = good && (!is_name || drain_in_node(agent, id.service, NULL, is_draining, error));
     json_decref(selected);
     json_decref(own);
     notify_if_running(agent);
