@@ -1,14 +1,26 @@
+#define _DEFAULT_SOURCE /* MAP_ANONYMOUS */
 #include "agent/http/body.h"
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 
-/* Uses plain malloc: a response that does not fit is refused, and must leave the emergency reserve to the agent. */
+static struct http_block *map_block(void) {
+    void *block = mmap(NULL, sizeof(struct http_block), PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+    return block != MAP_FAILED ? block : NULL;
+}
+
+/* A response that does not fit is refused, and must leave the emergency reserve to the agent.
+ *
+ * Blocks after the first are mapped, so that each returns to the system when it has been sent. glibc would collect the
+ * blocks of many large responses, and return hundreds of megabytes in one call of `free`, which holds the loop. */
 static bool add_block(struct http_body *body) {
-    struct http_block *block = malloc(sizeof *block);
+    const bool is_mapped = body->first != NULL;
+    struct http_block *block = is_mapped ? map_block() : malloc(sizeof *block);
     if (block == NULL) {
         return false;
     }
+    block->is_mapped = is_mapped;
     block->next = NULL;
     block->size = 0;
     *(body->last != NULL ? &body->last->next : &body->first) = block;
@@ -37,7 +49,11 @@ void http_body_drop_block(struct http_body *body) {
     body->first = block->next;
     body->last = body->first != NULL ? body->last : NULL;
     body->size -= block->size;
-    free(block);
+    if (block->is_mapped) {
+        (void)munmap(block, sizeof *block);
+    } else {
+        free(block);
+    }
 }
 
 void http_body_free(struct http_body *body) {

@@ -10,6 +10,7 @@ enum { HTTP_BLOCK_SIZE = 64000 };
 struct http_block {
     struct http_block *next;
     size_t size;
+    bool is_mapped;
     char bytes[HTTP_BLOCK_SIZE];
 };
 

@@ -18,6 +18,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <unistd.h>
 
 #include <cmocka.h>
@@ -365,6 +366,21 @@ static void each_member_is_listed_once_while_others_change(void **state) {
     crowd_free(&crowd);
 }
 
+/* Memory that malloc has collected from many responses returns in one long call of `free`. */
+static void a_sent_block_returns_to_the_system_at_once(void **state) {
+    (void)state;
+    static const char bytes[3 * HTTP_BLOCK_SIZE];
+    struct http_body body = {0};
+    http_body_append(&body, bytes, sizeof bytes);
+    char *second = (char *)body.first->next;
+    char *page = second - (uintptr_t)second % (uintptr_t)sysconf(_SC_PAGESIZE);
+    http_body_drop_block(&body);
+    assert_int_equal(msync(page, 1, MS_ASYNC), 0);
+    http_body_drop_block(&body);
+    assert_int_equal(msync(page, 1, MS_ASYNC), -1);
+    http_body_free(&body);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void) {
@@ -378,6 +394,7 @@ int main(void) {
         TEST(all_jobs_are_listed_in_slices),
         TEST(a_stream_has_no_gap_between_its_history_and_live_lines),
         TEST(each_member_is_listed_once_while_others_change),
+        cmocka_unit_test(a_sent_block_returns_to_the_system_at_once),
     };
     (void)signal(SIGPIPE, SIG_IGN);
     return cmocka_run_group_tests(tests, NULL, NULL);
