@@ -26,7 +26,6 @@ struct query {
     uint64_t id, ends_at;
     uint32_t count, pending; /* targets, and how many of them have not answered */
     uint32_t reported;       /* index of the next target to report as silent, unless it has answered */
-    uint32_t silent;         /* targets that were reported as silent */
     struct query_target {
         struct selkie_inet address;
         uint32_t slot; /* in ascending order */
@@ -219,14 +218,23 @@ static void remove_query(selkie_node *node, struct query *query) {
     node_release(node, query, allocation_size(query->count));
 }
 
+static void postpone_ended_queries(selkie_node *node) {
+    const uint64_t next_batch_at = node->now + SELKIE_MS(1);
+    for (struct query *query = node->queries.outgoing; query != NULL; query = query->next) {
+        if (query->ends_at < next_batch_at) {
+            query->ends_at = next_batch_at;
+        }
+    }
+    node_lower_deadline(node, DEADLINE_QUERY, next_batch_at);
+}
+
 /* An answer that arrives between two batches counts, unless its sender has been reported. */
 static struct selkie_inet take_silent_target(selkie_node *node, struct query *query) {
     struct query_target *target = &query->targets[query->reported++];
     target->answered = true;
     query->pending--;
-    if (++query->silent % SILENT_PER_MS == 0) {
-        query->ends_at = node->now + SELKIE_MS(1);
-        node_lower_deadline(node, DEADLINE_QUERY, query->ends_at);
+    if (++node->queries.silent_count % SILENT_PER_MS == 0) {
+        postpone_ended_queries(node);
     }
     return target->address;
 }

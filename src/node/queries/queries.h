@@ -19,6 +19,7 @@ struct queries {
     struct incoming_query *incoming; /* received by this node */
     struct reach *reach;             /* NULL: no reachability test is running */
     unsigned outgoing_count, incoming_count;
+    unsigned silent_count; /* of the members that were reported as silent, in all queries */
 };
 
 /* See selkie_node_send_query. */

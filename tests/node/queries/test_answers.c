@@ -404,6 +404,26 @@ static void silent_members_are_reported_in_batches(void **state) {
     incast_free(&incast);
 }
 
+/* Rules: P32.42 */
+static void queries_that_time_out_together_share_a_batch(void **state) {
+    (void)state;
+    const struct selkie_node_query query = {.struct_size = sizeof query, .name = "load", .timeout_us = SELKIE_MS(10)};
+    uint64_t id;
+    incast_init(&incast, CROWD, NULL, 3);
+    incast.crowd.buffer = 1;
+    incast.crowd.read_us = 1000000;
+    for (unsigned i = 0; i < 3; i++) {
+        assert_int_equal(selkie_node_send_query(incast.crowd.hub, &query, &id), 0);
+    }
+    while (incast.silent == 0) {
+        crowd_step(&incast.crowd);
+    }
+    assert_int_equal(incast.silent, 256);
+    crowd_run(&incast.crowd, SELKIE_MS(10));
+    assert_int_equal(incast.answers + incast.silent, 3 * (CROWD + 1));
+    incast_free(&incast);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(answers_of_all_sizes_arrive_whole),
@@ -420,6 +440,7 @@ int main(void) {
         cmocka_unit_test(many_answers_do_not_overflow_a_small_socket_buffer),
         cmocka_unit_test(an_answer_waits_only_if_many_members_answer),
         cmocka_unit_test(silent_members_are_reported_in_batches),
+        cmocka_unit_test(queries_that_time_out_together_share_a_batch),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
