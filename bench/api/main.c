@@ -47,6 +47,7 @@ static const struct request {
     {"GET", "reachability", ""},
     {"GET", "reachability?from=all", ""},
     {"GET", "views", ""},
+    {"GET", "versions", ""},
     {"GET", "reasons", ""},
     {"POST", "query", "{\"name\": \"load\", \"tags\": [\"role=cache\"], \"timeout_s\": 1}"},
     {"POST", "event", "{\"name\": \"deploy\"}"},
@@ -124,6 +125,7 @@ static void suspect_first_member(void) {
 static void add_jobs(void) {
     char name[JOB_NAME_LENGTH + 1];
     struct error error;
+    require(crowd.members != NULL, "forming the cluster");
     for (unsigned i = 0; i < JOBS_MAX; i++) {
         snprintf(name, sizeof name, "%0*u", JOB_NAME_LENGTH, i);
         const struct job_definition definition = {.name = name, .interval_s = i % 2 == 0 ? 60 : JOB_INTERVAL_ABSENT};
@@ -244,7 +246,7 @@ static void read_responses(const struct request *request, struct client *clients
 
 static void measure(const struct request *request) {
     struct cost cost = {0};
-    struct client clients[CLIENTS_MAX];
+    struct client clients[CLIENTS_MAX] = {0};
     clock_offset_us = crowd.now - selkie_clock_us();
     for (unsigned i = 0; i < client_count; i++) {
         clients[i] = (struct client){.file = served_connect(&served)};

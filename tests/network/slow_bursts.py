@@ -2,25 +2,31 @@
 
 import concurrent.futures
 import contextlib
+import json
+import shutil
 import socket
+import time
 import unittest
 
 import _network
 from _network import _agents
 from _registration import request
 
-PATHS = ("jobs", "metrics", "kv", "members", "services", "elections", "agent", "stats", "views", "reasons")
+import _kv  # noqa: I100  _network adds its directory to the path
+
+PATHS = ("jobs", "metrics", "kv", "members", "services", "elections", "agent", "stats", "views", "versions", "reasons")
 
 
 class Bursts(unittest.TestCase):
-    def ask_at_once(self, agent, path):
+    def ask_at_once(self, agent, path, body=""):
         """The status lines."""
         with contextlib.ExitStack() as stack:
             clients = [stack.enter_context(socket.socket(socket.AF_UNIX)) for _ in range(60)]
             for client in clients:
                 client.connect(str(agent.socket))
+            head = f"{'POST' if body else 'GET'} /v1/{path} HTTP/1.1\r\nContent-Length: {len(body)}"
             for client in clients:
-                client.sendall(f"GET /v1/{path} HTTP/1.1\r\n\r\n".encode())
+                client.sendall(f"{head}\r\n\r\n{body}".encode())
             with concurrent.futures.ThreadPoolExecutor(len(clients)) as pool:
                 return set(pool.map(lambda client: client.makefile("rb").read()[:12], clients))
 
@@ -28,7 +34,8 @@ class Bursts(unittest.TestCase):
         network = self.enterContext(_network.Network())
         for number in (1, 2, 3):
             host = network.add_host(f"10.0.0.{number}/24")
-            network.start_member(host, "--join", "10.0.0.1", "--lead", "--quorum", "2")
+            file = network.agents.folder / f"{host}.kv"
+            network.start_member(host, "--join", "10.0.0.1", "--lead", "--quorum", "2", "--kv-file", file)
         network.agree("all joined")
 
         def own_term(agent):
@@ -43,6 +50,15 @@ class Bursts(unittest.TestCase):
         for path in PATHS:
             self.assertIn(b"HTTP/1.1 200", self.ask_at_once(leader, path), path)
             self.assertEqual(own_term(leader), term, path)
+
+        entries = json.dumps([{"key": f"small/{number}", "value": ""} for number in range(250_000)])
+        self.assertEqual(_kv.run(leader, "import", "--wait", "-", data=entries.encode())[0], 0)
+        file = shutil.copy(network.agents.folder / f"{leader.namespace}.kv", network.agents.folder / "copy")
+        term = _agents.until(lambda: own_term(leader))
+        began = time.monotonic()
+        self.assertEqual(self.ask_at_once(leader, "kv/merge", json.dumps({"path": str(file)})), {b"HTTP/1.1 200"})
+        print(f"a merge of a full store takes {(time.monotonic() - began) / 60:.2f} s")
+        self.assertEqual(own_term(leader), term)
 
 
 if __name__ == "__main__":
