@@ -34,6 +34,8 @@ class Upgrade(_site.Case):
         for machine in self.site:
             machine.version = _machines.OLD
             machine.run(*(downgrade_first if machine is self.site[0] else downgrade_other))
+            if machine in self.machines:
+                time.sleep(VOTER_PAUSE_S)
 
     def test_an_upgrade_and_a_rollback_cause_no_outage(self):
         self.app.run("selkie kv set --wait flag on")
