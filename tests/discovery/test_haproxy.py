@@ -55,7 +55,12 @@ class Site:
         process = subprocess.Popen(["nsenter", namespace, "haproxy", "-db", "-q", "-f", config])
         self.case.addCleanup(process.wait)
         self.case.addCleanup(process.kill)
-        _agents.until(self.admin_socket.exists)
+        _agents.until(self.does_haproxy_listen)
+
+    def does_haproxy_listen(self):
+        """Its socket exists a moment before that."""
+        with contextlib.suppress(FileNotFoundError, ConnectionRefusedError):
+            return _recipes.haproxy_servers(self.admin_socket) is not None
 
     def until_haproxy_uses(self, instances):
         with contextlib.suppress(AssertionError):
