@@ -43,7 +43,7 @@ def main():
 def run(*command, text=None):
     done = subprocess.run(command, input=text, capture_output=True, text=True)
     if done.returncode != 0:
-        raise AssertionError(f"{' '.join(command)}: {done.stderr}")
+        raise AssertionError(f"{' '.join(map(str, command))}: {done.stderr}")
 
 
 class Network:

@@ -16,7 +16,7 @@ class FullDisk(unittest.TestCase):
         self.disk = self.network.agents.folder / "disk"
         self.disk.mkdir()
         _network.run("mount", "-t", "tmpfs", "-o", "size=64k", "none", self.disk)
-        self.addCleanup(_network.run, "umount", self.disk)
+        self.addCleanup(_network.run, "umount", "--lazy", self.disk)  # the agent still holds its lock
         self.snapshot = self.disk / "snapshot"
 
     def start(self, number, *flags):
