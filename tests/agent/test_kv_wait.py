@@ -100,7 +100,7 @@ class Unsynced(unittest.TestCase):
         _agents.until(lambda: values(late) == {"flag": "future"}, late)
         code, _, err = run(late, "set", "--wait", "other", "1")
         self.assertEqual(code, 1)
-        self.assertIn("has lost to a value with a time in the future. Check the clocks, and repeat", err)
+        self.assertRegex(err, "has lost to a value with a time in the future.* Check the clocks, and repeat")
         self.assertEqual(run(late, "set", "--wait", "flag", "now")[::2], (0, ""))
         self.assertEqual(values(ahead, "flag"), {"flag": "now"})
 
