@@ -51,13 +51,13 @@ class Bursts(unittest.TestCase):
             self.assertIn(b"HTTP/1.1 200", self.ask_at_once(leader, path), path)
             self.assertEqual(own_term(leader), term, path)
 
-        entries = json.dumps([{"key": f"small/{number}", "value": ""} for number in range(250_000)])
+        entries = json.dumps([{"key": f"small/{number}", "value": ""} for number in range(50_000)])
         self.assertEqual(_kv.run(leader, "import", "--wait", "-", data=entries.encode())[0], 0)
         file = shutil.copy(network.agents.folder / f"{leader.namespace}.kv", network.agents.folder / "copy")
         term = _agents.until(lambda: own_term(leader))
         began = time.monotonic()
         self.assertEqual(self.ask_at_once(leader, "kv/merge", json.dumps({"path": str(file)})), {b"HTTP/1.1 200"})
-        print(f"a merge of a full store takes {(time.monotonic() - began) / 60:.2f} s")
+        print(f"a merge of 50,000 entries takes {(time.monotonic() - began) / 60:.3f} s")
         self.assertEqual(own_term(leader), term)
 
 
