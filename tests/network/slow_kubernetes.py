@@ -114,7 +114,7 @@ class Pods:
         """The snapshot of the first pod then names the second, and its file says that it was synced."""
         self.create(0, 1)
         self.until_ready(0, 1)
-        _agents.until(lambda: _kv.run(self.pods[1], "set", "--ephemeral", "--wait", "--disks", "2", "a", "")[0] == 0)
+        _agents.until(lambda: _kv.run(self.pods[0], "delete", "--wait", "absent")[0] == 0)
         peer = bytes(map(int, self.addresses[1].split(".")))
         _agents.until(lambda: any(peer in path.read_bytes() for path in self.volumes(0).glob("*/snapshot")))
         self.delete(0, 1, stop_signal=signal.SIGKILL)
