@@ -131,6 +131,7 @@ void served_free(struct served *served) {
     (void)uv_run(&agent->loop, UV_RUN_DEFAULT);
     demand(uv_loop_close(&agent->loop) == 0, "a handle is still open");
     demand(agent->queries == NULL && agent->monitors == NULL && agent->leave_request_count == 0, "a request is left");
+    json_decref(agent->kv.owner_names); /* as the agent does when its loop has ended */
     (void)unlink(served->path);
 }
 
