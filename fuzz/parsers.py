@@ -158,6 +158,7 @@ EXEMPT = {
     "agent/api/register.c": "bodies that respond.c and definition.c parse",
     "agent/client/client.c": "responses of the local agent",
     "agent/supervisor/shell_syntax.c": "the command's own arguments",
+    "agent/supervisor/executable.c": "PATH, and the first line of a program that the user has told us to run",
     "agent/supervisor/process_tree.c": "what the kernel writes in /proc, after the name of the process",
     "agent/client/member_list.c": "responses of the local agent",
     "agent/client/kv_import.c": "a file that text_file.c and kv_export_file.c parse",
