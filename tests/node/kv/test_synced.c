@@ -180,6 +180,22 @@ static void the_oldest_is_not_synced_if_an_older_member_has_just_appeared(void *
 }
 
 /* Rules: P39.19 */
+static void a_stalled_member_counts_as_older_while_it_is_suspect(void **state) {
+    (void)state;
+    stores_init(2, 2000);
+    stores_start(0, 0);
+    stores.network.options.kv_size = 20000;
+    stores_start(1, 0);
+    stores_until_equal(SELKIE_S(5));
+    stores_fill(1, 0, 8, 1000);
+    const struct kv_topology *topology = &stores_node(1)->kv->topology;
+    STORES_UNTIL(topology->is_oldest, SELKIE_S(2));
+    stores_crash(0);
+    STORES_UNTIL(!topology->is_oldest, SELKIE_S(5));
+    STORES_UNTIL(topology->is_alone, SELKIE_S(30));
+}
+
+/* Rules: P39.19 */
 static void the_members_of_the_snapshot_are_seeds_unless_the_file_matched(void **state) {
     (void)state;
     for (unsigned has_file = 0; has_file <= 1; has_file++) {
@@ -484,6 +500,7 @@ int main(void) {
         STORES_TEST(an_empty_store_waits_for_its_seeds),
         STORES_TEST(silent_seeds_hold_up_only_an_empty_store),
         STORES_TEST(the_oldest_is_not_synced_if_an_older_member_has_just_appeared),
+        STORES_TEST(a_stalled_member_counts_as_older_while_it_is_suspect),
         STORES_TEST(the_members_of_the_snapshot_are_seeds_unless_the_file_matched),
         STORES_TEST(a_file_matches_if_its_member_could_have_talked_to_us),
         STORES_TEST(the_file_follows_a_key_rotation_with_or_without_a_restart),
