@@ -227,6 +227,7 @@ def requests() -> Seeds:
         asked = request("GET", "reachability?from=all") + b"---\n" + request("GET", "views")
         yield f"answer-{number}", b"4" + answer.encode() + b"---\n" + asked
     yield "reasons", b"4web:80: refused\n\xff: x\nnone---\n" + b"---\n".join(2 * [request("GET", "reasons")])
+    yield "versions", b"40.4.0---\n" + request("GET", "versions")
     own, other, failed = (bytes([10, 0, 0, number, 0x1F, 0x0A, 0, 0, 0, 0, 0, 1]) for number in (1, 2, 3))
     announce = b"5\6\0" + other + b"\0\0" + own
     gossip = b"5\x08\0" + other + b"\0\0" + own + b"\0\1\2" + failed + b"\0\0"
