@@ -180,19 +180,28 @@ static void the_oldest_is_not_synced_if_an_older_member_has_just_appeared(void *
 }
 
 /* Rules: P39.19 */
-static void a_stalled_member_counts_as_older_while_it_is_suspect(void **state) {
+static void a_member_waits_while_an_older_member_is_suspect(void **state) {
     (void)state;
-    stores_init(2, 2000);
+    stores_init(3, LIMIT);
     stores_start(0, 0);
-    stores.network.options.kv_size = 20000;
     stores_start(1, 0);
+    stores_start(2, 0);
     stores_until_equal(SELKIE_S(5));
-    stores_fill(1, 0, 8, 1000);
-    const struct kv_topology *topology = &stores_node(1)->kv->topology;
-    STORES_UNTIL(topology->is_oldest, SELKIE_S(2));
+    stores_run(SELKIE_S(16));
     stores_crash(0);
-    STORES_UNTIL(!topology->is_oldest, SELKIE_S(5));
-    STORES_UNTIL(topology->is_alone, SELKIE_S(30));
+    struct kv *kv = stores_node(2)->kv;
+    STORES_UNTIL(kv->topology.older_suspect_count == 1 && stores_parent(2) == 1, SELKIE_S(5));
+    stores_run(SELKIE_MS(200));
+
+    /* As if it had waited for long beside a file that is aside, and its parent were not synced either. */
+    kv->sync.state = KV_CATCHING_UP;
+    kv->links.parent->session.received_types &= ~kv_type_bit(KV_SYNCED);
+    kv->file.is_aside = true;
+    kv_wake(stores_node(2));
+    stores_set(2, "a", "1");
+    stores_run(SELKIE_MS(500));
+    assert_false(stores_status(2).is_synced);
+    STORES_UNTIL(stores_status(2).is_synced, SELKIE_S(30));
 }
 
 /* Rules: P39.19 */
@@ -500,7 +509,7 @@ int main(void) {
         STORES_TEST(an_empty_store_waits_for_its_seeds),
         STORES_TEST(silent_seeds_hold_up_only_an_empty_store),
         STORES_TEST(the_oldest_is_not_synced_if_an_older_member_has_just_appeared),
-        STORES_TEST(a_stalled_member_counts_as_older_while_it_is_suspect),
+        STORES_TEST(a_member_waits_while_an_older_member_is_suspect),
         STORES_TEST(the_members_of_the_snapshot_are_seeds_unless_the_file_matched),
         STORES_TEST(a_file_matches_if_its_member_could_have_talked_to_us),
         STORES_TEST(the_file_follows_a_key_rotation_with_or_without_a_restart),
