@@ -23,7 +23,7 @@ struct kv_history {
     struct draw draw;
     struct kv_key *keys;
     uint64_t writes, bytes; /* shared writes, and the size of all writes as the store counts it */
-    uint64_t file_read_us;  /* when a process last loaded or merged a file */
+    uint64_t merged_us;     /* when a process last merged a file */
     uint32_t ephemeral_writes;
     bool clocks_drift;
     bool is_power_cut_due; /* after the next confirmed wait */

@@ -69,8 +69,8 @@ static void check_effect(struct process *process, const struct process *member, 
     unsigned shown = member->kv.keys[key].shown;
     bool has_lost = shown != KV_NO_WRITE ? shown != number : kv_tombstones(world, key, bit(number)) == 0;
 
-    /* A file can give a member the winner after that member has confirmed, and the writer may learn of it too late. */
-    bool may_be_in_flight = member != process && world->kv.file_read_us > process->kv.wait.started_us;
+    /* A merge can give a member the winner after that member has confirmed, and the writer may learn of it too late. */
+    bool may_be_in_flight = member != process && world->kv.merged_us > process->kv.wait.started_us;
     if (!write->is_before_sync || write->is_confirmed || kv_may_be_forgotten(world, key, number) || may_be_in_flight) {
         return;
     }

@@ -148,7 +148,6 @@ int kv_disk_load(struct process *process) {
     }
     const struct kv_file_age age = judge_age(process, file);
     kv_entries_on_load(process, file->written.holds, &age);
-    process->world->kv.file_read_us = process->world->now_us;
     return 0;
 }
 
@@ -171,7 +170,7 @@ int kv_disk_merge(struct process *process, const struct kv_file_copy *file, bool
     for (unsigned key = 0; key < world->plan->kv.key_count; key++) {
         kv_history_age(world, key, world->kv.keys[key].accepted, judge_age(process, file).excess_us);
     }
-    world->kv.file_read_us = world->now_us;
+    world->kv.merged_us = world->now_us;
     bool had_file_aside = process->kv.has_file_aside;
     process->kv.has_file_aside = false; /* the node may become synced during the call */
     int error = selkie_node_kv_merge(process->node, file->bytes, file->written.size, any_cluster, &state);
