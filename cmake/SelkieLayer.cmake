@@ -21,8 +21,12 @@ function(selkie_compile_options target)
         $<$<BOOL:${SELKIE_WERROR}>:-Werror>)
 endfunction()
 
-# Make src/<layer>, or the folder of a program, reachable as "<layer>/x.h" for a target, and no other folder.
+# Make src/<layer>, or the folder of a program, reachable as "<layer>/x.h" for a target, and no other folder. The
+# headers of each of them may include those of base.
 function(selkie_reach target)
+    if(ARGN)
+        list(APPEND ARGN base)
+    endif()
     foreach(layer IN LISTS ARGN)
         set(source ${PROJECT_SOURCE_DIR}/src/${layer})
         if(NOT EXISTS ${source})
