@@ -7,7 +7,7 @@ set(selkie_sets check test network containers upgrades packages install sanitize
 add_custom_target(set_check)
 add_custom_target(set_test)
 add_custom_target(set_sanitizers)
-foreach(target product selkie_sim_program)
+foreach(target product selkie_sim_program manual_pages)
     if(TARGET ${target} AND NOT SELKIE_TEST_PREFIX STREQUAL "tsan/")
         add_dependencies(set_check ${target})
         add_dependencies(set_sanitizers ${target})

@@ -5,7 +5,7 @@
 
 #include "cli/arguments.h"
 
-/* Exit statuses of all commands, besides EXIT_SUCCESS (0) and EXIT_FAILURE (1). See packaging/man/selkie.1. */
+/* Exit statuses of all commands, besides EXIT_SUCCESS (0) and EXIT_FAILURE (1). See selkie(1). */
 enum exit_code {
     EXIT_USAGE = 2,        /* the arguments or a file are invalid; nothing was done */
     EXIT_CHECK_FAILED = 3, /* `selkie sim --checks`: an engine violated the protocol */

@@ -138,7 +138,7 @@ class ManualPage(unittest.TestCase):
     MESSAGE = re.compile(r"selkie_(\w+?)_((?:sent|received)(?:_bytes)?_total)")
 
     def setUp(self):
-        page = (_selkie.SOURCE / "packaging/man/selkie-stats.1").read_text()
+        page = (_selkie.SOURCE / "packaging/man/stats.mdoc").read_text()
         items = re.findall(r"^\.It Cm (selkie_.*)\n((?:[^.].*\n)*)", page, re.M)
         self.texts = {name: " ".join(text.split()) for names, text in items for name in names.split(" , ")}
 

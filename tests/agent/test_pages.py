@@ -1,7 +1,9 @@
 """Each command has a manual page that says what its help says, and no page names other commands or flags."""
 
+import pathlib
 import re
 import subprocess
+import tempfile
 import unittest
 
 from _agents import _selkie
@@ -12,10 +14,14 @@ MANUAL.remove(_selkie.SOURCE / "docs/protocol.md")  # its strings only look like
 
 
 class Pages(unittest.TestCase):
-    def test_manual_pages_say_what_the_help_says(self):
-        script = _selkie.SOURCE / "scripts/manual-pages"
-        done = subprocess.run([script, "--check", "--selkie", _selkie.SELKIE], capture_output=True, text=True)
-        self.assertEqual(done.returncode, 0, f"{done.stdout}{done.stderr}run scripts/manual-pages")
+    def test_each_command_has_a_manual_page_with_its_flags(self):
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        subprocess.run([_selkie.SOURCE / "scripts/manual-pages", "--without-sim", _selkie.SELKIE, folder], check=True)
+        for command in set(COMMANDS) - {"sim", "help", "version"}:
+            self.assertIn(f".Xr selkie-{command} 1", (folder / "selkie.1").read_text())
+            page = (folder / f"selkie-{command}.1").read_text()
+            for flag in re.findall(r"^  -(-[a-z-]+)", _selkie.run("help", command)[1], re.M):
+                self.assertRegex(page, rf"(?m)^\.It Fl {flag}( |$)", command)
 
     def test_pages_name_commands_and_flags_that_exist(self):
         flags = {command: re.findall(r"^  (--[a-z-]+)", _selkie.run("help", command)[1], re.M) for command in COMMANDS}

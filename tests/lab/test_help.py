@@ -9,7 +9,7 @@ import unittest
 
 import _selkie
 
-PAGES = ["packaging/man/selkie.1", "packaging/man/selkie-sim.1"]
+PAGES = [_selkie.BUILD / "man/man1/selkie.1", _selkie.BUILD / "man/man1/selkie-sim.1"]
 
 
 def read(name):
@@ -108,17 +108,15 @@ class ManualPages(unittest.TestCase):
     @unittest.skipUnless(shutil.which("mandoc"), "no mandoc here")
     def test_they_are_well_written(self):
         for page in PAGES:
-            done = subprocess.run(
-                ["mandoc", "-Tlint", _selkie.SOURCE / page], capture_output=True, text=True, check=False
-            )
+            done = subprocess.run(["mandoc", "-Tlint", page], capture_output=True, text=True, check=False)
             found = [line for line in done.stdout.splitlines() if "referenced manual not found" not in line]
-            self.assertEqual(found, [])
+            self.assertEqual((found, done.stderr), ([], ""))
 
     @unittest.skipUnless(shutil.which("man"), "no man here")
     def test_man_shows_them(self):
         for page in PAGES:
             done = subprocess.run(
-                ["man", "--warnings", "-l", _selkie.SOURCE / page],
+                ["man", "--warnings", "-l", page],
                 capture_output=True,
                 text=True,
                 check=False,
