@@ -821,9 +821,8 @@ def payloads() -> Seeds:
     sections = (voter + struct.pack("<H", len(section)) + section for section in entries)
     yield "entries", b"\0" + b"".join(bytes([USE + SECOND, 8, len(data)]) + data + long_run for data in sections)
     old_candidate = b"\1\0\0" + bytes([CAN_LEAD | 3]) + bytes(9)  # the data of version 0.2
-    legacy = b"".join(bytes([TRUNCATE_EVERYWHERE, kind, 0, 0]) for kind in (43, 44) * 3)
     forged = bytes([USE + SECOND, 8, len(old_candidate)]) + old_candidate
-    yield "leader-with-0.2", b"\0" + forged + run + bytes([USE, 5, 2]) + legacy + long_run
+    yield "leader-with-0.2", b"\0" + forged + run + long_run
     who_left = invent(bytes([32, 0]) + bytes(8) + b"\0" + OTHER, SECOND)
     yield "leave", bytes([CANDIDATES]) + long_run * 2 + bytes([USE + SECOND, 7]) + ping + run + who_left + long_run
     yield "refused", b"\0" + bytes([USE, 6]) + long_run

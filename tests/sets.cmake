@@ -64,7 +64,7 @@ endforeach()
 selkie_test_set(test 900 asan/agent/test_troubles asan/node/.*test_memory)
 selkie_test_set(check 600 asan/.*)
 selkie_test_set(manual 300
-    "release/(agent|base|cli|cluster|codec|engine|examples|faults|lab|node|parts|sim.*|thread|upgrade|uv)/.*"
+    "release/(agent|base|cli|cluster|codec|engine|examples|faults|lab|node|parts|sim.*|thread|uv)/.*"
     release/fuzz/replay_.*)
 
 # The tests that only this build has, and the randomised tests, which get further here.

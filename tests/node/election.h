@@ -60,7 +60,7 @@ unsigned named_wait(const char *name, uint64_t after, uint64_t within_us);
 
 /* ---- Payloads ---- */
 
-enum { KIND_LEGACY_REQUEST = 43, KIND_LEGACY_REPLY = 44, KIND_REQUEST = 46, KIND_REPLY = 47 };
+enum { KIND_REQUEST = 46, KIND_REPLY = 47 };
 enum { PRE_VOTE, VOTE, RENEW, RELEASE, TRANSFER };
 enum { IS_GRANTED = 2, KNOWS_LEADER = 4 };
 

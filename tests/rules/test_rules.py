@@ -1,7 +1,7 @@
 """Holds docs/protocol.md and the tests together.
 
 Each rule of docs/protocol.md must be named by at least one test, in a comment `/* Rules: P6.1, P6.14 */`, and each rule
-that is named anywhere must exist. Run from the root of the source tree. Exit 0: all is well; 1: what is not is listed.
+that a test or the code in src names must exist. A retired number is never used again.
 """
 
 import pathlib
@@ -12,6 +12,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 RULE = re.compile(r"\bP(\d+)\.(\d+)\b")
 DEFINITION = re.compile(r"^- \*\*P(\d+)\.(\d+)\*\* ", re.MULTILINE)
 SECTION = re.compile(r"^## (\d+)\. ", re.MULTILINE)
+RETIRED = {(32, 34), (36, 27)}
 TAG = re.compile(r"/\*[\s*]*Rules:(.*?)\*/", re.DOTALL)
 
 
@@ -30,6 +31,8 @@ def numbering_faults(text, rules):
         if heading := SECTION.match(line):
             section, last = int(heading.group(1)), 0
         for rule in numbers(DEFINITION, line):
+            while (section, last + 1) in RETIRED:
+                last += 1
             if rule != (section, last + 1):
                 yield f"docs/protocol.md: {name(rule)} stands where {name((section, last + 1))} should"
             last = rule[1]
@@ -54,6 +57,12 @@ def tag_faults(rules, named):
         yield f"no test names {name(rule)}"
 
 
+def citation_faults(rules):
+    for path in sorted((ROOT / "src").rglob("*.[ch]")):
+        for rule in sorted(set(numbers(RULE, path.read_text(encoding="utf-8"))) - set(rules)):
+            yield f"{path.relative_to(ROOT)}: cites {name(rule)}, which does not exist"
+
+
 def main():
     text = (ROOT / "docs" / "protocol.md").read_text(encoding="utf-8")
     rules = numbers(DEFINITION, text)
@@ -61,7 +70,7 @@ def main():
         print(f"docs/protocol.md: only {len(rules)} rules found: has its form changed?")
         return 1
     named = tags_of_tests()
-    faults = list(numbering_faults(text, rules)) + list(tag_faults(rules, named))
+    faults = [*numbering_faults(text, rules), *tag_faults(rules, named), *citation_faults(rules)]
     for fault in faults:
         print(fault)
     print(f"{len(rules)} rules, {len(set(rules) & set(named))} of them with a test, {len(faults)} faults")

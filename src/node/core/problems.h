@@ -34,6 +34,7 @@
     X(KV_RESTORE, kv_restores, WARNING,                                                                                \
       "this machine was restored from a VM snapshot: its key-value store catches up")                                  \
     X(KV_FORGOTTEN, kv_deletes_forgotten, WARNING, "the key-value store forgets deletes early, for lack of space")     \
+    X(OLD_VOTER, quorum_warnings, WARNING, "there can be two leaders, because of the voter of version 0.2 at")         \
     X(QUORUM, quorum_warnings, WARNING, "the quorum is not a majority, so a network partition can cause two leaders")
 
 enum problem {

@@ -370,20 +370,10 @@ void election_run(selkie_node *node, struct election *election) {
 
 /* ---- Replies ---- */
 
-/* Without a quorum a pre-vote only looks for a leader that this node does not know yet. A voter of version 0.2 cannot
- * bind itself, so its reply counts as it did in that version. */
-static bool counts_as_granted(const struct election *election, const struct leader_reply *reply, bool is_legacy) {
-    if (!has_quorum_setting(election)) {
-        return !reply->knows_leader;
+void election_receive_reply(selkie_node *node, struct election *election, struct leader_reply reply) {
+    if (!has_quorum_setting(election)) { /* P36.25: the pre-vote only looks for a leader that we do not know yet */
+        reply.is_granted = !reply.knows_leader;
     }
-    if (is_legacy) {
-        return election->campaign.role == ROLE_LEADER || !reply->knows_leader;
-    }
-    return reply->is_granted;
-}
-
-void election_receive_reply(selkie_node *node, struct election *election, struct leader_reply reply, bool is_legacy) {
-    reply.is_granted = counts_as_granted(election, &reply, is_legacy);
     if (!round_count(node, &election->round, &reply)) {
         return;
     }

@@ -63,7 +63,6 @@ struct voter_entry entry_find(const void *data, size_t size, const char *name) {
     if (unnamed.can_lead) {
         entry.is_voter = entry.is_candidate = true;
         entry = search_section(data, size, entry);
-        entry.is_legacy = unnamed.is_legacy;
         entry.term = unnamed.term;
     }
     return entry;

@@ -1,5 +1,5 @@
 /* What member data says about elections. The section SECTION_ELECTIONS has one *entry* for each election in which the
- * member votes. The unnamed election keeps its flags and term where version 0.2 reads them (members/tags.h), and its entry
+ * member votes. The unnamed election has its flags and term before the sections (members/tags.h), and its entry
  * is optional. Section 36 of docs/protocol.md has the format. */
 #ifndef SELKIE_NODE_LEADER_ENTRY_H
 #define SELKIE_NODE_LEADER_ENTRY_H
@@ -13,7 +13,6 @@ struct voter_entry {
     const char *name;    /* of the election */
     const char *service; /* "": none */
     bool is_voter;       /* if not, the fields below are zero */
-    bool is_legacy;      /* it has version 0.2, which has no votes */
     bool is_candidate;
     uint8_t priority;
     uint32_t quorum; /* 0: none, or not published */

@@ -36,9 +36,6 @@ int handover_request(selkie_node *node, struct election *election, const struct 
     if (to != NULL && selkie_inet_same_address(to, &leader.address)) {
         return 0;
     }
-    if (!leader.is_self && election->known.is_legacy) {
-        return SELKIE_NODE_E_INVALID;
-    }
     const struct leader_request transfer = {
         .type = REQUEST_TRANSFER, .successor = choose_successor(node, election, &leader, to), .term = leader.term};
     if (transfer.successor == 0) {

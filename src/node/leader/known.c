@@ -16,7 +16,7 @@ static void consider(selkie_node *node, struct election *election, const struct 
     terms_note_leader(node, election, entry.term);
     if (entry.term > known->term || (entry.term != 0 && entry.term == known->term &&
                                      memcmp(member->identity, &known->member, sizeof known->member) > 0)) {
-        *known = (struct known_leader){node_identity_of(member), entry.term, entry.is_legacy};
+        *known = (struct known_leader){node_identity_of(member), entry.term};
     }
 }
 
@@ -106,10 +106,9 @@ void known_add_missing_elections(selkie_node *node) {
 
 /* ---- Stale leaders ---- */
 
-/* A leader of version 0.2 cannot be told. It goes on leading, so the host has to see it. */
 static bool is_stale(const struct election *election) {
     const struct known_leader *known = &election->known;
-    return known->term != 0 && known->term < election->terms.highest && !known->is_legacy;
+    return known->term != 0 && known->term < election->terms.highest;
 }
 
 uint64_t known_leader_term(const struct election *election) {

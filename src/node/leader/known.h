@@ -12,8 +12,7 @@ struct election;
 
 struct known_leader {
     struct selkie_inet member;
-    uint64_t term;  /* 0: no other member leads */
-    bool is_legacy; /* it has version 0.2 */
+    uint64_t term; /* 0: no other member leads */
 };
 
 /* Like table_add_election, and looks for the leader. */

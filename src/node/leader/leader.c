@@ -52,24 +52,7 @@ void leader_receive_reply(selkie_node *node, const struct selkie_inet *from, con
     struct election *election = leader_wire_read_reply(name, &reply, payload, size) ? table_find(node, name) : NULL;
     (void)from;
     if (election != NULL) {
-        election_receive_reply(node, election, reply, false);
-    }
-}
-
-void leader_receive_legacy_request(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,
-                                   size_t size) {
-    uint64_t token;
-    if (voters_is_member(node) && leader_wire_read_legacy_request(&token, payload, size)) {
-        replies_answer_legacy(node, from, token);
-    }
-}
-
-void leader_receive_legacy_reply(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,
-                                 size_t size) {
-    struct leader_reply reply;
-    (void)from;
-    if (leader_wire_read_legacy_reply(&reply, payload, size)) {
-        election_receive_reply(node, &node->leader.unnamed, reply, true);
+        election_receive_reply(node, election, reply);
     }
 }
 
@@ -80,6 +63,7 @@ void leader_notify(selkie_node *node, const struct selkie_notification *notifica
     turn_notify(node, notification);
     if (is_data) {
         known_add_elections_of(node, &notification->member);
+        voters_check_version(node, &notification->member);
     }
     FOR_EACH_ELECTION(node, election) {
         known_notify(node, election, notification);

@@ -25,10 +25,6 @@ void leader_run(selkie_node *node);
 void leader_receive_request(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,
                             size_t size);
 void leader_receive_reply(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload, size_t size);
-void leader_receive_legacy_request(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,
-                                   size_t size);
-void leader_receive_legacy_reply(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,
-                                 size_t size);
 
 /* At the end of a call: tells the host if a leader has changed, and then the other members. Returns false if the host
  * was not called. */

@@ -39,7 +39,7 @@ static int write_entries(selkie_node *node, const struct election *first) {
     return tags_set_section(node, SECTION_ELECTIONS, bytes, size);
 }
 
-/* selkie_node_set_can_lead takes no more of the member data than in version 0.2. Its entry appears only to say that this
+/* Programs that call selkie_node_set_can_lead may have left no space for an entry. So it appears only to say that this
  * node is no candidate, and only if it fits: without it, the others merely wait for our turn. */
 static int write_section(selkie_node *node) {
     const struct election *unnamed = &node->leader.unnamed;

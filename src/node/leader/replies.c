@@ -81,11 +81,3 @@ void replies_answer(selkie_node *node, struct election *election, const struct s
         break;
     }
 }
-
-/* A candidate of version 0.2 gives way to any term in the reply, so a vote for another member counts as a leader. */
-void replies_answer_legacy(selkie_node *node, const struct selkie_inet *from, uint64_t token) {
-    const struct election *unnamed = &node->leader.unnamed;
-    uint64_t term = view_leadership(node, unnamed, node->now).term;
-    leader_wire_send_legacy_reply(node, from, token, term != 0 ? term : vote_bound_term(node, unnamed),
-                                  unnamed->terms.highest);
-}

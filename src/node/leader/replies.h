@@ -16,9 +16,6 @@ struct deferred_reply {
 void replies_answer(selkie_node *node, struct election *election, const struct selkie_inet *from,
                     const struct leader_request *request);
 
-/* Answers a voter of version 0.2. */
-void replies_answer_legacy(selkie_node *node, const struct selkie_inet *from, uint64_t token);
-
 /* At the end of a call: sends the deferred reply if its vote is stored. */
 void replies_send_deferred(selkie_node *node, struct election *election);
 

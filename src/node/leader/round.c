@@ -97,11 +97,7 @@ void round_close(struct round *round) {
 static void send_request(selkie_node *node, const struct election *election, const struct voter *voter) {
     struct leader_request request = election->round.request;
     request.token = token_for(&election->round, &voter->address);
-    if (voter->entry.is_legacy) {
-        leader_wire_send_legacy_request(node, &voter->address, request.token);
-    } else {
-        leader_wire_send_request(node, &voter->address, election->name, &request);
-    }
+    leader_wire_send_request(node, &voter->address, election->name, &request);
 }
 
 uint64_t round_send(selkie_node *node, struct election *election) {
@@ -128,9 +124,7 @@ void round_release_all(selkie_node *node, const struct election *election, const
     struct selkie_cursor cursor = {0};
     struct voter voter;
     while (voters_next(node, election, &cursor, &voter)) {
-        if (!voter.entry.is_legacy) {
-            leader_wire_send_request(node, &voter.address, election->name, release);
-        }
+        leader_wire_send_request(node, &voter.address, election->name, release);
     }
 }
 

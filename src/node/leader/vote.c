@@ -19,11 +19,6 @@ uint64_t vote_free_at(const struct election *election) {
     return vote->expires_at > vote->quarantine_until ? vote->expires_at : vote->quarantine_until;
 }
 
-uint64_t vote_bound_term(const selkie_node *node, const struct election *election) {
-    const struct vote *vote = &election->vote;
-    return node->now < vote->expires_at ? vote->term : 0;
-}
-
 static bool may_support(const selkie_node *node, const struct election *election, uint64_t campaign) {
     const struct vote *vote = &election->vote;
     if (!election->is_voter || vote_is_quarantined(node, election)) {

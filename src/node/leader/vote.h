@@ -34,9 +34,6 @@ bool vote_is_quarantined(const selkie_node *node, const struct election *electio
 /* Returns the time from which this node could vote for a new campaign. */
 uint64_t vote_free_at(const struct election *election);
 
-/* Returns the term of the campaign to which this node is bound, or 0. */
-uint64_t vote_bound_term(const selkie_node *node, const struct election *election);
-
 /* Votes in an election. Returns false if the rules forbid it. The vote must not be counted or sent before
  * stored_terms_has is true for the term. */
 bool vote_cast(selkie_node *node, struct election *election, uint64_t campaign, uint64_t term);

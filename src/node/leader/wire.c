@@ -10,8 +10,7 @@ enum {
     REPLY_KNOWS_LEADER = 4,
     REQUEST_SIZE = 2 + 1 + 3 * 8, /* this and the next two without the name */
     REPLY_SIZE_V4 = 2 + 1 + 3 * 8 + 12,
-    REPLY_SIZE_V6 = 2 + 1 + 3 * 8 + 24,
-    LEGACY_SIZE = 2 + 3 * 8 + 24 /* of a request, and the maximum of a reply */
+    REPLY_SIZE_V6 = 2 + 1 + 3 * 8 + 24
 };
 
 static bool has_reply(enum request_type type) {
@@ -104,49 +103,5 @@ bool leader_wire_read_reply(char election[ELECTION_NAME_SIZE], struct leader_rep
     }
     reply->is_granted = (flags & REPLY_IS_GRANTED) != 0;
     reply->knows_leader = (flags & REPLY_KNOWS_LEADER) != 0;
-    return codec_get_identity(&reader, &reply->voter, (flags & REPLY_IS_V6) != 0);
-}
-
-/* ---- Version 0.2 ---- */
-
-void leader_wire_send_legacy_request(selkie_node *node, const struct selkie_inet *to, uint64_t token) {
-    unsigned char bytes[LEGACY_SIZE] = {0};
-    struct selkie_writer writer = {bytes, sizeof bytes, false};
-    selkie_put_u8(&writer, PAYLOAD_LEGACY_LEADER_REQUEST);
-    selkie_put_u8(&writer, 0);
-    selkie_put_u64(&writer, token);
-    envelope_send(node, to, bytes, sizeof bytes);
-}
-
-bool leader_wire_read_legacy_request(uint64_t *token, const void *payload, size_t size) {
-    struct selkie_reader reader = {payload, size, false};
-    uint8_t unused;
-    return size >= LEGACY_SIZE && read_head(&reader, &unused) && selkie_get_u64(&reader, token);
-}
-
-void leader_wire_send_legacy_reply(selkie_node *node, const struct selkie_inet *to, uint64_t token,
-                                   uint64_t leader_term, uint64_t highest_term) {
-    unsigned char bytes[LEGACY_SIZE];
-    struct selkie_writer writer = {bytes, sizeof bytes, false};
-    selkie_put_u8(&writer, PAYLOAD_LEGACY_LEADER_REPLY);
-    selkie_put_u8(&writer, family_flag(node_self(node)));
-    selkie_put_u64(&writer, token);
-    selkie_put_u64(&writer, leader_term);
-    selkie_put_u64(&writer, highest_term);
-    codec_put_identity(&writer, node_self(node));
-    envelope_send(node, to, bytes, sizeof bytes - writer.left);
-}
-
-bool leader_wire_read_legacy_reply(struct leader_reply *reply, const void *payload, size_t size) {
-    struct selkie_reader reader = {payload, size, false};
-    uint8_t flags;
-    uint64_t leader_term;
-    if (!read_head(&reader, &flags) || !selkie_get_u64(&reader, &reply->token) || !read_term(&reader, &leader_term) ||
-        !read_term(&reader, &reply->highest_term)) {
-        return false;
-    }
-    reply->is_granted = false;
-    reply->knows_leader = leader_term != 0;
-    reply->term_floor = reply->highest_term;
     return codec_get_identity(&reader, &reply->voter, (flags & REPLY_IS_V6) != 0);
 }

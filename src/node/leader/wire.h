@@ -1,7 +1,4 @@
-/* The payloads of leader election: requests to voters and their replies. Section 36 of docs/protocol.md has the formats.
- *
- * Version 0.2 has no votes. Its members only ask each other which leader they know, and the functions with `legacy` in
- * their names speak that protocol. */
+/* The payloads of leader election: requests to voters and their replies. Section 36 of docs/protocol.md has the formats. */
 #ifndef SELKIE_NODE_LEADER_WIRE_H
 #define SELKIE_NODE_LEADER_WIRE_H
 
@@ -43,13 +40,5 @@ bool leader_wire_read_request(const selkie_node *node, char election[ELECTION_NA
                               struct leader_request *request, const void *payload, size_t size);
 bool leader_wire_read_reply(char election[ELECTION_NAME_SIZE], struct leader_reply *reply, const void *payload,
                             size_t size);
-
-void leader_wire_send_legacy_request(selkie_node *node, const struct selkie_inet *to, uint64_t token);
-void leader_wire_send_legacy_reply(selkie_node *node, const struct selkie_inet *to, uint64_t token,
-                                   uint64_t leader_term, uint64_t highest_term);
-bool leader_wire_read_legacy_request(uint64_t *token, const void *payload, size_t size);
-
-/* A legacy reply grants nothing by itself, so is_granted is false. */
-bool leader_wire_read_legacy_reply(struct leader_reply *reply, const void *payload, size_t size);
 
 #endif

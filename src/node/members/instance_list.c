@@ -158,9 +158,6 @@ bool instance_list_next_service(const char *list, struct instance_cursor *cursor
             is_found = true;
         }
     }
-    if (is_found && instance_list_maintenance(list) != NULL) {
-        service->flags |= SERVICE_DRAINING;
-    }
     return is_found;
 }
 

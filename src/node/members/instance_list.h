@@ -1,6 +1,6 @@
 /* The service instances of a member, and whether it is in maintenance, as they are encoded in member data.
  *
- * A list has one of two forms. The plain form (service_list.h) is all that version 0.2 reads: one instance per service,
+ * A list has one of two forms. The plain form (service_list.h) has one instance per service,
  * at the member's address. The full form is the section SECTION_INSTANCES, including its header, whose first byte
  * cannot begin a name. Both forms know their own size, so one pointer is enough to read or copy a list.
  *
@@ -39,7 +39,7 @@ const char *instance_list_maintenance(const char *list);
 /* Reads the next entry, whose strings point into the list. Returns false at the end. */
 bool instance_list_next(const char *list, struct instance_cursor *cursor, struct instance *instance);
 
-/* Reads the next service as version 0.2 is to see it: its most usable instance at the member's address. Services
+/* Reads the next service as its most usable instance at the member's address. Services
  * without such an instance are skipped. */
 bool instance_list_next_service(const char *list, struct instance_cursor *cursor, struct service *service);
 

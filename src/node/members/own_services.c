@@ -102,7 +102,7 @@ static int publish_list(selkie_node *node, const char *list) {
     if (list == NULL) {
         return SELKIE_NODE_E_TOO_LARGE;
     }
-    /* Programs of version 0.2 may fill all bytes. */
+    /* A plain list may fill all bytes, as the API promises. */
     bool needs_reserve = !instance_list_is_plain(list) && instance_list_maintenance(list) == NULL &&
                          instance_list_size(list) > instance_list_size(own_record(node).services);
     int error = tags_set_services(node, list, needs_reserve ? MAINTENANCE_RESERVE : 0);

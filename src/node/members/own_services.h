@@ -13,7 +13,7 @@ struct own_services {
 /* Restores draining and maintenance from the snapshot. Returns 0 or NO_MEMORY. */
 int own_services_init(selkie_node *node);
 
-/* Write the contents of the snapshot's sections: draining services as version 0.2 stores them, and draining instances
+/* Write the contents of the snapshot's sections: draining services by name, and draining instances
  * with the maintenance. Both write nothing if there is nothing to store. */
 void own_services_put_draining(const selkie_node *node, struct selkie_writer *writer);
 void own_services_put_drained_instances(const selkie_node *node, struct selkie_writer *writer);

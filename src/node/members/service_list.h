@@ -1,4 +1,4 @@
-/* The plain list of services in member data, which version 0.2 reads too; instance_list.h has the full one.
+/* The plain list of services in member data; instance_list.h has the full one.
  *
  * Each entry is a name, a zero, a byte of flags and a port; an empty name ends the
  * list. Entries are sorted by name, ignoring case, and names are unique.

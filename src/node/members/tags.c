@@ -4,18 +4,18 @@
 
 #include "base/panic.h"
 #include "node/core/state.h"
-#include "node/members/services.h"
+#include "node/members/instance_list.h"
 
 enum {
     VERSION = 1,
-    KNOWS_EVENTS = 1, /* always set, and never read */
-    KNOWS_RECEIVERS = 2,
-    KNOWS_MESSAGES = 4, /* its program takes them */
-    KNOWS_ANSWERS = 8,  /* over a message channel */
+    KNOWS_EVENTS = 1,    /* always set, and never read */
+    KNOWS_RECEIVERS = 2, /* always set; version 0.3 binds datagrams only to members that have it */
+    KNOWS_MESSAGES = 4,  /* its program takes them */
+    KNOWS_ANSWERS = 8,   /* over a message channel */
     CAN_LEAD = 16,
-    CASTS_VOTES = 32,     /* only with CAN_LEAD */
-    KNOWS_REQUESTS = 128, /* and the tag `owner-id` */
-    RUNS_NO_JOBS = 64     /* negative, because agents of version 0.2 have no flag that says that they do */
+    CASTS_VOTES = 32, /* only with CAN_LEAD */
+    RUNS_NO_JOBS = 64,
+    KNOWS_REQUESTS = 128 /* and the tag `owner-id` */
 };
 
 /* ---- Reading ---- */
@@ -100,9 +100,7 @@ struct labels tags_read(const void *data, size_t size) {
 
 struct candidacy tags_read_candidacy(const void *data, size_t size) {
     const struct data_layout layout = read_layout(data, size);
-    bool can_lead = (layout.labels.flags & CAN_LEAD) != 0;
-    return (struct candidacy){.can_lead = can_lead,
-                              .is_legacy = can_lead && (layout.labels.flags & CASTS_VOTES) == 0,
+    return (struct candidacy){.can_lead = (layout.labels.flags & CAN_LEAD) != 0,
                               .term = layout.term <= SELKIE_NODE_TERM_MAX ? layout.term : 0};
 }
 
@@ -110,8 +108,8 @@ struct selkie_reader tags_read_section(const void *data, size_t size, enum data_
     return find_section(read_layout(data, size).sections, kind);
 }
 
-bool tags_know_receivers(const void *data, size_t size) {
-    return (tags_read(data, size).flags & KNOWS_RECEIVERS) != 0;
+bool tags_lead_without_votes(const void *data, size_t size) {
+    return (tags_read(data, size).flags & (CAN_LEAD | CASTS_VOTES)) == CAN_LEAD;
 }
 
 bool tags_accept_messages(const void *data, size_t size) {
@@ -158,26 +156,16 @@ static struct data_tail tail_of(const struct tags *tags) {
     return tail;
 }
 
-/* Writes the services as version 0.2 is to see them, without the terminator. That version knows nothing of maintenance,
- * so the service in the tags then needs an entry that says that it is draining. */
-static void put_plain_services(struct selkie_writer *writer, const struct tags *tags, const char *list) {
-    const struct selkie_node_member self = {.tags = next_string(tags->data + 1), .services = list};
-    struct instance tagged = {.name = ""};
-    bool needs_entry = instance_list_maintenance(list) != NULL && services_read_tags(&self, &tagged);
-    const struct service entry = {tagged.name, SERVICE_DRAINING, 0};
-    struct instance_cursor cursor = {0, 0};
-    struct service service;
-    while (instance_list_next_service(list, &cursor, &service)) {
-        int order = needs_entry ? service_compare(entry.name, service.name) : 1;
-        if (order < 0) {
-            service_list_put(writer, &entry);
+/* P31.44: the plain list is empty if SECTION_INSTANCES replaces it. */
+static void put_plain_services(struct selkie_writer *writer, const char *list) {
+    if (instance_list_is_plain(list)) {
+        struct instance_cursor cursor = {0, 0};
+        struct instance instance;
+        while (instance_list_next(list, &cursor, &instance)) {
+            service_list_put(writer, &(struct service){instance.name, instance.flags, instance.port});
         }
-        needs_entry = needs_entry && order > 0;
-        service_list_put(writer, &service);
     }
-    if (needs_entry) {
-        service_list_put(writer, &entry);
-    }
+    selkie_put_u8(writer, 0);
 }
 
 static void put_data_sections(struct selkie_writer *writer, const struct data_tail *tail) {
@@ -205,7 +193,7 @@ static bool is_tail_empty(const struct data_tail *tail) {
 }
 
 /* Appends the flags, the services, the term and the sections. Unneeded parts are omitted, so that the name and tags
- * alone can fill all bytes, as programs written for version 0.1 expect. */
+ * alone can fill all bytes, as the API promises. */
 static bool append_tail(struct tags *tags, const struct data_tail *tail) {
     bool can_lead = tags->candidacy.can_lead, has_list = can_lead || !is_tail_empty(tail);
     struct selkie_writer writer = {(unsigned char *)tags->data + tags->size, sizeof tags->data - tags->size, false};
@@ -214,8 +202,7 @@ static bool append_tail(struct tags *tags, const struct data_tail *tail) {
     }
     selkie_put_u8(&writer, (uint8_t)(tags->flags | (can_lead ? CAN_LEAD | CASTS_VOTES : 0)));
     if (has_list) {
-        put_plain_services(&writer, tags, tail->services);
-        selkie_put_u8(&writer, 0);
+        put_plain_services(&writer, tail->services);
     }
     if (can_lead) {
         selkie_put_u64(&writer, tags->candidacy.term);

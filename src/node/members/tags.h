@@ -1,7 +1,6 @@
 /* Member data. It holds a version byte, the name, each tag as `key=value`, and an empty string, all zero-terminated.
  * Then come a byte of capability flags, the services (service_list.h), the term of a member that can lead, and
- * sections: each has a kind, a size of 2 bytes, and its contents. Version 0.2 ignores sections, and we ignore those that
- * we do not know.
+ * sections: each has a kind, a size of 2 bytes, and its contents. Unknown sections are ignored.
  *
  * Only this file writes the data of this node, so that other members never see a part of it missing. */
 #ifndef SELKIE_NODE_MEMBERS_TAGS_H
@@ -15,8 +14,7 @@
 /* What the data of a member says about leading. */
 struct candidacy {
     bool can_lead;
-    bool is_legacy; /* it can lead and has version 0.2, which has no votes */
-    uint64_t term;  /* in which it leads; 0: it does not */
+    uint64_t term; /* in which it leads; 0: it does not */
 };
 
 struct tags {
@@ -41,9 +39,8 @@ struct candidacy tags_read_candidacy(const void *data, size_t size);
 /* Returns the contents of a section. They are empty if the data has no such section. */
 struct selkie_reader tags_read_section(const void *data, size_t size, enum data_section kind);
 
-/* Returns true if the member with this data understands datagrams that are bound to its address. Returns false if there
- * is no data, or it has no flags. */
-bool tags_know_receivers(const void *data, size_t size);
+/* Returns true if the member with this data can lead, but casts no votes: it runs version 0.2. */
+bool tags_lead_without_votes(const void *data, size_t size);
 
 /* Returns true if the program of the member with this data accepts messages. */
 bool tags_accept_messages(const void *data, size_t size);

@@ -4,9 +4,6 @@
 
 #include "node/members/tags.h"
 
-/* Version 0.2 sends this as the first tag for as long as it lists a member of version 0.1. It selects nothing. */
-static const char ignored_tag[] = "=";
-
 static const char *next_string(const char *text) {
     return text + strlen(text) + 1;
 }
@@ -47,7 +44,7 @@ bool query_text_read(struct query_text *query, const void *text, size_t size) {
     }
     *query = (struct query_text){.name = text,
                                  .names = head.names,
-                                 .tags = strcmp(head.tags, ignored_tag) == 0 ? next_string(head.tags) : head.tags,
+                                 .tags = head.tags,
                                  .id = head.id,
                                  .lifetime_ms = head.lifetime_ms,
                                  .payload = (const char *)text + head.size,

@@ -4,7 +4,6 @@
 
 #include "base/panic.h"
 #include "node/core/state.h"
-#include "node/members/tags.h"
 
 /* ---- Sending ---- */
 
@@ -12,8 +11,7 @@
  * one that we send to. A payload that has to be bound then draws a challenge, and travels in the answer. */
 static bool binds_receiver(const selkie_node *node, const struct selkie_inet *to, const unsigned char *payload) {
     size_t size;
-    const void *data = selkie_member_data(node->engine, to, &size);
-    return payload_is_bound(payload) && tags_know_receivers(data, size);
+    return payload_is_bound(payload) && selkie_member_data(node->engine, to, &size) != NULL;
 }
 
 /* Pads short payloads, so that the challenge that they may draw is no larger (no amplification). */

@@ -15,7 +15,6 @@
 enum {
     FLAG_CHALLENGE = 1, /* return `challenge`, and resend the payload `missed` */
     FLAG_ANSWER = 2,    /* `answer` is your challenge */
-    FLAG_BINDS = 4,     /* in every answer: version 0.2 insists on bound payloads only after it */
     FLAG_USED = 8       /* counters up to `missed` of your session `challenge` are used */
 };
 
@@ -102,7 +101,7 @@ static bool requests_resend(const selkie_node *node, const struct handshake *han
 
 static void answer(selkie_node *node, const struct selkie_inet *to, const struct handshake *theirs, uint64_t session,
                    bool is_known) {
-    struct handshake handshake = {.flags = FLAG_ANSWER | FLAG_BINDS, .answer = theirs->challenge};
+    struct handshake handshake = {.flags = FLAG_ANSWER, .answer = theirs->challenge};
     size_t size = 0;
     const void *payload = requests_resend(node, theirs) ? sent_take(&node->sent, theirs->missed, to, &size) : NULL;
     if (payload != NULL) {

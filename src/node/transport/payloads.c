@@ -7,20 +7,17 @@ struct properties {
     enum resend resend;
 };
 
+#define PROPERTIES_CASE(name, number, handler, bound, padded, resend)                                                  \
+    case PAYLOAD_##name:                                                                                               \
+        return (struct properties){bound, padded, resend};
+
+/* A packet of the engine names its receiver in its header. Retired kinds and those of later versions must be bound. */
 static struct properties properties_of(uint8_t kind) {
-    static const struct properties table[] = {
-#define SELKIE_X(name, number, handler, bound, padded, resend) [(number)-PAYLOAD_WHO] = {bound, padded, resend},
-        PAYLOADS(SELKIE_X)
-#undef SELKIE_X
-    };
-    if (kind < PAYLOAD_WHO) { /* a packet of the engine names its receiver in its header */
-        return (struct properties){.is_bound = false, .resend = RESEND_ALWAYS};
+    switch (kind) {
+        PAYLOADS(PROPERTIES_CASE) /* NOLINT(bugprone-branch-clone) */
+    default:
+        return (struct properties){.is_bound = kind >= PAYLOAD_WHO, .resend = RESEND_ALWAYS};
     }
-    size_t index = (size_t)kind - PAYLOAD_WHO;
-    if (index >= sizeof table / sizeof *table) { /* of a later version */
-        return (struct properties){.is_bound = true, .resend = RESEND_ALWAYS};
-    }
-    return table[index];
 }
 
 bool payload_is_bound(const unsigned char *payload) {

@@ -13,27 +13,26 @@
 
 #include "selkie/node.h"
 
+/* The numbers 43 and 44 are retired. */
 /* clang-format off */
 #define PAYLOADS(X) \
-    /* name                 number  handler                     bound  padded resend */ \
-    X(WHO,                   32, who_receive_request,           false, true,  RESEND_ALWAYS) \
-    X(ME,                    33, receive_me,                    false, true,  RESEND_ALWAYS) \
-    X(HANDSHAKE,             34, receive_for_engine,            false, false, RESEND_NEVER) \
-    X(KNOWN,                 35, event_repair_receive_known,    true,  false, RESEND_ALWAYS) \
-    X(WANT,                  36, event_repair_receive_want,     true,  true,  RESEND_ALWAYS) \
-    X(EVENTS,                37, event_repair_receive_events,   true,  true,  RESEND_ALWAYS) \
-    X(ASK,                   38, event_repair_receive_ask,      true,  true,  RESEND_ALWAYS) \
-    X(ANSWER,                39, queries_receive_answer,        true,  false, RESEND_ALWAYS) \
-    X(RECEIPT,               40, queries_receive_receipt,       true,  true,  RESEND_ALWAYS) \
-    X(SEGMENT,               41, messages_receive_segment,      true,  false, RESEND_AT_START) \
-    X(SEGMENT_ACK,           42, messages_receive_ack,          true,  false, RESEND_NEVER) \
-    X(LEGACY_LEADER_REQUEST, 43, leader_receive_legacy_request, true,  false, RESEND_ALWAYS) \
-    X(LEGACY_LEADER_REPLY,   44, leader_receive_legacy_reply,   true,  false, RESEND_ALWAYS) \
-    X(CONFIRMATION,          45, propagation_receive,           true,  true,  RESEND_ALWAYS) \
-    X(VOTE_REQUEST,          46, leader_receive_request,        true,  false, RESEND_ALWAYS) \
-    X(VOTE_REPLY,            47, leader_receive_reply,          true,  false, RESEND_ALWAYS) \
-    X(KV_DIGEST,             48, kv_repair_receive_digest,      true,  true,  RESEND_ALWAYS) \
-    X(KV_CONFIRMATION,       49, kv_confirmations_receive,      true,  false, RESEND_ALWAYS)
+    /* name           number  handler                     bound  padded resend */ \
+    X(WHO,             32, who_receive_request,           false, true,  RESEND_ALWAYS) \
+    X(ME,              33, receive_me,                    false, true,  RESEND_ALWAYS) \
+    X(HANDSHAKE,       34, receive_for_engine,            false, false, RESEND_NEVER) \
+    X(KNOWN,           35, event_repair_receive_known,    true,  false, RESEND_ALWAYS) \
+    X(WANT,            36, event_repair_receive_want,     true,  true,  RESEND_ALWAYS) \
+    X(EVENTS,          37, event_repair_receive_events,   true,  true,  RESEND_ALWAYS) \
+    X(ASK,             38, event_repair_receive_ask,      true,  true,  RESEND_ALWAYS) \
+    X(ANSWER,          39, queries_receive_answer,        true,  false, RESEND_ALWAYS) \
+    X(RECEIPT,         40, queries_receive_receipt,       true,  true,  RESEND_ALWAYS) \
+    X(SEGMENT,         41, messages_receive_segment,      true,  false, RESEND_AT_START) \
+    X(SEGMENT_ACK,     42, messages_receive_ack,          true,  false, RESEND_NEVER) \
+    X(CONFIRMATION,    45, propagation_receive,           true,  true,  RESEND_ALWAYS) \
+    X(VOTE_REQUEST,    46, leader_receive_request,        true,  false, RESEND_ALWAYS) \
+    X(VOTE_REPLY,      47, leader_receive_reply,          true,  false, RESEND_ALWAYS) \
+    X(KV_DIGEST,       48, kv_repair_receive_digest,      true,  true,  RESEND_ALWAYS) \
+    X(KV_CONFIRMATION, 49, kv_confirmations_receive,      true,  false, RESEND_ALWAYS)
 /* clang-format on */
 
 enum payload_kind {

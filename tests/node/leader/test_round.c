@@ -15,18 +15,17 @@
 enum { HELD_MAX = 256 };
 
 static struct datagram held[HELD_MAX];
-static unsigned held_count, requests[RELEASE + 1], legacy_requests;
+static unsigned held_count, requests[RELEASE + 1];
 static uint64_t round_started_at;
 static bool was_told_before_release;
 
 static void reset_counts(void) {
-    held_count = legacy_requests = 0;
+    held_count = 0;
     memset(requests, 0, sizeof requests);
 }
 
 static bool count_requests(struct network *network, struct datagram *datagram) {
     (void)network;
-    legacy_requests += datagram->bytes[AT_KIND] == KIND_LEGACY_REQUEST;
     if (datagram->bytes[AT_KIND] == KIND_REQUEST) {
         requests[datagram->bytes[AT_TYPE]]++;
     }
@@ -299,22 +298,15 @@ static void votes_are_released_after_the_host_was_told(void **state) {
     network_free(&cluster);
 }
 
-/* Rules: P36.27 */
-static void voters_of_version_0_2_are_polled(void **state) {
+/* Rules: P36.38 */
+static void a_voter_of_version_0_2_is_named_in_a_warning(void **state) {
     (void)state;
-    election_form(3, 99, 14);
-    assert_int_equal(selkie_node_set_can_lead(election_node(0), true, 2), 0);
+    election_settle(3, 2, 14);
+    assert_int_equal(network_logged(&cluster, 0, "version 0.2"), 0);
     earlier_casts_no_votes(election_node(1));
-    earlier_casts_no_votes(election_node(2));
-    assert_int_equal(election_wait(0, 3, SELKIE_S(10)), 0);
-    watch(count_requests);
-    network_run(&cluster, SELKIE_S(10));
-    assert_int_equal(elected.terms, 1);
-    assert_in_range(legacy_requests, 2 * 7, 2 * 9);
-    assert_int_equal(requests[RENEW], 0);
-    cluster.partition = 1;
-    network_run(&cluster, SELKIE_S(3));
-    assert_false(election_leads(0));
+    network_run(&cluster, SELKIE_S(2));
+    assert_int_equal(network_logged(&cluster, 0, "the voter of version 0.2 at 10.0.0.2:7946"), 1);
+    assert_int_equal(selkie_node_leader_voters(election_node(0)), 3);
     network_free(&cluster);
 }
 
@@ -334,7 +326,7 @@ int main(void) {
         cmocka_unit_test(a_candidate_with_a_stuck_disk_makes_way),
         cmocka_unit_test(voters_with_slow_disks_elect_a_leader),
         cmocka_unit_test(votes_are_released_after_the_host_was_told),
-        cmocka_unit_test(voters_of_version_0_2_are_polled),
+        cmocka_unit_test(a_voter_of_version_0_2_is_named_in_a_warning),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -21,7 +21,7 @@ static struct datagram reply;
 static unsigned stored_before_reply;
 
 static bool keep_reply(struct network *network, struct datagram *datagram) {
-    if (datagram->bytes[AT_KIND] == KIND_REPLY || datagram->bytes[AT_KIND] == KIND_LEGACY_REPLY) {
+    if (datagram->bytes[AT_KIND] == KIND_REPLY) {
         reply = *datagram;
         stored_before_reply = network->members[0].stored;
     }
@@ -258,24 +258,6 @@ static void a_clock_that_is_wrong_by_centuries_leaves_terms(void **state) {
     assert_int_equal(ask(VOTE, FIRST, 1), GRANTED);
 }
 
-/* Rules: P36.27 */
-static void a_candidate_of_version_0_2_learns_of_a_vote(void **state) {
-    (void)state;
-    enum { AT_LEGACY_TERM = AT_KIND + 10, LEGACY_SIZE = AT_KIND + 50 };
-    struct datagram request = election_request(0, 0, 0);
-    request.bytes[AT_KIND] = KIND_LEGACY_REQUEST;
-    request.size = LEGACY_SIZE - 1;
-    assert_int_equal(deliver(&request), SILENT);
-    request.size = LEGACY_SIZE;
-    (void)deliver(&request);
-    assert_int_equal(reply.bytes[AT_KIND], KIND_LEGACY_REPLY);
-    assert_memory_equal(reply.bytes + AT_KIND + 2, request.bytes + AT_KIND + 2, 8);
-    assert_int_equal(election_number_at(&reply, AT_LEGACY_TERM), 0);
-    assert_int_equal(ask(VOTE, FIRST, TERM), GRANTED);
-    (void)deliver(&request);
-    assert_int_equal(election_number_at(&reply, AT_LEGACY_TERM), TERM);
-}
-
 #define VOTER_TEST(test) cmocka_unit_test_setup_teardown(test, start_voter, end_voter)
 
 int main(void) {
@@ -295,7 +277,6 @@ int main(void) {
         VOTER_TEST(a_pre_vote_binds_nothing),
         VOTER_TEST(the_wall_clock_of_the_start_replaces_a_lost_snapshot),
         VOTER_TEST(a_clock_that_is_wrong_by_centuries_leaves_terms),
-        VOTER_TEST(a_candidate_of_version_0_2_learns_of_a_vote),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -82,21 +82,17 @@ static const unsigned char *data_of(unsigned member, size_t *size) {
     return selkie_member_data(engine, selkie_identity(engine), size);
 }
 
-/* "web:80 flags, ...", from the plain list alone. */
-static const char *seen_by_version_0_2(unsigned member) {
+/* "web:80 passing, ...", for a program that knows no instances. */
+static const char *services_of(unsigned member) {
     static char text[2000];
-    size_t size, length = 0;
-    const unsigned char *data = data_of(member, &size);
-    const char *list = tags_read(data, size).tags;
-    while (*list != '\0') {
-        list += strlen(list) + 1;
-    }
-    list = service_list_check(list + 2, size - (size_t)((const unsigned char *)list + 2 - data));
-    struct service service;
+    const struct selkie_node_member self = find(member, member);
+    struct selkie_cursor cursor = {0};
+    struct selkie_node_service service;
+    size_t length = 0;
     text[0] = '\0';
-    while (service_list_next(&list, &service)) {
-        length += (size_t)snprintf(text + length, sizeof text - length, "%s%s:%u %u", length > 0 ? ", " : "",
-                                   service.name, service.port, service.flags & (SERVICE_FAILING | SERVICE_DRAINING));
+    while (selkie_node_next_service(&self, &cursor, &service)) {
+        length += (size_t)snprintf(text + length, sizeof text - length, "%s%s:%u %s", length > 0 ? ", " : "",
+                                   service.name, service.port, selkie_service_state_name(service.state));
     }
     return text;
 }
@@ -161,35 +157,26 @@ static void the_service_in_the_tags_is_an_instance(void **state) {
     assert_string_equal(seen_by(0, 0), "web 10.0.0.1:80 failing, web 172.17.0.2:80 passing");
     assert_int_equal(selkie_node_drain_instance(node, "web", at("0.0.0.0:80"), true), 0);
     assert_string_equal(seen_by(0, 0), "web 10.0.0.1:80 draining, web 172.17.0.2:80 passing");
-    assert_string_equal(seen_by_version_0_2(0), "web:0 3");
     network_free(&network);
 }
 
-/* Rules: P31.44 */
-static void version_0_2_sees_the_most_usable_instance_at_the_members_address(void **state) {
+static void a_service_is_its_most_usable_instance_at_the_members_address(void **state) {
     (void)state;
     form(1, 4);
     set(0, "db", "172.17.0.3:5432", SELKIE_HEALTH_PASSING);
     set(0, "web", "172.17.0.2:79", SELKIE_HEALTH_PASSING);
-    assert_string_equal(seen_by_version_0_2(0), "");
+    assert_string_equal(services_of(0), "");
     set(0, "web", "0.0.0.0:80", SELKIE_HEALTH_UNCHECKED);
-    assert_string_equal(seen_by_version_0_2(0), "web:80 1");
+    assert_string_equal(services_of(0), "web:80 failing");
     set(0, "web", "0.0.0.0:81", SELKIE_HEALTH_PASSING);
-    assert_string_equal(seen_by_version_0_2(0), "web:81 0");
-
-    const struct selkie_node_member self = find(0, 0); /* and so does a program that was written for it */
-    struct selkie_cursor cursor = {0};
-    struct selkie_node_service service;
-    assert_true(selkie_node_next_service(&self, &cursor, &service) && service.port == 81 && service.is_passing);
-    assert_false(selkie_node_next_service(&self, &cursor, &service));
-
+    assert_string_equal(services_of(0), "web:81 passing");
     assert_int_equal(selkie_node_drain_instance(node_of(0), "web", at("0.0.0.0:81"), true), 0);
-    assert_string_equal(seen_by_version_0_2(0), "web:80 1");
+    assert_string_equal(services_of(0), "web:80 failing");
     network_free(&network);
 }
 
 /* Rules: P31.45 */
-static void maintenance_drains_every_instance_for_both_versions(void **state) {
+static void maintenance_drains_every_instance(void **state) {
     (void)state;
     form(2, 5);
     selkie_node *node = node_of(1);
@@ -203,7 +190,7 @@ static void maintenance_drains_every_instance_for_both_versions(void **state) {
     assert_string_equal(selkie_node_maintenance(&member), "kernel update");
     assert_string_equal(seen_by(0, 1),
                         "api 10.0.0.2:0 draining, db 172.17.0.3:5432 draining, web 10.0.0.2:80 draining");
-    assert_string_equal(seen_by_version_0_2(1), "api:0 2, web:80 2");
+    assert_string_equal(services_of(1), "api:0 draining, web:80 draining");
 
     unsigned changes = network.members[0].changes[SELKIE_NODE_SERVICES];
     assert_int_equal(selkie_node_set_maintenance(node, NULL), 0);
@@ -310,11 +297,11 @@ static void invalid_instances_are_refused(void **state) {
     network_free(&network);
 }
 
-/* Rules: P31.38 P31.43 */
+/* Rules: P31.38 P31.43 P31.44 */
 static void the_format_of_instances_is_stable(void **state) {
     (void)state;
     char sample[] = "\1name\0\0\x8b"
-                    "web\0\2\0\x50\0"
+                    "\0"
                     "\1\x17\0\1m\0"
                     "web\0\0\x50\0"
                     "\0\xdd\x90\x1f\xac\x11\0\2\5\0v2\0";
@@ -333,7 +320,7 @@ static void the_format_of_instances_is_stable(void **state) {
     const unsigned char *data = data_of(0, &size);
     assert_int_equal(size, sizeof sample - 1);
     assert_memory_equal(data, sample, size);
-    for (size_t cut = 16; cut < size; cut++) { /* without the whole section, the plain list counts */
+    for (size_t cut = 9; cut < size; cut++) { /* without the whole section, the plain list counts */
         assert_ptr_equal(tags_read(sample, cut).services, sample + 8);
     }
     sample[size - 2] = '.'; /* an invalid entry ends the list */
@@ -364,8 +351,8 @@ int main(void) {
         cmocka_unit_test(all_members_see_each_instance_with_its_properties),
         cmocka_unit_test(a_name_alone_means_all_instances),
         cmocka_unit_test(the_service_in_the_tags_is_an_instance),
-        cmocka_unit_test(version_0_2_sees_the_most_usable_instance_at_the_members_address),
-        cmocka_unit_test(maintenance_drains_every_instance_for_both_versions),
+        cmocka_unit_test(a_service_is_its_most_usable_instance_at_the_members_address),
+        cmocka_unit_test(maintenance_drains_every_instance),
         cmocka_unit_test(draining_and_maintenance_survive_a_restart),
         cmocka_unit_test(a_later_container_does_not_inherit_the_draining_of_its_address),
         cmocka_unit_test(a_full_member_can_still_fail_drain_and_begin_maintenance),

@@ -215,8 +215,6 @@ static void the_format_of_member_data_is_stable(void **state) {
     const void *data = selkie_member_data(engine, selkie_identity(engine), &size);
     assert_int_equal(size, sizeof sample - 1);
     assert_memory_equal(data, sample, size);
-    assert_true(tags_know_receivers(sample, size));
-    assert_false(tags_know_receivers("\1name\0\0\1", 8)); /* flag 1 only */
     assert_true(tags_accept_answers(sample, size));
     assert_false(tags_accept_answers("\1name\0\0\7", 8));
     for (size_t cut = 0; cut < size - 1; cut++) { /* truncated data has no name and no tags */

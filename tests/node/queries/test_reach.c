@@ -2,7 +2,6 @@
 #include "common/network.h"
 
 #include "node/core/state.h"
-#include "node/queries/text.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -108,22 +107,8 @@ static void a_node_that_is_freed_during_the_test_leaks_nothing(void **state) {
     network_free(&network);
 }
 
-/* Version 0.2 sends this tag for as long as it lists a member of version 0.1. */
-/* Rules: P32.34 */
-static void the_tag_of_version_0_2_that_selects_nothing_is_skipped(void **state) {
-    static const char body[] = "selkie:reach\0"
-                               "12345678\1\0\0\0" /* ID and lifetime */
-                               "\0"               /* no names */
-                               "=\0role\0";
-    struct query_text text;
-    (void)state;
-    assert_true(query_text_read(&text, body, sizeof body));
-    assert_string_equal(text.tags, "role");
-}
-
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_tag_of_version_0_2_that_selects_nothing_is_skipped),
         cmocka_unit_test(both_ends_report_which_direction_is_cut),
         cmocka_unit_test(a_failed_member_is_pinged_and_a_left_member_is_not),
         cmocka_unit_test(a_node_that_is_freed_during_the_test_leaks_nothing),

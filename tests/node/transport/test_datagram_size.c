@@ -96,7 +96,7 @@ static void note_reply(struct member *member, const struct selkie_node_reply *re
     }
 }
 
-/* For an asker of an earlier version. */
+/* For an asker whose data has no flags. */
 static void an_answer_is_as_long_as_a_datagram_allows(void **state) {
     (void)state;
     for (unsigned i = 0; i < 4; i++) {

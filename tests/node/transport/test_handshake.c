@@ -14,7 +14,7 @@
 
 #include <cmocka.h>
 
-enum { CHALLENGE = 1, ANSWER = 2, USES_FORM_02 = 4, COUNTERS_SEEN = 8 }; /* flags of a greeting */
+enum { CHALLENGE = 1, ANSWER = 2, COUNTERS_SEEN = 8 }; /* flags of a handshake payload */
 enum { NOTHING = -1, FIRST_COUNTER = 100 };
 
 static const unsigned char key[SELKIE_KEY_SIZE] = {1}, who[34] = {PAYLOAD_WHO}, ask[26] = {PAYLOAD_ASK};
@@ -113,7 +113,7 @@ static int send_handshake(struct remote *peer, struct handshake handshake) {
 static struct handshake draw_challenge(struct remote *peer) {
     assert_int_equal(send_who(peer), PAYLOAD_HANDSHAKE);
     assert_int_equal(response.handshake.flags, CHALLENGE);
-    return (struct handshake){ANSWER | USES_FORM_02, 0, response.handshake.challenge, response.handshake.missed};
+    return (struct handshake){ANSWER, 0, response.handshake.challenge, response.handshake.missed};
 }
 
 static struct remote known_peer(uint64_t session, uint16_t port) {

@@ -102,7 +102,7 @@ static bool has_other_instances(const struct selkie_node_member *self, const cha
 
 enum { INSTANCE_LABEL_SIZE = SERVICE_NAME_MAX + 1 + SELKIE_INET_TEXT_SIZE };
 
-/* Hosts and clients of version 0.2 know only services with one instance, and those by their name. */
+/* A service with one instance goes by its name, which is all that hosts without instances know. */
 static void write_instance_label(const struct selkie_node_member *self, const struct selkie_node_instance *instance,
                                  char label[INSTANCE_LABEL_SIZE]) {
     char address[SELKIE_INET_TEXT_SIZE];
