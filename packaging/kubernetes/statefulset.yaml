@@ -66,8 +66,7 @@ spec:
             - --socket=/run/selkie/agent.sock
             - --kv-file=/var/lib/selkie-store/kv
             - --http=0.0.0.0:9746
-            - --service=web:8080
-            - --check=web=tcp:8080
+            - --service=web:8080 check=tcp
           env:
             - name: SELKIE_SOCKET # for `kubectl exec`
               value: /run/selkie/agent.sock

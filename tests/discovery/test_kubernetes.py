@@ -2,6 +2,7 @@
 
 import os
 import re
+import shlex
 import shutil
 import subprocess
 import tempfile
@@ -38,7 +39,7 @@ for manifest; do ask apply --dry-run=server -f "$manifest"; done
 def command_of_agent(manifest):
     """The words of its list that begins with `selkie` and `agent`."""
     words = re.search(r"- selkie\n +- agent\n((?: +- --.*\n)+)", manifest.read_text()).group(1)
-    return " ".join(["selkie agent", *re.findall("--.*", words)])
+    return shlex.join(["selkie", "agent", *re.findall("--.*", words)])
 
 
 class Manifests(unittest.TestCase):
