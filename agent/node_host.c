@@ -38,7 +38,7 @@ static void on_event(void *ctx, const struct selkie_node_event *event) {
     custom_events_receive(agent_of(ctx), event);
 }
 
-static void on_asked(void *ctx, const struct selkie_node_question *question) {
+static void on_asked(void *ctx, const struct selkie_node_incoming_query *question) {
     struct agent *agent = agent_of(ctx);
     struct agent_event event = agent_event_from_query(agent->member.node, question);
     if (notify_event(agent, &event) == 0) {
@@ -130,10 +130,10 @@ const struct selkie_host agent_host = {.struct_size = sizeof agent_host,
                                        .state_changed = on_state_changed,
                                        .left = on_left,
                                        .log = on_log,
-                                       .look_up = on_look_up,
-                                       .answered = on_answered,
+                                       .resolve = on_look_up,
+                                       .ping_reply = on_answered,
                                        .event = on_event,
-                                       .asked = on_asked,
+                                       .query = on_asked,
                                        .replied = on_replied,
                                        .store_keys = member_store_keys,
                                        .explain_service = on_explain_service,

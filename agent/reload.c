@@ -12,11 +12,11 @@
 /* ---- Keys ---- */
 
 /* The first key of a cluster must not cut this member off from the others. */
-static bool check_first_key(const struct agent *agent, const struct cluster_keys *keys, enum selkie_clear clear,
+static bool check_first_key(const struct agent *agent, const struct cluster_keys *keys, enum selkie_plaintext plaintext,
                             struct error *error) {
     bool is_first = agent->keys.count == 0 && keys->count > 0;
     bool is_alone = selkie_active_count(selkie_node_engine(agent->member.node)) == 0;
-    return !is_first || is_alone || clear == SELKIE_CLEAR_SEND ||
+    return !is_first || is_alone || plaintext == SELKIE_PLAINTEXT_SEND ||
            error_set(error,
                      "--key: the other members have no key: add --unencrypted send, as docs/key-rotation.md says");
 }
@@ -29,13 +29,13 @@ static bool read_keys(const struct agent *agent, const struct agent_options *opt
     if (keys->count == 0 && agent->keys.count > 0) {
         return error_set(error, "--key: a reload cannot remove the key: restart the agent to run without a key");
     }
-    return check_first_key(agent, keys, options->clear, error);
+    return check_first_key(agent, keys, options->plaintext, error);
 }
 
 /* ---- The node ---- */
 
-static bool set_clear(struct agent *agent, enum selkie_clear clear, struct error *error) {
-    int failed = selkie_node_set_clear(agent->member.node, clear);
+static bool set_plaintext(struct agent *agent, enum selkie_plaintext plaintext, struct error *error) {
+    int failed = selkie_node_set_plaintext(agent->member.node, plaintext);
     return failed == 0 || error_set(error, "--unencrypted: %s", selkie_node_strerror(failed));
 }
 
@@ -60,7 +60,7 @@ static void roll_back(struct agent *agent, const struct previous *previous) {
     (void)services_change(agent, &agent->options, &ignored);
     (void)member_set_tags(agent, &tags, &previous->tags, &ignored);
     (void)set_seeds(agent, previous->seeds, &ignored);
-    (void)set_clear(agent, agent->options.clear, &ignored);
+    (void)set_plaintext(agent, agent->options.plaintext, &ignored);
     (void)elections_use_settings(agent, &agent->options, &ignored);
 }
 
@@ -71,7 +71,7 @@ static bool change_node(struct agent *agent, const struct agent_options *options
     member_get_tags(agent, &previous.tags);
     memcpy(previous.seeds, agent->seeds, sizeof previous.seeds);
     bool good =
-        set_clear(agent, options->clear, error) && set_seeds(agent, options->seeds, error) &&
+        set_plaintext(agent, options->plaintext, error) && set_seeds(agent, options->seeds, error) &&
         services_change(agent, options, error) && member_set_tags(agent, &agent->options.tags, &options->tags, error) &&
         elections_use_settings(agent, options, error) && (keys->count == 0 || member_set_keys(agent, keys, error));
     if (!good) {

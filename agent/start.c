@@ -21,7 +21,7 @@ static const char *given(const char *text) {
 /* The library also returns UV_EACCES for a port below 1024 and for a snapshot that this user may not read. */
 static bool explain(const struct agent *agent, int failed, struct error *error) {
     const struct agent_options *options = &agent->options;
-    const char *message = selkie_uv_complaint(&agent->member);
+    const char *message = selkie_uv_errmsg(&agent->member);
     const char *address = options->advertise[0] != '\0' ? options->advertise : options->bind;
     enum selkie_uv_cause cause = selkie_uv_start_cause(&agent->member);
     bool is_exposed = cause == SELKIE_UV_CAUSE_INSECURE;
@@ -64,7 +64,7 @@ static bool start_node(struct agent *agent, const char *bind, struct error *erro
                                        .cluster = options->cluster,
                                        .keys = agent->keys.bytes,
                                        .key_count = agent->keys.count,
-                                       .clear = options->clear,
+                                       .plaintext = options->plaintext,
                                        .trusted_network = options->trusted_network,
                                        .config = &config,
                                        .replay_events = options->replay,
@@ -81,7 +81,7 @@ static bool start_node(struct agent *agent, const char *bind, struct error *erro
                                        .wait_for_address = true};
     if (agent->snapshot_conflict != NULL) {
         member.snapshot_path = NULL;
-        host.store = drop_snapshot;
+        host.write_snapshot = drop_snapshot;
     }
     profile_fill(options->profile, &config);
     config.observe |= SELKIE_OBSERVE_MEMBER_ACCUSED;

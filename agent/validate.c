@@ -44,7 +44,7 @@ static void drop_lookup(void *context, uint32_t lookup, const char *name) {
 
 static int create_offline_node(selkie_node **node) {
     static const struct selkie_host host = {
-        .struct_size = sizeof host, .now = stopped_clock, .send = drop_datagram, .look_up = drop_lookup};
+        .struct_size = sizeof host, .now = stopped_clock, .send = drop_datagram, .resolve = drop_lookup};
     struct selkie_node_options options = {.struct_size = sizeof options, .host = &host, .kv_size = SELKIE_KV_SIZE_MIN};
     return selkie_inet_parse(&options.address, "127.0.0.1:7946") ? selkie_node_new(node, &options)
                                                                  : SELKIE_NODE_E_INVALID;
@@ -177,7 +177,7 @@ static void check_directories(const struct agent_options *options, struct origin
 /* ---- All checks ---- */
 
 static bool check_startup(struct agent *agent, struct origins *origins, struct error *error) {
-    static const struct selkie_host host = {.struct_size = sizeof host, .store = drop_snapshot};
+    static const struct selkie_host host = {.struct_size = sizeof host, .write_snapshot = drop_snapshot};
     struct agent_options *options = &agent->options;
     char bind[ADDRESS_SIZE + 4];
     options->log = (struct log){.level = SELKIE_LOG_WARNING, .format = LOG_TEXT};

@@ -4,6 +4,7 @@
  *
  * It uses only the API of version 0.2, so it can be built against that version for comparison. Equal checksums mean
  * equal owners. */
+#include "selkie/deprecated_node.h"
 #include "selkie/sim_node.h"
 
 #include <inttypes.h>

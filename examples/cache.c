@@ -53,30 +53,30 @@ static const char *on_request(const struct selkie_node_message *request) {
     return request->number == GET && is_here ? entry->value : "";
 }
 
-static void on_news(selkie_thread *cluster, struct selkie_news *news) {
-    if (news->kind == SELKIE_NEWS_REQUEST && news->message->key != NULL) {
-        const char *value = on_request(news->message);
-        selkie_news_respond(news, value, strlen(value));
+static void on_news(selkie_thread *cluster, struct selkie_thread_notification *notification) {
+    if (notification->kind == SELKIE_THREAD_NOTIFY_REQUEST && notification->message->key != NULL) {
+        const char *value = on_request(notification->message);
+        selkie_thread_notification_respond(notification, value, strlen(value));
         return;
     }
-    if (news->kind != SELKIE_NEWS_RESPONSE || news->response->error != 0)
-        warnx("%s", news->text);
-    else if (news->response->number == GET)
-        puts(news->response->payload);
-    if (news->kind == SELKIE_NEWS_OWNERS)
+    if (notification->kind != SELKIE_THREAD_NOTIFY_RESPONSE || notification->response->error != 0)
+        warnx("%s", notification->text);
+    else if (notification->response->number == GET)
+        puts(notification->response->payload);
+    if (notification->kind == SELKIE_THREAD_NOTIFY_OWNERS)
         move_entries(cluster);
-    selkie_news_free(news);
+    selkie_thread_notification_free(notification);
 }
 
 int main(int argc, char **argv) {
-    char complaint[SELKIE_THREAD_COMPLAINT_SIZE], line[1000];
+    char error[SELKIE_ERRMSG_SIZE], line[1000];
     if (argc < 3)
         errx(2, "usage: cache KEY_FILE ADDRESS [SEEDS]");
     struct selkie_thread_options options = {
         .struct_size = sizeof options, .key_file = argv[1], .bind = argv[2], .seeds = argv[3], .tag_list = {CACHES}};
-    selkie_thread *cluster = selkie_thread_start(&options, complaint);
-    if (cluster == NULL)
-        errx(1, "%s", complaint);
+    selkie_thread *cluster;
+    if (selkie_thread_new(&cluster, &options, error) != 0)
+        errx(1, "%s", error);
     setvbuf(stdin, NULL, _IONBF, 0); /* with buffering, poll would miss the second of two lines */
     struct pollfd files[] = {{selkie_thread_fd(cluster), POLLIN, 0}, {STDIN_FILENO, POLLIN, 0}};
     while (poll(files, 2, -1) > 0 && (files[1].revents == 0 || fgets(line, sizeof line, stdin) != NULL)) {
@@ -84,8 +84,8 @@ int main(int argc, char **argv) {
             const char *value = strtok(NULL, "\n");
             ask_owner(cluster, value != NULL ? PUT : GET, line, value != NULL ? value : "");
         }
-        for (struct selkie_news *news; (news = selkie_thread_next(cluster)) != NULL;)
-            on_news(cluster, news);
+        for (struct selkie_thread_notification *notification; (notification = selkie_thread_next(cluster)) != NULL;)
+            on_news(cluster, notification);
     }
     if (selkie_thread_set_available(cluster, false) == 0) /* gives up the keys, but can still send */
         move_entries(cluster);

@@ -7,7 +7,7 @@
 
 /* example: set */
 static void set_flag(selkie_thread *cluster, const char *key, const char *value) {
-    char message[SELKIE_KV_COMPLAINT_SIZE];
+    char message[SELKIE_ERRMSG_SIZE];
     struct selkie_kv_entry flag = {.struct_size = sizeof flag, .key = key, .value = value, .value_size = strlen(value)};
     if (selkie_thread_kv_set(cluster, &flag, message) != 0)
         errx(1, "%s", message);
@@ -23,7 +23,7 @@ static void print_flags(selkie_thread *cluster) {
     struct selkie_kv_entry *flag;
     int error = selkie_thread_kv_watch(cluster, "flags/", &watch);
     while (error == 0) {
-        selkie_news_free(selkie_thread_wait(cluster, UINT64_MAX));
+        selkie_thread_notification_free(selkie_thread_wait(cluster, UINT64_MAX));
         while ((error = selkie_thread_kv_next_change(cluster, watch, &flag)) == 0 && flag != NULL) {
             printf("%s is %s\n", flag->key, flag->value != NULL ? (const char *)flag->value : "deleted");
             selkie_kv_entry_free(flag);
@@ -34,15 +34,15 @@ static void print_flags(selkie_thread *cluster) {
 /* end: watch */
 
 int main(int argc, char **argv) {
-    char complaint[SELKIE_THREAD_COMPLAINT_SIZE];
+    char error[SELKIE_ERRMSG_SIZE];
     if (argc != 3 && argc != 4 && argc != 6)
         errx(2, "usage: feature_flags KEY_FILE ADDRESS [SEEDS [KEY VALUE]]");
     struct selkie_thread_options options = {
         .struct_size = sizeof options, .key_file = argv[1], .bind = argv[2], .seeds = argv[3]};
     options.kv_size = SELKIE_KV_SIZE_DEFAULT;
-    selkie_thread *cluster = selkie_thread_start(&options, complaint);
-    if (cluster == NULL)
-        errx(1, "%s", complaint);
+    selkie_thread *cluster;
+    if (selkie_thread_new(&cluster, &options, error) != 0)
+        errx(1, "%s", error);
     setvbuf(stdout, NULL, _IOLBF, 0);
     if (argc < 6)
         print_flags(cluster);

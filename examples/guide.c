@@ -259,7 +259,7 @@ static void evict(uint64_t seed) {
 static void print_adapted(const selkie *engine) {
     struct selkie_config config;
     selkie_get_config(engine, &config);
-    printf("%u active: news goes out %u times, a suspect has %u ms\n", (unsigned)selkie_active_count(engine),
+    printf("%u active: notification goes out %u times, a suspect has %u ms\n", (unsigned)selkie_active_count(engine),
            (unsigned)config.max_transmissions, ms(config.suspect_to_down_after_us));
 }
 
@@ -337,7 +337,7 @@ static void leave(uint64_t seed) {
     unsigned gossips = 0;
     selkie_leave(engine);
     uint64_t deadline_us = selkie_sim_now(sim) + SELKIE_S(2);
-    while (selkie_farewell_pending(engine) && selkie_sim_now(sim) < deadline_us) {
+    while (selkie_leave_pending(engine) && selkie_sim_now(sim) < deadline_us) {
         selkie_sim_run(sim, SELKIE_MS(100)); /* a real program runs its event loop here */
         selkie_gossip(engine);
         gossips++;

@@ -33,7 +33,7 @@ int main(int argc, char **argv) {
         .struct_size = sizeof options, .key_file = argv[1], .bind = argv[2], .seeds = argv[3], .node = &node};
     selkie_uv member;
     if (selkie_uv_init(uv_default_loop(), &member) != 0 || selkie_uv_start(&member, &options) != 0)
-        errx(1, "%s", selkie_uv_complaint(&member));
+        errx(1, "%s", selkie_uv_errmsg(&member));
     uv_signal_t interrupt = {.data = &member};
     uv_signal_init(uv_default_loop(), &interrupt);
     uv_signal_start(&interrupt, on_signal, SIGINT);

@@ -20,6 +20,6 @@ int main(int argc, char **argv) {
         .struct_size = sizeof options, .key_file = argv[1], .bind = argv[2], .seeds = argv[3], .node = &node};
     selkie_uv member;
     if (selkie_uv_init(uv_default_loop(), &member) != 0 || selkie_uv_start(&member, &options) != 0)
-        errx(1, "%s", selkie_uv_complaint(&member));
+        errx(1, "%s", selkie_uv_errmsg(&member));
     return uv_run(uv_default_loop(), UV_RUN_DEFAULT);
 }

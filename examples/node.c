@@ -25,14 +25,14 @@ int main(int argc, char **argv) {
     options.host = &host;
     if (udp.fd < 0)
         err(1, "%s", argv[1]);
-    selkie_inet_hear_refusals(udp.fd);
+    selkie_inet_enable_icmp_errors(udp.fd);
     int error = selkie_node_new(&node, &options);
     if (error != 0 || (error = selkie_node_join(node, argv[2])) != 0)
         errx(1, "%s", selkie_node_strerror(error));
     /* example: loop */
     for (unsigned char bytes[1500];;) {
         poll(&udp, 1, selkie_node_wait_ms(node));
-        while (selkie_inet_next_refusal(udp.fd, &from))
+        while (selkie_inet_next_icmp_error(udp.fd, &from))
             selkie_node_unreachable(node, &from);
         for (size_t size; (size = selkie_inet_receive(udp.fd, bytes, sizeof bytes, &from)) > 0;)
             selkie_node_receive(node, &from, bytes, size);

@@ -32,7 +32,7 @@ int main(int argc, char **argv) {
     struct selkie_uv_options options = {.struct_size = sizeof options, .bind = argv[1], .node = &node};
     selkie_uv member;
     if (selkie_uv_init(uv_default_loop(), &member) != 0 || selkie_uv_start(&member, &options) != 0)
-        errx(1, "%s", selkie_uv_complaint(&member));
+        errx(1, "%s", selkie_uv_errmsg(&member));
     int error = selkie_node_set_tag(member.node, "role", "cache");
     if (error == 0)
         error = get(member.node, argv[2]);

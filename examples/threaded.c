@@ -5,14 +5,16 @@
 #include <stdio.h>
 
 int main(int argc, char **argv) {
-    char complaint[SELKIE_THREAD_COMPLAINT_SIZE];
+    char error[SELKIE_ERRMSG_SIZE];
     if (argc < 3)
         errx(2, "usage: threaded KEY_FILE ADDRESS [SEEDS]");
     struct selkie_thread_options options = {
         .struct_size = sizeof options, .key_file = argv[1], .bind = argv[2], .seeds = argv[3]};
-    selkie_thread *cluster = selkie_thread_start(&options, complaint);
-    if (cluster == NULL)
-        errx(1, "%s", complaint);
-    for (struct selkie_news *news; (news = selkie_thread_wait(cluster, UINT64_MAX)) != NULL; selkie_news_free(news))
-        puts(news->text);
+    selkie_thread *cluster;
+    if (selkie_thread_new(&cluster, &options, error) != 0)
+        errx(1, "%s", error);
+    for (struct selkie_thread_notification *notification;
+         (notification = selkie_thread_wait(cluster, UINT64_MAX)) != NULL;
+         selkie_thread_notification_free(notification))
+        puts(notification->text);
 }

@@ -227,7 +227,7 @@ int main(int argc, char **argv) {
     signal(SIGTERM, on_signal);
     run(&app);
     selkie_leave(app.engine);
-    for (int i = 0; i < 20 && selkie_farewell_pending(app.engine); i++) { /* for at most a second */
+    for (int i = 0; i < 20 && selkie_leave_pending(app.engine); i++) { /* for at most a second */
         poll(NULL, 0, 50);
         selkie_gossip(app.engine);
     }

@@ -189,7 +189,7 @@ static void run(struct agent *agent) {
         receive(agent); /* before timers: after a pause, the acks to our probes are already queued */
     }
     selkie_leave(agent->engine);
-    for (int i = 0; work(agent), i < 20 && selkie_farewell_pending(agent->engine); i++, poll(NULL, 0, 50))
+    for (int i = 0; work(agent), i < 20 && selkie_leave_pending(agent->engine); i++, poll(NULL, 0, 50))
         selkie_gossip(agent->engine);
 }
 
@@ -214,7 +214,7 @@ static void make_engine(struct agent *agent) {
 static struct selkie_inet address(const char *text) {
     struct selkie_inet inet;
     if (!selkie_inet_parse(&inet, text))
-        quit(2, text, selkie_inet_complaint(text));
+        quit(2, text, selkie_inet_validate(text));
     return inet;
 }
 
@@ -256,9 +256,8 @@ int main(int argc, char **argv) {
         quit(1, agent.bind, strerror(errno));
     if (selkie_inet_port(&agent.identity) == 0)
         selkie_inet_set_port(&agent.identity, selkie_inet_port(&at));
-    if (selkie_inet_member_complaint(&agent.identity) != NULL)
-        quit(2, agent.reached_at == NULL ? agent.bind : agent.reached_at,
-             selkie_inet_member_complaint(&agent.identity));
+    if (selkie_inet_member_validate(&agent.identity) != NULL)
+        quit(2, agent.reached_at == NULL ? agent.bind : agent.reached_at, selkie_inet_member_validate(&agent.identity));
     selkie_inet_set_generation(&agent.identity, agent.version = first_generation(&agent.codec));
     make_engine(&agent);
     setvbuf(stdout, NULL, _IOLBF, 0);

@@ -13,7 +13,7 @@ static void must_come_back(const struct selkie_inet *inet, char text[SELKIE_INET
     memset(text, '?', SELKIE_INET_TEXT_SIZE);
     FUZZ_MUST(selkie_inet_format(inet, text) == text);
     FUZZ_MUST(memchr(text, 0, SELKIE_INET_TEXT_SIZE));
-    FUZZ_MUST(selkie_inet_complaint(text) == NULL);
+    FUZZ_MUST(selkie_inet_validate(text) == NULL);
     FUZZ_MUST(selkie_inet_parse(&again, text));
     FUZZ_MUST(selkie_inet_same_address(inet, &again));
 }
@@ -24,7 +24,7 @@ static void any_text(const char *text) {
     memset(&inet, 0xa5, sizeof inet);
     untouched = inet;
     bool good = selkie_inet_parse(&inet, text);
-    FUZZ_MUST(good == (selkie_inet_complaint(text) == NULL));
+    FUZZ_MUST(good == (selkie_inet_validate(text) == NULL));
     if (!good) {
         FUZZ_MUST(memcmp(&inet, &untouched, sizeof inet) == 0);
         return;

@@ -9,7 +9,7 @@
 static void must_survive_export(json_t *object) {
     static struct kv_write write;
     static struct kv_value again;
-    char complaint[SELKIE_KV_COMPLAINT_SIZE];
+    char complaint[SELKIE_ERRMSG_SIZE];
     struct error error;
     FUZZ_MUST(kv_write_read_exported(&write, object, &error));
     const struct selkie_kv_entry entry = {.struct_size = sizeof entry,
@@ -18,7 +18,7 @@ static void must_survive_export(json_t *object) {
                                           .value_size = write.value.size,
                                           .ttl_us = write.ttl_us,
                                           .may_be_reserved = true};
-    FUZZ_MUST(selkie_node_kv_complaint(NULL, &entry, complaint) == NULL);
+    FUZZ_MUST(selkie_node_kv_validate(NULL, &entry, complaint) == NULL);
     json_t *exported = json_object();
     kv_value_put(exported, write.value.bytes, write.value.size);
     FUZZ_MUST(kv_value_read(&again, exported, &error));

@@ -81,7 +81,7 @@ static void find(struct world *world, struct input *input) {
     for (size_t i = 0; i < count; i++) {
         addresses[i] = an_address(input);
     }
-    selkie_node_found(world->host.node, world->host.lookup, addresses, count);
+    selkie_node_resolved(world->host.node, world->host.lookup, addresses, count);
 }
 
 static void step(struct world *world, struct input *input) {

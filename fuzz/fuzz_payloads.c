@@ -9,6 +9,8 @@
 #include "node/core/state.h"
 #include "node/transport/envelope.h"
 
+#include "selkie/deprecated_node.h"
+
 enum { STEPS_MAX = 60, WAIT_TICKS_MAX = 40, TEXT_MAX = 255 };
 enum { ENCRYPTED = 1, CANDIDATES = 2, QUORUM = 4, PLAINTEXT_TOO = 8, NAMED_ELECTION = 16 };
 enum action { TRUNCATE, TRUNCATE_EVERYWHERE, FLIP_BITS, REPLACE_TAIL, INVENT, REPLAY, RUN, QUERY, USE, ACTION_COUNT };
@@ -226,7 +228,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size) {
     options.trusted_network = true;
     options.keys = key;
     options.key_count = flags & ENCRYPTED ? 1 : 0;
-    options.clear = flags & PLAINTEXT_TOO ? SELKIE_CLEAR_ACCEPT : SELKIE_CLEAR_REFUSE;
+    options.plaintext = flags & PLAINTEXT_TOO ? SELKIE_PLAINTEXT_ACCEPT : SELKIE_PLAINTEXT_REFUSE;
     options.propagation_every_us = SELKIE_S(1);
     for (unsigned i = 0; i < WIRE_NODES; i++) {
         wire.hosts[i].received = confirm;

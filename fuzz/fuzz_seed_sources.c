@@ -35,7 +35,7 @@ static void read_seeds(const char *text) {
     while ((found = seed_text_next(&text, DEFAULT_PORT, &seed)) != 0) {
         if (found > 0) {
             FUZZ_MUST(seed.port != 0);
-            FUZZ_MUST(seed.is_address ? selkie_inet_member_complaint(&seed.address) == NULL : seed.host[0] != '\0');
+            FUZZ_MUST(seed.is_address ? selkie_inet_member_validate(&seed.address) == NULL : seed.host[0] != '\0');
         }
     }
 }

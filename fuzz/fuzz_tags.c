@@ -7,6 +7,8 @@
 #include "node/members/instance_list.h"
 #include "node/members/tags.h"
 
+#include "selkie/deprecated_node.h"
+
 enum { KEYS = 4, SERVICES = 2, TEXT_MAX = 1100, STEPS_MAX = 100 };
 
 struct world {

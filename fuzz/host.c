@@ -4,6 +4,8 @@
 
 #include "fuzz/input.h"
 
+#include "selkie/deprecated_node.h"
+
 /* ---- Memory ---- */
 
 static void *resize(void *ctx, void *old, size_t old_size, size_t new_size) {
@@ -79,7 +81,7 @@ static void must_be_plain(const char *text) {
 }
 
 static void must_be_member(const struct selkie_node_member *member) {
-    FUZZ_MUST(selkie_inet_member_complaint(&member->address) == NULL);
+    FUZZ_MUST(selkie_inet_member_validate(&member->address) == NULL);
     FUZZ_MUST(strlen(member->name) <= 255);
     must_be_plain(member->name);
     for (const char *tag = member->tags; *tag != '\0'; tag += strlen(tag) + 1) {
@@ -114,7 +116,7 @@ static void hear(void *ctx, const struct selkie_node_event *event) {
 }
 
 /* A number that nobody asked for is refused. */
-static void answer(void *ctx, const struct selkie_node_question *question) {
+static void answer(void *ctx, const struct selkie_node_incoming_query *question) {
     const struct host *host = (const struct host *)ctx;
     FUZZ_MUST(strlen(question->name) > 0 && question->payload_size <= 1024 && question->timeout_us > 0);
     must_be_plain(question->name);
@@ -146,7 +148,7 @@ static void must_be_entry(const struct selkie_kv_entry *entry) {
     FUZZ_MUST(strlen(entry->key) > 0 && strlen(entry->key) <= SELKIE_KV_KEY_MAX);
     FUZZ_MUST(entry->value_size <= SELKIE_KV_VALUE_MAX && entry->ttl_us <= SELKIE_KV_TTL_MAX);
     FUZZ_MUST(entry->value == NULL || ((const char *)entry->value)[entry->value_size] == '\0');
-    FUZZ_MUST(!entry->is_ephemeral || selkie_inet_member_complaint(&entry->member) == NULL);
+    FUZZ_MUST(!entry->is_ephemeral || selkie_inet_member_validate(&entry->member) == NULL);
     must_be_plain(entry->key);
 }
 
@@ -186,13 +188,13 @@ void host_start(struct host *host, struct selkie_node_options *options) {
     given.ctx = allocator.ctx = host;
     given.now = now;
     given.send = send_to;
-    given.look_up = look_up;
-    given.search = search;
+    given.resolve = look_up;
+    given.discover = search;
     given.changed = changed;
     given.event = hear;
-    given.asked = answer;
+    given.query = answer;
     given.replied = hear_reply;
-    given.store = store;
+    given.write_snapshot = store;
     given.store_keys = store_keys;
     given.log = write_log;
     given.random = random_bytes;

@@ -380,7 +380,7 @@ static int open_engine(struct world *world, struct input *input, unsigned choice
         options->max_broadcast_bytes = 1 + (bounds >> 5) * 20;
         options->max_suspicions = bounds & 3; /* 0: as many as there are by default */
     }
-    const char *complaint = selkie_options_complaint(options);
+    const char *complaint = selkie_options_validate(options);
     struct selkie_allocator allocator = {sizeof allocator, world, world_resize};
     int error = world->bounded ? open_bounded(world) : selkie_new_with(&world->engine, &allocator, options);
     FUZZ_MUST((error == 0) == (complaint == NULL));
@@ -453,7 +453,7 @@ static void must_be_consistent(struct world *world) {
     struct selkie_config config;
     selkie_get_config(engine, &config);
     FUZZ_MUST(selkie_awareness(engine) <= config.awareness_max);
-    FUZZ_MUST(!selkie_farewell_pending(engine) || selkie_updates_backlog(engine) > 0);
+    FUZZ_MUST(!selkie_leave_pending(engine) || selkie_updates_backlog(engine) > 0);
 }
 
 void world_enter(struct world *world) {

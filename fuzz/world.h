@@ -65,7 +65,7 @@ struct world {
     bool configuring; /* that call is selkie_set_config, which may drop broadcasts */
 };
 
-/* Make an engine as the input says. False: the options are invalid, which selkie_options_complaint agrees to. */
+/* Make an engine as the input says. False: the options are invalid, which selkie_options_validate agrees to. */
 bool world_open(struct world *world, struct input *input);
 
 /* End it; all its memory must come back. */

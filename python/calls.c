@@ -84,23 +84,24 @@ static int request_owner(selkie_thread *thread, const char *key, size_t key_size
 enum outcome { OUTCOME_FREE, OUTCOME_RESPOND, OUTCOME_REJECT, OUTCOME_PASS_ON };
 
 static int pass_request_on(selkie_node *node, void *news) {
-    return selkie_node_respond(node, ((struct selkie_news *)news)->message->id, SELKIE_NODE_E_LEAVING, NULL, 0);
+    return selkie_node_respond(node, ((struct selkie_thread_notification *)news)->message->id, SELKIE_NODE_E_LEAVING,
+                               NULL, 0);
 }
 
 /* With OUTCOME_REJECT, `payload` is the reason. OUTCOME_PASS_ON is for a member that leaves: a request goes to the next
  * owner at once, and a message when the member has left. */
-static int settle(selkie_thread *thread, struct selkie_news *news, enum outcome outcome, const char *payload,
-                  size_t size) {
+static int settle(selkie_thread *thread, struct selkie_thread_notification *news, enum outcome outcome,
+                  const char *payload, size_t size) {
     if (outcome == OUTCOME_RESPOND) {
-        return selkie_news_respond(news, payload, size);
+        return selkie_thread_notification_respond(news, payload, size);
     }
-    if (outcome == OUTCOME_PASS_ON && news->kind == SELKIE_NEWS_REQUEST) {
+    if (outcome == OUTCOME_PASS_ON && news->kind == SELKIE_THREAD_NOTIFY_REQUEST) {
         return selkie_thread_call(thread, pass_request_on, news);
     }
     if (outcome == OUTCOME_REJECT) {
-        selkie_news_reject(news, payload);
-    } else if (outcome == OUTCOME_FREE || news->kind != SELKIE_NEWS_MESSAGE) {
-        selkie_news_free(news);
+        selkie_thread_notification_reject(news, payload);
+    } else if (outcome == OUTCOME_FREE || news->kind != SELKIE_THREAD_NOTIFY_MESSAGE) {
+        selkie_thread_notification_free(news);
     }
     return 0;
 }
@@ -177,8 +178,8 @@ static int delete_entry(selkie_thread *thread, const char *key, bool is_ephemera
     const struct selkie_kv_entry entry = {.struct_size = sizeof entry, .key = key};
     const int error = selkie_thread_kv_delete(thread, key, is_ephemeral);
     const bool is_refused = error == SELKIE_NODE_E_INVALID || error == SELKIE_NODE_E_KV_TOO_LARGE;
-    if (error != 0 && (!is_refused || selkie_node_kv_complaint(NULL, &entry, message) == NULL)) {
-        snprintf(message, SELKIE_KV_COMPLAINT_SIZE, "%s", selkie_node_strerror(error));
+    if (error != 0 && (!is_refused || selkie_node_kv_validate(NULL, &entry, message) == NULL)) {
+        snprintf(message, SELKIE_ERRMSG_SIZE, "%s", selkie_node_strerror(error));
     }
     return error;
 }

@@ -54,10 +54,10 @@ static json_t *list_dns(const struct dns *dns) {
 }
 
 static json_t *describe_seed_error(const struct seed_commands *commands, const struct selkie_node_seed *seed) {
-    if (seed->complaint == NULL) {
+    if (seed->error == NULL) {
         return json_null();
     }
-    char *text = seed_commands_redact_error(commands, seed->text, seed->complaint);
+    char *text = seed_commands_redact_error(commands, seed->text, seed->error);
     json_t *error = json_text(text);
     free(text);
     return error;

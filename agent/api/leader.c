@@ -27,8 +27,7 @@ static unsigned find_election(const selkie_node *node, const char *name, struct 
 /* ---- Reading ---- */
 
 static json_t *describe_leader(const selkie_node *node, const struct selkie_node_election *state) {
-    const struct selkie_node_leader leader = {
-        .struct_size = sizeof leader, .address = state->leader, .is_self = state->is_self, .term = state->term};
+    const struct agent_leader leader = {.address = state->leader, .is_self = state->is_self, .term = state->term};
     const struct agent_event event = agent_event_from_leader(node, state->name, &leader);
     json_t *object = describe_member(&event.member);
     json_put(object, "term", json_count(state->term));
@@ -147,8 +146,7 @@ static unsigned raise_term(struct change *change) {
         return 400;
     }
     selkie_node *node = change->agent->member.node;
-    int failed =
-        name[0] != '\0' ? selkie_node_raise_election_term(node, name, term) : selkie_node_raise_term(node, term);
+    int failed = selkie_node_raise_election_term(node, name, term);
     if (failed != 0) {
         error_set(&change->error, "%s", selkie_node_strerror(failed));
         return status_of(failed);

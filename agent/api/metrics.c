@@ -136,12 +136,10 @@ static void print_dns(FILE *out, const struct dns *dns) {
 /* Only the leader reports 1, so that the sum over all agents is the number of leaders. */
 static void print_leader(FILE *out, const struct agent *agent) {
     const selkie_node *node = agent->member.node;
-    struct selkie_node_leader leader = {.term = 0};
     struct selkie_node_election election = {.struct_size = sizeof election};
     (void)selkie_node_election(node, "", &election); /* fails if there is no voter */
-    bool is_there = selkie_node_leader(node, &leader);
-    print_number(out, "leader", "gauge", is_there && leader.is_self, "1 if this member is the leader");
-    print_number(out, "leader_term", "gauge", leader.term, "the term of the current leader; 0 if there is none");
+    print_number(out, "leader", "gauge", election.is_self, "1 if this member is the leader");
+    print_number(out, "leader_term", "gauge", election.term, "the term of the current leader; 0 if there is none");
     print_number(out, "leader_candidates", "gauge", election.candidates, "leader candidates that are alive");
     print_number(out, "leader_voters", "gauge", election.voters,
                  "leader candidates, including suspect and failed ones");

@@ -61,7 +61,7 @@ static json_t *describe_reply(const struct agent *agent, const struct selkie_nod
     }
     if (reply->kind == SELKIE_REPLY_ANSWER) {
         json_put(object, "answer", json_bytes(reply->answer, reply->answer_size));
-        if (reply->is_cut) {
+        if (reply->is_truncated) {
             json_put(object, "cut", json_true());
         }
     }

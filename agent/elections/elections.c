@@ -21,7 +21,7 @@ enum {
 
 _Static_assert(ELECTION_NAME_SIZE == SELKIE_NODE_ELECTION_NAME_MAX + 1, "an entry holds any name of the node");
 
-static const struct selkie_node_leader nobody = {.struct_size = sizeof nobody};
+static const struct agent_leader nobody = {.term = 0};
 
 static const char still_stopping[] = "the term has ended, and the leader's work has not stopped yet";
 
@@ -82,7 +82,7 @@ static void tick_in(struct agent *agent, uint64_t ms) {
 
 /* ---- Notification ---- */
 
-static bool is_same_leader(const struct selkie_node_leader *notified, const struct selkie_node_leader *leader) {
+static bool is_same_leader(const struct agent_leader *notified, const struct agent_leader *leader) {
     return notified->term == leader->term && notified->is_self == leader->is_self &&
            memcmp(&notified->address, &leader->address, sizeof notified->address) == 0;
 }
@@ -99,7 +99,7 @@ static void log_leader(const struct agent *agent, const struct agent_event *even
                     member->name[0] != '\0' ? " " : "", selkie_inet_format(&member->address, address), event->term);
 }
 
-static void deliver(struct agent *agent, struct election *election, const struct selkie_node_leader *leader) {
+static void deliver(struct agent *agent, struct election *election, const struct agent_leader *leader) {
     if (!is_same_leader(&election->notified, leader)) {
         election->notified = *leader;
         struct agent_event event = agent_event_from_leader(agent->member.node, election->name, leader);
@@ -145,8 +145,7 @@ static void log_backoff(const struct agent *agent, const struct selkie_node_elec
 
 void elections_notify(struct agent *agent, const struct selkie_node_election *state) {
     struct election *election = find_or_add(&agent->elections, state->name);
-    const struct selkie_node_leader leader = {
-        .struct_size = sizeof leader, .address = state->leader, .is_self = state->is_self, .term = state->term};
+    const struct agent_leader leader = {.address = state->leader, .is_self = state->is_self, .term = state->term};
     bool has_led = election->notified.is_self || election->is_resigning;
     if (state->is_self) {
         election->stopping_term = state->must_stop ? state->term : 0;

@@ -19,7 +19,7 @@ struct agent_options;
 struct election {
     struct election *next;
     char name[ELECTION_NAME_SIZE];
-    struct selkie_node_leader notified; /* the last leader that was delivered; term 0: none */
+    struct agent_leader notified; /* the last leader that was delivered; term 0: none */
     bool is_voter, is_supervised;
     bool is_suspended;               /* what the node was told */
     enum selkie_candidacy candidacy; /* when it was last logged */

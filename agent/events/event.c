@@ -61,7 +61,7 @@ static struct selkie_node_member find_member(const selkie_node *node, const stru
 }
 
 struct agent_event agent_event_from_leader(const selkie_node *node, const char *election,
-                                           const struct selkie_node_leader *leader) {
+                                           const struct agent_leader *leader) {
     struct agent_event event = {.kind = "leader",
                                 .member = {.struct_size = sizeof event.member, .name = "", .tags = ""},
                                 .is_about_leader = true,
@@ -88,7 +88,7 @@ struct agent_event agent_event_from_custom(const selkie_node *node, const struct
                                 .time = event->time};
 }
 
-struct agent_event agent_event_from_query(const selkie_node *node, const struct selkie_node_question *question) {
+struct agent_event agent_event_from_query(const selkie_node *node, const struct selkie_node_incoming_query *question) {
     return (struct agent_event){.kind = "query",
                                 .serf_kind = "query",
                                 .member = find_member(node, &question->sender),

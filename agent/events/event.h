@@ -7,6 +7,13 @@
 #include "cli/json.h"
 #include "selkie/node.h"
 
+/* The leader of an election. */
+struct agent_leader {
+    struct selkie_inet address;
+    bool is_self;
+    uint64_t term; /* 0: there is no leader */
+};
+
 /* Member event types: the node's change, our name, and Serf's name or NULL. */
 #define MEMBER_EVENT_TYPES(X)                                                                                          \
     X(JOINED, "member-join", "member-join")                                                                            \
@@ -54,7 +61,7 @@ struct agent_event agent_event_from_service(const struct selkie_node_member *mem
 
 /* A `leader` with term 0 means that there is no leader. */
 struct agent_event agent_event_from_leader(const selkie_node *node, const char *election,
-                                           const struct selkie_node_leader *leader);
+                                           const struct agent_leader *leader);
 
 /* Returns false for the event that there is no leader any more. */
 bool agent_event_has_member(const struct agent_event *event);
@@ -66,7 +73,7 @@ const char *agent_event_service_state(const struct agent_event *event);
 bool agent_event_same_service(const struct agent_event *one, const struct agent_event *other);
 
 struct agent_event agent_event_from_custom(const selkie_node *node, const struct selkie_node_event *event);
-struct agent_event agent_event_from_query(const selkie_node *node, const struct selkie_node_question *question);
+struct agent_event agent_event_from_query(const selkie_node *node, const struct selkie_node_incoming_query *question);
 
 /* Returns the size of the event's strings and payload. */
 size_t agent_event_copy_size(const struct agent_event *event);

@@ -62,7 +62,8 @@ static void answer(const struct run *run, const struct program_end *end, bool is
         log_write(&agent->options.log, SELKIE_LOG_WARNING, "the answer of the handler %s was truncated to %u bytes",
                   run->invocation.name, SELKIE_NODE_MESSAGE_MAX);
     }
-    (void)selkie_node_answer_cut(agent->member.node, query, has_answer ? output->first : NULL, (size_t)output->size);
+    (void)selkie_node_answer_truncated(agent->member.node, query, has_answer ? output->first : NULL,
+                                       (size_t)output->size);
 }
 
 /* ---- Warnings ---- */
@@ -332,7 +333,7 @@ static void deliver_to_new_handler(void *context, enum selkie_node_change change
 }
 
 static void deliver_leader(struct agent *agent, struct handler *handler, const char *election,
-                           const struct selkie_node_leader *leader) {
+                           const struct agent_leader *leader) {
     const struct agent_event event = agent_event_from_leader(agent->member.node, election, leader);
     agent->handlers.event_count++;
     if (is_for(agent, handler, &event)) {
@@ -362,7 +363,7 @@ static void deliver_current_state(struct agent *agent, struct handler *handler) 
 
 /* The handler was removed from the settings. What it started as the leader must stop. */
 static void retire_handler(struct agent *agent, struct handler *handler) {
-    static const struct selkie_node_leader none = {.struct_size = sizeof none};
+    static const struct agent_leader none = {.term = 0};
     handler->is_active = false;
     clear(agent, &handler->queue);
     clear(agent, &handler->queries);

@@ -34,9 +34,9 @@ static bool set_entry(struct agent *agent, const char *key, char *value, bool is
                                           .ttl_us = is_claim ? SELKIE_MS(JOB_CLAIM_TTL_MS) : 0,
                                           .is_ephemeral = is_claim,
                                           .may_be_reserved = true};
-    char text[SELKIE_KV_COMPLAINT_SIZE];
+    char text[SELKIE_ERRMSG_SIZE];
     int failed = kv_is_on(agent) ? selkie_node_kv_set(agent->member.node, &entry) : 0;
-    const char *complaint = failed != 0 ? selkie_node_kv_complaint(agent->member.node, &entry, text) : NULL;
+    const char *complaint = failed != 0 ? selkie_node_kv_validate(agent->member.node, &entry, text) : NULL;
     free(value);
     return failed == 0 || error_set(error, "%s", complaint != NULL ? complaint : selkie_node_strerror(failed));
 }

@@ -22,7 +22,7 @@ typedef void job_quorum_cb(void *context, size_t answering);
  * there are too many checks. */
 bool job_quorum_check(struct agent *agent, const char *among, size_t quorum, job_quorum_cb *done, void *context);
 
-/* Call this for host.answered. */
+/* Call this for host.ping_reply. */
 void job_quorum_answered(struct agent *agent, const struct selkie_inet *address, uint64_t round_trip_us);
 
 /* Ends all checks. */

@@ -57,10 +57,10 @@ static void report_to_node(const struct seed_search *search, const struct progra
     char problem[FAILURE_SIZE];
     if (check(problem, &search->invocation, end)) {
         char *hosts = memory_copy_part(end->output->first, end->output->first_size);
-        selkie_uv_found(&search->agent->member, search->lookup, hosts);
+        selkie_uv_resolved(&search->agent->member, search->lookup, hosts);
         free(hosts);
     } else {
-        selkie_node_not_found(search->agent->member.node, search->lookup, problem);
+        selkie_node_resolve_failed(search->agent->member.node, search->lookup, problem);
     }
 }
 
@@ -87,7 +87,8 @@ static void on_due(uv_timer_t *timer) {
     const struct agent_options *options = &search->agent->options;
     const char *command = seed_commands_find(&options->seed_commands, search->name);
     if (command == NULL) {
-        selkie_node_not_found(search->agent->member.node, search->lookup, "the program is no longer in the settings");
+        selkie_node_resolve_failed(search->agent->member.node, search->lookup,
+                                   "the program is no longer in the settings");
         return;
     }
     search->invocation = invocation_make(command, false);

@@ -6,7 +6,7 @@
 
 struct agent;
 
-/* Implements host.look_up: runs the command with this name, and passes its hosts to the node. */
+/* Implements host.resolve: runs the command with this name, and passes its hosts to the node. */
 void seed_search_start(struct agent *agent, uint32_t lookup, const char *name);
 
 /* Stops all programs that are still running. */

@@ -51,7 +51,7 @@ static bool read_address(struct selkie_inet *address, const char *text, struct e
         return error_set(error, "\"%.*s\" is not an IP address, such as 172.17.0.2 or [2001:db8::5]",
                          (int)(colon - text), text);
     }
-    return selkie_inet_member_complaint(address) == NULL ||
+    return selkie_inet_member_validate(address) == NULL ||
            error_set(error, "clients cannot connect to %.*s: leave the address out to use that of the member",
                      (int)(colon - text), text);
 }

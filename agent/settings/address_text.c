@@ -81,7 +81,7 @@ static bool check_member(const char *seed, struct error *error) {
     if (!address_text_read(seed, 1, &address, &ignored)) {
         return true;
     }
-    const char *problem = selkie_inet_member_complaint(&address);
+    const char *problem = selkie_inet_member_validate(&address);
     return problem == NULL || error_set(error, "%s", problem);
 }
 

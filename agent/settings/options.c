@@ -154,7 +154,8 @@ static bool read_election(void *values, const struct setting *setting, const cha
     return election_settings_add(&options->elections, text, options->source, error);
 }
 
-static const char *const clear_names[] = {"refuse", "accept", "send", NULL}; /* in the order of enum selkie_clear */
+static const char *const plaintext_names[] = {"refuse", "accept", "send",
+                                              NULL}; /* in the order of enum selkie_plaintext */
 static const char *const profile_names[] = {"lan", "wan", "local", NULL};
 
 /* `member-join="./program -v"` in a file means what it means in a shell. `program`: a part of the text, or NULL. */
@@ -219,7 +220,7 @@ static const struct setting cluster_settings[] = {
      TEXT(key, ON_RELOAD)},
     {"unencrypted", "MODE",
      "refuse, accept or send plaintext packets; used to enable encryption in a running cluster (refuse)",
-     CHOICE(clear, clear_names, ON_RELOAD)},
+     CHOICE(plaintext, plaintext_names, ON_RELOAD)},
     {"cluster", "NAME", "the name of the cluster; members with another cluster name are ignored (selkie)",
      TEXT(cluster, ON_RESTART)},
     {"trusted-network", NULL,

@@ -43,7 +43,7 @@ struct agent_options {
     enum agent_profile profile;
     uint64_t failed_after_us;      /* 0: the profile's default */
     uint64_t propagation_every_us; /* 0: never */
-    enum selkie_clear clear;
+    enum selkie_plaintext plaintext;
     bool replay;
     bool lead;
     uint32_t quorum; /* votes that a leader needs; 0: none */

@@ -4,6 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "selkie/deprecated_node.h"
+
 enum { DATAGRAM_SIZE = 1500, WAITING_MOST = 64, STEPS = 1000, STEP_US = 10000 };
 
 struct datagram {

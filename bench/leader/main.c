@@ -10,6 +10,7 @@
  *   changes  how many terms began after the first one: the mean, and the most
  *
  * A paused member does not lead, because its program does nothing. */
+#include "selkie/deprecated_node.h"
 #include "selkie/sim_node.h"
 
 #include <inttypes.h>
@@ -77,7 +78,7 @@ static void on_leader(void *ctx, const struct selkie_node_leader *leader) {
 static void start(void *ctx, selkie_sim *sim, uint32_t number, selkie_sim_machine *machine) {
     struct cluster *cluster = ctx;
     struct member *member = &cluster->members[number];
-    struct selkie_host host = {.struct_size = sizeof host, .ctx = member, .leader = on_leader};
+    struct selkie_host host = {.struct_size = sizeof host, .ctx = member, .deprecated_leader = on_leader};
     struct selkie_node_options options = {.struct_size = sizeof options, .host = &host};
     cluster->sim = sim;
     member->cluster = cluster;

@@ -100,7 +100,7 @@ static void on_answer(void *ctx, const struct selkie_inet *address, uint64_t rou
  * other. */
 static void write_questions(struct questions *questions, const struct selkie_inet *service, bool encrypted) {
     struct selkie_host host = {
-        .struct_size = sizeof host, .ctx = questions, .now = now, .send = keep_or_send, .answered = on_answer};
+        .struct_size = sizeof host, .ctx = questions, .now = now, .send = keep_or_send, .ping_reply = on_answer};
     struct selkie_node_options options = {
         .struct_size = sizeof options, .host = &host, .keys = encrypted ? key : NULL, .key_count = encrypted};
     selkie_node *node = NULL;

@@ -52,7 +52,7 @@ void stream_on_uv(const struct stream *stream) {
                                         .node = &node};
     uv_prepare_t prepare = {.data = (void *)stream};
     if (selkie_uv_init(uv_default_loop(), &member) != 0 || selkie_uv_start(&member, &options) != 0) {
-        errx(1, "%s", selkie_uv_complaint(&member));
+        errx(1, "%s", selkie_uv_errmsg(&member));
     }
     if (stream->is_sender) {
         uv_prepare_init(uv_default_loop(), &prepare);
@@ -64,7 +64,7 @@ void stream_on_uv(const struct stream *stream) {
 /* ---- On a thread ---- */
 
 void stream_on_thread(const struct stream *stream) {
-    char complaint[SELKIE_THREAD_COMPLAINT_SIZE];
+    char error[SELKIE_ERRMSG_SIZE];
     const struct selkie_node_message message = message_of(stream);
     const struct selkie_inet to = receiver_address();
     struct selkie_node_options node = {.struct_size = sizeof node, .keys = key, .key_count = 1};
@@ -72,17 +72,18 @@ void stream_on_thread(const struct stream *stream) {
                                             .bind = stream->is_sender ? SENDER_ADDRESS : RECEIVER_ADDRESS,
                                             .seeds = stream->is_sender ? RECEIVER_ADDRESS : SENDER_ADDRESS,
                                             .node = &node};
-    selkie_thread *thread = selkie_thread_start(&options, complaint);
-    if (thread == NULL) {
-        errx(1, "%s", complaint);
+    selkie_thread *thread;
+    if (selkie_thread_new(&thread, &options, error) != 0) {
+        errx(1, "%s", error);
     }
     while (stream->is_sender) {
         if (selkie_thread_send(thread, &to, &message) != 0) {
             usleep(1000);
         }
     }
-    for (struct selkie_news *news; (news = selkie_thread_wait(thread, UINT64_MAX)) != NULL; selkie_news_free(news)) {
-        if (news->kind == SELKIE_NEWS_MESSAGE) {
+    for (struct selkie_thread_notification *news; (news = selkie_thread_wait(thread, UINT64_MAX)) != NULL;
+         selkie_thread_notification_free(news)) {
+        if (news->kind == SELKIE_THREAD_NOTIFY_MESSAGE) {
             stream_count_message();
         }
     }

@@ -22,7 +22,7 @@ enum { QOS = 3, RETAIN = 4, FOR_OWNER = 8 };
  * broker crashes before that, the next owner gets them. */
 struct plugin {
     selkie_thread *cluster;
-    struct selkie_news *published[TICK_MAX];
+    struct selkie_thread_notification *published[TICK_MAX];
     size_t count;
 };
 
@@ -74,35 +74,35 @@ static void publish(const struct selkie_node_message *message) {
     }
 }
 
-static void write_log(const struct selkie_news *news) {
-    int level = news->level == SELKIE_LOG_ERROR     ? MOSQ_LOG_ERR
-                : news->level == SELKIE_LOG_WARNING ? MOSQ_LOG_WARNING
-                                                    : MOSQ_LOG_NOTICE;
-    mosquitto_log_printf(level, "selkie: %s", news->text);
+static void write_log(const struct selkie_thread_notification *notification) {
+    int level = notification->level == SELKIE_LOG_ERROR     ? MOSQ_LOG_ERR
+                : notification->level == SELKIE_LOG_WARNING ? MOSQ_LOG_WARNING
+                                                            : MOSQ_LOG_NOTICE;
+    mosquitto_log_printf(level, "selkie: %s", notification->text);
 }
 
 static void finish_published(struct plugin *plugin) {
     while (plugin->count > 0) {
-        selkie_news_free(plugin->published[--plugin->count]);
+        selkie_thread_notification_free(plugin->published[--plugin->count]);
     }
 }
 
 /* Mosquitto 2.0 calls this at least every 100 ms. */
 static int on_tick(int event, void *data, void *ctx) {
     struct plugin *plugin = ctx;
-    struct selkie_news *news;
+    struct selkie_thread_notification *notification;
     size_t lost = 0; /* a failed broker can take thousands of messages with it: one line is enough */
     (void)event, (void)data;
     finish_published(plugin);
-    while (plugin->count < TICK_MAX && (news = selkie_thread_next(plugin->cluster)) != NULL) {
-        if (news->kind == SELKIE_NEWS_MESSAGE) {
-            publish(news->message);
-            plugin->published[plugin->count++] = news;
+    while (plugin->count < TICK_MAX && (notification = selkie_thread_next(plugin->cluster)) != NULL) {
+        if (notification->kind == SELKIE_THREAD_NOTIFY_MESSAGE) {
+            publish(notification->message);
+            plugin->published[plugin->count++] = notification;
         } else {
-            if (news->kind != SELKIE_NEWS_LOST || lost++ == 0) {
-                write_log(news);
+            if (notification->kind != SELKIE_THREAD_NOTIFY_LOST || lost++ == 0) {
+                write_log(notification);
             }
-            selkie_news_free(news);
+            selkie_thread_notification_free(notification);
         }
     }
     if (lost > 1) {
@@ -146,7 +146,7 @@ int mosquitto_plugin_version(int count, const int *versions) {
 
 int mosquitto_plugin_init(mosquitto_plugin_id_t *identifier, void **userdata, struct mosquitto_opt *options,
                           int option_count) {
-    char complaint[SELKIE_THREAD_COMPLAINT_SIZE];
+    char complaint[SELKIE_ERRMSG_SIZE];
     struct selkie_thread_options member = {.struct_size = sizeof member};
     if (!read_settings(&member, options, option_count)) {
         return MOSQ_ERR_INVAL;
@@ -155,8 +155,7 @@ int mosquitto_plugin_init(mosquitto_plugin_id_t *identifier, void **userdata, st
     if (plugin == NULL) {
         return MOSQ_ERR_NOMEM;
     }
-    plugin->cluster = selkie_thread_start(&member, complaint);
-    if (plugin->cluster == NULL) {
+    if (selkie_thread_new(&plugin->cluster, &member, complaint) != 0) {
         mosquitto_log_printf(MOSQ_LOG_ERR, "selkie: %s", complaint);
         free(plugin);
         return MOSQ_ERR_INVAL;
@@ -167,22 +166,22 @@ int mosquitto_plugin_init(mosquitto_plugin_id_t *identifier, void **userdata, st
                                      : mosquitto_callback_register(identifier, MOSQ_EVT_TICK, on_tick, NULL, plugin);
 }
 
-static void pass_on(selkie_thread *cluster, struct selkie_news *news) {
-    const struct selkie_node_message *message = news->message;
-    if (news->kind == SELKIE_NEWS_MESSAGE && (message->number & FOR_OWNER) != 0) {
+static void pass_on(selkie_thread *cluster, struct selkie_thread_notification *notification) {
+    const struct selkie_node_message *message = notification->message;
+    if (notification->kind == SELKIE_THREAD_NOTIFY_MESSAGE && (message->number & FOR_OWNER) != 0) {
         int error = selkie_thread_send_to_owner(cluster, message->name, strlen(message->name), NULL, message);
         if (error != 0) {
             mosquitto_log_printf(MOSQ_LOG_WARNING, "selkie: a message is lost: %s: " MINE "%s",
                                  selkie_node_strerror(error), message->name);
         }
     }
-    selkie_news_free(news);
+    selkie_thread_notification_free(notification);
 }
 
 /* The broker delivers nothing any more, also not what the last tick published. So this broker owns no topics any more,
  * and the messages go to their next owners. */
 static void hand_over(struct plugin *plugin) {
-    struct selkie_news *news;
+    struct selkie_thread_notification *notification;
     int error = selkie_thread_set_tag(plugin->cluster, "weight", "0");
     if (error != 0) {
         mosquitto_log_printf(MOSQ_LOG_WARNING, "selkie: %s", selkie_node_strerror(error));
@@ -190,8 +189,8 @@ static void hand_over(struct plugin *plugin) {
     for (size_t i = 0; i < plugin->count; i++) {
         pass_on(plugin->cluster, plugin->published[i]);
     }
-    for (unsigned i = 0; i < TICK_MAX && (news = selkie_thread_next(plugin->cluster)) != NULL; i++) {
-        pass_on(plugin->cluster, news);
+    for (unsigned i = 0; i < TICK_MAX && (notification = selkie_thread_next(plugin->cluster)) != NULL; i++) {
+        pass_on(plugin->cluster, notification);
     }
 }
 

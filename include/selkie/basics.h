@@ -22,14 +22,30 @@ extern "C" {
 
 #if defined(__GNUC__)
 #define SELKIE_CHECK __attribute__((warn_unused_result)) /* calls whose result must be checked */
+#define SELKIE_EXTENSION_ __extension__                  /* C99 has no anonymous unions */
 #else
 #define SELKIE_CHECK
+#define SELKIE_EXTENSION_
+#endif
+
+/* Names that earlier versions had keep working (selkie/deprecated.h). Define SELKIE_NO_DEPRECATED to hide them. */
+#ifdef SELKIE_NO_DEPRECATED
+#define SELKIE_RENAMED_(field, former_field) field
+#else
+#define SELKIE_RENAMED_(field, former_field)                                                                           \
+    SELKIE_EXTENSION_ union {                                                                                          \
+        field;                                                                                                         \
+        former_field;                                                                                                  \
+    }
 #endif
 
 typedef struct selkie selkie; /* an engine */
 
 #define SELKIE_MS(n) ((uint64_t)(n)*1000u)
 #define SELKIE_S(n) ((uint64_t)(n)*1000000u)
+
+/* The size of a buffer for an error message, with its terminating zero. */
+#define SELKIE_ERRMSG_SIZE 512u
 
 /* All errors: name, value, class, text. The class tells what to do:
  *   PEER      another member, or a program outside the cluster, sent something wrong: count it and continue

@@ -1,5 +1,6 @@
-/* Names for programs that were written for earlier versions. They keep working. selkie/selkie.h includes this
- * header. */
+/* Names for programs that were written for earlier versions. They keep working, and docs/older-forms.md lists their
+ * replacements. selkie/selkie.h includes this header, unless SELKIE_NO_DEPRECATED is defined. selkie/deprecated_node.h has
+ * the names of the libraries above the engine. */
 #ifndef SELKIE_DEPRECATED_H
 #define SELKIE_DEPRECATED_H
 
@@ -9,8 +10,30 @@
 extern "C" {
 #endif
 
-SELKIE_API int selkie_broadcast(selkie *engine); /* now selkie_send_broadcasts */
-SELKIE_API int selkie_revive(selkie *engine);    /* now selkie_restart_timers */
+/* C has no aliases for the tags of types. Beside the former names, a type keeps its former tag, so that the forward
+ * declarations and the C++ symbols of existing programs still match. */
+#ifndef SELKIE_NO_DEPRECATED
+#define selkie_node_incoming_query selkie_node_question
+#define selkie_thread_notification selkie_news
+#define selkie_thread_notification_kind selkie_news_kind
+#define selkie_plaintext selkie_clear
+#endif
+
+struct selkie_inet;
+struct selkie_sim_link;
+struct selkie_sim_options;
+
+SELKIE_API int selkie_broadcast(selkie *engine);
+SELKIE_API int selkie_revive(selkie *engine);
+SELKIE_API bool selkie_farewell_pending(const selkie *engine);
+SELKIE_API const char *selkie_config_complaint(const struct selkie_config *config);
+SELKIE_API const char *selkie_options_complaint(const struct selkie_options *options);
+SELKIE_API const char *selkie_inet_complaint(const char *text);
+SELKIE_API const char *selkie_inet_member_complaint(const struct selkie_inet *inet);
+SELKIE_API bool selkie_inet_hear_refusals(int socket);
+SELKIE_API bool selkie_inet_next_refusal(int socket, struct selkie_inet *by);
+SELKIE_API const char *selkie_sim_options_complaint(const struct selkie_sim_options *options);
+SELKIE_API const char *selkie_sim_link_complaint(const struct selkie_sim_link *link);
 
 struct selkie_codec;
 struct selkie_reader;

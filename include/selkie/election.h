@@ -1,7 +1,8 @@
-/* Named elections. selkie/node.h includes this file.
+/* Leader election. selkie/node.h includes this file.
  *
- * Each election has its own voters, quorum, leader and terms, with the lease and the guarantees of selkie/leader.h. A voter
- * that may lead at present is a *candidate*. Every member knows the leaders of all elections.
+ * The members that join an election are its *voters*. They elect one of them, which stays the leader until it fails,
+ * leaves or loses its quorum. A voter that may lead at present is a *candidate*. Each election has its own name, voters,
+ * quorum, leader and terms, and every member knows the leaders of all elections.
  *
  *     struct selkie_node_election_options options = {.struct_size = sizeof options, .name = "db", .quorum = 2};
  *     selkie_node_join_election(node, &options);
@@ -13,18 +14,30 @@
  *             stop_work(election->name);
  *     }
  *
+ * With a quorum that is a majority of the voters, the leader holds a lease of 3 s, and leases never overlap. A program
+ * that is paused can still act after its lease has expired. So pass the term as a fencing token to whatever the leader
+ * writes to. Without a quorum, each side of a network partition has a leader, and terms are no fencing tokens.
+ * docs/leader.md has the assumptions.
+ *
  * A name is a DNS label. Case is ignored, and names are reported in lower case. NULL or "" is the unnamed election of
- * selkie/leader.h, which all these functions accept too. */
+ * docs/older-forms.md. */
 #ifndef SELKIE_ELECTION_H
 #define SELKIE_ELECTION_H
 
-#include "selkie/leader.h"
+#include "selkie/inet.h"
 
 #ifdef __cplusplus
 extern "C" {
 #endif
 
+typedef struct selkie_node selkie_node;
 struct selkie_node_instance;
+
+/* The highest term: JavaScript and JSON have no larger exact integers. */
+#define SELKIE_NODE_TERM_MAX ((UINT64_C(1) << 53) - 1)
+
+/* The highest argument of selkie_node_raise_election_term, which leaves terms for all later elections. */
+#define SELKIE_NODE_RAISED_TERM_MAX UINT64_C(9000000000000000)
 
 #define SELKIE_NODE_ELECTIONS_MAX 8u           /* named elections in which one member votes */
 #define SELKIE_NODE_CLUSTER_ELECTIONS_MAX 256u /* named elections that one member knows */
@@ -34,7 +47,11 @@ struct selkie_node_instance;
 struct selkie_node_election_options {
     size_t struct_size;
     const char *name;
-    uint32_t quorum;   /* as in selkie_node_set_can_lead */
+
+    /* This node leads only while that many voters vote for it, itself included. Pass more than half of the voters, and
+     * the same number everywhere. 0: it leads without votes. */
+    uint32_t quorum;
+
     uint32_t priority; /* the candidate with the highest priority fills a vacancy. It never unseats a leader */
 
     /* If not NULL or "", this node is a candidate only while it has exactly one instance of this service, which passes
@@ -124,7 +141,10 @@ SELKIE_API void selkie_node_confirm_stop(selkie_node *node, const char *name, ui
 SELKIE_API int selkie_node_transfer_leader(selkie_node *node, const char *name,
                                            const struct selkie_inet *to) SELKIE_CHECK;
 
-/* Like selkie_node_raise_term. Also UNKNOWN_ELECTION. */
+/* Makes all future terms higher than `term`. A leader whose term is not higher steps down, and a new election follows
+ * within seconds. Call it on any member if the voters have lost their snapshots while their wall clocks were wrong, with
+ * the highest term that your database has seen. It cannot be undone. INVALID: `term` is above
+ * SELKIE_NODE_RAISED_TERM_MAX. UNKNOWN_ELECTION, LEAVING. */
 SELKIE_API int selkie_node_raise_election_term(selkie_node *node, const char *name, uint64_t term) SELKIE_CHECK;
 
 /* Reads an election, and checks the lease at the time of this call. Returns false and leaves *election unchanged if this node
@@ -133,7 +153,7 @@ SELKIE_API int selkie_node_raise_election_term(selkie_node *node, const char *na
 SELKIE_API bool selkie_node_election_(const selkie_node *node, const char *name, struct selkie_node_election *election,
                                       size_t struct_size);
 
-/* Iterates over the elections that have voters, by name, so the unnamed election comes first. Start with a zeroed cursor. */
+/* Iterates over the elections that have voters, in the order of their names. Start with a zeroed cursor. */
 #define selkie_node_next_election(node, cursor, election)                                                              \
     selkie_node_next_election_((node), (cursor), (election), sizeof *(election))
 SELKIE_API bool selkie_node_next_election_(const selkie_node *node, struct selkie_cursor *cursor,
@@ -149,4 +169,9 @@ SELKIE_API bool selkie_node_leader_instance_(const selkie_node *node, const char
 #ifdef __cplusplus
 }
 #endif
+
+#ifndef SELKIE_NO_DEPRECATED
+#include "selkie/node.h" /* for the former names of this header */
+#endif
+
 #endif

@@ -1,4 +1,4 @@
-/* Replaces files safely: for host.store and host.store_keys of selkie/node.h. On POSIX. */
+/* Replaces files safely: for host.write_snapshot and host.store_keys of selkie/node.h. On POSIX. */
 #ifndef SELKIE_FILE_H
 #define SELKIE_FILE_H
 

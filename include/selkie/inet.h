@@ -30,7 +30,7 @@ struct selkie_inet {
 #define SELKIE_INET_ADDR_SIZE 18u
 
 /* The identity type for selkie_options. It is static and has no context. An address is valid if
- * selkie_inet_member_complaint returns NULL for it. */
+ * selkie_inet_member_validate returns NULL for it. */
 SELKIE_API const struct selkie_identity_type *selkie_inet_type(void);
 
 /* ---- Fields ------------------------------------------------------------------------------------------------------ */
@@ -67,7 +67,7 @@ SELKIE_API bool selkie_inet_is_placeholder(const struct selkie_inet *inet);
  *
  *     selkie_inet_parse(&at, "0.0.0.0:7946");           fd = selkie_inet_open(&at);
  *     selkie_inet_parse_member(&self, "10.0.0.5:7946"); options.identity = &self; */
-SELKIE_API const char *selkie_inet_member_complaint(const struct selkie_inet *inet);
+SELKIE_API const char *selkie_inet_member_validate(const struct selkie_inet *inet);
 
 /* Returns true if ip and port are equal. Generations are not compared. */
 SELKIE_API bool selkie_inet_same_address(const struct selkie_inet *a, const struct selkie_inet *b);
@@ -107,28 +107,28 @@ SELKIE_API size_t selkie_inet_receive(int socket, void *bytes, size_t size, stru
 /* A machine refuses packets with ICMP port unreachable if no program listens on their port, for example because the
  * program was killed. Only Linux reports this to the sender.
  *
- * hear_refusals enables the socket's error queue, and returns false if it cannot. next_refusal then returns true for
- * each refused packet, and writes the packet's destination to *by. Call it until it returns false whenever the socket
- * is readable or poll reports POLLERR, which stays set until then. Pass the addresses to selkie_node_unreachable.
+ * enable_icmp_errors enables the socket's error queue, and returns false if it cannot. next_icmp_error then returns true
+ * for each refused packet, and writes the packet's destination to *by. Call it until it returns false whenever the
+ * socket is readable or poll reports POLLERR, which stays set until then. Pass the addresses to selkie_node_unreachable.
  *
  * On such a socket, sendto and recvfrom can fail once with the error of an earlier packet. selkie_inet_send and
  * selkie_inet_receive handle that. */
-SELKIE_API bool selkie_inet_hear_refusals(int socket);
-SELKIE_API bool selkie_inet_next_refusal(int socket, struct selkie_inet *by);
+SELKIE_API bool selkie_inet_enable_icmp_errors(int socket);
+SELKIE_API bool selkie_inet_next_icmp_error(int socket, struct selkie_inet *by);
 
 /* ---- Text -------------------------------------------------------------------------------------------------------- */
 
 /* Reads "1.2.3.4:7946" or "[2001:db8::1]:7946". Host names are not resolved. The port is 0 to 65535, and the generation
- * becomes 0. Returns false and leaves *inet unchanged for any other text; selkie_inet_complaint tells the reason. */
+ * becomes 0. Returns false and leaves *inet unchanged for any other text; selkie_inet_validate tells the reason. */
 SELKIE_API bool selkie_inet_parse(struct selkie_inet *inet, const char *text) SELKIE_CHECK;
 
-/* Parses the address of a member (see selkie_inet_member_complaint). Returns NULL on success. Otherwise returns a
+/* Parses the address of a member (see selkie_inet_member_validate). Returns NULL on success. Otherwise returns a
  * static error message to print after `text` and a colon, and leaves *inet unchanged. */
 SELKIE_API const char *selkie_inet_parse_member(struct selkie_inet *inet, const char *text) SELKIE_CHECK;
 
 /* Returns why selkie_inet_parse rejects `text`, as a static error message to print after the text and a colon, or NULL
  * if the text is valid. */
-SELKIE_API const char *selkie_inet_complaint(const char *text);
+SELKIE_API const char *selkie_inet_validate(const char *text);
 
 /* Writes the address in the form that selkie_inet_parse reads, IPv6 as in RFC 5952. `text` must have room for
  * SELKIE_INET_TEXT_SIZE bytes, which include the terminating zero. Returns `text`. */

@@ -22,7 +22,7 @@ struct selkie_node_member;
 /* The maximum number of owners that one call returns. */
 #define SELKIE_NODE_OWNERS_MAX 16u
 
-/* Writes the addresses of up to `most` owners of a key: the current owner, and then its successors in failover order.
+/* Writes the addresses of up to `count` owners of a key: the current owner, and then its successors in failover order.
  * Returns their number, at most SELKIE_NODE_OWNERS_MAX. This node can be one of them.
  *
  * `among` filters the members that can own keys. Pass the same filter everywhere:
@@ -43,13 +43,13 @@ struct selkie_node_member;
  * A lookup takes time in proportion to the sum of the candidates' weights. The node caches the candidates of 8 filters,
  * with about 100 bytes for each candidate. A lookup that has to fill the cache takes 30 times as long. */
 SELKIE_API size_t selkie_node_owners(const selkie_node *node, const void *key, size_t key_size, const char *among,
-                                     struct selkie_inet *owners, size_t most);
+                                     struct selkie_inet *owners, size_t count);
 
 /* Like selkie_node_owners, for a job of `selkie run`. Only members with the option `runs_jobs`, such as agents, can own
  * jobs. A member of version 0.2 counts as an agent if it accepts no messages. *alive is set to the number of members
  * that can own the job and are considered alive, which members beyond a new network partition still are. */
 SELKIE_API size_t selkie_node_job_owners(const selkie_node *node, const void *job, size_t job_size, const char *among,
-                                         struct selkie_inet *owners, size_t most, size_t *alive);
+                                         struct selkie_inet *owners, size_t count, size_t *alive);
 
 /* Returns true if selkie_node_job_owners counts this member as a candidate: it is alive or suspect, runs jobs, matches
  * `among`, and has a weight above 0. For a quorum, count the candidates that answer selkie_node_ping. */

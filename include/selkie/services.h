@@ -31,26 +31,6 @@ enum selkie_service_state {
 /* Returns the name of a state ("passing"): static, never NULL. */
 SELKIE_API const char *selkie_service_state_name(enum selkie_service_state state);
 
-struct selkie_node_service {
-    size_t struct_size;
-    const char *name; /* a DNS label: up to 63 letters, digits and hyphens. Case-insensitive */
-    enum selkie_service_state state;
-    uint16_t port;   /* 0: the service is defined by the tag `service`, and there is no tag `port` */
-    bool is_passing; /* whether it is healthy, also while it is draining */
-
-    /* Reserved for future fields. Must be zero. */
-    const void *reserved_pointers[2];
-    uint64_t reserved_numbers[4];
-};
-
-/* Iterates over the services of a member, like selkie_node_next: one instance of each service, and only instances at
- * the member's own address. selkie_node_next_instance gives all of them. The pointers in *service are valid as long as
- * the pointers in *member. */
-#define selkie_node_next_service(member, cursor, service)                                                              \
-    selkie_node_next_service_((member), (cursor), (service), sizeof *(service))
-SELKIE_API bool selkie_node_next_service_(const struct selkie_node_member *member, struct selkie_cursor *cursor,
-                                          struct selkie_node_service *service, size_t struct_size);
-
 /* The result of an instance's health checks. */
 enum selkie_health { SELKIE_HEALTH_PASSING, SELKIE_HEALTH_FAILING, SELKIE_HEALTH_UNCHECKED };
 
@@ -117,14 +97,12 @@ SELKIE_API int selkie_node_drain_instance(selkie_node *node, const char *service
  * restart. INVALID, TOO_LARGE, LEAVING, NO_MEMORY. */
 SELKIE_API int selkie_node_set_maintenance(selkie_node *node, const char *reason) SELKIE_CHECK;
 
-/* Short forms for a service with one instance at the member's address. Setting a service replaces all of its instances;
- * removing and draining apply to all of them. */
-SELKIE_API int selkie_node_set_service(selkie_node *node, const char *name, uint16_t port,
-                                       bool is_passing) SELKIE_CHECK;
-SELKIE_API int selkie_node_remove_service(selkie_node *node, const char *name) SELKIE_CHECK;
-SELKIE_API int selkie_node_drain_service(selkie_node *node, const char *name, bool is_draining) SELKIE_CHECK;
-
 #ifdef __cplusplus
 }
 #endif
+
+#ifndef SELKIE_NO_DEPRECATED
+#include "selkie/node.h" /* for the former names of this header */
+#endif
+
 #endif

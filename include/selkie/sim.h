@@ -98,7 +98,7 @@ struct selkie_sim_options {
     (&(struct selkie_sim_options){.struct_size = sizeof(struct selkie_sim_options), __VA_ARGS__})
 
 /* Returns NULL if the options are valid, otherwise a static error message. */
-SELKIE_API const char *selkie_sim_options_complaint(const struct selkie_sim_options *options);
+SELKIE_API const char *selkie_sim_options_validate(const struct selkie_sim_options *options);
 
 /* Creates a cluster. No member runs yet. */
 SELKIE_API selkie_sim *selkie_sim_new(const struct selkie_sim_options *options);
@@ -190,7 +190,7 @@ struct selkie_sim_link {
 #define SELKIE_SIM_LINK(...) (&(struct selkie_sim_link){.struct_size = sizeof(struct selkie_sim_link), __VA_ARGS__})
 
 /* Returns NULL if a link is valid, otherwise a static error message. */
-SELKIE_API const char *selkie_sim_link_complaint(const struct selkie_sim_link *link);
+SELKIE_API const char *selkie_sim_link_validate(const struct selkie_sim_link *link);
 
 /* Sets the link from one member to another. SELKIE_SIM_ALL stands for all members on either side. The most specific
  * link applies: that of the pair, then that of the sender, then that of the receiver, then the one from all to all. A
@@ -387,7 +387,7 @@ SELKIE_API void selkie_sim_report(const selkie_sim *sim, FILE *out);
     X(BACKLOG, "more updates are queued than there are members, or the same ones are sent for ever")                   \
     X(TIMERS, "more timers in flight than selkie_timers_max")                                                          \
     X(TRAFFIC, "an answer without a request, or a second one")                                                         \
-    X(DETECTION, "a member did not learn of a crash or a farewell within the bound")                                   \
+    X(DETECTION, "a member did not learn of a crash or a leave within the bound")                                      \
     X(CONVERGENCE, "a calm cluster did not agree on its members or their data within the bound")
 
 enum selkie_sim_check {
@@ -466,8 +466,8 @@ struct selkie_sim_conformance {
 };
 
 /* Tests an identity type and a codec. Returns true if nothing is wrong. Otherwise writes the first fault to
- * `complaint`: the function, its input, and what was expected. The text is truncated to `size` bytes; 300 are enough.
- * With size 0 `complaint` may be NULL. Run the test under a sanitizer too: all memory that your functions may only read
+ * `message`: the function, its input, and what was expected. The text is truncated to `size` bytes; 300 are enough.
+ * With size 0 `message` may be NULL. Run the test under a sanitizer too: all memory that your functions may only read
  * has exactly the size that they may read.
  *
  * Of an identity type it tests:
@@ -492,7 +492,7 @@ struct selkie_sim_conformance {
  * its identity can be renewed.
  *
  * Panics if struct_size is not set. */
-SELKIE_API bool selkie_sim_conforms(const struct selkie_sim_conformance *what, char *complaint, size_t size);
+SELKIE_API bool selkie_sim_conforms(const struct selkie_sim_conformance *what, char *message, size_t size);
 
 /* ---- 9 Programs -------------------------------------------------------------------------------------------------- */
 

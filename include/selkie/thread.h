@@ -1,13 +1,16 @@
 /* A node (selkie/node.h) on a background thread, for programs without an event loop, such as server plugins.
  * A complete member:
  *
- *     char error[SELKIE_THREAD_COMPLAINT_SIZE];
+ *     char error[SELKIE_ERRMSG_SIZE];
  *     struct selkie_thread_options options = {.struct_size = sizeof options, .seeds = "host1,host2", .key_file = path};
- *     selkie_thread *cluster = selkie_thread_start(&options, error);
- *     if (cluster == NULL)
+ *     selkie_thread *cluster;
+ *     if (selkie_thread_new(&cluster, &options, error) != 0)
  *         errx(1, "%s", error);
- *     for (struct selkie_news *next; (next = selkie_thread_wait(cluster, UINT64_MAX)) != NULL; selkie_news_free(next))
- *         puts(next->text);
+ *     struct selkie_thread_notification *notification;
+ *     while ((notification = selkie_thread_wait(cluster, UINT64_MAX)) != NULL) {
+ *         puts(notification->text);
+ *         selkie_thread_notification_free(notification);
+ *     }
  *
  * General rules:
  * - All functions can be called from any thread, also at the same time.
@@ -52,25 +55,20 @@ struct selkie_thread_options {
     uint64_t stall_timeout_us;
 
     /* A stalled program gives up its keys and leadership until it reads again. Any unread notification then counts, and
-     * an idle program gets SELKIE_NEWS_HEARTBEAT four times per stall_timeout_us. */
+     * an idle program gets SELKIE_THREAD_NOTIFY_HEARTBEAT four times per stall_timeout_us. */
     bool release_when_stalled;
 
     uint64_t kv_size;    /* the limit of the key-value store, such as SELKIE_KV_SIZE_DEFAULT. 0: kv_size in `node` */
     const char *kv_path; /* the store's file, as in selkie/uv.h */
 };
 
-/* Starts a node, which then joins the cluster. If there is no network yet, it waits for one. On failure, returns NULL
- * and writes an error message that names the option to `complaint`, which may be NULL. */
-#define SELKIE_THREAD_COMPLAINT_SIZE 512u
-SELKIE_API selkie_thread *selkie_thread_start(const struct selkie_thread_options *options,
-                                              char complaint[SELKIE_THREAD_COMPLAINT_SIZE]) SELKIE_CHECK;
-
-/* Like selkie_thread_start, but also returns an error code: ADDRESS_IN_USE, BAD_KEY_FILE, BAD_KV_FILE, INSECURE, INVALID,
- * SYSTEM, NO_MEMORY, or an error of selkie_node_set_tag or selkie_node_join. After an error, *thread is NULL. */
+/* Starts a node, which then joins the cluster. If there is no network yet, it waits for one. On failure, sets *thread to
+ * NULL, and writes an error message that names the option to `message`, which may be NULL. ADDRESS_IN_USE, BAD_KEY_FILE,
+ * BAD_KV_FILE, INSECURE, INVALID, SYSTEM, NO_MEMORY, or an error of selkie_node_set_tag or selkie_node_join. */
 SELKIE_API int selkie_thread_new(selkie_thread **thread, const struct selkie_thread_options *options,
-                                 char message[SELKIE_THREAD_COMPLAINT_SIZE]) SELKIE_CHECK;
+                                 char message[SELKIE_ERRMSG_SIZE]) SELKIE_CHECK;
 
-/* Returns the state of selkie/life_cycle.h; SELKIE_NEWS_STATE reports its changes. You need not wait for JOINED before
+/* Returns the state of selkie/life_cycle.h; SELKIE_THREAD_NOTIFY_STATE reports its changes. You need not wait for JOINED before
  * you send to owners or to all: those messages and requests wait while the node is joining. */
 SELKIE_API enum selkie_node_state selkie_thread_get_state(selkie_thread *thread);
 
@@ -89,48 +87,50 @@ SELKIE_API int selkie_thread_stop(selkie_thread *thread, uint64_t timeout_us);
 
 /* ---- Notifications ----------------------------------------------------------------------------------------------- */
 
-/* The numbers never change, so bindings for other languages can copy them. */
-enum selkie_news_kind {
-    SELKIE_NEWS_LOG = 0,      /* a log line */
-    SELKIE_NEWS_MEMBER = 1,   /* another member changed: change, member */
-    SELKIE_NEWS_EVENT = 2,    /* an event arrived: event */
-    SELKIE_NEWS_QUESTION = 3, /* a query arrived: question. Call selkie_thread_answer before you free the notification,
-                                 or the sender is told that this member has no answer */
-    SELKIE_NEWS_REPLY = 4,    /* a result of a query that this node sent: reply */
-    SELKIE_NEWS_MISSED = 5,   /* the queue exceeded 16 MiB, so notifications were dropped here: missed. Read the
-                                 members, the state and the elections again. Messages, requests and responses are
-                                 never dropped */
-    SELKIE_NEWS_MESSAGE = 6,  /* a message arrived: message. Acknowledge or reject it when you have handled it */
-    SELKIE_NEWS_LOST = 7,   /* a message of this node was lost: message, receiver and error, as in `lost` of the host */
-    SELKIE_NEWS_LEADER = 8, /* the leader of the unnamed election changed: leader */
-    SELKIE_NEWS_STATE = 9,  /* the state of this node changed: state */
-    SELKIE_NEWS_OWNERS = 10,     /* keys may have moved to other owners */
-    SELKIE_NEWS_REQUEST = 11,    /* a request arrived: message. Respond to it or reject it, now or later */
-    SELKIE_NEWS_RESPONSE = 12,   /* a request of this node has ended, with a response or an error: response */
-    SELKIE_NEWS_CANCELLED = 13,  /* a request was cancelled, or its deadline passed: cancelled. Still free it */
-    SELKIE_NEWS_ELECTION = 14,   /* an election changed, as in `election` of the host: election */
-    SELKIE_NEWS_HEARTBEAT = 15,  /* see release_when_stalled */
-    SELKIE_NEWS_KV_CHANGED = 16, /* a watch of the key-value store has changes: see selkie_thread_kv_watch */
-    SELKIE_NEWS_KV_SYNCED = 17,  /* the key-value store has caught up. It comes once, and is never dropped */
-    SELKIE_NEWS_KV_WAITED = 18,  /* a selkie_thread_kv_start_wait has ended: kv_wait. It is never dropped */
-    SELKIE_NEWS_INTERRUPTED = 19 /* see selkie_thread_interrupt. It is never dropped */
+/* The kinds of notification, with the fields that are set. The numbers never change, so bindings can copy them.
+ *
+ * If the queue exceeds 16 MiB, notifications are dropped, and MISSED takes their place: then read the members, the state
+ * and the elections again. MESSAGE, REQUEST, RESPONSE, KV_SYNCED, KV_WAITED and INTERRUPTED are never dropped. The sender
+ * of a QUERY that is freed without selkie_thread_answer is told that this member has no answer. The errors of LOST are
+ * those of host.lost. */
+enum selkie_thread_notification_kind {
+    SELKIE_THREAD_NOTIFY_LOG = 0,               /* a log line */
+    SELKIE_THREAD_NOTIFY_MEMBER = 1,            /* another member changed: change, member */
+    SELKIE_THREAD_NOTIFY_EVENT = 2,             /* an event arrived: event */
+    SELKIE_THREAD_NOTIFY_QUERY = 3,             /* a query arrived: query. Answer it before you free the notification */
+    SELKIE_THREAD_NOTIFY_REPLY = 4,             /* a result of a query that this node sent: reply */
+    SELKIE_THREAD_NOTIFY_MISSED = 5,            /* notifications were dropped here: missed */
+    SELKIE_THREAD_NOTIFY_MESSAGE = 6,           /* a message arrived: message. Acknowledge or reject it */
+    SELKIE_THREAD_NOTIFY_LOST = 7,              /* a message of this node was lost: message, receiver, error */
+    SELKIE_THREAD_NOTIFY_DEPRECATED_LEADER = 8, /* superseded by ELECTION */
+    SELKIE_THREAD_NOTIFY_STATE = 9,             /* the state of this node changed: state */
+    SELKIE_THREAD_NOTIFY_OWNERS = 10,           /* keys may have moved to other owners */
+    SELKIE_THREAD_NOTIFY_REQUEST = 11,          /* a request arrived: message. Respond or reject, now or later */
+    SELKIE_THREAD_NOTIFY_RESPONSE = 12,         /* a request of this node has ended, perhaps with an error: response */
+    SELKIE_THREAD_NOTIFY_CANCELLED = 13,        /* a request was cancelled or has expired: cancelled. Still free it */
+    SELKIE_THREAD_NOTIFY_ELECTION = 14,         /* the leader, term or must_stop of an election changed: election */
+    SELKIE_THREAD_NOTIFY_HEARTBEAT = 15,        /* see release_when_stalled */
+    SELKIE_THREAD_NOTIFY_KV_CHANGED = 16,       /* a watch has changes: see selkie_thread_kv_watch */
+    SELKIE_THREAD_NOTIFY_KV_SYNCED = 17,        /* the key-value store has caught up. It comes once */
+    SELKIE_THREAD_NOTIFY_KV_WAITED = 18,        /* a selkie_thread_kv_start_wait has ended: kv_wait */
+    SELKIE_THREAD_NOTIFY_INTERRUPTED = 19       /* see selkie_thread_interrupt */
 };
 
 /* A notification. Newer libraries may add kinds: ignore unknown kinds, or log their text. */
-struct selkie_news {
-    enum selkie_news_kind kind;  /* which of the fields below are set */
-    enum selkie_log_level level; /* the severity, for logs */
-    const char *text;            /* a one-line description, for logs */
+struct selkie_thread_notification {
+    enum selkie_thread_notification_kind kind; /* which of the fields below are set */
+    enum selkie_log_level level;               /* the severity, for logs */
+    const char *text;                          /* a one-line description, for logs */
     enum selkie_node_change change;
     const struct selkie_node_member *member;
     const struct selkie_node_event *event;
-    const struct selkie_node_question *question;
+    SELKIE_RENAMED_(const struct selkie_node_incoming_query *query, const struct selkie_node_incoming_query *question);
     const struct selkie_node_reply *reply;
     uint64_t missed; /* the number of dropped notifications */
     const struct selkie_node_message *message;
     const struct selkie_inet *receiver;
     int error;
-    const struct selkie_node_leader *leader; /* NULL: no leader */
+    SELKIE_RENAMED_(const struct selkie_node_leader *deprecated_leader, const struct selkie_node_leader *leader);
     enum selkie_node_state state;
     const struct selkie_node_response *response;
     uint64_t cancelled; /* the `id` of the request's message */
@@ -138,14 +138,15 @@ struct selkie_news {
     const struct selkie_kv_wait_result *kv_wait;
 };
 
-/* Returns the next notification, which you free with selkie_news_free, or NULL if the queue is empty. */
-SELKIE_API struct selkie_news *selkie_thread_next(selkie_thread *thread) SELKIE_CHECK;
+/* Returns the next notification, which you free with selkie_thread_notification_free, or NULL if the queue is empty. */
+SELKIE_API struct selkie_thread_notification *selkie_thread_next(selkie_thread *thread) SELKIE_CHECK;
 
 /* Like selkie_thread_next, but waits up to timeout_us (UINT64_MAX: no limit). Also returns NULL when a signal handler
  * has run in the calling thread. */
-SELKIE_API struct selkie_news *selkie_thread_wait(selkie_thread *thread, uint64_t timeout_us) SELKIE_CHECK;
+SELKIE_API struct selkie_thread_notification *selkie_thread_wait(selkie_thread *thread,
+                                                                 uint64_t timeout_us) SELKIE_CHECK;
 
-/* Queues one SELKIE_NEWS_INTERRUPTED, which ends one selkie_thread_wait, now or later. Call it once for each thread that
+/* Queues one SELKIE_THREAD_NOTIFY_INTERRUPTED, which ends one selkie_thread_wait, now or later. Call it once for each thread that
  * you want to wake, for example to join them before selkie_thread_stop. Not for signal handlers. NO_MEMORY. */
 SELKIE_API int selkie_thread_interrupt(selkie_thread *thread);
 
@@ -158,10 +159,11 @@ SELKIE_API int selkie_thread_interrupt(selkie_thread *thread);
  *   respond      (INVALID, not freed)   the payload, or REJECTED if this returns MESSAGE_TOO_LARGE
  *
  * What is rejected does not go to the next owner. NULL is allowed. */
-SELKIE_API void selkie_news_free(struct selkie_news *news);
-SELKIE_API void selkie_news_acknowledge(struct selkie_news *news);
-SELKIE_API void selkie_news_reject(struct selkie_news *news, const char *reason);
-SELKIE_API int selkie_news_respond(struct selkie_news *news, const void *payload, size_t size);
+SELKIE_API void selkie_thread_notification_free(struct selkie_thread_notification *notification);
+SELKIE_API void selkie_thread_notification_acknowledge(struct selkie_thread_notification *notification);
+SELKIE_API void selkie_thread_notification_reject(struct selkie_thread_notification *notification, const char *reason);
+SELKIE_API int selkie_thread_notification_respond(struct selkie_thread_notification *notification, const void *payload,
+                                                  size_t size);
 
 /* Returns a file descriptor that is readable while notifications are queued. Poll it, but do not read or close it.
  * Alternatively, call selkie_thread_next periodically. */
@@ -193,8 +195,6 @@ SELKIE_API const struct selkie_node_member *selkie_members_find_name(const struc
 /* These are the functions of selkie/node.h with the same names. */
 SELKIE_API int selkie_thread_join(selkie_thread *thread, const char *seeds) SELKIE_CHECK;
 SELKIE_API int selkie_thread_set_tag(selkie_thread *thread, const char *key, const char *value) SELKIE_CHECK;
-SELKIE_API int selkie_thread_set_service(selkie_thread *thread, const char *name, uint16_t port,
-                                         bool is_passing) SELKIE_CHECK;
 SELKIE_API int selkie_thread_set_instance(selkie_thread *thread,
                                           const struct selkie_node_instance *instance) SELKIE_CHECK;
 SELKIE_API int selkie_thread_remove_instance(selkie_thread *thread, const char *service,
@@ -216,9 +216,9 @@ SELKIE_API int selkie_thread_send_to_all(selkie_thread *thread, const struct sel
 SELKIE_API int selkie_thread_send_to_all_among(selkie_thread *thread, const char *among,
                                                const struct selkie_node_message *message) SELKIE_CHECK;
 SELKIE_API size_t selkie_thread_owners(selkie_thread *thread, const void *key, size_t key_size, const char *among,
-                                       struct selkie_inet *owners, size_t most);
+                                       struct selkie_inet *owners, size_t count);
 
-/* As in selkie/requests.h. Each request ends with one SELKIE_NEWS_RESPONSE, which another thread may read before the
+/* As in selkie/requests.h. Each request ends with one SELKIE_THREAD_NOTIFY_RESPONSE, which another thread may read before the
  * call has returned. BUSY also means that 16 MiB of responses are unread. */
 SELKIE_API int selkie_thread_request(selkie_thread *thread, const struct selkie_inet *to,
                                      const struct selkie_node_message *request, uint64_t timeout_us,
@@ -228,15 +228,16 @@ SELKIE_API int selkie_thread_request_owner(selkie_thread *thread, const void *ke
                                            uint64_t *id) SELKIE_CHECK;
 SELKIE_API void selkie_thread_cancel(selkie_thread *thread, uint64_t id);
 
-/* Like the two calls above, but they block until the request has ended, and return its error. *news is set to the
- * request's SELKIE_NEWS_RESPONSE, which does not pass through the queue, or to NULL if the call itself failed. Free it
- * with selkie_news_free, also after an error. If this node may get the request, another thread has to respond. */
+/* Like the two calls above, but they block until the request has ended, and return its error. *response is set to the
+ * request's SELKIE_THREAD_NOTIFY_RESPONSE, which does not pass through the queue, or to NULL if the call itself failed. Free it
+ * with selkie_thread_notification_free, also after an error. If this node may get the request, another thread has to respond. */
 SELKIE_API int selkie_thread_request_sync(selkie_thread *thread, const struct selkie_inet *to,
                                           const struct selkie_node_message *request, uint64_t timeout_us,
-                                          struct selkie_news **news) SELKIE_CHECK;
+                                          struct selkie_thread_notification **response) SELKIE_CHECK;
 SELKIE_API int selkie_thread_request_owner_sync(selkie_thread *thread, const void *key, size_t key_size,
                                                 const char *among, const struct selkie_node_message *request,
-                                                uint64_t timeout_us, struct selkie_news **news) SELKIE_CHECK;
+                                                uint64_t timeout_us,
+                                                struct selkie_thread_notification **response) SELKIE_CHECK;
 
 /* Copies the counters (selkie/node_stats.h). */
 #define selkie_thread_get_stats(thread, stats) selkie_thread_get_stats_((thread), (stats), sizeof *(stats))
@@ -245,16 +246,8 @@ SELKIE_API int selkie_thread_get_stats_(selkie_thread *thread, struct selkie_nod
 /* Returns whether this node owns a key. It owns none while it is joining. */
 SELKIE_API bool selkie_thread_owns(selkie_thread *thread, const void *key, size_t key_size, const char *among);
 
-SELKIE_API int selkie_thread_set_can_lead(selkie_thread *thread, bool can_lead, uint32_t quorum) SELKIE_CHECK;
-SELKIE_API int selkie_thread_raise_term(selkie_thread *thread, uint64_t term) SELKIE_CHECK;
-
-/* Returns false if there is no leader. This checks the lease, whereas SELKIE_NEWS_LEADER waits in the queue and can be
- * out of date when the program reads it. So a leader calls this before each action. */
-#define selkie_thread_leader(thread, leader) selkie_thread_leader_((thread), (leader), sizeof *(leader))
-SELKIE_API bool selkie_thread_leader_(selkie_thread *thread, struct selkie_node_leader *leader, size_t struct_size);
-
-/* As in selkie/election.h. Like SELKIE_NEWS_LEADER, SELKIE_NEWS_ELECTION can be out of date, so a leader calls
- * selkie_thread_election before each action. */
+/* As in selkie/election.h. SELKIE_THREAD_NOTIFY_ELECTION waits in the queue, and can be out of date when the program reads
+ * it. selkie_thread_election checks the lease, so a leader calls it before each action. */
 SELKIE_API int selkie_thread_join_election(selkie_thread *thread,
                                            const struct selkie_node_election_options *options) SELKIE_CHECK;
 SELKIE_API int selkie_thread_leave_election(selkie_thread *thread, const char *name) SELKIE_CHECK;
@@ -277,9 +270,9 @@ SELKIE_API int selkie_thread_call(selkie_thread *thread, int (*function)(selkie_
 
 /* selkie/kv.h describes the store and its errors. Without kv_size, these functions return NO_KV. */
 
-/* On failure, writes an error message that names the limit to `message`, which may be NULL. */
+/* On failure, writes an error message that names the limit to `message`: a buffer of SELKIE_ERRMSG_SIZE bytes, or NULL. */
 SELKIE_API int selkie_thread_kv_set(selkie_thread *thread, const struct selkie_kv_entry *entry,
-                                    char message[SELKIE_KV_COMPLAINT_SIZE]) SELKIE_CHECK;
+                                    char *message) SELKIE_CHECK;
 SELKIE_API int selkie_thread_kv_delete(selkie_thread *thread, const char *key, bool is_ephemeral) SELKIE_CHECK;
 
 /* Sets *entry to a copy of the shared entry of a key, or to NULL if there is none or the call fails. */
@@ -310,7 +303,7 @@ SELKIE_API int selkie_thread_kv_get_status_(selkie_thread *thread, struct selkie
  * pauses while the file is read. On failure, writes an error message to `message`, which may be NULL. BAD_KV_FILE,
  * KV_FULL, INVALID, LEAVING, NO_MEMORY. */
 SELKIE_API int selkie_thread_kv_merge(selkie_thread *thread, const char *path,
-                                      char message[SELKIE_THREAD_COMPLAINT_SIZE]) SELKIE_CHECK;
+                                      char message[SELKIE_ERRMSG_SIZE]) SELKIE_CHECK;
 
 /* The timeouts of the waits:
  *                     0                                   UINT64_MAX
@@ -324,12 +317,12 @@ SELKIE_API int selkie_thread_kv_wait_synced(selkie_thread *thread, uint64_t time
  * selkie_node_kv_wait. */
 SELKIE_API int selkie_thread_kv_wait(selkie_thread *thread, uint64_t timeout_us) SELKIE_CHECK;
 
-/* Like selkie_thread_kv_wait, but returns at once. The outcome is a SELKIE_NEWS_KV_WAITED, which also names the missing
+/* Like selkie_thread_kv_wait, but returns at once. The outcome is a SELKIE_THREAD_NOTIFY_KV_WAITED, which also names the missing
  * members. BUSY also means that 16 MiB of responses and outcomes are unread. */
 SELKIE_API int selkie_thread_kv_start_wait(selkie_thread *thread, uint64_t timeout_us, uint64_t *id) SELKIE_CHECK;
 
 /* A watch reports the entries whose keys begin with `prefix` (NULL: all), and then their changes. After each
- * SELKIE_NEWS_KV_CHANGED and SELKIE_NEWS_MISSED, read all your watches until they have no change left.
+ * SELKIE_THREAD_NOTIFY_KV_CHANGED and SELKIE_THREAD_NOTIFY_MISSED, read all your watches until they have no change left.
  *
  * A watch never misses the latest state of an entry, however slowly you read: it skips the values that were replaced
  * meanwhile, and the entries that came and went. It takes about 150 bytes and the key for each entry. */

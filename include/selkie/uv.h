@@ -6,7 +6,7 @@
  *     struct selkie_uv_options options = {.struct_size = sizeof options, .key_file = path, .seeds = "host1,host2"};
  *     selkie_uv member;
  *     if (selkie_uv_init(uv_default_loop(), &member) != 0 || selkie_uv_start(&member, &options) != 0)
- *         errx(1, "%s", selkie_uv_complaint(&member));
+ *         errx(1, "%s", selkie_uv_errmsg(&member));
  *     uv_run(uv_default_loop(), UV_RUN_DEFAULT);
  *
  * Functions that return int return 0 on success, or a negative error of libuv (UV_E...). */
@@ -56,9 +56,10 @@ struct selkie_uv_options {
      * without a snapshot. NULL: none. */
     const char *snapshot_path;
 
-    /* All other options of the node, or NULL. `address` is not used. `host` may be NULL. Its now, send, search and
-     * wake_at are not used, and its `store` replaces the snapshot file. Its look_up gets only seeds of the form
-     * find:NAME, and answers with selkie_uv_found or selkie_node_not_found. The `ctx` of its callbacks is the handle.
+    /* All other options of the node, or NULL. `address` is not used. `host` may be NULL. Its `now`, `send`, `discover`
+     * and `wake_at` are not used, and its `write_snapshot` replaces the snapshot file. Its `resolve` gets only seeds of
+     * the form find:NAME, and answers with selkie_uv_resolved or selkie_node_resolve_failed. The `ctx` of its callbacks
+     * is the handle.
      *
      * `allocator` is called only on the loop's thread, so it need not be thread-safe. The handle itself uses malloc and
      * free, also on background threads. An allocator that you give to uv_replace_allocator must be thread-safe, because
@@ -96,7 +97,7 @@ SELKIE_API int selkie_uv_start(selkie_uv *handle, const struct selkie_uv_options
 
 /* Returns the error message of the last selkie_uv_start, which names the option, or of the last
  * selkie_uv_kv_merge. Valid until the next such call. */
-SELKIE_API const char *selkie_uv_complaint(const selkie_uv *handle);
+SELKIE_API const char *selkie_uv_errmsg(const selkie_uv *handle);
 
 /* Tells apart failures of selkie_uv_start that return the same libuv error, such as UV_EACCES. Later versions may add
  * values: treat an unknown value like SELKIE_UV_CAUSE_OTHER. */
@@ -114,9 +115,9 @@ SELKIE_API enum selkie_uv_cause selkie_uv_start_cause(const selkie_uv *handle);
 /* Returns the address and port that the node listens on. The handle must be started. */
 SELKIE_API struct selkie_inet selkie_uv_bound(const selkie_uv *handle);
 
-/* Resolves a seed of the form find:NAME, in reply to the call of host.look_up with this `lookup`. `hosts` lists names
+/* Resolves a seed of the form find:NAME, in reply to the call of host.resolve with this `lookup`. `hosts` lists names
  * and addresses, with or without a port, separated by commas or white space. */
-SELKIE_API void selkie_uv_found(selkie_uv *handle, uint32_t lookup, const char *hosts);
+SELKIE_API void selkie_uv_resolved(selkie_uv *handle, uint32_t lookup, const char *hosts);
 
 /* Returns how often the snapshot could not be written. */
 SELKIE_API uint64_t selkie_uv_snapshot_errors(const selkie_uv *handle);
@@ -130,7 +131,7 @@ SELKIE_API int selkie_uv_snapshot_status(const selkie_uv *handle);
 SELKIE_API int selkie_uv_kv_lock_fd(const selkie_uv *handle);
 
 /* Merges a store's file, such as PATH.aside, into the running store, whatever its cluster is: see selkie_node_kv_merge.
- * It blocks the loop while it reads the file. Returns 0, or a libuv error with a message in selkie_uv_complaint. */
+ * It blocks the loop while it reads the file. Returns 0, or a libuv error with a message in selkie_uv_errmsg. */
 SELKIE_API int selkie_uv_kv_merge(selkie_uv *handle, const char *path) SELKIE_CHECK;
 
 /* Stops the node. Other members will consider it failed, unless selkie_node_leave has finished. The callback, which may

@@ -61,7 +61,7 @@ static void continue_farewell(selkie_sim *sim, void *ctx) {
         return;
     }
     bool is_node = driver->scenario->nodes;
-    bool is_done = is_node ? nodes_have_left(driver->nodes, departure->member) : !selkie_farewell_pending(engine);
+    bool is_done = is_node ? nodes_have_left(driver->nodes, departure->member) : !selkie_leave_pending(engine);
     if (is_done || departure->tries++ == FAREWELL_TRIES) {
         end_member(driver, departure->member);
         return;

@@ -61,7 +61,7 @@ static void start(void *ctx, selkie_sim *sim, uint32_t number, selkie_sim_machin
     struct nodes *nodes = ctx;
     struct node_member *member = &nodes->members[number];
     struct selkie_host host = {
-        .struct_size = sizeof host, .ctx = member, .changed = changed, .left = left, .store = store};
+        .struct_size = sizeof host, .ctx = member, .changed = changed, .left = left, .write_snapshot = store};
     char name[16];
     struct selkie_node_options options = {.struct_size = sizeof options,
                                           .host = &host,

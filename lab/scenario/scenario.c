@@ -60,7 +60,7 @@ static bool check_nodes(const struct scenario *scenario, struct error *error) {
 }
 
 static bool check_link(const struct selkie_sim_link *link, struct error *error) {
-    const char *wrong = selkie_sim_link_complaint(link);
+    const char *wrong = selkie_sim_link_validate(link);
     const char *colon = wrong != NULL ? strstr(wrong, ": ") : NULL; /* after the name of the struct */
     return wrong == NULL || error_set(error, "the network: %s", colon != NULL ? colon + 2 : wrong);
 }
@@ -78,7 +78,7 @@ static bool check_regions(const struct scenario *scenario, struct error *error) 
 static bool check_config(const struct scenario *scenario, struct error *error) {
     struct selkie_config config;
     scenario_config(scenario, &config);
-    const char *wrong = selkie_config_complaint(&config);
+    const char *wrong = selkie_config_validate(&config);
     return wrong == NULL || error_set(error, "the configuration: %s", wrong);
 }
 

@@ -92,18 +92,18 @@ class Dispatcher:
 
     def _receive(self, native: Any) -> None:
         kind = native.kind
-        if kind == lib.SELKIE_NEWS_MESSAGE:
+        if kind == lib.SELKIE_THREAD_NOTIFY_MESSAGE:
             self._receive_message(native)
             return
-        if kind == lib.SELKIE_NEWS_RESPONSE:
+        if kind == lib.SELKIE_THREAD_NOTIFY_RESPONSE:
             self.pending.on_response(native.response)
-        elif kind == lib.SELKIE_NEWS_REPLY:
+        elif kind == lib.SELKIE_THREAD_NOTIFY_REPLY:
             self.pending.on_reply(native.reply)
-        elif kind == lib.SELKIE_NEWS_CANCELLED:
+        elif kind == lib.SELKIE_THREAD_NOTIFY_CANCELLED:
             self.runner.cancel_request(native.cancelled)
         elif kind in KV_NEWS:
             self.kv.on_news(native)
-        elif kind != lib.SELKIE_NEWS_HEARTBEAT:
+        elif kind != lib.SELKIE_THREAD_NOTIFY_HEARTBEAT:
             news = news_of(native)
             log.log(level_of(news), "%s", news.text)
             if isinstance(news, Incoming):
@@ -117,7 +117,7 @@ class Dispatcher:
             if isinstance(news, (Missed, StateChange, ElectionChange)):
                 self._on_change()
             self._dispatch(news, 0)
-        lib.selkie_news_free(native)
+        lib.selkie_thread_notification_free(native)
 
     def _receive_message(self, native: Any) -> None:
         """Messages come in streams, so they skip the checks for other kinds."""

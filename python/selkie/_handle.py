@@ -25,7 +25,7 @@ class NotRunning(RuntimeError):
 class Handle:
     def __init__(self, options: Options) -> None:
         thread, node = Struct("selkie_thread_options", options.thread), Struct("selkie_node_options", options.node)
-        started, message = ffi.new("selkie_thread **"), ffi.new("char[]", lib.SELKIE_THREAD_COMPLAINT_SIZE)
+        started, message = ffi.new("selkie_thread **"), ffi.new("char[]", lib.SELKIE_ERRMSG_SIZE)
         error = lib.start(started, thread.pointer, node.pointer, options.profile, message)
         if error != 0:
             raise Error(text_of(message), code=code_of(error))

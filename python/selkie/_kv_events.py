@@ -12,7 +12,7 @@ from selkie._kv_values import KvStatus, Unconfirmed
 from selkie._native import ffi, lib
 from selkie._values import Address
 
-KV_NEWS = (lib.SELKIE_NEWS_KV_CHANGED, lib.SELKIE_NEWS_KV_SYNCED, lib.SELKIE_NEWS_KV_WAITED)
+KV_NEWS = (lib.SELKIE_THREAD_NOTIFY_KV_CHANGED, lib.SELKIE_THREAD_NOTIFY_KV_SYNCED, lib.SELKIE_THREAD_NOTIFY_KV_WAITED)
 MISSING_SHOWN = 5
 
 
@@ -46,7 +46,7 @@ class KvEvents:
         self.is_closed = False
 
     def on_news(self, news: Any) -> None:
-        if news.kind != lib.SELKIE_NEWS_KV_WAITED:
+        if news.kind != lib.SELKIE_THREAD_NOTIFY_KV_WAITED:
             self.notify()
             return
         future = self._waits.pop(news.kv_wait.wait, None)

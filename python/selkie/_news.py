@@ -191,7 +191,7 @@ def incoming_message_of(news: Any) -> Message:
 def message_of(text: str, news: Any) -> News:
     message = news.message
     content = (text, text_of(message.name), bytes_of(message.payload, message.payload_size), message.number)
-    if news.kind == lib.SELKIE_NEWS_LOST:
+    if news.kind == lib.SELKIE_THREAD_NOTIFY_LOST:
         return Lost(*content, Address.of(news.receiver[0]), Error.of(news.error))
     sender = Address.of(message.sender)
     key = bytes_of(message.key, message.key_size)
@@ -201,28 +201,28 @@ def message_of(text: str, news: Any) -> News:
 def news_of(news: Any) -> News:
     """Converts a C notification other than an incoming message."""
     text, kind = text_of(news.text), news.kind
-    if kind in (lib.SELKIE_NEWS_REQUEST, lib.SELKIE_NEWS_LOST):
+    if kind in (lib.SELKIE_THREAD_NOTIFY_REQUEST, lib.SELKIE_THREAD_NOTIFY_LOST):
         return message_of(text, news)
-    if kind == lib.SELKIE_NEWS_LOG:
+    if kind == lib.SELKIE_THREAD_NOTIFY_LOG:
         return Log(text, LEVELS.get(news.level, LogLevel.INFO))
-    if kind == lib.SELKIE_NEWS_MEMBER:
+    if kind == lib.SELKIE_THREAD_NOTIFY_MEMBER:
         return Change(text, ChangeKind(text_of(lib.selkie_node_change_name(news.change))), Member.of(news.member))
-    if kind == lib.SELKIE_NEWS_MISSED:
+    if kind == lib.SELKIE_THREAD_NOTIFY_MISSED:
         return Missed(text, news.missed)
-    if kind == lib.SELKIE_NEWS_LEADER:
+    if kind == lib.SELKIE_THREAD_NOTIFY_DEPRECATED_LEADER:
         return LeaderChange(text, Leader.of(news.leader) if news.leader != ffi.NULL else None)
-    if kind == lib.SELKIE_NEWS_ELECTION:
+    if kind == lib.SELKIE_THREAD_NOTIFY_ELECTION:
         return ElectionChange(text, Election.of(news.election))
-    if kind == lib.SELKIE_NEWS_STATE:
+    if kind == lib.SELKIE_THREAD_NOTIFY_STATE:
         return StateChange(text, State(text_of(lib.selkie_node_state_name(news.state))))
-    if kind == lib.SELKIE_NEWS_OWNERS:
+    if kind == lib.SELKIE_THREAD_NOTIFY_OWNERS:
         return OwnersChange(text)
-    if kind == lib.SELKIE_NEWS_EVENT:
+    if kind == lib.SELKIE_THREAD_NOTIFY_EVENT:
         event = news.event
         payload = bytes_of(event.payload, event.payload_size)
         return Event(text, text_of(event.name), payload, Address.of(event.sender), event.time)
-    if kind == lib.SELKIE_NEWS_QUESTION:
-        question = news.question
+    if kind == lib.SELKIE_THREAD_NOTIFY_QUERY:
+        question = news.query
         payload = bytes_of(question.payload, question.payload_size)
         return Question(text, text_of(question.name), payload, Address.of(question.sender), question.query)
     return News(text)

@@ -161,5 +161,5 @@ class Reply:
             member=Address.of(reply.member),
             answer=bytes_of(reply.answer, reply.answer_size) if has_answer else None,
             is_silent=reply.kind == lib.SELKIE_REPLY_SILENT,
-            is_cut=reply.is_cut,
+            is_cut=reply.is_truncated,
         )

@@ -162,7 +162,7 @@ const char *config_take(struct selkie_config *to, const struct selkie_config *fr
     return config_complaint(to);
 }
 
-const char *selkie_config_complaint(const struct selkie_config *config) {
+const char *selkie_config_validate(const struct selkie_config *config) {
     struct selkie_config copy;
     return config_take(&copy, config);
 }
@@ -351,7 +351,7 @@ bool settings_bounded(const struct settings *settings) {
            (!settings->has_broadcasts || (settings->max_broadcasts != 0 && settings->max_broadcast_bytes != 0));
 }
 
-const char *selkie_options_complaint(const struct selkie_options *options) {
+const char *selkie_options_validate(const struct selkie_options *options) {
     struct settings settings;
     return settings_take(&settings, options);
 }

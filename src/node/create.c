@@ -105,7 +105,7 @@ static int create_node(selkie_node **created, const struct options *options) {
     memset(node, 0, sizeof *node);
     node->allocator = options->allocator;
     node->host = options->host;
-    node->clear = options->given.clear;
+    node->plaintext = options->given.plaintext;
     node->trusted_network = options->given.trusted_network;
     node->max_payload_size = options->config.max_packet_size;
     messages_init(node, &options->given);

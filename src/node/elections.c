@@ -1,16 +1,8 @@
-/* The calls of selkie/leader.h and selkie/election.h that change the node. leader/view.c has those that read it. */
+/* The calls of selkie/election.h that change the node. leader/view.c has those that read it. */
 #include "selkie/node.h"
 
 #include "node/call.h"
 #include "node/leader/settings.h"
-
-int selkie_node_set_can_lead(selkie_node *node, bool can_lead, uint32_t quorum) {
-    return call_end(node, leader_set(call_begin(node), can_lead, quorum));
-}
-
-int selkie_node_raise_term(selkie_node *node, uint64_t term) {
-    return selkie_node_raise_election_term(node, "", term);
-}
 
 int selkie_node_join_election(selkie_node *node, const struct selkie_node_election_options *options) {
     return call_end(node, leader_join_election(call_begin(node), options));

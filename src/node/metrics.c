@@ -6,6 +6,7 @@
 
 #include "base/versioned.h"
 #include "node/core/state.h"
+#include "node/members/services.h"
 
 void selkie_node_get_stats_(const selkie_node *node, struct selkie_node_stats *stats, size_t struct_size) {
     versioned_give(stats, struct_size, &node->stats, sizeof node->stats);
@@ -111,10 +112,10 @@ static void print_members(struct text *text, const selkie_node *node) {
     struct selkie_node_member member;
     while (selkie_node_next(node, &cursor, &member)) {
         struct selkie_cursor service_cursor = {0};
-        struct selkie_node_service service;
+        struct service service;
         counts[member.status]++;
-        while (member.status <= SELKIE_MEMBER_SUSPECT && selkie_node_next_service(&member, &service_cursor, &service)) {
-            service_counts[service.state]++;
+        while (member.status <= SELKIE_MEMBER_SUSPECT && services_next(&member, &service_cursor, &service)) {
+            service_counts[services_state(&member, service.flags)]++;
         }
     }
     print_header(text, "members", "", "known members, including this one", "gauge");

@@ -50,18 +50,6 @@ int selkie_node_set_tag(selkie_node *node, const char *key, const char *value) {
     return call_end(node, tags_set(call_begin(node), key, value));
 }
 
-int selkie_node_set_service(selkie_node *node, const char *name, uint16_t port, bool is_passing) {
-    return call_end(node, own_services_set(call_begin(node), name, port, is_passing));
-}
-
-int selkie_node_remove_service(selkie_node *node, const char *name) {
-    return call_end(node, own_services_remove(call_begin(node), name, NULL));
-}
-
-int selkie_node_drain_service(selkie_node *node, const char *name, bool is_draining) {
-    return call_end(node, own_services_drain(call_begin(node), name, NULL, is_draining));
-}
-
 int selkie_node_set_instance(selkie_node *node, const struct selkie_node_instance *instance) {
     return call_end(node, own_services_set_instance(call_begin(node), instance));
 }
@@ -110,7 +98,7 @@ int selkie_node_answer(selkie_node *node, uint64_t query, const void *answer, si
     return call_end(node, queries_answer(call_begin(node), query, answer, size, false));
 }
 
-int selkie_node_answer_cut(selkie_node *node, uint64_t query, const void *answer, size_t size) {
+int selkie_node_answer_truncated(selkie_node *node, uint64_t query, const void *answer, size_t size) {
     return call_end(node, queries_answer(call_begin(node), query, answer, size, true));
 }
 
@@ -205,12 +193,12 @@ void selkie_node_stored(selkie_node *node) {
     call_end(node, 0);
 }
 
-void selkie_node_not_found(selkie_node *node, uint32_t lookup, const char *why) {
+void selkie_node_resolve_failed(selkie_node *node, uint32_t lookup, const char *why) {
     resolve_failed(call_begin(node), lookup, why);
     call_end(node, 0);
 }
 
-void selkie_node_found(selkie_node *node, uint32_t lookup, const struct selkie_inet *addresses, size_t count) {
+void selkie_node_resolved(selkie_node *node, uint32_t lookup, const struct selkie_inet *addresses, size_t count) {
     resolve_succeeded(call_begin(node), lookup, addresses, count);
     call_end(node, 0);
 }

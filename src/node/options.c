@@ -101,8 +101,8 @@ static const char *validate(struct options *options) {
     if (options->allocator.resize == NULL) {
         return "allocator: resize is required";
     }
-    if (selkie_inet_member_complaint(address) != NULL) {
-        return selkie_inet_member_complaint(address);
+    if (selkie_inet_member_validate(address) != NULL) {
+        return selkie_inet_member_validate(address);
     }
     if (selkie_inet_generation(address) > CODEC_GENERATION_MAX) {
         return "address: the generation has to be below 2^48";
@@ -139,7 +139,7 @@ static const char *validate(struct options *options) {
         (failed_after_us < options->config.probe_period_us || failed_after_us > SELKIE_NODE_FAILED_AFTER_MAX)) {
         return "failed_after_us: expected probe_period_us (1 s by default) to an hour, or 0";
     }
-    return selkie_config_complaint(&options->config);
+    return selkie_config_validate(&options->config);
 }
 
 int options_read(struct options *options, const struct selkie_node_options *given, const char **message) {
@@ -153,12 +153,12 @@ int options_read(struct options *options, const struct selkie_node_options *give
     if (*message != NULL) {
         return SELKIE_NODE_E_INVALID;
     }
-    bool encrypted = options->given.key_count > 0 && options->given.clear == SELKIE_CLEAR_REFUSE;
+    bool encrypted = options->given.key_count > 0 && options->given.plaintext == SELKIE_PLAINTEXT_REFUSE;
     bool allows_plaintext = keys_allow_plaintext(options->given.trusted_network, &options->given.address);
     return encrypted || allows_plaintext ? 0 : SELKIE_NODE_E_INSECURE;
 }
 
-const char *selkie_node_options_complaint(const struct selkie_node_options *given) {
+const char *selkie_node_options_validate(const struct selkie_node_options *given) {
     struct options options;
     const char *message;
     (void)options_read(&options, given, &message);

@@ -84,7 +84,7 @@ static bool is_broadcast(const struct selkie_inet *inet) {
     return selkie_inet_is_v4(inet) && memcmp(inet->ip + sizeof v4_prefix, ones, sizeof ones) == 0;
 }
 
-const char *selkie_inet_member_complaint(const struct selkie_inet *inet) {
+const char *selkie_inet_member_validate(const struct selkie_inet *inet) {
     if (selkie_inet_is_unspecified(inet)) {
         return "nobody can send to that: a member needs the address at which others reach it";
     }
@@ -116,7 +116,7 @@ static bool renew(void *ctx, void *identity) {
 
 static bool is_valid_address(void *ctx, const void *identity) {
     (void)ctx;
-    return selkie_inet_member_complaint((const struct selkie_inet *)identity) == NULL;
+    return selkie_inet_member_validate((const struct selkie_inet *)identity) == NULL;
 }
 
 const struct selkie_identity_type *selkie_inet_type(void) {
@@ -282,7 +282,7 @@ const char *selkie_inet_parse_member(struct selkie_inet *inet, const char *text)
     struct selkie_inet parsed;
     const char *complaint = parse(&parsed, text);
     if (complaint == NULL) {
-        complaint = selkie_inet_member_complaint(&parsed);
+        complaint = selkie_inet_member_validate(&parsed);
     }
     if (complaint == NULL) {
         *inet = parsed;
@@ -290,7 +290,7 @@ const char *selkie_inet_parse_member(struct selkie_inet *inet, const char *text)
     return complaint;
 }
 
-const char *selkie_inet_complaint(const char *text) {
+const char *selkie_inet_validate(const char *text) {
     struct selkie_inet ignored;
     return parse(&ignored, text);
 }

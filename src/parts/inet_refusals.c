@@ -17,7 +17,7 @@ struct socket_error {
 
 enum { FROM_ICMP = 2, FROM_ICMP6 = 3 }; /* values of `origin` */
 
-bool selkie_inet_hear_refusals(int socket) {
+bool selkie_inet_enable_icmp_errors(int socket) {
     int on = 1;
     bool v4 = setsockopt(socket, IPPROTO_IP, IP_RECVERR, &on, sizeof on) == 0; /* IPv6 sockets have it, too */
     bool v6 = setsockopt(socket, IPPROTO_IPV6, IPV6_RECVERR, &on, sizeof on) == 0;
@@ -63,7 +63,7 @@ static bool read_refusal(struct msghdr *message, struct selkie_inet *by) {
     return false;
 }
 
-bool selkie_inet_next_refusal(int socket, struct selkie_inet *by) {
+bool selkie_inet_next_icmp_error(int socket, struct selkie_inet *by) {
     union {
         struct cmsghdr aligned;
         unsigned char bytes[256];
@@ -89,12 +89,12 @@ bool selkie_inet_next_refusal(int socket, struct selkie_inet *by) {
 
 #else
 
-bool selkie_inet_hear_refusals(int socket) {
+bool selkie_inet_enable_icmp_errors(int socket) {
     (void)socket;
     return false;
 }
 
-bool selkie_inet_next_refusal(int socket, struct selkie_inet *by) {
+bool selkie_inet_next_icmp_error(int socket, struct selkie_inet *by) {
     (void)socket, (void)by;
     return false;
 }

@@ -42,7 +42,7 @@ int selkie_inet_open(struct selkie_inet *at) {
     return fd;
 }
 
-/* With selkie_inet_hear_refusals a call can fail because an earlier packet was refused. That clears the error, so the
+/* With selkie_inet_enable_icmp_errors a call can fail because an earlier packet was refused. That clears the error, so the
  * call is worth another try. */
 static bool may_be_about_another_packet(unsigned tries) {
     enum { TRIES = 3 }; /* while they are made, more packets can be refused */

@@ -185,7 +185,7 @@ static void start(struct host *host) {
     host->max_suspicions = options.max_suspicions;
     host->handed_out = host->called = false;
     if (selkie_new(&host->engine, &options) != SELKIE_OK) {
-        const char *complaint = selkie_options_complaint(&options);
+        const char *complaint = selkie_options_validate(&options);
         selkie_panic(complaint != NULL ? complaint : "selkie_sim_start: no engine");
     }
     OBSERVE(sim, started, host, &options);

@@ -13,7 +13,7 @@
 
 /* ---- Links and limits ---- */
 
-const char *selkie_sim_link_complaint(const struct selkie_sim_link *link) {
+const char *selkie_sim_link_validate(const struct selkie_sim_link *link) {
     return link_complaint(link);
 }
 

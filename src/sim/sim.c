@@ -54,7 +54,7 @@ static const char *complaint_about(const struct selkie_sim_options *options) {
     return complaint == NULL && options->link != NULL ? link_complaint(options->link) : complaint;
 }
 
-const char *selkie_sim_options_complaint(const struct selkie_sim_options *options) {
+const char *selkie_sim_options_validate(const struct selkie_sim_options *options) {
     struct selkie_sim_options known;
     if (!versioned_take(&known, sizeof known, options, VERSIONED_ANY)) {
         return "selkie_sim: struct_size is not set, or the options are of a newer version than the library";
@@ -111,7 +111,7 @@ static void copy_options(selkie_sim *sim, const struct selkie_sim_options *optio
 /* ---- Making ---- */
 
 selkie_sim *selkie_sim_new(const struct selkie_sim_options *options) {
-    const char *complaint = selkie_sim_options_complaint(options);
+    const char *complaint = selkie_sim_options_validate(options);
     if (complaint != NULL) {
         selkie_panic(complaint);
     }

@@ -6,29 +6,6 @@
 
 /* ---- The unnamed election ---- */
 
-int selkie_thread_set_can_lead(selkie_thread *thread, bool can_lead, uint32_t quorum) {
-    selkie_node *node = thread_call_begin(thread);
-    return node != NULL ? thread_call_end(thread, selkie_node_set_can_lead(node, can_lead, quorum))
-                        : SELKIE_NODE_E_FORKED;
-}
-
-int selkie_thread_raise_term(selkie_thread *thread, uint64_t term) {
-    selkie_node *node = thread_call_begin(thread);
-    return node != NULL ? thread_call_end(thread, selkie_node_raise_term(node, term)) : SELKIE_NODE_E_FORKED;
-}
-
-bool selkie_thread_leader_(selkie_thread *thread, struct selkie_node_leader *leader, size_t struct_size) {
-    const selkie_node *node = thread_call_begin(thread);
-    if (node == NULL) {
-        return false;
-    }
-    bool is_there = selkie_node_leader_(node, leader, struct_size);
-    ticket_lock_release(&thread->lock);
-    return is_there;
-}
-
-/* ---- Named elections ---- */
-
 int selkie_thread_join_election(selkie_thread *thread, const struct selkie_node_election_options *options) {
     selkie_node *node = thread_call_begin(thread);
     return node != NULL ? thread_call_end(thread, selkie_node_join_election(node, options)) : SELKIE_NODE_E_FORKED;

@@ -16,7 +16,7 @@ static selkie_thread *thread_of(void *ctx) {
 }
 
 /* Creates a notification with a printf-style text. */
-static struct notification *format_notification(enum selkie_news_kind kind, enum selkie_log_level level,
+static struct notification *format_notification(enum selkie_thread_notification_kind kind, enum selkie_log_level level,
                                                 size_t more_bytes, const char *format, ...) {
     char text[TEXT_SIZE];
     va_list arguments;
@@ -37,9 +37,10 @@ static void on_changed(void *ctx, enum selkie_node_change change, const struct s
     selkie_thread *thread = thread_of(ctx);
     char address[SELKIE_INET_TEXT_SIZE];
     size_t extra = selkie_node_copy_member(NULL, member, NULL, 0);
-    struct notification *item = format_notification(
-        SELKIE_NEWS_MEMBER, level_of(change), extra, "%s%s%s %s", member->name, member->name[0] != '\0' ? " at " : "",
-        selkie_inet_format(&member->address, address), selkie_node_change_name(change));
+    struct notification *item =
+        format_notification(SELKIE_THREAD_NOTIFY_MEMBER, level_of(change), extra, "%s%s%s %s", member->name,
+                            member->name[0] != '\0' ? " at " : "", selkie_inet_format(&member->address, address),
+                            selkie_node_change_name(change));
     if (item != NULL) {
         (void)selkie_node_copy_member(&item->member, member, item->bytes, extra);
         item->news.change = change;
@@ -70,9 +71,9 @@ static void copy_content(struct notification *item, const char **name, const voi
 
 static void on_event(void *ctx, const struct selkie_node_event *event) {
     char sender[SELKIE_INET_TEXT_SIZE];
-    struct notification *item =
-        format_notification(SELKIE_NEWS_EVENT, SELKIE_LOG_INFO, strlen(event->name) + 1 + event->payload_size + 1,
-                            "event %s from %s", event->name, selkie_inet_format(&event->sender, sender));
+    struct notification *item = format_notification(
+        SELKIE_THREAD_NOTIFY_EVENT, SELKIE_LOG_INFO, strlen(event->name) + 1 + event->payload_size + 1,
+        "event %s from %s", event->name, selkie_inet_format(&event->sender, sender));
     if (item != NULL) {
         item->event = *event;
         copy_content(item, &item->event.name, &item->event.payload, event->payload_size);
@@ -81,17 +82,17 @@ static void on_event(void *ctx, const struct selkie_node_event *event) {
     notifications_add(&thread_of(ctx)->queue, item);
 }
 
-static void on_asked(void *ctx, const struct selkie_node_question *question) {
+static void on_asked(void *ctx, const struct selkie_node_incoming_query *question) {
     selkie_thread *thread = thread_of(ctx);
     char sender[SELKIE_INET_TEXT_SIZE];
     struct notification *item = format_notification(
-        SELKIE_NEWS_QUESTION, SELKIE_LOG_INFO, strlen(question->name) + 1 + question->payload_size + 1,
+        SELKIE_THREAD_NOTIFY_QUERY, SELKIE_LOG_INFO, strlen(question->name) + 1 + question->payload_size + 1,
         "query %s from %s", question->name, selkie_inet_format(&question->sender, sender));
     if (item != NULL) {
         item->thread = thread;
         item->question = *question;
         copy_content(item, &item->question.name, &item->question.payload, question->payload_size);
-        item->news.question = &item->question;
+        item->news.query = &item->question;
     } else {
         (void)selkie_node_answer(thread->member.node, question->query, NULL, 0);
     }
@@ -103,7 +104,7 @@ static void on_replied(void *ctx, const struct selkie_node_reply *reply) {
     char member[SELKIE_INET_TEXT_SIZE] = "end of";
     bool is_end = reply->kind >= sizeof texts / sizeof *texts;
     struct notification *item =
-        format_notification(SELKIE_NEWS_REPLY, SELKIE_LOG_INFO, reply->answer_size, "%s%s%s query %" PRIu64,
+        format_notification(SELKIE_THREAD_NOTIFY_REPLY, SELKIE_LOG_INFO, reply->answer_size, "%s%s%s query %" PRIu64,
                             is_end ? member : selkie_inet_format(&reply->member, member), is_end ? "" : " ",
                             is_end ? "" : texts[reply->kind], reply->query);
     if (item != NULL) {
@@ -134,7 +135,7 @@ static size_t shown_size(const char *name) {
 /* "message NAME from ADDRESS", without printf, which would cost as much as the rest of a small message. */
 static void describe_message(selkie_thread *thread, struct notification *item) {
     const struct selkie_node_message *message = &item->message;
-    const char *kind = item->news.kind == SELKIE_NEWS_REQUEST ? "request " : "message ";
+    const char *kind = item->news.kind == SELKIE_THREAD_NOTIFY_REQUEST ? "request " : "message ";
     char *cursor = item->bytes;
     if (!selkie_inet_same_address(&message->sender, &thread->last_sender) || thread->last_sender_text[0] == '\0') {
         thread->last_sender = message->sender;
@@ -148,7 +149,8 @@ static void describe_message(selkie_thread *thread, struct notification *item) {
 
 /* The notification lives in the message's scratch space, which the node keeps until the message is settled. So it
  * counts towards max_incoming_bytes, needs no allocation that could fail, and is never dropped. */
-static void add_message(selkie_thread *thread, enum selkie_news_kind kind, const struct selkie_node_message *message) {
+static void add_message(selkie_thread *thread, enum selkie_thread_notification_kind kind,
+                        const struct selkie_node_message *message) {
     struct notification *item = message->scratch;
     *item = (struct notification){
         .news = {.kind = kind, .level = SELKIE_LOG_INFO, .text = item->bytes, .message = &item->message},
@@ -160,15 +162,15 @@ static void add_message(selkie_thread *thread, enum selkie_news_kind kind, const
 }
 
 static void on_message(void *ctx, const struct selkie_node_message *message) {
-    add_message(thread_of(ctx), SELKIE_NEWS_MESSAGE, message);
+    add_message(thread_of(ctx), SELKIE_THREAD_NOTIFY_MESSAGE, message);
 }
 
 static void on_lost(void *ctx, const struct selkie_inet *receiver, int why, const struct selkie_node_message *message) {
     char address[SELKIE_INET_TEXT_SIZE];
     struct notification *item =
-        format_notification(SELKIE_NEWS_LOST, SELKIE_LOG_WARNING, strlen(message->name) + 1 + message->payload_size + 1,
-                            "message %s to %s was lost: %s", message->name, selkie_inet_format(receiver, address),
-                            selkie_node_strerror(why));
+        format_notification(SELKIE_THREAD_NOTIFY_LOST, SELKIE_LOG_WARNING,
+                            strlen(message->name) + 1 + message->payload_size + 1, "message %s to %s was lost: %s",
+                            message->name, selkie_inet_format(receiver, address), selkie_node_strerror(why));
     if (item != NULL) {
         item->message = *message;
         copy_content(item, &item->message.name, &item->message.payload, message->payload_size);
@@ -183,12 +185,12 @@ static void on_lost(void *ctx, const struct selkie_inet *receiver, int why, cons
 /* ---- Requests ---- */
 
 static void on_request(void *ctx, const struct selkie_node_message *request) {
-    add_message(thread_of(ctx), SELKIE_NEWS_REQUEST, request);
+    add_message(thread_of(ctx), SELKIE_THREAD_NOTIFY_REQUEST, request);
 }
 
 static struct notification *describe_response(const struct selkie_node_response *response) {
     struct notification *item =
-        format_notification(SELKIE_NEWS_RESPONSE, response->error == 0 ? SELKIE_LOG_INFO : SELKIE_LOG_WARNING,
+        format_notification(SELKIE_THREAD_NOTIFY_RESPONSE, response->error == 0 ? SELKIE_LOG_INFO : SELKIE_LOG_WARNING,
                             response->payload_size + 1, "request %" PRIu64 ": %s", response->request,
                             response->error == 0 ? "answered" : selkie_node_strerror(response->error));
     if (item != NULL) {
@@ -219,8 +221,8 @@ static void on_response(void *ctx, const struct selkie_node_response *response) 
 }
 
 static void on_cancelled(void *ctx, uint64_t request) {
-    struct notification *item =
-        notification_new(SELKIE_NEWS_CANCELLED, SELKIE_LOG_INFO, "a requester no longer waits for its response", 0);
+    struct notification *item = notification_new(SELKIE_THREAD_NOTIFY_CANCELLED, SELKIE_LOG_INFO,
+                                                 "a requester no longer waits for its response", 0);
     if (item != NULL) {
         item->news.cancelled = request;
     }
@@ -232,12 +234,13 @@ static void on_cancelled(void *ctx, uint64_t request) {
 static void on_leader(void *ctx, const struct selkie_node_leader *leader) {
     char address[SELKIE_INET_TEXT_SIZE];
     struct notification *item =
-        leader != NULL ? format_notification(SELKIE_NEWS_LEADER, SELKIE_LOG_INFO, 0, "%s leads, term %" PRIu64,
-                                             selkie_inet_format(&leader->address, address), leader->term)
-                       : format_notification(SELKIE_NEWS_LEADER, SELKIE_LOG_INFO, 0, "there is no leader");
+        leader != NULL
+            ? format_notification(SELKIE_THREAD_NOTIFY_DEPRECATED_LEADER, SELKIE_LOG_INFO, 0, "%s leads, term %" PRIu64,
+                                  selkie_inet_format(&leader->address, address), leader->term)
+            : format_notification(SELKIE_THREAD_NOTIFY_DEPRECATED_LEADER, SELKIE_LOG_INFO, 0, "there is no leader");
     if (item != NULL && leader != NULL) {
         item->leader = *leader;
-        item->news.leader = &item->leader;
+        item->news.deprecated_leader = &item->leader;
     }
     notifications_add(&thread_of(ctx)->queue, item);
 }
@@ -246,12 +249,12 @@ static void on_election(void *ctx, const struct selkie_node_election *election) 
     char address[SELKIE_INET_TEXT_SIZE];
     const char *space = election->name[0] != '\0' ? " " : "";
     struct notification *item =
-        election->term != 0
-            ? format_notification(SELKIE_NEWS_ELECTION, SELKIE_LOG_INFO, 0, "election%s%s: %s %s, term %" PRIu64, space,
-                                  election->name, selkie_inet_format(&election->leader, address),
-                                  election->must_stop ? "is stepping down" : "leads", election->term)
-            : format_notification(SELKIE_NEWS_ELECTION, SELKIE_LOG_INFO, 0, "election%s%s: there is no leader", space,
-                                  election->name);
+        election->term != 0 ? format_notification(SELKIE_THREAD_NOTIFY_ELECTION, SELKIE_LOG_INFO, 0,
+                                                  "election%s%s: %s %s, term %" PRIu64, space, election->name,
+                                                  selkie_inet_format(&election->leader, address),
+                                                  election->must_stop ? "is stepping down" : "leads", election->term)
+                            : format_notification(SELKIE_THREAD_NOTIFY_ELECTION, SELKIE_LOG_INFO, 0,
+                                                  "election%s%s: there is no leader", space, election->name);
     if (item != NULL) {
         item->election = *election;
         item->news.election = &item->election;
@@ -264,7 +267,7 @@ static void on_election(void *ctx, const struct selkie_node_election *election) 
 static void on_state_changed(void *ctx, enum selkie_node_state state) {
     selkie_thread *thread = thread_of(ctx);
     struct notification *item =
-        format_notification(SELKIE_NEWS_STATE, SELKIE_LOG_INFO, 0, "state: %s", selkie_node_state_name(state));
+        format_notification(SELKIE_THREAD_NOTIFY_STATE, SELKIE_LOG_INFO, 0, "state: %s", selkie_node_state_name(state));
     if (item != NULL) {
         item->news.state = state;
         item->size = state == SELKIE_NODE_STATE_LEFT ? 0 : item->size; /* programs wait for it, and it comes once */
@@ -274,14 +277,14 @@ static void on_state_changed(void *ctx, enum selkie_node_state state) {
 }
 
 static void on_owners_changed(void *ctx) {
-    notifications_add(&thread_of(ctx)->queue,
-                      notification_new(SELKIE_NEWS_OWNERS, SELKIE_LOG_INFO, "the owners of keys have changed", 0));
+    notifications_add(&thread_of(ctx)->queue, notification_new(SELKIE_THREAD_NOTIFY_OWNERS, SELKIE_LOG_INFO,
+                                                               "the owners of keys have changed", 0));
 }
 
 /* ---- Everything else ---- */
 
 static void on_log(void *ctx, enum selkie_log_level level, const char *line) {
-    notifications_add(&thread_of(ctx)->queue, notification_new(SELKIE_NEWS_LOG, level, line, 0));
+    notifications_add(&thread_of(ctx)->queue, notification_new(SELKIE_THREAD_NOTIFY_LOG, level, line, 0));
 }
 
 static const char *refuse_key_change(void *ctx, const struct selkie_node_key_change *change) {
@@ -295,12 +298,12 @@ const struct selkie_host host_of_thread = {
     .changed = on_changed,
     .log = on_log,
     .event = on_event,
-    .asked = on_asked,
+    .query = on_asked,
     .replied = on_replied,
     .store_keys = refuse_key_change,
     .message = on_message,
     .lost = on_lost,
-    .leader = on_leader,
+    .deprecated_leader = on_leader,
     .election = on_election,
     .state_changed = on_state_changed,
     .owners_changed = on_owners_changed,

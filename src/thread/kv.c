@@ -1,6 +1,8 @@
 /* Reads and writes of the key-value store. Reads return copies, because the node's thread changes the entries. */
 #include "thread/kv.h"
 
+#include "selkie/deprecated_node.h" /* programs of version 0.3 pass smaller buffers for error messages */
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -130,15 +132,14 @@ int selkie_thread_kv_get_status_(selkie_thread *thread, struct selkie_kv_status 
 
 /* ---- Writing ---- */
 
-int selkie_thread_kv_set(selkie_thread *thread, const struct selkie_kv_entry *entry,
-                         char message[SELKIE_KV_COMPLAINT_SIZE]) {
+int selkie_thread_kv_set(selkie_thread *thread, const struct selkie_kv_entry *entry, char *message) {
     selkie_node *node;
-    char text[SELKIE_KV_COMPLAINT_SIZE];
+    char text[SELKIE_ERRMSG_SIZE];
     const char *complaint = NULL;
     int error = kv_call_begin(thread, &node);
     if (error == 0) {
         error = selkie_node_kv_set(node, entry);
-        complaint = error != 0 ? selkie_node_kv_complaint(node, entry, text) : NULL;
+        complaint = error != 0 ? selkie_node_kv_validate(node, entry, text) : NULL;
         (void)thread_call_end(thread, 0);
     }
     if (error != 0 && message != NULL) {
@@ -170,12 +171,12 @@ static int merge_file(selkie_thread *thread, const char *path) {
 
 static int explain(int error, const char *why, char *message) {
     if (error != 0 && message != NULL) {
-        snprintf(message, SELKIE_THREAD_COMPLAINT_SIZE, "%s", why != NULL ? why : selkie_node_strerror(error));
+        snprintf(message, SELKIE_ERRMSG_SIZE, "%s", why != NULL ? why : selkie_node_strerror(error));
     }
     return error;
 }
 
-int selkie_thread_kv_merge(selkie_thread *thread, const char *path, char message[SELKIE_THREAD_COMPLAINT_SIZE]) {
+int selkie_thread_kv_merge(selkie_thread *thread, const char *path, char message[SELKIE_ERRMSG_SIZE]) {
     if (path == NULL) {
         return explain(SELKIE_NODE_E_INVALID, "the path is NULL: expected the path of a store's file", message);
     }
@@ -189,5 +190,5 @@ int selkie_thread_kv_merge(selkie_thread *thread, const char *path, char message
         return thread_call_end(thread, explain(SELKIE_NODE_E_LEAVING, NULL, message));
     }
     error = merge_file(thread, path);
-    return thread_call_end(thread, explain(error, selkie_uv_complaint(&thread->member), message));
+    return thread_call_end(thread, explain(error, selkie_uv_errmsg(&thread->member), message));
 }

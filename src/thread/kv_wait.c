@@ -17,7 +17,7 @@ enum { SYNCED_POLL_MS = 10 };
 void kv_on_synced(void *ctx) {
     selkie_thread *thread = ((selkie_uv *)ctx)->data;
     struct notification *item =
-        notification_new(SELKIE_NEWS_KV_SYNCED, SELKIE_LOG_INFO, "the key-value store is synced", 0);
+        notification_new(SELKIE_THREAD_NOTIFY_KV_SYNCED, SELKIE_LOG_INFO, "the key-value store is synced", 0);
     if (item != NULL) {
         item->size = 0; /* programs wait for it, and it comes once */
     }
@@ -56,7 +56,7 @@ void kv_on_waited(void *ctx, const struct selkie_kv_wait_result *result) {
     snprintf(text, sizeof text, "wait %" PRIu64 " for the key-value store: %s", result->wait,
              result->error == 0 ? "confirmed" : selkie_node_strerror(result->error));
     struct notification *item = notification_new(
-        SELKIE_NEWS_KV_WAITED, result->error == 0 ? SELKIE_LOG_INFO : SELKIE_LOG_WARNING, text, missing_size);
+        SELKIE_THREAD_NOTIFY_KV_WAITED, result->error == 0 ? SELKIE_LOG_INFO : SELKIE_LOG_WARNING, text, missing_size);
     if (item != NULL) {
         item->kv_wait = *result;
         item->kv_wait.missing = missing_size > 0 ? memcpy(item->bytes, result->missing, missing_size) : NULL;

@@ -119,7 +119,7 @@ static void record_change(selkie_kv_watch *watch, const struct selkie_kv_entry *
 static void announce(selkie_thread *thread, selkie_kv_watch *watch) {
     if (!watch->is_announced && (watch->first != NULL || watch->has_failed)) {
         watch->is_announced = true;
-        notifications_add(&thread->queue, notification_new(SELKIE_NEWS_KV_CHANGED, SELKIE_LOG_INFO,
+        notifications_add(&thread->queue, notification_new(SELKIE_THREAD_NOTIFY_KV_CHANGED, SELKIE_LOG_INFO,
                                                            "a watch of the key-value store has changes", 0));
     }
 }

@@ -1,4 +1,4 @@
-/* The queue of notifications (struct selkie_news) for the program. The node adds them while its lock is held, and any
+/* The queue of notifications (struct selkie_thread_notification) for the program. The node adds them while its lock is held, and any
  * thread can take them. They are published only once the member list reflects them. */
 #ifndef SELKIE_THREAD_NOTIFICATIONS_H
 #define SELKIE_THREAD_NOTIFICATIONS_H
@@ -6,19 +6,20 @@
 #include <pthread.h>
 #include <stdbool.h>
 
+#include "selkie/deprecated_node.h" /* the unnamed election */
 #include "selkie/thread.h"
 
 enum { QUEUE_BYTES_MAX = 16 << 20 }; /* documented in selkie/thread.h */
 
 struct notification {
-    struct selkie_news news; /* must be first: selkie_news_free casts it back */
+    struct selkie_thread_notification news; /* must be first: selkie_thread_notification_free casts it back */
     struct notification *next;
     size_t size;           /* bytes charged against the queue's limit. 0: it is never dropped */
     selkie_thread *thread; /* to call when the notification is freed. NULL: none */
     union {
         struct selkie_node_member member;
         struct selkie_node_event event;
-        struct selkie_node_question question;
+        struct selkie_node_incoming_query question;
         struct selkie_node_reply reply;
         struct selkie_node_message message;
         struct selkie_node_response response;
@@ -66,8 +67,8 @@ void notifications_free(struct notification_queue *queue);
 void notifications_discard(struct notification_queue *queue);
 
 /* Creates a notification with this text and `more_bytes` of storage. Returns NULL if out of memory. */
-struct notification *notification_new(enum selkie_news_kind kind, enum selkie_log_level level, const char *text,
-                                      size_t more_bytes);
+struct notification *notification_new(enum selkie_thread_notification_kind kind, enum selkie_log_level level,
+                                      const char *text, size_t more_bytes);
 
 /* Returns true for the notification of a message or request, which lives in the node's memory. */
 bool notification_is_in_node(const struct notification *item);

@@ -24,10 +24,10 @@ static int respond_once(selkie_node *node, uint64_t request, struct outcome outc
 
 /* This frees the notification of a message or request, which lives in the node's memory. */
 static int tell_sender(selkie_node *node, const struct notification *item, struct outcome outcome) {
-    if (item->news.kind == SELKIE_NEWS_REQUEST) {
+    if (item->news.kind == SELKIE_THREAD_NOTIFY_REQUEST) {
         return respond_once(node, item->message.id, outcome);
     }
-    if (item->news.kind == SELKIE_NEWS_QUESTION) {
+    if (item->news.kind == SELKIE_THREAD_NOTIFY_QUERY) {
         (void)selkie_node_answer(node, item->question.query, NULL, 0); /* fails if it was already answered */
     } else if (outcome.error == SELKIE_NODE_E_REJECTED) {
         selkie_node_reject(node, item->message.id);
@@ -37,7 +37,7 @@ static int tell_sender(selkie_node *node, const struct notification *item, struc
     return 0;
 }
 
-static int settle(struct selkie_news *news, struct outcome outcome) {
+static int settle(struct selkie_thread_notification *news, struct outcome outcome) {
     struct notification *item = (struct notification *)news;
     if (item == NULL) {
         return 0;
@@ -59,20 +59,20 @@ void settle_unread(struct notification *item) {
     (void)settle(&item->news, (struct outcome){.error = SELKIE_NODE_E_LEAVING});
 }
 
-void selkie_news_free(struct selkie_news *news) {
+void selkie_thread_notification_free(struct selkie_thread_notification *news) {
     (void)settle(news, (struct outcome){.error = SELKIE_NODE_E_NO_REQUESTS});
 }
 
-void selkie_news_acknowledge(struct selkie_news *news) {
+void selkie_thread_notification_acknowledge(struct selkie_thread_notification *news) {
     (void)settle(news, (struct outcome){.error = 0});
 }
 
-void selkie_news_reject(struct selkie_news *news, const char *reason) {
+void selkie_thread_notification_reject(struct selkie_thread_notification *news, const char *reason) {
     (void)settle(news, (struct outcome){SELKIE_NODE_E_REJECTED, reason, reason != NULL ? strlen(reason) : 0});
 }
 
-int selkie_news_respond(struct selkie_news *news, const void *payload, size_t size) {
-    if (news == NULL || news->kind != SELKIE_NEWS_REQUEST) {
+int selkie_thread_notification_respond(struct selkie_thread_notification *news, const void *payload, size_t size) {
+    if (news == NULL || news->kind != SELKIE_THREAD_NOTIFY_REQUEST) {
         return SELKIE_NODE_E_INVALID;
     }
     return settle(news, (struct outcome){0, payload, size});

@@ -52,7 +52,7 @@ static void report_stall(selkie_thread *thread) {
              thread->stall.releases ? "this member gives up its keys and leadership until it does"
                                     : "messages and requests for this member are waiting");
     write_to_stderr(line);
-    notifications_add(&thread->queue, notification_new(SELKIE_NEWS_LOG, SELKIE_LOG_WARNING, line, 0));
+    notifications_add(&thread->queue, notification_new(SELKIE_THREAD_NOTIFY_LOG, SELKIE_LOG_WARNING, line, 0));
 }
 
 static void enter_state(struct stall *stall, enum reader_state state, uint64_t now) {
@@ -75,7 +75,7 @@ uint64_t stall_check(selkie_thread *thread) {
     bool is_pending = stall->releases ? !queue.is_empty : queue.has_messages;
     if (queue.reads != stall->reads || (stall->state == READER_IDLE && is_pending)) {
         if (stall->state == READER_STALLED) {
-            notifications_add(&thread->queue, notification_new(SELKIE_NEWS_LOG, SELKIE_LOG_INFO,
+            notifications_add(&thread->queue, notification_new(SELKIE_THREAD_NOTIFY_LOG, SELKIE_LOG_INFO,
                                                                "the program reads its notifications again", 0));
         }
         stall->reads = queue.reads;
@@ -86,7 +86,8 @@ uint64_t stall_check(selkie_thread *thread) {
     } else if (stall->state == READER_IDLE && now - stall->since_us >= duration_of_state(stall)) {
         /* A leader can hang while nothing happens in the cluster, so give it something to read. */
         enter_state(stall, READER_PENDING, now);
-        notifications_add(&thread->queue, notification_new(SELKIE_NEWS_HEARTBEAT, SELKIE_LOG_INFO, "heartbeat", 0));
+        notifications_add(&thread->queue,
+                          notification_new(SELKIE_THREAD_NOTIFY_HEARTBEAT, SELKIE_LOG_INFO, "heartbeat", 0));
     }
     bool must_retry = update_availability(thread) != 0;
     if (must_retry || stall->state == READER_STALLED || (stall->state == READER_PENDING && stall->releases)) {

@@ -19,7 +19,7 @@ static int fail_with(char *message, int error, const char *format, ...) {
     va_list arguments;
     va_start(arguments, format);
     if (message != NULL) {
-        vsnprintf(message, SELKIE_THREAD_COMPLAINT_SIZE, format, arguments);
+        vsnprintf(message, SELKIE_ERRMSG_SIZE, format, arguments);
     }
     va_end(arguments);
     return error;
@@ -152,7 +152,7 @@ static int start_member(selkie_thread *thread, const struct selkie_thread_option
     fork_unblock();
     return error == 0 ? 0
                       : fail_with(message, node_error_of(error, selkie_uv_start_cause(&thread->member)), "%s",
-                                  selkie_uv_complaint(&thread->member));
+                                  selkie_uv_errmsg(&thread->member));
 }
 
 /* `tag` is key=value. */
@@ -243,7 +243,7 @@ static int make_and_start(selkie_thread **started, const struct selkie_thread_op
 }
 
 int selkie_thread_new(selkie_thread **thread, const struct selkie_thread_options *given,
-                      char message[SELKIE_THREAD_COMPLAINT_SIZE]) {
+                      char message[SELKIE_ERRMSG_SIZE]) {
     struct selkie_thread_options options;
     sigset_t signals;
     *thread = NULL;
@@ -254,12 +254,6 @@ int selkie_thread_new(selkie_thread **thread, const struct selkie_thread_options
     int error = make_and_start(thread, &options, message);
     (void)pthread_sigmask(SIG_SETMASK, &signals, NULL);
     return error;
-}
-
-selkie_thread *selkie_thread_start(const struct selkie_thread_options *options,
-                                   char complaint[SELKIE_THREAD_COMPLAINT_SIZE]) {
-    selkie_thread *thread;
-    return selkie_thread_new(&thread, options, complaint) == 0 ? thread : NULL;
 }
 
 /* The child of a fork cannot use the loop, and the memory may be in any state. The fork has closed the socket. */

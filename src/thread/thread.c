@@ -44,15 +44,6 @@ int selkie_thread_set_tag(selkie_thread *thread, const char *key, const char *va
     return thread_call_end(thread, selkie_node_set_tag(node, key, value));
 }
 
-int selkie_thread_set_service(selkie_thread *thread, const char *name, uint16_t port, bool is_passing) {
-    selkie_node *node = thread_call_begin(thread);
-    if (node == NULL) {
-        return SELKIE_NODE_E_FORKED;
-    }
-    member_cache_invalidate(&thread->member_cache);
-    return thread_call_end(thread, selkie_node_set_service(node, name, port, is_passing));
-}
-
 int selkie_thread_set_instance(selkie_thread *thread, const struct selkie_node_instance *instance) {
     selkie_node *node = thread_call_begin(thread);
     if (node == NULL) {
@@ -191,7 +182,7 @@ int selkie_thread_request_owner(selkie_thread *thread, const void *key, size_t k
 
 int selkie_thread_request_sync(selkie_thread *thread, const struct selkie_inet *to,
                                const struct selkie_node_message *request, uint64_t timeout_us,
-                               struct selkie_news **news) {
+                               struct selkie_thread_notification **news) {
     *news = NULL;
     selkie_node *node = thread_call_begin(thread);
     if (node == NULL) {
@@ -207,7 +198,7 @@ int selkie_thread_request_sync(selkie_thread *thread, const struct selkie_inet *
 
 int selkie_thread_request_owner_sync(selkie_thread *thread, const void *key, size_t key_size, const char *among,
                                      const struct selkie_node_message *request, uint64_t timeout_us,
-                                     struct selkie_news **news) {
+                                     struct selkie_thread_notification **news) {
     *news = NULL;
     selkie_node *node = thread_call_begin(thread);
     if (node == NULL) {
@@ -253,15 +244,15 @@ int selkie_thread_leave(selkie_thread *thread, uint64_t timeout_us) {
 
 /* ---- Notifications and members ---- */
 
-struct selkie_news *selkie_thread_next(selkie_thread *thread) {
+struct selkie_thread_notification *selkie_thread_next(selkie_thread *thread) {
     struct notification *item = thread_call_is_possible(thread) ? notifications_next(&thread->queue) : NULL;
     return item != NULL ? &item->news : NULL;
 }
 
-struct selkie_news *selkie_thread_wait(selkie_thread *thread, uint64_t timeout_us) {
+struct selkie_thread_notification *selkie_thread_wait(selkie_thread *thread, uint64_t timeout_us) {
     struct pollfd readable = {selkie_thread_fd(thread), POLLIN, 0};
     for (uint64_t start_us = selkie_clock_us();;) { /* another thread may take the notification that ended the poll */
-        struct selkie_news *news = selkie_thread_next(thread);
+        struct selkie_thread_notification *news = selkie_thread_next(thread);
         uint64_t waited_us = selkie_clock_us() - start_us;
         if (news != NULL || readable.fd < 0 || waited_us >= timeout_us) {
             return news;
@@ -277,7 +268,7 @@ int selkie_thread_interrupt(selkie_thread *thread) {
     if (thread_call_begin(thread) == NULL) {
         return SELKIE_NODE_E_FORKED;
     }
-    struct notification *item = notification_new(SELKIE_NEWS_INTERRUPTED, SELKIE_LOG_INFO, "interrupted", 0);
+    struct notification *item = notification_new(SELKIE_THREAD_NOTIFY_INTERRUPTED, SELKIE_LOG_INFO, "interrupted", 0);
     if (item == NULL) {
         return thread_call_end(thread, SELKIE_NODE_E_NO_MEMORY);
     }

@@ -19,7 +19,7 @@ struct waiter *waiter_take(struct waiter **list, uint64_t id) {
     return waiter;
 }
 
-void waiter_finish(struct waiter *waiter, int error, struct selkie_news *news) {
+void waiter_finish(struct waiter *waiter, int error, struct selkie_thread_notification *news) {
     pthread_mutex_lock(&waiter->mutex);
     waiter->has_ended = true;
     waiter->error = error;

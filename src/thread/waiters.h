@@ -15,7 +15,7 @@ struct waiter {
     pthread_cond_t ended;
     bool has_ended;
     int error;
-    struct selkie_news *news; /* the result of a request */
+    struct selkie_thread_notification *news; /* the result of a request */
 };
 
 /* Call it before the operation starts, because that may end at once. Requires the node's lock. */
@@ -25,7 +25,7 @@ void waiter_add(struct waiter **list, struct waiter *waiter);
 struct waiter *waiter_take(struct waiter **list, uint64_t id);
 
 /* Unblocks a waiter that was taken from its list. Its memory may be gone when this returns. */
-void waiter_finish(struct waiter *waiter, int error, struct selkie_news *news);
+void waiter_finish(struct waiter *waiter, int error, struct selkie_thread_notification *news);
 
 /* Unlocks the node, blocks until waiter_finish, and returns that error. If the operation could not start, it returns
  * `start_error` at once. The node keeps the timeout. */

@@ -27,7 +27,7 @@ struct selkie_uv_inner {
     struct lan_listener lan;
     uint64_t wake_at; /* when selkie_node_wake is due, or NEVER */
     struct lookups *lookups;
-    void (*find)(void *ctx, uint32_t lookup, const char *name); /* the application's host.look_up, or NULL */
+    void (*find)(void *ctx, uint32_t lookup, const char *name); /* the application's host.resolve, or NULL */
     struct snapshot_file snapshot;
     struct kv_storage kv;
     char *key_file;                                                        /* NULL: none */
@@ -35,7 +35,7 @@ struct selkie_uv_inner {
     bool closing;
     unsigned open_handles; /* libuv handles that are not closed yet */
     selkie_uv_close_cb closed;
-    char complaint[512];
+    char errmsg[512];
     enum selkie_uv_cause start_cause;
     struct send_batch outgoing;
     struct receive_batch incoming;

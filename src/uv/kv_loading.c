@@ -9,7 +9,7 @@
 #define ASIDE_SUFFIX ".aside"
 
 static int describe_file_error(struct selkie_uv_inner *inner, const char *path, int error, const char *why) {
-    snprintf(inner->complaint, sizeof inner->complaint, "the store's file %.300s: %s", path, why);
+    snprintf(inner->errmsg, sizeof inner->errmsg, "the store's file %.300s: %s", path, why);
     return error;
 }
 
@@ -247,7 +247,7 @@ void kv_loading_review_aside(struct selkie_uv_inner *inner) {
             inner_log(inner, SELKIE_LOG_INFO, "merged %s into the store, because its key is in use again", path);
         }
     }
-    inner->complaint[0] = '\0';
+    inner->errmsg[0] = '\0';
     for (number = 0; !inner->closing && store_status(inner).is_file_aside && next_file_aside(inner, &number, path);) {
         inner_log(inner, SELKIE_LOG_ERROR,
                   "the store's file has another cluster name or key, and was not loaded. The store waits for a synced "

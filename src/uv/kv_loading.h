@@ -5,7 +5,7 @@
 
 struct selkie_uv_inner;
 
-/* Both return 0, or a libuv error with a message in inner->complaint. Open the file before the node is created, and
+/* Both return 0, or a libuv error with a message in inner->errmsg. Open the file before the node is created, and
  * load it directly afterwards. */
 int kv_loading_open(struct selkie_uv_inner *inner, const char *path);
 int kv_loading_load(struct selkie_uv_inner *inner);

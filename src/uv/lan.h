@@ -18,7 +18,7 @@ struct lan_listener {
     bool is_reported; /* the failure to open the port has been logged */
 };
 
-/* Implements host.search. Returns 0, or an errno value if the request could not be sent on any interface. */
+/* Implements host.discover. Returns 0, or an errno value if the request could not be sent on any interface. */
 int lan_search(struct selkie_uv_inner *inner, const void *bytes, size_t size);
 
 /* Closes the listener, if it is open, with `closed` as the close callback. */

@@ -146,9 +146,9 @@ static void on_found(uv_async_t *async) {
     struct lookup *done = take_done(inner->lookups);
     for (const struct lookup *lookup = done; lookup != NULL && !inner->closing; lookup = lookup->next) {
         if (lookup->count > 0) {
-            selkie_node_found(inner->handle->node, lookup->number, lookup->addresses, lookup->count);
+            selkie_node_resolved(inner->handle->node, lookup->number, lookup->addresses, lookup->count);
         } else {
-            selkie_node_not_found(inner->handle->node, lookup->number, lookup->error);
+            selkie_node_resolve_failed(inner->handle->node, lookup->number, lookup->error);
         }
     }
     free_all(done);
@@ -204,5 +204,5 @@ void lookup_start(struct selkie_uv_inner *inner, uint32_t number, const char *ho
         unref_and_unlock(inner->lookups);
     }
     free(lookup);
-    selkie_node_not_found(inner->handle->node, number, "no memory for a thread");
+    selkie_node_resolve_failed(inner->handle->node, number, "no memory for a thread");
 }

@@ -15,7 +15,7 @@ int lookups_open(struct selkie_uv_inner *inner);
 /* Abandons all pending lookups. Close the async handle `found` only after this call. */
 void lookups_close(struct selkie_uv_inner *inner);
 
-/* Resolves `hosts`, which is input for hosts_read or `srv:NAME`, and passes the result to selkie_node_found. Set
+/* Resolves `hosts`, which is input for hosts_read or `srv:NAME`, and passes the result to selkie_node_resolved. Set
  * `is_list` if `hosts` is not the seed itself, so that an error message names the host. */
 void lookup_start(struct selkie_uv_inner *inner, uint32_t number, const char *hosts, bool is_list);
 

@@ -18,7 +18,7 @@
 static int set_error(struct selkie_uv_inner *inner, int error, const char *format, ...) {
     va_list arguments;
     va_start(arguments, format);
-    vsnprintf(inner->complaint, sizeof inner->complaint, format, arguments);
+    vsnprintf(inner->errmsg, sizeof inner->errmsg, format, arguments);
     va_end(arguments);
     return error;
 }
@@ -49,7 +49,7 @@ static int read_address(struct selkie_uv_inner *inner, struct selkie_inet *addre
 static int open_socket(struct selkie_uv_inner *inner, const char *bind, struct selkie_node_options *options) {
     struct selkie_inet at = {.port = {SELKIE_UV_PORT >> 8, SELKIE_UV_PORT & 0xff}};
     char text[SELKIE_INET_TEXT_SIZE];
-    bool safe = options->trusted_network || (options->key_count > 0 && options->clear == SELKIE_CLEAR_REFUSE);
+    bool safe = options->trusted_network || (options->key_count > 0 && options->plaintext == SELKIE_PLAINTEXT_REFUSE);
     if (!safe) {
         (void)address_read(&at, "127.0.0.1");
     }
@@ -76,7 +76,7 @@ static int open_socket(struct selkie_uv_inner *inner, const char *bind, struct s
         inner->start_cause = SELKIE_UV_CAUSE_BIND;
         return set_error(inner, -errno, "bind: %s: %s", selkie_inet_format(&at, text), uv_strerror(-errno));
     }
-    (void)selkie_inet_hear_refusals(inner->socket); /* optional: ICMP errors speed up crash detection */
+    (void)selkie_inet_enable_icmp_errors(inner->socket); /* optional: ICMP errors speed up crash detection */
     inner->family = selkie_inet_is_v4(&at) ? AF_INET : AF_INET6;
     datagrams_init(&inner->outgoing, inner->socket, inner->family);
     inner->bound = at;
@@ -118,7 +118,7 @@ static int choose_address(struct selkie_uv_inner *inner, const struct selkie_uv_
         return set_error(inner, UV_EAFNOSUPPORT, "advertise: %s is IPv6, and the node listens on IPv4 only",
                          selkie_inet_format(address, text));
     }
-    const char *complaint = selkie_inet_member_complaint(address);
+    const char *complaint = selkie_inet_member_validate(address);
     if (complaint != NULL) {
         return set_error(inner, UV_EINVAL, "advertise: %s: %s", selkie_inet_format(address, text), complaint);
     }
@@ -157,7 +157,7 @@ static int make_node(struct selkie_uv_inner *inner, struct selkie_node_options *
     if (error == SELKIE_NODE_E_INSECURE) {
         inner->start_cause = SELKIE_UV_CAUSE_INSECURE;
     }
-    const char *complaint = selkie_node_options_complaint(options);
+    const char *complaint = selkie_node_options_validate(options);
     return set_error(inner, uv_error_of(error), "%s", complaint != NULL ? complaint : selkie_node_strerror(error));
 }
 
@@ -172,7 +172,7 @@ static int read_key_file(struct selkie_uv_inner *inner, const char *path, struct
     if (node->key_count > 0) {
         return set_error(inner, UV_EINVAL, "key_file: `node` has keys, too: give one of them");
     }
-    int error = key_store_read(path, keys, inner->complaint, sizeof inner->complaint);
+    int error = key_store_read(path, keys, inner->errmsg, sizeof inner->errmsg);
     if (error != 0) {
         inner->start_cause = SELKIE_UV_CAUSE_KEY_FILE;
         return error;

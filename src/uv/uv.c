@@ -31,8 +31,8 @@ int selkie_uv_init(uv_loop_t *loop, selkie_uv *handle) {
     return 0;
 }
 
-const char *selkie_uv_complaint(const selkie_uv *handle) {
-    return handle->inner != NULL ? handle->inner->complaint : "out of memory or file descriptors";
+const char *selkie_uv_errmsg(const selkie_uv *handle) {
+    return handle->inner != NULL ? handle->inner->errmsg : "out of memory or file descriptors";
 }
 
 enum selkie_uv_cause selkie_uv_start_cause(const selkie_uv *handle) {
@@ -61,7 +61,7 @@ struct selkie_inet selkie_uv_bound(const selkie_uv *handle) {
     return handle->inner->bound;
 }
 
-void selkie_uv_found(selkie_uv *handle, uint32_t lookup, const char *hosts) {
+void selkie_uv_resolved(selkie_uv *handle, uint32_t lookup, const char *hosts) {
     lookup_start(handle->inner, lookup, hosts, true);
 }
 

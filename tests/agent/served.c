@@ -39,7 +39,7 @@ static int send_datagram(void *ctx, const struct selkie_inet *to, const void *by
 
 static void find_nothing(void *ctx, uint32_t lookup, const char *name) {
     (void)name;
-    selkie_node_found(((selkie_uv *)ctx)->node, lookup, NULL, 0);
+    selkie_node_resolved(((selkie_uv *)ctx)->node, lookup, NULL, 0);
 }
 
 static void replace_answer(void *ctx, const struct selkie_node_reply *reply) {
@@ -65,7 +65,7 @@ static void start_node(struct served *served) {
     host.ctx = &served->agent.member;
     host.now = now;
     host.send = send_datagram;
-    host.look_up = find_nothing;
+    host.resolve = find_nothing;
     host.replied = replace_answer;
     demand(selkie_inet_parse(&options.address, "10.0.0.1:7946"), "the address");
     selkie_inet_set_generation(&options.address, 1); /* so that a test can address packets to it */

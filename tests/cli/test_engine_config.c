@@ -89,7 +89,7 @@ static void the_settings_of_memberlist_grow_as_there(void **state) {
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         struct selkie_config config;
         engine_config_make(&engine, cases[i].members, &config);
-        assert_null(selkie_config_complaint(&config));
+        assert_null(selkie_config_validate(&config));
         assert_int_equal(config.max_transmissions, cases[i].transmissions);
         assert_int_equal(config.suspect_to_down_after_us / 1000, cases[i].suspicion_ms);
         assert_int_equal(config.periodic_announce.every_us / 1000000, cases[i].push_pull_s);

@@ -204,7 +204,7 @@ static void a_member_that_waits_until_its_farewell_is_sent_was_heard(void **stat
     check(sim, selkie_sim_until(sim, farewell_is_done, &radio, SELKIE_S(10)) != SELKIE_SIM_NEVER);
     check(sim, selkie_broadcasts_backlog(selkie_sim_engine(sim, 3)) == 0);
     selkie_sim_leave(sim, 3);
-    for (unsigned times = 0; selkie_farewell_pending(selkie_sim_engine(sim, 3)); times++) {
+    for (unsigned times = 0; selkie_leave_pending(selkie_sim_engine(sim, 3)); times++) {
         check(sim, times < 20);
         selkie_sim_run(sim, SELKIE_MS(100));
         selkie_gossip(selkie_sim_engine(sim, 3));

@@ -4,6 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "selkie/deprecated_node.h"
+
 enum { DELAY_US = 250, PHASES = 1000 / CROWD_STEP_US, JOINS_PER_MS = 4, JOIN_TIMEOUT_MS = 20000, HOSTS_PER_NET = 250 };
 
 struct crowd_datagram {
@@ -166,7 +168,7 @@ static void start_member(struct crowd *crowd) {
                                      .send = member_send,
                                      .wake_at = member_wake_at,
                                      .random = member_random,
-                                     .asked = crowd->asked};
+                                     .query = crowd->asked};
     const struct selkie_node_options options = {.struct_size = sizeof options,
                                                 .runs_jobs = member->crowd->runs_jobs,
                                                 .host = &host,

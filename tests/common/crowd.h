@@ -38,7 +38,7 @@ struct crowd {
     unsigned elections; /* so many members are each the only voter of an election, shard-000 and so on */
     bool runs_jobs;     /* the members can own jobs, as agents do */
     /* The members' callback, whose context is their struct crowd_member. May be NULL. */
-    void (*asked)(void *member, const struct selkie_node_question *question);
+    void (*asked)(void *member, const struct selkie_node_incoming_query *question);
 
     /* The caller may change these at any time. */
     bool caller_wakes_hub;

@@ -160,14 +160,14 @@ static void look_up(void *ctx, uint32_t lookup, const char *name) {
     for (unsigned i = 0; i < NETWORK_NAMES; i++) {
         if (network->names[i].name != NULL && strcmp(network->names[i].name, name) == 0) {
             if (network->names[i].complaint != NULL) {
-                selkie_node_not_found(member->node, lookup, network->names[i].complaint);
+                selkie_node_resolve_failed(member->node, lookup, network->names[i].complaint);
                 return;
             }
-            selkie_node_found(member->node, lookup, network->names[i].addresses, network->names[i].count);
+            selkie_node_resolved(member->node, lookup, network->names[i].addresses, network->names[i].count);
             return;
         }
     }
-    selkie_node_found(member->node, lookup, NULL, 0);
+    selkie_node_resolved(member->node, lookup, NULL, 0);
 }
 
 static void changed(void *ctx, enum selkie_node_change change, const struct selkie_node_member *other) {
@@ -196,7 +196,7 @@ static void on_event(void *ctx, const struct selkie_node_event *event) {
     }
 }
 
-static void asked(void *ctx, const struct selkie_node_question *question) {
+static void asked(void *ctx, const struct selkie_node_incoming_query *question) {
     struct member *member = ctx;
     if (member->network->on_question != NULL) {
         member->network->on_question(member, question);
@@ -316,23 +316,23 @@ int network_try(struct network *network, unsigned member_number, const char *see
                                .now = now,
                                .send = send_datagram,
                                .wake_at = wake_at,
-                               .look_up = look_up,
+                               .resolve = look_up,
                                .changed = member->network->is_deaf ? NULL : changed,
                                .left = left,
-                               .store = store,
+                               .write_snapshot = store,
                                .log = write_log,
                                .random = random_bytes,
-                               .answered = answered,
+                               .ping_reply = answered,
                                .event = on_event,
-                               .asked = asked,
+                               .query = asked,
                                .replied = replied,
                                .wants_moves = member->network->wants_moves,
-                               .search = search,
+                               .discover = search,
                                .message = member->network->on_message != NULL ? on_message : NULL,
                                .lost = on_lost,
                                .confirms_messages = member->network->confirms_messages,
                                .election = member->network->on_election != NULL ? on_election : NULL,
-                               .leader = on_leader};
+                               .deprecated_leader = on_leader};
     struct selkie_node_options options = network->options;
     demand(member->node == NULL, "the member runs already");
     selkie_inet_set_generation(&member->address, selkie_inet_generation(&member->address) + 1000);

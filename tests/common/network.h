@@ -5,6 +5,7 @@
 #ifndef NETWORK_H
 #define NETWORK_H
 
+#include "selkie/deprecated_node.h"
 #include "selkie/node.h"
 
 enum { NETWORK_MEMBERS = 1000, NETWORK_NAMES = 4, NETWORK_LOG = 64, NETWORK_LINE = 400 };
@@ -68,7 +69,7 @@ struct network {
     /* Hooks into the callbacks of the hosts. */
     void (*on_change)(struct member *member, enum selkie_node_change change);
     void (*on_event)(struct member *member, const struct selkie_node_event *event);
-    void (*on_question)(struct member *member, const struct selkie_node_question *question);
+    void (*on_question)(struct member *member, const struct selkie_node_incoming_query *question);
     void (*on_reply)(struct member *member, const struct selkie_node_reply *reply);
     /* Only hosts that are started while on_message is set accept messages. */
     void (*on_message)(struct member *member, const struct selkie_node_message *message);

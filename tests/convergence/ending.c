@@ -62,7 +62,7 @@ void play_farewells(const struct setting *setting, double figures[FIGURES_MAX]) 
         selkie_sim_run(trial.sim, SELKIE_MS(50));
         for (uint32_t member = first; member < setting->members; member++) {
             selkie *engine = selkie_sim_engine(trial.sim, member);
-            if (engine && selkie_farewell_pending(engine)) {
+            if (engine && selkie_leave_pending(engine)) {
                 selkie_gossip(engine);
             } else if (engine) {
                 selkie_sim_crash(trial.sim, member);

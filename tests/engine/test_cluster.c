@@ -126,7 +126,7 @@ static void the_name_takes_its_bytes_within_the_packet(void **state) {
 }
 
 static uint32_t smallest_packet(struct fixture *f) {
-    for (f->config.max_packet_size = 1; selkie_options_complaint(&f->options); f->config.max_packet_size++) {
+    for (f->config.max_packet_size = 1; selkie_options_validate(&f->options); f->config.max_packet_size++) {
         assert_true(f->config.max_packet_size < 100);
     }
     restart(f);

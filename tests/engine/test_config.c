@@ -127,8 +127,8 @@ static void presets_follow_the_number_of_members(void **state) {
         assert_int_equal(wan.suspect_to_down_after_us, cases[i].wan_us);
         assert_int_equal(lan.max_transmissions, cases[i].transmissions);
         assert_int_equal(wan.max_transmissions, cases[i].transmissions);
-        assert_null(selkie_config_complaint(&lan));
-        assert_null(selkie_config_complaint(&wan));
+        assert_null(selkie_config_validate(&lan));
+        assert_null(selkie_config_validate(&wan));
     }
 }
 
@@ -219,14 +219,14 @@ static void each_field_that_needs_a_number_is_complained_about_by_name(void **st
     selkie *engine = NULL;
     for (size_t i = 0; i < sizeof spoils / sizeof *spoils; i++) {
         selkie_config_lan(&f->config, 10);
-        assert_null(selkie_config_complaint(&f->config));
+        assert_null(selkie_config_validate(&f->config));
         spoils[i].spoil(&f->config);
-        const char *complaint = selkie_config_complaint(&f->config);
+        const char *complaint = selkie_config_validate(&f->config);
         assert_non_null(complaint);
         assert_memory_equal(complaint, spoils[i].field, strlen(spoils[i].field));
         assert_int_equal(selkie_new(&engine, &f->options), SELKIE_E_INVALID_CONFIG);
         assert_null(engine);
-        assert_string_equal(selkie_options_complaint(&f->options), complaint);
+        assert_string_equal(selkie_options_validate(&f->options), complaint);
     }
 }
 
@@ -236,7 +236,7 @@ static void a_round_trip_one_microsecond_below_the_period_is_taken(void **state)
     struct selkie_config config;
     selkie_config_simple(&config);
     config.probe_rtt_us = config.probe_period_us - 1;
-    assert_null(selkie_config_complaint(&config));
+    assert_null(selkie_config_validate(&config));
 }
 
 /* Rules: P22.2 */
@@ -247,7 +247,7 @@ static void the_largest_share_and_the_most_confirmations_are_taken(void **state)
     config.broadcast_share_percent = 100;
     config.suspicion_confirmations = 15;
     assert_int_equal(SELKIE_CONFIRMATIONS_MAX, 15);
-    assert_null(selkie_config_complaint(&config));
+    assert_null(selkie_config_validate(&config));
 }
 
 /* Rules: P22.3, P22.2, P23.2 */
@@ -407,7 +407,7 @@ static void the_probe_and_timers_in_flight_stay_as_they_are(void **state) {
 
 static void expect_complaint(struct fixture *f, const char *start) {
     selkie *engine = NULL;
-    const char *complaint = selkie_options_complaint(&f->options);
+    const char *complaint = selkie_options_validate(&f->options);
     assert_non_null(complaint);
     assert_memory_equal(complaint, start, strlen(start));
     assert_int_equal(selkie_new(&engine, &f->options), SELKIE_E_INVALID_CONFIG);
@@ -419,7 +419,7 @@ static void expect_complaint(struct fixture *f, const char *start) {
 static void every_part_of_the_options_is_checked(void **state) {
     struct fixture *f = *state;
     const struct fixture good = *f;
-    assert_null(selkie_options_complaint(&f->options));
+    assert_null(selkie_options_validate(&f->options));
 #define WRONG(change, start)                                                                                           \
     do {                                                                                                               \
         change;                                                                                                        \
@@ -455,7 +455,7 @@ static void every_part_of_the_options_is_checked(void **state) {
     WRONG(f->options.max_suspicions = (1u << 30) + 1, "max_members");
 #undef WRONG
     f->options.max_members = f->options.max_broadcasts = f->options.max_suspicions = 1u << 30;
-    assert_null(selkie_options_complaint(&f->options));
+    assert_null(selkie_options_validate(&f->options));
 }
 
 /* A packet with this header, a count and an update of us in it. */
@@ -471,7 +471,7 @@ static void an_identity_that_no_packet_has_room_for_is_refused_at_the_start(void
     f->config.max_packet_size = least_packet(f, 5) - 1; /* an update of A1 takes 5 bytes, without an accuser */
     expect_complaint(f, "config.max_packet_size is too small for this identity");
     f->config.max_packet_size++;
-    assert_null(selkie_options_complaint(&f->options));
+    assert_null(selkie_options_validate(&f->options));
     assert_int_equal(selkie_new(&engine, &f->options), SELKIE_OK);
     assert_int_equal(selkie_broadcast_limit(engine), 3); /* it has its length before it */
     assert_int_equal(selkie_free(engine), SELKIE_OK);
@@ -494,16 +494,16 @@ static void the_packet_size_must_suit_our_identity_and_not_the_largest_possible_
     f->codec.encode_member = encode_at_length;
     f->codec.member_max = 9;
     f->config.max_packet_size = least_packet(f, 5);
-    assert_null(selkie_options_complaint(&f->options));
+    assert_null(selkie_options_validate(&f->options));
     f->options.identity = "L1";
     expect_complaint(f, "config.max_packet_size is too small for this identity");
     f->config.max_packet_size = least_packet(f, 9) - 1;
     expect_complaint(f, "config.max_packet_size is too small for this identity");
     f->config.max_packet_size++;
-    assert_null(selkie_options_complaint(&f->options));
+    assert_null(selkie_options_validate(&f->options));
     f->config.max_packet_size = least_packet(f, 5);
     f->options.identity = "!1"; /* what cannot be written at all is another matter: P23.3 */
-    assert_null(selkie_options_complaint(&f->options));
+    assert_null(selkie_options_validate(&f->options));
 }
 
 /* Rules: P22.5 */
@@ -513,9 +513,9 @@ static void a_codec_with_members_of_one_size_or_of_enormous_ones_is_not_tested(v
     f->config.max_packet_size = least_packet(f, 5) - 1;
     expect_complaint(f, "config.max_packet_size is too small for this identity");
     f->config.max_packet_size = least_packet(f, 5);
-    assert_null(selkie_options_complaint(&f->options));
+    assert_null(selkie_options_validate(&f->options));
     f->codec.member_max = 40000;
-    assert_null(selkie_options_complaint(&f->options));
+    assert_null(selkie_options_validate(&f->options));
     f->config.max_packet_size--;
     expect_complaint(f, "config.max_packet_size is too small for this identity");
 }

@@ -174,9 +174,9 @@ static void an_engine_never_gets_an_invalid_address(void **state) {
     forbid_z(f);
     selkie *engine = NULL;
     struct selkie_options options = f->options;
-    assert_null(selkie_options_complaint(&options));
+    assert_null(selkie_options_validate(&options));
     options.identity = "Z1";
-    assert_non_null(strstr(selkie_options_complaint(&options), "is_valid_address"));
+    assert_non_null(strstr(selkie_options_validate(&options), "is_valid_address"));
     assert_int_equal(selkie_new(&engine, &options), SELKIE_E_INVALID_CONFIG);
     assert_null(engine);
     assert_int_equal(selkie_change_identity(f->engine, "Z1"), SELKIE_E_INVALID_CONFIG);

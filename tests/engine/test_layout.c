@@ -9,6 +9,7 @@
 
 #include <cmocka.h>
 
+#include "selkie/deprecated.h"
 #include "selkie/queue.h"
 #include "selkie/sim.h"
 

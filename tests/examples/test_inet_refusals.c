@@ -24,7 +24,7 @@ static int opened(struct selkie_inet *at, const char *text) {
 
 static int hearing(struct selkie_inet *at, const char *text) {
     int fd = opened(at, text);
-    if (!selkie_inet_hear_refusals(fd)) {
+    if (!selkie_inet_enable_icmp_errors(fd)) {
         skip_because("only Linux tells of refusals");
     }
     return fd;
@@ -51,16 +51,16 @@ static void assert_quiet(int fd) {
 static void assert_is_told(const char *from, const char *to) {
     struct selkie_inet self, nobody = closed(to), by;
     int fd = hearing(&self, from);
-    assert_false(selkie_inet_next_refusal(fd, &by));
+    assert_false(selkie_inet_next_icmp_error(fd, &by));
     for (unsigned i = 0; i < 3; i++) {
         assert_true(selkie_inet_send(fd, &nobody, "x", 1));
     }
     assert_true(await(fd, 0) & POLLERR);
     for (unsigned i = 0; i < 3; i++) {
-        assert_true(selkie_inet_next_refusal(fd, &by));
+        assert_true(selkie_inet_next_icmp_error(fd, &by));
         assert_memory_equal(&by, &nobody, sizeof by);
     }
-    assert_false(selkie_inet_next_refusal(fd, &by));
+    assert_false(selkie_inet_next_icmp_error(fd, &by));
     assert_quiet(fd); /* a loop that polls it can sleep */
     close(fd);
 }
@@ -112,7 +112,7 @@ static void a_socket_that_did_not_ask_is_not_told(void **state) {
     struct selkie_inet self, by, nobody = closed("127.0.0.1:0");
     int fd = opened(&self, "127.0.0.1:0");
     assert_true(selkie_inet_send(fd, &nobody, "x", 1));
-    assert_false(selkie_inet_next_refusal(fd, &by));
+    assert_false(selkie_inet_next_icmp_error(fd, &by));
     assert_quiet(fd);
     close(fd);
 }

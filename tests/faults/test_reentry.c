@@ -127,10 +127,10 @@ enum { CHANGING = sizeof changing / sizeof *changing };
 
 /* The calls that look: look_at_all makes each of them. */
 static const char *const looking[] = {
-    "selkie_identity",     "selkie_incarnation",      "selkie_connection",         "selkie_active_count",
-    "selkie_member_count", "selkie_updates_backlog",  "selkie_broadcasts_backlog", "selkie_broadcast_limit",
-    "selkie_awareness",    "selkie_farewell_pending", "selkie_get_config_",        "selkie_find_",
-    "selkie_next_",        "selkie_get_stats_",       "selkie_view_digest",        "selkie_seed_count",
+    "selkie_identity",     "selkie_incarnation",     "selkie_connection",         "selkie_active_count",
+    "selkie_member_count", "selkie_updates_backlog", "selkie_broadcasts_backlog", "selkie_broadcast_limit",
+    "selkie_awareness",    "selkie_leave_pending",   "selkie_get_config_",        "selkie_find_",
+    "selkie_next_",        "selkie_get_stats_",      "selkie_view_digest",        "selkie_seed_count",
     "selkie_member_data",  "selkie_data_limit",
 };
 

@@ -313,7 +313,7 @@ struct snapshot snapshot_take(const selkie *engine) {
                                 .broadcasts = selkie_broadcasts_backlog(engine),
                                 .limit = selkie_broadcast_limit(engine),
                                 .awareness = selkie_awareness(engine),
-                                .farewell = selkie_farewell_pending(engine),
+                                .farewell = selkie_leave_pending(engine),
                                 .members = hash_of_members(engine)};
     memcpy(snapshot.identity, selkie_identity(engine), IDENTITY_SIZE);
     selkie_get_stats(engine, &snapshot.stats);

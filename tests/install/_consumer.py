@@ -186,8 +186,7 @@ int main(void) {
 
     SELKIE_INIT(&options);
     options.bind = "127.0.0.1:0";
-    member = selkie_thread_start(&options, NULL);
-    if (member == NULL) {
+    if (selkie_thread_new(&member, &options, NULL) != 0) {
         return 2;
     }
     selkie_thread_stop(member, SELKIE_S(1));
@@ -205,9 +204,10 @@ int plugin_run(void);
 
 int plugin_run(void) {
     struct selkie_thread_options options = {.struct_size = sizeof options, .bind = "127.0.0.1:0", .seeds = "slow"};
-    selkie_thread *member = selkie_thread_start(&options, NULL);
+    selkie_thread *member;
+    int error = selkie_thread_new(&member, &options, NULL);
     selkie_thread_stop(member, 0);
-    return member == NULL;
+    return error != 0;
 }
 """
 

@@ -526,8 +526,8 @@ static void refuse_bad_config(struct fixture *fixture, struct selkie_options opt
     }
     options.config = &config;
     if (selkie_new(&engine, &options) != SELKIE_E_INVALID_CONFIG || engine) {
-        fixture_fail(fixture, selkie_config_complaint(&config) ? "an engine was made with a wrong configuration"
-                                                               : "an engine was made with a packet that is too small");
+        fixture_fail(fixture, selkie_config_validate(&config) ? "an engine was made with a wrong configuration"
+                                                              : "an engine was made with a packet that is too small");
     }
 }
 
@@ -561,7 +561,7 @@ static void open_engine(struct fixture *fixture) {
     }
     if (error) {
         fixture_fail(fixture,
-                     selkie_options_complaint(&options) ? selkie_options_complaint(&options) : selkie_strerror(error));
+                     selkie_options_validate(&options) ? selkie_options_validate(&options) : selkie_strerror(error));
     }
 }
 

@@ -23,7 +23,7 @@ static void send_answer(selkie_node *node, uint64_t query) {
 
 /* ---- The members ---- */
 
-static void on_member_asked(void *context, const struct selkie_node_question *question) {
+static void on_member_asked(void *context, const struct selkie_node_incoming_query *question) {
     const struct crowd_member *member = context;
     const struct incast *incast = (const struct incast *)(const void *)member->crowd;
     if (incast->spreads_answers) {
@@ -83,7 +83,7 @@ static void hub_random(void *incast, void *bytes, size_t size) {
     crowd_random(&((struct incast *)incast)->crowd, bytes, size);
 }
 
-static void on_hub_asked(void *incast, const struct selkie_node_question *question) {
+static void on_hub_asked(void *incast, const struct selkie_node_incoming_query *question) {
     send_answer(((struct incast *)incast)->crowd.hub, question->query);
 }
 
@@ -102,7 +102,7 @@ void incast_init(struct incast *incast, unsigned count, const unsigned char *key
                                      .now = hub_now,
                                      .send = hub_send,
                                      .random = hub_random,
-                                     .asked = on_hub_asked,
+                                     .query = on_hub_asked,
                                      .replied = on_reply};
     struct selkie_node_options options = {.struct_size = sizeof options,
                                           .host = &host,

@@ -164,7 +164,7 @@ static void call(struct member *member, enum selkie_node_change change) {
         selkie_node_receive(node, &other.address, "junk", 4);
     }
     selkie_node_wake(node);
-    selkie_node_found(node, 1, NULL, 0);
+    selkie_node_resolved(node, 1, NULL, 0);
     int error = selkie_node_join(node, "10.0.0.2");
     assert_true(error == 0 || error == SELKIE_NODE_E_LEAVING);
     if (change == SELKIE_NODE_FAILED) {

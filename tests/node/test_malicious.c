@@ -236,7 +236,7 @@ static void an_event_can_name_another_sender(void **state) {
     network_free(&network);
 }
 
-static void answer(struct member *member, const struct selkie_node_question *question) {
+static void answer(struct member *member, const struct selkie_node_incoming_query *question) {
     assert_int_equal(selkie_node_answer(member->node, question->query, "up 3 days", 9), 0);
 }
 

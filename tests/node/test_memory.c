@@ -27,7 +27,7 @@ static void hear(struct member *member, const struct selkie_node_event *event) {
     heard[member - network.members][(unsigned char)event->name[0]]++;
 }
 
-static void answer(struct member *member, const struct selkie_node_question *question) {
+static void answer(struct member *member, const struct selkie_node_incoming_query *question) {
     assert_int_equal(selkie_node_answer(member->node, question->query, "yes", 3), 0);
 }
 

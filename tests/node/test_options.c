@@ -37,7 +37,7 @@ static int set_up(void **state) {
 
 static void expect(int error, const char *complaint) {
     selkie_node *node = NULL;
-    const char *said = selkie_node_options_complaint(&options);
+    const char *said = selkie_node_options_validate(&options);
     assert_int_equal(selkie_node_new(&node, &options), error);
     assert_true((node != NULL) == (error == 0));
     assert_true((said != NULL) == (complaint != NULL));
@@ -144,7 +144,7 @@ static void only_safe_options_let_others_reach_the_node(void **state) {
         set_address(reachable[i]);
         options.keys = key;
         options.key_count = 1;
-        options.clear = SELKIE_CLEAR_ACCEPT;
+        options.plaintext = SELKIE_PLAINTEXT_ACCEPT;
         expect(SELKIE_NODE_E_INSECURE, NULL);
     }
 }
@@ -196,7 +196,7 @@ static void a_newer_program_can_only_set_what_the_library_knows(void **state) {
     for (size_t i = 0; i < sizeof fields / sizeof *fields; i++) {
         *fields[i].more = 1;
         assert_int_equal(selkie_node_new(&node, &newer.options.known), SELKIE_NODE_E_INVALID);
-        assert_non_null(strstr(selkie_node_options_complaint(&newer.options.known), fields[i].complaint));
+        assert_non_null(strstr(selkie_node_options_validate(&newer.options.known), fields[i].complaint));
         *fields[i].more = 0;
     }
     assert_int_equal(selkie_node_new(&node, &newer.options.known), 0);

@@ -6,6 +6,8 @@
 
 #include "world.h"
 
+#include "selkie/deprecated_node.h"
+
 #define HANDOVER_LATENCY_MAX_US SELKIE_MS(40)
 
 static struct leadership from_leader(const struct selkie_node_leader *leader) {

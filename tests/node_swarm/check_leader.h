@@ -17,6 +17,8 @@
 
 #include "elections.h"
 
+#include "selkie/deprecated_node.h"
+
 struct leadership {
     uint64_t term; /* 0: nobody leads */
     struct selkie_inet address;

@@ -6,6 +6,8 @@
 
 #include "world.h"
 
+#include "selkie/deprecated_node.h"
+
 /* ---- Recording ---- */
 
 /* Returns a number that rises whenever a node drops a datagram that it might accept later. */

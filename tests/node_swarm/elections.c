@@ -7,6 +7,8 @@
 
 #include "world.h"
 
+#include "selkie/deprecated_node.h"
+
 #define RETRY_US SELKIE_MS(100)
 
 enum { FAILURES_MAX = 4 /* for each process and election, so that the back-off ends while the cluster recovers */ };

@@ -9,6 +9,8 @@
 #include "workload.h"
 #include "world.h"
 
+#include "selkie/deprecated_node.h"
+
 /* The limits that section 36 of docs/protocol.md assumes: monotonic clocks run within 3 % of real time, and wall clocks
  * count as right if they are within 3 s of each other. */
 enum { CLOCK_RATE_MIN = 970000, CLOCK_RATE_MAX = 1030000, WALL_CLOCK_TOLERANCE_MS = 1500 };

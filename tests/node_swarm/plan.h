@@ -36,7 +36,7 @@ struct machine_plan {
     enum role role;
     bool is_candidate;
     bool wants_moves;
-    uint64_t store_within_us;   /* 0: a snapshot is on disk when host.store returns */
+    uint64_t store_within_us;   /* 0: a snapshot is on disk when host.write_snapshot returns */
     uint64_t confirm_within_us; /* 0: a message is handled when host.message returns */
     uint64_t kv_size;           /* 0: it has no store */
     bool has_store_file, has_wall_clock;

@@ -8,6 +8,8 @@
 #include "workload.h"
 #include "world.h"
 
+#include "selkie/deprecated_node.h"
+
 #define START_RETRY_US SELKIE_MS(300)
 #define SEED_NAME "cluster.test" /* resolves to the current address of every machine */
 
@@ -57,7 +59,7 @@ static void resolve_seed(void *ctx, uint32_t lookup, const char *name) {
     for (unsigned i = 0; i < world->plan->machine_count; i++) {
         addresses[i] = network_inet(world, world->machines[i].address);
     }
-    selkie_node_found(process->node, lookup, addresses, world->plan->machine_count);
+    selkie_node_resolved(process->node, lookup, addresses, world->plan->machine_count);
 }
 
 static void draw_random(void *ctx, void *bytes, size_t size) {
@@ -210,14 +212,14 @@ static struct selkie_host host_of(struct process *process) {
                                 .now = read_clock,
                                 .send = send_datagram,
                                 .wake_at = set_timer,
-                                .look_up = resolve_seed,
+                                .resolve = resolve_seed,
                                 .random = draw_random,
-                                .store = store_snapshot,
+                                .write_snapshot = store_snapshot,
                                 .confirms_stores = plan->store_within_us != 0,
                                 .log = write_log,
                                 .changed = on_changed,
                                 .wants_moves = plan->wants_moves,
-                                .leader = on_leader,
+                                .deprecated_leader = on_leader,
                                 .election = on_election,
                                 .event = on_event,
                                 .message = plan->role == ROLE_RECEIVER ? on_message : NULL,

@@ -6,6 +6,8 @@
 
 #include "world.h"
 
+#include "selkie/deprecated_node.h"
+
 /* Floods stop at these totals, which keeps a run within milliseconds. */
 enum { FLOOD_MESSAGES_MAX = 8000, FLOOD_BYTES_MAX = 3 << 20, FLOOD_EVENTS_MAX = 400 };
 

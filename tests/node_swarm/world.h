@@ -42,7 +42,7 @@ struct machine {
     int64_t wall_clock_error_ms;
 
     struct snapshot snapshot, backup; /* the latest one on disk, and an older one */
-    struct snapshot unwritten;        /* the latest one that host.store got */
+    struct snapshot unwritten;        /* the latest one that host.write_snapshot got */
     uint32_t keys[2];                 /* the numbers of its keys; the first one encrypts */
     unsigned key_count;
     struct kv_disk kv_disk;

@@ -16,7 +16,7 @@
 static struct selkie_inet parsed(const char *text) {
     struct selkie_inet inet;
     if (!selkie_inet_parse(&inet, text)) {
-        fail_msg("%s: %s", text, selkie_inet_complaint(text));
+        fail_msg("%s: %s", text, selkie_inet_validate(text));
     }
     return inet;
 }
@@ -133,7 +133,7 @@ static void a_member_has_an_address_of_its_own_that_others_can_send_to(void **st
     const struct selkie_identity_type *type = selkie_inet_type();
     for (size_t i = 0; i < sizeof addresses / sizeof addresses[0]; i++) {
         struct selkie_inet inet = parsed(addresses[i].text), member = {0}, empty = {0};
-        const char *expected = addresses[i].complaint, *complaint = selkie_inet_member_complaint(&inet);
+        const char *expected = addresses[i].complaint, *complaint = selkie_inet_member_validate(&inet);
         assert_int_equal(type->is_valid_address(type->ctx, &inet), expected == NULL);
         assert_ptr_equal(selkie_inet_parse_member(&member, addresses[i].text), complaint);
         assert_memory_equal(&member, complaint == NULL ? &inet : &empty, sizeof inet);
@@ -314,7 +314,7 @@ static void bad_text_is_refused_with_a_reason(void **state) {
         inet = untouched;
         assert_false(selkie_inet_parse(&inet, bad[i].text));
         assert_memory_equal(&inet, &untouched, sizeof inet);
-        const char *complaint = selkie_inet_complaint(bad[i].text);
+        const char *complaint = selkie_inet_validate(bad[i].text);
         assert_non_null(complaint);
         assert_ptr_equal(selkie_inet_parse_member(&inet, bad[i].text), complaint);
         assert_memory_equal(&inet, &untouched, sizeof inet);
@@ -322,7 +322,7 @@ static void bad_text_is_refused_with_a_reason(void **state) {
             fail_msg("\"%s\": %s", bad[i].text, complaint);
         }
     }
-    assert_null(selkie_inet_complaint("1.2.3.4:80"));
+    assert_null(selkie_inet_validate("1.2.3.4:80"));
 }
 
 static void a_member_without_an_address_has_one_that_stands_for_none(void **state) {
@@ -330,7 +330,7 @@ static void a_member_without_an_address_has_one_that_stands_for_none(void **stat
     struct selkie_inet placeholder = selkie_inet_placeholder(7946), other = parsed("192.0.0.8:1");
     char text[SELKIE_INET_TEXT_SIZE];
     assert_string_equal(selkie_inet_format(&placeholder, text), "192.0.0.8:7946");
-    assert_null(selkie_inet_member_complaint(&placeholder));
+    assert_null(selkie_inet_member_validate(&placeholder));
     assert_true(selkie_inet_is_placeholder(&placeholder) && selkie_inet_is_placeholder(&other));
     other = parsed("192.0.0.9:7946");
     assert_false(selkie_inet_is_placeholder(&other));

@@ -25,9 +25,9 @@ def fields(body):
 complaints = []
 count = 0
 for header in sorted((_tree.SOURCE / "include/selkie").glob("*.h")):
-    if header.name == "deprecated.h":
+    if header.name.startswith("deprecated"):
         continue
-    text = header.read_text()
+    text = re.sub(r"SELKIE_RENAMED_\(((?:[^,()]|\([^()]*\))*),[^;]*;", r"\1;", header.read_text())
     comments = " ".join(re.findall(r"/\*.*?\*/", text, re.S))
     for struct, body in STRUCT.findall(text):
         if "SELKIE_X" in body:  # a list of counters, each with a text

@@ -1,4 +1,5 @@
 /* Nodes in a simulated cluster: all its faults, and what the program of a node hears. */
+#include "selkie/deprecated_node.h"
 #include "selkie/sim_node.h"
 
 #include <setjmp.h>
@@ -50,7 +51,7 @@ static void heard(void *ctx, enum call call) {
 static void look_up(void *ctx, uint32_t lookup, const char *name) {
     heard(ctx, LOOK_UP);
     assert_string_equal(name, "seed.example");
-    selkie_node_not_found(((struct program *)ctx)->node, lookup, "there is no such name");
+    selkie_node_resolve_failed(((struct program *)ctx)->node, lookup, "there is no such name");
 }
 
 static void changed(void *ctx, enum selkie_node_change change, const struct selkie_node_member *member) {
@@ -87,7 +88,7 @@ static void on_event(void *ctx, const struct selkie_node_event *event) {
     assert_string_equal(event->name, "event");
 }
 
-static void asked(void *ctx, const struct selkie_node_question *question) {
+static void asked(void *ctx, const struct selkie_node_incoming_query *question) {
     heard(ctx, ASKED);
     assert_int_equal(selkie_node_answer(((struct program *)ctx)->node, question->query, "yes", 3), 0);
 }
@@ -136,14 +137,14 @@ static void start_with_all_functions(void *ctx, selkie_sim *sim, uint32_t member
     struct program *program = &((struct program *)ctx)[member];
     struct selkie_host host = {.struct_size = sizeof host,
                                .ctx = program,
-                               .look_up = look_up,
+                               .resolve = look_up,
                                .changed = changed,
                                .left = left,
-                               .store = store,
+                               .write_snapshot = store,
                                .log = write_log,
-                               .answered = answered,
+                               .ping_reply = answered,
                                .event = on_event,
-                               .asked = asked,
+                               .query = asked,
                                .replied = replied,
                                .store_keys = store_keys,
                                .message = on_message,

@@ -10,10 +10,11 @@ struct selkie_thread_options options_with(const char *seeds) {
 }
 
 selkie_thread *start_with(const struct selkie_thread_options *options) {
-    char complaint[SELKIE_THREAD_COMPLAINT_SIZE] = "";
-    selkie_thread *thread = selkie_thread_start(options, complaint);
+    char complaint[SELKIE_ERRMSG_SIZE] = "";
+    selkie_thread *thread;
+    int error = selkie_thread_new(&thread, options, complaint);
     assert_string_equal(complaint, "");
-    assert_non_null(thread);
+    assert_int_equal(error, 0);
     return thread;
 }
 
@@ -30,22 +31,22 @@ const char *address_of(selkie_thread *thread, char text[SELKIE_INET_TEXT_SIZE]) 
     return text;
 }
 
-struct selkie_news *await(selkie_thread *thread, enum selkie_news_kind kind) {
+struct selkie_thread_notification *await(selkie_thread *thread, enum selkie_thread_notification_kind kind) {
     for (uint64_t begin = selkie_clock_us();;) {
-        struct selkie_news *item = selkie_thread_wait(thread, SELKIE_S(1));
+        struct selkie_thread_notification *item = selkie_thread_wait(thread, SELKIE_S(1));
         if (item != NULL && item->kind == kind) {
             return item;
         }
         assert_true(selkie_clock_us() - begin < DEADLINE);
-        selkie_news_free(item);
+        selkie_thread_notification_free(item);
     }
 }
 
 void await_change(selkie_thread *thread, enum selkie_node_change change) {
     for (bool is_over = false; !is_over;) {
-        struct selkie_news *news = await(thread, SELKIE_NEWS_MEMBER);
+        struct selkie_thread_notification *news = await(thread, SELKIE_THREAD_NOTIFY_MEMBER);
         is_over = news->change == change;
-        selkie_news_free(news);
+        selkie_thread_notification_free(news);
     }
 }
 

@@ -28,7 +28,7 @@ selkie_thread *start(const char *seeds);
 const char *address_of(selkie_thread *thread, char text[SELKIE_INET_TEXT_SIZE]);
 
 /* Returns the next notification of this kind, and frees all before it. */
-struct selkie_news *await(selkie_thread *thread, enum selkie_news_kind kind);
+struct selkie_thread_notification *await(selkie_thread *thread, enum selkie_thread_notification_kind kind);
 
 void await_change(selkie_thread *thread, enum selkie_node_change change);
 

@@ -150,7 +150,7 @@ static selkie_thread *start_store(const char *seeds, const char *file) {
 }
 
 static void assert_refused(struct selkie_thread_options options, int error, const char *why) {
-    char message[SELKIE_THREAD_COMPLAINT_SIZE];
+    char message[SELKIE_ERRMSG_SIZE];
     selkie_thread *thread;
     assert_int_equal(selkie_thread_new(&thread, &options, message), error);
     if (strstr(message, why) == NULL) {
@@ -192,9 +192,9 @@ static void assert_stored(const char *key, const char *value) {
 
 static void await_log(selkie_thread *thread, const char *text) {
     for (bool is_found = false; !is_found;) {
-        struct selkie_news *news = await(thread, SELKIE_NEWS_LOG);
+        struct selkie_thread_notification *news = await(thread, SELKIE_THREAD_NOTIFY_LOG);
         is_found = strstr(news->text, text) != NULL;
-        selkie_news_free(news);
+        selkie_thread_notification_free(news);
     }
 }
 
@@ -517,7 +517,7 @@ static void copies_outlive_the_node(void **state) {
 static void errors_say_what_is_wrong(void **state) {
     (void)state;
     static char value[SELKIE_KV_VALUE_MAX + 2];
-    char message[SELKIE_KV_COMPLAINT_SIZE];
+    char message[SELKIE_ERRMSG_SIZE];
     selkie_kv_watch *watch;
     selkie_thread *without = start(NULL), *thread = start_store(NULL, NULL);
     struct selkie_kv_entry entry = entry_with("key", memset(value, 'v', sizeof value - 1));
@@ -574,12 +574,13 @@ static void a_slow_watcher_gets_only_the_latest_state(void **state) {
     uint64_t id;
     unsigned announcements = 0;
     assert_int_equal(selkie_thread_kv_start_wait(thread, DEADLINE, &id), 0);
-    struct selkie_news *news;
-    for (; (news = selkie_thread_wait(thread, DEADLINE))->kind != SELKIE_NEWS_KV_WAITED; selkie_news_free(news)) {
-        announcements += news->kind == SELKIE_NEWS_KV_CHANGED;
+    struct selkie_thread_notification *news;
+    for (; (news = selkie_thread_wait(thread, DEADLINE))->kind != SELKIE_THREAD_NOTIFY_KV_WAITED;
+         selkie_thread_notification_free(news)) {
+        announcements += news->kind == SELKIE_THREAD_NOTIFY_KV_CHANGED;
     }
     assert_true(news->kv_wait->wait == id && news->kv_wait->error == 0);
-    selkie_news_free(news);
+    selkie_thread_notification_free(news);
     assert_int_equal(announcements, 3); /* one for each new watch, and one after we had read to the end */
     assert_changes(thread, watch, "w/a=w/999 w/b ");
     selkie_thread_kv_unwatch(thread, watch);
@@ -600,11 +601,11 @@ static void a_full_queue_loses_neither_changes_nor_the_outcome_of_a_wait(void **
     set(thread, "key", "new");
     assert_int_equal(selkie_thread_kv_start_wait(thread, DEADLINE, NULL), 0);
     store(thread, "later", "1"); /* by now the first wait has ended */
-    selkie_news_free(await(thread, SELKIE_NEWS_MISSED));
-    selkie_news_free(await(thread, SELKIE_NEWS_KV_WAITED));
+    selkie_thread_notification_free(await(thread, SELKIE_THREAD_NOTIFY_MISSED));
+    selkie_thread_notification_free(await(thread, SELKIE_THREAD_NOTIFY_KV_WAITED));
     assert_changes(thread, watch, "key=new later=1 ");
     set(thread, "later", "2");
-    selkie_news_free(await(thread, SELKIE_NEWS_KV_CHANGED));
+    selkie_thread_notification_free(await(thread, SELKIE_THREAD_NOTIFY_KV_CHANGED));
     stop(thread);
 }
 
@@ -618,13 +619,13 @@ static void a_newcomer_is_told_when_it_is_synced_and_what_changes(void **state) 
     set(first, "key", "shared");
     assert_int_equal(selkie_thread_kv_set(first, &ephemeral, NULL), 0);
     selkie_thread *second = start_store(address_of(first, seed), NULL);
-    selkie_news_free(await(second, SELKIE_NEWS_KV_SYNCED));
+    selkie_thread_notification_free(await(second, SELKIE_THREAD_NOTIFY_KV_SYNCED));
     assert_int_equal(selkie_thread_kv_wait_synced(second, 0), 0);
     assert_int_equal(selkie_thread_kv_watch(second, "", &watch), 0);
-    selkie_news_free(await(second, SELKIE_NEWS_KV_CHANGED));
+    selkie_thread_notification_free(await(second, SELKIE_THREAD_NOTIFY_KV_CHANGED));
     assert_changes(second, watch, "key=shared key=mine ");
     stop(first);
-    selkie_news_free(await(second, SELKIE_NEWS_KV_CHANGED));
+    selkie_thread_notification_free(await(second, SELKIE_THREAD_NOTIFY_KV_CHANGED));
     assert_changes(second, watch, "key ");
     assert_value(second, "key", "shared");
     stop(second);
@@ -633,7 +634,7 @@ static void a_newcomer_is_told_when_it_is_synced_and_what_changes(void **state) 
 static void a_merge_reaches_watches_and_its_errors_say_what_is_wrong(void **state) {
     (void)state;
     static char large[3 * SELKIE_KV_SIZE_MIN];
-    char message[SELKIE_THREAD_COMPLAINT_SIZE];
+    char message[SELKIE_ERRMSG_SIZE];
     selkie_kv_watch *watch;
     selkie_thread *thread = start_store(NULL, path);
     store(thread, "key", memset(large, 'v', sizeof large - 1));
@@ -649,7 +650,7 @@ static void a_merge_reaches_watches_and_its_errors_say_what_is_wrong(void **stat
     assert_non_null(strstr(message, beside(".missing")));
     assert_int_equal(selkie_thread_kv_watch(thread, NULL, &watch), 0);
     assert_int_equal(selkie_thread_kv_merge(thread, path, message), 0);
-    selkie_news_free(await(thread, SELKIE_NEWS_KV_CHANGED));
+    selkie_thread_notification_free(await(thread, SELKIE_THREAD_NOTIFY_KV_CHANGED));
     assert_value(thread, "key", large);
     assert_int_equal(selkie_thread_leave(thread, ENOUGH), 0);
     assert_int_equal(selkie_thread_kv_merge(thread, path, message), SELKIE_NODE_E_LEAVING);

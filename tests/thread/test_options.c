@@ -1,4 +1,4 @@
-/* The options of selkie_thread_start, and its error messages. */
+/* The options of selkie_thread_new, and its error messages. */
 #define _POSIX_C_SOURCE 200809L
 #include "selkie/thread.h"
 
@@ -29,18 +29,20 @@ static struct selkie_thread_options good(void) {
 }
 
 static void assert_starts(const struct selkie_thread_options *options) {
-    char complaint[SELKIE_THREAD_COMPLAINT_SIZE] = "";
-    selkie_thread *thread = selkie_thread_start(options, complaint);
+    char complaint[SELKIE_ERRMSG_SIZE] = "";
+    selkie_thread *thread;
+    int error = selkie_thread_new(&thread, options, complaint);
     assert_string_equal(complaint, "");
-    assert_non_null(thread);
+    assert_int_equal(error, 0);
     selkie_thread_stop(thread, SELKIE_S(10));
 }
 
 static void assert_complains(const struct selkie_thread_options *options, const char *text) {
-    char complaint[SELKIE_THREAD_COMPLAINT_SIZE];
-    assert_null(selkie_thread_start(options, complaint));
+    char complaint[SELKIE_ERRMSG_SIZE];
+    selkie_thread *thread;
+    assert_int_not_equal(selkie_thread_new(&thread, options, complaint), 0);
     assert_string_equal(complaint, text);
-    assert_null(selkie_thread_start(options, NULL));
+    assert_int_not_equal(selkie_thread_new(&thread, options, NULL), 0);
 }
 
 static void errors_name_the_option(void **state) {
@@ -72,7 +74,7 @@ static void errors_in_key_files_name_the_line(void **state) {
     unsigned char key[SELKIE_KEY_SIZE] = {1};
     struct selkie_node_options node = {.struct_size = sizeof node, .keys = key, .key_count = 1};
     struct selkie_thread_options options = good();
-    char text[SELKIE_THREAD_COMPLAINT_SIZE];
+    char text[SELKIE_ERRMSG_SIZE];
     (void)state;
     options.key_file = path;
     unlink(path);
@@ -123,13 +125,13 @@ static void nodes_with_the_same_key_file_meet(void **state) {
     (void)state;
     write_file(KEY);
     options.key_file = path;
-    selkie_thread *first = selkie_thread_start(&options, NULL);
-    assert_non_null(first);
+    selkie_thread *first;
+    assert_int_equal(selkie_thread_new(&first, &options, NULL), 0);
     const struct selkie_members *members = selkie_thread_members(first);
     options.seeds = selkie_inet_format(&members->list[0].address, seed);
     selkie_members_free(members);
-    selkie_thread *second = selkie_thread_start(&options, NULL);
-    assert_non_null(second);
+    selkie_thread *second;
+    assert_int_equal(selkie_thread_new(&second, &options, NULL), 0);
     for (size_t count = 0; count < 2; count = members->count, selkie_members_free(members)) {
         members = selkie_thread_members(second);
     }
@@ -142,7 +144,7 @@ static void nothing_is_required(void **state) {
     (void)state;
     assert_starts(&options);
     selkie_thread_stop(NULL, 0);
-    selkie_news_free(NULL);
+    selkie_thread_notification_free(NULL);
     selkie_members_free(NULL);
 }
 

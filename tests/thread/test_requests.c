@@ -8,9 +8,9 @@
 
 static void await_state(selkie_thread *thread, enum selkie_node_state state) {
     for (bool is_over = false; !is_over;) {
-        struct selkie_news *news = await(thread, SELKIE_NEWS_STATE);
+        struct selkie_thread_notification *news = await(thread, SELKIE_THREAD_NOTIFY_STATE);
         is_over = news->state == state;
-        selkie_news_free(news);
+        selkie_thread_notification_free(news);
     }
 }
 
@@ -42,12 +42,12 @@ static uint64_t request_second(struct pair pair, const char *name) {
 }
 
 static void expect_response(selkie_thread *thread, uint64_t id, int error, const char *payload) {
-    struct selkie_news *news = await(thread, SELKIE_NEWS_RESPONSE);
+    struct selkie_thread_notification *news = await(thread, SELKIE_THREAD_NOTIFY_RESPONSE);
     assert_int_equal(news->response->request, id);
     assert_int_equal(news->response->error, error);
     assert_string_equal(news->response->payload, payload);
-    assert_int_equal(selkie_news_respond(news, "", 0), SELKIE_NODE_E_INVALID);
-    selkie_news_free(news);
+    assert_int_equal(selkie_thread_notification_respond(news, "", 0), SELKIE_NODE_E_INVALID);
+    selkie_thread_notification_free(news);
 }
 
 /* ---- Blocking requests ---- */
@@ -57,14 +57,14 @@ enum { CLIENTS = 4, REQUESTS_PER_CLIENT = 50 };
 /* Responds with the name of each request, until it is interrupted. */
 static void *serve(void *thread) {
     for (bool is_over = false; !is_over;) {
-        struct selkie_news *news = selkie_thread_wait(thread, UINT64_MAX);
-        is_over = news->kind == SELKIE_NEWS_INTERRUPTED;
-        if (news->kind != SELKIE_NEWS_REQUEST) {
-            selkie_news_free(news);
+        struct selkie_thread_notification *news = selkie_thread_wait(thread, UINT64_MAX);
+        is_over = news->kind == SELKIE_THREAD_NOTIFY_INTERRUPTED;
+        if (news->kind != SELKIE_THREAD_NOTIFY_REQUEST) {
+            selkie_thread_notification_free(news);
         } else if (strcmp(news->message->name, "bad") == 0) {
-            selkie_news_reject(news, "why");
+            selkie_thread_notification_reject(news, "why");
         } else {
-            (void)selkie_news_respond(news, news->message->name, strlen(news->message->name));
+            (void)selkie_thread_notification_respond(news, news->message->name, strlen(news->message->name));
         }
     }
     return NULL;
@@ -81,10 +81,10 @@ static void *run_client(void *argument) {
     struct client *client = argument;
     const struct selkie_node_message request = message_with(client->name, "");
     for (int key = 0; key < REQUESTS_PER_CLIENT; key++) {
-        struct selkie_news *news;
+        struct selkie_thread_notification *news;
         int error = selkie_thread_request_owner_sync(client->thread, &key, sizeof key, NULL, &request, DEADLINE, &news);
         client->correct_responses += error == 0 && strcmp(news->response->payload, client->name) == 0;
-        selkie_news_free(news);
+        selkie_thread_notification_free(news);
     }
     return NULL;
 }
@@ -115,18 +115,18 @@ static void a_blocking_request_returns_its_error(void **state) {
     struct pair pair = start_joined_pair(options_with(NULL));
     const struct selkie_node_message request = message_with("bad", "");
     const struct selkie_inet to = inet_of(pair.second);
-    struct selkie_news *news;
+    struct selkie_thread_notification *news;
     pthread_t server;
     (void)state;
     assert_int_equal(selkie_thread_request_sync(pair.first, &to, &request, 1000, &news), SELKIE_NODE_E_DEADLINE);
-    selkie_news_free(news);
+    selkie_thread_notification_free(news);
     assert_int_equal(selkie_thread_request_owner_sync(pair.first, "", 0, "none", &request, 0, &news),
                      SELKIE_NODE_E_NO_OWNER);
     assert_null(news);
     assert_int_equal(pthread_create(&server, NULL, serve, pair.second), 0);
     assert_int_equal(selkie_thread_request_sync(pair.first, &to, &request, DEADLINE, &news), SELKIE_NODE_E_REJECTED);
     assert_string_equal(news->response->payload, "why");
-    selkie_news_free(news);
+    selkie_thread_notification_free(news);
     assert_null(pair.first->requesters);
     assert_int_equal(selkie_thread_interrupt(pair.second), 0);
     pthread_join(server, NULL);
@@ -140,7 +140,7 @@ static void an_interrupt_passes_a_full_queue(void **state) {
     thread->queue.size_max = thread->queue.size;
     pthread_mutex_unlock(&thread->queue.lock);
     assert_int_equal(selkie_thread_interrupt(thread), 0);
-    selkie_news_free(await(thread, SELKIE_NEWS_INTERRUPTED));
+    selkie_thread_notification_free(await(thread, SELKIE_THREAD_NOTIFY_INTERRUPTED));
     selkie_thread_stop(thread, ENOUGH);
 }
 
@@ -149,23 +149,24 @@ static void an_interrupt_passes_a_full_queue(void **state) {
 static void open_requests_are_settled_in_any_order(void **state) {
     static const char too_large[SELKIE_NODE_MESSAGE_MAX + 1];
     struct pair pair = start_joined_pair(options_with(NULL));
-    struct selkie_news *requests[5];
+    struct selkie_thread_notification *requests[5];
     uint64_t ids[5];
     (void)state;
     for (unsigned i = 0; i < 5; i++) {
         ids[i] = request_second(pair, "get");
-        requests[i] = await(pair.second, SELKIE_NEWS_REQUEST);
+        requests[i] = await(pair.second, SELKIE_THREAD_NOTIFY_REQUEST);
         assert_memory_equal(requests[i]->text, "request get from 127.0.0.1:", 27);
     }
-    assert_int_equal(selkie_news_respond(requests[4], "value", 5), 0);
+    assert_int_equal(selkie_thread_notification_respond(requests[4], "value", 5), 0);
     expect_response(pair.first, ids[4], 0, "value");
-    selkie_news_reject(requests[3], "no such user");
+    selkie_thread_notification_reject(requests[3], "no such user");
     expect_response(pair.first, ids[3], SELKIE_NODE_E_REJECTED, "no such user");
-    selkie_news_acknowledge(requests[2]);
+    selkie_thread_notification_acknowledge(requests[2]);
     expect_response(pair.first, ids[2], 0, "");
-    selkie_news_free(requests[1]);
+    selkie_thread_notification_free(requests[1]);
     expect_response(pair.first, ids[1], SELKIE_NODE_E_NO_REQUESTS, "");
-    assert_int_equal(selkie_news_respond(requests[0], too_large, sizeof too_large), SELKIE_NODE_E_MESSAGE_TOO_LARGE);
+    assert_int_equal(selkie_thread_notification_respond(requests[0], too_large, sizeof too_large),
+                     SELKIE_NODE_E_MESSAGE_TOO_LARGE);
     expect_response(pair.first, ids[0], SELKIE_NODE_E_REJECTED, "the response exceeds 64 KiB");
     stop_pair(pair);
 }
@@ -174,32 +175,32 @@ static void both_sides_learn_of_a_cancellation(void **state) {
     struct pair pair = start_joined_pair(options_with(NULL));
     (void)state;
     uint64_t id = request_second(pair, "slow");
-    struct selkie_news *request = await(pair.second, SELKIE_NEWS_REQUEST);
+    struct selkie_thread_notification *request = await(pair.second, SELKIE_THREAD_NOTIFY_REQUEST);
     selkie_thread_cancel(pair.first, id);
     expect_response(pair.first, id, SELKIE_NODE_E_CANCELLED, "");
-    struct selkie_news *news = await(pair.second, SELKIE_NEWS_CANCELLED);
+    struct selkie_thread_notification *news = await(pair.second, SELKIE_THREAD_NOTIFY_CANCELLED);
     assert_int_equal(news->cancelled, request->message->id);
-    selkie_news_free(news);
-    selkie_news_free(request);
+    selkie_thread_notification_free(news);
+    selkie_thread_notification_free(request);
     stop_pair(pair);
 }
 
 static void responses_are_never_dropped_but_limit_new_requests(void **state) {
     selkie_thread *thread = start(NULL);
     const struct selkie_node_message request = message_with("", "");
-    struct selkie_news *requests[20];
+    struct selkie_thread_notification *requests[20];
     uint64_t ids[20];
     (void)state;
     for (unsigned i = 0; i < 20; i++) {
         assert_int_equal(selkie_thread_request_owner(thread, "key", 3, NULL, &request, DEADLINE, &ids[i]), 0);
-        requests[i] = await(thread, SELKIE_NEWS_REQUEST);
+        requests[i] = await(thread, SELKIE_THREAD_NOTIFY_REQUEST);
         assert_string_equal(requests[i]->message->key, "key");
     }
     pthread_mutex_lock(&thread->queue.lock);
     thread->queue.size_max = 2000;
     pthread_mutex_unlock(&thread->queue.lock);
     for (unsigned i = 0; i < 20; i++) {
-        selkie_news_acknowledge(requests[i]);
+        selkie_thread_notification_acknowledge(requests[i]);
     }
     for (uint64_t begin = selkie_clock_us(); !notifications_status(&thread->queue).is_full_of_responses;) {
         assert_true(selkie_clock_us() - begin < DEADLINE);
@@ -219,12 +220,12 @@ static void only_a_rejected_message_is_reported_as_lost(void **state) {
     (void)state;
     send_to(pair.first, pair.second, &good);
     send_to(pair.first, pair.second, &bad);
-    selkie_news_acknowledge(await(pair.second, SELKIE_NEWS_MESSAGE));
-    selkie_news_reject(await(pair.second, SELKIE_NEWS_MESSAGE), NULL);
-    struct selkie_news *news = await(pair.first, SELKIE_NEWS_LOST);
+    selkie_thread_notification_acknowledge(await(pair.second, SELKIE_THREAD_NOTIFY_MESSAGE));
+    selkie_thread_notification_reject(await(pair.second, SELKIE_THREAD_NOTIFY_MESSAGE), NULL);
+    struct selkie_thread_notification *news = await(pair.first, SELKIE_THREAD_NOTIFY_LOST);
     assert_string_equal(news->message->name, "bad");
     assert_int_equal(news->error, SELKIE_NODE_E_REJECTED);
-    selkie_news_free(news);
+    selkie_thread_notification_free(news);
     stop_pair(pair);
 }
 
@@ -247,9 +248,9 @@ static void stopping_tells_that_a_message_was_rejected_meanwhile(void **state) {
     const struct selkie_node_message message = message_with("bad", "");
     (void)state;
     send_to(pair.first, pair.second, &message);
-    struct selkie_news *news = await(pair.second, SELKIE_NEWS_MESSAGE);
+    struct selkie_thread_notification *news = await(pair.second, SELKIE_THREAD_NOTIFY_MESSAGE);
     assert_int_equal(selkie_thread_leave(pair.first, DEADLINE), 0);
-    selkie_news_reject(news, NULL);
+    selkie_thread_notification_reject(news, NULL);
     assert_int_equal(selkie_thread_stop(pair.first, DEADLINE), SELKIE_NODE_E_UNDELIVERED);
     selkie_thread_stop(pair.second, 0);
 }
@@ -273,7 +274,7 @@ static void a_joining_node_owns_no_keys(void **state) {
     struct pair pair = {start(NULL), start_with(&options)};
     assert_int_equal(selkie_thread_call(pair.first, join_blocked_seed, pair.second), 0);
     await_state(pair.second, SELKIE_NODE_STATE_JOINED);
-    selkie_news_free(await(pair.second, SELKIE_NEWS_OWNERS));
+    selkie_thread_notification_free(await(pair.second, SELKIE_THREAD_NOTIFY_OWNERS));
     stop_pair(pair);
 }
 
@@ -281,10 +282,10 @@ static void a_node_that_leaves_still_responds(void **state) {
     struct pair pair = start_joined_pair(options_with(NULL));
     (void)state;
     uint64_t id = request_second(pair, "slow");
-    struct selkie_news *request = await(pair.second, SELKIE_NEWS_REQUEST);
+    struct selkie_thread_notification *request = await(pair.second, SELKIE_THREAD_NOTIFY_REQUEST);
     assert_int_equal(selkie_thread_leave(pair.second, DEADLINE), 0);
     await_state(pair.second, SELKIE_NODE_STATE_LEAVING);
-    assert_int_equal(selkie_news_respond(request, "done", 4), 0);
+    assert_int_equal(selkie_thread_notification_respond(request, "done", 4), 0);
     await_state(pair.second, SELKIE_NODE_STATE_LEFT);
     assert_int_equal(selkie_thread_stop(pair.second, 0), 0);
     expect_response(pair.first, id, 0, "done");
@@ -304,7 +305,7 @@ static void unread_requests_go_to_the_next_owner_without_delaying_the_stop(void 
     }
     assert_int_equal(selkie_thread_stop(pair.second, 2 * DEADLINE), 0);
     assert_true(selkie_clock_us() - begin < DEADLINE);
-    assert_int_equal(selkie_news_respond(await(pair.first, SELKIE_NEWS_REQUEST), "next", 4), 0);
+    assert_int_equal(selkie_thread_notification_respond(await(pair.first, SELKIE_THREAD_NOTIFY_REQUEST), "next", 4), 0);
     expect_response(pair.first, id, 0, "next");
     selkie_thread_stop(pair.first, ENOUGH);
 }
@@ -322,9 +323,9 @@ static void stopping_tells_that_a_message_was_not_delivered(void **state) {
 
 static void await_log(selkie_thread *thread, const char *text) {
     for (bool is_over = false; !is_over;) {
-        struct selkie_news *news = await(thread, SELKIE_NEWS_LOG);
+        struct selkie_thread_notification *news = await(thread, SELKIE_THREAD_NOTIFY_LOG);
         is_over = strstr(news->text, text) != NULL;
-        selkie_news_free(news);
+        selkie_thread_notification_free(news);
     }
 }
 
@@ -367,10 +368,10 @@ static void an_idle_program_that_hangs_gives_up_its_keys_and_leadership(void **s
     options.release_when_stalled = true;
     struct pair pair = start_joined_pair(options);
     assert_int_equal(selkie_thread_join_election(pair.second, &election), 0);
-    selkie_news_free(await(pair.second, SELKIE_NEWS_ELECTION));
+    selkie_thread_notification_free(await(pair.second, SELKIE_THREAD_NOTIFY_ELECTION));
     assert_int_equal(selkie_thread_join_election(pair.first, &election), 0);
     for (unsigned i = 0; i < 2; i++) {
-        selkie_news_free(await(pair.second, SELKIE_NEWS_HEARTBEAT));
+        selkie_thread_notification_free(await(pair.second, SELKIE_THREAD_NOTIFY_HEARTBEAT));
     }
     int key = key_of_second(pair);
     while (!first_leads(pair) || !selkie_thread_owns(pair.first, &key, sizeof key, NULL)) {
@@ -379,7 +380,7 @@ static void an_idle_program_that_hangs_gives_up_its_keys_and_leadership(void **s
     }
     while (selkie_thread_owns(pair.first, &key, sizeof key, NULL)) {
         assert_true(selkie_clock_us() - begin < DEADLINE);
-        selkie_news_free(selkie_thread_wait(pair.second, SELKIE_MS(10)));
+        selkie_thread_notification_free(selkie_thread_wait(pair.second, SELKIE_MS(10)));
     }
     stop_pair(pair);
 }
@@ -388,9 +389,9 @@ static void an_idle_program_that_hangs_gives_up_its_keys_and_leadership(void **s
 
 static struct selkie_node_election await_election(selkie_thread *thread, bool is_self, bool must_stop) {
     for (;;) {
-        struct selkie_news *news = await(thread, SELKIE_NEWS_ELECTION);
+        struct selkie_thread_notification *news = await(thread, SELKIE_THREAD_NOTIFY_ELECTION);
         struct selkie_node_election election = *news->election;
-        selkie_news_free(news);
+        selkie_thread_notification_free(news);
         if (election.term != 0 && election.is_self == is_self && election.must_stop == must_stop) {
             return election;
         }

@@ -80,10 +80,10 @@ static void the_text_of_each_message_names_its_sender(void **state) {
     (void)state;
     for (size_t i = 0; i < sizeof senders / sizeof *senders; i++) {
         send_to(senders[i], pair.second, &message);
-        struct selkie_news *news = await(pair.second, SELKIE_NEWS_MESSAGE);
+        struct selkie_thread_notification *news = await(pair.second, SELKIE_THREAD_NOTIFY_MESSAGE);
         snprintf(expected, sizeof expected, "message job from %s", address_of(senders[i], address));
         assert_string_equal(news->text, expected);
-        selkie_news_free(news);
+        selkie_thread_notification_free(news);
     }
     stop_pair(pair);
 }

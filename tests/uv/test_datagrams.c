@@ -156,7 +156,7 @@ static void only_the_middle_of_a_corked_stream_waits(void **state) {
 static void a_refused_batch_is_reported_and_does_not_harm_the_next(void **state) {
     struct selkie_inet by;
     (void)state;
-    if (!selkie_inet_hear_refusals(sender.socket)) {
+    if (!selkie_inet_enable_icmp_errors(sender.socket)) {
         skip_because("the system does not report ICMP errors");
     }
     send_many(&older, 1, FULL);
@@ -173,7 +173,7 @@ static void a_refused_batch_is_reported_and_does_not_harm_the_next(void **state)
     expect_many(&receiver, 5, FULL);
     for (unsigned i = 0; i < 2; i++) {
         await_socket(sender.socket, 0);
-        assert_true(selkie_inet_next_refusal(sender.socket, &by));
+        assert_true(selkie_inet_next_icmp_error(sender.socket, &by));
         assert_true(selkie_inet_same_address(&by, &older.address));
     }
 }

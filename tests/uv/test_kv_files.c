@@ -148,7 +148,7 @@ static void start(struct member *member, struct setup setup) {
     assert_int_equal(selkie_uv_init(&loop, &member->handle), 0);
     member->handle.data = member;
     if (selkie_uv_start(&member->handle, &options) != 0) {
-        fail_msg("%s", selkie_uv_complaint(&member->handle));
+        fail_msg("%s", selkie_uv_errmsg(&member->handle));
     }
 }
 
@@ -416,7 +416,7 @@ static void a_merge_keeps_newer_writes_and_deletes_and_is_stored(void **state) {
 
 static void assert_not_merged(struct member *member, const char *path, int error, const char *why) {
     assert_int_equal(selkie_uv_kv_merge(&member->handle, path), error);
-    assert_contains(selkie_uv_complaint(&member->handle), why);
+    assert_contains(selkie_uv_errmsg(&member->handle), why);
 }
 
 static void a_merge_of_a_bad_path_or_file_changes_nothing(void **state) {

@@ -288,7 +288,7 @@ static void a_member_is_suspect_when_its_machine_refuses_packets(void **state) {
     assert_int_equal(selkie_node_join(second.handle.node, address), 0);
     until(knows_another, &first, &loop);
     struct selkie_inet gone = selkie_uv_bound(&second.handle);
-    if (!selkie_inet_hear_refusals(first.handle.inner->socket)) {
+    if (!selkie_inet_enable_icmp_errors(first.handle.inner->socket)) {
         skip_because("only Linux tells of refusals");
     }
     end(&second, &loop);
@@ -310,8 +310,8 @@ static void expect_complaint(struct member *member, const struct selkie_uv_optio
                              const char *complaint) {
     assert_int_equal(selkie_uv_start(&member->handle, options), error);
     assert_null(member->handle.node);
-    if (strstr(selkie_uv_complaint(&member->handle), complaint) == NULL) {
-        fail_msg("expected \"%s\" in: %s", complaint, selkie_uv_complaint(&member->handle));
+    if (strstr(selkie_uv_errmsg(&member->handle), complaint) == NULL) {
+        fail_msg("expected \"%s\" in: %s", complaint, selkie_uv_errmsg(&member->handle));
     }
 }
 

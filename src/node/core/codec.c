@@ -45,7 +45,7 @@ static bool renew(void *ctx, void *identity) {
 
 static bool is_valid_address(void *ctx, const void *identity) {
     (void)ctx;
-    return selkie_inet_member_complaint(identity) == NULL;
+    return selkie_inet_member_validate(identity) == NULL;
 }
 
 const struct selkie_identity_type *codec_identity_type(void) {
@@ -90,7 +90,7 @@ bool codec_put_marked_identity(struct selkie_writer *writer, const struct selkie
 bool codec_get_marked_identity(struct selkie_reader *reader, struct selkie_inet *identity) {
     uint8_t mark;
     return selkie_get_u8(reader, &mark) && codec_get_identity(reader, identity, (mark & MARK_V6) != 0) &&
-           selkie_inet_member_complaint(identity) == NULL;
+           selkie_inet_member_validate(identity) == NULL;
 }
 
 static bool skip_bytes(struct selkie_reader *reader, size_t size) {

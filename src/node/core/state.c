@@ -24,7 +24,7 @@ void node_random(const selkie_node *node, void *bytes, size_t size) {
 
 void snapshot_change(selkie_node *node, bool now) {
     uint64_t *deadline = &node->deadlines[DEADLINE_STORE], soon = node->now + STORE_DELAY;
-    if (node->host.store == NULL || (!now && *deadline != NEVER)) {
+    if (node->host.write_snapshot == NULL || (!now && *deadline != NEVER)) {
         return;
     }
     *deadline = now ? node->now : soon > node->snapshot.pause_until ? soon : node->snapshot.pause_until;

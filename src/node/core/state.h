@@ -85,7 +85,7 @@ struct selkie_node {
     unsigned depth;                               /* of nested calls: above 1 if a callback calls the node */
     bool freed;                                   /* selkie_node_free was called inside a callback */
     unsigned char cluster[SELKIE_CLUSTER_PREFIX]; /* the prefix of plaintext datagrams */
-    enum selkie_clear clear;
+    enum selkie_plaintext plaintext;
     bool trusted_network;
     size_t max_payload_size; /* maximum size of a payload that we send, from max_datagram_size */
     struct keys keys;

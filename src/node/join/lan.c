@@ -29,7 +29,7 @@ const char *lan_ask(selkie_node *node) {
     keys_seal_for_all(&node->keys, datagram, &nonce, request, node->max_payload_size);
     node->stats.datagrams_sent++;
     node->stats.bytes_sent += size;
-    int error = node->host.search(node->host.ctx, datagram, size);
+    int error = node->host.discover(node->host.ctx, datagram, size);
     return error == 0 ? NULL
            : selkie_inet_is_loopback(node_self(node))
                ? "this node has a loopback address, which other machines cannot reach"

@@ -65,11 +65,11 @@ static int switch_identity(selkie_node *node, const struct selkie_inet *identity
 int move_to(selkie_node *node, struct selkie_inet identity) {
     struct selkie_inet former = *node_self(node);
     uint64_t minimum = selkie_inet_generation(&former) + 1;
-    bool is_encrypted = node->keys.count > 0 && node->clear == SELKIE_CLEAR_REFUSE;
+    bool is_encrypted = node->keys.count > 0 && node->plaintext == SELKIE_PLAINTEXT_REFUSE;
     if (node_is_leaving(node)) {
         return SELKIE_NODE_E_LEAVING;
     }
-    if (selkie_inet_member_complaint(&identity) != NULL || selkie_inet_generation(&identity) > CODEC_GENERATION_MAX) {
+    if (selkie_inet_member_validate(&identity) != NULL || selkie_inet_generation(&identity) > CODEC_GENERATION_MAX) {
         return SELKIE_NODE_E_INVALID;
     }
     if (selkie_inet_same_address(&identity, &former)) {

@@ -8,9 +8,9 @@
 #include "node/join/targets.h"
 
 void resolve_start(selkie_node *node, struct seed *seed) {
-    if (seed->name != NULL && seed->lookup == 0 && node->host.look_up != NULL) {
+    if (seed->name != NULL && seed->lookup == 0 && node->host.resolve != NULL) {
         seed->lookup = ++node->seeds.lookups != 0 ? node->seeds.lookups : ++node->seeds.lookups;
-        node->host.look_up(node->host.ctx, seed->lookup, seed->name); /* which may answer at once */
+        node->host.resolve(node->host.ctx, seed->lookup, seed->name); /* which may answer at once */
     }
 }
 
@@ -50,7 +50,7 @@ static void add_targets(selkie_node *node, uint32_t seed, const struct selkie_in
         for (uint32_t j = 0; j < seeds->target_count && !known; j++) {
             known = seeds->targets[j].seed == seed && selkie_inet_same_address(&seeds->targets[j].address, &address);
         }
-        if (!known && selkie_inet_member_complaint(&address) == NULL) {
+        if (!known && selkie_inet_member_validate(&address) == NULL) {
             targets_add(node, seed, &address);
         }
     }

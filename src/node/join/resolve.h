@@ -7,7 +7,7 @@
 /* Asks the host to resolve the seed. Does nothing if it is an address, or is being resolved already. */
 void resolve_start(selkie_node *node, struct seed *seed);
 
-/* See selkie_node_found and selkie_node_not_found. After a failure the seed keeps its earlier addresses. */
+/* See selkie_node_resolved and selkie_node_resolve_failed. After a failure the seed keeps its earlier addresses. */
 void resolve_succeeded(selkie_node *node, uint32_t lookup, const struct selkie_inet *addresses, size_t count);
 void resolve_failed(selkie_node *node, uint32_t lookup, const char *why);
 

@@ -71,7 +71,7 @@ static bool parse_seed(char *text, uint16_t default_port, struct seed_text *seed
     snprintf(address, sizeof address, is_bare ? "[%s]:%u" : "%s:%u", text, (unsigned)seed->port);
     seed->is_address = selkie_inet_parse(&seed->address, address);
     if (seed->is_address) {
-        return selkie_inet_member_complaint(&seed->address) == NULL;
+        return selkie_inet_member_validate(&seed->address) == NULL;
     }
     memcpy(seed->host, text, strlen(text) + 1);
     return is_name(text);

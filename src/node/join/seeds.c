@@ -312,11 +312,11 @@ static int measure_seeds(const selkie_node *node, const char *text, uint32_t *co
         if (++*count > SELKIE_NODE_SEEDS_MAX) {
             return SELKIE_NODE_E_TOO_MANY;
         }
-        bool is_lan = seed.is_lan && node->host.search != NULL;
+        bool is_lan = seed.is_lan && node->host.discover != NULL;
         if (is_lan && node->keys.count == 0) {
             return SELKIE_NODE_E_NO_KEY;
         }
-        if (!seed.is_address && !is_lan && node->host.look_up == NULL) {
+        if (!seed.is_address && !is_lan && node->host.resolve == NULL) {
             return SELKIE_NODE_E_NO_LOOKUP;
         }
         *size += strlen(seed.text) + 1 + (seed.is_address ? 0 : strlen(seed.host) + 1);
@@ -350,7 +350,7 @@ static void set_seeds(selkie_node *node, const char *text, char *buffer, size_t 
         seeds->list[number] = (struct seed){.text = copy_text(&buffer, seed.text), .port = seed.port};
         if (seed.is_address) {
             targets_add(node, number, &seed.address);
-        } else if (seed.is_lan && node->host.search != NULL) {
+        } else if (seed.is_lan && node->host.discover != NULL) {
             seeds->list[number].is_lan = seeds->lan.is_on = true;
         } else {
             seeds->list[number].name = copy_text(&buffer, seed.host);
@@ -397,7 +397,7 @@ bool selkie_node_next_seed_(const selkie_node *node, struct selkie_cursor *curso
                                                                : summary.others > 0 && summary.lost == 0,
                                      .is_self = summary.all > 0 && summary.own == summary.all,
                                      .address = targets_preferred_address(&node->seeds, number),
-                                     .complaint = seed->last_error[0] != '\0' ? seed->last_error : NULL,
+                                     .error = seed->last_error[0] != '\0' ? seed->last_error : NULL,
                                      .address_count = summary.all};
     if (!found.is_member && !found.is_self && seed->silent_at != 0) {
         found.silent_for_us = node->host.now(node->host.ctx) - seed->silent_at;

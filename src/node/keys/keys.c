@@ -233,11 +233,11 @@ bool keys_open(struct keys *keys, const unsigned char *datagram, size_t size, co
 
 /* ---- Public calls ---- */
 
-int selkie_node_set_clear(selkie_node *node, enum selkie_clear clear) {
-    if (clear != SELKIE_CLEAR_REFUSE && !keys_allow_plaintext(node->trusted_network, node_self(node))) {
+int selkie_node_set_plaintext(selkie_node *node, enum selkie_plaintext plaintext) {
+    if (plaintext != SELKIE_PLAINTEXT_REFUSE && !keys_allow_plaintext(node->trusted_network, node_self(node))) {
         return SELKIE_NODE_E_INSECURE;
     }
-    node->keys.revision += node->clear != clear;
-    node->clear = clear;
+    node->keys.revision += node->plaintext != plaintext;
+    node->plaintext = plaintext;
     return 0;
 }

@@ -5,7 +5,7 @@
 #include "node/core/state.h"
 
 uint32_t kv_fingerprints_count(const selkie_node *node) {
-    const bool accepts_plaintext = node->keys.count == 0 || node->clear != SELKIE_CLEAR_REFUSE;
+    const bool accepts_plaintext = node->keys.count == 0 || node->plaintext != SELKIE_PLAINTEXT_REFUSE;
     return node->keys.count + accepts_plaintext;
 }
 

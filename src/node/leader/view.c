@@ -1,5 +1,7 @@
 #include "node/leader/view.h"
 
+#include "selkie/deprecated_node.h" /* the unnamed election */
+
 #include "base/versioned.h"
 #include "node/core/state.h"
 #include "node/leader/voters.h"
@@ -156,9 +158,9 @@ bool view_deliver(selkie_node *node, struct election *election) {
     const struct leadership leader = view_leadership(node, election, now);
     if (election == &node->leader.unnamed && !is_same_leader(&leader, &node->leader.told)) {
         node->leader.told = leader;
-        if (node->host.leader != NULL) {
+        if (node->host.deprecated_leader != NULL) {
             const struct selkie_node_leader described = describe_unnamed_leader(&leader);
-            node->host.leader(node->host.ctx, leader.term != 0 ? &described : NULL);
+            node->host.deprecated_leader(node->host.ctx, leader.term != 0 ? &described : NULL);
         }
         return true;
     }

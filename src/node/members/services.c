@@ -38,7 +38,7 @@ bool services_read_tags(const struct selkie_node_member *member, struct instance
     return true;
 }
 
-static enum selkie_service_state service_state_of(const struct selkie_node_member *member, unsigned flags) {
+enum selkie_service_state services_state(const struct selkie_node_member *member, unsigned flags) {
     if ((flags & SERVICE_DRAINING) != 0 || selkie_node_maintenance(member) != NULL) {
         return SELKIE_SERVICE_DRAINING;
     }
@@ -64,10 +64,9 @@ static bool starts_with_tags(const struct selkie_node_member *member, struct sel
     return services_read_tags(member, instance);
 }
 
-/* ---- Services, as in version 0.2 ---- */
+/* ---- One instance of each service ---- */
 
-static bool next_member_service(const struct selkie_node_member *member, struct selkie_cursor *cursor,
-                                struct service *service) {
+bool services_next(const struct selkie_node_member *member, struct selkie_cursor *cursor, struct service *service) {
     struct instance tagged;
     if (starts_with_tags(member, cursor, &tagged)) {
         *service = (struct service){tagged.name, tagged.flags, tagged.port};
@@ -81,21 +80,6 @@ static bool next_member_service(const struct selkie_node_member *member, struct 
         }
     }
     return false;
-}
-
-bool selkie_node_next_service_(const struct selkie_node_member *member, struct selkie_cursor *cursor,
-                               struct selkie_node_service *service, size_t struct_size) {
-    struct service found;
-    if (!next_member_service(member, cursor, &found)) {
-        return false;
-    }
-    struct selkie_node_service given = {.struct_size = sizeof given,
-                                        .name = found.name,
-                                        .state = service_state_of(member, found.flags),
-                                        .port = found.port,
-                                        .is_passing = (found.flags & SERVICE_FAILING) == 0};
-    versioned_give(service, struct_size, &given, sizeof given);
-    return true;
 }
 
 size_t selkie_node_services_size(const struct selkie_node_member *member) {
@@ -140,7 +124,7 @@ bool selkie_node_next_instance_(const struct selkie_node_member *member, struct 
                                          .health = health_of(found.flags),
                                          .has_own_address = found.has_ip,
                                          .is_draining = (found.flags & SERVICE_DRAINING) != 0,
-                                         .state = service_state_of(member, found.flags)};
+                                         .state = services_state(member, found.flags)};
     memcpy(given.address.ip, found.has_ip ? found.ip : member->address.ip, sizeof given.address.ip);
     selkie_inet_set_port(&given.address, found.port);
     versioned_give(instance, struct_size, &given, sizeof given);

@@ -6,6 +6,7 @@
 #include "base/fnv.h"
 #include "node/core/state.h"
 #include "node/members/service_list.h"
+#include "node/members/services.h"
 #include "node/members/tags.h"
 #include "node/messages/availability.h"
 
@@ -155,12 +156,14 @@ static uint32_t hash_candidate(const selkie_node *node, const struct selkie_node
     size_t size = candidate_id_of(member) != NULL ? sizeof member->address : SELKIE_INET_ADDR_SIZE;
     uint32_t hash = fnv_add(fnv_add(FNV_INIT, &member->address, size), flags, sizeof flags);
     struct selkie_cursor cursor = {0};
-    struct selkie_node_service service;
+    struct service service;
     for (const char *tag = member->tags; *tag != '\0'; tag += strlen(tag) + 1) {
         hash = fnv_add_string(hash, tag);
     }
-    while (selkie_node_next_service(member, &cursor, &service)) {
-        hash = service.state == SELKIE_SERVICE_PASSING ? fnv_add_string(hash, service.name) : hash;
+    while (services_next(member, &cursor, &service)) {
+        if (services_state(member, service.flags) == SELKIE_SERVICE_PASSING) {
+            hash = fnv_add_string(hash, service.name);
+        }
     }
     return hash;
 }

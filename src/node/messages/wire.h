@@ -7,6 +7,7 @@
 #ifndef SELKIE_NODE_MESSAGES_WIRE_H
 #define SELKIE_NODE_MESSAGES_WIRE_H
 
+#include "selkie/bytes.h"
 #include "selkie/node.h"
 
 #include "node/transport/payloads.h"

@@ -188,15 +188,15 @@ static void receive_answer(selkie_node *node, uint64_t id, const struct selkie_i
     SELKIE_ASSERT(query->pending > 0);
     target->answered = true;
     query->pending--;
-    deliver_reply(node,
-                  &(struct selkie_node_reply){.struct_size = sizeof(struct selkie_node_reply),
-                                              .query = id,
-                                              .kind = flags & ANSWER_NONE ? SELKIE_REPLY_NONE : SELKIE_REPLY_ANSWER,
-                                              .member = *member,
-                                              .answer = answer,
-                                              .answer_size = size,
-                                              .is_cut = (flags & ANSWER_CUT) != 0 ||
-                                                        (size == ANSWER_DATAGRAM_MAX && (flags & ANSWER_WHOLE) == 0)});
+    deliver_reply(node, &(struct selkie_node_reply){
+                            .struct_size = sizeof(struct selkie_node_reply),
+                            .query = id,
+                            .kind = flags & ANSWER_NONE ? SELKIE_REPLY_NONE : SELKIE_REPLY_ANSWER,
+                            .member = *member,
+                            .answer = answer,
+                            .answer_size = size,
+                            .is_truncated = (flags & ANSWER_CUT) != 0 ||
+                                            (size == ANSWER_DATAGRAM_MAX && (flags & ANSWER_WHOLE) == 0)});
 }
 
 /* Handles an answer from the channel for answers. */
@@ -296,7 +296,7 @@ int queries_answer(selkie_node *node, uint64_t query, const void *bytes, size_t 
 }
 
 /* Answers a reserved query. A new member, whose data has not arrived, gets an answer that fits into a datagram. */
-static void answer_builtin(selkie_node *node, const struct selkie_node_question *question) {
+static void answer_builtin(selkie_node *node, const struct selkie_node_incoming_query *question) {
     size_t limit = answers_capacity(node, &question->sender, true), size = 0;
     char *bytes = node_allocate(node, limit), *answer = bytes;
     if (bytes == NULL) {
@@ -348,22 +348,22 @@ void queries_receive(selkie_node *node, const struct event_header *head, uint64_
         return;
     }
     question->target_count = selkie_inet_same_address(&head->sender, node_self(node)) ? 0 : count_targets(node, &text);
-    const struct selkie_node_question incoming = {.struct_size = sizeof incoming,
-                                                  .query = text.id,
-                                                  .name = text.name,
-                                                  .payload = text.payload,
-                                                  .payload_size = text.payload_size,
-                                                  .sender = head->sender,
-                                                  .timeout_us = ends_at - node->now,
-                                                  .time = head->time};
+    const struct selkie_node_incoming_query incoming = {.struct_size = sizeof incoming,
+                                                        .query = text.id,
+                                                        .name = text.name,
+                                                        .payload = text.payload,
+                                                        .payload_size = text.payload_size,
+                                                        .sender = head->sender,
+                                                        .timeout_us = ends_at - node->now,
+                                                        .time = head->time};
     if (strcmp(text.name, REACH_QUERY) == 0 && reach_start(node)) {
         question->waits_for_reach = true;
     } else if (is_reserved(text.name)) {
         answer_builtin(node, &incoming);
-    } else if (node->host.asked == NULL) {
+    } else if (node->host.query == NULL) {
         (void)answer_query(node, question, NULL, 0, false);
     } else {
-        node->host.asked(node->host.ctx, &incoming);
+        node->host.query(node->host.ctx, &incoming);
     }
 }
 

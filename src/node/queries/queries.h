@@ -25,7 +25,7 @@ struct queries {
 /* See selkie_node_send_query. */
 int queries_send(selkie_node *node, const struct selkie_node_query *query, uint64_t *number);
 
-/* See selkie_node_answer, and selkie_node_answer_cut for `may_cut`. */
+/* See selkie_node_answer, and selkie_node_answer_truncated for `may_cut`. */
 int queries_answer(selkie_node *node, uint64_t query, const void *bytes, size_t size, bool may_truncate);
 
 /* Delivers a query, which may be our own, to the host or to a built-in handler. */

@@ -139,7 +139,7 @@ static void store(selkie_node *node) {
     put_sections(node, &writer);
     compute_checksum(bytes, size - writer.left, checksum);
     selkie_put(&writer, checksum, sizeof checksum);
-    node->host.store(node->host.ctx, bytes, size - writer.left);
+    node->host.write_snapshot(node->host.ctx, bytes, size - writer.left);
     if (!node->host.confirms_stores) {
         stored_terms_confirm(node);
     }

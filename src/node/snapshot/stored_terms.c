@@ -56,5 +56,5 @@ void stored_terms_request(selkie_node *node, const struct election *election, ui
 }
 
 bool stored_terms_has(const selkie_node *node, const struct election *election, uint64_t term) {
-    return node->host.store == NULL || term <= election->terms.stored;
+    return node->host.write_snapshot == NULL || term <= election->terms.stored;
 }

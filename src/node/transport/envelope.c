@@ -42,7 +42,7 @@ void envelope_send(selkie_node *node, const struct selkie_inet *to, const void *
     unsigned char datagram[DATAGRAM_MAX];
     const unsigned char *bytes = payload;
     SELKIE_ASSERT(size > 0 && size <= PAYLOAD_MAX);
-    bool sealed = node->keys.count > 0 && (node->clear != SELKIE_CLEAR_SEND || bytes[0] == PAYLOAD_HANDSHAKE);
+    bool sealed = node->keys.count > 0 && (node->plaintext != SELKIE_PLAINTEXT_SEND || bytes[0] == PAYLOAD_HANDSHAKE);
     size_t total = sealed ? seal(node, datagram, to, bytes, size) : wrap_plaintext(node, datagram, bytes, size);
     node->stats.datagrams_sent++;
     node->stats.bytes_sent += total;
@@ -79,7 +79,7 @@ static bool open_sealed(selkie_node *node, const struct selkie_inet *from, const
 
 static bool open_plaintext(selkie_node *node, const struct selkie_inet *from, const unsigned char *datagram,
                            size_t size, struct opened *opened) {
-    if (node->keys.count > 0 && node->clear == SELKIE_CLEAR_REFUSE) {
+    if (node->keys.count > 0 && node->plaintext == SELKIE_PLAINTEXT_REFUSE) {
         problem_report(node, PROBLEM_CLEAR, from, NULL);
         return false;
     }

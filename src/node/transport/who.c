@@ -57,7 +57,7 @@ bool who_read(struct who_answer *answer, const void *payload, size_t size) {
         return false;
     }
     answer->has_left = codec_get_marked_identity(&reader, &answer->left);
-    return selkie_inet_member_complaint(&answer->member) == NULL;
+    return selkie_inet_member_validate(&answer->member) == NULL;
 }
 
 /* ---- selkie_node_ping ---- */
@@ -69,7 +69,7 @@ int who_ping(selkie_node *node, const struct selkie_inet *address) {
     if (node_is_leaving(node)) {
         return SELKIE_NODE_E_LEAVING;
     }
-    if (selkie_inet_member_complaint(address) != NULL) {
+    if (selkie_inet_member_validate(address) != NULL) {
         return SELKIE_NODE_E_INVALID;
     }
     who_ask(node, address, node->now ^ node->ping_secret, NULL);
@@ -78,7 +78,7 @@ int who_ping(selkie_node *node, const struct selkie_inet *address) {
 
 void who_receive_ping_reply(selkie_node *node, uint64_t token, const struct selkie_inet *member) {
     uint64_t rtt_us = node->now - (token ^ node->ping_secret);
-    if (rtt_us <= PING_TIMEOUT && node->host.answered != NULL) {
-        node->host.answered(node->host.ctx, member, rtt_us);
+    if (rtt_us <= PING_TIMEOUT && node->host.ping_reply != NULL) {
+        node->host.ping_reply(node->host.ctx, member, rtt_us);
     }
 }

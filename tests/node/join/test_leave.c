@@ -59,7 +59,7 @@ static void a_leave_is_confirmed_even_after_the_last_farewell(void **state) {
     form(3, 7);
     network.on_datagram = is_not_for_member_1;
     assert_int_equal(selkie_node_leave(network.members[1].node, SELKIE_S(10)), 0);
-    while (selkie_farewell_pending(network.members[1].node->engine)) {
+    while (selkie_leave_pending(network.members[1].node->engine)) {
         network_run(&network, SELKIE_MS(10));
     }
     network_run(&network, SELKIE_MS(50));

@@ -132,14 +132,14 @@ static void a_node_that_moved_off_loopback_sends_no_plaintext(void **state) {
     network.members[MOVED].address = network_address("127.0.0.1:7946");
     network_start(&network, MOVED, "");
     selkie_node *node = network.members[MOVED].node;
-    assert_int_equal(selkie_node_set_clear(node, SELKIE_CLEAR_ACCEPT), 0);
+    assert_int_equal(selkie_node_set_plaintext(node, SELKIE_PLAINTEXT_ACCEPT), 0);
     assert_int_equal(move("10.0.0.77:7946", 1), SELKIE_NODE_E_INSECURE);
-    assert_int_equal(selkie_node_set_clear(node, SELKIE_CLEAR_REFUSE), 0);
+    assert_int_equal(selkie_node_set_plaintext(node, SELKIE_PLAINTEXT_REFUSE), 0);
     assert_int_equal(move("10.0.0.77:7946", 1), 0);
-    assert_int_equal(selkie_node_set_clear(node, SELKIE_CLEAR_ACCEPT), SELKIE_NODE_E_INSECURE);
-    assert_int_equal(selkie_node_set_clear(node, SELKIE_CLEAR_SEND), SELKIE_NODE_E_INSECURE);
+    assert_int_equal(selkie_node_set_plaintext(node, SELKIE_PLAINTEXT_ACCEPT), SELKIE_NODE_E_INSECURE);
+    assert_int_equal(selkie_node_set_plaintext(node, SELKIE_PLAINTEXT_SEND), SELKIE_NODE_E_INSECURE);
     assert_int_equal(move("127.0.0.1:7946", 1), 0);
-    assert_int_equal(selkie_node_set_clear(node, SELKIE_CLEAR_SEND), 0);
+    assert_int_equal(selkie_node_set_plaintext(node, SELKIE_PLAINTEXT_SEND), 0);
     network_free(&network);
 }
 
@@ -149,7 +149,7 @@ static void a_node_on_a_trusted_network_moves_without_a_key(void **state) {
     network.members[MOVED].address = network_address("127.0.0.1:7946");
     network_start(&network, MOVED, "");
     assert_int_equal(move("10.0.0.77:7946", 1), 0);
-    assert_int_equal(selkie_node_set_clear(network.members[MOVED].node, SELKIE_CLEAR_SEND), 0);
+    assert_int_equal(selkie_node_set_plaintext(network.members[MOVED].node, SELKIE_PLAINTEXT_SEND), 0);
     network_free(&network);
 }
 

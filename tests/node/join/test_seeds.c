@@ -131,7 +131,7 @@ static void a_node_reports_what_a_seed_resolved_to(void **state) {
     network_start(&network, 1, "10.0.0.1");
     network_start(&network, 2, "srv:_a.example");
     network_run(&network, SELKIE_S(10));
-    assert_string_equal(first_seed(2).complaint, "no name server answers");
+    assert_string_equal(first_seed(2).error, "no name server answers");
     assert_int_equal(first_seed(2).address_count, 0);
     assert_int_equal(network_logged(&network, 2, "cannot resolve a seed: srv:_a.example: no name server answers"), 1);
     network.names[0].complaint = "there is no such name"; /* another reason is logged at once */
@@ -143,7 +143,7 @@ static void a_node_reports_what_a_seed_resolved_to(void **state) {
     network.names[0].addresses[1] = network.members[1].address;
     assert_true(network_until_agreed(&network, SELKIE_S(20)) <= SELKIE_S(20));
     network_run(&network, SELKIE_S(20));
-    assert_null(first_seed(2).complaint);
+    assert_null(first_seed(2).error);
     assert_int_equal(first_seed(2).address_count, 2);
     assert_int_equal(network_logged(&network, 2, "srv:_a.example: found 10.0.0.1:7946 and 1 more"), 1);
     network_free(&network);

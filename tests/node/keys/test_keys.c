@@ -195,7 +195,7 @@ static void keys_are_checked(void **state) {
     assert_int_equal(selkie_node_use_key(node(0), more), 0); /* the last key moves into the gap */
     assert_int_equal(selkie_node_remove_key(node(0), keys[0]), 0);
     assert_int_equal(selkie_node_remove_key(node(0), more), SELKIE_NODE_E_KEY_IN_USE);
-    assert_int_equal(selkie_node_set_clear(node(0), SELKIE_CLEAR_SEND), SELKIE_NODE_E_INSECURE);
+    assert_int_equal(selkie_node_set_plaintext(node(0), SELKIE_PLAINTEXT_SEND), SELKIE_NODE_E_INSECURE);
     network_free(&network);
 }
 
@@ -207,10 +207,11 @@ static void a_plaintext_cluster_turns_encryption_on(void **state) {
     network.options.trusted_network = true;
     network_start_all(&network, "10.0.0.1");
     must_agree(SELKIE_S(2));
-    static const enum selkie_clear steps[] = {SELKIE_CLEAR_SEND, SELKIE_CLEAR_ACCEPT, SELKIE_CLEAR_REFUSE};
+    static const enum selkie_plaintext steps[] = {SELKIE_PLAINTEXT_SEND, SELKIE_PLAINTEXT_ACCEPT,
+                                                  SELKIE_PLAINTEXT_REFUSE};
     for (unsigned step = 0; step < 3; step++) {
         for (unsigned i = 0; i < network.count; i++) {
-            assert_int_equal(selkie_node_set_clear(node(i), steps[step]), 0);
+            assert_int_equal(selkie_node_set_plaintext(node(i), steps[step]), 0);
             assert_int_equal(selkie_node_add_key(node(i), keys[0]), 0);
             network_run(&network, SELKIE_S(5));
         }

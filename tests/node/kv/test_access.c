@@ -51,10 +51,10 @@ static void many_random_writes_agree_with_a_model(void **state) {
 }
 
 static void expect_refusal(struct selkie_kv_entry entry, int error, const char *words) {
-    char text[SELKIE_KV_COMPLAINT_SIZE];
+    char text[SELKIE_ERRMSG_SIZE];
     entry.struct_size = sizeof entry;
     assert_int_equal(selkie_node_kv_set(stores_node(0), &entry), error);
-    assert_non_null(selkie_node_kv_complaint(stores_node(0), &entry, text));
+    assert_non_null(selkie_node_kv_validate(stores_node(0), &entry, text));
     assert_non_null(strstr(text, words));
 }
 

@@ -282,7 +282,7 @@ static void a_file_matches_if_its_member_could_have_talked_to_us(void **state) {
     stores_crash(0);
     use_keys(0, 1);
     assert_int_equal(load_again(), SELKIE_KV_FILE_OTHER_CLUSTER);
-    stores.network.options.clear = SELKIE_CLEAR_ACCEPT;
+    stores.network.options.plaintext = SELKIE_PLAINTEXT_ACCEPT;
     assert_int_equal(load_again(), SELKIE_KV_FILE_INTACT);
 }
 

@@ -44,9 +44,9 @@ static const char *make(unsigned member, size_t size) {
     return bytes;
 }
 
-static void answer(struct member *member, const struct selkie_node_question *question) {
+static void answer(struct member *member, const struct selkie_node_incoming_query *question) {
     const char *text = make((unsigned)(member - network.members), size_of_answer);
-    assert_int_equal(selkie_node_answer_cut(member->node, question->query, text, size_of_answer), 0);
+    assert_int_equal(selkie_node_answer_truncated(member->node, question->query, text, size_of_answer), 0);
 }
 
 static void count(struct member *member, const struct selkie_node_reply *reply) {
@@ -59,9 +59,9 @@ static void count(struct member *member, const struct selkie_node_reply *reply) 
     unsigned from = number_of(&reply->member);
     replies[from][reply->kind]++;
     if (reply->kind == SELKIE_REPLY_ANSWER) {
-        whole += !reply->is_cut;
-        cut += reply->is_cut;
-        assert_true(reply->is_cut ? reply->answer_size < size_of_answer : reply->answer_size == size_of_answer);
+        whole += !reply->is_truncated;
+        cut += reply->is_truncated;
+        assert_true(reply->is_truncated ? reply->answer_size < size_of_answer : reply->answer_size == size_of_answer);
         assert_memory_equal(reply->answer, make(from, reply->answer_size), reply->answer_size);
     }
 }
@@ -116,7 +116,7 @@ static void answers_of_all_sizes_arrive_whole(void **state) {
     network_free(&network);
 }
 
-static void refuse_to_cut(struct member *member, const struct selkie_node_question *question) {
+static void refuse_to_cut(struct member *member, const struct selkie_node_incoming_query *question) {
     assert_int_equal(selkie_node_answer(member->node, question->query, bytes, MOST + 1), SELKIE_NODE_E_EVENT_TOO_LARGE);
     answer(member, question);
     assert_int_equal(selkie_node_answer(member->node, question->query, "", 0), SELKIE_NODE_E_UNKNOWN_QUERY);

@@ -63,7 +63,7 @@ static void start(unsigned member) {
     node(member)->host.store_keys = store;
 }
 
-static void must_not_be_asked(struct member *member, const struct selkie_node_question *question) {
+static void must_not_be_asked(struct member *member, const struct selkie_node_incoming_query *question) {
     (void)member;
     fail_msg("a program was asked \"%s\"", question->name);
 }

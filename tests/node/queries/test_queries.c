@@ -31,7 +31,7 @@ static unsigned number_of(const struct selkie_inet *address) {
 }
 
 /* Odd members say who they are, others have no answer. */
-static void answer(struct member *member, const struct selkie_node_question *question) {
+static void answer(struct member *member, const struct selkie_node_incoming_query *question) {
     char text[64];
     unsigned i = (unsigned)(member - network.members);
     questions++;
@@ -146,7 +146,7 @@ static void a_member_that_crashed_is_silent(void **state) {
     network_free(&network);
 }
 
-static void keep_silent(struct member *member, const struct selkie_node_question *question) {
+static void keep_silent(struct member *member, const struct selkie_node_incoming_query *question) {
     (void)member;
     (void)question;
     questions++;
@@ -215,14 +215,14 @@ static void an_invalid_query_is_rejected(void **state) {
 
 /* Member 0 has a long answer, member 1 an answer that just fits into a datagram, and member 2 a short answer. Member 3
  * sends the query, and accepts answers only as datagrams. */
-static void answer_at_length(struct member *member, const struct selkie_node_question *question) {
+static void answer_at_length(struct member *member, const struct selkie_node_incoming_query *question) {
     static const char text[1100];
     static const size_t sizes[] = {1100, 1024, 10, 1100};
     size_t size = sizes[member - network.members];
     bool is_too_long = member == &network.members[0];
     int error = selkie_node_answer(member->node, question->query, text, size);
     assert_int_equal(error, is_too_long ? SELKIE_NODE_E_EVENT_TOO_LARGE : 0);
-    error = selkie_node_answer_cut(member->node, question->query, text, size);
+    error = selkie_node_answer_truncated(member->node, question->query, text, size);
     assert_int_equal(error, is_too_long ? 0 : SELKIE_NODE_E_UNKNOWN_QUERY);
 }
 
@@ -232,7 +232,7 @@ static void note_cut(struct member *member, const struct selkie_node_reply *repl
     if (reply->kind == SELKIE_REPLY_ANSWER) {
         replies[reply->kind]++;
         assert_int_equal(reply->answer_size, sizes[number_of(&reply->member)]);
-        assert_int_equal(reply->is_cut, number_of(&reply->member) == 0);
+        assert_int_equal(reply->is_truncated, number_of(&reply->member) == 0);
     }
 }
 
@@ -367,7 +367,7 @@ static void a_retransmitted_answer_counts_once(void **state) {
 static const char *given; /* NULL: no answer */
 static unsigned same;
 
-static void give_text(struct member *member, const struct selkie_node_question *question) {
+static void give_text(struct member *member, const struct selkie_node_incoming_query *question) {
     size_t size = given != NULL ? strlen(given) : 0;
     assert_int_equal(selkie_node_answer(member->node, question->query, given, size), 0);
 }

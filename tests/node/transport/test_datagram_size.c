@@ -73,12 +73,12 @@ static bool is_small(const struct selkie_inet *address) {
     return (address->ip[15] - 1) % 2 == 1;
 }
 
-static void answer_at_length(struct member *member, const struct selkie_node_question *question) {
+static void answer_at_length(struct member *member, const struct selkie_node_incoming_query *question) {
     char text[1025];
     size_t size = 1024;
     memset(text, 'x', sizeof text);
     if (!is_small(&member->address)) {
-        assert_int_equal(selkie_node_answer_cut(member->node, question->query, text, 1025), 0);
+        assert_int_equal(selkie_node_answer_truncated(member->node, question->query, text, 1025), 0);
         return;
     }
     while (selkie_node_answer(member->node, question->query, text, size) == SELKIE_NODE_E_EVENT_TOO_LARGE) {
@@ -90,9 +90,9 @@ static void answer_at_length(struct member *member, const struct selkie_node_que
 static void note_reply(struct member *member, const struct selkie_node_reply *reply) {
     (void)member;
     if (reply->kind == SELKIE_REPLY_ANSWER) {
-        whole += !reply->is_cut;
-        cut += reply->is_cut;
-        assert_int_equal(reply->answer_size, is_small(&reply->member) ? whole_size : reply->is_cut ? 1024 : 1025);
+        whole += !reply->is_truncated;
+        cut += reply->is_truncated;
+        assert_int_equal(reply->answer_size, is_small(&reply->member) ? whole_size : reply->is_truncated ? 1024 : 1025);
     }
 }
 

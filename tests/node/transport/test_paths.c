@@ -51,7 +51,7 @@ static bool translate(struct network *all, struct datagram *datagram) {
 
 static unsigned answers;
 
-static void answer(struct member *member, const struct selkie_node_question *question) {
+static void answer(struct member *member, const struct selkie_node_incoming_query *question) {
     assert_int_equal(selkie_node_answer(member->node, question->query, "up", 2), 0);
 }
 

@@ -88,7 +88,7 @@ static bool copy(struct network *all, struct datagram *datagram) {
 
 static unsigned answers, silences;
 
-static void answer(struct member *member, const struct selkie_node_question *question) {
+static void answer(struct member *member, const struct selkie_node_incoming_query *question) {
     static const unsigned char bytes[ANSWER];
     size_t size = member < &network.members[3] ? sizeof bytes : 1;
     assert_int_equal(selkie_node_answer(member->node, question->query, bytes, size), 0);

@@ -27,7 +27,7 @@ static void format_rtt(const selkie_node *node, const char *text, size_t length,
     }
 }
 
-size_t rtt_query_answer(const selkie_node *node, const struct selkie_node_question *question, char *answer,
+size_t rtt_query_answer(const selkie_node *node, const struct selkie_node_incoming_query *question, char *answer,
                         size_t capacity) {
     char word[WORD_SIZE];
     size_t size = 0;
@@ -52,7 +52,7 @@ static size_t format_member_hash(const selkie_node *node, const char *text, char
                                  : snprintf(answer, capacity, "unknown"));
 }
 
-size_t view_query_answer(const selkie_node *node, const struct selkie_node_question *question, char *answer,
+size_t view_query_answer(const selkie_node *node, const struct selkie_node_incoming_query *question, char *answer,
                          size_t capacity) {
     const char *address = question->payload;
     return *address != '\0'

@@ -87,7 +87,8 @@ static void put_absentees(const selkie_node *node, struct selkie_writer *writer,
     put(writer, text);
 }
 
-size_t key_query_answer(selkie_node *node, const struct selkie_node_question *question, char *answer, size_t capacity) {
+size_t key_query_answer(selkie_node *node, const struct selkie_node_incoming_query *question, char *answer,
+                        size_t capacity) {
     struct selkie_writer writer = {(unsigned char *)answer, capacity, false};
     struct key_request request;
     struct absentee absentees[ABSENTEES_MAX];
