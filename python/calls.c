@@ -83,25 +83,25 @@ static int request_owner(selkie_thread *thread, const char *key, size_t key_size
 
 enum outcome { OUTCOME_FREE, OUTCOME_RESPOND, OUTCOME_REJECT, OUTCOME_PASS_ON };
 
-static int pass_request_on(selkie_node *node, void *news) {
-    return selkie_node_respond(node, ((struct selkie_thread_notification *)news)->message->id, SELKIE_NODE_E_LEAVING,
-                               NULL, 0);
+static int pass_request_on(selkie_node *node, void *notification) {
+    return selkie_node_respond(node, ((struct selkie_thread_notification *)notification)->message->id,
+                               SELKIE_NODE_E_LEAVING, NULL, 0);
 }
 
 /* With OUTCOME_REJECT, `payload` is the reason. OUTCOME_PASS_ON is for a member that leaves: a request goes to the next
  * owner at once, and a message when the member has left. */
-static int settle(selkie_thread *thread, struct selkie_thread_notification *news, enum outcome outcome,
-                  const char *payload, size_t size) {
+static int complete(selkie_thread *thread, struct selkie_thread_notification *notification, enum outcome outcome,
+                    const char *payload, size_t size) {
     if (outcome == OUTCOME_RESPOND) {
-        return selkie_thread_notification_respond(news, payload, size);
+        return selkie_thread_notification_respond(notification, payload, size);
     }
-    if (outcome == OUTCOME_PASS_ON && news->kind == SELKIE_THREAD_NOTIFY_REQUEST) {
-        return selkie_thread_call(thread, pass_request_on, news);
+    if (outcome == OUTCOME_PASS_ON && notification->kind == SELKIE_THREAD_NOTIFY_REQUEST) {
+        return selkie_thread_call(thread, pass_request_on, notification);
     }
     if (outcome == OUTCOME_REJECT) {
-        selkie_thread_notification_reject(news, payload);
-    } else if (outcome == OUTCOME_FREE || news->kind != SELKIE_THREAD_NOTIFY_MESSAGE) {
-        selkie_thread_notification_free(news);
+        selkie_thread_notification_reject(notification, payload);
+    } else if (outcome == OUTCOME_FREE || notification->kind != SELKIE_THREAD_NOTIFY_MESSAGE) {
+        selkie_thread_notification_free(notification);
     }
     return 0;
 }

@@ -1,8 +1,8 @@
-"""Cluster membership, requests, sharding, leader election and a replicated key-value store:
+"""Cluster membership, requests, sharding, leader election and a replicated key-value store::
 
     async with selkie.Cluster("host1,host2", key_file="cluster.key") as cluster:
-        async for news in cluster:
-            print(news.text)
+        async for notification in cluster:
+            print(notification.text)
 
 Programs without asyncio use selkie.BlockingCluster. The package logs to the logger "selkie".
 """
@@ -10,22 +10,22 @@ Programs without asyncio use selkie.BlockingCluster. The package logs to the log
 from selkie import _convert, _native
 from selkie._blocking import BlockingCluster
 from selkie._cluster import Cluster
+from selkie._deprecated import LeaderChange, News, Question  # deprecated
 from selkie._enums import Candidacy, ChangeKind, ErrorCode, LogLevel, ServiceState, State, Status
 from selkie._errors import Error, Rejected
 from selkie._kv import BlockingKv, Kv
 from selkie._kv_values import KvChange, KvEntry, KvStatus, Unconfirmed
-from selkie._news import (
+from selkie._notifications import (
     Change,
     ElectionChange,
     Event,
-    LeaderChange,
+    IncomingQuery,
     Log,
     Lost,
     Message,
     Missed,
-    News,
+    Notification,
     OwnersChange,
-    Question,
     Request,
     StateChange,
 )
@@ -48,22 +48,21 @@ __all__ = [
     "Error",
     "ErrorCode",
     "Event",
+    "IncomingQuery",
     "Instance",
     "Kv",
     "KvChange",
     "KvEntry",
     "KvStatus",
     "Leader",
-    "LeaderChange",
     "Log",
     "LogLevel",
     "Lost",
     "Member",
     "Message",
     "Missed",
-    "News",
+    "Notification",
     "OwnersChange",
-    "Question",
     "Rejected",
     "Reply",
     "Request",
@@ -74,3 +73,4 @@ __all__ = [
     "Unconfirmed",
     "keygen",
 ]
+__all__ += ["LeaderChange", "News", "Question"]  # deprecated

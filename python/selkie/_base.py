@@ -24,22 +24,23 @@ from selkie._convert import (
     text_of,
     wrong_type,
 )
+from selkie._deprecated import DeprecatedCalls, accepts_older_keyword
 from selkie._enums import State
 from selkie._handle import Handle, NotRunning
 from selkie._handlers import Handler, Registry
 from selkie._leadership import LeaderJob
 from selkie._native import ffi, lib
-from selkie._news import Event, Message, News, Question, Request
-from selkie._options import CLEAR, PROFILES, Keys, Options, Seeds, Struct, c_keys, c_kv, c_seeds, choose
+from selkie._notifications import Event, Message, Notification, IncomingQuery, Request
+from selkie._options import PLAINTEXT, PROFILES, Keys, Options, Seeds, Struct, c_keys, c_kv, c_seeds, choose
 from selkie._pending import Call
 from selkie._services import c_instance_address, c_instance_filter, c_instance_tags
 from selkie._session import Session
-from selkie._values import Address, Election, Leader, Member, Receiver, c_address
+from selkie._values import Address, Election, Member, Receiver, c_address
 
-Kind = TypeVar("Kind", bound=News)
+Kind = TypeVar("Kind", bound=Notification)
 Result = Union[Content, None, Awaitable[Optional[Content]]]
 RequestHandler = TypeVar("RequestHandler", bound=Callable[[Request], Result])
-QueryHandler = TypeVar("QueryHandler", bound=Callable[[Question], Result])
+QueryHandler = TypeVar("QueryHandler", bound=Callable[[IncomingQuery], Result])
 MessageHandler = TypeVar("MessageHandler", bound=Callable[[Message], object])
 EventHandler = TypeVar("EventHandler", bound=Callable[[Event], object])
 TagFilter = Union[str, Iterable[str], Tags]
@@ -91,7 +92,8 @@ def query_call(name: str, payload: Content, names: Union[str, Iterable[str]], ta
     return lib.send_query, (*c_message(name, payload, 0)[:3], *filters, c_timeout("timeout", timeout))
 
 
-class BaseCluster:
+class BaseCluster(DeprecatedCalls):
+    @accepts_older_keyword("clear", "plaintext")
     def __init__(
         self,
         seeds: Seeds = None,
@@ -105,7 +107,7 @@ class BaseCluster:
         tags: Optional[Tags] = None,
         cluster: Optional[str] = None,
         trusted_network: bool = False,
-        clear: Literal["refuse", "accept", "send"] = "refuse",
+        plaintext: Literal["refuse", "accept", "send"] = "refuse",
         profile: Literal["lan", "wan", "local"] = "lan",
         failed_after: Optional[float] = None,
         join_timeout: float = 3,
@@ -128,28 +130,39 @@ class BaseCluster:
     ) -> None:
         """Checks the options, but does not start the member. Durations are in seconds.
 
-        seeds                 existing members to join: "host1,host2:7946", or a list. The first member needs none
-        key_file              a file from `selkie keygen`. Without a key, the member listens only on loopback
-        keys                  instead of key_file: a key from selkie.keygen(), or a list whose first key encrypts
-        bind, advertise       the address to listen on, and the address at which other members reach this one
-        snapshot              a file that stores the member's state, so that it can rejoin after a restart
-        name, tags            the name and tags that other members see
-        cluster               the cluster's name. Clusters with different names ignore each other
-        trusted_network       allow members on other machines without a key
-        profile               the timing of probes, as `selkie agent --profile`
-        failed_after          how long a member may be silent. Use the same value everywhere: the lowest wins
-        join_timeout          how long starting waits for a seed, before the member runs alone
-        leave_timeout         the maximum time for a graceful leave
-        leave_on_sigterm      leave before SIGTERM ends the process, unless the program has its own signal handler
-        stall_timeout         a program that reads no notifications for this long is logged
-        release_when_stalled  such a program also gives up its keys and leadership until it reads again
-        message_timeout       the time without an ack until a message is reported lost; at least 5. None means 60
-        max_deliveries        the maximum number of successive owners that a message or request goes to, 1 to 16
-        kv                    take part in the replicated key-value store, which is then the attribute `kv`
-        kv_file               a file that keeps the store over restarts. Each member needs its own
-        kv_size               the limit of the store in bytes. Use the same value everywhere. None means 32 MiB
-
-        The other options are those of struct selkie_node_options in selkie/node.h. 0 and None select its default."""
+        :param seeds: existing members to join: "host1,host2:7946", or a list. The first member needs none
+        :param key_file: a file from `selkie keygen`. Without a key, the member listens only on loopback
+        :param keys: instead of key_file: a key from selkie.keygen(), or a list whose first key encrypts
+        :param bind: the address to listen on: "10.0.0.5", "10.0.0.5:7946", or ":0" for a free port. None means port
+            7946 of all addresses
+        :param advertise: the address at which other members reach this one, if that is not the address it listens on
+        :param snapshot: a file that stores the member's state, so that it can rejoin after a restart
+        :param name: the name that other members see
+        :param tags: the tags that other members see: {"role": "cache"}
+        :param cluster: the cluster's name. Clusters with different names ignore each other
+        :param trusted_network: allow members on other machines without a key
+        :param plaintext: how a member with a key treats unencrypted packets. To enable encryption in a running cluster,
+            restart all members with "send", then with "accept", then with "refuse"
+        :param profile: the timing of probes, as `selkie agent --profile`
+        :param failed_after: how long a member may be silent. Use the same value everywhere: the lowest wins
+        :param join_timeout: how long starting waits for a seed, before the member runs alone
+        :param leave_timeout: the maximum time for a graceful leave
+        :param leave_on_sigterm: leave before SIGTERM ends the process, unless the program has its own signal handler
+        :param stall_timeout: a program that reads no notifications for this long is logged
+        :param release_when_stalled: such a program also gives up its keys and leadership until it reads again
+        :param message_timeout: the time without an ack until a message is reported lost; at least 5. None means 60
+        :param max_deliveries: the maximum number of successive owners that a message or request goes to, 1 to 16
+        :param max_outgoing_bytes: the send buffer per member. When it is full, sending fails with BUSY. 0 means 16 MiB
+        :param max_incoming_bytes: the receive buffer for all senders, who wait while it is full. 0 means 16 MiB
+        :param max_datagram_size: of a sent datagram, 500 to 1,400 bytes. 0 means 1,232
+        :param max_members: the capacity of the member list, including left and failed members. 0 means 16,384
+        :param seed_port: the port of seeds that are given without one. 0 means this member's, or 7946 with bind=":0"
+        :param replay_events: also deliver the events from before this member joined, if other members still have them
+        :param propagation_every: how often to measure the propagation latency for metrics(). None means never
+        :param kv: take part in the replicated key-value store, which is then the attribute `kv`
+        :param kv_file: a file that keeps the store over restarts. Each member needs its own
+        :param kv_size: the limit of the store in bytes. Use the same value everywhere. None means 32 MiB
+        """
         if keys is not None and key_file is not None:
             raise ValueError("keys and key_file exclude each other")
         key_bytes = c_keys(keys)
@@ -169,7 +182,7 @@ class BaseCluster:
             "cluster": c_text("cluster", cluster),
             "keys": key_bytes or ffi.NULL,
             "key_count": len(key_bytes) // lib.SELKIE_KEY_SIZE,
-            "clear": choose("clear", clear, CLEAR),
+            "plaintext": choose("plaintext", plaintext, PLAINTEXT),
             "trusted_network": c_flag("trusted_network", trusted_network),
             "failed_after_us": optional_duration("failed_after", failed_after),
             "join_timeout_us": c_duration("join_timeout", join_timeout),
@@ -211,7 +224,7 @@ class BaseCluster:
         if inspect.isgeneratorfunction(function) or inspect.isasyncgenfunction(function):
             raise TypeError("a handler must not contain `yield`: calling a generator function does not run it")
 
-    def _decorator(self, kind: type[News], name: Optional[str]) -> Callable[[Any], Any]:
+    def _decorator(self, kind: type[Notification], name: Optional[str]) -> Callable[[Any], Any]:
         c_text("the name (the decorator needs parentheses)", name)
 
         def register(function: Any) -> Any:
@@ -233,7 +246,7 @@ class BaseCluster:
 
     def on_query(self, name: Optional[str] = None) -> Callable[[QueryHandler], QueryHandler]:
         """Decorates the handler of the queries with this name, or of all others. It returns the answer, or None."""
-        return self._decorator(Question, name)
+        return self._decorator(IncomingQuery, name)
 
     def on_event(self, name: Optional[str] = None) -> Callable[[EventHandler], EventHandler]:
         """Decorates a handler of the events with this name, or of all events."""
@@ -241,8 +254,8 @@ class BaseCluster:
 
     def on(self, kind: type[Kind]) -> Callable[[Callable[[Kind], object]], Callable[[Kind], object]]:
         """Decorates a handler of a class of notifications, such as selkie.Change or selkie.OwnersChange."""
-        if not isinstance(kind, type) or not issubclass(kind, News):
-            raise wrong_type("the kind", kind, "a subclass of selkie.News")
+        if not isinstance(kind, type) or not issubclass(kind, Notification):
+            raise wrong_type("the kind", kind, "a subclass of selkie.Notification")
         return self._decorator(kind, None)
 
     def _add_leader_job(self, job: LeaderJob) -> None:
@@ -254,7 +267,7 @@ class BaseCluster:
 
     @property
     def state(self) -> State:
-        """LEFT also before the start and after the end."""
+        """The state of this member. It is LEFT also before the start and after the end."""
         try:
             return self._handle.state()
         except NotRunning:
@@ -262,7 +275,7 @@ class BaseCluster:
 
     @property
     def counters(self) -> dict[str, int]:
-        """The counters of selkie/node_stats.h."""
+        """The counters of this member since its start, such as "datagrams_sent". metrics() describes each of them."""
         values = ffi.new("uint64_t[]", len(lib.counter_names))
         self._handle.run(lib.read_counters, values)
         return {text_of(name): value for name, value in zip(lib.counter_names, values)}
@@ -278,11 +291,6 @@ class BaseCluster:
         """Sets a tag of this member, or removes the tag if `value` is None."""
         text = None if value is None else tag_value(key, value)
         self._handle.run(lib.selkie_thread_set_tag, c_text("the key", key), c_text("the value", text))
-
-    def set_service(self, name: str, port: int, is_passing: bool = True) -> None:
-        """Registers or updates a service of this member, with the result of its health check."""
-        arguments = c_text("the name", name), c_number("port", port, maximum=65535), c_flag("is_passing", is_passing)
-        self._handle.run(lib.selkie_thread_set_service, *arguments)
 
     def set_instance(
         self,
@@ -332,13 +340,13 @@ class BaseCluster:
         """All members, including those that have left or failed. The local member is first."""
         members = self._handle.call(lib.selkie_thread_members)
         try:
-            return [Member.of(members.list + index) for index in range(members.count)]
+            return [Member._from_native(members.list + index) for index in range(members.count)]
         finally:
             lib.selkie_members_free(members)
 
     def find_member(self, address_or_name: Union[Address, str]) -> Optional[Member]:
-        """A str is a name, or else an address such as "10.0.0.5:7946". Of several members with one name, a live member
-        wins, and then the latest generation."""
+        """Returns a member, or None. A str is a name, or else an address such as "10.0.0.5:7946". Of several members
+        with one name, a live member wins, and then the latest generation."""
         members = self._handle.call(lib.selkie_thread_members)
         try:
             if isinstance(address_or_name, str):
@@ -348,7 +356,7 @@ class BaseCluster:
                         found = lib.selkie_members_find(members, c_address(Address(address_or_name)))
             else:
                 found = lib.selkie_members_find(members, c_address(address_or_name))
-            return Member.of(found) if found != ffi.NULL else None
+            return Member._from_native(found) if found != ffi.NULL else None
         finally:
             lib.selkie_members_free(members)
 
@@ -359,7 +367,7 @@ class BaseCluster:
         self._handle.run(lib.selkie_thread_send_event, *c_message(name, payload, 0)[:3])
 
     def answer(self, query: int, answer: Content) -> None:
-        """Answers a query. Pass the `query` field of the selkie.Question."""
+        """Answers a query. Pass the `query` field of the selkie.IncomingQuery."""
         content = c_bytes("an answer", answer)
         self._handle.run(lib.selkie_thread_answer, query, content, len(content))
 
@@ -387,33 +395,21 @@ class BaseCluster:
 
     # ---- Owners ----
 
-    def owners(self, key: Content, most: int = 1, *, among: Optional[str] = None) -> list[Address]:
-        """Returns up to `most` members: the key's owner, followed by its successors in failover order. `among` selects
-        the eligible members: "service=web", a tag such as "role=cache", or None for all. Use the same value on every
-        member."""
-        most = max(0, min(most, lib.SELKIE_NODE_OWNERS_MAX))
-        owners = ffi.new("struct selkie_inet[]", most)
-        count = self._handle.call(lib.selkie_thread_owners, *c_owner(key, among), owners, most)
-        return [Address.of(owners[index]) for index in range(count)]
+    @accepts_older_keyword("most", "count")
+    def owners(self, key: Content, count: int = 1, *, among: Optional[str] = None) -> list[Address]:
+        """Returns up to `count` members, at most 16: the key's owner, followed by its successors in failover order.
+        `among` selects the eligible members: "service=web", a tag such as "role=cache", or None for all. Use the same
+        value on every member."""
+        capacity = max(0, min(count, lib.SELKIE_NODE_OWNERS_MAX))
+        owners = ffi.new("struct selkie_inet[]", capacity)
+        found = self._handle.call(lib.selkie_thread_owners, *c_owner(key, among), owners, capacity)
+        return [Address._from_native(owners[index]) for index in range(found)]
 
     def owns(self, key: Content, *, among: Optional[str] = None) -> bool:
         """Returns whether this member owns the key. It owns none while it is joining."""
         return bool(self._handle.call(lib.selkie_thread_owns, *c_owner(key, among)))
 
-    # ---- The unnamed election ----
-
-    def set_can_lead(self, can_lead: bool = True, quorum: int = 0) -> None:
-        """Sets whether this member is a candidate and voter in the unnamed election. With a quorum, the member leads
-        only while it has that many votes. Pass a majority of the voters, and the same number on every voter."""
-        self._handle.run(lib.selkie_thread_set_can_lead, c_flag("can_lead", can_lead), c_number("quorum", quorum))
-
-    @property
-    def leader(self) -> Optional[Leader]:
-        """The current leader of the unnamed election, or None."""
-        leader, size = ffi.new("struct selkie_node_leader *"), ffi.sizeof("struct selkie_node_leader")
-        return Leader.of(leader) if self._handle.call(lib.selkie_thread_leader_, leader, size) else None
-
-    # ---- Named elections: selkie/election.h has the details, and "" is the unnamed election ----
+    # ---- Leader election ----
 
     def election(self, name: str) -> Optional[Election]:
         """Returns an election, with the lease as it is now, or None if this member knows no voter of it."""
@@ -424,13 +420,13 @@ class BaseCluster:
         """All elections of the cluster."""
         elections = ffi.new("struct selkie_node_election[]", lib.SELKIE_NODE_CLUSTER_ELECTIONS_MAX + 1)
         count = self._handle.call(lib.read_elections, elections, len(elections))
-        return [Election.of(elections[index]) for index in range(count)]
+        return [Election._from_native(elections[index]) for index in range(count)]
 
     def join_election(
         self, name: str, *, quorum: int, priority: int = 0, service: Optional[str] = None, stop_timeout: float = 0
     ) -> None:
-        """Makes this member a voter and a candidate. With a stop_timeout, a leader that sees `must_stop` has that long
-        to call confirm_stop. while_leading does all this for you."""
+        """Makes this member a voter and a candidate. The arguments are those of while_leading, which suits most
+        programs better. With a stop_timeout, a leader that sees `must_stop` has that long to call confirm_stop."""
         stop_timeout_us = optional_duration("stop_timeout", stop_timeout or None)
         self._handle.join_election(c_election(name, quorum, priority, service, stop_timeout_us))
 
@@ -457,5 +453,6 @@ class BaseCluster:
         self._handle.run(lib.selkie_thread_transfer_leader, c_text("the election", name), successor)
 
     def raise_term(self, term: int, *, election: str = "") -> None:
-        """Makes all future terms higher than `term`. A leader whose term is not higher steps down."""
+        """Makes all future terms of `election` higher than `term`. A leader whose term is not higher steps down. It is
+        for voters that have lost their snapshots while their clocks were wrong, and cannot be undone."""
         self._handle.run(lib.selkie_thread_raise_election_term, c_text("the election", election), term)

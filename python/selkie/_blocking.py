@@ -160,7 +160,7 @@ class BlockingCluster(BaseCluster):
     # ---- Requests and queries ----
 
     def request(self, to: Receiver, name: str, payload: Content = b"", number: int = 0, *, timeout: float = 5) -> bytes:
-        """As Cluster.request."""
+        """Sends a request to a member, and returns the response. It fails as Cluster.request does."""
         request = self._running().dispatcher.pending.request(member_request(to, name, payload, number, timeout))
         return self._thread.run(request)
 
@@ -174,7 +174,7 @@ class BlockingCluster(BaseCluster):
         among: Optional[str] = None,
         timeout: float = 5,
     ) -> bytes:
-        """As Cluster.request_owner."""
+        """Sends a request to the owner of a key, and returns the response. It fails as Cluster.request_owner does."""
         request = self._running().dispatcher.pending.request(owner_request(key, among, name, payload, number, timeout))
         return self._thread.run(request)
 
@@ -187,7 +187,7 @@ class BlockingCluster(BaseCluster):
         tags: TagFilter = (),
         timeout: float = 5,
     ) -> list[Reply]:
-        """As Cluster.query, but returns all replies together."""
+        """Sends a query, and returns one reply per queried member. The filters are those of Cluster.query."""
         replies = self._running().dispatcher.pending.query(query_call(name, payload, names, tags, timeout), timeout)
 
         async def collect() -> list[Reply]:
@@ -199,7 +199,7 @@ class BlockingCluster(BaseCluster):
 
     @property
     def kv(self) -> BlockingKv:
-        """As Cluster.kv."""
+        """The replicated key-value store. Without the option kv=True, its calls fail with NO_KV."""
         return BlockingKv(self._running, lambda coroutine: self._thread.run(coroutine))
 
     # ---- Leader election ----

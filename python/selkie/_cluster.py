@@ -15,7 +15,7 @@ from selkie._handlers import invoke_on_loop
 from selkie._kv import Kv
 from selkie._leadership import LeaderJob
 from selkie._native import lib
-from selkie._news import News
+from selkie._notifications import Notification
 from selkie._options import Seeds, c_seeds
 from selkie._resumable import Pause, Resumable
 from selkie._session import Session
@@ -85,12 +85,12 @@ class Cluster(BaseCluster):
 
     # ---- Notifications ----
 
-    def __aiter__(self) -> AsyncIterator[News]:
+    def __aiter__(self) -> AsyncIterator[Notification]:
         """Each loop gets all notifications, except the messages, requests and queries that have a handler. It ends when
         the member stops."""
         return self._on_this_loop().dispatcher.listeners.iterate()
 
-    def __anext__(self) -> Awaitable[News]:
+    def __anext__(self) -> Awaitable[Notification]:
         return self.__aiter__().__anext__()
 
     # ---- Requests and queries ----
@@ -113,7 +113,8 @@ class Cluster(BaseCluster):
         among: Optional[str] = None,
         timeout: float = 5,
     ) -> bytes:
-        """Like request, to the owner of a key. If the owner leaves or fails first, the next owner gets the request."""
+        """Like request, to the owner of a key. If the owner leaves or fails first, the next owner gets the request.
+        `among` selects the eligible members, as in `owners`."""
         call = owner_request(key, among, name, payload, number, timeout)
         return await self._on_this_loop().dispatcher.pending.request(call)
 
@@ -154,7 +155,15 @@ class Cluster(BaseCluster):
     ) -> Callable[[LeaderTask], LeaderTask]:
         """Decorates `async def task(term)`, and joins the election. The task runs while this member leads, and is
         cancelled before the lease ends. In a handover, the next leader waits up to stop_timeout for the task to end. If
-        the task ends by itself, this member steps down."""
+        the task ends by itself, this member steps down.
+
+        :param election: the election's name, a DNS label
+        :param quorum: the votes that a leader needs: a majority of the voters, and the same number on every voter. With
+            0, each side of a network partition has a leader
+        :param priority: 0 to 255. The candidate with the highest priority fills a vacancy, but never unseats a leader
+        :param service: this member is a candidate only while it has exactly one instance of this service, which passes
+            its health check and is not draining
+        """
         options = c_election(election, quorum, priority, service, c_duration("stop_timeout", stop_timeout))
 
         def register(task: LeaderTask) -> LeaderTask:

@@ -7,13 +7,14 @@ import logging
 from collections.abc import Callable
 from typing import Any
 
+from selkie._deprecated import unnamed_election_change_of
 from selkie._enums import LogLevel
 from selkie._handle import Handle
 from selkie._handlers import Invoke, Registry, Runner
-from selkie._kv_events import KV_NEWS, KvEvents
+from selkie._kv_events import KV_KINDS, KvEvents
 from selkie._listeners import Listeners
 from selkie._native import ffi, lib
-from selkie._news import (
+from selkie._notifications import (
     Change,
     ElectionChange,
     Incoming,
@@ -21,12 +22,12 @@ from selkie._news import (
     Lost,
     Message,
     Missed,
-    News,
+    Notification,
     Request,
     StateChange,
     attach_receipt,
     incoming_message_of,
-    news_of,
+    notification_of,
     receipt_of,
 )
 from selkie._pending import Pending
@@ -39,12 +40,12 @@ BATCH_MAX = 64  # notifications per turn of the event loop, so that other tasks 
 LEVELS = {LogLevel.ERROR: logging.ERROR, LogLevel.WARNING: logging.WARNING, LogLevel.INFO: logging.INFO}
 
 
-def level_of(news: News) -> int:
-    if isinstance(news, Log):
-        return LEVELS[news.level]
-    if isinstance(news, Missed):
+def level_of(notification: Notification) -> int:
+    if isinstance(notification, Log):
+        return LEVELS[notification.level]
+    if isinstance(notification, Missed):
         return logging.WARNING
-    return logging.INFO if isinstance(news, (Change, ElectionChange, StateChange)) else logging.DEBUG
+    return logging.INFO if isinstance(notification, (Change, ElectionChange, StateChange)) else logging.DEBUG
 
 
 class Dispatcher:
@@ -55,7 +56,7 @@ class Dispatcher:
         self.kv = KvEvents(handle)
         self.expects_listener = True  # false: a program with handlers has had the time to start a loop
         self.has_lost_while_leaving = False
-        self._unsettled: dict[Receipt, Any] = {}
+        self._incomplete: dict[Receipt, Any] = {}
         self._loop = asyncio.get_running_loop()
         self._descriptor = handle.call(lib.selkie_thread_fd)
         self._loop.add_reader(self._descriptor, self.read)
@@ -73,12 +74,12 @@ class Dispatcher:
         self.expects_listener = False
         if not self.listeners.was_iterated:
             for item in self.listeners.queues[0].take_all():
-                if isinstance(item.news, Incoming):  # its handler may have been registered after the start
-                    self._dispatch(item.news, 0)
+                if isinstance(item.notification, Incoming):  # its handler may have been registered after the start
+                    self._dispatch(item.notification, 0)
 
     def close_listeners(self) -> None:
-        for news in self.listeners.close():
-            self._pass_on(news)
+        for notification in self.listeners.close():
+            self._pass_on(notification)
 
     def close(self) -> None:
         """Call it before the member stops, which frees the messages and requests."""
@@ -87,7 +88,7 @@ class Dispatcher:
             self.close_listeners()
             self.pending.close()
             self.kv.close()
-        for receipt in list(self._unsettled):
+        for receipt in list(self._incomplete):
             receipt.pass_on()
 
     def _receive(self, native: Any) -> None:
@@ -101,70 +102,72 @@ class Dispatcher:
             self.pending.on_reply(native.reply)
         elif kind == lib.SELKIE_THREAD_NOTIFY_CANCELLED:
             self.runner.cancel_request(native.cancelled)
-        elif kind in KV_NEWS:
-            self.kv.on_news(native)
+        elif kind in KV_KINDS:
+            self.kv.on_notification(native)
+        elif kind == lib.SELKIE_THREAD_NOTIFY_DEPRECATED_LEADER:
+            self._dispatch(unnamed_election_change_of(native), 0)
         elif kind != lib.SELKIE_THREAD_NOTIFY_HEARTBEAT:
-            news = news_of(native)
-            log.log(level_of(news), "%s", news.text)
-            if isinstance(news, Incoming):
-                attach_receipt(news, Receipt(self._handle, native, self._unsettled))
-                self._dispatch(news, native.message.id if isinstance(news, Request) else 0)
+            notification = notification_of(native)
+            log.log(level_of(notification), "%s", notification.text)
+            if isinstance(notification, Incoming):
+                attach_receipt(notification, Receipt(self._handle, native, self._incomplete))
+                self._dispatch(notification, native.message.id if isinstance(notification, Request) else 0)
                 return
-            self.has_lost_while_leaving |= isinstance(news, Lost) and self.runner.is_leaving
-            if isinstance(news, Missed):
+            self.has_lost_while_leaving |= isinstance(notification, Lost) and self.runner.is_leaving
+            if isinstance(notification, Missed):
                 self.pending.on_missed()
                 self.kv.notify()
-            if isinstance(news, (Missed, StateChange, ElectionChange)):
+            if isinstance(notification, (Missed, StateChange, ElectionChange)):
                 self._on_change()
-            self._dispatch(news, 0)
+            self._dispatch(notification, 0)
         lib.selkie_thread_notification_free(native)
 
     def _receive_message(self, native: Any) -> None:
         """Messages come in streams, so they skip the checks for other kinds."""
-        news = incoming_message_of(native)
+        notification = incoming_message_of(native)
         if log.isEnabledFor(logging.DEBUG):
-            log.debug("%s", news.text)
-        attach_receipt(news, Receipt(self._handle, native, self._unsettled))
-        self._dispatch(news, 0)
+            log.debug("%s", notification.text)
+        attach_receipt(notification, Receipt(self._handle, native, self._incomplete))
+        self._dispatch(notification, 0)
 
-    def _dispatch(self, news: News, request_id: int) -> None:
-        if self.runner.is_leaving and self._is_new_work(news):
-            self._pass_on(news)
+    def _dispatch(self, notification: Notification, request_id: int) -> None:
+        if self.runner.is_leaving and self._is_new_work(notification):
+            self._pass_on(notification)
             return
-        handlers = self._registry.find(news)
+        handlers = self._registry.find(notification)
         for handler in handlers:
-            self.runner.start(handler, news, request_id)
-        if handlers and isinstance(news, Incoming):
+            self.runner.start(handler, notification, request_id)
+        if handlers and isinstance(notification, Incoming):
             return
         if self.listeners.is_closed:
-            self._pass_on(news)
+            self._pass_on(notification)
         elif self.listeners.was_iterated or self.expects_listener:
-            self.listeners.put(news)
+            self.listeners.put(notification)
         elif not handlers:
-            self._refuse(news)
+            self._refuse(notification)
 
-    def _is_new_work(self, news: News) -> bool:
+    def _is_new_work(self, notification: Notification) -> bool:
         """A request from this member itself may be part of the work of a running handler."""
-        if not isinstance(news, Request):
-            return isinstance(news, Message)
+        if not isinstance(notification, Request):
+            return isinstance(notification, Message)
         members = self._handle.call(lib.selkie_thread_members)
         try:
-            return news.sender != Address.of(members.list[0].address)
+            return notification.sender != Address._from_native(members.list[0].address)
         finally:
             lib.selkie_members_free(members)
 
     @staticmethod
-    def _pass_on(news: News) -> None:
-        receipt = receipt_of(news)
+    def _pass_on(notification: Notification) -> None:
+        receipt = receipt_of(notification)
         if receipt is not None:
             receipt.pass_on()
 
     @staticmethod
-    def _refuse(news: News) -> None:
-        receipt = receipt_of(news)
-        if isinstance(news, Message):
-            news.reject()
+    def _refuse(notification: Notification) -> None:
+        receipt = receipt_of(notification)
+        if isinstance(notification, Message):
+            notification.reject()
         elif receipt is not None:
             receipt.free()
-        elif isinstance(news, Lost):
-            log.warning("%s", news.text)
+        elif isinstance(notification, Lost):
+            log.warning("%s", notification.text)

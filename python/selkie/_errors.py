@@ -10,15 +10,17 @@ from selkie._native import lib
 
 
 class Error(Exception):
-    """A failed call. `code` says why. `name` is the code as a string, but "" if the member could not start."""
+    """A failed call. The codes DEADLINE and TIMEOUT are also caught by `except TimeoutError`."""
+
+    code: ErrorCode  #: why the call failed
 
     def __init__(self, text: str, name: str = "", code: Optional[ErrorCode] = None) -> None:
         super().__init__(text)
-        self.name = name
-        self.code = code or ErrorCode.__members__.get(name, ErrorCode.INVALID)
+        self.name = name  # deprecated
+        self.code = code if code is not None else ErrorCode.__members__.get(name, ErrorCode.INVALID)
 
     @classmethod
-    def of(cls, error: int) -> Error:
+    def _from_native(cls, error: int) -> Error:
         text, code = text_of(lib.selkie_node_strerror(error)), code_of(error)
         if code in (ErrorCode.DEADLINE, ErrorCode.TIMEOUT):
             return Timeout(text, code.value)
@@ -43,4 +45,4 @@ def code_of(error: int) -> ErrorCode:
 
 def check(error: int) -> None:
     if error != 0:
-        raise Error.of(error)
+        raise Error._from_native(error)

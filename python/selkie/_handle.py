@@ -67,7 +67,7 @@ class Handle:
         election = ffi.new("struct selkie_node_election *")
         size = ffi.sizeof("struct selkie_node_election")
         is_known = self.call(lib.selkie_thread_election_, c_text("the election", name), election, size)
-        return Election.of(election) if is_known else None
+        return Election._from_native(election) if is_known else None
 
     def join_election(self, fields: dict[str, Any]) -> None:
         options = Struct("selkie_node_election_options", fields)

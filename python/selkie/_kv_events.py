@@ -12,20 +12,20 @@ from selkie._kv_values import KvStatus, Unconfirmed
 from selkie._native import ffi, lib
 from selkie._values import Address
 
-KV_NEWS = (lib.SELKIE_THREAD_NOTIFY_KV_CHANGED, lib.SELKIE_THREAD_NOTIFY_KV_SYNCED, lib.SELKIE_THREAD_NOTIFY_KV_WAITED)
+KV_KINDS = (lib.SELKIE_THREAD_NOTIFY_KV_CHANGED, lib.SELKIE_THREAD_NOTIFY_KV_SYNCED, lib.SELKIE_THREAD_NOTIFY_KV_WAITED)
 MISSING_SHOWN = 5
 
 
 def read_status(handle: Handle) -> KvStatus:
     status = ffi.new("struct selkie_kv_status *")
     handle.run(lib.selkie_thread_kv_get_status_, status, ffi.sizeof("struct selkie_kv_status"))
-    return KvStatus.of(status)
+    return KvStatus._from_native(status)
 
 
 def error_of(result: Any) -> Error:
     if code_of(result.error) != ErrorCode.KV_UNCONFIRMED:
-        return Error.of(result.error)
-    missing = [Address.of(result.missing[index]) for index in range(result.missing_count)]
+        return Error._from_native(result.error)
+    missing = [Address._from_native(result.missing[index]) for index in range(result.missing_count)]
     if not missing:
         return Unconfirmed("the writes are not confirmed, because this member is still joining or catching up")
     names = ", ".join(map(str, missing[:MISSING_SHOWN]))
@@ -45,17 +45,17 @@ class KvEvents:
         self.changes = 0  # a reader notes this before it reads the store, so that it misses no later change
         self.is_closed = False
 
-    def on_news(self, news: Any) -> None:
-        if news.kind != lib.SELKIE_THREAD_NOTIFY_KV_WAITED:
+    def on_notification(self, native: Any) -> None:
+        if native.kind != lib.SELKIE_THREAD_NOTIFY_KV_WAITED:
             self.notify()
             return
-        future = self._waits.pop(news.kv_wait.wait, None)
+        future = self._waits.pop(native.kv_wait.wait, None)
         if future is None or future.done():
             return
-        if news.kv_wait.error == 0:
+        if native.kv_wait.error == 0:
             future.set_result(None)
         else:
-            future.set_exception(error_of(news.kv_wait))
+            future.set_exception(error_of(native.kv_wait))
 
     def notify(self) -> None:
         """The store may have changed."""

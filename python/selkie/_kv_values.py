@@ -13,34 +13,34 @@ from selkie._values import Address
 
 
 def ttl_and_member_of(entry: Any) -> tuple[Optional[float], Optional[Address]]:
-    return entry.ttl_us / 1e6 or None, Address.of(entry.member) if entry.is_ephemeral else None
+    return entry.ttl_us / 1e6 or None, Address._from_native(entry.member) if entry.is_ephemeral else None
 
 
 @dataclasses.dataclass(frozen=True)
 class KvEntry:
     """An entry of the key-value store. Its repr() omits the value, which may be a secret."""
 
-    key: str
-    value: bytes = dataclasses.field(repr=False)
-    ttl: Optional[float]  # the seconds that are left, or None
-    member: Optional[Address]  # of an ephemeral entry. None: the entry is shared
+    key: str  #: the whole key, including the prefix that was asked for
+    value: bytes = dataclasses.field(repr=False)  #: bytes, also if a str was written
+    ttl: Optional[float]  #: the seconds until it expires, or None
+    member: Optional[Address]  #: the member of an ephemeral entry, or None for a shared entry
 
     @classmethod
-    def of(cls, entry: Any) -> KvEntry:
+    def _from_native(cls, entry: Any) -> KvEntry:
         return cls(text_of(entry.key), bytes_of(entry.value, entry.value_size), *ttl_and_member_of(entry))
 
 
 @dataclasses.dataclass(frozen=True)
 class KvChange:
-    """The new state of an entry, with the fields of KvEntry."""
+    """The new state of an entry, as a watch reports it."""
 
-    key: str
-    value: Optional[bytes] = dataclasses.field(repr=False)  # None: it was deleted, has expired, or its member is gone
-    ttl: Optional[float]
-    member: Optional[Address]
+    key: str  #: the whole key, including the prefix of the watch
+    value: Optional[bytes] = dataclasses.field(repr=False)  #: None: it was deleted, has expired, or its member is gone
+    ttl: Optional[float]  #: the seconds until it expires, or None
+    member: Optional[Address]  #: the member of an ephemeral entry, or None for a shared entry
 
     @classmethod
-    def of(cls, entry: Any) -> KvChange:
+    def _from_native(cls, entry: Any) -> KvChange:
         value = bytes_of(entry.value, entry.value_size) if entry.value != ffi.NULL else None
         return cls(text_of(entry.key), value, *ttl_and_member_of(entry))
 
@@ -49,27 +49,29 @@ class KvChange:
 class KvStatus:
     """The state of this member's copy of the store."""
 
-    entries: int  # including the ephemeral entries
-    size: int  # in bytes, as counted against the limit
-    limit: int
-    is_synced: bool  # it has caught up with the cluster
-    is_stalled: bool  # it is at twice its limit, and refuses the writes of other members
-    is_file_failing: bool  # the latest write of kv_file has failed
-    digest: int  # equal on members that have the same entries
-    has_met_member: bool = False  # it has compared its store with that of another member
-    is_incomplete: bool = False  # it counts as synced, but its catch-up was cut short
-    is_file_aside: bool = False  # its file had another cluster name or key, and it has not got the store yet
-    outdated_members: int = 0  # live members with the store of version 0.3, which do not get this member's writes
-    file_aside_members: int = 0  # other live members that have a file aside
-    other_limit_links: int = 0  # links to members that have another limit
+    entries: int  #: the number of entries, including the ephemeral entries
+    size: int  #: in bytes, as counted against the limit
+    limit: int  #: the option kv_size
+    is_synced: bool  #: it has caught up with the cluster
+    is_stalled: bool  #: it is at twice its limit, and refuses the writes of other members
+    is_file_failing: bool  #: the latest write of kv_file has failed
+    digest: int  #: equal on members that have the same entries
+    has_met_member: bool = False  #: it has compared its store with that of another member
+    is_incomplete: bool = False  #: it counts as synced, but its catch-up was cut short
+    is_file_aside: bool = False  #: its file had another cluster name or key, and it has not got the store yet
+    outdated_members: int = 0  #: live members with the store of version 0.3, which do not get this member's writes
+    file_aside_members: int = 0  #: other live members that have a file aside
+    other_limit_links: int = 0  #: links to members that have another limit
 
     @classmethod
-    def of(cls, status: Any) -> KvStatus:
+    def _from_native(cls, status: Any) -> KvStatus:
         return cls(*(getattr(status, field.name) for field in dataclasses.fields(cls)))
 
 
 class Unconfirmed(Error):
-    """Some members did not confirm the writes in time. `missing` has up to 64 of them."""
+    """Some members did not confirm the writes in time."""
+
+    missing: list[Address]  #: up to 64 of these members
 
     def __init__(self, text: str, missing: Iterable[Address] = ()) -> None:
         super().__init__(text, "KV_UNCONFIRMED")

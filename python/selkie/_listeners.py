@@ -1,4 +1,4 @@
-"""The loops `async for news in cluster`. Each loop gets every notification, through a bounded queue of its own."""
+"""The loops `async for` over a cluster. Each loop gets every notification, through a bounded queue of its own."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ import logging
 import weakref
 from typing import Any, Optional
 
-from selkie._news import Incoming, Lost, Message, Missed, News, Request, receipt_of
+from selkie._notifications import Incoming, Lost, Message, Missed, Notification, Request, receipt_of
 
 log = logging.getLogger("selkie")
 
@@ -23,22 +23,22 @@ OVERHEAD_BYTES = 600  # of the Python objects of one notification
 class Item:
     """A notification that one or more queues hold."""
 
-    news: News
+    notification: Notification
     holders: int
     is_handled: bool = False  # a loop has gone past it
 
     @property
     def is_droppable(self) -> bool:
         """Messages and requests count towards max_incoming_bytes instead, so their senders wait."""
-        return not isinstance(self.news, (Message, Request))
+        return not isinstance(self.notification, (Message, Request))
 
     @property
     def size(self) -> int:
-        return OVERHEAD_BYTES + len(self.news.text) + len(getattr(self.news, "payload", b""))
+        return OVERHEAD_BYTES + len(self.notification.text) + len(getattr(self.notification, "payload", b""))
 
     def release(self) -> None:
         self.holders -= 1
-        receipt = receipt_of(self.news)
+        receipt = receipt_of(self.notification)
         if self.holders == 0 and receipt is not None and not receipt.is_deferred:
             receipt.free()
 
@@ -99,13 +99,13 @@ class Queue:
             item.release()
 
     def _admits(self, item: Item) -> bool:
-        if isinstance(item.news, Lost):
+        if isinstance(item.notification, Lost):
             return self._bytes[True] + item.size <= LOST_BYTES_MAX
         return self._gap is None and self._bytes[False] + item.size <= QUEUE_BYTES_MAX
 
     def _count(self, item: Item, sign: int) -> None:
         if item.is_droppable:
-            self._bytes[isinstance(item.news, Lost)] += sign * item.size
+            self._bytes[isinstance(item.notification, Lost)] += sign * item.size
         else:
             self.messages += sign
 
@@ -123,7 +123,7 @@ class Iterator:
     def __aiter__(self) -> Iterator:
         return self
 
-    async def __anext__(self) -> News:
+    async def __anext__(self) -> Notification:
         queue = self._queue
         queue.finish_current()
         while not queue.entries:
@@ -136,7 +136,7 @@ class Iterator:
             finally:
                 queue.is_waiting = False
         queue.current = queue.take()
-        return queue.current.news
+        return queue.current.notification
 
 
 class Listeners:
@@ -163,10 +163,10 @@ class Listeners:
         queue.task = task
         return Iterator(self, queue)
 
-    def put(self, news: News) -> None:
+    def put(self, notification: Notification) -> None:
         if len(self.queues) > 1:
             self._remove_abandoned()
-        item = Item(news, holders=len(self.queues))
+        item = Item(notification, holders=len(self.queues))
         for queue in self.queues:
             queue.put(item)
 
@@ -176,8 +176,8 @@ class Listeners:
         unseen = []
         for queue in self.queues:
             for item in queue.take_all():
-                if item.holders == 1 and not item.is_handled and isinstance(item.news, Incoming):
-                    unseen.append(item.news)
+                if item.holders == 1 and not item.is_handled and isinstance(item.notification, Incoming):
+                    unseen.append(item.notification)
                 else:
                     item.release()
             queue.changed.set()
@@ -207,7 +207,7 @@ class Listeners:
     def _keep_unfinished(self, task: Optional[asyncio.Task[Any]], item: Item) -> None:
         """A loop has ended on this item, by `break` or by an exception. Python does not say which, so the item stays
         open until the task starts another loop or ends."""
-        if task is None or not isinstance(item.news, Incoming):
+        if task is None or not isinstance(item.notification, Incoming):
             item.release()
             return
         if task not in self._unfinished:
@@ -221,8 +221,8 @@ class Listeners:
             return
         error = task.exception() if task.done() and not task.cancelled() else None
         if error is not None:
-            log.error("the task that handled %s failed", items[-1].news.text, exc_info=error)
+            log.error("the task that handled %s failed", items[-1].notification.text, exc_info=error)
         for item in items:
-            if isinstance(item.news, Incoming) and (error is not None or task.cancelled()):
-                item.news.reject("the task that handled it has failed or was cancelled")
+            if isinstance(item.notification, Incoming) and (error is not None or task.cancelled()):
+                item.notification.reject("the task that handled it has failed or was cancelled")
             item.release()

@@ -16,7 +16,11 @@ Keys = Union[bytes, Iterable[bytes], None]
 Value = TypeVar("Value")
 
 PROFILES = {"lan": lib.PROFILE_LAN, "wan": lib.PROFILE_WAN, "local": lib.PROFILE_LOCAL}
-CLEAR = {"refuse": lib.SELKIE_PLAINTEXT_REFUSE, "accept": lib.SELKIE_PLAINTEXT_ACCEPT, "send": lib.SELKIE_PLAINTEXT_SEND}
+PLAINTEXT = {
+    "refuse": lib.SELKIE_PLAINTEXT_REFUSE,
+    "accept": lib.SELKIE_PLAINTEXT_ACCEPT,
+    "send": lib.SELKIE_PLAINTEXT_SEND,
+}
 
 
 @dataclasses.dataclass(frozen=True, repr=False)  # it contains keys

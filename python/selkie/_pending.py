@@ -77,11 +77,11 @@ class Pending:
         elif code_of(response.error) == ErrorCode.REJECTED:
             future.set_exception(Rejected(payload.decode(errors="replace")))
         else:
-            future.set_exception(Error.of(response.error))
+            future.set_exception(Error._from_native(response.error))
 
     def on_reply(self, reply: Any) -> None:
         if reply.query in self._queries:
-            self._queries[reply.query][0].put(None if reply.kind == lib.SELKIE_REPLY_END else Reply.of(reply))
+            self._queries[reply.query][0].put(None if reply.kind == lib.SELKIE_REPLY_END else Reply._from_native(reply))
 
     def on_missed(self) -> None:
         """The end of a query may be among the dropped notifications."""

@@ -13,18 +13,18 @@ from selkie._native import ffi, lib
 
 @dataclasses.dataclass(frozen=True)
 class Instance:
-    """An instance of a service: see selkie/services.h."""
+    """An instance of a service that a member offers."""
 
-    service: str
-    host: str  # an IP address: that of the member, unless the instance has its own
-    port: int
-    state: ServiceState
-    tags: tuple[str, ...]
-    weight: int
-    is_strict: bool  # if all instances of the service fail, clients should use none of them
+    service: str  #: the service's name, a DNS label
+    host: str  #: an IP address: that of the member, unless the instance has its own
+    port: int  #: the port on which it listens
+    state: ServiceState  #: clients should use only passing instances
+    tags: tuple[str, ...]  #: DNS labels, such as "canary"
+    weight: int  #: its share of the requests, as in SRV records
+    is_strict: bool  #: if all instances of the service fail, clients should use none of them
 
     @classmethod
-    def of(cls, instance: Any) -> Instance:
+    def _from_native(cls, instance: Any) -> Instance:
         address = ffi.addressof(instance.address)
         text = text_of(lib.selkie_inet_format(address, ffi.new("char[]", lib.SELKIE_INET_TEXT_SIZE)))
         tags = text_of(instance.tags)
@@ -43,7 +43,7 @@ def instances_of(member: Any) -> tuple[Instance, ...]:
     cursor, instance = ffi.new("struct selkie_cursor *"), ffi.new("struct selkie_node_instance *")
     found = []
     while lib.selkie_node_next_instance_(member, cursor, instance, ffi.sizeof(instance[0])):
-        found.append(Instance.of(instance))
+        found.append(Instance._from_native(instance))
     return tuple(found)
 
 

@@ -15,7 +15,7 @@ from selkie._handle import Handle, NotRunning
 from selkie._handlers import Invoke, Registry
 from selkie._leadership import LeaderJob, Leadership
 from selkie._native import lib
-from selkie._news import Message, OwnersChange, Request
+from selkie._notifications import Message, OwnersChange, Request
 from selkie._options import Options
 from selkie._stall import StallWatch
 

@@ -1,4 +1,4 @@
-"""Detects a loop `async for news in cluster` that hangs while the event loop runs. The C library detects a blocked
+"""Detects a loop `async for` over a cluster that hangs while the event loop runs. The C library detects a blocked
 event loop, but cannot see the queues of the listeners."""
 
 from __future__ import annotations

@@ -44,18 +44,21 @@ class Address(bytes):
 
     @property
     def host(self) -> str:
+        """The IP address, without brackets."""
         return str(self).rpartition(":")[0].strip("[]")
 
     @property
     def port(self) -> int:
+        """The UDP port of the member, which is not that of its services."""
         return int(lib.selkie_inet_port(c_address(self)))
 
     @property
     def generation(self) -> int:
+        """A number that increases each time the member starts."""
         return int(lib.selkie_inet_generation(c_address(self)))
 
     @classmethod
-    def of(cls, inet: Any) -> Address:
+    def _from_native(cls, inet: Any) -> Address:
         return bytes.__new__(cls, ffi.buffer(ffi.addressof(inet))[:])  # each message has one, so skip the checks
 
 
@@ -71,17 +74,17 @@ def c_address(address: Receiver) -> Any:
 class Member:
     """A member at one moment. To follow a member over time, use its address as the key."""
 
-    name: str  # "" if the member has no name, or its name is not known yet
-    tags: dict[str, str] = dataclasses.field(hash=False)
-    address: Address
-    status: Status
-    is_self: bool
-    round_trip: float = dataclasses.field(compare=False)  # the RTT of probes in seconds, or 0 if not measured yet
-    instances: tuple[Instance, ...] = ()  # of the services that it offers
-    maintenance: Optional[str] = None  # the reason, which may be "". None: it is not in maintenance
+    name: str  #: "" if the member has no name, or its name is not known yet
+    tags: dict[str, str] = dataclasses.field(hash=False)  #: its tags, whose values are always strings
+    address: Address  #: its address and generation
+    status: Status  #: whether it is alive
+    is_self: bool  #: it is the local member
+    round_trip: float = dataclasses.field(compare=False)  #: the RTT of probes in seconds, or 0 if not measured yet
+    instances: tuple[Instance, ...] = ()  #: the instances of the services that it offers
+    maintenance: Optional[str] = None  #: the reason for its maintenance, which may be "", or None if there is none
 
     @classmethod
-    def of(cls, member: Any) -> Member:
+    def _from_native(cls, member: Any) -> Member:
         reason = lib.selkie_node_maintenance(member)
         tags = {}
         rest = member.tags
@@ -93,7 +96,7 @@ class Member:
         return cls(
             name=text_of(member.name),
             tags=tags,
-            address=Address.of(member.address),
+            address=Address._from_native(member.address),
             status=Status(text_of(lib.selkie_member_status_name(member.status))),
             is_self=member.is_self,
             round_trip=member.round_trip_us / 1e6,
@@ -109,33 +112,30 @@ Receiver = Union[Address, Member]
 class Leader:
     """The leader of an election."""
 
-    address: Address
-    is_self: bool
-    term: int  # with a quorum, a fencing token: higher than the term of every earlier leader
-
-    @classmethod
-    def of(cls, leader: Any) -> Leader:
-        return cls(Address.of(leader.address), leader.is_self, leader.term)
+    address: Address  #: its address and generation
+    is_self: bool  #: the local member leads
+    term: int  #: with a quorum, a fencing token: higher than the term of every earlier leader
 
 
 @dataclasses.dataclass(frozen=True)
 class Election:
-    """An election as the local member sees it: see selkie/election.h."""
+    """An election as the local member sees it."""
 
-    name: str  # "" for the unnamed election
-    leader: Optional[Leader]
-    must_stop: bool  # the local member leads, and has to stop its work and call confirm_stop
-    lease: float  # the seconds that are left of the local member's lease; infinite without a quorum
-    quorum: int
-    voters: int
-    candidates: int
-    candidacy: Candidacy  # of the local member
+    name: str  #: the election's name, in lower case
+    leader: Optional[Leader]  #: None if there is no leader, or it is not known yet
+    must_stop: bool  #: the local member leads, and has to stop its work and call confirm_stop
+    lease: float  #: the seconds that are left of the local member's lease; infinite without a quorum
+    quorum: int  #: that of the local member if it votes, or else the lowest that a voter has published
+    voters: int  #: how many members vote, including those that are suspect or have failed
+    candidates: int  #: how many live members may lead at present
+    candidacy: Candidacy  #: whether the local member is a candidate
 
     @classmethod
-    def of(cls, election: Any) -> Election:
+    def _from_native(cls, election: Any) -> Election:
+        leader = Leader(Address._from_native(election.leader), election.is_self, election.term)
         return cls(
             name=text_of(election.name),
-            leader=Leader(Address.of(election.leader), election.is_self, election.term) if election.term else None,
+            leader=leader if election.term else None,
             must_stop=election.must_stop,
             lease=math.inf if election.lease_us == FOREVER_US else election.lease_us / 1e6,
             quorum=election.quorum,
@@ -149,17 +149,22 @@ class Election:
 class Reply:
     """One member's result for a query."""
 
-    member: Address
-    answer: Optional[bytes]  # None if the member gave no answer
-    is_silent: bool  # the member did not respond before the timeout
-    is_cut: bool  # the answer was truncated
+    member: Address  #: the address of the queried member
+    answer: Optional[bytes]  #: None if the member gave no answer
+    is_silent: bool  #: the member did not respond before the timeout
+    is_cut: bool  # deprecated. It stays the field, because programs construct replies with it
+
+    @property
+    def is_truncated(self) -> bool:
+        """The member had a longer answer, and has truncated it. Agents do that with the output of their handlers."""
+        return self.is_cut  # deprecated
 
     @classmethod
-    def of(cls, reply: Any) -> Reply:
+    def _from_native(cls, reply: Any) -> Reply:
         has_answer = reply.kind == lib.SELKIE_REPLY_ANSWER
         return cls(
-            member=Address.of(reply.member),
+            member=Address._from_native(reply.member),
             answer=bytes_of(reply.answer, reply.answer_size) if has_answer else None,
             is_silent=reply.kind == lib.SELKIE_REPLY_SILENT,
-            is_cut=reply.is_truncated,
+            is_cut=reply.is_truncated,  # deprecated
         )

@@ -42,10 +42,10 @@ async def until(condition):
         await asyncio.sleep(0.01)
 
 
-async def next_news(cluster, kind, is_wanted=lambda news: True):
-    async for news in cluster:
-        if isinstance(news, kind) and is_wanted(news):
-            return news
+async def next_of(cluster, kind, is_wanted=lambda notification: True):
+    async for notification in cluster:
+        if isinstance(notification, kind) and is_wanted(notification):
+            return notification
     return None
 
 

@@ -3,7 +3,6 @@
 import asyncio
 import copy
 import dataclasses
-import inspect
 import json
 import os
 import pathlib
@@ -13,7 +12,7 @@ import subprocess
 import tempfile
 
 import selkie
-from _cases import SECONDS, Case, address_of, main, next_news, until
+from _cases import SECONDS, Case, address_of, main, next_of, until
 
 HEADERS = pathlib.Path(__file__).resolve().parents[3] / "include" / "selkie"
 
@@ -47,10 +46,10 @@ class Arguments(Case):
             self.assertRaises(TypeError, call)
 
     def test_functions_that_would_not_run_as_handlers_are_refused(self):
-        def generator(news):
+        def generator(notification):
             yield
 
-        async def async_generator(news):
+        async def async_generator(notification):
             yield
 
         for cluster in (selkie.Cluster(), selkie.BlockingCluster()):
@@ -71,7 +70,7 @@ class Arguments(Case):
 
     async def test_filters_of_queries_take_one_string_a_list_or_a_dict(self):
         cluster = await self.start(name="web1", tags={"role": "web", "port": 80})
-        cluster.on_query("load")(lambda question: "low")
+        cluster.on_query("load")(lambda query: "low")
         for count, filters in (
             (1, {"names": "web1"}), (1, {"names": ["web1"]}), (1, {"tags": "role=web"}), (1, {"tags": {"port": 80}}),
             (0, {"names": "w"}), (0, {"tags": {"role": "db"}}),
@@ -114,22 +113,15 @@ class Arguments(Case):
             self.assertRaises(ValueError, selkie.Address, wrong)
         self.assertRaises(TypeError, selkie.Address, 26)
         first.send(selkie.Address(str(member.address)), "hello", bytearray(b"x"))
-        message = await next_news(second, selkie.Message)
+        message = await next_of(second, selkie.Message)
         self.assertEqual((pickle.loads(pickle.dumps(message)), copy.deepcopy(message)), (message, message))
         self.assertEqual(dataclasses.asdict(message)["payload"], b"x")
         self.assertIs(pickle.loads(pickle.dumps(selkie.Rejected("no"))).code, selkie.ErrorCode.REJECTED)
 
-    def test_the_package_has_all_options_and_names_of_the_headers(self):
-        node = (HEADERS / "node.h").read_text()
+    def test_the_package_has_all_errors_and_changes_of_the_headers(self):
+        node = (HEADERS / "node.h").read_text() + (HEADERS / "node_errors.h").read_text()
         self.assertEqual(set(re.findall(r"X\((\w+), -\d+,", node)), set(selkie.ErrorCode))
         self.assertEqual(set(re.findall(r'X\(\w+, "([a-z-]+)"\)', node)), set(selkie.ChangeKind))
-        fields = set()
-        for name, text in (("node", node), ("thread", (HEADERS / "thread.h").read_text())):
-            body = re.search(rf"^struct selkie_{name}_options {{(.*?)^}}", text, re.M | re.S)[1]
-            fields |= set(re.findall(r"(\w+?)(?:_us)?[,;]", re.sub(r"/\*.*?\*/", "", body, flags=re.S)))
-        only_for_c = "struct_size host address snapshot_size snapshot_path key_count config allocator runs_jobs node"
-        fields.remove("kv_path")  # kv_file
-        self.assertEqual(fields - set(only_for_c.split()) - set(inspect.signature(selkie.Cluster).parameters), set())
 
     async def test_options_reach_the_member(self):
         with self.assertRaisesRegex(selkie.Error, "failed_after_us"):

@@ -27,7 +27,7 @@ class Blocking(Case):
         server = self.start()
         client, barrier = self.start(server), threading.Barrier(8)
         client.on_request("inner")(lambda request: request.payload.upper())
-        server.on_query()(lambda question: "low")
+        server.on_query()(lambda query: "low")
         server.on_request("exit")(lambda request: sys.exit())
 
         @server.on_request("outer")
@@ -99,7 +99,7 @@ README = """
 async def main():
     async with selkie.Cluster(**options) as cluster:
         print(flush=True)
-        async for news in cluster:
+        async for notification in cluster:
             pass
 asyncio.run(main())
 """
@@ -131,7 +131,7 @@ ENDS = {  # the program, whether it gets SIGTERM, and its exit status
 class Processes(Case):
     def test_members_leave_however_their_process_ends(self):
         watcher, changes = self.start(), {}
-        watcher.on(selkie.Change)(lambda news: changes.setdefault(news.member.name, set()).add(news.change))
+        watcher.on(selkie.Change)(lambda seen: changes.setdefault(seen.member.name, set()).add(seen.change))
 
         def run(name):
             program, is_signalled, status = ENDS[name]

@@ -4,7 +4,7 @@ import asyncio
 import time
 
 import selkie
-from _cases import SECONDS, Case, address_of, main, next_news, until
+from _cases import SECONDS, Case, address_of, main, next_of, until
 
 
 class Elections(Case):
@@ -67,15 +67,15 @@ class Elections(Case):
 
         with self.assertLogs("selkie", "ERROR"):
             cluster.while_leading("jobs", quorum=0)(work)
-            await next_news(cluster, selkie.ElectionChange, lambda news: news.election.leader is not None)
-            news = await next_news(cluster, selkie.ElectionChange, lambda news: news.election.leader is None)
-        self.assertIs(news.election.candidacy, selkie.Candidacy.BACKING_OFF)
+            await next_of(cluster, selkie.ElectionChange, lambda change: change.election.leader is not None)
+            notification = await next_of(cluster, selkie.ElectionChange, lambda change: change.election.leader is None)
+        self.assertIs(notification.election.candidacy, selkie.Candidacy.BACKING_OFF)
 
     async def test_a_member_is_a_candidate_only_while_its_service_passes(self):
         cluster = await self.start()
         cluster.join_election("db", quorum=0, service="db")
         for is_passing, candidacy in ((False, "failing"), (True, "candidate")):
-            cluster.set_service("db", 5432, is_passing)
+            cluster.set_instance("db", 5432, is_passing=is_passing)
             self.assertIs(cluster.election("db").candidacy, selkie.Candidacy(candidacy))
         self.assertIsNone(cluster.election("other"))
         with self.fails("UNKNOWN_ELECTION"):

@@ -4,7 +4,7 @@ import asyncio
 from unittest import mock
 
 import selkie
-from _cases import SECONDS, Case, address_of, key_of, main, next_news, until
+from _cases import SECONDS, Case, address_of, key_of, main, next_of, until
 
 
 class Requests(Case):
@@ -50,7 +50,7 @@ class Requests(Case):
         first.send(address_of(second), "unknown")
         with self.fails("NO_REQUESTS"):
             await first.request(address_of(second), "unknown", timeout=SECONDS)
-        self.assertIs((await next_news(first, selkie.Lost)).error.code, selkie.ErrorCode.REJECTED)
+        self.assertIs((await next_of(first, selkie.Lost)).error.code, selkie.ErrorCode.REJECTED)
 
     async def test_a_deadline_or_a_cancellation_cancels_the_handler(self):
         first, second = await self.start_two()
@@ -89,8 +89,8 @@ class Requests(Case):
         begun, handled, may_end = [], [], asyncio.Event()
         key = key_of(second, first)
 
-        async def work(news):
-            begun.append(news)
+        async def work(notification):
+            begun.append(notification)
             await may_end.wait()
             return "second"
 
@@ -157,8 +157,8 @@ class Requests(Case):
         first.on_request()(lambda request: f"{request.redeliveries}")
         first.on_message()(messages.append)
 
-        async def hang(news):
-            begun.append(news)
+        async def hang(notification):
+            begun.append(notification)
             await asyncio.Event().wait()
 
         async def program():
@@ -207,7 +207,7 @@ class Messages(Case):
         with self.assertLogs("selkie", "ERROR"):
             first.send(address_of(second), "divide", number=1)
             first.send(address_of(second), "divide", number=0)
-            lost = await next_news(first, selkie.Lost)
+            lost = await next_of(first, selkie.Lost)
         self.assertEqual((lost.number, lost.error.code), (0, selkie.ErrorCode.REJECTED))
 
     async def test_stopping_tells_of_a_message_that_is_rejected_while_handlers_finish(self):
@@ -235,7 +235,7 @@ class Messages(Case):
         cluster.on(selkie.Event)(seen.append)
         with self.assertLogs("selkie", "ERROR"):
             cluster.send_event("deploy")
-            event = await next_news(cluster, selkie.Event)
+            event = await next_of(cluster, selkie.Event)
             await until(lambda: seen == [event])
 
     @mock.patch("selkie._handlers.RUNNING_MAX", 5)
@@ -251,7 +251,7 @@ class Messages(Case):
         with self.assertLogs("selkie", "WARNING"):
             for number in range(8):
                 cluster.send_event(f"{number}")
-            await next_news(cluster, selkie.Event, lambda event: event.name == "7")
+            await next_of(cluster, selkie.Event, lambda event: event.name == "7")
         self.assertEqual(await cluster.request_owner("key", "", timeout=SECONDS), b"still served")
         await cluster.stop()
         self.assertEqual([task.cancelled() for task in tasks], [True] * 5)

@@ -5,7 +5,7 @@ import time
 from unittest import mock
 
 import selkie
-from _cases import SECONDS, Case, address_of, key_of, main, next_news, until
+from _cases import SECONDS, Case, address_of, key_of, main, next_of, until
 
 
 class Listeners(Case):
@@ -13,8 +13,8 @@ class Listeners(Case):
         cluster = await self.start()
 
         async def collect(seen):
-            async for news in cluster:
-                seen += [news.name] if isinstance(news, (selkie.Event, selkie.Message)) else []
+            async for notification in cluster:
+                seen += [notification.name] if isinstance(notification, (selkie.Event, selkie.Message)) else []
 
         lists = [], [], []
         tasks = [asyncio.create_task(collect(seen)) for seen in lists]
@@ -47,15 +47,15 @@ class Listeners(Case):
         replies = cluster.query("slow", timeout=SECONDS)
         with self.assertRaises(asyncio.TimeoutError):
             await asyncio.wait_for(replies.__anext__(), 0.01)
-        cluster.answer((await next_news(cluster, selkie.Question)).query, "late")
+        cluster.answer((await next_of(cluster, selkie.IncomingQuery)).query, "late")
         self.assertEqual([reply.answer async for reply in replies], [b"late"])
 
     async def test_a_loop_that_ignores_a_request_leaves_it_to_the_other(self):
         first, second = await self.start_two()
-        watcher = asyncio.create_task(next_news(second, selkie.Event))
+        watcher = asyncio.create_task(next_of(second, selkie.Event))
         await asyncio.sleep(0)
         requesting = asyncio.create_task(first.request(address_of(second), "", timeout=SECONDS))
-        request = await next_news(second, selkie.Request)
+        request = await next_of(second, selkie.Request)
         first.send_event("the watcher is past the request")
         await watcher
         request.respond("answered")
@@ -65,14 +65,14 @@ class Listeners(Case):
         first, second = await self.start_two()
 
         async def fail():
-            async for news in second:
-                assert not isinstance(news, selkie.Message)
+            async for notification in second:
+                assert not isinstance(notification, selkie.Message)
 
-        tasks = [asyncio.create_task(fail()), asyncio.create_task(next_news(second, selkie.Event))]
+        tasks = [asyncio.create_task(fail()), asyncio.create_task(next_of(second, selkie.Event))]
         await asyncio.sleep(0)
         with self.assertLogs("selkie", "ERROR"):
             first.send(address_of(second), "poison")
-            self.assertIs((await next_news(first, selkie.Lost)).error.code, selkie.ErrorCode.REJECTED)
+            self.assertIs((await next_of(first, selkie.Lost)).error.code, selkie.ErrorCode.REJECTED)
         await second.stop()
         await asyncio.wait(tasks)
 
@@ -80,16 +80,16 @@ class Listeners(Case):
         first, second = await self.start_two()
         for name in ("later", "bad"):
             first.send(address_of(second), name)
-        later = await next_news(second, selkie.Message)
+        later = await next_of(second, selkie.Message)
         later.defer()
-        (await next_news(second, selkie.Message)).reject()
+        (await next_of(second, selkie.Message)).reject()
         await asyncio.sleep(0.1)
         later.reject()
-        lost = {(await next_news(first, selkie.Lost)).name for _ in range(2)}
+        lost = {(await next_of(first, selkie.Lost)).name for _ in range(2)}
         self.assertEqual(lost, {"later", "bad"})
         handled = first.counters["messages_handled"]
         first.send(address_of(second), "good")
-        (await next_news(second, selkie.Message)).acknowledge()
+        (await next_of(second, selkie.Message)).acknowledge()
         await until(lambda: first.counters["messages_handled"] == handled + 1)
 
     async def test_a_received_message_equals_one_from_the_constructor(self):
@@ -97,7 +97,7 @@ class Listeners(Case):
         sender = address_of(first)
         with self.assertLogs("selkie", "DEBUG") as logs:
             first.send(address_of(second), "job", b"payload", 7)
-            message = await next_news(second, selkie.Message)
+            message = await next_of(second, selkie.Message)
         expected = selkie.Message(f"message job from {sender}", "job", b"payload", 7, sender, False)
         self.assertEqual((message, vars(message), type(message.sender)), (expected, vars(expected), selkie.Address))
         self.assertIn(f"DEBUG:selkie:{expected.text}", logs.output)
@@ -105,11 +105,11 @@ class Listeners(Case):
     async def test_after_a_break_everything_waits_for_the_next_loop(self):
         first, second = await self.start_two()
         first.send(address_of(second), "last")
-        await next_news(second, selkie.Message)
+        await next_of(second, selkie.Message)
         requesting = asyncio.create_task(first.request(address_of(second), "", timeout=SECONDS))
         await until(lambda: second.counters["requests_received"] == 1)
         self.assertEqual(first.counters["messages_handled"], 0)
-        (await next_news(second, selkie.Request)).respond("late")
+        (await next_of(second, selkie.Request)).respond("late")
         self.assertEqual(await requesting, b"late")
         await until(lambda: first.counters["messages_handled"] == 1)
 
@@ -121,10 +121,10 @@ class Listeners(Case):
         await until(lambda: cluster.counters["events_told"] >= 100)
         cluster.send(address_of(cluster), "never dropped")
         self.assertEqual([reply async for reply in cluster.query("load", names="nobody", timeout=SECONDS)], [])
-        self.assertGreater((await next_news(cluster, selkie.Missed)).count, 80)
-        self.assertEqual((await next_news(cluster, selkie.Message)).name, "never dropped")
+        self.assertGreater((await next_of(cluster, selkie.Missed)).count, 80)
+        self.assertEqual((await next_of(cluster, selkie.Message)).name, "never dropped")
         cluster.send_event("again")
-        await next_news(cluster, selkie.Event, lambda news: news.name == "again")
+        await next_of(cluster, selkie.Event, lambda notification: notification.name == "again")
 
 
 class Stalls(Case):

@@ -5,7 +5,7 @@ import itertools
 import socket
 
 import selkie
-from _cases import SECONDS, Case, address_of, key_of, main, next_news, until
+from _cases import SECONDS, Case, address_of, key_of, main, next_of, until
 
 
 class Members(Case):
@@ -13,11 +13,12 @@ class Members(Case):
         first, second = await self.start_two()
         self.assertEqual([member.is_self for member in first.members], [True, False])
         second.set_tag("port", "80=x")
-        news = await next_news(first, selkie.Change, lambda news: "port" in news.member.tags)
+        notification = await next_of(first, selkie.Change, lambda notification: "port" in notification.member.tags)
         tags = {"role": "b", "port": "80=x"}
-        self.assertEqual((news.change, news.member.name, news.member.tags), ("updated", "second", tags))
+        self.assertEqual((notification.change, notification.member.name), ("updated", "second"))
+        self.assertEqual(notification.member.tags, tags)
         second.set_tag("port", None)
-        await next_news(first, selkie.Change, lambda news: "port" not in news.member.tags)
+        await next_of(first, selkie.Change, lambda notification: "port" not in notification.member.tags)
         self.assertEqual(first.members[1].address, second.members[0].address)
         self.assertEqual(first.members[1].status, "alive")
 
@@ -25,29 +26,29 @@ class Members(Case):
         first, second = await self.start_two()
         first.send_event("deploy", b"a\0b")
         for cluster in (first, second):
-            event = await next_news(cluster, selkie.Event)
+            event = await next_of(cluster, selkie.Event)
             self.assertEqual((event.name, event.payload), ("deploy", b"a\0b"))
             self.assertEqual(event.sender, first.members[0].address)
 
-    async def test_queries_get_answers_while_nobody_asks_for_news(self):
+    async def test_queries_get_answers_while_nobody_asks_for_notifications(self):
         first, second = await self.start_two()
 
         async def answer():
-            question = await next_news(second, selkie.Question)
-            second.answer(question.query, question.payload.upper())
+            query = await next_of(second, selkie.IncomingQuery)
+            second.answer(query.query, query.payload.upper())
 
         answering = asyncio.create_task(answer())
         replies = [reply async for reply in first.query("shout", "hey", names=["second"], timeout=100)]
         await answering
         self.assertEqual([(reply.member, reply.answer) for reply in replies], [(second.members[0].address, b"HEY")])
 
-    async def test_a_question_that_is_passed_over_has_no_answer(self):
+    async def test_a_query_that_is_passed_over_has_no_answer(self):
         first, second = await self.start_two()
-        passing = asyncio.create_task(next_news(second, selkie.Event))
+        passing = asyncio.create_task(next_of(second, selkie.Event))
         asking = asyncio.create_task(self.replies(first.query("shout", tags=["role=c"], timeout=100)))
         self.assertEqual(await asking, [])
         second.set_tag("role", "c")
-        await next_news(first, selkie.Change, lambda news: news.member.tags.get("role") == "c")
+        await next_of(first, selkie.Change, lambda notification: notification.member.tags.get("role") == "c")
         (reply,) = await self.replies(first.query("shout", tags=["role=c"], timeout=100))
         self.assertEqual((reply.answer, reply.is_silent), (None, False))
         first.send_event("end")
@@ -62,48 +63,36 @@ class Members(Case):
             first.send(second.members[0].address, "count", b"\0" * number, number)
         first.send_to_all("end")
         for number in range(500):
-            message = await next_news(second, selkie.Message)
+            message = await next_of(second, selkie.Message)
             self.assertEqual((message.name, message.number, message.payload), ("count", number, b"\0" * number))
-        message = await next_news(second, selkie.Message)
+        message = await next_of(second, selkie.Message)
         self.assertEqual((message.name, message.is_for_all), ("end", True))
 
     async def test_the_next_owner_gets_a_message_that_was_not_handled(self):
         first = await self.start()
         async with selkie.Cluster(str(first.members[0].address), bind="127.0.0.1:0") as second:
             ours, theirs = first.members[0].address, second.members[0].address
-            await next_news(first, selkie.Change)
+            await next_of(first, selkie.Change)
             for key in map(str, itertools.count()):  # first, it may not know yet that the other one takes messages
                 if first.owners(key, 2) == [theirs, ours]:
                     break
                 await asyncio.sleep(0.01)
             self.assertFalse(first.owns(key))
             first.send_to_owner(key, "work")
-            self.assertEqual((await next_news(second, selkie.Message)).name, "work")
+            self.assertEqual((await next_of(second, selkie.Message)).name, "work")
             second.send(ours, "begun")  # with which a confirmation would travel
-            self.assertEqual((await next_news(first, selkie.Message)).name, "begun")
-        message = await next_news(first, selkie.Message)
+            self.assertEqual((await next_of(first, selkie.Message)).name, "begun")
+        message = await next_of(first, selkie.Message)
         self.assertEqual((message.name, message.redeliveries), ("work", 1))
 
     async def test_a_message_is_given_up_after_max_deliveries(self):
         first = await self.start(max_deliveries=1, message_timeout=float("inf"))
         async with selkie.Cluster(str(first.members[0].address), bind="127.0.0.1:0", tags={"role": "w"}) as second:
-            await next_news(first, selkie.Change, lambda news: news.member.tags)
+            await next_of(first, selkie.Change, lambda notification: notification.member.tags)
             first.send_to_owner("job", "poison", among="role=w")
-            self.assertEqual((await next_news(second, selkie.Message)).redeliveries, 0)
-        lost = await next_news(first, selkie.Lost)
-        self.assertEqual((lost.name, lost.error.name), ("poison", "DELIVERY_LIMIT"))
-
-    async def test_one_member_leads(self):
-        first, second = await self.start_two()
-        self.assertIsNone(first.leader)
-        second.set_can_lead()
-        news = await next_news(first, selkie.LeaderChange)
-        self.assertEqual((news.leader.address, news.leader.is_self), (second.members[0].address, False))
-        self.assertGreater(news.leader.term, 0)
-        self.assertEqual(first.leader, news.leader)
-        self.assertTrue(second.leader.is_self)
-        second.set_can_lead(False)
-        self.assertIsNone((await next_news(first, selkie.LeaderChange)).leader)
+            self.assertEqual((await next_of(second, selkie.Message)).redeliveries, 0)
+        lost = await next_of(first, selkie.Lost)
+        self.assertEqual((lost.name, lost.error.code), ("poison", "DELIVERY_LIMIT"))
 
     async def test_a_script_that_starts_sends_and_ends_delivers_everything(self):
         server, received = await self.start(), []
@@ -132,7 +121,7 @@ class Members(Case):
         self.assertIs(late.state, selkie.State.ALONE)
         other = await self.start(name="other")
         self.assertIn(await late.join([address_of(other)]), ("joined", "alone"))
-        states = [(await next_news(late, selkie.StateChange)).state for _ in range(3)]
+        states = [(await next_of(late, selkie.StateChange)).state for _ in range(3)]
         self.assertEqual(states, [selkie.State.JOINING, selkie.State.ALONE, selkie.State.JOINING])
         await until(lambda: late.find_member("other"))
         self.assertEqual(late.find_member(address_of(other)), late.find_member("other"))
@@ -142,13 +131,13 @@ class Members(Case):
         first, second = await self.start_two()
         first.send_to_all("not for second", among="role=a")
         first.send_to_all("for second", among="role=b")
-        self.assertEqual((await next_news(second, selkie.Message)).name, "for second")
+        self.assertEqual((await next_of(second, selkie.Message)).name, "for second")
 
     async def test_an_owner_id_keeps_the_keys_at_another_address(self):
         first, owned = await self.start(), []
         for _ in range(2):
             async with self.make(first, tags={"owner-id": "pod-1"}) as pod:
-                await next_news(pod, selkie.OwnersChange)
+                await next_of(pod, selkie.OwnersChange)
                 owned.append([key for key in map(str, range(100)) if pod.owns(key)])
         self.assertTrue(0 < len(owned[0]) < 100)
         self.assertEqual(owned[0], owned[1])
@@ -172,10 +161,10 @@ class Members(Case):
         async with cluster:
             with self.assertRaises(selkie.Error) as caught:
                 cluster.send_event("large", b"x" * 2000)
-            self.assertEqual(caught.exception.name, "EVENT_TOO_LARGE")
+            self.assertEqual(caught.exception.code, "EVENT_TOO_LARGE")
             with self.assertRaises(TypeError):
                 cluster.send(b"short", "hello")
-            waiting = asyncio.create_task(next_news(cluster, selkie.Message))
+            waiting = asyncio.create_task(next_of(cluster, selkie.Message))
             await asyncio.sleep(0)
         self.assertIsNone(await waiting)
         with self.assertRaises(RuntimeError):

@@ -9,44 +9,44 @@ from typing import Any, Optional
 from selkie._convert import Content, bytes_of, c_bytes, text_of
 from selkie._enums import ChangeKind, LogLevel, State
 from selkie._errors import Error, check
-from selkie._native import ffi, lib
+from selkie._native import lib
 from selkie._receipt import Receipt
-from selkie._values import Address, Election, Leader, Member
+from selkie._values import Address, Election, Member
 
 
 @dataclasses.dataclass(frozen=True)
-class News:
+class Notification:
     """The base class of notifications. Later versions may add subclasses, so ignore those that you do not know."""
 
-    text: str  # a one-line description, for logs
+    text: str  #: a one-line description, for logs
 
 
 @dataclasses.dataclass(frozen=True)
-class Log(News):
+class Log(Notification):
     """A log line."""
 
-    level: LogLevel
+    level: LogLevel  #: the severity
 
 
 @dataclasses.dataclass(frozen=True)
-class Change(News):
+class Change(Notification):
     """A membership change that concerns another member."""
 
-    change: ChangeKind
-    member: Member
+    change: ChangeKind  #: what happened
+    member: Member  #: the member after the change
 
 
 @dataclasses.dataclass(frozen=True)
-class Event(News):
+class Event(Notification):
     """An incoming event. A member also receives its own events."""
 
-    name: str
-    payload: bytes
-    sender: Address
-    time: int  # the Lamport timestamp
+    name: str  #: the event's name
+    payload: bytes  #: up to 1,024 bytes together with the name
+    sender: Address  #: the address of the member that sent it
+    time: int  #: the Lamport timestamp: higher than that of every event that the sender had seen
 
 
-class Incoming(News):
+class Incoming(Notification):
     """A notification whose sender waits for the outcome. Only the first outcome counts."""
 
     __slots__ = ("_receipt",)  # no field, so that dataclasses.asdict and pickle see only the data
@@ -55,8 +55,8 @@ class Incoming(News):
         return self.__dict__
 
     def defer(self) -> None:
-        """Keeps this open after its handler has returned or the loop has gone on. Settle it later, from any thread. It
-        is rejected if the program drops it first."""
+        """Keeps this open after its handler has returned or the loop has gone on. Complete it later, from any thread.
+        It is rejected if the program drops it first."""
         receipt = receipt_of(self)
         if receipt is not None and not receipt.is_deferred:
             receipt.is_deferred = True
@@ -70,34 +70,34 @@ class Incoming(News):
             receipt.reject(f"{reason}")
 
 
-def receipt_of(news: News) -> Optional[Receipt]:
-    return getattr(news, "_receipt", None)
+def receipt_of(notification: Notification) -> Optional[Receipt]:
+    return getattr(notification, "_receipt", None)
 
 
-def attach_receipt(news: Incoming, receipt: Receipt) -> None:
-    object.__setattr__(news, "_receipt", receipt)
+def attach_receipt(notification: Incoming, receipt: Receipt) -> None:
+    object.__setattr__(notification, "_receipt", receipt)
 
 
 @dataclasses.dataclass(frozen=True)
-class Question(Incoming):
+class IncomingQuery(Incoming):
     """An incoming query. Return the answer from a handler, or call Cluster.answer before the loop goes on."""
 
-    name: str
-    payload: bytes
-    sender: Address
-    query: int
+    name: str  #: the query's name
+    payload: bytes  #: the query's content
+    sender: Address  #: the address of the member that sent it
+    query: int  #: the query's ID, for Cluster.answer
 
 
 @dataclasses.dataclass(frozen=True)
 class Message(Incoming):
     """An incoming message. It is acknowledged when its handler returns, or the loop asks for the next notification."""
 
-    name: str
-    payload: bytes
-    number: int
-    sender: Address
-    is_for_all: bool
-    redeliveries: int = 0  # earlier owners that may have received the message, and may have crashed on it
+    name: str  #: the message's name
+    payload: bytes  #: the message's content
+    number: int  #: application-defined, like the name
+    sender: Address  #: the address of the member that sent it
+    is_for_all: bool  #: it was sent with send_to_all
+    redeliveries: int = 0  #: earlier owners that may have received the message, and may have crashed on it
 
     def acknowledge(self) -> None:
         """Tells the sender that the message was handled."""
@@ -110,13 +110,13 @@ class Message(Incoming):
 class Request(Incoming):
     """An incoming request. Return the response from a handler, or call respond before the loop goes on."""
 
-    name: str
-    payload: bytes
-    number: int
-    sender: Address
-    key: bytes  # b"" if it was sent to an address
-    timeout: float  # how many seconds the requester waits at most
-    redeliveries: int = 0  # as in Message
+    name: str  #: the request's name
+    payload: bytes  #: the request's content
+    number: int  #: application-defined, like the name
+    sender: Address  #: the address of the member that sent it
+    key: bytes  #: the key of request_owner, or b"" if it was sent to a member
+    timeout: float  #: how many seconds the requester waits at most
+    redeliveries: int = 0  #: earlier owners that may have received the request, and may have crashed on it
 
     def respond(self, payload: Content = b"") -> None:
         """Sends the response, of up to 64 KiB."""
@@ -126,103 +126,95 @@ class Request(Incoming):
 
 
 @dataclasses.dataclass(frozen=True)
-class Lost(News):
+class Lost(Notification):
     """An outgoing message was not acknowledged and will not be retransmitted. The receiver may still have handled it.
     `error.code` is the reason, such as REJECTED, MEMBER_DOWN, TIMEOUT or DELIVERY_LIMIT."""
 
-    name: str
-    payload: bytes
-    number: int
-    receiver: Address
-    error: Error
+    name: str  #: the message's name
+    payload: bytes  #: the message's content
+    number: int  #: the message's number
+    receiver: Address  #: the member to which it was sent last
+    error: Error  #: why it was lost
 
 
 @dataclasses.dataclass(frozen=True)
-class LeaderChange(News):
-    """The leader of the unnamed election changed. `leader` is None if there is no leader."""
-
-    leader: Optional[Leader]
-
-
-@dataclasses.dataclass(frozen=True)
-class Missed(News):
+class Missed(Notification):
     """The program fell behind, and `count` notifications were dropped at this point. Read Cluster.members again."""
 
-    count: int
+    count: int  #: how many notifications were dropped
 
 
 @dataclasses.dataclass(frozen=True)
-class ElectionChange(News):
+class ElectionChange(Notification):
     """The leader of an election, its term or `must_stop` changed."""
 
-    election: Election
+    election: Election  #: the election after the change
 
 
 @dataclasses.dataclass(frozen=True)
-class StateChange(News):
+class StateChange(Notification):
     """The state of the local member changed."""
 
-    state: State
+    state: State  #: the new state
 
 
 @dataclasses.dataclass(frozen=True)
-class OwnersChange(News):
+class OwnersChange(Notification):
     """Keys may have moved to other owners."""
 
 
 LEVELS = {lib.SELKIE_LOG_ERROR: LogLevel.ERROR, lib.SELKIE_LOG_WARNING: LogLevel.WARNING}
 
 
-def incoming_message_of(news: Any) -> Message:
+def incoming_message_of(native: Any) -> Message:
     """Fills in the fields directly, because the constructor of a frozen dataclass takes three times as long."""
-    message, result = news.message, object.__new__(Message)
+    message, result = native.message, object.__new__(Message)
     result.__dict__.update(
-        text=text_of(news.text),
+        text=text_of(native.text),
         name=text_of(message.name),
         payload=bytes_of(message.payload, message.payload_size),
         number=message.number,
-        sender=Address.of(message.sender),
+        sender=Address._from_native(message.sender),
         is_for_all=message.is_for_all,
         redeliveries=message.redeliveries,
     )
     return result
 
 
-def message_of(text: str, news: Any) -> News:
-    message = news.message
+def message_of(text: str, native: Any) -> Notification:
+    message = native.message
     content = (text, text_of(message.name), bytes_of(message.payload, message.payload_size), message.number)
-    if news.kind == lib.SELKIE_THREAD_NOTIFY_LOST:
-        return Lost(*content, Address.of(news.receiver[0]), Error.of(news.error))
-    sender = Address.of(message.sender)
+    if native.kind == lib.SELKIE_THREAD_NOTIFY_LOST:
+        return Lost(*content, Address._from_native(native.receiver[0]), Error._from_native(native.error))
+    sender = Address._from_native(message.sender)
     key = bytes_of(message.key, message.key_size)
     return Request(*content, sender, key, message.timeout_us / 1e6, message.redeliveries)
 
 
-def news_of(news: Any) -> News:
+def notification_of(native: Any) -> Notification:
     """Converts a C notification other than an incoming message."""
-    text, kind = text_of(news.text), news.kind
+    text, kind = text_of(native.text), native.kind
     if kind in (lib.SELKIE_THREAD_NOTIFY_REQUEST, lib.SELKIE_THREAD_NOTIFY_LOST):
-        return message_of(text, news)
+        return message_of(text, native)
     if kind == lib.SELKIE_THREAD_NOTIFY_LOG:
-        return Log(text, LEVELS.get(news.level, LogLevel.INFO))
+        return Log(text, LEVELS.get(native.level, LogLevel.INFO))
     if kind == lib.SELKIE_THREAD_NOTIFY_MEMBER:
-        return Change(text, ChangeKind(text_of(lib.selkie_node_change_name(news.change))), Member.of(news.member))
+        change = ChangeKind(text_of(lib.selkie_node_change_name(native.change)))
+        return Change(text, change, Member._from_native(native.member))
     if kind == lib.SELKIE_THREAD_NOTIFY_MISSED:
-        return Missed(text, news.missed)
-    if kind == lib.SELKIE_THREAD_NOTIFY_DEPRECATED_LEADER:
-        return LeaderChange(text, Leader.of(news.leader) if news.leader != ffi.NULL else None)
+        return Missed(text, native.missed)
     if kind == lib.SELKIE_THREAD_NOTIFY_ELECTION:
-        return ElectionChange(text, Election.of(news.election))
+        return ElectionChange(text, Election._from_native(native.election))
     if kind == lib.SELKIE_THREAD_NOTIFY_STATE:
-        return StateChange(text, State(text_of(lib.selkie_node_state_name(news.state))))
+        return StateChange(text, State(text_of(lib.selkie_node_state_name(native.state))))
     if kind == lib.SELKIE_THREAD_NOTIFY_OWNERS:
         return OwnersChange(text)
     if kind == lib.SELKIE_THREAD_NOTIFY_EVENT:
-        event = news.event
+        event = native.event
         payload = bytes_of(event.payload, event.payload_size)
-        return Event(text, text_of(event.name), payload, Address.of(event.sender), event.time)
+        return Event(text, text_of(event.name), payload, Address._from_native(event.sender), event.time)
     if kind == lib.SELKIE_THREAD_NOTIFY_QUERY:
-        question = news.query
-        payload = bytes_of(question.payload, question.payload_size)
-        return Question(text, text_of(question.name), payload, Address.of(question.sender), question.query)
-    return News(text)
+        query = native.query
+        payload = bytes_of(query.payload, query.payload_size)
+        return IncomingQuery(text, text_of(query.name), payload, Address._from_native(query.sender), query.query)
+    return Notification(text)
