@@ -4,7 +4,6 @@ import concurrent.futures
 import glob
 import os
 import pathlib
-import re
 import subprocess
 import sys
 import unittest
@@ -33,13 +32,6 @@ class Package(unittest.TestCase):
         for program, run in runs.items():
             with self.subTest(program=program):
                 self.assertNotRegex(run.result(), r"Traceback|Warning: |never retrieved")
-
-    def test_the_pages_show_the_examples_as_they_are(self):
-        text = "".join(page.read_text() for page in pathlib.Path(SOURCE, "python").glob("*.md"))
-        blocks = re.findall(r"^<!-- example: (\S+) -->\n```python\n(.*?)^```$", text, re.M | re.S)
-        self.assertTrue(blocks)
-        for path, code in blocks:
-            self.assertEqual(code, pathlib.Path(SOURCE, path).read_text())
 
 
 class Presence(unittest.TestCase):

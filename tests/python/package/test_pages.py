@@ -1,0 +1,93 @@
+"""The Python blocks of all pages. A block is a file of examples/python, which another test runs, or it runs here."""
+
+import ast
+import asyncio
+import pathlib
+import re
+import tempfile
+from unittest import mock
+
+import selkie
+from _cases import OPTIONS, Case, address_of, main, until
+
+SOURCE = pathlib.Path(__file__).resolve().parents[3]
+PAGES = [path for pattern in ("README.md", "python/*.md", "docs/**/*.md") for path in SOURCE.glob(pattern)]
+BLOCK = re.compile(r"(?:^<!-- example: (\S+) -->\n+)?^ *```py\w*\n(.*?)^ *```$", re.M | re.S)
+BLOCKS = [block for page in PAGES for block in BLOCK.findall(page.read_text())]
+RUN_HERE = ("greet", "scheduler", "flags/checkout")
+
+
+class Pages(Case):
+    async def asyncSetUp(self):
+        await super().asyncSetUp()
+        self.key_file = self.stack.enter_context(tempfile.NamedTemporaryFile("w"))
+        print(selkie.keygen(), file=self.key_file, flush=True)
+        self.lines, self.clusters = [], []
+        create = selkie.Cluster
+
+        def on_loopback(seeds, *, key_file, **options):
+            """Each member joins the first one, instead of the hosts that the page names."""
+            seed = address_of(self.clusters[0]) if self.clusters else None
+            self.clusters.append(create(seed, key_file=self.key_file.name, **OPTIONS, **options))
+            self.stack.push_async_callback(self.clusters[-1].stop)
+            return self.clusters[-1]
+
+        self.stack.enter_context(mock.patch("selkie.Cluster", on_loopback))
+
+    def run_block(self, word, **names):
+        """Runs the block that contains this string, and returns its coroutine if it uses `await` at the top level."""
+        (text,) = [code for _, code in BLOCKS if f'"{word}"' in code]
+        code = compile(text, word, "exec", ast.PyCF_ALLOW_TOP_LEVEL_AWAIT)
+        return eval(code, {"asyncio": asyncio, "selkie": selkie, "print": self.print, **names})
+
+    def print(self, *values):
+        self.lines.append(" ".join(map(str, values)))
+
+    async def start_member(self, **options):
+        return await selkie.Cluster(None, key_file=None, **options).__aenter__()
+
+    def test_each_block_is_run_by_a_test(self):
+        runners = ("tests/python/test_package.py", "tests/network/slow_workers.py")
+        tests = "".join((SOURCE / name).read_text() for name in runners)
+        for path, code in BLOCKS:
+            if path:
+                self.assertEqual(code, (SOURCE / path).read_text())
+            else:
+                self.assertTrue(any(f'"{word}"' in code for word in RUN_HERE), code)
+        for path in SOURCE.glob("examples/python/*.py"):
+            self.assertRegex(tests, rf"\b{path.stem}(\.py|:app)")
+
+    async def test_two_members_greet_and_see_each_other(self):
+        programs = []
+        with mock.patch("asyncio.run", lambda program: programs.append(asyncio.create_task(program))):
+            for count in (1, 2):
+                self.run_block("greet")
+                await until(lambda: self.lines.count("b'hello, alice'") == count)
+        await until(lambda: f"{address_of(self.clusters[1])} joined 2" in self.lines)
+        await asyncio.gather(*(cluster.stop() for cluster in self.clusters), *programs)
+
+    async def test_the_leader_runs_the_jobs_with_its_term(self):
+        tokens = []
+
+        async def run_due_jobs(fencing_token):
+            tokens.append(fencing_token)
+
+        for _ in range(2):
+            self.run_block("scheduler", cluster=await self.start_member(), run_due_jobs=run_due_jobs)
+        elections = [cluster.election for cluster in self.clusters]
+        await until(lambda: any((leader := read("scheduler").leader) and leader.term in tokens for read in elections))
+
+    async def test_the_store_is_written_and_watched(self):
+        other = await self.start_member(kv=True)
+        other.kv["ban/10.0.0.5"] = "ssh"
+        program = asyncio.create_task(self.run_block("flags/checkout", seeds=None))
+        await until(lambda: self.lines and other.kv.exists("room/lobby/alice") and "flags/checkout" in other.kv)
+        self.assertEqual(other.kv["flags/checkout"], b"on")
+        del other.kv["ban/10.0.0.5"]
+        await until(lambda: len(self.lines) == 2)
+        self.assertEqual(self.lines, ["ban/10.0.0.5 b'ssh'", "ban/10.0.0.5 None"])
+        await asyncio.gather(self.clusters[1].stop(), program)
+
+
+if __name__ == "__main__":
+    main()
