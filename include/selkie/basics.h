@@ -10,6 +10,7 @@
 extern "C" {
 #endif
 
+/* The version of these headers. selkie_version returns that of the library. */
 #define SELKIE_VERSION_MAJOR 0
 #define SELKIE_VERSION_MINOR 4
 #define SELKIE_VERSION_PATCH 0
@@ -41,6 +42,7 @@ extern "C" {
 
 typedef struct selkie selkie; /* an engine */
 
+/* Convert milliseconds and seconds to microseconds, the unit of all times and durations. */
 #define SELKIE_MS(n) ((uint64_t)(n)*1000u)
 #define SELKIE_S(n) ((uint64_t)(n)*1000000u)
 
@@ -80,6 +82,7 @@ enum selkie_error {
 #undef SELKIE_X
 };
 
+/* The classes of SELKIE_ERRORS, which tell what to do about an error. */
 enum selkie_error_class {
     SELKIE_CLASS_NONE, /* SELKIE_OK, and numbers that are not in enum selkie_error */
     SELKIE_CLASS_PEER,

@@ -11,12 +11,14 @@
 extern "C" {
 #endif
 
+/* A position in a buffer that is being written. */
 struct selkie_writer {
     unsigned char *next; /* position of the next byte */
     size_t left;         /* remaining capacity in bytes */
     bool failed;
 };
 
+/* A position in a buffer that is being read. */
 struct selkie_reader {
     const unsigned char *next; /* position of the next byte */
     size_t left;               /* remaining bytes */

@@ -28,6 +28,7 @@ enum selkie_codec_can {
     SELKIE_CAN_SYNC = 8u /* headers: the messages Sync, Share and MemberData. All members of the cluster run selkie */
 };
 
+/* A wire format: the functions that write and read headers and members. */
 struct selkie_codec {
     size_t struct_size;
     void *ctx;                          /* for your functions */
@@ -103,6 +104,7 @@ enum selkie_field_kind {
     SELKIE_FIELD_SOCKADDR     /* SocketAddr: address 16 bytes, IPv4 as IPv4-mapped IPv6, port 2 */
 };
 
+/* One field of an identity. */
 struct selkie_field {
     uint16_t kind; /* enum selkie_field_kind */
     uint16_t size; /* of SELKIE_FIELD_BYTES and SELKIE_FIELD_STRING: bytes in memory; otherwise 0 */

@@ -41,9 +41,10 @@ struct selkie_node_instance;
 
 #define SELKIE_NODE_ELECTIONS_MAX 8u           /* named elections in which one member votes */
 #define SELKIE_NODE_CLUSTER_ELECTIONS_MAX 256u /* named elections that one member knows */
-#define SELKIE_NODE_ELECTION_NAME_MAX 63u
-#define SELKIE_NODE_PRIORITY_MAX 255u
+#define SELKIE_NODE_ELECTION_NAME_MAX 63u      /* bytes of the name of an election */
+#define SELKIE_NODE_PRIORITY_MAX 255u          /* the highest priority of a candidate */
 
+/* The options of selkie_node_join_election. */
 struct selkie_node_election_options {
     size_t struct_size;
     const char *name;

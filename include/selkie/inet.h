@@ -27,7 +27,7 @@ struct selkie_inet {
     uint8_t generation[8];
 };
 
-#define SELKIE_INET_ADDR_SIZE 18u
+#define SELKIE_INET_ADDR_SIZE 18u /* bytes of `ip` and `port` together */
 
 /* The identity type for selkie_options. It is static and has no context. An address is valid if
  * selkie_inet_member_validate returns NULL for it. */
@@ -35,6 +35,7 @@ SELKIE_API const struct selkie_identity_type *selkie_inet_type(void);
 
 /* ---- Fields ------------------------------------------------------------------------------------------------------ */
 
+/* Read and set the port and the generation, in host byte order. */
 SELKIE_API uint16_t selkie_inet_port(const struct selkie_inet *inet);
 SELKIE_API void selkie_inet_set_port(struct selkie_inet *inet, uint16_t port);
 SELKIE_API uint64_t selkie_inet_generation(const struct selkie_inet *inet);

@@ -18,6 +18,7 @@
 extern "C" {
 #endif
 
+/* The keys of a key file. */
 struct selkie_keys {
     unsigned char bytes[SELKIE_KEYS_MAX * SELKIE_KEY_SIZE]; /* `count` consecutive keys */
     size_t count;

@@ -20,6 +20,7 @@ extern "C" {
 
 typedef struct selkie_node selkie_node;
 
+/* The states of the diagram above. */
 enum selkie_node_state {
     SELKIE_NODE_STATE_ALONE,   /* it knows no other live member. It keeps trying its seeds, if it has any */
     SELKIE_NODE_STATE_JOINING, /* it waits for a seed other than itself, or for a member of its snapshot */

@@ -32,6 +32,7 @@ typedef struct selkie_node selkie_node;
 #define SELKIE_NODE_DELIVERIES_MAX 16u
 #define SELKIE_NODE_MESSAGE_TIMEOUT_MIN SELKIE_S(5)
 
+/* A message or a request: one that you send, or one that the node delivers. */
 struct selkie_node_message {
     size_t struct_size;
     const char *name;    /* application-defined text; `number` is application-defined too. NULL: "" */

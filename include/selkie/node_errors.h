@@ -8,7 +8,7 @@
 extern "C" {
 #endif
 
-/* All errors: name, value, text. */
+/* All errors: name, value, text. Comments omit the prefix: NO_MEMORY is SELKIE_NODE_E_NO_MEMORY. */
 #define SELKIE_NODE_ERRORS(X)                                                                                          \
     X(INVALID, -1, "an option or argument is not valid")                                                               \
     X(NO_MEMORY, -2, "out of memory")                                                                                  \

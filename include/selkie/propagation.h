@@ -15,9 +15,10 @@ extern "C" {
 
 typedef struct selkie_node selkie_node;
 
+/* The limits of selkie_node_options.propagation_every_us. */
 #define SELKIE_PROPAGATION_EVERY_MIN SELKIE_S(1)
 #define SELKIE_PROPAGATION_EVERY_MAX SELKIE_S(3600)
-#define SELKIE_PROPAGATION_BUCKETS 11u
+#define SELKIE_PROPAGATION_BUCKETS 11u /* of the histogram */
 
 /* A histogram of the samples that a node has received since its creation. They are rounded up to milliseconds. */
 struct selkie_node_propagation {

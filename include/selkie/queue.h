@@ -41,6 +41,7 @@ SELKIE_API void selkie_queue_free(struct selkie_queue *queue); /* NULL is allowe
 /* Returns the runtime for selkie_options. It belongs to the queue. */
 SELKIE_API const struct selkie_runtime *selkie_queue_runtime(struct selkie_queue *queue);
 
+/* The kinds of items, with the fields of struct selkie_queue_item that each uses. */
 enum selkie_queued {
     SELKIE_QUEUED_NOTIFICATION, /* notification */
     SELKIE_QUEUED_SEND,         /* identity, bytes, size */

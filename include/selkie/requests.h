@@ -19,7 +19,7 @@
 extern "C" {
 #endif
 
-#define SELKIE_NODE_REQUEST_TIMEOUT_MAX SELKIE_S(3600)
+#define SELKIE_NODE_REQUEST_TIMEOUT_MAX SELKIE_S(3600) /* the longest timeout of a request */
 
 /* The outcome of a request. `error` is 0, or:
  *   REJECTED        the handler failed, and the payload is its error message

@@ -55,6 +55,7 @@ SELKIE_API uint64_t selkie_schedule_next_due(const struct selkie_schedule *sched
  * none. */
 SELKIE_API int selkie_schedule_wait_ms(const struct selkie_schedule *schedule, uint64_t now_us);
 
+/* Returns the number of timers in the schedule. */
 SELKIE_API uint32_t selkie_schedule_count(const struct selkie_schedule *schedule);
 
 #ifdef __cplusplus

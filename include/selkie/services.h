@@ -65,7 +65,7 @@ SELKIE_API bool selkie_node_next_instance_(const struct selkie_node_member *memb
 /* Returns true if the instance has this tag, ignoring case. */
 SELKIE_API bool selkie_node_instance_has_tag(const struct selkie_node_instance *instance, const char *tag);
 
-#define SELKIE_NODE_REASON_MAX 100u
+#define SELKIE_NODE_REASON_MAX 100u /* bytes of the reason for maintenance */
 
 /* Returns the reason for a member's maintenance, which may be "", or NULL if it is not in maintenance. */
 SELKIE_API const char *selkie_node_maintenance(const struct selkie_node_member *member);

@@ -33,8 +33,8 @@ extern "C" {
 
 typedef struct selkie_sim selkie_sim;
 
-#define SELKIE_SIM_NEVER UINT64_MAX /* a condition did not become true in time */
-#define SELKIE_SIM_NOBODY UINT32_MAX
+#define SELKIE_SIM_NEVER UINT64_MAX                   /* a condition did not become true in time */
+#define SELKIE_SIM_NOBODY UINT32_MAX                  /* no member */
 #define SELKIE_SIM_ALL UINT32_MAX                     /* all members, for calls that accept it */
 #define SELKIE_SIM_PERCENT(n) ((uint32_t)((n)*10000)) /* chances are parts per million */
 
@@ -171,6 +171,7 @@ SELKIE_API int selkie_sim_inject(selkie_sim *sim, uint32_t member, const void *b
 
 /* ---- 3 Network: settings apply to packets sent from now on ------------------------------------------------------- */
 
+/* The distribution of the latency of a link. */
 enum selkie_sim_latency { SELKIE_SIM_CONSTANT, SELKIE_SIM_UNIFORM, SELKIE_SIM_LOG_NORMAL };
 
 /* The network from one member to another. Each packet draws its own latency, so packets can overtake each other if the

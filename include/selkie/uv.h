@@ -22,6 +22,7 @@ extern "C" {
 #endif
 
 typedef struct selkie_uv selkie_uv;
+/* The callback of selkie_uv_close. It may free the handle. */
 typedef void (*selkie_uv_close_cb)(selkie_uv *handle);
 
 /* The caller provides the memory, which must stay in place until the close callback. */
