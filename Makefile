@@ -1,4 +1,4 @@
-# A thin front to CMake. demo, lint, packages, release and the sets of tests first install the packages that they need
+# A thin front to CMake. demo, docs, lint, packages, release and the sets of tests first install the packages that they need
 # (scripts/setup); the other targets install none, and say what is missing.
 #
 #   make              the libraries, the program selkie and the examples, optimised, in build/default
@@ -16,6 +16,7 @@
 #   make bench-sim    how fast and how large a simulated cluster is (BENCH_SIZES="100 1000")
 #   make bench-detection  how soon members know of simulated faults (BENCH_ARGS=--full: with many seeds)
 #   make bench-count  the same operations as instruction counts, under valgrind
+#   make docs         the manual and the reference as a website, in build/docs/html
 #   make lint         the linters of C, shell and Python
 #   make format       clang-format, in place
 #   make amalgamation one .c and one .h, in build/amalgamation
@@ -33,7 +34,7 @@ TEST_ARGS ?=
 PHASES ?=
 JOBS ?= $(shell nproc 2>/dev/null || echo 2)
 
-.PHONY: all lab demo check test slow mutants soak fuzz cross bench bench-build bench-sim bench-agents bench-detection bench-count lint tidy format amalgamation install uninstall packages release clean
+.PHONY: all lab demo check test slow mutants soak fuzz cross bench bench-build bench-sim bench-agents bench-detection bench-count docs lint tidy format amalgamation install uninstall packages release clean
 
 all:
 	@scripts/build default --target product -j $(JOBS)
@@ -99,6 +100,11 @@ bench-count:
 	@scripts/setup --check bench
 	@scripts/build release -j $(JOBS)
 	@bench/instructions
+
+docs:
+	@scripts/setup docs
+	@scripts/build default --target manual_pages -j $(JOBS)
+	@site/build.py build/default build/docs
 
 lint:
 	@scripts/setup lint

@@ -1,0 +1,65 @@
+"""The documentation site builds, and its build fails for each kind of mistake."""
+
+import pathlib
+import re
+import shutil
+import subprocess
+import tempfile
+import unittest
+
+import _selkie
+
+HEADERS = [path for path in _selkie.SOURCE.glob("include/selkie/*.h") if not re.match("deprecated|leader", path.name)]
+
+# A file, what is appended to it, and the error that the build must report.
+MISTAKES = [
+    ("docs/limits.md", "\n[a](no-page.md)\n", "limits.md.*not found: no-page.md"),
+    ("docs/limits.md", "\n[a](kv.md#no-heading)\n", "limits.md.*not found: kv.md#no-heading"),
+    ("docs/limits.md", "\n[a](../examples/no_file.c)\n", "limits.md.*not found: ../examples/no_file.c"),
+    ("docs/limits.md", '\n<a href="kv.html#no-anchor">a</a>\n', "limits.html: broken link kv.html#no-anchor"),
+    ("docs/limits.md", '\n<img src="https://selkie.example/a.png">\n', "limits.html loads .* from the network"),
+    ("docs/unlisted.md", "# Unlisted\n", "unlisted.md.*isn't included in any toctree"),
+    ("include/selkie/unlisted.h", "/* A header. */\n", "unlisted.h is missing from CONCEPTS"),
+    ("include/selkie/kv.h", "\nSELKIE_API int selkie_bare(void);\n", "selkie_bare has no comment"),
+    ("include/selkie/kv.h", "\n#define SELKIE_BARE 1\n", "SELKIE_BARE has no comment"),
+    ("include/selkie/kv.h", "\n/* A. */\nstruct selkie_a {\n    int bare;\n};\n", "selkie_a.bare has no comment"),
+    ("python/selkie/_cluster.py", "\nclass Cluster:\n    def bare(self): ...\n", "Cluster.bare has no docstring"),
+]
+
+
+def build(source, directory):
+    command = [source / "site/build.py", _selkie.BUILD, directory]
+    return subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+
+
+class Site(unittest.TestCase):
+    def setUp(self):
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def test_it_builds_and_has_each_standard_function(self):
+        done = build(_selkie.SOURCE, self.folder)
+        self.assertEqual(done.returncode, 0, done.stdout)
+        pages = "".join(path.read_text() for path in self.folder.glob("html/reference/c/*.html"))
+        entries = set(re.findall(r'<dt class="sig[^>]* id="(selkie_\w+)"', pages))
+        headers = "".join(f'#include "{path}"\n' for path in HEADERS)
+        command = ["cc", "-E", "-DSELKIE_NO_DEPRECATED", "-I", _selkie.SOURCE / "include", "-"]
+        declared = subprocess.check_output(command, input=headers, text=True)
+        functions = set(re.findall(r'visibility\("default"\)\)\)[^;(]*\b(selkie_\w+?)_?\(', declared))
+        self.assertGreater(len(functions), 200)
+        self.assertEqual(functions - entries, {"selkie_init"})  # its macro is SELKIE_INIT
+        self.assertNotIn("selkie_uv_complaint", pages)
+
+    def test_each_mistake_fails_the_build(self):
+        source = self.folder / "selkie"
+        shutil.copytree(_selkie.SOURCE, source, ignore=shutil.ignore_patterns("build", ".git", "corpus"))
+        for name, text, _ in MISTAKES:
+            with open(source / name, "a") as file:
+                file.write(text)
+        done = build(source, self.folder)
+        self.assertEqual(done.returncode, 1)
+        for _, _, error in MISTAKES:
+            self.assertRegex(done.stdout, error)
+
+
+if __name__ == "__main__":
+    unittest.main()
