@@ -1,11 +1,14 @@
 """Real agents, each with a control socket and a log in a folder of its own."""
 
+import contextlib
+import http.client
 import json
 import os
 import pathlib
 import re
 import shutil
 import signal
+import socket
 import subprocess
 import tempfile
 import time
@@ -16,6 +19,28 @@ import _selkie
 DEADLINE = 120  # seconds; far more than anything here takes, also on a busy machine
 PAUSE = "this process did not run for a while"  # a warning that each busy machine causes
 LINES = 200  # of each log, if a test fails
+ROUTES = {"info": "agent", "leader": "leader", "members": "members"}  # commands whose JSON is the response of a route
+
+
+class Connection(http.client.HTTPConnection):
+    """To the control socket. A request takes a hundredth of the CPU time of a command with sanitizers."""
+
+    def __init__(self, agent):
+        super().__init__("agent", timeout=DEADLINE)
+        self.path = str(agent.socket)
+
+    def connect(self):
+        self.sock = socket.socket(socket.AF_UNIX)
+        self.sock.connect(self.path)
+        self.sock.settimeout(DEADLINE)
+
+
+def request(agent, method, path, body=None):
+    """The status and the JSON of a response."""
+    with contextlib.closing(Connection(agent)) as connection:
+        connection.request(method, f"/v1/{path}", None if body is None else json.dumps(body))
+        response = connection.getresponse()
+        return response.status, json.loads(response.read())
 
 
 class Agent:
@@ -47,10 +72,21 @@ class Agent:
         return _selkie.run(command, "--socket", self.socket, *arguments)
 
     def json(self, command, *arguments):
+        """What a command prints with --json. Tests poll the commands of ROUTES, so those start no process."""
+        if command in ROUTES and not arguments:
+            status, response = request(self, "GET", ROUTES[command])
+            if status != 200:
+                raise AssertionError(f"GET {ROUTES[command]}: status {status}: {response}")
+            return response
         code, out, err = self.run(command, "--json", *arguments)
         if code != 0:
             raise AssertionError(f"selkie {command}: exit code {code}: {err}")
         return json.loads(out)
+
+    def is_listening(self):
+        with contextlib.suppress(OSError):
+            return request(self, "GET", "members")[0] == 200
+        return False
 
     def until_prints(self, pattern, command, *arguments):
         """Repeat a command until its output has this, and return that. On a busy machine a member can be suspect for a
@@ -119,7 +155,7 @@ class Agents:
             flags = (*flags, "--join", join.address)
         agent = Agent(self.folder, name or f"agent{len(self.all)}", *flags, **options)
         self.all.append(agent)
-        until(lambda: agent.process.poll() is not None or agent.run("members")[0] == 0, agent)
+        until(lambda: agent.process.poll() is not None or agent.is_listening(), agent)
         if agent.process.poll() is not None:
             raise AssertionError(f"the agent ended: {agent.text()}")
         return agent
@@ -133,5 +169,5 @@ def until(condition, *agents):
             names = ", ".join(agent.log.stem for agent in agents)
             raise AssertionError(f"not within {DEADLINE} s: see the logs above{names and ' of ' + names}")
         time.sleep(pause)
-        pause = min(1.3 * pause, 0.2)  # most conditions start a program, which other tests have to wait for
+        pause = min(1.3 * pause, 0.2)  # many conditions start a program, which other tests have to wait for
     return result

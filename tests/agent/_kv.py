@@ -1,13 +1,11 @@
 """Clients of an agent's key-value store: requests, commands and handlers."""
 
-import contextlib
-import http.client
 import json
-import socket
 import subprocess
 import sys
 
-from _agents import DEADLINE, _selkie, until
+import _agents
+from _agents import DEADLINE, Connection, _selkie, until
 
 # Appends each run to FILE as one line. It waits while FILE.hold exists, and fails while FILE.fail exists.
 HANDLER = """
@@ -29,16 +27,6 @@ if fails:
 """
 
 
-class Connection(http.client.HTTPConnection):
-    """To the control socket."""
-
-    def __init__(self, agent):
-        super().__init__("agent", timeout=DEADLINE)
-        self.sock = socket.socket(socket.AF_UNIX)
-        self.sock.connect(str(agent.socket))
-        self.sock.settimeout(DEADLINE)
-
-
 def open_stream(agent, target):
     """The response, of which only the head has been read."""
     connection = Connection(agent)
@@ -48,10 +36,7 @@ def open_stream(agent, target):
 
 def request(agent, target, **body):
     """Status and JSON of a GET, or of a POST if there are fields."""
-    with contextlib.closing(Connection(agent)) as connection:
-        connection.request("POST" if body else "GET", target, json.dumps(body) if body else None)
-        response = connection.getresponse()
-        return response.status, json.loads(response.read())
+    return _agents.request(agent, "POST" if body else "GET", target.removeprefix("/v1/"), body or None)
 
 
 def post(agent, action, **body):

@@ -1,30 +1,16 @@
 """What the tests of registration and maintenance share."""
 
-import http.client
 import json
-import socket
 import unittest
 
 import _agents
+from _agents import request
 
 
 def instances(agent):
     """The state of each instance that the agent knows, by its id."""
     listed = request(agent, "GET", "services?stale=true")[1]["services"]
     return {service["id"]: service["state"] for service in listed}
-
-
-def request(agent, method, path, body=None):
-    """The status and the JSON of a response. Unlike a command, this starts no process."""
-    connection = http.client.HTTPConnection("agent")
-    connection.sock = socket.socket(socket.AF_UNIX)
-    try:
-        connection.sock.connect(str(agent.socket))
-        connection.request(method, f"/v1/{path}", None if body is None else json.dumps(body))
-        response = connection.getresponse()
-        return response.status, json.loads(response.read())
-    finally:
-        connection.close()
 
 
 def stop(agent):

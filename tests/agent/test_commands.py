@@ -48,6 +48,13 @@ class Commands(unittest.TestCase):
         self.assertEqual(rows[2][-3:], ["self", "role=web", "zone=a"])
         self.assertRegex(rows[2][3], r"^\d\d:\d\d:\d\d,$")
 
+    def test_the_json_of_a_command_is_the_response_of_its_route(self):
+        """Agent.json relies on this. Values such as the uptime differ between two requests."""
+        for command in _agents.ROUTES:
+            code, out, _ = self.web.run(command, "--json")
+            self.assertEqual(code, 1 if command == "leader" else 0)  # there is no leader
+            self.assertEqual(json.loads(out).keys(), self.web.json(command).keys())
+
     def test_info_describes_the_agent(self):
         info = self.web.json("info")
         self.assertEqual((info["name"], info["address"], info["encrypted"]), ("web-1", self.web.address, False))

@@ -1,12 +1,10 @@
 """Programs that agents run when something happens, and queries that they answer."""
 
-import http.client
 import json
 import os
 import pathlib
 import resource
 import signal
-import socket
 import unittest
 
 import _agents
@@ -19,18 +17,6 @@ printf %s "$SELKIE_EVENT_PAYLOAD" >"$0.payload"
 env >"$0.env"
 echo "$@" >>"$0.runs"
 """
-
-
-class ControlConnection(http.client.HTTPConnection):
-    """Requests to an agent, without a command for each."""
-
-    def __init__(self, agent):
-        super().__init__("agent")
-        self.path = str(agent.socket)
-
-    def connect(self):
-        self.sock = socket.socket(socket.AF_UNIX)
-        self.sock.connect(self.path)
 
 
 class Case(unittest.TestCase):
@@ -125,7 +111,7 @@ class Handlers(Case):
         wait = self.program("wait", '#!/bin/sh\n[ -e "$0.go" ] || sleep 1000\n')
         agent = self.agents.start("--on", f"event={wait}")
         agent.run("event", "first")
-        connection = ControlConnection(agent)
+        connection = _agents.Connection(agent)
         for _ in range(1100):
             status = None
             while status != 200:  # there can be too many events at the moment
@@ -141,7 +127,7 @@ class Handlers(Case):
         wait = self.program("wait", '#!/bin/sh\necho >>"$0.runs"\nuntil [ -e "$0.go" ]; do sleep 0.05; done\n')
         keep = self.program("keep")
         agent = self.agents.start("--on", f"query={wait}", "--on", f"event={keep}")
-        connections = [ControlConnection(agent) for _ in range(17)]  # one more than run at once
+        connections = [_agents.Connection(agent) for _ in range(17)]  # one more than run at once
         for connection in connections[:-1]:
             connection.request("POST", "/v1/query", json.dumps({"name": "a", "timeout_s": 600}))
         until(lambda: read(pathlib.Path(f"{wait}.runs")).count("\n") == 16, agent)

@@ -9,7 +9,6 @@ import time
 import unittest
 
 import _agents
-import _kv
 import _prometheus
 from _agents import until
 from _jobs import PATIENT, Run, jobs, on, start_cluster, stopped, until_state
@@ -186,7 +185,7 @@ class Cluster(unittest.TestCase):
         agents = self.first, self.second
         for attempt in range(20):
             with contextlib.ExitStack() as stack:
-                clients = [stack.enter_context(contextlib.closing(_kv.Connection(agent))) for agent in agents]
+                clients = [stack.enter_context(contextlib.closing(_agents.Connection(agent))) for agent in agents]
                 with stopped(*agents):  # so that both have their request before either has a claim
                     for client in clients:
                         body = {"name": f"race {attempt}", "id": os.urandom(8).hex(), "no_overlap": True}

@@ -128,7 +128,7 @@ class Waiting(Case):
         one, two = self.start_pair("--failed-after", "5m")
         until(lambda: "two" in one.run("members")[1], one)
         two.signal(signal.SIGSTOP)
-        connections = [self.enterContext(contextlib.closing(_kv.Connection(one))) for _ in range(3)]
+        connections = [self.enterContext(contextlib.closing(_agents.Connection(one))) for _ in range(3)]
         for number, connection in enumerate(connections):
             connection.request("POST", "/v1/kv/set", json.dumps({"key": str(number), "value": "", "wait": True}))
         code, _, err = run(one, "set", "--wait", "a", "1")
@@ -148,7 +148,7 @@ class Waiting(Case):
         late = self.agents.start()
         put(late, "b", "2")
         waiting = [_kv.start(late, "get", "a"), _kv.start(late, "list")]
-        restore = self.enterContext(contextlib.closing(_kv.Connection(late)))
+        restore = self.enterContext(contextlib.closing(_agents.Connection(late)))
         backup = [{"key": job, "value": "older"}]
         restore.request("POST", "/v1/kv/import", json.dumps({"entries": backup, "wait": True}))
         watch, stale = (self.enterContext(_kv.open_stream(late, f"/v1/kv/watch?stale={s}")) for s in ("false", "true"))
@@ -169,7 +169,7 @@ class Waiting(Case):
         agent = self.agents.start()
         readers = []
         for _ in range(80):  # more than the server has slots
-            readers.append(self.enterContext(contextlib.closing(_kv.Connection(agent))))
+            readers.append(self.enterContext(contextlib.closing(_agents.Connection(agent))))
             readers[-1].request("GET", "/v1/kv/get?key=a")
         self.assertIn("not synced", post(agent, "delete", key="a", wait=True)["warning"])
         self.assertFalse(_kv.status(agent)["synced"])

@@ -46,10 +46,9 @@ class Case(unittest.TestCase):
         """Wait until all know the same leader, and the service runs only there. Returns it, and its term."""
 
         def find():
-            found = [member.run("leader", "--json") for member in members]
-            if any(code != 0 for code, _, _ in found):
+            leaders = [member.json("leader")["leader"] for member in members]
+            if not all(leaders):
                 return None
-            leaders = [json.loads(out)["leader"] for _, out, _ in found]
             name, term = leaders[0]["name"], leaders[0]["term"]
             expected = [f"{'start' if one['self'] else 'stop'} {term} {name}\n" for one in leaders]
             is_right = [self.read(f"{member.log.stem}.state") for member in members] == expected

@@ -153,7 +153,7 @@ class Network:
             if seconds > within:
                 known = [[info["members"] for info in view] for view in views]
                 raise AssertionError(f"{what}: no agreement after {seconds:.1f} s: {known}")
-            time.sleep(0.05)
+            time.sleep(0.1)
 
 
 def is_agreed(infos):

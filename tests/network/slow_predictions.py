@@ -36,7 +36,7 @@ def seconds_until_agreed(members, since):
         while known_by(member) != len(members):
             if time.monotonic() > since + DEADLINE:
                 raise AssertionError(f"{member.log.stem} knows {known_by(member)} of {len(members)} members")
-            time.sleep(0.02)
+            time.sleep(0.1)
     return time.monotonic() - since
 
 

@@ -1,6 +1,5 @@
 """With a quorum, only the larger part of a divided network has a leader, and none before the other part lost its."""
 
-import json
 import unittest
 
 import _network
@@ -9,8 +8,7 @@ from _network import _agents
 
 def leader_of(member):
     """Its name, and its term. None: there is none."""
-    _, out, _ = member.run("leader", "--json")
-    leader = json.loads(out)["leader"]
+    leader = member.json("leader")["leader"]
     return leader and (leader["name"], leader["term"])
 
 
