@@ -28,7 +28,7 @@ selkie_test_set(swarm 1800 release/.*swarm/more_seeds release/model/.*)
 set(large agent/slow_processes lab/test_help cluster/test_scale examples/test_simulated_cache examples/test_simulator
     node/kv/test_large)
 list(JOIN large "|" large)
-selkie_test_set(large 1800 "release/(${large}|leader_model/slow_.*|bench/.*)"
+selkie_test_set(large 1800 "release/(${large}|leader_model/.*|bench/.*)"
     "release/convergence/large_(burst|restart)")
 selkie_test_set(manual 7200 ".*/(${large}|convergence/large_.*)") # too slow in other builds, or in any
 
@@ -41,7 +41,9 @@ set(simulations
     node/events/test_events node/events/test_propagation node/join/test_lan node/join/test_leave node/join/test_move
     node/join/test_outage node/join/test_seeds node/join/test_start node/keys/test_keys node/members/test_changes
     node/messages/test_messages node/messages/test_storm node/queries/test_key_query node/snapshot/test_snapshot
-    node/transport/test_replay node_swarm/first_seeds node_swarm/regression_seeds node_swarm/same_seed_same_trace)
+    node/queries/test_answers node/queries/test_queries node/test_memory node/transport/test_replay
+    node_swarm/first_seeds node_swarm/regression_seeds node_swarm/same_seed_same_trace node_swarm/store_seeds
+    parts/test_schedule sim/test_chance swarm/first_seeds)
 foreach(test IN LISTS simulations)
     selkie_test_set(test 900 release/${test})
     selkie_test_set(sanitizers 1800 asan/${test})
@@ -49,9 +51,12 @@ foreach(test IN LISTS simulations)
 endforeach()
 selkie_test_set(sanitizers 1800 asan/model/.*)
 
-# The same for a test that starts hundreds of processes.
-selkie_test_set(test 900 release/agent/test_processes)
-selkie_test_set(sanitizers 1800 asan/agent/test_processes)
+# The same for tests that start a hundred processes or more. With sanitizers, each start takes 40 ms instead of 3.
+foreach(test agent/test_commands agent/test_config agent/test_kv_prefix agent/test_owner agent/test_pages
+        agent/test_processes agent/test_run agent/test_troubles agent/test_wait lab/test_scenarios)
+    selkie_test_set(test 900 release/${test})
+    selkie_test_set(sanitizers 1800 asan/${test})
+endforeach()
 
 # Each other test runs in one build: with sanitizers, which find most, or optimised if it computes for long.
 set(optimised
@@ -62,7 +67,6 @@ foreach(test IN LISTS optimised)
     selkie_test_set(test 900 release/${test})
     selkie_test_set(manual 900 "(asan|clang)/${test}")
 endforeach()
-selkie_test_set(test 900 asan/agent/test_troubles asan/node/.*test_memory)
 selkie_test_set(check 600 asan/.*)
 selkie_test_set(manual 300
     "release/(agent|base|cli|cluster|codec|engine|examples|faults|lab|node|parts|sim.*|thread|uv)/.*"

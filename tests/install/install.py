@@ -293,6 +293,7 @@ def install_and_uninstall(work, name, prefix, root, uses, *options):
         "-B",
         build,
         "-DCMAKE_BUILD_TYPE=Release",
+        "-DCMAKE_C_FLAGS_RELEASE=-O0",  # halves the time, and installs the same files
         "-DSELKIE_BUILD_TESTS=OFF",
         "-DSELKIE_BUILD_EXAMPLES=OFF",
         f"-DSELKIE_BUILD_COMMAND={'ON' if program else 'OFF'}",
