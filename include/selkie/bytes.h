@@ -15,14 +15,14 @@ extern "C" {
 struct selkie_writer {
     unsigned char *next; /* position of the next byte */
     size_t left;         /* remaining capacity in bytes */
-    bool failed;
+    bool failed;         /* a call has failed */
 };
 
 /* A position in a buffer that is being read. */
 struct selkie_reader {
     const unsigned char *next; /* position of the next byte */
     size_t left;               /* remaining bytes */
-    bool failed;
+    bool failed;               /* a call has failed */
 };
 
 /* Write `size` bytes, or a number. `bytes` may be NULL if `size` is 0. False: too little capacity is left, or an

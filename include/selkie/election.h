@@ -47,7 +47,7 @@ struct selkie_node_instance;
 /* The options of selkie_node_join_election. */
 struct selkie_node_election_options {
     size_t struct_size;
-    const char *name;
+    const char *name; /* of the election: a DNS label */
 
     /* This node leads only while that many voters vote for it, itself included. Pass more than half of the voters, and
      * the same number everywhere. 0: it leads without votes. */
@@ -86,7 +86,7 @@ SELKIE_API const char *selkie_candidacy_name(enum selkie_candidacy candidacy);
 /* An election as this node sees it. It holds no pointers, so you may copy it. */
 struct selkie_node_election {
     size_t struct_size;
-    char name[SELKIE_NODE_ELECTION_NAME_MAX + 1];
+    char name[SELKIE_NODE_ELECTION_NAME_MAX + 1]; /* in lower case */
 
     uint64_t term;                                   /* of the leader; 0: there is none, or it is not known yet */
     struct selkie_inet leader;                       /* its address and generation */

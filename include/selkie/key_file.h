@@ -21,7 +21,7 @@ extern "C" {
 /* The keys of a key file. */
 struct selkie_keys {
     unsigned char bytes[SELKIE_KEYS_MAX * SELKIE_KEY_SIZE]; /* `count` consecutive keys */
-    size_t count;
+    size_t count;                                           /* the number of keys */
     unsigned line; /* after an error: the number of the invalid line, from 1; 0: the file has no key */
 };
 
