@@ -40,7 +40,11 @@ CONCEPTS = {
 }
 SUPERSEDED = {"deprecated", "deprecated_node", "leader"}
 ATTRIBUTES = {"SELKIE_API", "SELKIE_CHECK"}  # for the compiler, and not for programs
-PLAIN_FIELDS = {"struct_size", "ctx", "opaque"}  # they mean the same everywhere
+PLAIN_FIELDS = {  # they mean the same everywhere
+    "struct_size": "the size of this struct. In a struct that you fill, set it to `sizeof`, or use SELKIE_INIT",
+    "ctx": "passed to your functions",
+    "opaque": "private",
+}
 COMMENT = r"/\*(?:[^*]|\*(?!/))*\*/"
 
 
@@ -121,7 +125,8 @@ def members_of(owner: str, body: str, is_enum: bool) -> list[Entry]:
                 first, *others = [source] if "(" in source else source.split(", ")
                 base_type = first[: first.rindex(declared_name(first))].rstrip("* ")
                 for field in [first, *(f"{base_type} {other}" for other in others)]:
-                    items.append(Item("field", f"{owner}.{declared_name(field)}", field, note))
+                    name = declared_name(field)
+                    items.append(Item("field", f"{owner}.{name}", field, note or PLAIN_FIELDS.get(name, "")))
         if items:
             entries.append(Entry(comment, items))
     return entries
@@ -181,9 +186,8 @@ def undocumented(entry: Entry, comments: str) -> Iterator[str]:
     for item in entry.items:
         if not entry.text and not item.note:
             if item.kind == "field":
-                field = item.name.partition(".")[2]
-                stem = field.removesuffix("_size")  # the size of `payload` needs no words
-                if field not in PLAIN_FIELDS and not re.search(rf"\b{stem}\b", comments):
+                stem = item.name.partition(".")[2].removesuffix("_size")  # the size of `payload` needs no words
+                if not re.search(rf"\b{stem}\b", comments):
                     yield item.name
             elif item.kind != "enumerator":  # the comment of its enum describes it
                 yield item.name

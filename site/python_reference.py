@@ -1,5 +1,5 @@
-"""The Python reference, from the docstrings of the names in selkie.__all__. It reads the sources without importing
-them, because that would need the compiled extension."""
+"""The Python reference, from the docstrings of the names in selkie.__all__, and the "#:" comments beside attributes.
+It reads the sources without importing them, because that would need the compiled extension."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from markup import Entry, Item, Reference, heading, prose, toctree
 PAGES = {
     "cluster": ("Cluster", "Cluster"),
     "blocking": ("BlockingCluster", "BlockingCluster"),
-    "notifications": ("Notifications", "Notification|News"),
+    "notifications": ("Notifications", "Notification"),
     "kv": ("Key-value store", r"\w*Kv\w*"),
     "errors": ("Errors", "Error|ErrorCode"),
     "values": ("Values and types", ".*"),
@@ -44,7 +44,7 @@ class Package:
                 if not isinstance(self.definitions.get(name), ast.ClassDef):
                     self.definitions[name] = node
                     self.lines[name] = text.splitlines()
-        self.deprecated = self.literal("NAMES") if "_deprecated" in modules else []
+        self.deprecated = self.literal("NAMES")
         self.public = self.literal("__all__")
 
     def literal(self, name: str) -> list[str]:
@@ -72,9 +72,10 @@ class Package:
                     yield section, Entry(ast.get_docstring(node) or "", [item])
                 elif isinstance(node, (ast.Assign, ast.AnnAssign)):
                     signature = ast.unparse(node).partition(" = dataclasses.field")[0]
-                    note = lines[node.lineno - 1].partition("  # ")[2]
+                    note = lines[node.lineno - 1].partition("  #: ")[2]
                     field = re.split("[: ]", signature)[0]
-                    yield section, Entry("", [Item("attribute", f"selkie.{name}.{field}", signature, note)])
+                    kind = "enumerator" if field.isupper() else "attribute"
+                    yield section, Entry(note, [Item(kind, f"selkie.{name}.{field}", signature)])
 
     def class_entry(self, name: str) -> Entry:
         *ancestors, node = self.lineage(name)
@@ -123,8 +124,8 @@ def add_to(reference: Reference, root: pathlib.Path) -> None:
         for member in (entry, *entry.items[0].members):
             for item in member.items:
                 signatures += f" {item.signature}"
-                if not member.text and item.kind != "attribute":  # its class and its type describe an attribute
-                    reference.errors.append(f"python/selkie: {item.name} has no docstring")
+                if not member.text and item.kind != "enumerator":  # the docstring of its class describes it
+                    reference.errors.append(f"python/selkie: {item.name} is not documented")
     texts["values"] += heading("Type aliases", "-")
     texts["values"] += "Signatures use these names. The package does not export them.\n\n"
     for alias in package.aliases(signatures):
