@@ -1,5 +1,6 @@
 #include "node/leader/election.h"
 
+#include "base/minmax.h"
 #include "base/panic.h"
 #include "node/core/state.h"
 #include "node/leader/voters.h"
@@ -299,7 +300,7 @@ static void run_candidate(selkie_node *node, struct election *election) {
     const struct round *round = &election->round;
     if (node->now >= campaign->gives_up_at) {
         voters_warn(node, election, PROBLEM_ELECTION, "voters may be unreachable, or slow to write their snapshots");
-        campaign->timeouts += campaign->timeouts < TIMEOUTS_MAX;
+        campaign->timeouts = min_u32(campaign->timeouts + 1, TIMEOUTS_MAX);
         abandon_campaign(node, election);
     } else if (is_round_over(node, election)) {
         start_vote_round(node, election);

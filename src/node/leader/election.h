@@ -1,5 +1,5 @@
-/* The role of this node in an election, and its transitions. Section 36 of docs/protocol.md has the rules and the safety
- * argument, and tests/leader_model checks them exhaustively.
+/* The role of this node in an election, and its transitions. Section 36 of docs/protocol.md has the rules and the
+ * safety argument, and tests/leader_model checks them exhaustively.
  *
  *                   its turn has come                 a quorum would vote                a quorum has voted
  *     FOLLOWER --------------------> PRE_CANDIDATE --------------------> CANDIDATE --------------------> LEADER
@@ -10,12 +10,13 @@
  *        +------------------------- the campaign was refused or timed out -+                                 |
  *        +---------------------------------------------- the lease has expired, or there is a higher term ---+
  *
- * A *campaign* is one attempt to lead, from CANDIDATE until the node is a FOLLOWER again. It has a random number and one
- * term, and never resumes. The pre-vote, as in section 9.6 of the Raft dissertation, keeps a member that cannot win from
- * tying up votes and using up terms.
+ * A *campaign* is one attempt to lead, from CANDIDATE until the node is a FOLLOWER again. It has a random number and
+ * one term, and never resumes. The pre-vote, as in section 9.6 of the Raft dissertation, keeps a member that cannot win
+ * from tying up votes and using up terms.
  *
- * A leader that no longer wants to lead *resigns*. If its host needs time to stop, it remains the LEADER and renews its lease
- * until the host confirms. However the term of such a host ends, the votes are kept until it confirms or the lease is over. */
+ * A leader that no longer wants to lead *resigns*. If its host needs time to stop, it remains the LEADER and renews its
+ * lease until the host confirms. However the term of such a host ends, the votes are kept until it confirms or the
+ * lease is over. */
 #ifndef SELKIE_NODE_LEADER_ELECTION_H
 #define SELKIE_NODE_LEADER_ELECTION_H
 
@@ -46,8 +47,8 @@ void election_step_down(selkie_node *node, struct election *election);
 /* See selkie_node_confirm_stop. */
 void election_confirm_stop(selkie_node *node, struct election *election, uint64_t term);
 
-/* Resigns or steps down if the role is no longer wanted or justified, applies new settings, and sets the timer if there is
- * a vacancy. Sends nothing. */
+/* Resigns or steps down if the role is no longer wanted or justified, applies new settings, and sets the timer if there
+ * is a vacancy. Sends nothing. */
 void election_review(selkie_node *node, struct election *election);
 
 /* Releases the votes of a campaign that has ended, if that is due. The host must know by then that this node does not

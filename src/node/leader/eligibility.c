@@ -1,5 +1,6 @@
 #include "node/leader/eligibility.h"
 
+#include "base/minmax.h"
 #include "base/panic.h"
 #include "node/core/state.h"
 #include "node/members/service_list.h"
@@ -73,7 +74,7 @@ void eligibility_read_instances(const selkie_node *node, struct election *electi
 static uint64_t backoff_duration(const struct eligibility *eligibility) {
     SELKIE_ASSERT(eligibility->failures >= 1 && eligibility->failures <= FAILURES_MAX);
     uint64_t duration = (FIRST_BACKOFF_US << eligibility->failures) / 2;
-    return duration < LONGEST_BACKOFF_US ? duration : LONGEST_BACKOFF_US;
+    return min_u64(duration, LONGEST_BACKOFF_US);
 }
 
 void eligibility_note_failure(selkie_node *node, struct election *election) {
@@ -84,7 +85,7 @@ void eligibility_note_failure(selkie_node *node, struct election *election) {
     if (node->now - eligibility->failed_at >= FORGET_FAILURES_US) {
         eligibility->failures = 0;
     }
-    eligibility->failures += eligibility->failures < FAILURES_MAX;
+    eligibility->failures = min_u32(eligibility->failures + 1, FAILURES_MAX);
     eligibility->failed_term = election->campaign.led_term;
     eligibility->failed_at = node->now;
     eligibility->backoff_until = NEVER;

@@ -1,5 +1,5 @@
-/* Whether this voter is a candidate: not while the program has suspended it, while its service is not healthy, or during
- * the back-off after a failure. It votes in any case. Safety does not depend on anything here. */
+/* Whether this voter is a candidate: not while the program has suspended it, while its service is not healthy, or
+ * during the back-off after a failure. It votes in any case. Safety does not depend on anything here. */
 #ifndef SELKIE_NODE_LEADER_ELIGIBILITY_H
 #define SELKIE_NODE_LEADER_ELIGIBILITY_H
 

@@ -1,5 +1,5 @@
-/* Handing the lead to a chosen candidate. A handover is a voluntary end of a term, followed by an ordinary election in which
- * the others let the successor go first. So safety does not depend on anything here.
+/* Handing the lead to a chosen candidate. A handover is a voluntary end of a term, followed by an ordinary election in
+ * which the others let the successor go first. So safety does not depend on anything here.
  *
  *     any member            leader                                     voters
  *         |--- Transfer ----->|  tells the host to stop, and renews       |

@@ -1,8 +1,8 @@
-/* The elections and their leaders among the other members, as their member data shows them. The leader is the member with
- * the highest term.
+/* The elections and their leaders among the other members, as their member data shows them. The leader is the member
+ * with the highest term.
  *
- * That leader is *stale* if another member has led in a higher term and has gone since, or if an operator raised the term.
- * Every member that notices this tells the stale leader, which then steps down. */
+ * That leader is *stale* if another member has led in a higher term and has gone since, or if an operator raised the
+ * term. Every member that notices this tells the stale leader, which then steps down. */
 #ifndef SELKIE_NODE_LEADER_KNOWN_H
 #define SELKIE_NODE_LEADER_KNOWN_H
 

@@ -1,5 +1,6 @@
-/* Leader election, as the rest of the node sees it: what happens to the node, and the payloads. settings.h has the calls of
- * the program. Read table.h for the state, election.h for the roles, and vote.h for why leases never overlap. */
+/* Leader election, as the rest of the node sees it: what happens to the node, and the payloads. settings.h has the
+ * calls of the program. Read table.h for the state, election.h for the roles, and vote.h for why leases never
+ * overlap. */
 #ifndef SELKIE_NODE_LEADER_LEADER_H
 #define SELKIE_NODE_LEADER_LEADER_H
 

@@ -13,12 +13,12 @@ static struct published_entry current_entry(const selkie_node *node, const struc
                                     .term = term == election->told.term ? term : 0};
 }
 
-static int write_entries(selkie_node *node, const struct election *first) {
+static int write_entries(selkie_node *node, bool with_unnamed) {
     unsigned char bytes[SELKIE_DATA_MAX];
     struct selkie_writer writer = {bytes, sizeof bytes, false};
-    for (const struct election *election = first; election != NULL; election = election->next) {
+    FOR_EACH_ELECTION(node, election) {
         const struct published_entry current = current_entry(node, election);
-        if (current.is_voter) {
+        if (current.is_voter && (with_unnamed || election != &node->leader.unnamed)) {
             entry_put(&writer, &(struct voter_entry){.name = election->name,
                                                      .service = election->settings.service,
                                                      .is_candidate = current.is_candidate,
@@ -44,10 +44,13 @@ static int write_entries(selkie_node *node, const struct election *first) {
 static int write_section(selkie_node *node) {
     const struct election *unnamed = &node->leader.unnamed;
     if (!unnamed->settings.is_implicit) {
-        return write_entries(node, unnamed);
+        return write_entries(node, true);
     }
-    int error = current_entry(node, unnamed).is_candidate ? SELKIE_NODE_E_TOO_LARGE : write_entries(node, unnamed);
-    return error == SELKIE_NODE_E_TOO_LARGE ? write_entries(node, unnamed->next) : error;
+    if (current_entry(node, unnamed).is_candidate) {
+        return write_entries(node, false);
+    }
+    int error = write_entries(node, true);
+    return error == SELKIE_NODE_E_TOO_LARGE ? write_entries(node, false) : error;
 }
 
 static int write_unnamed_term(selkie_node *node) {

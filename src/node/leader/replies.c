@@ -8,8 +8,8 @@ static bool knows_leader(const selkie_node *node, const struct election *electio
     return view_leadership(node, election, node->now).term != 0;
 }
 
-/* A node that has just started keeps its clock floor to itself. So a term is at least VOTE_US older than the next start of
- * its voters, and their wall clocks may differ by that much. */
+/* A node that has just started keeps its clock floor to itself. So a term is at least VOTE_US older than the next start
+ * of its voters, and their wall clocks may differ by that much. */
 static void send_reply(selkie_node *node, const struct election *election, const struct selkie_inet *to, uint64_t token,
                        bool is_granted) {
     const struct terms *terms = &election->terms;

@@ -1,7 +1,7 @@
 /* A round: this node sends one request to all other voters, repeats it, and counts the replies.
  *
- * A reply counts only in the round that asked for it, only for the address that was asked, and only once. So every granted
- * vote was cast after the round started, which is when the lease begins. */
+ * A reply counts only in the round that asked for it, only for the address that was asked, and only once. So every
+ * granted vote was cast after the round started, which is when the lease begins. */
 #ifndef SELKIE_NODE_LEADER_ROUND_H
 #define SELKIE_NODE_LEADER_ROUND_H
 

@@ -16,21 +16,22 @@ static void init_election(struct election *election, const char *name) {
 
 void table_init(selkie_node *node) {
     init_election(&node->leader.unnamed, "");
+    list_append(&node->leader.elections, &node->leader.unnamed.link);
 }
 
-static void remove_next_election(selkie_node *node, struct election *previous) {
-    struct election *election = previous->next;
-    previous->next = election->next;
-    node->leader.named_count--;
+static void remove_election(selkie_node *node, struct election *election) {
+    list_remove(&node->leader.elections, &election->link);
     round_free(node, &election->round);
-    node_release(node, election, sizeof *election);
+    if (election != &node->leader.unnamed) {
+        node->leader.named_count--;
+        node_release(node, election, sizeof *election);
+    }
 }
 
 void table_free(selkie_node *node) {
-    while (node->leader.unnamed.next != NULL) {
-        remove_next_election(node, &node->leader.unnamed);
+    LIST_EACH_SAFE (election, &node->leader.elections, struct election, link) {
+        remove_election(node, election);
     }
-    round_free(node, &node->leader.unnamed.round);
 }
 
 bool table_copy_name(char name[ELECTION_NAME_SIZE], const char *given) {
@@ -45,21 +46,17 @@ bool table_copy_name(char name[ELECTION_NAME_SIZE], const char *given) {
     return entry_is_name(name);
 }
 
-static struct election *find_named_election(const selkie_node *node, const char *given) {
+struct election *table_find(const selkie_node *node, const char *given) {
     char name[ELECTION_NAME_SIZE];
-    struct election *election = table_copy_name(name, given) ? node->leader.unnamed.next : NULL;
-    while (election != NULL && strcmp(election->name, name) != 0) {
-        election = election->next;
+    if (!table_copy_name(name, given)) {
+        return NULL;
     }
-    return election;
-}
-
-struct election *table_find(selkie_node *node, const char *name) {
-    return name == NULL || name[0] == '\0' ? &node->leader.unnamed : find_named_election(node, name);
-}
-
-const struct election *table_look_up(const selkie_node *node, const char *name) {
-    return name == NULL || name[0] == '\0' ? &node->leader.unnamed : find_named_election(node, name);
+    FOR_EACH_ELECTION(node, election) {
+        if (strcmp(election->name, name) == 0) { /* P36.29 */
+            return election;
+        }
+    }
+    return NULL;
 }
 
 static bool is_election_in_use(const selkie_node *node, const struct election *election) {
@@ -69,30 +66,28 @@ static bool is_election_in_use(const selkie_node *node, const struct election *e
 
 bool table_make_room(selkie_node *node) {
     struct leader *leader = &node->leader;
-    struct election *previous = &leader->unnamed;
-    while (leader->named_count >= SELKIE_NODE_CLUSTER_ELECTIONS_MAX && previous->next != NULL) {
-        if (is_election_in_use(node, previous->next)) {
-            previous = previous->next;
-        } else {
-            terms_forget(node, previous->next->terms.floor);
-            remove_next_election(node, previous);
+    LIST_EACH_SAFE (election, &leader->elections, struct election, link) {
+        bool is_full = leader->named_count >= SELKIE_NODE_CLUSTER_ELECTIONS_MAX;
+        if (is_full && election != &leader->unnamed && !is_election_in_use(node, election)) { /* P36.30 */
+            terms_forget(node, election->terms.floor);
+            remove_election(node, election);
         }
     }
     return leader->named_count < SELKIE_NODE_CLUSTER_ELECTIONS_MAX;
 }
 
 struct election *table_add_election(selkie_node *node, const char *name) {
-    struct election *election = node_allocate(node, sizeof *election), *previous = &node->leader.unnamed;
+    struct election *election = node_allocate(node, sizeof *election);
     if (election == NULL) {
         return NULL;
     }
     init_election(election, name);
     election->terms.floor = node->leader.forgotten_floor;
-    while (previous->next != NULL && strcmp(previous->next->name, name) < 0) {
-        previous = previous->next;
+    struct election *previous = LIST_BACK(&node->leader.elections, struct election, link);
+    while (strcmp(previous->name, name) > 0) { /* ends at the unnamed election at the latest */
+        previous = LIST_BEFORE(previous, struct election, link);
     }
-    election->next = previous->next;
-    previous->next = election;
+    list_insert_after(&node->leader.elections, &previous->link, &election->link);
     node->leader.named_count++;
     return election;
 }

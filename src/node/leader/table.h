@@ -5,6 +5,7 @@
 #ifndef SELKIE_NODE_LEADER_TABLE_H
 #define SELKIE_NODE_LEADER_TABLE_H
 
+#include "base/list.h"
 #include "node/leader/election.h"
 #include "node/leader/eligibility.h"
 #include "node/leader/handover.h"
@@ -30,7 +31,7 @@ struct election_settings {
 };
 
 struct election {
-    struct election *next;
+    struct list_link link;
     char name[ELECTION_NAME_SIZE];
     struct election_settings settings;
     bool is_voter;   /* these two follow the settings, but wait for the end of a term that they would cut short */
@@ -52,6 +53,7 @@ struct election {
 };
 
 struct leader {
+    struct list elections;
     struct election unnamed;
     uint32_t named_count;
     uint64_t joined_at;       /* when this node first met another member; NEVER: it has not */
@@ -64,8 +66,7 @@ struct leader {
     struct leadership told; /* to host.leader */
 };
 
-#define FOR_EACH_ELECTION(node, election)                                                                              \
-    for (struct election *election = &(node)->leader.unnamed; election != NULL; election = election->next)
+#define FOR_EACH_ELECTION(node, item) LIST_EACH (item, &(node)->leader.elections, struct election, link)
 
 void table_init(selkie_node *node);
 void table_free(selkie_node *node);
@@ -73,9 +74,8 @@ void table_free(selkie_node *node);
 /* Copies a name that a program has given, in lower case. Returns false if it is not valid. */
 bool table_copy_name(char name[ELECTION_NAME_SIZE], const char *given);
 
-/* Return NULL if there is no such election. The name may be any that a program gives. */
-struct election *table_find(selkie_node *node, const char *name);
-const struct election *table_look_up(const selkie_node *node, const char *name);
+/* Returns NULL if there is no such election. The name may be any that a program gives. */
+struct election *table_find(const selkie_node *node, const char *given);
 
 /* Drops an election that is not in use if the list is full. Returns false if it is still full. */
 bool table_make_room(selkie_node *node);

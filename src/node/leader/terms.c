@@ -1,5 +1,6 @@
 #include "node/leader/terms.h"
 
+#include "base/minmax.h"
 #include "base/panic.h"
 #include "node/core/state.h"
 
@@ -13,9 +14,7 @@ void terms_init(selkie_node *node) {
 }
 
 void terms_forget(selkie_node *node, uint64_t floor) {
-    if (floor > node->leader.forgotten_floor) {
-        node->leader.forgotten_floor = floor;
-    }
+    node->leader.forgotten_floor = max_u64(node->leader.forgotten_floor, floor);
 }
 
 void terms_raise_floor(selkie_node *node, struct election *election, uint64_t term) {
@@ -35,8 +34,7 @@ void terms_note_leader(selkie_node *node, struct election *election, uint64_t te
 }
 
 uint64_t terms_floor(const selkie_node *node, const struct election *election) {
-    uint64_t floor = election->terms.floor, clock_floor = node->leader.clock_floor;
-    return floor > clock_floor ? floor : clock_floor;
+    return max_u64(election->terms.floor, node->leader.clock_floor);
 }
 
 /* Without a quorum nothing keeps two members from choosing the same term, so the current time sets them apart. With a
@@ -44,6 +42,8 @@ uint64_t terms_floor(const selkie_node *node, const struct election *election) {
  * would be above the clock floor of a voter that restarts without its snapshot. */
 uint64_t terms_next(const selkie_node *node, const struct election *election) {
     uint64_t next = terms_floor(node, election) + 1;
-    uint64_t now = election->quorum == 0 ? term_of_date(node_date(node, node->now)) : 0;
-    return next > SELKIE_NODE_TERM_MAX ? 0 : now > next ? now : next;
+    if (next > SELKIE_NODE_TERM_MAX) {
+        return 0;
+    }
+    return election->quorum != 0 ? next : max_u64(next, term_of_date(node_date(node, node->now)));
 }

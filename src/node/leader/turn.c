@@ -12,8 +12,8 @@
 
 _Static_assert(crypto_shorthash_KEYBYTES == sizeof((struct turn *)0)->key, "a key of SipHash");
 
-/* The scores are those of the owners of a key, all with the weight 1. Each election has its own, which spreads the leaders
- * over the members. */
+/* The scores are those of the owners of a key, all with the weight 1. Each election has its own, which spreads the
+ * leaders over the members. */
 void turn_init(struct election *election) {
     const char *key = election->name[0] != '\0' ? election->name : "leader";
     election->turn = (struct turn){.eligible_since = NEVER, .vacant_since = NEVER};

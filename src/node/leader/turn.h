@@ -1,6 +1,6 @@
-/* When a follower may stand for a vacancy. Candidates take turns in an order that all of them compute alike, so that votes
- * are rarely split: the successor of a handover first, then by priority, then by a hash of the address, the *score*. Safety
- * does not depend on anything here. */
+/* When a follower may stand for a vacancy. Candidates take turns in an order that all of them compute alike, so that
+ * votes are rarely split: the successor of a handover first, then by priority, then by a hash of the address, the
+ * *score*. Safety does not depend on anything here. */
 #ifndef SELKIE_NODE_LEADER_TURN_H
 #define SELKIE_NODE_LEADER_TURN_H
 

@@ -100,7 +100,7 @@ static bool give_election(const selkie_node *node, const struct election *electi
 
 bool selkie_node_election_(const selkie_node *node, const char *name, struct selkie_node_election *election,
                            size_t struct_size) {
-    const struct election *found = table_look_up(node, name);
+    const struct election *found = table_find(node, name);
     return found != NULL && give_election(node, found, election, struct_size);
 }
 
@@ -108,8 +108,9 @@ bool selkie_node_election_(const selkie_node *node, const char *name, struct sel
 bool selkie_node_next_election_(const selkie_node *node, struct selkie_cursor *cursor,
                                 struct selkie_node_election *election, size_t struct_size) {
     uint32_t passed = 0;
-    for (const struct election *next = &node->leader.unnamed; next != NULL; next = next->next) {
-        if (++passed > cursor->next_slot && give_election(node, next, election, struct_size)) {
+    FOR_EACH_ELECTION(node, next) {
+        passed++;
+        if (passed > cursor->next_slot && give_election(node, next, election, struct_size)) {
             cursor->next_slot = passed;
             return true;
         }
@@ -119,7 +120,7 @@ bool selkie_node_next_election_(const selkie_node *node, struct selkie_cursor *c
 
 bool selkie_node_leader_instance_(const selkie_node *node, const char *name, struct selkie_node_instance *instance,
                                   size_t struct_size) {
-    const struct election *election = table_look_up(node, name);
+    const struct election *election = table_find(node, name);
     if (election == NULL) {
         return false;
     }

@@ -1,5 +1,6 @@
 #include "node/leader/vote.h"
 
+#include "base/minmax.h"
 #include "base/panic.h"
 #include "node/core/state.h"
 #include "node/snapshot/stored_terms.h"
@@ -15,8 +16,7 @@ bool vote_is_quarantined(const selkie_node *node, const struct election *electio
 }
 
 uint64_t vote_free_at(const struct election *election) {
-    const struct vote *vote = &election->vote;
-    return vote->expires_at > vote->quarantine_until ? vote->expires_at : vote->quarantine_until;
+    return max_u64(election->vote.expires_at, election->vote.quarantine_until);
 }
 
 static bool may_support(const selkie_node *node, const struct election *election, uint64_t campaign) {
@@ -48,7 +48,8 @@ bool vote_cast(selkie_node *node, struct election *election, uint64_t campaign, 
     return true;
 }
 
-/* The floor does not matter here. A lease is only renewed while it runs, so nobody else has led since this campaign won. */
+/* The floor does not matter here. A lease is only renewed while it runs, so nobody else has led since this campaign
+ * won. */
 bool vote_renew(selkie_node *node, struct election *election, uint64_t campaign, uint64_t term) {
     terms_note_leader(node, election, term);
     if (!may_support(node, election, campaign) || term < election->terms.highest) {

@@ -1,5 +1,6 @@
-/* The voter. A vote binds this node to one campaign, and for longer than the lease that the campaign can derive from the
- * vote. Any two majorities share a voter, so two leases never overlap. A node votes for its own campaigns by the same rules.
+/* The voter. A vote binds this node to one campaign, and for longer than the lease that the campaign can derive from
+ * the vote. Any two majorities share a voter, so two leases never overlap. A node votes for its own campaigns by the
+ * same rules.
  *
  *     candidate   round starts |------------- lease, 3 s -------------|
  *                               \          /
@@ -25,8 +26,8 @@ struct vote {
     uint64_t quarantine_until; /* see vote_quarantine */
 };
 
-/* Casts no vote until every earlier vote has expired. Called when the node becomes a voter or gets another address: it may
- * have forgotten the vote of a former process, or be counted at two addresses. */
+/* Casts no vote until every earlier vote has expired. Called when the node becomes a voter or gets another address: it
+ * may have forgotten the vote of a former process, or be counted at two addresses. */
 void vote_quarantine(selkie_node *node, struct election *election);
 
 bool vote_is_quarantined(const selkie_node *node, const struct election *election);

@@ -1,4 +1,5 @@
-/* The payloads of leader election: requests to voters and their replies. Section 36 of docs/protocol.md has the formats. */
+/* The payloads of leader election: requests to voters and their replies. Section 36 of docs/protocol.md has the
+ * formats. */
 #ifndef SELKIE_NODE_LEADER_WIRE_H
 #define SELKIE_NODE_LEADER_WIRE_H
 

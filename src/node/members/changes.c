@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/fnv.h"
+#include "base/minmax.h"
 #include "base/panic.h"
 #include "node/core/state.h"
 #include "node/members/instance_list.h"
@@ -129,7 +130,7 @@ static bool is_active_for_host(const struct reported_member *reported) {
     return reported->status == 1 + SELKIE_MEMBER_ALIVE || reported->status == 1 + SELKIE_MEMBER_SUSPECT;
 }
 
-/* Once a change has been dropped, later changes are held back too, so that the host sees them in order. */
+/* P31.51: once a change has been dropped, later changes are held back too, so that the host sees them in order. */
 static void queue_change(selkie_node *node, enum selkie_node_change change, const struct selkie_member *member) {
     if (node->host.changed == NULL) {
         return;
@@ -228,7 +229,7 @@ static void queue_accused(selkie_node *node, const struct selkie_member *member)
 
 /* ---- Active members ---- */
 
-/* Unchanged data often arrives again, for example after a partition, and is not reported. */
+/* P31.47, P31.48: unchanged data often arrives again, for example after a partition, and is not reported. */
 static void report_data(selkie_node *node, const struct selkie_member *member) {
     const struct reported_member *reported = find_reported(node, member->slot);
     if (reported == NULL || reported->labels_hash != hash_labels(node, member)) {
@@ -294,11 +295,10 @@ static bool waits_for_data(const selkie_node *node, const struct selkie_member *
     return reported != NULL && reported->waits_for_data;
 }
 
-/* Returns when the member is reported without its data. */
+/* P31.46: returns when the member is reported without its data. */
 static uint64_t wait_ends_at(const selkie_node *node, const struct reported_member *reported) {
-    uint64_t first = reported->waits_since, progress = node->changes.data_arrived_at;
-    uint64_t last = first > progress ? first : progress;
-    return last - first < AWAIT_MAX_US - AWAIT_US ? last + AWAIT_US : first + AWAIT_MAX_US;
+    uint64_t latest_progress = max_u64(reported->waits_since, node->changes.data_arrived_at);
+    return min_u64(latest_progress + AWAIT_US, reported->waits_since + AWAIT_MAX_US);
 }
 
 static void queue_down(selkie_node *node, const struct selkie_member *member) {

@@ -6,7 +6,7 @@
 
 #define FORGET_US SELKIE_S(300) /* after it was replaced */
 
-/* ---- The rule ---- */
+/* ---- The rule (P31.50) ---- */
 
 /* A generation is the wall-clock time of the start. */
 static uint64_t start_time_of(const struct selkie_member *member) {

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/minmax.h"
 #include "node/members/sections.h"
 #include "node/members/tag_strings.h"
 
@@ -16,10 +17,10 @@ static bool is_full_form(const char *list) {
 
 const char *instance_list_check(const void *bytes, size_t size) {
     const char *list = (const char *)bytes;
-    return size >= SECTION_HEADER_SIZE && is_full_form(list) && instance_list_size(list) <= size &&
-                   instance_list_size(list) <= INSTANCE_LIST_MAX
-               ? list
-               : "";
+    if (size < SECTION_HEADER_SIZE || !is_full_form(list)) {
+        return "";
+    }
+    return instance_list_size(list) <= min_size(size, INSTANCE_LIST_MAX) ? list : "";
 }
 
 size_t instance_list_size(const char *list) {
@@ -191,8 +192,12 @@ bool instance_builder_add(struct instance_builder *builder, const struct instanc
     struct selkie_writer writer = builder->writer;
     const char *name = strcmp(instance->name, builder->name) == 0 ? "" : instance->name;
     size_t prefix = memcmp(instance->ip, ipv4_mapped, sizeof ipv4_mapped) == 0 ? sizeof ipv4_mapped : 0;
-    unsigned flags = instance->flags | (!instance->has_ip ? 0 : prefix > 0 ? HAS_IPV4 : HAS_IPV6);
-    flags |= (instance->weight != INSTANCE_WEIGHT_DEFAULT ? HAS_WEIGHT : 0) | (*instance->tags != '\0' ? HAS_TAGS : 0);
+    unsigned flags = instance->flags;
+    if (instance->has_ip) {
+        flags |= prefix > 0 ? HAS_IPV4 : HAS_IPV6;
+    }
+    flags |= instance->weight != INSTANCE_WEIGHT_DEFAULT ? HAS_WEIGHT : 0;
+    flags |= *instance->tags != '\0' ? HAS_TAGS : 0;
     selkie_put(&writer, name, strlen(name) + 1);
     selkie_put_u8(&writer, (uint8_t)flags);
     selkie_put_u16(&writer, instance->port);

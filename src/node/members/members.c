@@ -20,13 +20,17 @@ static void set_labels(struct selkie_node_member *member, const void *data, size
     member->services = labels.services;
 }
 
+static enum selkie_member_status own_status(const selkie_node *node) {
+    if (node_is_leaving(node)) {
+        return SELKIE_MEMBER_LEFT;
+    }
+    return selkie_connection(node->engine) == SELKIE_UNDEAD ? SELKIE_MEMBER_FAILED : SELKIE_MEMBER_ALIVE;
+}
+
 static struct selkie_node_member describe_self(const selkie_node *node) {
-    bool down = selkie_connection(node->engine) == SELKIE_UNDEAD;
     struct selkie_node_member self = {.struct_size = sizeof self,
                                       .address = *node_self(node),
-                                      .status = node_is_leaving(node) ? SELKIE_MEMBER_LEFT
-                                                : down                ? SELKIE_MEMBER_FAILED
-                                                                      : SELKIE_MEMBER_ALIVE,
+                                      .status = own_status(node),
                                       .is_self = true,
                                       .since_us = node->since_us};
     set_labels(&self, node->tags.data, node->tags.size);

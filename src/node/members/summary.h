@@ -1,5 +1,5 @@
-/* What every pass over the member list needs from a member's data, worked out once when the data arrives. Validating the
- * data again for each member would take most of the time of such a pass. */
+/* What every pass over the member list needs from a member's data, worked out once when the data arrives. Validating
+ * the data again for each member would take most of the time of such a pass. */
 #ifndef SELKIE_NODE_MEMBERS_SUMMARY_H
 #define SELKIE_NODE_MEMBERS_SUMMARY_H
 

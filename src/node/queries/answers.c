@@ -1,5 +1,6 @@
 #include "node/queries/answers.h"
 
+#include "base/minmax.h"
 #include "node/core/codec.h"
 #include "node/core/state.h"
 #include "node/messages/outbox.h"
@@ -7,17 +8,17 @@
 
 #define BACKOFF_FIRST SELKIE_MS(200)
 #define BACKOFF_MAX SELKIE_MS(800)
-#define ANSWER_INTERVAL_US                                                                                             \
-    UINT64_C(250) /* between answers at the asker, on average: over ten times what each costs it */
+#define ANSWER_INTERVAL_US UINT64_C(250) /* between answers at the asker: over ten times what each costs it */
 
 /* ---- Incoming queries ---- */
 
 static struct incoming_query *find_query(const selkie_node *node, uint64_t id) {
-    struct incoming_query *query = node->queries.incoming;
-    while (query != NULL && query->id != id) {
-        query = query->next;
+    LIST_EACH (query, &node->queries.incoming, struct incoming_query, link) {
+        if (query->id == id) {
+            return query;
+        }
     }
-    return query;
+    return NULL;
 }
 
 struct incoming_query *answers_find_open(const selkie_node *node, uint64_t id) {
@@ -26,11 +27,7 @@ struct incoming_query *answers_find_open(const selkie_node *node, uint64_t id) {
 }
 
 void answers_remove_query(selkie_node *node, struct incoming_query *query) {
-    struct incoming_query **at = &node->queries.incoming;
-    while (*at != query) {
-        at = &(*at)->next;
-    }
-    *at = query->next;
+    list_remove(&node->queries.incoming, &query->link);
     node->queries.incoming_count--;
     if (query->answer != NULL) {
         message_release(node, query->answer);
@@ -46,18 +43,18 @@ struct incoming_query *answers_add_query(selkie_node *node, uint64_t id, const s
     }
     struct incoming_query *query =
         node->queries.incoming_count < INCOMING_QUERIES_MAX ? node_allocate(node, sizeof *query) : NULL;
-    if (query == NULL) {
+    if (query == NULL) { /* P32.29 */
         node->stats.queries_ignored++;
         return NULL;
     }
-    *query = (struct incoming_query){.next = node->queries.incoming, .id = id, .ends_at = ends_at, .asker = *asker};
-    node->queries.incoming = query;
+    *query = (struct incoming_query){.id = id, .ends_at = ends_at, .asker = *asker};
+    list_prepend(&node->queries.incoming, &query->link);
     node->queries.incoming_count++;
     node_lower_deadline(node, DEADLINE_QUERY, ends_at);
     return query;
 }
 
-/* ---- How an asker accepts answers ---- */
+/* ---- How an asker accepts answers (P32.31) ---- */
 
 enum answer_transport { VIA_CHANNEL, VIA_DATAGRAM, VIA_UNKNOWN };
 
@@ -71,8 +68,7 @@ static enum answer_transport transport_for(const selkie_node *node, const struct
 }
 
 static size_t datagram_capacity(const selkie_node *node) {
-    size_t capacity = node->max_payload_size - ANSWER_HEAD_MAX;
-    return capacity < ANSWER_DATAGRAM_MAX ? capacity : ANSWER_DATAGRAM_MAX;
+    return min_size(node->max_payload_size - ANSWER_HEAD_MAX, ANSWER_DATAGRAM_MAX);
 }
 
 size_t answers_capacity(const selkie_node *node, const struct selkie_inet *asker, bool assume_datagram) {
@@ -87,8 +83,8 @@ static size_t answer_size(const struct message *answer) {
     return answer->frame_size - FRAME_HEAD - 1 - FRAME_QUERY;
 }
 
-/* A member can send a query with a forged sender, whom the answers of all members would then flood. So an address that
- * is not an active member gets one transmission only, in case it is a member that we do not know yet. */
+/* P32.32: a member can send a query with a forged sender, whom the answers of all members would then flood. So an
+ * address that is not an active member gets one transmission only, in case it is a member that we do not know yet. */
 static bool may_send_datagram(const selkie_node *node, const struct incoming_query *query) {
     struct selkie_member asker;
     return query->backoff_us == BACKOFF_FIRST ||
@@ -101,13 +97,17 @@ static void send_datagram(selkie_node *node, const struct incoming_query *query)
     const struct selkie_inet *self = node_self(node);
     size_t size = answer_size(answer), capacity = datagram_capacity(node);
     unsigned flags = wire_get_frame(answer->frame).number & (ANSWER_NONE | ANSWER_CUT);
-    flags = flags != 0 ? flags : size > capacity ? ANSWER_CUT : size == ANSWER_DATAGRAM_MAX ? ANSWER_WHOLE : 0;
+    if (size > capacity) {
+        flags = ANSWER_CUT;
+    } else if (flags == 0 && size == ANSWER_DATAGRAM_MAX) {
+        flags = ANSWER_WHOLE;
+    }
     struct selkie_writer writer = {payload, sizeof payload, false};
     selkie_put_u8(&writer, PAYLOAD_ANSWER);
     selkie_put_u8(&writer, (uint8_t)(flags | (selkie_inet_is_v4(self) ? 0u : ANSWER_V6)));
     selkie_put_u64(&writer, query->id);
     codec_put_identity(&writer, self);
-    selkie_put(&writer, answer->frame + answer->frame_size - size, size < capacity ? size : capacity);
+    selkie_put(&writer, answer->frame + answer->frame_size - size, min_size(size, capacity));
     envelope_send(node, &query->asker, payload, (size_t)(writer.next - payload));
 }
 
@@ -162,11 +162,11 @@ static void send_answer(selkie_node *node, struct incoming_query *query) {
         send_datagram(node, query);
     }
     query->transmit_at = node->now + query->backoff_us;
-    query->backoff_us = query->backoff_us < BACKOFF_MAX ? 2 * query->backoff_us : query->backoff_us;
+    query->backoff_us = min_u64(2 * query->backoff_us, BACKOFF_MAX);
     node_lower_deadline(node, DEADLINE_QUERY, query->transmit_at);
 }
 
-/* Half of the query's remaining time is left for retransmissions. */
+/* P32.41: half of the query's remaining time is left for retransmissions. */
 static uint64_t draw_delay(const selkie_node *node, const struct incoming_query *query) {
     if (query->target_count <= ANSWERS_AT_ONCE || query->ends_at <= node->now) {
         return 0;
@@ -174,7 +174,7 @@ static uint64_t draw_delay(const selkie_node *node, const struct incoming_query 
     uint64_t spread_us = (query->target_count - ANSWERS_AT_ONCE) * ANSWER_INTERVAL_US;
     uint64_t limit_us = (query->ends_at - node->now) / 2, random;
     node_random(node, &random, sizeof random);
-    return random % (1 + (spread_us < limit_us ? spread_us : limit_us));
+    return random % (1 + min_u64(spread_us, limit_us));
 }
 
 int answers_send(selkie_node *node, struct incoming_query *query, const void *bytes, size_t size, unsigned flags) {
@@ -193,7 +193,7 @@ int answers_send(selkie_node *node, struct incoming_query *query, const void *by
 }
 
 void answers_flush(selkie_node *node) {
-    for (struct incoming_query *query = node->queries.incoming; query != NULL; query = query->next) {
+    LIST_EACH (query, &node->queries.incoming, struct incoming_query, link) {
         if (query->answer != NULL && query->backoff_us == BACKOFF_FIRST) {
             send_answer(node, query);
         }
@@ -201,10 +201,8 @@ void answers_flush(selkie_node *node) {
 }
 
 void answers_retransmit(selkie_node *node) {
-    struct incoming_query *next;
-    for (struct incoming_query *query = node->queries.incoming; query != NULL; query = next) {
+    LIST_EACH_SAFE (query, &node->queries.incoming, struct incoming_query, link) {
         const struct message *answer = query->answer;
-        next = query->next;
         if (query->ends_at <= node->now || (answer != NULL && answer->is_handled)) {
             answers_remove_query(node, query);
         } else if (answer != NULL && query->transmit_at <= node->now) {

@@ -5,11 +5,12 @@
  * a datagram and retransmitted until a receipt arrives. Sections 31 and 34 of docs/protocol.md have the formats.
  *
  * A query reaches all members within milliseconds. In a large cluster their answers would overflow the asker's socket
- * buffer, and so would their retransmissions, whose timers all started together. So each answer waits for a random time,
- * as in IGMP and mDNS. */
+ * buffer, and so would their retransmissions, whose timers all started together. So each answer waits for a random
+ * time, as in IGMP and mDNS. */
 #ifndef SELKIE_NODE_QUERIES_ANSWERS_H
 #define SELKIE_NODE_QUERIES_ANSWERS_H
 
+#include "base/list.h"
 #include "selkie/node.h"
 
 enum {
@@ -23,11 +24,10 @@ enum {
 enum { ANSWER_V6 = 1, ANSWER_NONE = 2, ANSWER_WHOLE = 4, ANSWER_CUT = 8 };
 
 struct incoming_query {
-    struct incoming_query *next;
+    struct list_link link;
     uint64_t id, ends_at;
     struct selkie_inet asker;
-    uint32_t
-        target_count; /* how many members answer, as far as we know; only needs to be exact above ANSWERS_AT_ONCE */
+    uint32_t target_count;            /* how many members answer; exact only above ANSWERS_AT_ONCE */
     struct message *answer;           /* NULL: not answered yet */
     bool waits_for_reach;             /* queries/builtin/reach_query.h will supply the answer */
     uint64_t transmit_at, backoff_us; /* once answered: the time of the next transmission, and the backoff after it */

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/minmax.h"
 #include "base/panic.h"
 #include "base/versioned.h"
 #include "node/core/codec.h"
@@ -22,7 +23,7 @@ enum { SILENT_PER_MS = 256 }; /* silent members that are reported before the hos
 /* ---- Outgoing queries ---- */
 
 struct query {
-    struct query *next;
+    struct list_link link;
     uint64_t id, ends_at;
     uint32_t count, pending; /* targets, and how many of them have not answered */
     uint32_t reported;       /* index of the next target to report as silent, unless it has answered */
@@ -38,8 +39,7 @@ static size_t allocation_size(uint32_t count) {
 }
 
 static bool is_target(const struct query_text *text, const struct selkie_node_member *member) {
-    return (member->status == SELKIE_MEMBER_ALIVE || member->status == SELKIE_MEMBER_SUSPECT) &&
-           query_text_selects(text, member);
+    return member_is_live(member) && query_text_selects(text, member);
 }
 
 /* This node comes last, because it has no slot. */
@@ -82,7 +82,7 @@ static struct query *new_query(const selkie_node *node, const struct query_text 
     return smaller;
 }
 
-/* Reserved queries are never delivered to the host. */
+/* P32.33: reserved queries are never delivered to the host. */
 static bool is_reserved(const char *name) {
     static const char prefix[] = "selkie:";
     return strncmp(name, prefix, sizeof prefix - 1) == 0;
@@ -100,7 +100,7 @@ static int start_query(selkie_node *node, struct query_text *text, uint64_t life
     if (lifetime_us > QUERY_LIFETIME_MAX || lifetime_us < SELKIE_MS(1)) {
         return SELKIE_NODE_E_INVALID;
     }
-    if (node->queries.outgoing_count == QUERIES_MAX) {
+    if (node->queries.outgoing_count == QUERIES_MAX) { /* P32.29 */
         return SELKIE_NODE_E_BUSY;
     }
     struct query *query = new_query(node, text);
@@ -116,8 +116,7 @@ static int start_query(selkie_node *node, struct query_text *text, uint64_t life
         node_release(node, query, allocation_size(query->count));
         return error;
     }
-    query->next = node->queries.outgoing;
-    node->queries.outgoing = query;
+    list_prepend(&node->queries.outgoing, &query->link);
     node->queries.outgoing_count++;
     node_lower_deadline(node, DEADLINE_QUERY, query->ends_at);
     *id = query->id;
@@ -167,14 +166,20 @@ static void deliver_reply(selkie_node *node, const struct selkie_node_reply *rep
     }
 }
 
-/* Duplicate answers are ignored. */
+static struct query *find_outgoing_query(const selkie_node *node, uint64_t id) {
+    LIST_EACH (query, &node->queries.outgoing, struct query, link) {
+        if (query->id == id) {
+            return query;
+        }
+    }
+    return NULL;
+}
+
+/* P32.28: only the first answer of each target counts. */
 static void receive_answer(selkie_node *node, uint64_t id, const struct selkie_inet *member, const void *answer,
                            size_t size, unsigned flags) {
-    struct query *query = node->queries.outgoing;
+    struct query *query = find_outgoing_query(node, id);
     struct selkie_member found = {.slot = SELKIE_NO_SLOT};
-    while (query != NULL && query->id != id) {
-        query = query->next;
-    }
     if (query == NULL) {
         return;
     }
@@ -209,21 +214,15 @@ static void receive_channel_answer(selkie_node *node, struct received *received)
 }
 
 static void remove_query(selkie_node *node, struct query *query) {
-    struct query **at = &node->queries.outgoing;
-    while (*at != query) {
-        at = &(*at)->next;
-    }
-    *at = query->next;
+    list_remove(&node->queries.outgoing, &query->link);
     node->queries.outgoing_count--;
     node_release(node, query, allocation_size(query->count));
 }
 
 static void postpone_ended_queries(selkie_node *node) {
     const uint64_t next_batch_at = node->now + SELKIE_MS(1);
-    for (struct query *query = node->queries.outgoing; query != NULL; query = query->next) {
-        if (query->ends_at < next_batch_at) {
-            query->ends_at = next_batch_at;
-        }
+    LIST_EACH (query, &node->queries.outgoing, struct query, link) {
+        query->ends_at = max_u64(query->ends_at, next_batch_at);
     }
     node_lower_deadline(node, DEADLINE_QUERY, next_batch_at);
 }
@@ -233,7 +232,8 @@ static struct selkie_inet take_silent_target(selkie_node *node, struct query *qu
     struct query_target *target = &query->targets[query->reported++];
     target->answered = true;
     query->pending--;
-    if (++node->queries.silent_count % SILENT_PER_MS == 0) {
+    node->queries.silent_count++;
+    if (node->queries.silent_count % SILENT_PER_MS == 0) { /* P32.42 */
         postpone_ended_queries(node);
     }
     return target->address;
@@ -248,9 +248,9 @@ bool queries_deliver(selkie_node *node) {
         receive_channel_answer(node, received);
         return true;
     }
-    struct query *query = node->queries.outgoing;
+    struct query *query = LIST_FRONT(&node->queries.outgoing, struct query, link);
     while (query != NULL && query->pending > 0 && query->ends_at > node->now) {
-        query = query->next;
+        query = LIST_AFTER(query, struct query, link);
     }
     if (query == NULL) {
         return false;
@@ -275,11 +275,14 @@ bool queries_deliver(selkie_node *node) {
 static int answer_query(selkie_node *node, struct incoming_query *question, const void *bytes, size_t size,
                         bool may_truncate) {
     size_t capacity = answers_capacity(node, &question->asker, false), given = bytes != NULL ? size : 0;
-    unsigned flags = bytes == NULL ? ANSWER_NONE : given > capacity ? ANSWER_CUT : ANSWER_WHOLE;
-    if (given > capacity && !may_truncate) {
-        return SELKIE_NODE_E_EVENT_TOO_LARGE;
+    unsigned flags = bytes != NULL ? ANSWER_WHOLE : ANSWER_NONE;
+    if (given > capacity) {
+        if (!may_truncate) {
+            return SELKIE_NODE_E_EVENT_TOO_LARGE;
+        }
+        flags = ANSWER_CUT;
+        given = capacity;
     }
-    given = given < capacity ? given : capacity;
     if (!selkie_inet_same_address(&question->asker, node_self(node))) {
         return answers_send(node, question, bytes, given, flags);
     }
@@ -368,11 +371,12 @@ void queries_receive(selkie_node *node, const struct event_header *head, uint64_
 }
 
 static struct incoming_query *find_waiting(const selkie_node *node) {
-    struct incoming_query *question = node->queries.incoming;
-    while (question != NULL && !question->waits_for_reach) {
-        question = question->next;
+    LIST_EACH (query, &node->queries.incoming, struct incoming_query, link) {
+        if (query->waits_for_reach) {
+            return query;
+        }
     }
-    return question;
+    return NULL;
 }
 
 void queries_reach(selkie_node *node) {
@@ -393,7 +397,7 @@ void queries_reach(selkie_node *node) {
 
 void queries_retransmit(selkie_node *node) {
     answers_retransmit(node);
-    for (const struct query *query = node->queries.outgoing; query != NULL; query = query->next) {
+    LIST_EACH (query, &node->queries.outgoing, struct query, link) {
         if (query->ends_at > node->now) {
             node_lower_deadline(node, DEADLINE_QUERY, query->ends_at);
         }
@@ -402,27 +406,23 @@ void queries_retransmit(selkie_node *node) {
 
 /* ---- Payloads ---- */
 
-static void receive_datagram_answer(selkie_node *node, const struct selkie_inet *from, struct selkie_reader *reader) {
+void queries_receive_answer(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,
+                            size_t size) {
+    struct selkie_reader reader = {payload + 1, size - 1, false};
     unsigned char receipt[1 + 8];
     struct selkie_writer writer = {receipt, sizeof receipt, false};
     struct selkie_inet member;
     uint8_t flags = 0;
     uint64_t id = 0;
-    selkie_get_u8(reader, &flags);
-    selkie_get_u64(reader, &id);
-    if (!codec_get_identity(reader, &member, (flags & ANSWER_V6) != 0)) {
+    selkie_get_u8(&reader, &flags);
+    selkie_get_u64(&reader, &id);
+    if (!codec_get_identity(&reader, &member, (flags & ANSWER_V6) != 0)) {
         return;
     }
     selkie_put_u8(&writer, PAYLOAD_RECEIPT);
     selkie_put_u64(&writer, id);
     envelope_send(node, from, receipt, sizeof receipt);
-    receive_answer(node, id, &member, reader->next, reader->left, flags);
-}
-
-void queries_receive_answer(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,
-                            size_t size) {
-    struct selkie_reader reader = {payload + 1, size - 1, false};
-    receive_datagram_answer(node, from, &reader);
+    receive_answer(node, id, &member, reader.next, reader.left, flags);
 }
 
 void queries_receive_receipt(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,
@@ -436,11 +436,11 @@ void queries_receive_receipt(selkie_node *node, const struct selkie_inet *from, 
 }
 
 void queries_free(selkie_node *node) {
-    while (node->queries.outgoing != NULL) {
-        remove_query(node, node->queries.outgoing);
+    LIST_EACH_SAFE (query, &node->queries.outgoing, struct query, link) {
+        remove_query(node, query);
     }
-    while (node->queries.incoming != NULL) {
-        answers_remove_query(node, node->queries.incoming);
+    LIST_EACH_SAFE (query, &node->queries.incoming, struct incoming_query, link) {
+        answers_remove_query(node, query);
     }
     reach_free(node);
 }

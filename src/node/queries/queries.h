@@ -5,19 +5,18 @@
 #ifndef SELKIE_NODE_QUERIES_QUERIES_H
 #define SELKIE_NODE_QUERIES_QUERIES_H
 
+#include "base/list.h"
 #include "selkie/node.h"
 
 enum { QUERIES_MAX = 64 }; /* open outgoing queries */
 
 struct event_header;
-struct query;
-struct incoming_query;
 struct reach;
 
 struct queries {
-    struct query *outgoing;          /* sent by this node */
-    struct incoming_query *incoming; /* received by this node */
-    struct reach *reach;             /* NULL: no reachability test is running */
+    struct list outgoing; /* of struct query */
+    struct list incoming; /* of struct incoming_query */
+    struct reach *reach;  /* NULL: no reachability test is running */
     unsigned outgoing_count, incoming_count;
     unsigned silent_count; /* of the members that were reported as silent, in all queries */
 };

@@ -128,10 +128,10 @@ static struct session *add_session(selkie_node *node, const struct nonce *nonce)
     return session;
 }
 
-static void accept_counter(const selkie_node *node, struct session *session, uint64_t counter) {
+static void accept_counter(selkie_node *node, struct session *session, uint64_t counter) {
     bool is_new = session_accept(session, counter);
     SELKIE_ASSERT(is_new); /* handshake_admit has refused replays */
-    session->used_at = node->now;
+    sessions_touch(&node->sessions, session);
 }
 
 /* If a peer has seen higher counters of our session than we have sent, this machine was restored from a VM snapshot,
@@ -162,7 +162,7 @@ static bool receive_handshake(selkie_node *node, const struct selkie_inet *from,
         if (session == NULL) {
             return false;
         }
-        sessions_bind(&node->sessions, session, from);
+        sessions_bind(node, session, from);
     }
     bool is_known = is_bound_to(session, from);
     if (is_known) {

@@ -6,15 +6,14 @@
 #include "base/panic.h"
 #include "node/core/state.h"
 
-enum { INITIAL_CAPACITY = 16, EVICTION_SAMPLES = 8 };
+/* ---- The window (P31.19) ---- */
 
-/* ---- The window ---- */
+static size_t word_of(uint64_t counter) {
+    return (size_t)(counter % SESSION_WINDOW / 64);
+}
 
-static bool test_and_set(struct session *session, uint64_t counter) {
-    uint64_t *word = &session->seen[counter % SESSION_WINDOW / 64], bit = UINT64_C(1) << counter % 64;
-    bool was_set = (*word & bit) != 0;
-    *word |= bit;
-    return was_set;
+static uint64_t bit_of(uint64_t counter) {
+    return UINT64_C(1) << counter % 64;
 }
 
 /* Slides the window up to this counter, and clears the bits that are reused. */
@@ -24,7 +23,7 @@ static void advance_window(struct session *session, uint64_t counter) {
         memset(session->seen, 0, sizeof session->seen);
     } else {
         for (uint64_t passed = counter; passed > session->highest; passed--) { /* counting up could overflow */
-            session->seen[passed % SESSION_WINDOW / 64] &= ~(UINT64_C(1) << passed % 64);
+            session->seen[word_of(passed)] &= ~bit_of(passed);
         }
     }
     session->highest = counter;
@@ -34,179 +33,103 @@ bool session_is_replay(const struct session *session, uint64_t counter) {
     if (counter > session->highest) {
         return false;
     }
-    return session->highest - counter >= SESSION_WINDOW ||
-           (session->seen[counter % SESSION_WINDOW / 64] >> counter % 64 & 1) != 0;
+    if (session->highest - counter >= SESSION_WINDOW) {
+        return true; /* we no longer know whether it has arrived */
+    }
+    return (session->seen[word_of(counter)] & bit_of(counter)) != 0;
 }
 
 bool session_accept(struct session *session, uint64_t counter) {
+    if (session_is_replay(session, counter)) {
+        return false;
+    }
     if (counter > session->highest) {
         advance_window(session, counter);
     }
-    return session->highest - counter < SESSION_WINDOW && !test_and_set(session, counter);
+    session->seen[word_of(counter)] |= bit_of(counter);
+    return true;
 }
 
-/* ---- Addresses ---- */
+/* ---- Addresses. Only holders of the key can choose them and the IDs, so neither needs a keyed hash ---- */
 
-/* Only holders of the key can choose addresses, so an unkeyed hash is enough. */
-static struct session **bucket_of(const struct sessions *sessions, const struct selkie_inet *address) {
+static uint32_t hash_address(const struct selkie_inet *address) {
     uint32_t hash = fnv_add(FNV_INIT, address, SELKIE_INET_ADDR_SIZE);
-    return &sessions->buckets[(hash ^ hash >> 16) & (sessions->capacity - 1)];
+    return hash ^ hash >> 16;
 }
 
-static bool has_address(const struct session *session) {
-    return selkie_inet_port(&session->address) != 0;
-}
-
-static void link_address(const struct sessions *sessions, struct session *session) {
-    struct session **bucket = bucket_of(sessions, &session->address);
-    session->next = *bucket;
-    *bucket = session;
-}
-
-static void unlink_address(const struct sessions *sessions, struct session *session) {
-    struct session **at = bucket_of(sessions, &session->address);
-    while (*at != NULL && *at != session) {
-        at = &(*at)->next;
+static void unbind_session(selkie_node *node, struct session *session) {
+    if (selkie_inet_port(&session->address) != 0) {
+        hash_table_remove(&node->sessions.by_address, &session->by_address, &node->allocator);
+        session->address = (struct selkie_inet){.port = {0}};
     }
-    SELKIE_ASSERT(*at != NULL); /* a session with an address is in the bucket of that address */
-    *at = session->next;
-    session->address = (struct selkie_inet){.port = {0}};
 }
 
 struct session *sessions_at(const struct sessions *sessions, const struct selkie_inet *address) {
-    struct session *session = sessions->capacity > 0 ? *bucket_of(sessions, address) : NULL;
-    while (session != NULL && !selkie_inet_same_address(&session->address, address)) {
-        session = session->next;
+    HASH_TABLE_EACH_MATCH (session, &sessions->by_address, hash_address(address), struct session, by_address) {
+        if (selkie_inet_same_address(&session->address, address)) {
+            return session;
+        }
     }
-    return session;
+    return NULL;
 }
 
-void sessions_bind(struct sessions *sessions, struct session *session, const struct selkie_inet *address) {
+void sessions_bind(selkie_node *node, struct session *session, const struct selkie_inet *address) {
+    struct sessions *sessions = &node->sessions;
     struct session *former = sessions_at(sessions, address);
     if (former == session) {
         return;
     }
-    if (former != NULL) {
-        unlink_address(sessions, former);
-        former->used_at = 0; /* evict it first */
+    if (former != NULL) { /* P31.21: an address has one session. The former one is evicted first */
+        unbind_session(node, former);
+        list_remove(&sessions->by_use, &former->by_use);
+        list_prepend(&sessions->by_use, &former->by_use);
     }
-    if (has_address(session)) {
-        unlink_address(sessions, session);
-    }
-    session->address = *address;
-    if (has_address(session)) {
-        link_address(sessions, session);
+    unbind_session(node, session);
+    if (selkie_inet_port(address) != 0) {
+        session->address = *address;
+        hash_table_add(&sessions->by_address, &session->by_address, hash_address(address), &node->allocator);
     }
 }
 
-/* ---- The table ---- */
-
-/* Returns the index of a session, or the free index at which it would be inserted. */
-static uint32_t index_of(const struct sessions *sessions, uint64_t id) {
-    uint32_t index = (uint32_t)id & (sessions->capacity - 1);
-    while (sessions->table[index] != NULL && sessions->table[index]->id != id) {
-        index = (index + 1) & (sessions->capacity - 1);
-    }
-    return index;
-}
+/* ---- The table. An ID is its own hash ---- */
 
 struct session *sessions_find(const struct sessions *sessions, uint64_t id) {
-    return sessions->capacity > 0 ? sessions->table[index_of(sessions, id)] : NULL;
-}
-
-static size_t table_size(uint32_t capacity) {
-    return capacity * sizeof(struct session *) * 2;
-}
-
-static void free_table(selkie_node *node, struct session **table, uint32_t capacity) {
-    node_release(node, table, table_size(capacity));
-}
-
-/* Keeps the load factor at or below 3/4. */
-static bool reserve_entry(selkie_node *node) {
-    struct sessions *sessions = &node->sessions, larger = *sessions;
-    if (sessions->count < sessions->capacity / 4 * 3) {
-        return true;
-    }
-    larger.capacity = sessions->capacity > 0 ? 2 * sessions->capacity : INITIAL_CAPACITY;
-    larger.table = node_allocate(node, table_size(larger.capacity));
-    if (larger.table == NULL) {
-        return false;
-    }
-    memset(larger.table, 0, table_size(larger.capacity));
-    larger.buckets = larger.table + larger.capacity;
-    for (uint32_t i = 0; i < sessions->capacity; i++) {
-        struct session *session = sessions->table[i];
-        if (session == NULL) {
-            continue;
-        }
-        larger.table[index_of(&larger, session->id)] = session;
-        if (has_address(session)) {
-            link_address(&larger, session);
-        }
-    }
-    free_table(node, sessions->table, sessions->capacity);
-    *sessions = larger;
-    return true;
+    return CONTAINER_OF(hash_table_find(&sessions->by_id, id), struct session, by_id);
 }
 
 struct session *sessions_add(selkie_node *node, uint64_t id, uint64_t base) {
-    struct session *session = reserve_entry(node) ? node_allocate(node, sizeof *session) : NULL;
+    SELKIE_ASSERT(sessions_find(&node->sessions, id) == NULL); /* a second entry would have an empty window */
+    struct session *session = node_allocate(node, sizeof *session);
     if (session == NULL) {
         return NULL;
     }
-    *session = (struct session){.id = id, .base = base, .highest = base, .used_at = node->now};
-    struct session **slot = &node->sessions.table[index_of(&node->sessions, id)];
-    SELKIE_ASSERT(*slot == NULL); /* a second entry would have an empty window */
-    *slot = session;
-    node->sessions.count++;
-    SELKIE_ASSERT(node->sessions.count < node->sessions.capacity); /* a search ends at a free slot */
+    *session = (struct session){.id = id, .base = base, .highest = base};
+    hash_table_add(&node->sessions.by_id, &session->by_id, id, &node->allocator);
+    list_append(&node->sessions.by_use, &session->by_use);
     return session;
 }
 
-/* Backward-shift deletion: later entries of the probe sequence move into the hole. */
-static void remove_at(selkie_node *node, uint32_t index) {
-    struct sessions *sessions = &node->sessions;
-    uint32_t mask = sessions->capacity - 1, hole = index;
-    if (has_address(sessions->table[index])) {
-        unlink_address(sessions, sessions->table[index]);
-    }
-    node_release(node, sessions->table[index], sizeof(struct session));
-    for (uint32_t i = (index + 1) & mask; sessions->table[i] != NULL; i = (i + 1) & mask) {
-        uint32_t home = (uint32_t)sessions->table[i]->id & mask;
-        if (((i - home) & mask) >= ((i - hole) & mask)) {
-            sessions->table[hole] = sessions->table[i];
-            hole = i;
-        }
-    }
-    sessions->table[hole] = NULL;
-    sessions->count--;
+void sessions_touch(struct sessions *sessions, struct session *session) {
+    list_remove(&sessions->by_use, &session->by_use);
+    list_append(&sessions->by_use, &session->by_use);
 }
 
-/* Approximates LRU: evicts the least recently used session of a random sample. */
 bool sessions_evict(selkie_node *node, uint32_t maximum) {
-    const struct sessions *sessions = &node->sessions;
-    if (sessions->count <= maximum) {
+    struct sessions *sessions = &node->sessions;
+    if (sessions->by_id.count <= maximum) {
         return false;
     }
-    uint32_t mask = sessions->capacity - 1, oldest = 0, index, samples = 0;
-    node_random(node, &index, sizeof index);
-    for (uint64_t used_at = UINT64_MAX; samples < EVICTION_SAMPLES && samples < sessions->count; index++) {
-        const struct session *session = sessions->table[index & mask];
-        samples += session != NULL ? 1 : 0;
-        if (session != NULL && session->used_at < used_at) {
-            used_at = session->used_at;
-            oldest = index & mask;
-        }
-    }
-    remove_at(node, oldest);
+    struct session *oldest = LIST_POP(&sessions->by_use, struct session, by_use);
+    unbind_session(node, oldest);
+    hash_table_remove(&sessions->by_id, &oldest->by_id, &node->allocator);
+    node_release(node, oldest, sizeof *oldest);
     return true;
 }
 
 void sessions_free(selkie_node *node) {
-    struct sessions *sessions = &node->sessions;
-    for (uint32_t i = 0; i < sessions->capacity; i++) {
-        node_release(node, sessions->table[i], sizeof(struct session));
+    LIST_EACH_SAFE (session, &node->sessions.by_use, struct session, by_use) {
+        node_release(node, session, sizeof *session);
     }
-    free_table(node, sessions->table, sessions->capacity);
+    hash_table_free(&node->sessions.by_id, &node->allocator);
+    hash_table_free(&node->sessions.by_address, &node->allocator);
 }

@@ -6,25 +6,26 @@
 #ifndef SELKIE_NODE_TRANSPORT_REPLAY_WINDOW_H
 #define SELKIE_NODE_TRANSPORT_REPLAY_WINDOW_H
 
+#include "base/hash_table.h"
+#include "base/list.h"
 #include "selkie/node.h"
 
 enum { SESSION_WINDOW = 1024 };
 
 struct session {
     uint64_t id;
-    uint64_t base;    /* counters up to this one predate the handshake, and may be replays */
-    uint64_t highest; /* counter */
-    uint64_t used_at;
-    struct selkie_inet address;         /* port 0: another session has taken over the address */
-    struct session *next;               /* in the bucket of its address */
+    uint64_t base;              /* counters up to this one predate the handshake, and may be replays */
+    uint64_t highest;           /* counter */
+    struct selkie_inet address; /* port 0: another session has taken over the address */
+    struct hash_link by_id, by_address;
+    struct list_link by_use;
     uint64_t seen[SESSION_WINDOW / 64]; /* bitmap of the window, by counter % SESSION_WINDOW */
 };
 
 struct sessions {
-    struct session **table;   /* by id, which is random; linear probing */
-    struct session **buckets; /* by the hash of the address; in the same allocation as the table */
-    uint32_t capacity;        /* of both: a power of two, or 0 */
-    uint32_t count;
+    struct hash_table by_id;
+    struct hash_table by_address; /* of the sessions that have one */
+    struct list by_use;           /* the least recently used first */
 };
 
 struct session *sessions_find(const struct sessions *sessions, uint64_t id);
@@ -36,9 +37,12 @@ struct session *sessions_add(selkie_node *node, uint64_t id, uint64_t base);
 struct session *sessions_at(const struct sessions *sessions, const struct selkie_inet *address);
 
 /* Binds a session to an address, and unbinds the previous session there. */
-void sessions_bind(struct sessions *sessions, struct session *session, const struct selkie_inet *address);
+void sessions_bind(selkie_node *node, struct session *session, const struct selkie_inet *address);
 
-/* If there are more than `maximum` sessions, evicts a rarely used one and returns true. */
+/* Makes this the last session to be evicted. */
+void sessions_touch(struct sessions *sessions, struct session *session);
+
+/* If there are more than `maximum` sessions, evicts the least recently used one and returns true. */
 bool sessions_evict(selkie_node *node, uint32_t maximum);
 
 /* Returns true if the counter has been seen, or is below the window. */

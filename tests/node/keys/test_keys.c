@@ -317,12 +317,6 @@ static void duplicated_packets_draw_no_replies(void **state) {
     network_free(&network);
 }
 
-static uint64_t last_use(unsigned member, uint64_t session) {
-    const struct session *found = sessions_find(&node(member)->sessions, session);
-    assert_non_null(found);
-    return found->used_at;
-}
-
 /* The least recently used sessions are evicted first. */
 /* Rules: P31.19 */
 static void a_replay_does_not_keep_its_session_alive(void **state) {
@@ -336,9 +330,11 @@ static void a_replay_does_not_keep_its_session_alive(void **state) {
     uint64_t session = node(1)->sent.session;
     network_crash(&network, 1);
     network_run(&network, SELKIE_S(20));
-    uint64_t used_at = last_use(0, session);
+    assert_non_null(sessions_add(node(0), session + 1, 1));
     replay();
-    assert_int_equal(last_use(0, session), used_at);
+    assert_non_null(sessions_find(&node(0)->sessions, session));
+    assert_true(sessions_evict(node(0), 1));
+    assert_null(sessions_find(&node(0)->sessions, session));
     network_free(&network);
     free(record);
 }

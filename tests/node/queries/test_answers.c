@@ -345,7 +345,7 @@ static void many_answers_do_not_overflow_a_small_socket_buffer(void **state) {
 }
 
 static bool hub_holds_answer(uint64_t id) {
-    const struct incoming_query *query = incast.crowd.hub->queries.incoming;
+    const struct incoming_query *query = LIST_FRONT(&incast.crowd.hub->queries.incoming, struct incoming_query, link);
     assert_true(query != NULL && query->id == id && query->answer != NULL);
     return query->answer->references == 1; /* otherwise an outbox has it, too */
 }

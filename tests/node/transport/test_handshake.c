@@ -183,7 +183,7 @@ static void an_answer_is_valid_only_for_its_session_and_address(void **state) {
     assert_int_equal(send_handshake(&other_session, answer), NOTHING);
     assert_int_equal(send_handshake(&other_address, answer), NOTHING);
     assert_int_equal(send_handshake(&peer, wrong), NOTHING);
-    assert_int_equal(node->sessions.count, 0);
+    assert_int_equal(node->sessions.by_id.count, 0);
     assert_int_equal(send_handshake(&peer, answer), PAYLOAD_ME);
 }
 
@@ -280,7 +280,7 @@ static void evicting_a_session_invalidates_recorded_answers(void **state) {
         assert_true(port < 2000);
         network_run(&network, SELKIE_MS(1));
         (void)known_peer(port * UINT64_C(2654435761), port);
-        assert_true(node->sessions.count <= 65);
+        assert_true(node->sessions.by_id.count <= 65);
     }
     assert_int_equal(send_handshake(&recorded, answer), NOTHING);
 }

@@ -78,7 +78,6 @@ static void sessions_are_found_until_they_are_evicted(void **state) {
     (void)state;
     selkie_node *node = begin();
     for (unsigned i = 0; i < 500; i++) {
-        node->now++;
         assert_non_null(sessions_add(node, id(i), 1));
     }
     for (unsigned i = 0; i < 500; i++) {
@@ -93,12 +92,10 @@ static void sessions_are_found_until_they_are_evicted(void **state) {
         }
         assert_int_equal(found, most);
     }
-    unsigned old = 0, new = 0;
-    for (unsigned i = 0; i < 250; i++) {
-        old += sessions_find(&node->sessions, id(i)) != NULL ? 1 : 0;
-        new += sessions_find(&node->sessions, id(i + 250)) != NULL ? 1 : 0;
+    sessions_touch(&node->sessions, sessions_find(&node->sessions, id(400)));
+    while (sessions_evict(node, 1)) {
     }
-    assert_true(old < new / 4); /* eviction is approximately LRU */
+    assert_non_null(sessions_find(&node->sessions, id(400)));
     network_free(&network);
 }
 
@@ -106,25 +103,25 @@ static void sessions_are_found_until_they_are_evicted(void **state) {
 static void an_address_has_one_session(void **state) {
     (void)state;
     enum { SESSIONS = 300 }; /* the table grows meanwhile */
-    struct sessions *sessions = &begin()->sessions;
+    selkie_node *node = begin();
     struct selkie_inet address = network_address("10.0.0.2:7946");
     struct session *placed[SESSIONS];
     for (unsigned i = 0; i < SESSIONS; i++) {
-        placed[i] = sessions_add(network.members[0].node, id(i), 1);
+        placed[i] = sessions_add(node, id(i), 1);
         selkie_inet_set_port(&address, (uint16_t)(1 + i % (SESSIONS / 2)));
-        sessions_bind(sessions, placed[i], &address);
+        sessions_bind(node, placed[i], &address);
     }
     for (unsigned i = 0; i < SESSIONS; i++) {
         assert_int_equal(selkie_inet_port(&placed[i]->address), i < SESSIONS / 2 ? 0 : 1 + i % (SESSIONS / 2));
     }
     for (unsigned i = 1; i <= 2; i++) { /* it comes back, and moves */
         address = placed[SESSIONS - i]->address;
-        sessions_bind(sessions, placed[0], &address);
+        sessions_bind(node, placed[0], &address);
     }
     assert_int_equal(selkie_inet_port(&placed[0]->address), SESSIONS / 2 - 1);
     assert_int_equal(selkie_inet_port(&placed[SESSIONS - 1]->address), 0);
     assert_int_equal(selkie_inet_port(&placed[SESSIONS - 2]->address), 0);
-    while (sessions_evict(network.members[0].node, 0)) {
+    while (sessions_evict(node, 0)) {
     }
     network_free(&network);
 }

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/minmax.h"
 #include "node/core/state.h"
 #include "node/snapshot/remembered.h"
 
@@ -49,7 +50,7 @@ static int compare_by_name(const void *a, const void *b) {
 
 /* Inserts a member in order of departure, keeping the earliest ABSENTEES_MAX. */
 static void insert_by_departure(struct absentee members[ABSENTEES_MAX], size_t count, const struct absentee *member) {
-    size_t at = count < ABSENTEES_MAX ? count : ABSENTEES_MAX;
+    size_t at = min_size(count, ABSENTEES_MAX);
     for (; at > 0 && member->left_ms < members[at - 1].left_ms; at--) {
         if (at < ABSENTEES_MAX) {
             members[at] = members[at - 1];

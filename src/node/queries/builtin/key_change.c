@@ -67,11 +67,12 @@ static const char *prepare_remove(struct plan *plan, const char *fingerprint) {
     if (plan->is_done) {
         return NULL;
     }
-    if (index == 0) {
+    if (index == 0) { /* P31.11 */
         return "it encrypts with this key";
     }
     memcpy(plan->key, key_at(keys, index), sizeof plan->key);
-    memmove(key_at(keys, index), key_at(keys, index + 1), (--keys->count - index) * SELKIE_KEY_SIZE);
+    keys->count--;
+    memmove(key_at(keys, index), key_at(keys, index + 1), (keys->count - index) * SELKIE_KEY_SIZE);
     return NULL;
 }
 
@@ -108,7 +109,7 @@ static void log_change(const selkie_node *node, const struct action *action, con
     node->host.log(node->host.ctx, error != NULL ? SELKIE_LOG_ERROR : SELKIE_LOG_INFO, line);
 }
 
-/* The host stores the keys first: a key that it did not store would be gone after a restart. */
+/* P31.14: the host stores the keys first, because a key that it did not store would be gone after a restart. */
 static const char *store_and_apply(selkie_node *node, const struct action *action, struct plan *plan,
                                    const struct selkie_inet *sender) {
     const struct selkie_node_key_change stored = {.struct_size = sizeof stored,

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/minmax.h"
 #include "node/core/state.h"
 #include "node/queries/builtin/key_absentees.h"
 #include "node/queries/builtin/key_change.h"
@@ -31,7 +32,7 @@ static void put_string(struct selkie_writer *writer, const char *text) {
 static void put_error(struct selkie_writer *writer, const char *error) {
     char text[256];
     size_t capacity = writer->left / 2 - sizeof "{\"error\":}"; /* each character may need a backslash */
-    snprintf(text, capacity < sizeof text ? capacity : sizeof text, "%s", error);
+    snprintf(text, min_size(capacity, sizeof text), "%s", error);
     put(writer, "{\"error\":");
     put_string(writer, text);
     put(writer, "}");
@@ -68,7 +69,7 @@ static void put_absentee(const selkie_node *node, struct selkie_writer *writer, 
 
 static void put_absentees(const selkie_node *node, struct selkie_writer *writer, const struct absentee *members,
                           size_t count) {
-    size_t listed = count < ABSENTEES_MAX ? count : ABSENTEES_MAX;
+    size_t listed = min_size(count, ABSENTEES_MAX);
     char text[TRAILER_MAX];
     if (count == 0) {
         return;
@@ -93,10 +94,14 @@ size_t key_query_answer(selkie_node *node, const struct selkie_node_incoming_que
     struct key_request request;
     struct absentee absentees[ABSENTEES_MAX];
     size_t absentee_count = 0;
-    const char *error = node->keys.count == 0 ? "it runs without a key: start it with --key"
-                        : !key_request_read(&request, question->payload, question->payload_size)
-                            ? "its version of selkie does not know this request"
-                            : key_change_apply(node, &request, &question->sender);
+    const char *error;
+    if (node->keys.count == 0) {
+        error = "it runs without a key: start it with --key";
+    } else if (!key_request_read(&request, question->payload, question->payload_size)) {
+        error = "its version of selkie does not know this request";
+    } else {
+        error = key_change_apply(node, &request, &question->sender);
+    }
     if (error == NULL && !key_absentees_list(node, absentees, &absentee_count)) {
         error = "out of memory";
     }

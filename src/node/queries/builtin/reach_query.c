@@ -1,5 +1,6 @@
 #include "node/queries/builtin/reach_query.h"
 
+#include "base/minmax.h"
 #include "node/core/state.h"
 #include "node/transport/who.h"
 
@@ -37,7 +38,7 @@ static uint32_t list_others(const selkie_node *node, struct reach *reach) {
         if (member.state == SELKIE_DOWN && (member.flags & SELKIE_LEFT) != 0) {
             continue;
         }
-        size = member.slot + 1 > size ? member.slot + 1 : size;
+        size = max_u32(size, member.slot + 1);
         if (reach != NULL) {
             reach->others[member.slot] = (struct other){.address = node_identity_of(&member), .is_silent = true};
             reach->silent++;
