@@ -54,7 +54,7 @@ static bool is_vacant_for_us(const selkie_node *node, const struct election *ele
 
 /* ---- Transitions ---- */
 
-/* A host with a stop timeout may rely on the lease that it read last, until it confirms that it has stopped. */
+/* P36.35: a host with a stop timeout may rely on the lease that it read last, until it confirms that it has stopped. */
 static void end_term(selkie_node *node, struct election *election) {
     if ((election->settings.stop_timeout_us != 0 || election->campaign.is_stopping) && has_quorum_setting(election)) {
         election->campaign.release_at = election->campaign.lease_ends;
@@ -78,6 +78,7 @@ void election_step_down(selkie_node *node, struct election *election) {
     wake_at(node, election, node->now);
 }
 
+/* P36.34 */
 static void resign(selkie_node *node, struct election *election) {
     struct campaign *campaign = &election->campaign;
     uint64_t timeout_us = election->settings.stop_timeout_us;
@@ -125,7 +126,7 @@ static void become_leader(selkie_node *node, struct election *election, uint64_t
     round_close(&election->round);
 }
 
-/* The random pause keeps two candidates that split the votes from doing so again. */
+/* P36.20: the random pause keeps two candidates that split the votes from doing so again. */
 static void abandon_campaign(selkie_node *node, struct election *election) {
     uint32_t random;
     node_random(node, &random, sizeof random);
@@ -133,6 +134,7 @@ static void abandon_campaign(selkie_node *node, struct election *election) {
     election_step_down(node, election);
 }
 
+/* P36.19: a candidate votes for itself first, by the same rules as for others. */
 static void start_vote_round(selkie_node *node, struct election *election) {
     const struct campaign *campaign = &election->campaign;
     if (vote_cast(node, election, campaign->number, campaign->term)) {
@@ -167,18 +169,25 @@ static void finish_pre_vote(selkie_node *node, struct election *election) {
     }
 }
 
+/* P36.22, P36.23, P36.34 */
+static bool may_go_on_leading(const selkie_node *node, const struct election *election) {
+    const struct campaign *campaign = &election->campaign;
+    bool has_lease = node->now < campaign->lease_ends;
+    bool is_superseded = campaign->term < election->terms.highest || campaign->term <= election->known.term;
+    bool is_stop_overdue = campaign->is_stopping && node->now >= campaign->gives_up_at;
+    return voters_is_member(node) && has_lease && !is_superseded && !is_stop_overdue;
+}
+
 static bool is_role_justified(const selkie_node *node, const struct election *election) {
     const struct campaign *campaign = &election->campaign;
     switch (campaign->role) {
-    case ROLE_PRE_CANDIDATE:
+    case ROLE_PRE_CANDIDATE: /* P36.16, P36.37 */
         return is_vacant_for_us(node, election) && is_free_to_stand(node, election) &&
                !turn_is_yielding(node, election);
-    case ROLE_CANDIDATE:
+    case ROLE_CANDIDATE: /* P36.20 */
         return is_vacant_for_us(node, election) && campaign->term > election->terms.highest;
     case ROLE_LEADER:
-        return voters_is_member(node) && node->now < campaign->lease_ends &&
-               campaign->term >= election->terms.highest && campaign->term > election->known.term &&
-               (!campaign->is_stopping || node->now < campaign->gives_up_at);
+        return may_go_on_leading(node, election);
     case ROLE_FOLLOWER:
         break;
     }
@@ -190,7 +199,7 @@ static void apply_settings(selkie_node *node, struct election *election) {
     if (changes_mode(election) && election->campaign.role != ROLE_FOLLOWER) {
         return; /* until the host has stopped */
     }
-    if (settings->is_voter && !election->is_voter) {
+    if (settings->is_voter && !election->is_voter) { /* P36.4 */
         vote_quarantine(node, election);
         turn_restart(node, election);
     }
@@ -257,7 +266,7 @@ static void run_follower(selkie_node *node, struct election *election) {
     }
     wake_at(node, election, node->now + VACANCY_CHECK_US);
     if (campaign->must_release) {
-        return; /* so the host always learns that a term has ended before the next one begins */
+        return; /* P36.24: the host learns that a term has ended before the next one begins */
     }
     if (!is_free_to_stand(node, election)) {
         turn_cancel(election);
@@ -266,11 +275,12 @@ static void run_follower(selkie_node *node, struct election *election) {
         wake_at(node, election, campaign->retry_at);
     } else if (has_quorum_setting(election) && !stored_terms_has(node, election, campaign->term)) {
         stored_terms_request(node, election, campaign->term); /* it could not win, and would only tie up votes */
-    } else if (turn_has_come(node, election)) {
+    } else if (turn_has_come(node, election)) {               /* P36.16 */
         become_pre_candidate(node, election);
     }
 }
 
+/* P36.25 */
 static void run_pre_candidate_without_quorum(selkie_node *node, struct election *election) {
     const struct round *round = &election->round;
     if (node->now - round->started_at >= OBJECTION_WAIT_US) {
@@ -284,6 +294,7 @@ static void run_pre_candidate_without_quorum(selkie_node *node, struct election 
     wake_at(node, election, round->started_at + OBJECTION_WAIT_US);
 }
 
+/* P36.17 */
 static void run_pre_candidate(selkie_node *node, struct election *election) {
     if (is_round_over(node, election)) {
         round_start(node, election, REQUEST_PRE_VOTE, 0, 0);
@@ -298,23 +309,25 @@ static void run_pre_candidate(selkie_node *node, struct election *election) {
 static void run_candidate(selkie_node *node, struct election *election) {
     struct campaign *campaign = &election->campaign;
     const struct round *round = &election->round;
-    if (node->now >= campaign->gives_up_at) {
+    const uint32_t possible_votes = round->voters - min_u32(round->refused, round->voters);
+    if (node->now >= campaign->gives_up_at) { /* P36.20 */
         voters_warn(node, election, PROBLEM_ELECTION, "voters may be unreachable, or slow to write their snapshots");
         campaign->timeouts = min_u32(campaign->timeouts + 1, TIMEOUTS_MAX);
         abandon_campaign(node, election);
-    } else if (is_round_over(node, election)) {
+    } else if (is_round_over(node, election)) { /* P36.19: older votes would leave too little of the lease */
         start_vote_round(node, election);
         wake_at(node, election, node->now);
     } else if (is_quorum(election, round->granted) && stored_terms_has(node, election, campaign->term)) {
+        /* P36.19, P36.21: each vote was cast after the round started, so all of them outlast this lease. */
         become_leader(node, election, round->started_at + LEASE_US);
-    } else if (round->refused > 0 &&
-               !is_quorum(election, round->voters > round->refused ? round->voters - round->refused : 0)) {
+    } else if (round->refused > 0 && !is_quorum(election, possible_votes)) { /* P36.20 */
         abandon_campaign(node, election);
     } else {
         wake_at(node, election, round_send(node, election));
     }
 }
 
+/* P36.21 */
 static void run_leader(selkie_node *node, struct election *election) {
     struct campaign *campaign = &election->campaign;
     struct round *round = &election->round;
@@ -347,7 +360,11 @@ static void run_role(selkie_node *node, struct election *election) {
         run_follower(node, election);
         break;
     case ROLE_PRE_CANDIDATE:
-        (has_quorum_setting(election) ? run_pre_candidate : run_pre_candidate_without_quorum)(node, election);
+        if (has_quorum_setting(election)) {
+            run_pre_candidate(node, election);
+        } else {
+            run_pre_candidate_without_quorum(node, election);
+        }
         break;
     case ROLE_CANDIDATE:
         run_candidate(node, election);
@@ -379,7 +396,7 @@ void election_receive_reply(selkie_node *node, struct election *election, struct
         return;
     }
     terms_note_leader(node, election, reply.highest_term);
-    if (election->campaign.role != ROLE_LEADER) {
+    if (election->campaign.role != ROLE_LEADER) { /* P36.11 */
         terms_raise_floor(node, election, reply.term_floor);
     }
     election_run(node, election);

@@ -1,14 +1,5 @@
 /* The role of this node in an election, and its transitions. Section 36 of docs/protocol.md has the rules and the
- * safety argument, and tests/leader_model checks them exhaustively.
- *
- *                   its turn has come                 a quorum would vote                a quorum has voted
- *     FOLLOWER --------------------> PRE_CANDIDATE --------------------> CANDIDATE --------------------> LEADER
- *        ^                             |       |                           |                              ^  |
- *        |     another member leads,   |       |  no quorum is set, and nobody has named a leader         |  |
- *        |     or got our vote         |       +---------------------------|------------------------------+  |
- *        +-----------------------------+                                   |                                 |
- *        +------------------------- the campaign was refused or timed out -+                                 |
- *        +---------------------------------------------- the lease has expired, or there is a higher term ---+
+ * safety argument, and tests/leader_model checks them exhaustively. ../README.md has a diagram of the roles.
  *
  * A *campaign* is one attempt to lead, from CANDIDATE until the node is a FOLLOWER again. It has a random number and
  * one term, and never resumes. The pre-vote, as in section 9.6 of the Raft dissertation, keeps a member that cannot win

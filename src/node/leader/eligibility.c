@@ -13,6 +13,7 @@ enum { FAILURES_MAX = 7 };
 
 _Static_assert(FIRST_BACKOFF_US << (FAILURES_MAX - 1) >= LONGEST_BACKOFF_US, "the back-off reaches its maximum");
 
+/* P36.31 */
 enum selkie_candidacy eligibility_of(const struct election *election, uint64_t now) {
     if (!election->settings.is_voter) {
         return SELKIE_CANDIDACY_NOT_VOTER;
@@ -69,7 +70,7 @@ void eligibility_read_instances(const selkie_node *node, struct election *electi
     }
 }
 
-/* ---- The back-off ---- */
+/* ---- The back-off (P36.33) ---- */
 
 static uint64_t backoff_duration(const struct eligibility *eligibility) {
     SELKIE_ASSERT(eligibility->failures >= 1 && eligibility->failures <= FAILURES_MAX);

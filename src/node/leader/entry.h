@@ -1,6 +1,6 @@
 /* What member data says about elections. The section SECTION_ELECTIONS has one *entry* for each election in which the
  * member votes. The unnamed election has its flags and term before the sections (members/tags.h), and its entry
- * is optional. Section 36 of docs/protocol.md has the format. */
+ * is optional. P36.1 and P36.28 have the format. */
 #ifndef SELKIE_NODE_LEADER_ENTRY_H
 #define SELKIE_NODE_LEADER_ENTRY_H
 

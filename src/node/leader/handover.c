@@ -52,8 +52,8 @@ int handover_request(selkie_node *node, struct election *election, const struct 
 
 /* ---- The leader ---- */
 
-/* The term keeps a late Transfer from ending a later term. The leader does not give up its term for a successor that it
- * does not know as a candidate. */
+/* P36.36: the term keeps a late Transfer from ending a later term. The leader does not give up its term for a successor
+ * that it does not know as a candidate. */
 void handover_receive_transfer(selkie_node *node, struct election *election, const struct leader_request *transfer) {
     if (transfer->term == view_own_term(election, node->now) && transfer->term != 0 &&
         turn_is_candidate(node, election, transfer->successor)) {
@@ -68,7 +68,7 @@ void handover_release(selkie_node *node, struct election *election, uint64_t cam
                                            .campaign = campaign,
                                            .term = election->terms.highest};
     handover->successor = 0;
-    if (release.successor != 0) {
+    if (release.successor != 0) { /* P36.37 */
         turn_note_successor(node, election, &release);
         handover->release = (struct repeated_request){release, node->now + YIELD_US};
         timers_lower(node, election, ELECTION_TIMER_HANDOVER, node->now + HANDOVER_REPEAT_US);

@@ -9,13 +9,14 @@
 
 /* ---- Leaders ---- */
 
-/* Of two members with the same term, every node chooses the same one. */
+/* P36.2: of two members with the same term, every node chooses the same one. */
 static void consider(selkie_node *node, struct election *election, const struct selkie_member *member) {
     struct known_leader *known = &election->known;
     const struct voter_entry entry = voters_entry_of(node, election, member);
     terms_note_leader(node, election, entry.term);
-    if (entry.term > known->term || (entry.term != 0 && entry.term == known->term &&
-                                     memcmp(member->identity, &known->member, sizeof known->member) > 0)) {
+    bool wins_tie = entry.term != 0 && entry.term == known->term &&
+                    memcmp(member->identity, &known->member, sizeof known->member) > 0;
+    if (entry.term > known->term || wins_tie) {
         *known = (struct known_leader){node_identity_of(member), entry.term};
     }
 }
@@ -104,7 +105,7 @@ void known_add_missing_elections(selkie_node *node) {
     }
 }
 
-/* ---- Stale leaders ---- */
+/* ---- Stale leaders (P36.14) ---- */
 
 static bool is_stale(const struct election *election) {
     const struct known_leader *known = &election->known;

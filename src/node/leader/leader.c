@@ -32,14 +32,16 @@ void leader_free(selkie_node *node) {
     table_free(node);
 }
 
-/* ---- Payloads. Those about an election that this node does not know are ignored ---- */
+/* ---- Payloads. Those about an election that this node does not know are ignored (P36.3) ---- */
 
 void leader_receive_request(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,
                             size_t size) {
     struct leader_request request;
     char name[ELECTION_NAME_SIZE];
-    bool is_valid = voters_is_member(node) && leader_wire_read_request(node, name, &request, payload, size);
-    struct election *election = is_valid ? table_find(node, name) : NULL;
+    if (!voters_is_member(node) || !leader_wire_read_request(node, name, &request, payload, size)) {
+        return;
+    }
+    struct election *election = table_find(node, name);
     if (election != NULL) {
         replies_answer(node, election, from, &request);
     }
@@ -75,7 +77,7 @@ void leader_notify(selkie_node *node, const struct selkie_notification *notifica
     }
 }
 
-/* A leader without a quorum has no lease that would tell it that the others have moved on. */
+/* P36.25: a leader without a quorum has no lease that would tell it that the others have moved on. */
 void leader_paused(selkie_node *node, uint64_t duration_us) {
     struct selkie_config config = {.struct_size = sizeof config};
     selkie_get_config(node->engine, &config);
@@ -89,6 +91,7 @@ void leader_paused(selkie_node *node, uint64_t duration_us) {
     }
 }
 
+/* P36.4, P36.23 */
 void leader_moved(selkie_node *node) {
     FOR_EACH_ELECTION(node, election) {
         election_step_down(node, election);

@@ -64,7 +64,9 @@ static int write_unnamed_term(selkie_node *node) {
 
 int publish_entries(selkie_node *node) {
     int error = write_unnamed_term(node);
-    error = error != 0 ? error : write_section(node);
+    if (error == 0) {
+        error = write_section(node);
+    }
     node->leader.publisher.is_incomplete = error != 0;
     if (error == 0) {
         FOR_EACH_ELECTION(node, election) {

@@ -8,8 +8,8 @@ static bool knows_leader(const selkie_node *node, const struct election *electio
     return view_leadership(node, election, node->now).term != 0;
 }
 
-/* A node that has just started keeps its clock floor to itself. So a term is at least VOTE_US older than the next start
- * of its voters, and their wall clocks may differ by that much. */
+/* P36.12: a node that has just started keeps its clock floor to itself. So a term is at least VOTE_US older than the
+ * next start of its voters, and their wall clocks may differ by that much. */
 static void send_reply(selkie_node *node, const struct election *election, const struct selkie_inet *to, uint64_t token,
                        bool is_granted) {
     const struct terms *terms = &election->terms;
@@ -23,6 +23,7 @@ static void send_reply(selkie_node *node, const struct election *election, const
     leader_wire_send_reply(node, to, election->name, &reply);
 }
 
+/* P36.7: a vote that is not on disk could be cast again after a restart. */
 void replies_send_deferred(selkie_node *node, struct election *election) {
     struct deferred_reply *deferred = &election->deferred;
     const struct vote *vote = &election->vote;
@@ -37,6 +38,7 @@ void replies_send_deferred(selkie_node *node, struct election *election) {
     }
 }
 
+/* P36.10 */
 static bool would_vote(const selkie_node *node, const struct election *election) {
     return election->is_voter && node->now >= vote_free_at(election) && !knows_leader(node, election);
 }

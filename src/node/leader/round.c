@@ -46,8 +46,10 @@ static void set_verdict(struct round *round, uint32_t slot, enum verdict verdict
     SELKIE_ASSERT(slot < round->capacity);
     enum verdict before = verdict_of(round, slot);
     SELKIE_ASSERT(round->granted >= (before == VERDICT_GRANTED) && round->refused >= (before == VERDICT_REFUSED));
-    round->granted = round->granted - (before == VERDICT_GRANTED) + (verdict == VERDICT_GRANTED);
-    round->refused = round->refused - (before == VERDICT_REFUSED) + (verdict == VERDICT_REFUSED);
+    round->granted -= before == VERDICT_GRANTED;
+    round->refused -= before == VERDICT_REFUSED;
+    round->granted += verdict == VERDICT_GRANTED;
+    round->refused += verdict == VERDICT_REFUSED;
     round->verdicts[slot] = (uint8_t)verdict;
 }
 
@@ -110,14 +112,16 @@ uint64_t round_send(selkie_node *node, struct election *election) {
     for (unsigned sent = 0; sent < BATCH_SIZE;) {
         if (!voters_next(node, election, &round->next, &voter)) {
             round->next = (struct selkie_cursor){0};
-            return round->next_send_at = node->now + RETRANSMIT_US;
+            round->next_send_at = node->now + RETRANSMIT_US;
+            return round->next_send_at;
         }
         if (verdict_of(round, voter.member.slot) != VERDICT_GRANTED) {
             send_request(node, election, &voter);
             sent++;
         }
     }
-    return round->next_send_at = node->now + BATCH_PAUSE_US;
+    round->next_send_at = node->now + BATCH_PAUSE_US;
+    return round->next_send_at;
 }
 
 void round_release_all(selkie_node *node, const struct election *election, const struct leader_request *release) {
@@ -132,8 +136,10 @@ void round_release_all(selkie_node *node, const struct election *election, const
 
 bool round_count(selkie_node *node, struct round *round, const struct leader_reply *reply) {
     struct selkie_member member;
-    if (!round->is_open || reply->token != token_for(round, &reply->voter) ||
-        !selkie_find(node->engine, &reply->voter, &member) || !reserve_verdict(node, round, member.slot)) {
+    if (!round->is_open || reply->token != token_for(round, &reply->voter)) {
+        return false; /* P36.18: it answers another round, or a request to another address */
+    }
+    if (!selkie_find(node->engine, &reply->voter, &member) || !reserve_verdict(node, round, member.slot)) {
         return false;
     }
     if (verdict_of(round, member.slot) != VERDICT_GRANTED) {

@@ -170,8 +170,8 @@ int leader_raise_term(selkie_node *node, const char *name, uint64_t term) {
     if (election == NULL) {
         return SELKIE_NODE_E_UNKNOWN_ELECTION;
     }
-    if (view_leadership(node, election, node->now).term <= term) {
-        terms_note_leader(node, election, term + 1); /* so that a leader in this very term is stale too */
+    if (view_leadership(node, election, node->now).term <= term) { /* P36.15 */
+        terms_note_leader(node, election, term + 1);               /* so that a leader in this very term is stale too */
         snapshot_change(node, true);
     }
     return 0;

@@ -4,7 +4,7 @@
 #include "base/panic.h"
 #include "node/core/state.h"
 
-/* A clock that is wrong by centuries must not use up the terms. */
+/* P36.12: a clock that is wrong by centuries must not use up the terms. */
 static uint64_t term_of_date(uint64_t date_ms) {
     return date_ms <= SELKIE_NODE_RAISED_TERM_MAX / 1000 ? date_ms * 1000 : 0;
 }
@@ -37,9 +37,9 @@ uint64_t terms_floor(const selkie_node *node, const struct election *election) {
     return max_u64(election->terms.floor, node->leader.clock_floor);
 }
 
-/* Without a quorum nothing keeps two members from choosing the same term, so the current time sets them apart. With a
- * quorum the current time is avoided: the node derives it from a clock that may run fast, and a term from the future
- * would be above the clock floor of a voter that restarts without its snapshot. */
+/* P36.13: without a quorum nothing keeps two members from choosing the same term, so the current time sets them apart.
+ * With a quorum the current time is avoided: the node derives it from a clock that may run fast, and a term from the
+ * future would be above the clock floor of a voter that restarts without its snapshot. */
 uint64_t terms_next(const selkie_node *node, const struct election *election) {
     uint64_t next = terms_floor(node, election) + 1;
     if (next > SELKIE_NODE_TERM_MAX) {

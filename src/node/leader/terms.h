@@ -1,5 +1,5 @@
-/* What a node remembers about the terms of an election, so that they only rise. The snapshot keeps `highest` and
- * `floor`.
+/* What a node remembers about the terms of an election, so that they only rise (P36.11). The snapshot keeps `highest`
+ * and `floor`.
  *
  * The two differ because a campaign can fail. Its term is used up and raises the floor, but nobody led in it, so it
  * must not depose the leader. */

@@ -34,7 +34,7 @@ void turn_cancel(struct election *election) {
     election->turn.vacant_since = NEVER;
 }
 
-/* ---- Does this node know enough to tell that nobody leads? ---- */
+/* ---- Does this node know enough to tell that nobody leads? (P36.16) ---- */
 
 static bool has_other_seeds(const selkie_node *node) {
     struct selkie_cursor cursor = {0};
@@ -72,7 +72,7 @@ static bool is_informed(const selkie_node *node, const struct turn *turn) {
     return node->now - node->leader.joined_at >= SETTLE_US && has_all_member_data(node);
 }
 
-/* ---- The order ---- */
+/* ---- The order (P36.32) ---- */
 
 static uint64_t voter_score(const struct election *election, const struct selkie_inet *address) {
     unsigned char input[SELKIE_INET_ADDR_SIZE + 1] = {0}, hash[crypto_shorthash_BYTES];
@@ -109,7 +109,7 @@ static uint32_t count_candidates_ahead(const selkie_node *node, const struct ele
     return count;
 }
 
-/* ---- The successor ---- */
+/* ---- The successor (P36.37) ---- */
 
 bool turn_is_candidate(const selkie_node *node, const struct election *election, uint64_t score) {
     struct selkie_cursor cursor = {0};

@@ -21,10 +21,19 @@ uint64_t vote_free_at(const struct election *election) {
 
 static bool may_support(const selkie_node *node, const struct election *election, uint64_t campaign) {
     const struct vote *vote = &election->vote;
-    if (!election->is_voter || vote_is_quarantined(node, election)) {
-        return false;
+    if (!election->is_voter) {
+        return false; /* P36.4: the quorum is a majority only of the voters */
     }
-    return campaign == vote->campaign ? !vote->is_released : node->now >= vote->expires_at;
+    if (vote_is_quarantined(node, election)) {
+        return false; /* P36.4: a vote that we have forgotten may still bind us */
+    }
+    if (campaign != vote->campaign && node->now < vote->expires_at) {
+        return false; /* P36.5: the lease of another campaign may rest on our vote */
+    }
+    if (campaign == vote->campaign && vote->is_released) {
+        return false; /* P36.9: this campaign has ended, and its request is late */
+    }
+    return true;
 }
 
 static void bind_vote(selkie_node *node, struct election *election, uint64_t campaign, uint64_t term) {
@@ -39,8 +48,11 @@ static void bind_vote(selkie_node *node, struct election *election, uint64_t cam
 bool vote_cast(selkie_node *node, struct election *election, uint64_t campaign, uint64_t term) {
     const struct vote *vote = &election->vote;
     bool is_repeated = campaign == vote->campaign && term == vote->term;
-    if (!may_support(node, election, campaign) || (!is_repeated && term <= terms_floor(node, election))) {
+    if (!may_support(node, election, campaign)) {
         return false;
+    }
+    if (!is_repeated && term <= terms_floor(node, election)) {
+        return false; /* P36.6: another campaign may have won this term, or a higher one */
     }
     bind_vote(node, election, campaign, term);
     terms_raise_floor(node, election, term);
@@ -52,14 +64,17 @@ bool vote_cast(selkie_node *node, struct election *election, uint64_t campaign, 
  * won. */
 bool vote_renew(selkie_node *node, struct election *election, uint64_t campaign, uint64_t term) {
     terms_note_leader(node, election, term);
-    if (!may_support(node, election, campaign) || term < election->terms.highest) {
+    if (!may_support(node, election, campaign)) {
         return false;
+    }
+    if (term < election->terms.highest) {
+        return false; /* P36.8: the leader is stale */
     }
     bind_vote(node, election, campaign, term);
     return true;
 }
 
-/* A free voter remembers the campaign too, because the release may have overtaken a request. */
+/* P36.9: a free voter remembers the campaign too, because the release may have overtaken a request. */
 void vote_release(selkie_node *node, struct election *election, uint64_t campaign) {
     struct vote *vote = &election->vote;
     if (campaign == vote->campaign || node->now >= vote->expires_at) {

@@ -65,7 +65,7 @@ struct voter_count voters_count(const selkie_node *node, const struct election *
     return count;
 }
 
-/* ---- Warnings ---- */
+/* ---- Warnings (P36.26) ---- */
 
 void voters_warn(selkie_node *node, const struct election *election, enum problem problem, const char *details) {
     char text[300];

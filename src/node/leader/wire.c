@@ -17,7 +17,7 @@ static bool has_reply(enum request_type type) {
     return type != REQUEST_RELEASE && type != REQUEST_TRANSFER;
 }
 
-/* A request is padded to the size of its reply, so that a forged source address cannot amplify traffic. */
+/* P36.3: a request is padded to the size of its reply, so that a forged source address cannot amplify traffic. */
 static size_t request_size(enum request_type type, const char *election, const struct selkie_inet *voter) {
     size_t reply_size = selkie_inet_is_v4(voter) ? REPLY_SIZE_V4 : REPLY_SIZE_V6;
     return strlen(election) + (has_reply(type) ? reply_size : REQUEST_SIZE);

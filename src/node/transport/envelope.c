@@ -7,14 +7,14 @@
 
 /* ---- Sending ---- */
 
-/* Returns false until we have the receiver's member data: it may not be a member yet, or have another address than the
- * one that we send to. A payload that has to be bound then draws a challenge, and travels in the answer. */
+/* P31.23: returns false until we have the receiver's member data: it may not be a member yet, or have another address
+ * than the one that we send to. A payload that has to be bound then draws a challenge, and travels in the answer. */
 static bool binds_receiver(const selkie_node *node, const struct selkie_inet *to, const unsigned char *payload) {
     size_t size;
     return payload_is_bound(payload) && selkie_member_data(node->engine, to, &size) != NULL;
 }
 
-/* Pads short payloads, so that the challenge that they may draw is no larger (no amplification). */
+/* P31.9: pads short payloads, so that the challenge that they may draw is no larger (no amplification). */
 static size_t seal(selkie_node *node, unsigned char *datagram, const struct selkie_inet *to,
                    const unsigned char *payload, size_t size) {
     struct nonce nonce = sent_next_nonce(node);
@@ -63,7 +63,7 @@ static bool open_sealed(selkie_node *node, const struct selkie_inet *from, const
     opened->names_receiver = datagram[0] == SEALED_FOR_ONE;
     opened->is_for_all = datagram[0] == SEALED_FOR_ALL;
     if (!fits || !keys_open(&node->keys, datagram, size, node_self(node), &opened->nonce, opened->buffer)) {
-        if (opened->is_for_all) { /* LAN discovery of another cluster: no reason to log */
+        if (opened->is_for_all) { /* P31.29: LAN discovery of another cluster: no reason to log */
             return false;
         }
         problem_report(node, PROBLEM_NO_KEY, from,
@@ -77,6 +77,7 @@ static bool open_sealed(selkie_node *node, const struct selkie_inet *from, const
     return true;
 }
 
+/* P31.6 */
 static bool open_plaintext(selkie_node *node, const struct selkie_inet *from, const unsigned char *datagram,
                            size_t size, struct opened *opened) {
     if (node->keys.count > 0 && node->plaintext == SELKIE_PLAINTEXT_REFUSE) {
@@ -84,10 +85,11 @@ static bool open_plaintext(selkie_node *node, const struct selkie_inet *from, co
         return false;
     }
     if (memcmp(datagram, node->cluster, sizeof node->cluster) != 0) {
-        problem_report(node, PROBLEM_OTHER_CLUSTER, from, NULL);
+        problem_report(node, PROBLEM_OTHER_CLUSTER, from, NULL); /* P31.5 */
         return false;
     }
-    opened->is_sealed = opened->is_for_all = false;
+    opened->is_sealed = false;
+    opened->is_for_all = false;
     opened->payload = datagram + sizeof node->cluster;
     opened->size = size - sizeof node->cluster;
     return true;

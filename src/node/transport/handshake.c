@@ -71,9 +71,9 @@ static bool read_handshake(struct handshake *handshake, struct selkie_reader *re
     return is_valid;
 }
 
-/* The field `answer` carries the session of the dropped datagram. The challenge to a bound datagram is truncated to
- * that datagram's size, to prevent amplification. Other challenges are complete, because the dropped payload may be
- * acceptable only inside the answer, which needs `missed`. */
+/* P31.15, P31.16: the field `answer` carries the session of the dropped datagram. The challenge to a bound datagram is
+ * truncated to that datagram's size, to prevent amplification. Other challenges are complete, because the dropped
+ * payload may be acceptable only inside the answer, which needs `missed`. */
 void handshake_challenge(selkie_node *node, const struct selkie_inet *to, const struct opened *opened) {
     const struct nonce *nonce = &opened->nonce;
     const struct handshake handshake = {.flags = FLAG_CHALLENGE,
@@ -99,8 +99,9 @@ static bool requests_resend(const selkie_node *node, const struct handshake *han
     return (handshake->flags & FLAG_ANSWER) == 0 && handshake->answer == node->sent.session;
 }
 
-static void answer(selkie_node *node, const struct selkie_inet *to, const struct handshake *theirs, uint64_t session,
-                   bool is_known) {
+/* P31.17 */
+static void answer_challenge(selkie_node *node, const struct selkie_inet *to, const struct handshake *theirs,
+                             uint64_t session, bool is_known) {
     struct handshake handshake = {.flags = FLAG_ANSWER, .answer = theirs->challenge};
     size_t size = 0;
     const void *payload = requests_resend(node, theirs) ? sent_take(&node->sent, theirs->missed, to, &size) : NULL;
@@ -114,8 +115,8 @@ static void answer(selkie_node *node, const struct selkie_inet *to, const struct
     send_handshake(node, to, &handshake, payload, size);
 }
 
-/* Adds the session of a sender that has answered correctly. Returns NULL if there is no memory. Evicting a session
- * changes the secret, so that a recorded answer cannot bring it back with an empty window. */
+/* Adds the session of a sender that has answered correctly. Returns NULL if there is no memory. P31.25: evicting a
+ * session changes the secret, so that a recorded answer cannot bring it back with an empty window. */
 static struct session *add_session(selkie_node *node, const struct nonce *nonce) {
     uint32_t maximum = SESSIONS_SPARE + 2 * selkie_member_count(node->engine);
     while (sessions_evict(node, maximum)) {
@@ -134,8 +135,8 @@ static void accept_counter(selkie_node *node, struct session *session, uint64_t 
     sessions_touch(&node->sessions, session);
 }
 
-/* If a peer has seen higher counters of our session than we have sent, this machine was restored from a VM snapshot,
- * and all its datagrams would look like replays. */
+/* P31.27: if a peer has seen higher counters of our session than we have sent, this machine was restored from a VM
+ * snapshot, and all its datagrams would look like replays. */
 static void receive_used_counters(selkie_node *node, const struct handshake *handshake) {
     if (handshake->challenge == node->sent.session && handshake->missed > node->sent.counter) {
         node->sent.restores++;
@@ -157,8 +158,10 @@ static bool receive_handshake(selkie_node *node, const struct selkie_inet *from,
         return false;
     }
     bool valid = (handshake.flags & FLAG_ANSWER) != 0 && handshake.answer == challenge_for(node, nonce->session, from);
-    if (valid) {
-        session = session != NULL ? session : add_session(node, nonce);
+    if (valid) { /* P31.18: only the right answer makes a session known */
+        if (session == NULL) {
+            session = add_session(node, nonce);
+        }
         if (session == NULL) {
             return false;
         }
@@ -172,11 +175,15 @@ static bool receive_handshake(selkie_node *node, const struct selkie_inet *from,
         receive_used_counters(node, &handshake);
     }
     if ((handshake.flags & FLAG_CHALLENGE) != 0) {
-        answer(node, from, &handshake, nonce->session, is_known);
+        answer_challenge(node, from, &handshake, nonce->session, is_known);
     }
     opened->payload = reader.next;
     opened->size = reader.left;
-    return valid && reader.left > 0 && *reader.next != PAYLOAD_HANDSHAKE && session_accept(session, handshake.missed);
+    if (!valid || reader.left == 0 || *reader.next == PAYLOAD_HANDSHAKE) {
+        return false;
+    }
+    /* P31.20: the missed payload is older than the handshake, and counts once. */
+    return session_accept(session, handshake.missed);
 }
 
 /* ---- All packets ---- */
@@ -185,7 +192,7 @@ static bool is_engine_packet(const struct opened *opened) {
     return opened->payload[0] < SELKIE_MESSAGES_MAX;
 }
 
-/* Packets of the engine name their receiver. */
+/* P31.24: packets of the engine name their receiver. */
 static bool is_for_other_member(const selkie_node *node, const struct opened *opened) {
     struct selkie_reader reader = {opened->payload, opened->size, false};
     struct selkie_header header = {.struct_size = sizeof header};
@@ -197,23 +204,30 @@ static bool is_for_other_member(const selkie_node *node, const struct opened *op
            !selkie_inet_same_address(&destination, node_self(node));
 }
 
-/* The engine replies to the member in the header, so its packets may come from any address. Replies to other payloads
- * go to the source address, which therefore must be that of the session. */
 static bool is_acceptable(const struct session *session, const struct selkie_inet *from, const struct nonce *nonce,
                           const struct opened *opened) {
-    if (session == NULL || nonce->counter <= session->base) {
-        return false;
+    if (session == NULL) {
+        return false; /* P31.15: the sender has not proved that it is alive */
+    }
+    if (nonce->counter <= session->base) {
+        return false; /* P31.20: it may have been recorded before the handshake */
+    }
+    if (selkie_inet_port(&session->address) == 0) {
+        return false; /* P31.21: a later session has taken over the address */
     }
     if (is_engine_packet(opened)) {
-        return selkie_inet_port(&session->address) != 0;
+        return true; /* P31.22: the engine replies to the member in the header, so any source address will do */
     }
-    bool is_bound_if_required = opened->names_receiver || !payload_is_bound(opened->payload);
-    return is_bound_if_required && is_bound_to(session, from);
+    if (payload_is_bound(opened->payload) && !opened->names_receiver) {
+        return false; /* P31.23: it may have been meant for another member */
+    }
+    /* P31.22: the reply goes to the source address. */
+    return is_bound_to(session, from);
 }
 
-/* If the counter is far behind, the sender may have been restored from a VM snapshot, so tell it the highest counter.
- * Duplicates made by the network arrive at once, and draw no reply. Nor does a handshake, or two restored machines
- * would reply to each other forever. Nor does a payload that is smaller than the reply. */
+/* P31.26: if the counter is far behind, the sender may have been restored from a VM snapshot, so tell it the highest
+ * counter. Duplicates made by the network arrive at once, and draw no reply. Nor does a handshake, or two restored
+ * machines would reply to each other forever. Nor does a payload that is smaller than the reply. */
 static void reject_replay(selkie_node *node, const struct selkie_inet *from, const struct session *session,
                           const struct nonce *nonce, const struct opened *opened) {
     const struct handshake handshake = {.flags = FLAG_USED, .challenge = session->id, .missed = session->highest};
@@ -231,6 +245,7 @@ bool handshake_admit(selkie_node *node, const struct selkie_inet *from, struct o
         node_check(node, selkie_handle_data(node->engine, opened->payload, opened->size)); /* which counts it */
         return false;
     }
+    /* P31.19 */
     if (session != NULL && session_is_replay(session, nonce->counter)) {
         reject_replay(node, from, session, nonce, opened);
         return false;

@@ -18,6 +18,7 @@ void sent_new_session(selkie_node *node, uint64_t age_us) {
     }
 }
 
+/* P31.4 */
 struct nonce sent_next_nonce(selkie_node *node) {
     struct sent *sent = &node->sent;
     if (sent->burst != BURST_HAS_RANDOM) {
@@ -52,6 +53,7 @@ void sent_keep(struct sent *sent, uint64_t counter, const struct selkie_inet *to
     sent->written += size;
 }
 
+/* P31.17: at most once, and only to the address that it was meant for. */
 const void *sent_take(struct sent *sent, uint64_t counter, const struct selkie_inet *to, size_t *size) {
     struct sent_packet *packet = &sent->packets[counter % SENT_PACKETS];
     if (counter == 0 || packet->counter != counter || sent->written - packet->begin > SENT_BYTES ||

@@ -9,7 +9,7 @@
 enum { ME_V6 = 1, TOKEN_AT = 2, ME_MAX = TOKEN_AT + 8 + 24, PACKET_MAX = ME_MAX + 1 + 24 };
 
 void who_ask(selkie_node *node, const struct selkie_inet *to, uint64_t token, const struct selkie_inet *absent) {
-    unsigned char who[PACKET_MAX] = {0}; /* as large as any reply: no amplification */
+    unsigned char who[PACKET_MAX] = {0}; /* P31.7: as large as any reply: no amplification */
     struct selkie_writer writer = {who, sizeof who, false};
     selkie_put_u8(&writer, PAYLOAD_WHO);
     selkie_put_u8(&writer, 0);
@@ -20,7 +20,8 @@ void who_ask(selkie_node *node, const struct selkie_inet *to, uint64_t token, co
     envelope_send(node, to, who, absent != NULL ? PACKET_MAX : ME_MAX);
 }
 
-/* If the member that the request names has left, writes its identity, which is newer if it restarted before leaving. */
+/* P31.8: if the member that the request names has left, writes its identity, which is newer if it restarted before
+ * leaving. */
 static void put_left(const selkie_node *node, struct selkie_writer *writer, struct selkie_reader *request) {
     struct selkie_inet absent;
     struct selkie_member member;
