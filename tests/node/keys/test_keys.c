@@ -424,7 +424,7 @@ static void the_format_of_the_handshake_is_stable(void **state) {
         selkie_node_receive(node(0), &network.members[1].address, datagram, sizeof datagram);
         assert_true(keys_open(&node(0)->keys, answered.bytes, answered.size, NULL, &read, answer));
         assert_int_equal(answer[0], 34);
-        assert_int_equal(answer[1], 7); /* an answer, a challenge, and its payloads name their receiver */
+        assert_int_equal(answer[1], 3); /* an answer and a challenge */
         assert_memory_equal(answer + 10, challenge + 2, 8);
         assert_int_equal(answer[18], i == 0 ? 1 : 0);
         assert_int_equal(answered.size - SEALED_OVERHEAD, i == 0 ? 26 + 34 : 26);
