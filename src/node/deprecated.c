@@ -4,7 +4,6 @@
 #include "base/versioned.h"
 #include "node/call.h"
 #include "node/leader/settings.h"
-#include "node/members/own_services.h"
 #include "node/members/services.h"
 
 const char *selkie_node_options_complaint(const struct selkie_node_options *options) {

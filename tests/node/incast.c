@@ -4,7 +4,7 @@
 #include "node/core/codec.h"
 #include "node/core/state.h"
 #include "node/queries/answers.h"
-#include "node/queries/text.h"
+#include "node/queries/queries.h"
 
 #include <stdlib.h>
 

@@ -21,7 +21,7 @@
 #include "node/members/changes.h"
 #include "node/members/duplicate_names.h"
 #include "node/members/members.h"
-#include "node/members/own_services.h"
+#include "node/members/services.h"
 #include "node/members/slots.h"
 #include "node/members/tags.h"
 #include "node/messages/candidate_cache.h"
@@ -198,6 +198,15 @@ static inline void node_set_deadline(selkie_node *node, enum deadline deadline, 
 static inline void node_lower_deadline(selkie_node *node, enum deadline deadline, uint64_t time) {
     if (time < node->deadlines[deadline]) {
         node->deadlines[deadline] = time;
+    }
+}
+
+/* The same for a timer of an election. */
+static inline void timers_lower(selkie_node *node, struct election *election, enum election_timer timer,
+                                uint64_t time) {
+    if (time < election->timers[timer]) {
+        election->timers[timer] = time;
+        node_lower_deadline(node, DEADLINE_LEADER, time);
     }
 }
 

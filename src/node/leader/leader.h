@@ -5,6 +5,7 @@
 #define SELKIE_NODE_LEADER_LEADER_H
 
 #include "node/leader/table.h"
+#include "node/leader/wire.h"
 
 /* Call it while the snapshot of the previous run is still valid. */
 void leader_init(selkie_node *node);

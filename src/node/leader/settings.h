@@ -1,8 +1,29 @@
-/* The calls with which a program takes part in elections. selkie/leader.h and selkie/election.h describe them. */
+/* The calls with which a program takes part in elections (selkie/election.h), and the entries that announce that. */
 #ifndef SELKIE_NODE_LEADER_SETTINGS_H
 #define SELKIE_NODE_LEADER_SETTINGS_H
 
 #include "selkie/node.h"
+
+struct election;
+
+/* ---- Our own entries ---- */
+
+/* The part of an entry that changes without a call of the program. */
+struct published_entry {
+    bool is_voter, is_candidate;
+    uint64_t term;
+};
+
+struct publisher {
+    bool is_incomplete; /* the latest attempt has failed */
+    bool must_gossip;
+    uint64_t retry_at;
+};
+
+/* At the end of a call, once the host knows all leaders: writes the entries if they have changed, and gossips. */
+void publish_changes(selkie_node *node);
+
+/* ---- The calls ---- */
 
 int leader_set(selkie_node *node, bool can_lead, uint32_t quorum);
 int leader_join_election(selkie_node *node, const struct selkie_node_election_options *given);

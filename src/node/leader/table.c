@@ -1,8 +1,18 @@
 #include "node/leader/table.h"
 
+#include <sodium.h>
+
 #include "base/panic.h"
 #include "node/core/state.h"
 #include "node/leader/voters.h"
+
+/* The scores are those of the owners of a key, all with the weight 1. Each election has its own, which spreads the
+ * leaders over the members. */
+static void init_turn(struct election *election) {
+    const char *key = election->name[0] != '\0' ? election->name : "leader";
+    election->turn = (struct turn){.eligible_since = NEVER, .vacant_since = NEVER};
+    crypto_generichash(election->turn.key, sizeof election->turn.key, (const unsigned char *)key, strlen(key), NULL, 0);
+}
 
 static void init_election(struct election *election, const char *name) {
     SELKIE_ASSERT(entry_is_name(name));
@@ -11,7 +21,7 @@ static void init_election(struct election *election, const char *name) {
     for (unsigned timer = 0; timer < ELECTION_TIMER_COUNT; timer++) {
         election->timers[timer] = NEVER;
     }
-    turn_init(election);
+    init_turn(election);
 }
 
 void table_init(selkie_node *node) {
@@ -90,4 +100,140 @@ struct election *table_add_election(selkie_node *node, const char *name) {
     list_insert_after(&node->leader.elections, &previous->link, &election->link);
     node->leader.named_count++;
     return election;
+}
+
+/* ---- The leaders of the elections ---- */
+
+#define REPEAT_US SELKIE_S(1)
+#define SPREAD_US SELKIE_MS(1) /* per member, so that a large cluster does not flood the stale leader */
+#define RESCAN_US SELKIE_S(10)
+
+/* ---- Leaders ---- */
+
+/* P36.2: of two members with the same term, every node chooses the same one. */
+static void consider(selkie_node *node, struct election *election, const struct selkie_member *member) {
+    struct known_leader *known = &election->known;
+    const struct voter_entry entry = voters_entry_of(node, election, member);
+    terms_note_leader(node, election, entry.term);
+    bool wins_tie = entry.term != 0 && entry.term == known->term &&
+                    memcmp(member->identity, &known->member, sizeof known->member) > 0;
+    if (entry.term > known->term || wins_tie) {
+        *known = (struct known_leader){node_identity_of(member), entry.term};
+    }
+}
+
+static void search_leader(selkie_node *node, struct election *election) {
+    struct selkie_cursor cursor = {0};
+    struct selkie_member member;
+    election->known.term = 0;
+    while (selkie_next(node->engine, &cursor, &member)) {
+        consider(node, election, &member);
+    }
+}
+
+void known_notify(selkie_node *node, struct election *election, const struct selkie_notification *notification) {
+    const struct known_leader *known = &election->known;
+    const struct selkie_member *member = &notification->member;
+    bool is_data = notification->kind == SELKIE_NOTIFY_MEMBER_DATA;
+    if (!is_data && notification->kind != SELKIE_NOTIFY_MEMBER_DOWN && notification->kind != SELKIE_NOTIFY_RENAME) {
+        return;
+    }
+    if (known->term != 0 && selkie_inet_same_address(member->identity, &known->member)) {
+        search_leader(node, election);
+    } else if (is_data) {
+        consider(node, election, member);
+    }
+}
+
+/* ---- Elections ---- */
+
+struct election *known_add_election(selkie_node *node, const char *name) {
+    struct election *election = table_add_election(node, name);
+    if (election != NULL) {
+        search_leader(node, election);
+    }
+    return election;
+}
+
+static void warn_of_limit(selkie_node *node) {
+    if (!node->leader.has_warned_of_limit && node->host.log != NULL) {
+        node->host.log(node->host.ctx, SELKIE_LOG_WARNING,
+                       "the cluster has more than 256 elections, and this member ignores the rest");
+    }
+    node->leader.has_warned_of_limit = true;
+}
+
+static void note_missing_election(selkie_node *node) {
+    if (node->leader.rescan_at == NEVER) {
+        node->leader.rescan_at = node->now + RESCAN_US;
+        node_lower_deadline(node, DEADLINE_LEADER, node->leader.rescan_at);
+    }
+}
+
+/* While elections are missing, only the rescan adds any: looking for room takes long in a list that is full. */
+void known_add_elections_of(selkie_node *node, const struct selkie_member *member) {
+    size_t size = 0;
+    const void *data = member->state != SELKIE_DOWN ? selkie_member_data(node->engine, member->identity, &size) : NULL;
+    struct selkie_reader section = tags_read_section(data, data != NULL ? size : 0, SECTION_ELECTIONS);
+    struct voter_entry entry;
+    while (node->leader.rescan_at == NEVER && entry_next(&section, &entry)) {
+        if (table_find(node, entry.name) != NULL) {
+            continue;
+        }
+        if (!table_make_room(node)) {
+            warn_of_limit(node);
+            note_missing_election(node);
+        } else if (known_add_election(node, entry.name) == NULL) {
+            problem_report(node, PROBLEM_MEMORY, NULL, "this member learns late of an election");
+            note_missing_election(node);
+        }
+    }
+}
+
+void known_add_missing_elections(selkie_node *node) {
+    struct selkie_cursor cursor = {0};
+    struct selkie_member member;
+    if (node->now < node->leader.rescan_at) {
+        node_lower_deadline(node, DEADLINE_LEADER, node->leader.rescan_at);
+        return;
+    }
+    node->leader.rescan_at = NEVER;
+    while (selkie_next(node->engine, &cursor, &member)) {
+        known_add_elections_of(node, &member);
+    }
+    if (node->leader.rescan_at == NEVER) {
+        node->leader.has_warned_of_limit = false;
+    }
+}
+
+/* ---- Stale leaders (P36.14) ---- */
+
+static bool is_stale(const struct election *election) {
+    const struct known_leader *known = &election->known;
+    return known->term != 0 && known->term < election->terms.highest;
+}
+
+uint64_t known_leader_term(const struct election *election) {
+    return is_stale(election) ? 0 : election->known.term;
+}
+
+static void schedule_notice(selkie_node *node, struct election *election, uint64_t delay_us) {
+    uint32_t random;
+    node_random(node, &random, sizeof random);
+    uint64_t spread_us = random % ((selkie_active_count(node->engine) + 1) * SPREAD_US);
+    timers_lower(node, election, ELECTION_TIMER_STALE, node->now + delay_us + spread_us);
+}
+
+void known_check_stale(selkie_node *node, struct election *election) {
+    if (is_stale(election) && voters_is_member(node) && election->timers[ELECTION_TIMER_STALE] == NEVER) {
+        schedule_notice(node, election, 0);
+    }
+}
+
+void known_depose_stale(selkie_node *node, struct election *election) {
+    if (is_stale(election) && voters_is_member(node)) {
+        const struct leader_request request = {.type = REQUEST_RELEASE, .term = election->terms.highest};
+        leader_wire_send_request(node, &election->known.member, election->name, &request);
+        schedule_notice(node, election, REPEAT_US);
+    }
 }

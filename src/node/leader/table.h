@@ -7,17 +7,35 @@
 
 #include "base/list.h"
 #include "node/leader/election.h"
-#include "node/leader/eligibility.h"
-#include "node/leader/handover.h"
-#include "node/leader/known.h"
-#include "node/leader/publish.h"
-#include "node/leader/replies.h"
 #include "node/leader/round.h"
+#include "node/leader/settings.h"
 #include "node/leader/terms.h"
-#include "node/leader/timers.h"
 #include "node/leader/turn.h"
 #include "node/leader/view.h"
 #include "node/leader/vote.h"
+#include "node/leader/voters.h"
+#include "selkie/node.h"
+
+/* The one-shot timers of an election. All of them share DEADLINE_LEADER, and leader.c has their handlers. */
+enum election_timer {
+    ELECTION_TIMER_ROLE,     /* stand for election, or renew the lease */
+    ELECTION_TIMER_STALE,    /* tell a stale leader that there is a higher term */
+    ELECTION_TIMER_QUORUM,   /* check that the quorum is a majority */
+    ELECTION_TIMER_HANDOVER, /* repeat a Transfer, or the Release that names the successor */
+    ELECTION_TIMER_COUNT
+};
+
+/* A vote that was cast, and whose reply waits until the snapshot is stored. */
+struct deferred_reply {
+    uint64_t campaign; /* 0: there is none */
+    uint64_t token;
+    struct selkie_inet to;
+};
+
+struct known_leader {
+    struct selkie_inet member;
+    uint64_t term; /* 0: no other member leads */
+};
 
 /* What the program has set. */
 struct election_settings {
@@ -82,5 +100,33 @@ bool table_make_room(selkie_node *node);
 
 /* Adds an election that is not in the list, even if that is full. Returns NULL if there is no memory. */
 struct election *table_add_election(selkie_node *node, const char *name);
+
+/* ---- The leaders of the elections ---- */
+
+/* Among the other members, the leader is the one whose member data has the highest term.
+ *
+ * That leader is *stale* if another member has led in a higher term and has gone since, or if an operator raised the
+ * term. Every member that notices this tells the stale leader, which then steps down. */
+
+/* Like table_add_election, and looks for the leader. */
+struct election *known_add_election(selkie_node *node, const char *name);
+
+/* Adds the elections in which this member votes. Those that cannot be added are logged, and tried again later. */
+void known_add_elections_of(selkie_node *node, const struct selkie_member *member);
+
+/* Tries again if that is due, and sets the deadline otherwise. */
+void known_add_missing_elections(selkie_node *node);
+
+/* Follows the engine. */
+void known_notify(selkie_node *node, struct election *election, const struct selkie_notification *notification);
+
+/* Returns the term of the other member that leads, or 0 if there is none or it is stale. */
+uint64_t known_leader_term(const struct election *election);
+
+/* Sets the timer if the leader is stale. */
+void known_check_stale(selkie_node *node, struct election *election);
+
+/* The timer: tells a stale leader the highest term. */
+void known_depose_stale(selkie_node *node, struct election *election);
 
 #endif

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "node/core/state.h"
+#include "node/leader/voters.h"
 
 #define TURN_US SELKIE_S(1)       /* between two candidates */
 #define SETTLE_US SELKIE_MS(1500) /* after joining, until a node knows the other members */
@@ -12,13 +13,10 @@
 
 _Static_assert(crypto_shorthash_KEYBYTES == sizeof((struct turn *)0)->key, "a key of SipHash");
 
-/* The scores are those of the owners of a key, all with the weight 1. Each election has its own, which spreads the
- * leaders over the members. */
-void turn_init(struct election *election) {
-    const char *key = election->name[0] != '\0' ? election->name : "leader";
-    election->turn = (struct turn){.eligible_since = NEVER, .vacant_since = NEVER};
-    crypto_generichash(election->turn.key, sizeof election->turn.key, (const unsigned char *)key, strlen(key), NULL, 0);
-}
+struct rank {
+    uint8_t priority;
+    uint64_t score;
+};
 
 void turn_notify(selkie_node *node, const struct selkie_notification *notification) {
     if (notification->kind == SELKIE_NOTIFY_ACTIVE && node->leader.joined_at == NEVER) {
@@ -84,34 +82,35 @@ static uint64_t voter_score(const struct election *election, const struct selkie
     return score;
 }
 
-struct rank turn_own_rank(const selkie_node *node, const struct election *election) {
+static struct rank own_rank(const selkie_node *node, const struct election *election) {
     return (struct rank){election->settings.priority, voter_score(election, node_self(node))};
 }
 
-struct rank turn_rank_of(const struct election *election, const struct voter *voter) {
+static struct rank rank_of(const struct election *election, const struct voter *voter) {
     return (struct rank){voter->entry.priority, voter_score(election, &voter->address)};
 }
 
-bool turn_outranks(struct rank one, struct rank other) {
+static bool outranks(struct rank one, struct rank other) {
     return one.priority != other.priority ? one.priority > other.priority : one.score > other.score;
 }
 
 /* Members that have just joined are not ready to stand, so they get their turn only if they have a higher priority. */
 static uint32_t count_candidates_ahead(const selkie_node *node, const struct election *election) {
-    const struct rank own = turn_own_rank(node, election);
+    const struct rank own = own_rank(node, election);
     struct selkie_cursor cursor = {0};
     struct voter voter;
     uint32_t count = 0;
     while (voters_next(node, election, &cursor, &voter)) {
         bool is_awaited = voter.entry.priority > own.priority || known_for(node, &voter.member) >= SETTLE_US;
-        count += voter.can_stand && is_awaited && turn_outranks(turn_rank_of(election, &voter), own);
+        count += voter.can_stand && is_awaited && outranks(rank_of(election, &voter), own);
     }
     return count;
 }
 
 /* ---- The successor (P36.37) ---- */
 
-bool turn_is_candidate(const selkie_node *node, const struct election *election, uint64_t score) {
+/* Returns true if another member has this score and can stand. */
+static bool is_candidate_with_score(const selkie_node *node, const struct election *election, uint64_t score) {
     struct selkie_cursor cursor = {0};
     struct voter voter;
     while (voters_next(node, election, &cursor, &voter)) {
@@ -138,12 +137,12 @@ static bool has_successor(const selkie_node *node, const struct election *electi
 }
 
 bool turn_is_yielding(const selkie_node *node, const struct election *election) {
-    return has_successor(node, election) && turn_is_candidate(node, election, election->turn.successor.score);
+    return has_successor(node, election) && is_candidate_with_score(node, election, election->turn.successor.score);
 }
 
 bool turn_has_come(selkie_node *node, struct election *election) {
     struct turn *turn = &election->turn;
-    if (has_successor(node, election) && turn->successor.score == turn_own_rank(node, election).score) {
+    if (has_successor(node, election) && turn->successor.score == own_rank(node, election).score) {
         return true;
     }
     if (!is_informed(node, turn) || turn_is_yielding(node, election)) {
@@ -153,4 +152,102 @@ bool turn_has_come(selkie_node *node, struct election *election) {
         turn->vacant_since = node->now;
     }
     return node->now - turn->vacant_since >= count_candidates_ahead(node, election) * TURN_US;
+}
+
+/* ---- Handovers ---- */
+
+#define HANDOVER_REPEAT_US SELKIE_MS(250)
+#define TRANSFER_FOR_US SELKIE_S(5)
+
+/* ---- Any member ---- */
+
+/* Returns the score of the candidate at this address, or of the best one but the leader. 0: there is none. */
+static uint64_t choose_successor(const selkie_node *node, const struct election *election,
+                                 const struct leadership *leader, const struct selkie_inet *to) {
+    struct rank best = {0};
+    if (!leader->is_self && eligibility_of(election, node->now) == SELKIE_CANDIDACY_CANDIDATE &&
+        (to == NULL || selkie_inet_same_address(to, node_self(node)))) {
+        best = own_rank(node, election);
+    }
+    struct selkie_cursor cursor = {0};
+    struct voter voter;
+    while (voters_next(node, election, &cursor, &voter)) {
+        bool is_wanted = to != NULL ? selkie_inet_same_address(to, &voter.address)
+                                    : !selkie_inet_same_address(&leader->address, &voter.address);
+        if (is_wanted && voter.can_stand && outranks(rank_of(election, &voter), best)) {
+            best = rank_of(election, &voter);
+        }
+    }
+    return best.score;
+}
+
+int handover_request(selkie_node *node, struct election *election, const struct selkie_inet *to) {
+    const struct leadership leader = view_leadership(node, election, node->now);
+    if (leader.term == 0) {
+        return SELKIE_NODE_E_NO_LEADER;
+    }
+    if (to != NULL && selkie_inet_same_address(to, &leader.address)) {
+        return 0;
+    }
+    const struct leader_request transfer = {
+        .type = REQUEST_TRANSFER, .successor = choose_successor(node, election, &leader, to), .term = leader.term};
+    if (transfer.successor == 0) {
+        return SELKIE_NODE_E_NOT_CANDIDATE;
+    }
+    if (leader.is_self) {
+        handover_receive_transfer(node, election, &transfer);
+    } else {
+        election->handover.transfer = (struct repeated_request){transfer, node->now + TRANSFER_FOR_US};
+        handover_repeat(node, election);
+    }
+    return 0;
+}
+
+/* ---- The leader ---- */
+
+/* P36.36: the term keeps a late Transfer from ending a later term. The leader does not give up its term for a successor
+ * that it does not know as a candidate. */
+void handover_receive_transfer(selkie_node *node, struct election *election, const struct leader_request *transfer) {
+    if (transfer->term == view_own_term(election, node->now) && transfer->term != 0 &&
+        is_candidate_with_score(node, election, transfer->successor)) {
+        election->handover.successor = transfer->successor;
+    }
+}
+
+void handover_release(selkie_node *node, struct election *election, uint64_t campaign) {
+    struct handover *handover = &election->handover;
+    const struct leader_request release = {.type = REQUEST_RELEASE,
+                                           .successor = handover->successor,
+                                           .campaign = campaign,
+                                           .term = election->terms.highest};
+    handover->successor = 0;
+    if (release.successor != 0) { /* P36.37 */
+        turn_note_successor(node, election, &release);
+        handover->release = (struct repeated_request){release, node->now + YIELD_US};
+        timers_lower(node, election, ELECTION_TIMER_HANDOVER, node->now + HANDOVER_REPEAT_US);
+    }
+    if (release.successor != 0 || campaign != 0) {
+        round_release_all(node, election, &release);
+    }
+}
+
+/* ---- Retransmission ---- */
+
+static bool is_still_wanted(const selkie_node *node, const struct repeated_request *repeated, uint64_t term) {
+    return node->now < repeated->until && repeated->request.term == term && voters_is_member(node);
+}
+
+void handover_repeat(selkie_node *node, struct election *election) {
+    const struct handover *handover = &election->handover;
+    bool repeats_transfer = is_still_wanted(node, &handover->transfer, known_leader_term(election));
+    bool repeats_release = is_still_wanted(node, &handover->release, election->terms.highest);
+    if (repeats_transfer) {
+        leader_wire_send_request(node, &election->known.member, election->name, &handover->transfer.request);
+    }
+    if (repeats_release) {
+        round_release_all(node, election, &handover->release.request);
+    }
+    if (repeats_transfer || repeats_release) {
+        timers_lower(node, election, ELECTION_TIMER_HANDOVER, node->now + HANDOVER_REPEAT_US);
+    }
 }

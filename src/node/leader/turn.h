@@ -7,6 +7,8 @@
 #include "node/leader/voters.h"
 #include "node/leader/wire.h"
 
+struct election;
+
 #define YIELD_US SELKIE_S(3) /* how long the other candidates defer to a successor */
 
 struct turn {
@@ -20,13 +22,6 @@ struct turn {
     } successor;
 };
 
-struct rank {
-    uint8_t priority;
-    uint64_t score;
-};
-
-void turn_init(struct election *election);
-
 /* Follows the engine. */
 void turn_notify(selkie_node *node, const struct selkie_notification *notification);
 
@@ -36,13 +31,6 @@ void turn_restart(selkie_node *node, struct election *election);
 /* There is no vacancy for this node. The next one starts the order from its beginning. */
 void turn_cancel(struct election *election);
 
-struct rank turn_own_rank(const selkie_node *node, const struct election *election);
-struct rank turn_rank_of(const struct election *election, const struct voter *voter);
-bool turn_outranks(struct rank one, struct rank other);
-
-/* Returns true if another member has this score and can stand. */
-bool turn_is_candidate(const selkie_node *node, const struct election *election, uint64_t score);
-
 /* Lets the successor that this Release names, if any, go first. */
 void turn_note_successor(selkie_node *node, struct election *election, const struct leader_request *release);
 
@@ -51,5 +39,41 @@ bool turn_is_yielding(const selkie_node *node, const struct election *election);
 
 /* Notes that there is a vacancy, and returns whether this node has waited long enough to stand. */
 bool turn_has_come(selkie_node *node, struct election *election);
+
+/* ---- Handovers ---- */
+
+/* Handing the lead to a chosen candidate. A handover is a voluntary end of a term, followed by an ordinary election in
+ * which the others let the successor go first. So safety does not depend on anything here.
+ *
+ *     any member            leader                                     voters
+ *         |--- Transfer ----->|  tells the host to stop, and renews       |
+ *         |                   |  the host confirms: steps down            |
+ *         |                   |------ Release, with the successor ------->|  the successor stands at once
+ *
+ * Payloads name the successor by its score. */
+
+/* A request that is sent again until its term is over, or until this time. */
+struct repeated_request {
+    struct leader_request request;
+    uint64_t until;
+};
+
+struct handover {
+    uint64_t successor;               /* to whom this node hands its term; 0: to nobody */
+    struct repeated_request transfer; /* to the leader */
+    struct repeated_request release;  /* to the voters */
+};
+
+/* See selkie_node_transfer_leader. */
+int handover_request(selkie_node *node, struct election *election, const struct selkie_inet *to);
+
+void handover_receive_transfer(selkie_node *node, struct election *election, const struct leader_request *transfer);
+
+/* Tells the voters that our campaign has ended, and the successor if there is one. A leader without a quorum has the
+ * campaign 0. */
+void handover_release(selkie_node *node, struct election *election, uint64_t campaign);
+
+/* The timer. */
+void handover_repeat(selkie_node *node, struct election *election);
 
 #endif

@@ -8,6 +8,22 @@
 
 #include "selkie/node.h"
 
+/* The index of names is a hash table with chaining. It lives in the array of slots, which moves when it grows, so it
+ * cannot use the pointers of base/hash_table.h. A link is a slot plus 1, and 0 ends a chain. */
+struct name_entry {
+    uint32_t hash; /* of the member's name; 0: it has none */
+    uint32_t next; /* in its chain */
+    uint32_t head; /* of the bucket with this slot's number; unrelated to the member in the slot */
+};
+
+struct name_index {
+    uint32_t bucket_count; /* follows the capacity of the slots, each of which holds the head of one chain */
+};
+
+/* Indexes a member under its current name. */
+void name_index_update(selkie_node *node, const struct selkie_member *member);
+void name_index_remove(selkie_node *node, uint32_t slot);
+
 #define DUPLICATE_NAMES_OVERLAP_US SELKIE_S(30) /* longer than it takes to suspect a member that crashed */
 
 /* Finds the next live member with the name of this node. Start with *link 0. */

@@ -1,14 +1,71 @@
 /* The service instances of a member, and whether it is in maintenance, as they are encoded in member data.
  *
- * A list has one of two forms. The plain form (service_list.h) has one instance per service,
- * at the member's address. The full form is the section SECTION_INSTANCES, including its header, whose first byte
- * cannot begin a name. Both forms know their own size, so one pointer is enough to read or copy a list.
+ * A list has one of two forms. The plain form has one instance per service, at the member's address. The full form is
+ * the section SECTION_INSTANCES, including its header, whose first byte cannot begin a name. Both forms know their own
+ * size, so one pointer is enough to read or copy a list.
  *
  * The full form is validated while it is read: an invalid entry ends it. */
 #ifndef SELKIE_NODE_MEMBERS_INSTANCE_LIST_H
 #define SELKIE_NODE_MEMBERS_INSTANCE_LIST_H
 
-#include "node/members/service_list.h"
+#include "selkie/bytes.h"
+#include "selkie/node.h"
+
+/* The kinds of sections at the end of member data (tags.h). */
+enum data_section {
+    SECTION_INSTANCES = 1,
+    SECTION_ELECTIONS = 2,
+    SECTION_AVAILABILITY = 3, /* messages/availability.h */
+    SECTION_KV_LEGACY = 4,    /* only of version 0.3 */
+    SECTION_KV = 5,           /* kv/peers.h */
+    SECTION_LAST = SECTION_KV
+};
+
+enum { SECTION_HEADER_SIZE = 3 };
+
+/* ---- The plain form ---- */
+
+/* Each entry is a name, a zero, a byte of flags and a port; an empty name ends the list. Entries are sorted by name,
+ * ignoring case, and names are unique.
+ *
+ * An entry with port 0 only holds the flags of the service that the tags `service` and `port` describe. */
+
+enum {
+    SERVICE_FAILING = 1,
+    SERVICE_DRAINING = 2,
+    SERVICE_UNCHECKED = 4, /* with FAILING: it has not been checked yet */
+    SERVICE_STRICT = 8,
+    SERVICE_FLAGS = 15,
+    SERVICE_NAME_MAX = 63, /* of a DNS label */
+    SERVICE_REST = 4       /* the zero, the flags and the port */
+};
+
+struct service {
+    const char *name; /* in the list */
+    unsigned flags;
+    uint16_t port;
+};
+
+/* Validates the list at the start of these bytes, which may go on after it. Returns it, or an empty list if it is
+ * invalid. */
+const char *service_list_check(const void *bytes, size_t size);
+
+/* Returns the size of a list, including its terminator. */
+size_t service_list_size(const char *list);
+
+/* Writes one entry. The caller ends the list with a zero. */
+void service_list_put(struct selkie_writer *writer, const struct service *service);
+
+/* Returns the size of the DNS label that this text starts with, or 0 if it starts with none. */
+size_t service_label_size(const char *text);
+
+/* Returns true if this is a valid service name. */
+bool service_is_name(const char *name);
+
+/* Compares like strcmp, but ignores case. */
+int service_compare(const char *one, const char *other);
+
+/* ---- Both forms ---- */
 
 enum { INSTANCE_LIST_MAX = SELKIE_DATA_MAX, INSTANCE_WEIGHT_DEFAULT = 1 };
 

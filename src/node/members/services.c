@@ -2,7 +2,9 @@
 
 #include <string.h>
 
+#include "base/fnv.h"
 #include "base/versioned.h"
+#include "node/core/state.h"
 
 /* A program may have built the struct. */
 static const char *instance_list_of(const struct selkie_node_member *member) {
@@ -17,7 +19,9 @@ static uint16_t read_port(const char *text) {
     return text != NULL && *text == '\0' && port <= UINT16_MAX ? (uint16_t)port : 0;
 }
 
-bool services_read_tags(const struct selkie_node_member *member, struct instance *instance) {
+/* Reads the instance that the member's tags `service` and `port` describe. Returns false if there are no such tags, or
+ * if the member has an instance of that service at its own address. */
+static bool services_read_tags(const struct selkie_node_member *member, struct instance *instance) {
     const char *name = selkie_node_tag(member, "service");
     if (name == NULL || !service_is_name(name)) {
         return false;
@@ -146,4 +150,315 @@ bool selkie_node_instance_has_tag(const struct selkie_node_instance *instance, c
 
 const char *selkie_node_maintenance(const struct selkie_node_member *member) {
     return instance_list_maintenance(instance_list_of(member));
+}
+
+/* ---- Our own instances ---- */
+
+/* Containers reuse addresses, so an instance that is not set again within this time is no longer known as draining. */
+#define DRAINED_KEPT_US SELKIE_S(3600)
+
+/* Bytes that new instances leave free, so that a full member can still begin maintenance: the reason, and a tag. */
+enum { MAINTENANCE_RESERVE = SELKIE_NODE_REASON_MAX + 16 };
+
+/* One instance, or all instances of a service. */
+struct selection {
+    struct instance key;
+    bool is_whole_service;
+};
+
+/* A change to the list. */
+struct list_edit {
+    struct selection selection;
+    enum { EDIT_REMOVE, EDIT_DRAIN, EDIT_UNDRAIN } action; /* for the selected entries */
+    const struct instance *added;                          /* replaces the entry with its identity; may be NULL */
+};
+
+static struct selkie_node_member own_record(const selkie_node *node) {
+    struct selkie_cursor cursor = {0};
+    struct selkie_node_member self;
+    (void)selkie_node_next(node, &cursor, &self);
+    return self;
+}
+
+static struct selection select_instances(const char *name, const struct selkie_inet *address) {
+    struct selection selection = {{.name = name, .weight = INSTANCE_WEIGHT_DEFAULT, .tags = ""}, address == NULL};
+    if (address != NULL) {
+        selection.key.port = selkie_inet_port(address);
+        selection.key.has_ip = !selkie_inet_is_unspecified(address);
+    }
+    if (address != NULL && selection.key.has_ip) {
+        memcpy(selection.key.ip, address->ip, sizeof selection.key.ip);
+    }
+    return selection;
+}
+
+static bool is_selected(const struct selection *selection, const struct instance *instance) {
+    return selection->is_whole_service ? service_compare(selection->key.name, instance->name) == 0
+                                       : instance_compare(&selection->key, instance) == 0;
+}
+
+/* Returns how many entries are selected and have all of these flags. */
+static unsigned count_selected(const char *list, const struct selection *selection, unsigned flags) {
+    struct instance_cursor cursor = {0, 0};
+    struct instance instance;
+    unsigned count = 0;
+    while (instance_list_next(list, &cursor, &instance)) {
+        count += is_selected(selection, &instance) && (instance.flags & flags) == flags;
+    }
+    return count;
+}
+
+/* ---- Editing a list ---- */
+
+/* An entry for the service in the tags is left out while it has nothing to say. */
+static bool add_entry(struct instance_builder *builder, const struct instance *entry) {
+    bool is_empty =
+        entry->port == 0 && entry->flags == 0 && entry->weight == INSTANCE_WEIGHT_DEFAULT && *entry->tags == '\0';
+    return is_empty || instance_builder_add(builder, entry);
+}
+
+/* Returns the edited list, or NULL if it is too large. */
+static const char *edit_list(struct instance_builder *builder, const char *list, const struct list_edit *edit) {
+    struct instance_cursor cursor = {0, 0};
+    struct instance entry;
+    const struct instance *added = edit->added;
+    bool fits = true;
+    while (instance_list_next(list, &cursor, &entry)) {
+        int order = added != NULL ? instance_compare(added, &entry) : 1;
+        if (order <= 0) {
+            fits = fits && add_entry(builder, added);
+            added = NULL;
+        }
+        bool is_chosen = is_selected(&edit->selection, &entry);
+        if (is_chosen) {
+            entry.flags &= ~(unsigned)SERVICE_DRAINING;
+            entry.flags |= edit->action == EDIT_DRAIN ? SERVICE_DRAINING : 0;
+        }
+        if (order != 0 && !(is_chosen && edit->action == EDIT_REMOVE)) {
+            fits = fits && add_entry(builder, &entry);
+        }
+    }
+    fits = fits && (added == NULL || add_entry(builder, added));
+    return fits ? instance_builder_finish(builder) : NULL;
+}
+
+static int publish_list(selkie_node *node, const char *list) {
+    if (node_is_leaving(node)) {
+        return SELKIE_NODE_E_LEAVING;
+    }
+    if (list == NULL) {
+        return SELKIE_NODE_E_TOO_LARGE;
+    }
+    /* A plain list may fill all bytes, as the API promises. */
+    bool needs_reserve = !instance_list_is_plain(list) && instance_list_maintenance(list) == NULL &&
+                         instance_list_size(list) > instance_list_size(own_record(node).services);
+    int error = tags_set_services(node, list, needs_reserve ? MAINTENANCE_RESERVE : 0);
+    if (error == 0) {
+        node_check(node, selkie_gossip(node->engine));
+    }
+    return error;
+}
+
+/* ---- Draining across a restart ---- */
+
+static const char *drained_before(const selkie_node *node) {
+    return node->now - node->created_at < DRAINED_KEPT_US ? node->own_services.drained : "";
+}
+
+static void forget_drained(selkie_node *node, const struct selection *selection) {
+    if (count_selected(drained_before(node), selection, 0) == 0) {
+        return;
+    }
+    struct instance_builder builder;
+    instance_builder_init(&builder, NULL);
+    const char *list = edit_list(&builder, drained_before(node), &(struct list_edit){*selection, EDIT_REMOVE, NULL});
+    list = list != NULL ? list : ""; /* only a snapshot that no node wrote can grow by a removal */
+    memcpy(node->own_services.drained, list, instance_list_size(list));
+}
+
+int own_services_init(selkie_node *node) {
+    const struct snapshot *snapshot = &node->snapshot;
+    const char *drained = instance_list_check(snapshot->instances, snapshot->instances_size);
+    const char *services = service_list_check(snapshot->draining, snapshot->draining_size);
+    memcpy(node->own_services.drained, drained, instance_list_size(drained));
+    if (*services == '\0' && instance_list_maintenance(drained) == NULL) {
+        return 0;
+    }
+    struct instance_builder builder;
+    instance_builder_init(&builder, instance_list_maintenance(drained));
+    const char *list = edit_list(&builder, services, &(struct list_edit){.selection = select_instances("", NULL)});
+    int error = list != NULL ? tags_set_services(node, list, 0) : 0;
+    return error == SELKIE_NODE_E_NO_MEMORY ? error : 0;
+}
+
+/* A service with a single instance is stored by name, so that it keeps draining if its port changes. */
+void own_services_put_draining(const selkie_node *node, struct selkie_writer *writer) {
+    const char *list = own_record(node).services;
+    const unsigned char *start = writer->next;
+    struct instance_cursor cursor = {0, 0};
+    struct instance entry;
+    while (instance_list_next(list, &cursor, &entry)) {
+        const struct selection service = select_instances(entry.name, NULL);
+        if ((entry.flags & SERVICE_DRAINING) != 0 && !entry.has_ip &&
+            (entry.port == 0 || count_selected(list, &service, 0) == 1)) {
+            service_list_put(writer, &(struct service){entry.name, SERVICE_DRAINING, 0});
+        }
+    }
+    if (writer->next != start) {
+        selkie_put_u8(writer, 0);
+    }
+}
+
+static unsigned add_drained(struct instance_builder *builder, const char *list) {
+    struct instance_cursor cursor = {0, 0};
+    struct instance entry;
+    unsigned count = 0;
+    while (instance_list_next(list, &cursor, &entry)) {
+        if ((entry.flags & SERVICE_DRAINING) != 0 && entry.port != 0) {
+            entry.flags = SERVICE_DRAINING;
+            entry.weight = INSTANCE_WEIGHT_DEFAULT;
+            entry.tags = "";
+            count += instance_builder_add(builder, &entry);
+        }
+    }
+    return count;
+}
+
+void own_services_put_drained_instances(const selkie_node *node, struct selkie_writer *writer) {
+    const char *list = own_record(node).services, *maintenance = instance_list_maintenance(list);
+    struct instance_builder builder;
+    instance_builder_init(&builder, maintenance);
+    unsigned count = add_drained(&builder, list); /* first, because these always fit */
+    count += add_drained(&builder, drained_before(node));
+    if (count > 0 || maintenance != NULL) {
+        const char *stored = instance_builder_finish(&builder);
+        selkie_put(writer, stored, instance_list_size(stored));
+    }
+}
+
+/* Health changes often, and is not worth a write to the disk. */
+static uint64_t hash_stored_state(const selkie_node *node) {
+    unsigned char bytes[2 * INSTANCE_LIST_MAX];
+    struct selkie_writer writer = {bytes, sizeof bytes, false};
+    own_services_put_draining(node, &writer);
+    own_services_put_drained_instances(node, &writer);
+    return fnv64_add(FNV64_INIT, bytes, sizeof bytes - writer.left);
+}
+
+/* ---- The host's calls ---- */
+
+/* Publishes the edited list. `superseded` says what the previous run's record of draining no longer applies to. */
+static int apply_edit(selkie_node *node, const struct list_edit *edit, const struct selection *superseded) {
+    const char *list = own_record(node).services;
+    uint64_t stored = hash_stored_state(node);
+    struct instance_builder builder;
+    instance_builder_init(&builder, instance_list_maintenance(list));
+    int error = publish_list(node, edit_list(&builder, list, edit));
+    if (error != 0) {
+        return error;
+    }
+    forget_drained(node, superseded);
+    if (hash_stored_state(node) != stored) {
+        snapshot_change(node, true);
+    }
+    return 0;
+}
+
+int own_services_set(selkie_node *node, const char *name, uint16_t port, bool is_passing) {
+    if (!service_is_name(name)) {
+        return SELKIE_NODE_E_INVALID;
+    }
+    const char *list = own_record(node).services;
+    const struct selection service = select_instances(name, NULL);
+    unsigned count = count_selected(list, &service, 0);
+    bool is_draining = count > 0 && count_selected(list, &service, SERVICE_DRAINING) == count;
+    struct instance added = service.key;
+    added.port = port;
+    added.flags = (is_draining ? SERVICE_DRAINING : 0) | (is_passing ? 0 : SERVICE_FAILING);
+    return apply_edit(node, &(struct list_edit){service, EDIT_REMOVE, &added}, &service);
+}
+
+static bool is_valid_instance(const struct selkie_node_instance *given) {
+    return given->service != NULL && service_is_name(given->service) &&
+           (given->tags == NULL || instance_tags_are_valid(given->tags)) &&
+           (unsigned)given->health <= SELKIE_HEALTH_UNCHECKED &&
+           (selkie_inet_port(&given->address) != 0 || selkie_inet_is_unspecified(&given->address));
+}
+
+int own_services_set_instance(selkie_node *node, const struct selkie_node_instance *instance) {
+    static const unsigned health_flags[] = {
+        [SELKIE_HEALTH_FAILING] = SERVICE_FAILING, [SELKIE_HEALTH_UNCHECKED] = SERVICE_FAILING | SERVICE_UNCHECKED};
+    struct selkie_node_instance given;
+    if (!versioned_take(&given, sizeof given, instance, sizeof given) || !is_valid_instance(&given)) {
+        return SELKIE_NODE_E_INVALID;
+    }
+    const char *list = own_record(node).services;
+    const struct selection same = select_instances(given.service, &given.address);
+
+    /* An instance at the member's address takes the place of the entry with port 0. */
+    struct selection replaced = same;
+    replaced.key.port = same.key.has_ip ? same.key.port : 0;
+    bool is_draining = count_selected(list, &same, SERVICE_DRAINING) > 0 ||
+                       count_selected(list, &replaced, SERVICE_DRAINING) > 0 ||
+                       count_selected(drained_before(node), &same, 0) > 0;
+
+    struct instance added = same.key;
+    added.flags = health_flags[given.health] | (given.is_strict ? SERVICE_STRICT : 0);
+    added.flags |= is_draining ? SERVICE_DRAINING : 0;
+    added.weight = given.weight != 0 ? given.weight : (uint16_t)INSTANCE_WEIGHT_DEFAULT;
+    added.tags = given.tags != NULL ? given.tags : "";
+    return apply_edit(node, &(struct list_edit){replaced, EDIT_REMOVE, &added}, &same);
+}
+
+/* Returns true if the selection includes the service in the tags, and then reads its entry. */
+static bool selects_tags(const struct selkie_node_member *self, const struct selection *selection,
+                         struct instance *entry) {
+    if (!services_read_tags(self, entry)) {
+        return false;
+    }
+    bool is_by_port = is_selected(selection, entry);
+    entry->port = 0;
+    return is_by_port || is_selected(selection, entry);
+}
+
+int own_services_remove(selkie_node *node, const char *name, const struct selkie_inet *address) {
+    const struct selkie_node_member self = own_record(node);
+    struct list_edit edit = {select_instances(name, address), EDIT_REMOVE, NULL};
+    struct instance tagged;
+    if (address != NULL && selects_tags(&self, &edit.selection, &tagged)) {
+        edit.selection.key.port = 0;
+    }
+    if (count_selected(self.services, &edit.selection, 0) == 0 &&
+        count_selected(drained_before(node), &edit.selection, 0) == 0) {
+        return SELKIE_NODE_E_UNKNOWN_SERVICE;
+    }
+    return apply_edit(node, &edit, &edit.selection);
+}
+
+int own_services_drain(selkie_node *node, const char *name, const struct selkie_inet *address, bool is_draining) {
+    const struct selkie_node_member self = own_record(node);
+    struct list_edit edit = {select_instances(name, address), is_draining ? EDIT_DRAIN : EDIT_UNDRAIN, NULL};
+    struct instance tagged;
+    if (selects_tags(&self, &edit.selection, &tagged)) {
+        tagged.flags = (tagged.flags & ~(unsigned)SERVICE_DRAINING) | (is_draining ? SERVICE_DRAINING : 0);
+        edit.added = &tagged;
+    } else if (count_selected(self.services, &edit.selection, 0) == 0) {
+        return SELKIE_NODE_E_UNKNOWN_SERVICE;
+    }
+    const struct selection nothing = select_instances("", NULL);
+    return apply_edit(node, &edit, is_draining ? &nothing : &edit.selection);
+}
+
+int own_services_set_maintenance(selkie_node *node, const char *reason) {
+    if (reason != NULL && (strlen(reason) > SELKIE_NODE_REASON_MAX || !tags_is_text(reason))) {
+        return SELKIE_NODE_E_INVALID;
+    }
+    struct instance_builder builder;
+    instance_builder_init(&builder, reason);
+    const struct list_edit none = {.selection = select_instances("", NULL)};
+    int error = publish_list(node, edit_list(&builder, own_record(node).services, &none));
+    if (error == 0) {
+        snapshot_change(node, true);
+    }
+    return error;
 }

@@ -4,14 +4,35 @@
 
 #include "node/members/instance_list.h"
 
-/* Reads the instance that the member's tags `service` and `port` describe. Returns false if there are no such tags, or
- * if the member has an instance of that service at its own address. */
-bool services_read_tags(const struct selkie_node_member *member, struct instance *instance);
-
 /* Iterates over the services at the member's own address, with the most usable instance of each. */
 bool services_next(const struct selkie_node_member *member, struct selkie_cursor *cursor, struct service *service);
 
 /* Returns the state of a service or instance of the member that has these flags. */
 enum selkie_service_state services_state(const struct selkie_node_member *member, unsigned flags);
+
+/* ---- Our own instances ---- */
+
+/* The member data of this node is the only record of its instances and its maintenance. */
+struct own_services {
+    /* The instances that were draining in the previous run, and that the host has not set again yet. */
+    char drained[INSTANCE_LIST_MAX];
+};
+
+/* Restores draining and maintenance from the snapshot. Returns 0 or NO_MEMORY. */
+int own_services_init(selkie_node *node);
+
+/* Write the contents of the snapshot's sections: draining services by name, and draining instances
+ * with the maintenance. Both write nothing if there is nothing to store. */
+void own_services_put_draining(const selkie_node *node, struct selkie_writer *writer);
+void own_services_put_drained_instances(const selkie_node *node, struct selkie_writer *writer);
+
+int own_services_set(selkie_node *node, const char *name, uint16_t port, bool is_passing);
+int own_services_set_instance(selkie_node *node, const struct selkie_node_instance *instance);
+
+/* A NULL address selects all instances of the service. */
+int own_services_remove(selkie_node *node, const char *name, const struct selkie_inet *address);
+int own_services_drain(selkie_node *node, const char *name, const struct selkie_inet *address, bool is_draining);
+
+int own_services_set_maintenance(selkie_node *node, const char *reason);
 
 #endif

@@ -1,6 +1,220 @@
 #include "node/members/slots.h"
 
+#include <string.h>
+
+#include "node/core/codec.h"
 #include "node/core/state.h"
+#include "node/members/tags.h"
+
+/* ---- History ---- */
+
+const struct member_history *history_find(const selkie_node *node, uint32_t slot) {
+    const struct member_slot *state = slots_find(node, slot);
+    return state != NULL ? &state->history : NULL;
+}
+
+/* ---- Data of members that are down ---- */
+
+static void drop_data(selkie_node *node, struct member_history *history) {
+    node_release(node, history->data, history->data_size);
+    history->data = NULL;
+    history->data_size = 0;
+}
+
+/* If there is no memory, the member is listed without its name and tags. */
+static void retain_data(selkie_node *node, struct member_history *history, const void *data, size_t size) {
+    drop_data(node, history);
+    history->data = size > 0 ? node_allocate(node, size) : NULL;
+    if (history->data != NULL) {
+        memcpy(history->data, data, size);
+        history->data_size = size;
+    }
+}
+
+const void *history_data(const selkie_node *node, const struct selkie_member *member, size_t *size) {
+    const void *data = selkie_member_data(node->engine, member->identity, size);
+    const struct member_history *history = data == NULL ? history_find(node, member->slot) : NULL;
+    if (history == NULL) {
+        return data;
+    }
+    *size = history->data_size;
+    return history->data;
+}
+
+const char *history_name(const selkie_node *node, const struct selkie_member *member) {
+    size_t size;
+    const void *data = history_data(node, member, &size);
+    return tags_read(data, size).name;
+}
+
+void history_restore(selkie_node *node, const struct selkie_member *member, uint64_t since_us, const void *data,
+                     size_t size) {
+    struct member_history *history = &slots_find(node, member->slot)->history;
+    history->known_since = history->silent_since = node->created_at;
+    history->since_us = since_us;
+    history->failed = (member->flags & SELKIE_LEFT) == 0;
+    retain_data(node, history, data, size);
+}
+
+void history_free(selkie_node *node) {
+    for (uint32_t slot = 0; slot < node->slots.capacity; slot++) {
+        drop_data(node, &node->slots.items[slot].history);
+    }
+}
+
+/* ---- Following the engine ---- */
+
+static bool changes_status(const struct selkie_notification *notification) {
+    return notification->kind == SELKIE_NOTIFY_MEMBER_UP || notification->kind == SELKIE_NOTIFY_RENAME ||
+           notification->kind == SELKIE_NOTIFY_MEMBER_SUSPECT || notification->kind == SELKIE_NOTIFY_MEMBER_REFUTED ||
+           notification->kind == SELKIE_NOTIFY_MEMBER_DOWN;
+}
+
+void history_update_status(selkie_node *node, const struct selkie_notification *notification) {
+    const struct selkie_member *member = &notification->member;
+    struct member_slot *state = changes_status(notification) ? slots_reserve(node, member->slot) : NULL;
+    if (state == NULL) {
+        return;
+    }
+    struct member_history *history = &state->history;
+    history->since_us = node->now;
+    if (notification->kind == SELKIE_NOTIFY_RENAME || history->known_since == 0) {
+        history->known_since = node->now;
+    }
+    if (member->state == SELKIE_ALIVE) {
+        history->silent_since = 0;
+    } else if (history->silent_since == 0) {
+        history->silent_since = node->now;
+    }
+    history->failed = member->state == SELKIE_DOWN && (member->flags & SELKIE_LEFT) == 0;
+}
+
+void history_update_data(selkie_node *node, const struct selkie_notification *notification) {
+    const struct selkie_member *member = &notification->member;
+    if (notification->kind == SELKIE_NOTIFY_MEMBER_DOWN) {
+        struct member_slot *state = slots_reserve(node, member->slot);
+        size_t size;
+        const void *data = selkie_member_data(node->engine, member->identity, &size);
+        if (state != NULL && size > 0) {
+            retain_data(node, &state->history, data, size);
+        }
+    } else if (notification->kind == SELKIE_NOTIFY_MEMBER_DATA || notification->kind == SELKIE_NOTIFY_MEMBER_REMOVED) {
+        struct member_slot *state = slots_find(node, member->slot);
+        if (state != NULL) {
+            drop_data(node, &state->history);
+        }
+    }
+}
+
+/* ---- Summaries of member data ---- */
+
+/* Labels that are missing or invalid do not point into the data. */
+static struct data_summary summarize_data(const char *data, size_t size) {
+    const struct labels labels = tags_read(data, size);
+    if (labels.name[0] == '\0') {
+        return (struct data_summary){0};
+    }
+    return (struct data_summary){.data_size = (uint16_t)size,
+                                 .name = (uint16_t)(labels.name - data),
+                                 .tags = (uint16_t)(labels.tags - data),
+                                 .services = (uint16_t)(labels.services[0] != '\0' ? labels.services - data : 0),
+                                 .is_voter = tags_read_candidacy(data, size).can_lead ||
+                                             tags_read_section(data, size, SECTION_ELECTIONS).left > 0,
+                                 .accepts_messages = tags_accept_messages(data, size),
+                                 .has_availability = tags_read_section(data, size, SECTION_AVAILABILITY).left > 0};
+}
+
+void summary_notify(const selkie_node *node, const struct selkie_notification *notification) {
+    struct member_slot *state = slots_find(node, notification->member.slot);
+    if (state == NULL) {
+        return;
+    }
+    if (notification->kind == SELKIE_NOTIFY_MEMBER_DATA) {
+        size_t size;
+        const char *data = selkie_member_data(node->engine, notification->member.identity, &size);
+        state->summary = summarize_data(data, size);
+    } else if (notification->kind == SELKIE_NOTIFY_MEMBER_DOWN || notification->kind == SELKIE_NOTIFY_RENAME) {
+        state->summary = (struct data_summary){0}; /* the engine drops the data (P18.10) */
+    }
+}
+
+const struct data_summary *summary_of(const selkie_node *node, uint32_t slot) {
+    const struct member_slot *state = slots_find(node, slot);
+    return state != NULL && state->summary.data_size != 0 ? &state->summary : NULL;
+}
+
+/* For a member at the address to which this node has just moved, the engine returns our own data. */
+bool summary_get_labels(const selkie_node *node, const struct selkie_member *member, struct selkie_node_member *to) {
+    const struct data_summary *summary = summary_of(node, member->slot);
+    if (summary == NULL || selkie_inet_same_address(member->identity, node_self(node))) {
+        return false;
+    }
+    size_t size;
+    const char *data = selkie_member_data(node->engine, member->identity, &size);
+    if (size != summary->data_size) {
+        return false;
+    }
+    to->name = data + summary->name;
+    to->tags = data + summary->tags;
+    to->services = summary->services != 0 ? data + summary->services : "";
+    return true;
+}
+
+/* ---- Round-trip times ---- */
+
+enum { SMOOTHING = 8 }; /* a sample has a weight of 1/8, as in RFC 6298 */
+
+uint32_t rtt_of(const selkie_node *node, uint32_t slot) {
+    const struct member_slot *state = slots_find(node, slot);
+    return state != NULL ? state->rtt.smoothed_us : 0;
+}
+
+static bool read_header(const void *payload, size_t size, enum selkie_message message, struct selkie_header *header,
+                        struct selkie_inet identities[3]) {
+    struct selkie_reader reader = {payload, size, false};
+    struct selkie_codec codec;
+    if (*reader.next != message) {
+        return false;
+    }
+    codec_fill(&codec);
+    *header = (struct selkie_header){.struct_size = sizeof *header};
+    return codec.decode_header(&codec, &reader, header, &identities[0], &identities[1], &identities[2]) == 0;
+}
+
+void rtt_note_sent(selkie_node *node, const void *payload, size_t size) {
+    struct rtt_probe *probe = &node->rtt_probe;
+    struct selkie_header header;
+    struct selkie_inet identities[3];
+    if (read_header(payload, size, SELKIE_PING, &header, identities)) {
+        probe->is_pending = true;
+        probe->target = identities[1];
+        probe->sent_at = node->now;
+        probe->number = header.probe_number;
+    }
+}
+
+void rtt_note_received(selkie_node *node, const void *payload, size_t size) {
+    struct rtt_probe *probe = &node->rtt_probe;
+    struct selkie_header header;
+    struct selkie_inet identities[3];
+    struct selkie_member member;
+    if (!probe->is_pending || !read_header(payload, size, SELKIE_ACK, &header, identities) ||
+        header.probe_number != probe->number || memcmp(&identities[0], &probe->target, sizeof probe->target) != 0) {
+        return;
+    }
+    probe->is_pending = false;
+    uint64_t took_us = node->now - probe->sent_at;
+    node->stats.probes_timed++;
+    node->stats.probes_time_us += took_us;
+    struct member_slot *state =
+        selkie_find(node->engine, &probe->target, &member) ? slots_reserve(node, member.slot) : NULL;
+    if (state != NULL && took_us < UINT32_MAX / SMOOTHING) {
+        uint32_t sample = took_us > 0 ? (uint32_t)took_us : 1, before = state->rtt.smoothed_us;
+        state->rtt.smoothed_us = before == 0 ? sample : ((SMOOTHING - 1) * before + sample) / SMOOTHING;
+    }
+}
+
+/* ---- The array ---- */
 
 enum { INITIAL_CAPACITY = 64 };
 

@@ -1,13 +1,86 @@
-/* Per-member state, indexed by the member's slot in the engine. Each part belongs to the file that defines its type,
- * and other files use that file's functions. The parts share one array, so that a member has all of them or none. */
+/* Per-member state, indexed by the member's slot in the engine. The parts share one array, so that a member has all of
+ * them or none. */
 #ifndef SELKIE_NODE_MEMBERS_SLOTS_H
 #define SELKIE_NODE_MEMBERS_SLOTS_H
 
 #include "node/members/changes.h"
-#include "node/members/history.h"
-#include "node/members/name_index.h"
-#include "node/members/rtt.h"
-#include "node/members/summary.h"
+#include "node/members/duplicate_names.h"
+#include "selkie/node.h"
+
+/* ---- History ---- */
+
+struct member_history {
+    uint64_t since_us;     /* when it got its current status; 0: unknown */
+    uint64_t known_since;  /* when this identity became a member here */
+    uint64_t silent_since; /* when it became suspect, or down without a suspicion; 0: it is alive */
+    bool failed;           /* it went down without leaving, and has not been back since */
+    void *data;            /* the last data of a member that is down; NULL: none */
+    size_t data_size;
+};
+
+/* Returns NULL, or a history of zeros, if nothing is known about the member. */
+const struct member_history *history_find(const selkie_node *node, uint32_t slot);
+
+/* The data and the name of a member, even if it is down. */
+const void *history_data(const selkie_node *node, const struct selkie_member *member, size_t *size);
+const char *history_name(const selkie_node *node, const struct selkie_member *member);
+
+/* Records a member of the previous run that has not come back. Its slot must be reserved. */
+void history_restore(selkie_node *node, const struct selkie_member *member, uint64_t since_us, const void *data,
+                     size_t size);
+
+/* Both follow the engine. The first comes before the other modules are notified, so that they see the new times. The
+ * second comes after them, and retains or drops the data. */
+void history_update_status(selkie_node *node, const struct selkie_notification *notification);
+void history_update_data(selkie_node *node, const struct selkie_notification *notification);
+
+void history_free(selkie_node *node);
+
+/* ---- Summaries of member data ---- */
+
+/* What every pass over the member list needs from a member's data, worked out once when the data arrives. Validating
+ * the data again for each member would take most of the time of such a pass. */
+
+struct data_summary {
+    uint16_t data_size;  /* 0: there is no summary */
+    uint16_t name, tags; /* offsets in the data */
+    uint16_t services;   /* the same; 0: there are none */
+    bool is_voter;       /* it can lead, or has a section for named elections */
+    bool accepts_messages;
+    bool has_availability; /* the section of messages/availability.h */
+};
+
+/* Follows the engine's data of the member. */
+void summary_notify(const selkie_node *node, const struct selkie_notification *notification);
+
+/* Returns NULL if the data has to be read: the engine has none, or the member has no name. */
+const struct data_summary *summary_of(const selkie_node *node, uint32_t slot);
+
+/* Sets the name, tags and services. Returns false if the data has to be read. */
+bool summary_get_labels(const selkie_node *node, const struct selkie_member *member, struct selkie_node_member *to);
+
+/* ---- Round-trip times ---- */
+
+struct member_rtt {
+    uint32_t smoothed_us; /* 0: not measured */
+};
+
+/* The latest Ping. */
+struct rtt_probe {
+    bool is_pending;
+    uint8_t number;
+    struct selkie_inet target;
+    uint64_t sent_at;
+};
+
+/* Returns the smoothed RTT of a member in microseconds, or 0 if it has not been measured. */
+uint32_t rtt_of(const selkie_node *node, uint32_t slot);
+
+/* Look at every packet that the engine sends or receives. */
+void rtt_note_sent(selkie_node *node, const void *payload, size_t size);
+void rtt_note_received(selkie_node *node, const void *payload, size_t size);
+
+/* ---- The array ---- */
 
 struct member_slot {
     struct member_history history;

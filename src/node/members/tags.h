@@ -1,12 +1,12 @@
 /* Member data. It holds a version byte, the name, each tag as `key=value`, and an empty string, all zero-terminated.
- * Then come a byte of capability flags, the services (service_list.h), the term of a member that can lead, and
+ * Then come a byte of capability flags, the services (instance_list.h), the term of a member that can lead, and
  * sections: each has a kind, a size of 2 bytes, and its contents. Unknown sections are ignored.
  *
  * Only this file writes the data of this node, so that other members never see a part of it missing. */
 #ifndef SELKIE_NODE_MEMBERS_TAGS_H
 #define SELKIE_NODE_MEMBERS_TAGS_H
 
-#include "node/members/sections.h"
+#include "node/members/instance_list.h"
 #include "node/members/tag_strings.h"
 #include "selkie/bytes.h"
 #include "selkie/node.h"

@@ -5,7 +5,7 @@
 
 #include "base/fnv.h"
 #include "node/core/state.h"
-#include "node/members/service_list.h"
+#include "node/members/instance_list.h"
 #include "node/members/services.h"
 #include "node/members/tags.h"
 #include "node/messages/availability.h"

@@ -6,7 +6,26 @@
 #define SELKIE_NODE_QUERIES_QUERIES_H
 
 #include "base/list.h"
+#include "node/events/head.h"
+#include "selkie/codec.h"
 #include "selkie/node.h"
+
+/* ---- The body of a query ---- */
+
+/* The body of a query's event: its name, a zero, an ID, the lifetime in milliseconds, the names and the tags that
+ * select its targets, and the payload. A list consists of zero-terminated strings, and ends with an empty string. */
+
+struct query_text {
+    const char *name, *names, *tags;
+    uint64_t id;
+    uint32_t lifetime_ms;
+    const void *payload;
+    size_t payload_size;
+};
+
+void query_text_put(struct selkie_writer *writer, const struct query_text *query);
+
+/* ---- Queries ---- */
 
 enum { QUERIES_MAX = 64 }; /* open outgoing queries */
 

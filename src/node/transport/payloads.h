@@ -54,9 +54,4 @@ enum { PAYLOAD_AT_START = 2 }; /* a flag in the second byte of a segment: no seg
 typedef void payload_handler(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,
                              size_t size);
 
-/* The columns of the table. Packets of the engine and unknown kinds have defaults. */
-bool payload_is_bound(const unsigned char *payload);
-bool payload_is_padded(const unsigned char *payload);
-bool payload_is_kept(const unsigned char *payload);
-
 #endif

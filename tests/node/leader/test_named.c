@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "node/leader/entry.h"
+#include "node/leader/wire.h"
 
 #define FAR_TERM UINT64_C(4000000000000000)
 #define LONGEST_NAME "a-name-of-sixty-three-characters-which-is-the-most-a-label-has0"

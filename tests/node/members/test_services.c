@@ -1,7 +1,7 @@
 /* Services and their states reach all members, including services that only tags describe. */
 #include "common/network.h"
 
-#include "node/members/service_list.h"
+#include "node/members/instance_list.h"
 #include "node/members/tags.h"
 
 #include <setjmp.h>

@@ -6,7 +6,7 @@
 
 #include "base/fnv.h"
 #include "node/core/state.h"
-#include "node/members/service_list.h"
+#include "node/members/instance_list.h"
 #include "node/members/tags.h"
 
 /* ---- selkie:rtt ---- */

@@ -3,12 +3,267 @@
 #include <inttypes.h>
 #include <sodium.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/minmax.h"
 #include "node/core/state.h"
-#include "node/queries/builtin/key_absentees.h"
-#include "node/queries/builtin/key_change.h"
+#include "node/snapshot/remembered.h"
+#include "selkie/key_file.h"
+
+/* ---- Absentees ---- */
+
+/* Absentees: members that left in the last day and may return with their old keys, such as a machine that reboots.
+ *
+ * A member that was forced to leave is no absentee, and neither is a member that returned under the same name at
+ * another address. */
+
+enum { ABSENTEES_MAX = 64 };
+
+struct absentee {
+    struct selkie_inet address;
+    const char *name; /* valid until the next call of the engine */
+    uint64_t left_ms; /* wall-clock time: see node_date */
+};
+
+#define ALIVE UINT64_MAX /* left_ms of a member that has not left */
+
+static size_t count_all(const selkie_node *node) {
+    struct remembered_cursor cursor = {.former = 0};
+    struct remembered member;
+    size_t count = 1; /* this node */
+    while (remembered_next(node, &cursor, &member)) {
+        count++;
+    }
+    return count;
+}
+
+/* Lists this node and all members that have not failed. Returns their number. */
+static size_t list_all(const selkie_node *node, struct absentee *members) {
+    struct remembered_cursor cursor = {.former = 0};
+    struct remembered member;
+    size_t count = 0;
+    members[count++] = (struct absentee){
+        .address = *node_self(node), .name = tags_read(node->tags.data, node->tags.size).name, .left_ms = ALIVE};
+    while (remembered_next(node, &cursor, &member)) {
+        if (member.status != SELKIE_MEMBER_FAILED) {
+            members[count++] =
+                (struct absentee){.address = member.identity,
+                                  .name = tags_read(member.data, member.data_size).name,
+                                  .left_ms = member.status == SELKIE_MEMBER_LEFT ? member.since_ms : ALIVE};
+        }
+    }
+    return count;
+}
+
+/* By name, then by departure, latest first. */
+static int compare_by_name(const void *a, const void *b) {
+    const struct absentee *one = a, *other = b;
+    int order = strcmp(one->name, other->name);
+    return order != 0 ? order : (one->left_ms < other->left_ms) - (one->left_ms > other->left_ms);
+}
+
+/* Inserts a member in order of departure, keeping the earliest ABSENTEES_MAX. */
+static void insert_by_departure(struct absentee members[ABSENTEES_MAX], size_t count, const struct absentee *member) {
+    size_t at = min_size(count, ABSENTEES_MAX);
+    for (; at > 0 && member->left_ms < members[at - 1].left_ms; at--) {
+        if (at < ABSENTEES_MAX) {
+            members[at] = members[at - 1];
+        }
+    }
+    if (at < ABSENTEES_MAX) {
+        members[at] = *member;
+    }
+}
+
+/* Of several members with the same name, only the last to leave is an absentee, and only if none is alive. */
+static size_t select_absentees(const struct absentee *all, size_t all_count, struct absentee members[ABSENTEES_MAX]) {
+    size_t count = 0;
+    for (size_t i = 0; i < all_count; i++) {
+        bool came_back = i > 0 && all[i].name[0] != '\0' && strcmp(all[i].name, all[i - 1].name) == 0;
+        if (all[i].left_ms != ALIVE && !came_back) {
+            insert_by_departure(members, count++, &all[i]);
+        }
+    }
+    return count;
+}
+
+/* Lists the absentees by time of departure, oldest first, because those lack the most keys. *count is their total
+ * number, of which at most ABSENTEES_MAX are written. Returns false if out of memory. */
+static bool key_absentees_list(selkie_node *node, struct absentee members[ABSENTEES_MAX], size_t *count) {
+    size_t size = count_all(node) * sizeof *members;
+    struct absentee *all = node_allocate(node, size);
+    if (all == NULL) {
+        return false;
+    }
+    size_t all_count = list_all(node, all);
+    qsort(all, all_count, sizeof *all, compare_by_name);
+    *count = select_absentees(all, all_count, members);
+    node_release(node, all, size);
+    return true;
+}
+
+/* Writes the indexes of the keys that a member has if it left at `left_ms`, and returns their number. The member
+ * encrypts with the first key. The key that encrypted at `left_ms` is the first key whose use ended after that time. */
+static size_t key_absentees_keys(const selkie_node *node, uint64_t left_ms, uint32_t indexes[SELKIE_KEYS_MAX]) {
+    const struct keys *keys = &node->keys;
+    uint64_t ended_ms = UINT64_MAX;
+    size_t count = 0;
+    for (uint32_t i = 0; i < keys->count; i++) {
+        uint64_t until_ms = i == 0 ? UINT64_MAX - 1 : keys->dates[i].used_until_ms;
+        if (keys->dates[i].added_ms > left_ms) {
+            continue;
+        }
+        indexes[count++] = i;
+        if (until_ms >= left_ms && until_ms < ended_ms) {
+            ended_ms = until_ms;
+            indexes[count - 1] = indexes[0];
+            indexes[0] = i;
+        }
+    }
+    return count;
+}
+
+/* ---- Changing keys ---- */
+
+/* A pending change: the resulting keys, and the key that is installed, used or removed. */
+struct plan {
+    struct selkie_keys keys;
+    unsigned char key[SELKIE_KEY_SIZE];
+    bool is_done; /* the change has no effect, because it was applied before */
+};
+
+static unsigned char *key_at(struct selkie_keys *keys, size_t index) {
+    return keys->bytes + index * SELKIE_KEY_SIZE;
+}
+
+/* Returns the index of the key with this fingerprint, or keys->count. */
+static size_t find_key(struct selkie_keys *keys, const char *fingerprint) {
+    char text[SELKIE_FINGERPRINT_SIZE];
+    size_t i = 0;
+    while (i < keys->count && strcmp(selkie_key_fingerprint(key_at(keys, i), text), fingerprint) != 0) {
+        i++;
+    }
+    return i;
+}
+
+static const char *prepare_install(struct plan *plan, const char *digits) {
+    struct selkie_keys given;
+    char fingerprint[SELKIE_FINGERPRINT_SIZE];
+    if (selkie_keys_read(&given, digits, strlen(digits)) != 0) {
+        return "this is not a key";
+    }
+    memcpy(plan->key, given.bytes, sizeof plan->key);
+    sodium_memzero(&given, sizeof given);
+    plan->is_done = find_key(&plan->keys, selkie_key_fingerprint(plan->key, fingerprint)) < plan->keys.count;
+    if (plan->is_done) {
+        return NULL;
+    }
+    if (plan->keys.count == SELKIE_KEYS_MAX) {
+        return "it already has the maximum of 8 keys";
+    }
+    memcpy(key_at(&plan->keys, plan->keys.count++), plan->key, sizeof plan->key);
+    return NULL;
+}
+
+static const char *prepare_use(struct plan *plan, const char *fingerprint) {
+    struct selkie_keys *keys = &plan->keys;
+    size_t index = find_key(keys, fingerprint);
+    if (index == keys->count) {
+        return "it does not have this key";
+    }
+    memcpy(plan->key, key_at(keys, index), sizeof plan->key);
+    memmove(key_at(keys, 1), keys->bytes, index * SELKIE_KEY_SIZE);
+    memcpy(keys->bytes, plan->key, sizeof plan->key);
+    plan->is_done = index == 0;
+    return NULL;
+}
+
+static const char *prepare_remove(struct plan *plan, const char *fingerprint) {
+    struct selkie_keys *keys = &plan->keys;
+    size_t index = find_key(keys, fingerprint);
+    plan->is_done = index == keys->count;
+    if (plan->is_done) {
+        return NULL;
+    }
+    if (index == 0) { /* P31.11 */
+        return "it encrypts with this key";
+    }
+    memcpy(plan->key, key_at(keys, index), sizeof plan->key);
+    keys->count--;
+    memmove(key_at(keys, index), key_at(keys, index + 1), (keys->count - index) * SELKIE_KEY_SIZE);
+    return NULL;
+}
+
+static const struct action {
+    const char *name, *done;
+    const char *(*prepare)(struct plan *plan, const char *key); /* returns an error message, or NULL */
+    int (*apply)(selkie_node *node, const void *key);
+} actions[] = {{"install", "installed the key", prepare_install, keys_install},
+               {"use", "now encrypting with the key", prepare_use, keys_use},
+               {"remove", "removed the key", prepare_remove, keys_remove}};
+
+static const struct action *find_action(const char *name) {
+    for (size_t i = 0; i < sizeof actions / sizeof *actions; i++) {
+        if (strcmp(actions[i].name, name) == 0) {
+            return &actions[i];
+        }
+    }
+    return NULL;
+}
+
+static void log_change(const selkie_node *node, const struct action *action, const unsigned char *key,
+                       const struct selkie_inet *sender, const char *error) {
+    char line[900], what[40], fingerprint[SELKIE_FINGERPRINT_SIZE], address[SELKIE_INET_TEXT_SIZE];
+    struct selkie_node_member member = {.name = ""};
+    if (node->host.log == NULL) {
+        return;
+    }
+    (void)selkie_node_find(node, sender, &member);
+    snprintf(what, sizeof what, error != NULL ? "cannot %s the key" : "%s",
+             error != NULL ? action->name : action->done);
+    snprintf(line, sizeof line, "%s %s, which %s%s%s asked for%s%s", what, selkie_key_fingerprint(key, fingerprint),
+             member.name, member.name[0] != '\0' ? " " : "", selkie_inet_format(sender, address),
+             error != NULL ? ": " : "", error != NULL ? error : "");
+    node->host.log(node->host.ctx, error != NULL ? SELKIE_LOG_ERROR : SELKIE_LOG_INFO, line);
+}
+
+/* P31.14: the host stores the keys first, because a key that it did not store would be gone after a restart. */
+static const char *store_and_apply(selkie_node *node, const struct action *action, struct plan *plan,
+                                   const struct selkie_inet *sender) {
+    const struct selkie_node_key_change stored = {.struct_size = sizeof stored,
+                                                  .keys = plan->keys.bytes,
+                                                  .key_count = plan->keys.count,
+                                                  .removed = action->apply == keys_remove ? plan->key : NULL,
+                                                  .sender = *sender};
+    const char *error = node->host.store_keys == NULL ? "it cannot store keys, and would be locked out after a restart"
+                                                      : node->host.store_keys(node->host.ctx, &stored);
+    if (error == NULL) {
+        int failed = action->apply(node, plan->key);
+        error = failed != 0 ? selkie_node_strerror(failed) : NULL;
+    }
+    log_change(node, action, plan->key, sender, error);
+    return error;
+}
+
+/* Applies the request; "list" changes nothing. Returns an error message, or NULL. The node must have a key. */
+static const char *key_change_apply(selkie_node *node, const struct key_request *request,
+                                    const struct selkie_inet *sender) {
+    const struct action *action = find_action(request->what);
+    struct plan plan = {.keys = {.count = node->keys.count}};
+    if (action == NULL) {
+        return strcmp(request->what, "list") == 0 ? NULL : "its version of selkie does not know this request";
+    }
+    memcpy(plan.keys.bytes, node->keys.secret, node->keys.count * sizeof *node->keys.secret);
+    const char *error = action->prepare(&plan, request->key);
+    if (error == NULL && !plan.is_done) {
+        error = store_and_apply(node, action, &plan, sender);
+    }
+    sodium_memzero(&plan, sizeof plan);
+    return error;
+}
+
+/* ---- The answer ---- */
 
 enum { TRAILER_MAX = 40 /* bytes reserved for the text after the list of absentees */ };
 

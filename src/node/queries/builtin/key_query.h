@@ -4,12 +4,13 @@
  * the same with "remove". The answer has an "error", or the fingerprints of the node's keys after the change, {"keys":
  * [...]}. The first key encrypts.
  *
- * The answer also lists as many absentees (key_absentees.h) as fit, earliest departure first: "away": [{"name": ...,
+ * The answer also lists as many absentees as fit, earliest departure first: "away": [{"name": ...,
  * "address": ..., "for_s": SECONDS, "keys": [INDEXES]}], and their total in "away_count". The indexes refer to "keys",
  * from 0, and the absentee would encrypt with the first. */
 #ifndef SELKIE_NODE_QUERIES_BUILTIN_KEY_QUERY_H
 #define SELKIE_NODE_QUERIES_BUILTIN_KEY_QUERY_H
 
+#include "node/queries/builtin/key_request.h"
 #include "selkie/node.h"
 
 #define KEY_QUERY "selkie:keys"
