@@ -3,15 +3,14 @@
 import fcntl
 import json
 import os
-import re
 import signal
 import sys
-import textwrap
 import unittest
 
 import _agents
 import _kv
-from _agents import _selkie, until
+import _manual
+from _agents import until
 from _kv import post, put
 
 
@@ -79,9 +78,8 @@ class Handlers(unittest.TestCase):
         self.assertTrue(is_running(daemon))
 
     def test_the_example_of_the_manual_keeps_its_list(self):
-        page = (_selkie.SOURCE / "docs" / "kv.md").read_text()
         script, banned = self.agents.folder / "apply-bans", self.agents.folder / "banned"
-        script.write_text(textwrap.dedent(re.search(r"(?m)^    #!/usr/bin/env python3\n(    .*\n|\n)*", page)[0]))
+        script.write_text(_manual.block("docs/kv.md", "#!/usr/bin/env python3"))
         banned.write_text("192.0.2.1\n")
         put(self.agent, "ban/192.0.2.2")
         put(self.agent, "ban/192.0.2.3")

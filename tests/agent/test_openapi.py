@@ -10,13 +10,14 @@ import subprocess
 import time
 import unittest
 
+import _manual
 import _openapi
 from _agents import DEADLINE, Agents, _selkie, until
 from _openapi import OPERATIONS
 
 PAGE = (_selkie.SOURCE / "docs/api.md").read_text()
-FUNCTION = re.search(r"^    (api\(\) .*)", PAGE, re.M)[1]
-EXAMPLES = re.findall(r"^    \$ (.*)\n((?:    (?!\$ ).*\n)*)", PAGE, re.M)
+FUNCTION = _manual.block("docs/api.md", "api() ").strip()
+EXAMPLES = re.findall(r"^\$ (.*)\n((?:(?!\$ ).+\n)*)", "".join(_manual.blocks("docs/api.md", "$ ")), re.M)
 PUBLIC = {route: operation for route, operation in OPERATIONS.items() if "x-internal" not in operation}
 STREAMS = ("application/x-ndjson", "text/event-stream")
 VARIES = re.compile(r"\d{4}|\d\.\d")  # in times, addresses, hashes and versions

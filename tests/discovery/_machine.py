@@ -56,10 +56,10 @@ class Machine(_debian.Debian):
         file.parent.mkdir(exist_ok=True)
         file.write_text(text)
 
-    def use(self, path, service):
+    def use(self, example, service):
         """Follow the docs: add their example to the settings of a service, and start it with them."""
-        file = self.path(path)
-        self.write(path, (file.read_text() if file.exists() else "") + _recipes.example(path))
+        file = self.path(example.path)
+        self.write(example.path, (file.read_text() if file.exists() else "") + example)
         self.succeed(f"systemctl restart {service}")
 
     def members(self, action, *numbers):

@@ -6,7 +6,7 @@ import shutil
 import signal
 import subprocess
 
-import _recipes
+import _manual
 from _containers import _network
 
 BASE = """daemon off; pid nginx.pid; user root; events {}
@@ -19,17 +19,19 @@ http {
 
 
 class Nginx:
-    """A folder takes the place of /etc/nginx. `example` returns what the docs put into a file."""
+    """A folder takes the place of /etc/nginx. `adapt` changes what the docs put into a file."""
 
-    def __init__(self, case, folder, namespace, example=_recipes.example):
+    def __init__(self, case, folder, namespace, adapt=str):
         self.case, self.folder, self.namespace = case, folder / f"nginx-{namespace}", namespace
         self.upstream = self.folder / "conf.d/selkie-upstream.conf"
         self.upstream.parent.mkdir(parents=True)
         (self.folder / "nginx.conf").write_text(BASE)
-        (self.folder / "conf.d/selkie.conf").write_text(example("/etc/nginx/conf.d/selkie.conf"))
+        server = adapt(_manual.file("docs/discovery.md", "/etc/nginx/conf.d/selkie.conf"))
+        script = adapt(_manual.file("docs/discovery.md", "/usr/local/bin/selkie-upstream"))
+        (self.folder / "conf.d/selkie.conf").write_text(server)
         programs = {
             "nginx": f'#!/bin/sh\nexec {shutil.which("nginx")} -e stderr -p {self.folder} -c nginx.conf "$@"\n',
-            "selkie-upstream": example("/usr/local/bin/selkie-upstream").replace("/etc/nginx", str(self.folder)),
+            "selkie-upstream": script.replace("/etc/nginx", str(self.folder)),
         }
         for name, text in programs.items():
             (self.folder / name).write_text(text)

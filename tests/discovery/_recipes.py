@@ -1,18 +1,11 @@
-"""The settings and commands of the docs, and what shows whether they work: haproxy's servers, and requests."""
+"""What shows whether the recipes of the docs work: haproxy's servers, and requests."""
 
 import csv
 import json
 import pathlib
-import re
 import socket
 import subprocess
 import sys
-import textwrap
-
-import _selkie
-
-PAGES = [_selkie.SOURCE / "docs" / name for name in ("discovery.md", "dns.md", "health-checks.md")]
-BLOCK = r"((?:    .*\n|\n)+)"
 
 HAPROXY_BASE = """global
     stats socket {socket}
@@ -23,23 +16,6 @@ defaults
     timeout client 50s
     timeout server 50s
 """
-
-
-def find_block(pattern):
-    for page in PAGES:
-        if match := re.search(pattern, page.read_text()):
-            return textwrap.dedent(match.group(1)).rstrip() + "\n"
-    raise AssertionError(f"the docs have nothing like {pattern}")
-
-
-def example(path):
-    """What the docs put into a file."""
-    return find_block(rf"`{re.escape(path)}`[^\n]*:\n\n{BLOCK}")
-
-
-def commands(first):
-    """The lines of the first block that begins with this command."""
-    return find_block(rf"\n\n(?=    {re.escape(first)}(?: +#|\n)){BLOCK}").splitlines()
 
 
 def haproxy_servers(admin_socket):

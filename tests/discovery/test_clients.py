@@ -6,7 +6,7 @@ import unittest
 
 import _debian
 import _machine
-import _recipes
+import _manual
 
 FIRST, DYING, LAST = 2, 3, 4  # members: their addresses end so
 MANY = 60
@@ -39,9 +39,9 @@ class Clients(unittest.TestCase):
                 raise AssertionError(f"{script}: {found}, and not {wanted}\n{self.machine.run('selkie members')[1]}")
             time.sleep(0.1)
 
-    def use(self, path, service):
+    def use(self, example, service):
         """Start a service with the settings of the docs, for one test."""
-        self.machine.use(path, service)
+        self.machine.use(example, service)
         self.addCleanup(self.machine.succeed, f"systemctl stop {service}")
 
     def check(self, script):
@@ -65,31 +65,31 @@ class Clients(unittest.TestCase):
         self.machine.succeed(f"rm -f /etc/resolv.conf && echo nameserver {address} >/etc/resolv.conf")
 
     def test_dnsmasq(self):
-        self.use("/etc/dnsmasq.d/selkie.conf", "dnsmasq")
+        self.use(_manual.file("docs/dns.md", "/etc/dnsmasq.d/selkie.conf"), "dnsmasq")
         self.resolve_with("127.0.0.1")
         self.check_names()
 
     def test_unbound(self):
-        self.use("/etc/unbound/unbound.conf.d/selkie.conf", "unbound")
+        self.use(_manual.file("docs/dns.md", "/etc/unbound/unbound.conf.d/selkie.conf"), "unbound")
         self.resolve_with("127.0.0.1")
         self.check_names()
 
     def test_systemd_resolved(self):
-        self.use("/etc/systemd/resolved.conf.d/selkie.conf", "systemd-resolved")
+        self.use(_manual.file("docs/dns.md", "/etc/systemd/resolved.conf.d/selkie.conf"), "systemd-resolved")
         self.resolve_with("127.0.0.53")
         self.check_names()
 
     def test_nginx(self):
-        script = "/usr/local/bin/selkie-upstream"
-        self.machine.write(script, _recipes.example(script))
-        self.machine.succeed(f"chmod +x {script}")
-        self.use("/etc/systemd/system/selkie-upstream.service", "selkie-upstream")
+        script = _manual.file("docs/discovery.md", "/usr/local/bin/selkie-upstream")
+        self.machine.write(script.path, script)
+        self.machine.succeed(f"chmod +x {script.path}")
+        self.use(_manual.file("docs/discovery.md", "/etc/systemd/system/selkie-upstream.service"), "selkie-upstream")
         self.machine.until("cat /etc/nginx/conf.d/selkie-upstream.conf", "upstream web")
-        self.use("/etc/nginx/conf.d/selkie.conf", "nginx")
+        self.use(_manual.file("docs/discovery.md", "/etc/nginx/conf.d/selkie.conf"), "nginx")
         self.check("for i in 1 2 3 4 5 6 7 8 9; do curl -sS 127.0.0.1:81; done")
 
     def test_haproxy(self):
-        self.use("/etc/haproxy/haproxy.cfg", "haproxy")
+        self.use(_manual.file("docs/discovery.md", "/etc/haproxy/haproxy.cfg"), "haproxy")
         self.check("for i in 1 2 3 4 5 6 7 8 9; do curl -sS 127.0.0.1; done")
 
         others = set(range(2, MANY + 2)) - {FIRST, DYING, LAST}
@@ -109,9 +109,9 @@ class Clients(unittest.TestCase):
         shutil.copy(program, self.machine.path("/usr/bin"))
         self.machine.write("/run/systemd/system/prometheus.service", PROMETHEUS)
         self.machine.write("/etc/prometheus/prometheus.yml", "global: {scrape_interval: 1s}\n")
-        self.use("/etc/dnsmasq.d/selkie.conf", "dnsmasq")
+        self.use(_manual.file("docs/dns.md", "/etc/dnsmasq.d/selkie.conf"), "dnsmasq")
         self.resolve_with("127.0.0.1")
-        self.use("/etc/prometheus/prometheus.yml", "prometheus")
+        self.use(_manual.file("docs/discovery.md", "/etc/prometheus/prometheus.yml"), "prometheus")
         self.check("curl -sS '127.0.0.1:9090/api/v1/query?query=is_here' | grep -o 'web-[0-9]*' | sed s/web-/10.0.0./")
 
 

@@ -8,6 +8,7 @@ import subprocess
 import time
 import unittest
 
+import _manual
 import _nginx
 import _recipes
 from _containers import Machine, WebServers, _network
@@ -18,10 +19,11 @@ PORT = 8080
 WARM_UP_S = 4
 PER_SECOND = 60  # for each of the two load balancers
 HAPROXY, NGINX = "172.17.0.2", "172.17.0.3"
+DEPLOY = _manual.block("docs/health-checks.md", "selkie drain web ").splitlines()
 
 
-def for_container(path):
-    return _recipes.example(path).replace("127.0.0.1", "172.17.0.1")
+def for_container(example):
+    return example.replace("127.0.0.1", "172.17.0.1")
 
 
 def instances_of(*machines):
@@ -42,9 +44,9 @@ class Containers(unittest.TestCase):
     def start_cluster(self, machine_count, container_count):
         self.balancer = Machine(self.network, 100, "172.17.0", 2)
         self.machines = [Machine(self.network, n, f"10.1.{n}", container_count) for n in range(1, machine_count + 1)]
-        line = _recipes.example("/etc/selkie/conf.d/web.conf").splitlines(keepends=True)[0]
+        line = _manual.file("docs/discovery.md", "/etc/selkie/conf.d/web.conf").splitlines(keepends=True)[0]
         self.assertIn(f"10.1.1.2:{PORT}", line)
-        self.balancer.settings = _recipes.example("/etc/selkie/conf.d/dns.conf")
+        self.balancer.settings = _manual.file("docs/discovery.md", "/etc/selkie/conf.d/dns.conf")
         for machine in self.machines:
             machine.settings = "".join(line.replace("10.1.1.2", host) for host in machine.containers)
             for host, namespace in machine.containers.items():
@@ -54,7 +56,7 @@ class Containers(unittest.TestCase):
             self.start_agent(machine)
         haproxy = self.folder / "haproxy.cfg"
         base = _recipes.HAPROXY_BASE.format(socket=self.folder / "haproxy.sock")
-        haproxy.write_text(base + for_container("/etc/haproxy/haproxy.cfg"))
+        haproxy.write_text(base + for_container(_manual.file("docs/discovery.md", "/etc/haproxy/haproxy.cfg")))
         self.start_in_container(HAPROXY, "haproxy", "-db", "-q", "-f", haproxy)
         _agents.until((self.folder / "haproxy.sock").exists)
         self.until_haproxy_uses(instances_of(*self.machines))
@@ -121,7 +123,7 @@ class Containers(unittest.TestCase):
                 self.assertEqual(self.haproxy_uses(), instances_of(*self.machines))
                 time.sleep(0.5)
             for machine in self.machines:
-                self.follow(machine, _recipes.commands("selkie drain web"), lambda m=machine: self.restart_servers(m))
+                self.follow(machine, DEPLOY, lambda m=machine: self.restart_servers(m))
             self.until_haproxy_uses(instances_of(*self.machines))
 
     def test_restarts_of_the_agents_fail_no_request_and_no_service(self):
@@ -154,11 +156,11 @@ class Containers(unittest.TestCase):
 
         with self.no_request_fails():
             _agents.until(lambda: all(s["stot"] != "0" for s in self.servers_in_use()))
-            self.follow(machine, _recipes.commands("selkie drain --all --reason 'kernel update'"), reboot)
+            self.follow(machine, _manual.block("docs/discovery.md", "selkie drain --all").splitlines(), reboot)
             machine.agent.until_prints("kernel update", "services")
             other.agent.until_prints("kernel update", "services")
             self.assertEqual(self.haproxy_uses(), instances_of(other))
-            self.follow(machine, _recipes.commands("selkie undrain --all"))
+            self.follow(machine, _manual.block("docs/discovery.md", "selkie undrain --all").splitlines())
             self.until_haproxy_uses(instances_of(machine, other))
 
     def servers_in_use(self):
@@ -185,7 +187,7 @@ class Containers(unittest.TestCase):
         (docker := self.folder / "docker").write_text("#!/bin/sh\nexec cat\n")  # runs until its input ends
         docker.chmod(0o755)
         self.servers.start(machine.namespace, machine.address, 8081)
-        (command,) = _recipes.commands("selkie register web:8081 -- docker run --rm -p 8081:80 my-web-server")
+        (command,) = _manual.block("docs/discovery.md", "selkie register web:8081 -- docker").commands
         with subprocess.Popen(command, shell=True, env=self.environment(machine), stdin=subprocess.PIPE):
             self.until_haproxy_uses(instances_of(machine) | {f"{machine.address}:8081"})
         self.until_haproxy_uses(instances_of(machine))

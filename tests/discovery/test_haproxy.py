@@ -1,11 +1,13 @@
 """The haproxy and canary recipes of docs/discovery.md, when an agent dies, gossip is cut, or a machine crashes."""
 
 import contextlib
+import re
 import shutil
 import subprocess
 import time
 import unittest
 
+import _manual
 import _recipes
 from _containers import WebServers, _namespaces, _network
 from _network import _agents
@@ -30,7 +32,7 @@ class Site:
         for n in range(agent_count - 4):
             self.start_agent(others, f"other-{n}", "--bind", f":{8000 + n}")
         _agents.until(lambda: len(self.balancer.members()) == agent_count)
-        self.start_haproxy(haproxy_settings or _recipes.example("/etc/haproxy/haproxy.cfg"))
+        self.start_haproxy(haproxy_settings or _manual.file("docs/discovery.md", "/etc/haproxy/haproxy.cfg"))
         self.until_haproxy_uses(self.instances)
 
     def add_host(self, n):
@@ -127,14 +129,15 @@ class Haproxy(unittest.TestCase):
         site.until_haproxy_uses({f"{site.webs[2].host}:8080"})
 
     def test_a_canary_gets_a_tenth_of_the_requests_while_it_is_healthy(self):
-        recipe = _recipes.example("/etc/haproxy/haproxy.cfg")
+        recipe = _manual.file("docs/discovery.md", "/etc/haproxy/haproxy.cfg")
         frontend = recipe[recipe.index("frontend web") : recipe.index("backend web\n    ")]
-        canary_sections = "\n".join(_recipes.commands("frontend web"))
-        site = Site(self, 1, haproxy_settings=recipe.replace(frontend, canary_sections + "\n\n"))
+        canary_sections = _manual.block("docs/discovery.md", "frontend web")
+        site = Site(self, 1, haproxy_settings=recipe.replace(frontend, canary_sections + "\n"))
         web = site.webs[0]
         canary = f"{web.host}:8081"
         self.servers.start(web.namespace, web.host, 8081)
-        web.config.write_text(web.config.read_text() + _recipes.example("/etc/selkie/conf.d/canary.conf"))
+        canary = _manual.file("docs/discovery.md", "/etc/selkie/conf.d/canary.conf")
+        web.config.write_text(web.config.read_text() + canary)
         self.assertEqual(web.run("reload")[0], 0)
         site.until_haproxy_uses(site.instances | {canary})
         with site.load(100) as load:
@@ -145,7 +148,7 @@ class Haproxy(unittest.TestCase):
             self.assertAlmostEqual(count / sum(load.answers.values()), 0.1 if instance == canary else 0.3, delta=0.05)
 
         with site.load(50) as load:
-            (rollback,) = _recipes.commands("selkie drain web-canary")
+            (rollback,) = _manual.block("docs/discovery.md", "selkie drain web-canary").commands
             self.assertEqual(web.run(*rollback.split()[1:])[0], 0)
             site.until_haproxy_uses(site.instances)
             self.assertEqual(web.run("undrain", "web-canary")[0], 0)
@@ -164,7 +167,8 @@ class Haproxy(unittest.TestCase):
         site = Site(self, 1)
         web = site.webs[0]
         self.servers.start(web.namespace, web.host, 8081)
-        web.config.write_text(web.config.read_text() + _recipes.find_block(r"`(service web:\d+ tag=canary .*?)`"))
+        canary = re.search(r"`(service web:\d+ tag=canary .*?)`", (_manual.SOURCE / "docs/discovery.md").read_text())[1]
+        web.config.write_text(f"{web.config.read_text()}{canary}\n")
         self.assertEqual(web.run("reload")[0], 0)
         site.until_haproxy_uses(site.instances | {f"{web.host}:8081"})
         answer = _namespaces.call(site.balancer.namespace, _dns.ask, "127.0.0.1:8600", "canary.web.service.selkie")

@@ -1,7 +1,6 @@
 """What tests of a page and its program share: the program run with a seed, and the lines that the page quotes."""
 
 import os
-import re
 import subprocess
 
 SOURCE = os.environ["SELKIE_SOURCE_DIR"]
@@ -42,13 +41,6 @@ class Page:
             self.assertGreaterEqual(len(lines), len(patterns), text)
             for line, wanted in zip(lines, patterns):
                 self.assertRegex(line, f"^{wanted}$", f"seed {seed}")
-
-    def quoted(self, pattern, at_least):
-        """The indented lines of the page, outside its blocks of code, that are like this; there are some."""
-        text = re.sub(r"```.*?```", "", read(self.page), flags=re.S)
-        lines = re.findall(f"^    ({pattern})$", text, re.M)
-        self.assertGreaterEqual(len(lines), at_least)
-        return lines
 
     def assert_printed(self, quoted, text):
         """Each of these is a line of what was printed."""

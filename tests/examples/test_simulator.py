@@ -4,6 +4,7 @@ is so."""
 import re
 import unittest
 
+import _manual
 import _page
 
 LINES = [
@@ -26,7 +27,8 @@ class Simulator(_page.Page, unittest.TestCase):
         self.assert_prints(range(1, 5), LINES)
 
     def test_the_page_quotes_what_is_printed(self):
-        quoted = self.quoted(r"a lie: .*|\d+\.\d{6}  .*", at_least=5)
+        quoted = _manual.block("lab/docs/simulator.md", "a lie: ").splitlines()
+        quoted += _manual.block("lab/docs/simulator.md", "6.99").splitlines()
         self.assert_printed(quoted, re.sub("^ +", "", self.output(7), flags=re.M))  # times are printed in a column
 
     def test_the_page_lists_the_checks(self):

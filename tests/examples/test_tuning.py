@@ -5,6 +5,7 @@ import os
 import re
 import unittest
 
+import _manual
 import _page
 
 QUICK = "release" in os.path.basename(_page.BUILD)  # elsewhere a thousand members, or a second seed, take too long
@@ -18,12 +19,11 @@ def row(text, name):
 
 
 class Tuning(_page.Page, unittest.TestCase):
-    page = "lab/docs/tuning.md"
     program = "tuning"
     timeout = 500
 
     def test_the_page_quotes_what_is_printed(self):
-        quoted = self.quoted(r"[a-z][a-z ]*(?: +\d[\d.]*){6}", at_least=5)
+        quoted = _manual.section("lab/docs/tuning.md", "From C")[0].splitlines()
         if MOST != 1000:
             quoted = [line for line in quoted if not re.match(r"lan +1000 ", line)]
         self.assert_printed(quoted, self.output(7, MOST))

@@ -11,6 +11,7 @@ import tempfile
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "shape"))
 import _consumer
+import _manual
 import _tree
 
 LANGUAGES = [("c", "cc", "-std=c11", "C"), ("cpp", "c++", "-std=c++17", "CXX")]
@@ -253,6 +254,31 @@ def the_program_runs(work, prefix, libdir):
         raise Failed(f"the installed program says\n{text}")
 
 
+def the_commands_of_the_manual_work(work, prefix, libdir):
+    """A block has shell commands, and then perhaps lines for CMake. `in_the_tree` covers add_subdirectory."""
+    environment = {**os.environ, "PKG_CONFIG_PATH": str(libdir / "pkgconfig"), "LD_LIBRARY_PATH": str(libdir)}
+    environment["PATH"] = f"{prefix}/bin:{environment['PATH']}"
+    for name in ("member.c", "cache.c"):
+        shutil.copy(_tree.SOURCE / "examples" / name, work)
+    (work / "plugin.c").write_text(_consumer.PLUGIN)
+    (work / "scenario.c").write_text(_consumer.SIMULATION)
+    project = "cmake_minimum_required(VERSION 3.16)\nproject(manual C)\nfind_package(selkie REQUIRED)\n"
+    project += "add_executable(member member.c)\nadd_executable(scenario scenario.c)\n"
+    for block in (
+        _manual.block("docs/library.md", "cc member.c"),
+        _manual.block("docs/programs.md", "cc -shared plugin.c"),
+        _manual.block("docs/programs.md", "selkie keygen"),
+        _manual.block("lab/docs/simulator.md", "cc scenario.c"),
+    ):
+        commands, _, for_cmake = block.partition("\n\n")
+        must("sh", "-ec", commands.replace(":7000", ":0"), cwd=work, env=environment, input="")
+        project += re.sub(r"add_subdirectory.*", "", for_cmake)
+    (work / "CMakeLists.txt").write_text(project)
+    must("cmake", "-S", work, "-B", work / "build", f"-DCMAKE_PREFIX_PATH={prefix}")
+    must("cmake", "--build", work / "build")
+    must(work / "build/scenario")
+
+
 def incompatible_versions_differ_in_soname(work, prefix, libdir):
     """A rule, so that a release cannot forget it; and what the installed libraries have."""
     script = work / "soversion.cmake"
@@ -328,6 +354,7 @@ try:
         plugins_keep_their_names_and_can_be_unloaded,
         incompatible_versions_differ_in_soname,
         the_program_runs,
+        the_commands_of_the_manual_work,
     ]
     install_and_uninstall(work, "prefix", work / "here", work / "here", uses)
     install_and_uninstall(work, "destdir", pathlib.Path("/usr/local"), work / "staged", [by_pkg_config])

@@ -7,6 +7,7 @@ import subprocess
 import tempfile
 import unittest
 
+import _manual
 import _selkie
 
 PAGES = [_selkie.BUILD / "man/man1/selkie.1", _selkie.BUILD / "man/man1/selkie-sim.1"]
@@ -134,7 +135,8 @@ class Examples(unittest.TestCase):
             self.assertIn(example, read("lab/docs/sim.md"))
 
     def test_they_work(self):
-        for example in sorted(set(examples_in(help_on("sim")) + examples_in(read("lab/docs/sim.md")))):
+        blocks = [*_manual.blocks("lab/docs/sim.md", "selkie sim --"), _manual.block("lab/docs/sim.md", "members 1000")]
+        for example in re.findall(r"^selkie sim --.*", "".join(blocks), re.M):  # they include those of the help
             command = example.split()[1:]
             if not _selkie.QUICK or "5000" in command:
                 command += ["--members", "60", "--duration", "30s"] + (

@@ -1,40 +1,23 @@
-"""The commands and the output that lab/docs/tuning.md and lab/docs/sim.md quote."""
+"""The commands and the output that lab/docs/sim.md quotes first, and the networks of lab/docs/tuning.md."""
 
 import re
-import shlex
 import unittest
 
+import _manual
 import _selkie
-from _selkie import SOURCE
 
-DOCS = SOURCE / "lab" / "docs"
-COMMAND = re.compile(r"^    selkie sim (.*)$", re.M)
 NUMBER = re.compile(r"\d+(?:\.\d+)?")
 
 
-class Tuning(unittest.TestCase):
-    text = (DOCS / "tuning.md").read_text()
-
-    def test_each_command_is_a_valid_scenario(self):
-        """Running them all takes a quarter of an hour."""
-        commands = COMMAND.findall(self.text)
-        self.assertGreater(len(commands), 15)
-        for command in commands:
-            status, _, error = _selkie.run("sim", *shlex.split(command, comments=True), "--print-scenario", cwd=SOURCE)
-            self.assertEqual((status, error), (0, ""), command)
-
+class Manual(unittest.TestCase):
     def test_each_network_is_quoted_as_it_is(self):
-        for name in ("good", "bad"):
-            lines = (DOCS / "tuning" / f"{name}.sim").read_text().splitlines()
-            self.assertIn("\n\n" + "".join(f"    {line}\n" for line in lines if not line.startswith("#")), self.text)
+        for name, quoted in zip(("good", "bad"), _manual.section("lab/docs/tuning.md", "Two networks"), strict=True):
+            network = (_selkie.SOURCE / f"lab/docs/tuning/{name}.sim").read_text()
+            self.assertEqual(quoted, re.sub(r"(?m)^#.*\n", "", network))
 
-
-class Sim(unittest.TestCase):
     def test_the_quoted_report_is_printed(self):
-        text = (DOCS / "sim.md").read_text()
-        flags = re.sub(r"--svg \S+", "", COMMAND.search(text).group(1))
-        quoted = re.search(r"^    selkie sim [^\n]*\n\n(.*?)^!\[", text, re.M | re.S).group(1)
-        lines = [line[4:] for line in quoted.splitlines() if line]
+        command, *lines = filter(None, _manual.block("lab/docs/sim.md", "selkie sim --members 500 ").splitlines())
+        flags = re.sub(r"^selkie sim |--svg \S+", "", command)
         self.assertGreater(len(lines), 4)
         printed = _selkie.sim(f"--quiet {flags}")[1].splitlines()
         for line in lines:  # the engine may become a little quicker or slower

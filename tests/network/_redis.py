@@ -3,18 +3,16 @@
 import json
 import os
 import pathlib
-import re
 import shutil
 import subprocess
-import textwrap
 import time
 import unittest
 
+import _manual
 import _network
 from _agents import until
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-PAGE = ROOT / "docs" / "failover.md"
 SERVER = shutil.which("redis-check-rdb")  # the server, under the name that Debian's redis-tools has for it
 PASSWORD = "change-me"
 FIRST_VOTE = 3.5  # seconds after the start of an agent
@@ -41,18 +39,13 @@ while True:
 """
 
 
-def recipe(path):
-    """The block of the page that follows the line with this path."""
-    return textwrap.dedent(re.search(rf"`{re.escape(path)}`[^`]*?:\n\n((?:    .*\n|\n(?=    ))+)", PAGE.read_text())[1])
-
-
 class Server:
     """The Redis of a machine that has the attributes `test` and `host`."""
 
     def install_redis(self, folder):
         self.folder = folder
         folder.mkdir()
-        (folder / "redis.conf").write_text(recipe("/etc/redis/redis.conf"))
+        (folder / "redis.conf").write_text(_manual.file("docs/failover.md", "/etc/redis/redis.conf"))
         (folder / "redis-server").symlink_to(SERVER)
 
     def inside(self, *command):
@@ -130,10 +123,12 @@ class Case(unittest.TestCase):
     def setUp(self):
         self.network = self.enterContext(_network.Network())
         folder = self.network.agents.folder
-        script = recipe("/etc/selkie/redis-role").replace("/usr/local/bin", str(ROOT / "contrib/redis"))
+        script = _manual.file("docs/failover.md", "/etc/selkie/redis-role")
+        script = script.replace("/usr/local/bin", str(ROOT / "contrib/redis"))
         (folder / "redis-role").write_text(script)
         (folder / "redis-role").chmod(0o755)
-        (folder / "agent.conf").write_text(recipe("/etc/selkie/agent.conf").replace("/etc/selkie", str(folder)))
+        settings = _manual.file("docs/failover.md", "/etc/selkie/agent.conf")
+        (folder / "agent.conf").write_text(settings.replace("/etc/selkie", str(folder)))
         self.start_machines()
         self.start_client(self.observer.namespace)
 

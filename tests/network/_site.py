@@ -2,13 +2,13 @@
 writes to Redis, cron jobs on every machine, and Prometheus."""
 
 import contextlib
-import re
 import shutil
 import subprocess
 import sys
 import threading
 import time
 
+import _manual
 import _redis
 from _network import _agents, _selkie
 from _site_prometheus import Prometheus
@@ -28,13 +28,6 @@ JOB = """#!/bin/sh
 echo "$SELKIE_SOCKET" >>"$0.runs"
 [ ! -e "$0.broken" ]
 """
-
-
-def commands(page, first):
-    """The lines of the block that begins with this text, without comments."""
-    text = (_selkie.SOURCE / "docs" / page).read_text()
-    block = re.search(rf"\n\n(?=    {re.escape(first)})((?:    .*\n|\n)+)", text)[1]
-    return [line.split(" #")[0].strip() for line in block.splitlines() if line]
 
 
 class Machine(_machines.Machine):
@@ -91,7 +84,7 @@ class Machine(_machines.Machine):
 
 class WebMachine(Machine):
     def __init__(self, test, number, name):
-        service = commands("health-checks.md", "service web:8080 check-path")[0]
+        service = _manual.block("docs/health-checks.md", "service web:8080 check-path").commands[0]
         super().__init__(test, number, name, f"{service} check-every=2s")
 
     def start_service(self):
@@ -152,7 +145,7 @@ class Case(_redis.Case):
 
     def start_haproxy(self):
         self.admin_socket, config = self.folder / "haproxy.sock", self.folder / "haproxy.cfg"
-        recipe = _recipes.example("/etc/haproxy/haproxy.cfg")
+        recipe = _manual.file("docs/discovery.md", "/etc/haproxy/haproxy.cfg")
         config.write_text(_recipes.HAPROXY_BASE.format(socket=self.admin_socket) + recipe)
         self.spawn(self.balancer, "haproxy", "-db", "-q", "-f", config)
 
@@ -188,7 +181,7 @@ class Case(_redis.Case):
     def install_jobs(self):
         """The crontab has the jobs `backup` and `reports`."""
         self.crontab = {}
-        for line in re.findall(r"^    0 [34] .*", (_selkie.SOURCE / "docs/jobs.md").read_text(), re.M):
+        for line in _manual.block("docs/jobs.md", "PATH=").commands[1:]:
             name = line.rpartition("/")[2]
             (self.folder / name).write_text(JOB)
             (self.folder / name).chmod(0o755)

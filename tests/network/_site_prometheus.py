@@ -6,17 +6,16 @@ import json
 import re
 import signal
 import subprocess
-import textwrap
 import time
 import urllib.parse
 
+import _manual
 import _namespaces
 from _network import _agents, _selkie
 
 import _prometheus  # noqa: I100  _network adds its directory to the path
 
 RULES = _selkie.SOURCE / "packaging/prometheus/selkie.rules.yml"
-PAGE = _selkie.SOURCE / "docs/monitoring.md"
 INTERVAL_S = 12  # of scrapes and evaluations, before the speedup
 PORT = 9090
 
@@ -44,7 +43,7 @@ class Prometheus:
         self.until_scrapes(targets)
 
     def write_settings(self, targets):
-        recipe = textwrap.dedent(re.search(r"^    rule_files:.*\n(    .*\n)+", PAGE.read_text(), re.M)[0])
+        recipe = _manual.block("docs/monitoring.md", "rule_files:")
         recipe = recipe.replace("/usr/share/selkie", str(self.folder))
         recipe = recipe.replace("host1:9746, host2:9746", ", ".join(targets))
         intervals = f"global: {{scrape_interval: {self.interval_s}s, evaluation_interval: {self.interval_s}s}}\n"

@@ -1,17 +1,10 @@
 """The ban list of docs/kv.md on three machines: its handler and its commands, while bans keep arriving."""
 
-import re
-import textwrap
 import unittest
 
+import _manual
 import _network
 from _network import _agents, _selkie
-
-PAGE = (_selkie.SOURCE / "docs/kv.md").read_text()
-
-
-def documented(pattern):
-    return re.search(pattern, PAGE, re.M)[0]
 
 
 class BanList(unittest.TestCase):
@@ -19,15 +12,15 @@ class BanList(unittest.TestCase):
         self.network = self.enterContext(_network.Network())
         self.folder = self.network.agents.folder
         self.script = self.folder / "apply-bans"
-        self.script.write_text(textwrap.dedent(documented(r"^    #!/usr/bin/env python3\n(    .*\n|\n)*")))
+        self.script.write_text(_manual.block("docs/kv.md", "#!/usr/bin/env python3"))
         self.script.chmod(0o755)
         self.agents = [self.start(self.network.add_host(f"10.0.0.{number}/24")) for number in (1, 2, 3)]
         self.until_banned(set())
 
     def start(self, host):
-        line = documented(r"on kv:ban/=.*").replace("/etc/selkie/apply-bans", str(self.script))
+        line = _manual.block("docs/kv.md", "on kv:ban/=").replace("/etc/selkie/apply-bans", str(self.script))
         line = line.replace("/var/lib/selkie/banned", f"{self.folder}/{host}-banned")
-        (config := self.folder / f"{host}.conf").write_text(f"{line}\n")
+        (config := self.folder / f"{host}.conf").write_text(line)
         flags = "--config", config, "--kv-file", self.folder / f"{host}.kv", "--join", "10.0.0.1,10.0.0.2"
         return self.network.start_member(host, *flags, name=host)
 
@@ -36,7 +29,7 @@ class BanList(unittest.TestCase):
         self.assertEqual(code, 0, error)
 
     def ban(self, agent, address, ttl="1h"):
-        command = documented(r"kv set --ttl 1h ban/203\.0\.113\.9 .*")
+        command = _manual.block("docs/kv.md", "selkie kv set --ttl 1h ban/203.0.113.9").removeprefix("selkie")
         self.succeed(agent, *command.replace("203.0.113.9", address).replace("1h", ttl).split())
 
     def ban_many(self, agents, subnet):
@@ -58,7 +51,7 @@ class BanList(unittest.TestCase):
         self.until_banned(banned)
         self.ban(second, "192.0.2.1", ttl="1s")
         self.until_banned(banned - {"192.0.2.1"})
-        self.succeed(second, *documented(r"kv delete --prefix ban/$").split())
+        self.succeed(second, *_manual.block("docs/kv.md", "selkie kv delete --prefix").commands[0].split()[1:])
         self.until_banned(set())
 
     def test_a_machine_keeps_its_list_while_its_agent_is_dead_and_then_catches_up(self):

@@ -4,12 +4,12 @@ Each cron has a mount namespace, in which it sees neither the jobs nor the files
 
 import gzip
 import pathlib
-import re
 import shutil
 import subprocess
 import time
 import unittest
 
+import _manual
 import _network
 from _network import _agents, _selkie
 
@@ -33,9 +33,9 @@ QUOTING = r"""0 7 * * *  selkie run --one quoting -- sh -c 'printf '\''\%s\n'\''
 
 def documented_crontab(minute):
     """Its settings and its lines, which are all due in this minute. The stand-in for certbot cannot be in /usr/bin."""
-    page = (_selkie.SOURCE / "docs/jobs.md").read_text().replace("/usr/bin/certbot", "/usr/local/bin/certbot")
-    commands = re.findall(r"(?m)^    \d+ \d+ \* \* \* +(.*)$", f"{page}\n    {QUOTING}")
-    return re.findall(r"(?m)^    ([A-Z]+=.*)$", page), [f"{minute} * * * * {command}" for command in commands]
+    path, *lines = _manual.block("docs/jobs.md", "PATH=").commands
+    lines += _manual.block("docs/jobs.md", "0 5 ").replace("/usr/bin/certbot", "/usr/local/bin/certbot").splitlines()
+    return [path], [f"{minute} * * * * {line.split(maxsplit=5)[5]}" for line in [*lines, QUOTING]]
 
 
 class Machine:

@@ -2,6 +2,7 @@
 
 import re
 
+import _manual
 import _network
 import _site
 
@@ -9,18 +10,18 @@ import _site
 class PlannedWork(_site.Case):
     def deploy(self):
         for web in self.webs:
-            web.run(*_site.commands("health-checks.md", "selkie drain web "))
+            web.run(*_manual.block("docs/health-checks.md", "selkie drain web ").commands)
 
     def reboot(self):
         """All machines but those of haproxy and the application, which the site has only once."""
         for machine in (*self.webs, *self.machines):
-            machine.run(*_site.commands("maintenance.md", "selkie drain --all"))
+            machine.run(*_manual.block("docs/maintenance.md", "selkie drain --all").commands)
 
     def fingerprints(self, machine):
         return set(re.findall(r"\b[0-9a-f]{8,}\b", machine.run("selkie keys")))
 
     def rotate_key(self):
-        generate, install, *rest = _site.commands("key-rotation.md", "selkie keygen >new.key")
+        generate, install, *rest = _manual.block("docs/key-rotation.md", "selkie keygen >new.key").commands
         (old,) = self.fingerprints(self.app)
         self.app.run(generate, install)
         (new,) = self.fingerprints(self.app) - {old}

@@ -2,11 +2,11 @@
 
 import itertools
 import json
-import re
 import shutil
 import unittest
 
 import _machines
+import _manual
 import _network  # from the folder that _machines knows
 from _machines import _agents
 
@@ -27,14 +27,7 @@ SERF = {
     "retry_interval": "1s",
     "event_handlers": ["member-join,member-leave,member-failed=/etc/serf/balance.sh"],
 }
-
-
-def steps():
-    """The commands and settings of the page, in their order."""
-    page = (_agents._selkie.SOURCE / "docs/from-serf.md").read_text()
-    order = re.search(r"^## Migration steps$(.*?)^## ", page, re.M | re.S).group(1)
-    blocks = re.findall(r"(?:^ {7}\S.*\n)+", order, re.M)
-    return [re.sub(r"^ {7}", "", block, flags=re.M) for block in blocks]
+STEPS = _manual.section("docs/from-serf.md", "Migration steps")
 
 
 @unittest.skipUnless(shutil.which("serf"), "there is no serf")
@@ -87,7 +80,7 @@ class Moving(unittest.TestCase):
         return sorted(member["name"] for member in members if member["status"] == "alive")
 
     def test_no_balancer_loses_a_back_end(self):
-        settings, start, handlers, hand_over, stop = steps()
+        settings, start, handlers, hand_over, stop = STEPS
         self.start_selkie(settings, start)
         for machine in self.machines:
             machine.write("/run/settings", handlers)
@@ -102,7 +95,7 @@ class Moving(unittest.TestCase):
 
     def test_serf_that_stops_with_its_handlers_takes_live_machines_out(self):
         """Otherwise the order would not matter, and the test above would find nothing."""
-        settings, start, handlers, _, stop = steps()
+        settings, start, handlers, _, stop = STEPS
         self.start_selkie(settings + handlers.replace("/etc/selkie", "/etc/serf"), start)
         self.machines[-1].run(stop)
         _agents.until(lambda: f"member-leave {NAMES[-1]}" in self.removed())

@@ -3,10 +3,10 @@ lines of the page make
 an encrypted cluster with services in DNS."""
 
 import re
-import textwrap
 import unittest
 
 import _debian
+import _manual
 import _selkie
 
 NEW = (_selkie.SOURCE / "packaging/systemd/agent.conf").read_text()
@@ -19,13 +19,6 @@ ip address add {FIRST}/24 dev eth0 && ip link set eth0 up
 ip -n other address add {SECOND}/24 dev eth0 && ip -n other link set eth0 up && ip -n other link set lo up"""
 OTHER_AGENT = """systemd-run --unit other --property NetworkNamespacePath=/run/netns/other --property User=selkie \
 --property RuntimeDirectory=other selkie agent --config /etc/selkie/agent.conf --name other"""
-
-
-def typed_lines():
-    """What the page says that somebody types, without comments."""
-    page = (_selkie.SOURCE / "docs/getting-started.md").read_text()
-    block = re.search(r"^## Start a cluster\n(?:(?!    ).*\n)*((?:    .*\n)+)", page, re.M).group(1)
-    return [re.sub(r"\s+#.*", "", line) for line in textwrap.dedent(block).splitlines()]
 
 
 def setUpModule():
@@ -49,7 +42,7 @@ class FirstCluster(unittest.TestCase):
         self.debian.until("journalctl -u selkie", f"selkie keygen >{_debian.KEY}")
         self.succeed("systemctl stop selkie")
 
-        make_key, copy_key, add_service, start = typed_lines()
+        make_key, copy_key, add_service, start = _manual.block("docs/getting-started.md", "selkie keygen >/").commands
         self.assertEqual(copy_key, f"scp host1:{_debian.KEY} {_debian.KEY.rpartition('/')[0]}/")
         for line in (make_key, add_service, start):
             self.succeed(line)

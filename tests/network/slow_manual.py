@@ -1,0 +1,306 @@
+"""The examples of the manual that need only agents, typed into shells on hosts of their own.
+
+The directories that the examples write to are overlays, which only the test's mount namespace sees."""
+
+import json
+import os
+import pathlib
+import re
+import signal
+import sqlite3
+import subprocess
+import tempfile
+import unittest
+
+import _network
+from _manual import block
+from _network import _agents, _selkie
+
+PRIVATE = ("/etc", "/var/lib", "/usr/local/bin")
+WEB_SERVER = "touch health ready; exec python3 -m http.server {} 2>/dev/null"
+LOGGER = '#!/bin/sh\necho "${0##*/} $* $SELKIE_EVENT $SELKIE_MEMBER_NAME$SELKIE_SERVICE_NAME" >>calls\n'
+
+
+def install(path, text):
+    path = pathlib.Path(path)
+    path.write_text(text)
+    path.chmod(0o755)
+
+
+def comparable(text):
+    """Its lines in any order, without what differs from run to run: times, durations and the widths of columns."""
+    text = re.sub(r"(\d{4}-\d\d-\d\d )?\d\d:\d\d(:\d\d)?|[\d.]+ [mu]?s\b|(?<=ttl_s\":)[\d.]+", "TIME", text)
+    return sorted(" ".join(line.split()) for line in text.splitlines() if line)
+
+
+class Host:
+    """A machine with a host name, an address and a working directory."""
+
+    def __init__(self, case, name, address):
+        self.case, self.name = case, name
+        self.namespace = case.network.add_host(f"{address}/24")
+        self.home = case.network.agents.folder / name
+        self.home.mkdir()
+        self.log, self.settings = self.home / "log", self.home / "agent.conf"
+        (self.home / "cluster.key").symlink_to(case.network.key)  # as if it had been copied
+        with open("/etc/hosts", "a") as hosts:
+            print(address, name, file=hosts)
+
+    def shell(self, script, **options):
+        environment = {**os.environ, "SELKIE_SOCKET": f"{self.home}/socket"}
+        environment["PATH"] = f"{self.home}:{_selkie.BUILD}:{environment['PATH']}"
+        command = ["nsenter", f"--net=/run/netns/{self.namespace}", "unshare", "--uts", "bash", "-ec"]
+        command.append(f"hostname {self.name}\n{script}")
+        return subprocess.Popen(command, cwd=self.home, env=environment, stdin=subprocess.DEVNULL, text=True, **options)
+
+    def start(self, script):
+        """Run it in the background, until the end of the test."""
+        with open(self.log, "a") as log:
+            process = self.shell(script, stdout=log, stderr=log, start_new_session=True)
+        self.case.addCleanup(process.wait)
+        self.case.addCleanup(lambda: process.poll() is None and os.killpg(process.pid, signal.SIGKILL))
+        return process
+
+    def start_agent(self, settings="", flags=""):
+        self.settings.write_text(f"key cluster.key\ndns 127.0.0.1:8600\n{settings}\n")
+        self.agent = self.start(f"exec selkie agent --config agent.conf {flags}")
+        self.until("selkie info", self.name)
+
+    def configure(self, settings):
+        self.settings.write_text(f"{self.settings.read_text()}{settings}\n")
+        self.run("selkie reload")
+
+    def attempt(self, script):
+        process = self.shell(script, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        self.output = process.communicate(timeout=_agents.DEADLINE)[0]
+        return process.returncode == 0
+
+    def run(self, script, pattern=""):
+        self.case.assertTrue(self.attempt(script), f"{script}\n{self.output}")
+        self.case.assertRegex(self.output, f"(?ms){pattern}")
+        return self.output
+
+    def until(self, script, expected):
+        """Repeat it until its output matches a pattern, or satisfies a function: members need time to agree."""
+        matches = expected if callable(expected) else re.compile(expected, re.M | re.S).search
+        try:
+            _agents.until(lambda: self.attempt(script) and matches(self.output))
+        except AssertionError:
+            self.case.fail(f"{script}\nexpected {expected}, and got:\n{self.output}\nlog:\n{self.log.read_text()}")
+
+    def transcript(self, text):
+        """Each command prints the lines below it."""
+        for command, shown in re.findall(r"(?m)^(?:\$ )?((?:selkie|dig) .*)\n((?:(?!\$ |selkie |dig ).*\n)*)", text):
+            self.until(command, lambda output: comparable(output) == comparable(shown))
+
+
+class Manual(unittest.TestCase):
+    def setUp(self):
+        self.network = self.enterContext(_network.Network())
+        for directory in PRIVATE:
+            upper, work = tempfile.mkdtemp(dir="/run"), tempfile.mkdtemp(dir="/run")
+            options = f"lowerdir={directory},upperdir={upper},workdir={work}"
+            _network.run("mount", "-t", "overlay", "-o", options, "overlay", directory)
+            self.addCleanup(_network.run, "umount", "--lazy", directory)
+        _network.run("sh", "-ec", "rm -rf /etc/selkie /var/lib/selkie; mkdir -p /etc/selkie/conf.d /var/lib/selkie")
+        pathlib.Path("/etc/hosts").write_text("127.0.0.1 localhost\n")
+
+    def hosts(self, *names):
+        return [Host(self, name, f"10.0.0.{number}") for number, name in enumerate(names, 5)]
+
+    def cluster(self, *names, settings=""):
+        hosts = self.hosts(*names)
+        for host in hosts:
+            host.start_agent(f"join {names[0]}\n{settings}")
+        hosts[0].run(f"selkie wait --members {len(hosts)} --synced")
+        return hosts
+
+    def test_readme(self):
+        first, second = self.hosts("host1", "host2")
+        keygen, on_first, on_second = block("README.md", "selkie keygen").commands
+        second.start(WEB_SERVER.format(8080))
+        first.run(keygen)
+        first.start(on_first)
+        second.start(on_second)
+        first.transcript(block("README.md", "selkie members"))
+        write, read = block("README.md", "selkie kv set").commands
+        first.run(write)
+        second.until(read, "^on$")
+
+    def test_getting_started(self):
+        first, second = self.hosts("web-1", "web-2")
+        keygen, agent, *banner, join = block("docs/getting-started.md", "selkie keygen >cluster.key").commands
+        first.run(keygen)
+        first.start(f"{agent} --dns 127.0.0.1:8600 --service web:80")
+        first.until("cat log", ".*".join(map(re.escape, [*banner, join])))
+        second.start(f"{join} --service web:80")
+        first.transcript(block("docs/getting-started.md", "selkie members"))
+
+    def test_discovery(self):
+        balancer, web = self.hosts("lb", "web-1")
+        keygen, agent = block("docs/discovery.md", "selkie keygen").commands
+        balancer.run(keygen)
+        balancer.start(agent)
+        web.start(block("docs/discovery.md", "selkie agent --key cluster.key --join lb"))
+        balancer.until(block("docs/discovery.md", "selkie services"), "web +passing +web-1 +10.0.0.6:8080")
+        balancer.run(block("docs/discovery.md", "dig "), r"A\s+10.0.0.6$.*SRV\s+\d+ 1 8080 web-1.node.selkie")
+        balancer.run(block("docs/troubleshooting.md", "dig "), r"A\s+10.0.0.6$")
+
+    def test_configuration(self):
+        (host,) = self.hosts("web-1")
+        default, other = block("docs/configuration.md", "selkie validate").commands
+        for command, path in ((default, "/etc/selkie/agent.conf"), (other, host.home / "new.conf")):
+            install(path, "name web-1\n")
+            host.run(command)
+            install(path, "nmae web-1\n")
+            host.run(f"! {command}", r"\.conf:1: ")
+
+    def test_services_and_health_checks(self):
+        (host,) = self.hosts("web-1")
+        host.run("ip address add 172.17.0.2/32 dev eth0")
+        for port in (5432, 8080, 8081, 8082, 9000):
+            host.start(WEB_SERVER.format(port))
+        install("/usr/local/bin/check-replication", LOGGER)
+        install(host.home / "redis-cli", f"{LOGGER}echo master\n")
+        host.start_agent("check-every 1s")
+        host.configure(block("docs/health-checks.md", "service web:8080"))
+        host.configure(block("docs/health-checks.md", "service shop:8080"))
+        host.configure(block("docs/health-checks.md", "check db=timeout"))
+        host.configure(block("docs/health-checks.md", "check db=sh"))
+        host.until("selkie services", lambda output: output.count(" passing") == 4)
+        host.until("sort calls", "check-replication --max-lag 10s.*redis-cli -h 172.17.0.2 -p 5432 role")
+        host.run("dig @127.0.0.1 -p 8600 +short canary.web.service.selkie SRV", r"\A1 5 8081 \S+\n\Z")
+        host.run("rm ready")
+        host.until("selkie services --state failing", "8081")
+
+        host.settings.write_text("key cluster.key\ndns 127.0.0.1:8600\ncheck db=false\ncheck-every 1s\n")
+        host.configure(block("docs/dns.md", "service db:5432 strict") + block("docs/discovery.md", "service web:8081"))
+        host.until("selkie services --name web", "passing .*:8081.*passing .*:8082")
+        host.until("dig @127.0.0.1 -p 8600 db.service.selkie", "NXDOMAIN")
+
+    def test_registration(self):
+        (host,) = self.hosts("web-1")
+        host.start_agent()
+        register, deregister = block("docs/registration.md", "selkie register web:172").commands
+        host.run(f"{register}; selkie services", "172.17.0.5:8080 .*canary")
+        self.assertNotIn("172.17.0.5", host.run(f"{deregister} >/dev/null; selkie services"))
+        for path in (host.home / "api-server", "/usr/local/bin/api-server"):
+            install(path, f"#!/bin/sh\n{WEB_SERVER.format('$2')}\n")
+        in_unit = re.search("ExecStart=/usr/bin/(.*)", block("docs/registration.md", "[Service]"))[1]
+        for command in (block("docs/registration.md", "selkie register api:7000"), in_unit):
+            wrapper = host.start(f"exec {command}")
+            host.until("selkie services", "api +passing .*:7000")
+            wrapper.terminate()
+            self.assertEqual(wrapper.wait(_agents.DEADLINE), -signal.SIGTERM)
+            host.until("selkie services", lambda output: "7000" not in output)
+        host.start(block("docs/registration.md", "while sleep 10"))
+        host.until("selkie services", "worker +passing .*:9000")
+
+    def test_handlers(self):
+        first, second = self.cluster("web-1", "db-1")
+        install("/etc/selkie/balance", block("docs/handlers.md", "#!/bin/sh"))
+        install("/etc/selkie/page-somebody", LOGGER)
+        install("/etc/selkie/deploy", LOGGER)
+        first.run("mkdir /run/balancer")
+        first.configure(block("docs/handlers.md", "on member-join") + "tag role=web")
+        second.configure("tag role=db\nservice web:80 check=tcp check-every=1s")
+        first.until("ls /run/balancer; cat calls", "^db-1$.*page-somebody +service-failing db-1web")
+        second.run(block("docs/handlers.md", "selkie event"))
+        second.until(block("docs/handlers.md", "selkie query"), "web-1: .*load average")
+        second.agent.kill()
+        first.until("cat calls", "deploy +event db-1.*page-somebody +member-failed db-1")
+        first.until("ls /run/balancer", lambda output: "db-1" not in output)
+
+    def test_api(self):
+        first, second = self.cluster("db-1", "web-1", settings=block("docs/api.md", "http "))
+        second.run("curl -sS http://db-1:9746/healthz http://127.0.0.1:9746/v1/members", "ok.*db-1")
+        second.agent.kill()
+        first.until("selkie monitor --json --last 1 member-failed", "member-failed")
+        shown = json.loads(block("docs/api.md", '{"time"').replace(", ...", ""))
+        event = json.loads(first.output)
+        self.assertEqual((event["kind"], event["member"]["name"]), (shown["kind"], shown["member"]["name"]))
+        self.assertEqual(re.sub(r"\d", "0", event["time"]), re.sub(r"\d", "0", shown["time"]))
+
+    def test_from_serf(self):
+        seed, host = self.hosts("host1", "other")
+        seed.start_agent("bind 0.0.0.0:7947")
+        host.run("mkdir -p /etc/serf")
+        install("/etc/serf/balance.sh", '#!/bin/sh\necho "$SERF_EVENT $(cat)" >>calls\n')
+        host.start(block("docs/from-serf.md", "selkie agent"))
+        seed.until("selkie members", "web-1 +10.0.0.6:7947 +alive .*role=web")
+        host.until("cat calls", "member-join.*host1")
+
+    def test_jobs(self):
+        first, second = self.cluster("db-1", "db-2", settings="tag role=db")
+        first.run("selkie tags set run=reports")
+        second.run("selkie tags set run=backup")
+        for host, job, last_run in ((first, "reports", "sh -c 'exit 2'"), (second, "backup", "sleep 600")):
+            run = f"selkie run --one {job} --expect-every 1d --tag run={job} --"
+            host.run(f"{run} true")
+            host.start(f"{run} {last_run}")
+        first.transcript(block("docs/jobs.md", "$ selkie jobs"))
+
+    def test_key_value_store(self):
+        first, second = self.cluster("web-1", "web-2", settings="kv-file kv")
+        first.transcript(block("docs/kv.md", "$ selkie kv set"))
+        first.run(block("docs/kv.md", "selkie kv set --ephemeral"))
+        second.until("selkie kv list room/", "room/lobby/alice +web-1 +- +here")
+        first.run(block("docs/kv.md", "selkie kv set --wait"))
+        second.run("selkie kv get db/host", "^db-2$")
+
+        first.run("selkie kv set ban/198.51.100.7 ssh")
+        first.configure("on kv:ban/=sh -c 'cat >>changes'")
+        first.until("cat changes", "198.51.100.7")
+        first.run(block("docs/kv.md", "selkie kv set --ttl") + "selkie kv delete ban/198.51.100.7")
+        first.until("tail -n +2 changes", lambda output: comparable(output) == comparable(block("docs/kv.md", "{")))
+
+        export, restore = block("docs/kv.md", "(umask 077").commands
+        first.run(f"{export}; selkie kv export flags/ >flags.json; selkie kv set flags/extra on")
+        first.run(block("docs/kv.md", "selkie kv delete --prefix"))
+        self.assertEqual(re.findall(r"(?:ban|flags)/\S+", first.run("selkie kv list")), ["flags/checkout"])
+        first.run(f"{restore}; stat -c %a backup.json; selkie kv list", "^600$.*ban/203.0.113.9")
+
+    def test_merging_a_file_that_was_kept_aside(self):
+        (host,) = self.hosts("web-1")
+        host.start_agent("kv-file /var/lib/selkie/kv")
+        for merge in (block("docs/kv.md", "selkie kv merge"), block("docs/key-rotation.md", "selkie kv merge")):
+            host.run("selkie kv set flags/checkout on; selkie leave")
+            host.agent.wait(_agents.DEADLINE)
+            host.run("rm -f /var/lib/selkie/kv.aside; selkie keygen >cluster.key")
+            host.start_agent("kv-file /var/lib/selkie/kv")
+            host.run(f"! selkie kv get --stale flags/checkout || exit 1\n{merge}selkie kv get flags/checkout", "^on$")
+
+    def test_leader(self):
+        settings = block("docs/leader.md", "election db") + block("docs/leader.md", "on leader:db")
+        install("/etc/selkie/scheduler", block("docs/leader.md", "#!/bin/sh"))
+        install("/usr/local/bin/systemctl", '#!/bin/sh\necho "$*" >state\n')
+        first, second, _ = self.cluster("db-1", "db-2", "db-3", settings=f"service db:5432\n{settings}")
+        first.until("selkie leader db --transfer db-1; cat state", "^start scheduler")
+        old_term = json.loads(first.run("selkie leader db --json"))["leader"]["term"]
+        first.run(block("docs/leader.md", "selkie leader db --transfer") + "cat state", "^stop scheduler")
+        second.until("cat state", "^start scheduler")
+        first.run(block("docs/leader.md", "selkie leader db --raise-term"))
+        new_term = json.loads(first.run("selkie leader db --json"))["leader"]["term"]
+        self.assertGreater(new_term, 1785240000123456)
+
+        schema, transaction = block("docs/leader.md", "CREATE TABLE").split("\n\n")
+        database = sqlite3.connect(":memory:", isolation_level=None)
+        database.executescript(f"{schema} CREATE TABLE accounts AS SELECT 'alice' AS name, 0 AS balance")
+        begin, fence, *rest = transaction.splitlines()
+        for term in (old_term, new_term, old_term):
+            database.execute(begin)
+            is_fenced = database.execute(fence, {"term": term}).rowcount == 0
+            for statement in ["ROLLBACK"] if is_fenced else rest:
+                database.execute(statement)
+        self.assertEqual(database.execute("SELECT balance FROM accounts").fetchall(), [(200,)])
+
+    def test_a_command_on_the_leader(self):
+        hosts = self.cluster("a", "b", "c", settings=block("docs/failover.md", "election scheduler"))
+        for host in hosts:
+            install(host.home / "scheduler", '#!/bin/sh\necho "$(hostname) $SELKIE_LEADER_TERM" >>../ran; sleep 600\n')
+            host.start(block("docs/failover.md", "selkie run --leader"))
+        hosts[0].until("selkie leader scheduler; tail -n 1 ../ran", r"\A(\w) .*?(\d{16}).*^\1 \2$")
+
+
+if __name__ == "__main__":
+    _network.main()
