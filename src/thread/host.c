@@ -29,8 +29,8 @@ static struct notification *format_notification(enum selkie_thread_notification_
 /* ---- Members ---- */
 
 static enum selkie_log_level level_of(enum selkie_node_change change) {
-    bool is_trouble = change == SELKIE_NODE_FAILED || change == SELKIE_NODE_NAME_TAKEN;
-    return is_trouble ? SELKIE_LOG_WARNING : SELKIE_LOG_INFO;
+    bool is_warning = change == SELKIE_NODE_FAILED || change == SELKIE_NODE_NAME_TAKEN;
+    return is_warning ? SELKIE_LOG_WARNING : SELKIE_LOG_INFO;
 }
 
 static void on_changed(void *ctx, enum selkie_node_change change, const struct selkie_node_member *member) {
@@ -43,8 +43,8 @@ static void on_changed(void *ctx, enum selkie_node_change change, const struct s
                             selkie_node_change_name(change));
     if (item != NULL) {
         (void)selkie_node_copy_member(&item->member, member, item->bytes, extra);
-        item->news.change = change;
-        item->news.member = &item->member;
+        item->visible.change = change;
+        item->visible.member = &item->member;
     }
     member_cache_invalidate(&thread->member_cache);
     notifications_add(&thread->queue, item);
@@ -77,24 +77,24 @@ static void on_event(void *ctx, const struct selkie_node_event *event) {
     if (item != NULL) {
         item->event = *event;
         copy_content(item, &item->event.name, &item->event.payload, event->payload_size);
-        item->news.event = &item->event;
+        item->visible.event = &item->event;
     }
     notifications_add(&thread_of(ctx)->queue, item);
 }
 
-static void on_asked(void *ctx, const struct selkie_node_incoming_query *question) {
+static void on_query(void *ctx, const struct selkie_node_incoming_query *query) {
     selkie_thread *thread = thread_of(ctx);
     char sender[SELKIE_INET_TEXT_SIZE];
     struct notification *item = format_notification(
-        SELKIE_THREAD_NOTIFY_QUERY, SELKIE_LOG_INFO, strlen(question->name) + 1 + question->payload_size + 1,
-        "query %s from %s", question->name, selkie_inet_format(&question->sender, sender));
+        SELKIE_THREAD_NOTIFY_QUERY, SELKIE_LOG_INFO, strlen(query->name) + 1 + query->payload_size + 1,
+        "query %s from %s", query->name, selkie_inet_format(&query->sender, sender));
     if (item != NULL) {
         item->thread = thread;
-        item->question = *question;
-        copy_content(item, &item->question.name, &item->question.payload, question->payload_size);
-        item->news.query = &item->question;
+        item->query = *query;
+        copy_content(item, &item->query.name, &item->query.payload, query->payload_size);
+        item->visible.query = &item->query;
     } else {
-        (void)selkie_node_answer(thread->member.node, question->query, NULL, 0);
+        (void)selkie_node_answer(thread->member.node, query->query, NULL, 0);
     }
     notifications_add(&thread->queue, item);
 }
@@ -111,7 +111,7 @@ static void on_replied(void *ctx, const struct selkie_node_reply *reply) {
         char *cursor = item->bytes;
         item->reply = *reply;
         item->reply.answer = copy_bytes(&cursor, reply->answer, reply->answer_size);
-        item->news.reply = &item->reply;
+        item->visible.reply = &item->reply;
     }
     notifications_add(&thread_of(ctx)->queue, item);
 }
@@ -135,7 +135,7 @@ static size_t shown_size(const char *name) {
 /* "message NAME from ADDRESS", without printf, which would cost as much as the rest of a small message. */
 static void describe_message(selkie_thread *thread, struct notification *item) {
     const struct selkie_node_message *message = &item->message;
-    const char *kind = item->news.kind == SELKIE_THREAD_NOTIFY_REQUEST ? "request " : "message ";
+    const char *kind = item->visible.kind == SELKIE_THREAD_NOTIFY_REQUEST ? "request " : "message ";
     char *cursor = item->bytes;
     if (!selkie_inet_same_address(&message->sender, &thread->last_sender) || thread->last_sender_text[0] == '\0') {
         thread->last_sender = message->sender;
@@ -147,13 +147,13 @@ static void describe_message(selkie_thread *thread, struct notification *item) {
     (void)copy_bytes(&cursor, thread->last_sender_text, strlen(thread->last_sender_text) + 1);
 }
 
-/* The notification lives in the message's scratch space, which the node keeps until the message is settled. So it
+/* The notification lives in the message's scratch space, which the node keeps until the message is acknowledged. So it
  * counts towards max_incoming_bytes, needs no allocation that could fail, and is never dropped. */
 static void add_message(selkie_thread *thread, enum selkie_thread_notification_kind kind,
                         const struct selkie_node_message *message) {
     struct notification *item = message->scratch;
     *item = (struct notification){
-        .news = {.kind = kind, .level = SELKIE_LOG_INFO, .text = item->bytes, .message = &item->message},
+        .visible = {.kind = kind, .level = SELKIE_LOG_INFO, .text = item->bytes, .message = &item->message},
         .thread = thread,
         .message = *message};
     item->message.scratch = NULL;
@@ -175,9 +175,9 @@ static void on_lost(void *ctx, const struct selkie_inet *receiver, int why, cons
         item->message = *message;
         copy_content(item, &item->message.name, &item->message.payload, message->payload_size);
         item->receiver = *receiver;
-        item->news.message = &item->message;
-        item->news.receiver = &item->receiver;
-        item->news.error = why;
+        item->visible.message = &item->message;
+        item->visible.receiver = &item->receiver;
+        item->visible.error = why;
     }
     notifications_add(&thread_of(ctx)->queue, item);
 }
@@ -197,7 +197,7 @@ static struct notification *describe_response(const struct selkie_node_response 
         char *cursor = item->bytes;
         item->response = *response;
         item->response.payload = copy_bytes(&cursor, response->payload, response->payload_size);
-        item->news.response = &item->response;
+        item->visible.response = &item->response;
     }
     return item;
 }
@@ -210,13 +210,13 @@ static void on_response(void *ctx, const struct selkie_node_response *response) 
         failure.payload_size = 0;
         item = describe_response(&failure);
     }
-    struct waiter *waiter = waiter_take(&thread_of(ctx)->requesters, response->request);
+    struct waiter *waiter = waiter_remove(&thread_of(ctx)->requesters, response->request);
     if (waiter == NULL) {
         notifications_add(&thread_of(ctx)->queue, item);
     } else if (item == NULL) {
         waiter_finish(waiter, SELKIE_NODE_E_NO_MEMORY, NULL);
     } else {
-        waiter_finish(waiter, item->response.error, &item->news);
+        waiter_finish(waiter, item->response.error, &item->visible);
     }
 }
 
@@ -224,7 +224,7 @@ static void on_cancelled(void *ctx, uint64_t request) {
     struct notification *item = notification_new(SELKIE_THREAD_NOTIFY_CANCELLED, SELKIE_LOG_INFO,
                                                  "a requester no longer waits for its response", 0);
     if (item != NULL) {
-        item->news.cancelled = request;
+        item->visible.cancelled = request;
     }
     notifications_add(&thread_of(ctx)->queue, item);
 }
@@ -240,7 +240,7 @@ static void on_leader(void *ctx, const struct selkie_node_leader *leader) {
             : format_notification(SELKIE_THREAD_NOTIFY_DEPRECATED_LEADER, SELKIE_LOG_INFO, 0, "there is no leader");
     if (item != NULL && leader != NULL) {
         item->leader = *leader;
-        item->news.deprecated_leader = &item->leader;
+        item->visible.deprecated_leader = &item->leader;
     }
     notifications_add(&thread_of(ctx)->queue, item);
 }
@@ -257,7 +257,7 @@ static void on_election(void *ctx, const struct selkie_node_election *election) 
                                                   "election%s%s: there is no leader", space, election->name);
     if (item != NULL) {
         item->election = *election;
-        item->news.election = &item->election;
+        item->visible.election = &item->election;
     }
     notifications_add(&thread_of(ctx)->queue, item);
 }
@@ -269,7 +269,7 @@ static void on_state_changed(void *ctx, enum selkie_node_state state) {
     struct notification *item =
         format_notification(SELKIE_THREAD_NOTIFY_STATE, SELKIE_LOG_INFO, 0, "state: %s", selkie_node_state_name(state));
     if (item != NULL) {
-        item->news.state = state;
+        item->visible.state = state;
         item->size = state == SELKIE_NODE_STATE_LEFT ? 0 : item->size; /* programs wait for it, and it comes once */
     }
     member_cache_invalidate(&thread->member_cache);
@@ -298,7 +298,7 @@ const struct selkie_host host_of_thread = {
     .changed = on_changed,
     .log = on_log,
     .event = on_event,
-    .query = on_asked,
+    .query = on_query,
     .replied = on_replied,
     .store_keys = refuse_key_change,
     .message = on_message,

@@ -135,15 +135,15 @@ int selkie_thread_kv_get_status_(selkie_thread *thread, struct selkie_kv_status 
 int selkie_thread_kv_set(selkie_thread *thread, const struct selkie_kv_entry *entry, char *message) {
     selkie_node *node;
     char text[SELKIE_ERRMSG_SIZE];
-    const char *complaint = NULL;
+    const char *reason = NULL;
     int error = kv_call_begin(thread, &node);
     if (error == 0) {
         error = selkie_node_kv_set(node, entry);
-        complaint = error != 0 ? selkie_node_kv_validate(node, entry, text) : NULL;
+        reason = error != 0 ? selkie_node_kv_validate(node, entry, text) : NULL;
         (void)thread_call_end(thread, 0);
     }
     if (error != 0 && message != NULL) {
-        snprintf(message, SELKIE_KV_COMPLAINT_SIZE, "%s", complaint != NULL ? complaint : selkie_node_strerror(error));
+        snprintf(message, SELKIE_KV_COMPLAINT_SIZE, "%s", reason != NULL ? reason : selkie_node_strerror(error));
     }
     return error;
 }

@@ -46,7 +46,7 @@ int selkie_thread_kv_wait_synced(selkie_thread *thread, uint64_t timeout_us) {
 
 void kv_on_waited(void *ctx, const struct selkie_kv_wait_result *result) {
     selkie_thread *thread = ((selkie_uv *)ctx)->data;
-    struct waiter *waiter = waiter_take(&thread->kv.waiters, result->wait);
+    struct waiter *waiter = waiter_remove(&thread->kv.waiters, result->wait);
     if (waiter != NULL) {
         waiter_finish(waiter, result->error, NULL);
         return;
@@ -60,7 +60,7 @@ void kv_on_waited(void *ctx, const struct selkie_kv_wait_result *result) {
     if (item != NULL) {
         item->kv_wait = *result;
         item->kv_wait.missing = missing_size > 0 ? memcpy(item->bytes, result->missing, missing_size) : NULL;
-        item->news.kv_wait = &item->kv_wait;
+        item->visible.kv_wait = &item->kv_wait;
     }
     notifications_add(&thread->queue, item);
 }

@@ -149,7 +149,7 @@ static struct selkie_kv_entry read_entry(const selkie_node *node, const struct e
 }
 
 /* Takes the first entry from the queue. Sets *change unless the program already knows the entry as it is now. */
-static int take_change(const selkie_node *node, selkie_kv_watch *watch, struct selkie_kv_entry **change) {
+static int dequeue_change(const selkie_node *node, selkie_kv_watch *watch, struct selkie_kv_entry **change) {
     struct watched *item = watch->first;
     struct selkie_kv_entry entry = read_entry(node, &item->name);
     bool exists = entry.value != NULL;
@@ -217,7 +217,7 @@ int selkie_thread_kv_next_change(selkie_thread *thread, selkie_kv_watch *watch, 
     }
     error = watch->has_failed ? SELKIE_NODE_E_NO_MEMORY : 0;
     while (error == 0 && *change == NULL && watch->first != NULL) {
-        error = take_change(node, watch, change);
+        error = dequeue_change(node, watch, change);
     }
     if (*change == NULL) {
         watch->is_announced = false;

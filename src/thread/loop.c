@@ -3,9 +3,9 @@
 #include <limits.h>
 #include <poll.h>
 
+#include "thread/complete.h"
 #include "thread/fork.h"
 #include "thread/inner.h"
-#include "thread/settle.h"
 
 /* The steps of the loop return the microseconds until they are due again, or UINT64_MAX. */
 
@@ -17,7 +17,7 @@ static uint64_t publish(selkie_thread *thread) {
     }
     for (struct notification *dropped = notifications_publish(&thread->queue), *next; dropped != NULL; dropped = next) {
         next = dropped->next;
-        settle_unread(dropped);
+        complete_unread(dropped);
     }
     return UINT64_MAX;
 }
@@ -26,7 +26,7 @@ static uint64_t publish(selkie_thread *thread) {
 static uint64_t continue_shutdown(selkie_thread *thread) {
     selkie_node *node = thread->member.node;
     for (struct notification *item; (item = notifications_next(&thread->queue)) != NULL;) {
-        settle_unread(item);
+        complete_unread(item);
     }
     uint64_t now = selkie_node_now(node);
     if (selkie_node_get_state(node) != SELKIE_NODE_STATE_LEFT && now < thread->stop_us) {

@@ -18,14 +18,14 @@ struct notification *notification_new(enum selkie_thread_notification_kind kind,
         return NULL;
     }
     item->size = size;
-    item->news.kind = kind;
-    item->news.level = level;
-    item->news.text = memcpy(item->bytes + more_bytes, text, text_size);
+    item->visible.kind = kind;
+    item->visible.level = level;
+    item->visible.text = memcpy(item->bytes + more_bytes, text, text_size);
     return item;
 }
 
 bool notification_is_in_node(const struct notification *item) {
-    return item->news.kind == SELKIE_THREAD_NOTIFY_MESSAGE || item->news.kind == SELKIE_THREAD_NOTIFY_REQUEST;
+    return item->visible.kind == SELKIE_THREAD_NOTIFY_MESSAGE || item->visible.kind == SELKIE_THREAD_NOTIFY_REQUEST;
 }
 
 static struct notification *describe_missed(uint64_t count) {
@@ -34,7 +34,7 @@ static struct notification *describe_missed(uint64_t count) {
              count);
     struct notification *item = notification_new(SELKIE_THREAD_NOTIFY_MISSED, SELKIE_LOG_WARNING, text, 0);
     if (item != NULL) {
-        item->news.missed = count;
+        item->visible.missed = count;
     }
     return item;
 }
@@ -131,14 +131,14 @@ static void count_dropped(struct notification_queue *queue, uint64_t count) {
 }
 
 static bool is_response(const struct notification *item) {
-    return item->news.kind == SELKIE_THREAD_NOTIFY_RESPONSE || item->news.kind == SELKIE_THREAD_NOTIFY_KV_WAITED;
+    return item->visible.kind == SELKIE_THREAD_NOTIFY_RESPONSE || item->visible.kind == SELKIE_THREAD_NOTIFY_KV_WAITED;
 }
 
 static size_t *size_for(struct notification_queue *queue, const struct notification *item) {
     if (is_response(item)) {
         return &queue->response_size;
     }
-    return item->news.kind == SELKIE_THREAD_NOTIFY_LOST ? &queue->lost_size : &queue->size;
+    return item->visible.kind == SELKIE_THREAD_NOTIFY_LOST ? &queue->lost_size : &queue->size;
 }
 
 /* After one notification is dropped, all are dropped until the program has been told, so there is a single gap. Only
@@ -152,7 +152,7 @@ struct notification *notifications_publish(struct notification_queue *queue) {
     pthread_mutex_lock(&queue->lock);
     bool admits_lost = queue->lost_size < queue->size_max;
     for (struct notification *item; (item = remove_first(&queue->added)) != NULL;) {
-        bool fits = item->news.kind == SELKIE_THREAD_NOTIFY_LOST
+        bool fits = item->visible.kind == SELKIE_THREAD_NOTIFY_LOST
                         ? admits_lost
                         : queue->missed == 0 && item->size <= queue->size_max - queue->size;
         if (fits || item->size == 0 || is_response(item)) {

@@ -12,14 +12,14 @@
 enum { QUEUE_BYTES_MAX = 16 << 20 }; /* documented in selkie/thread.h */
 
 struct notification {
-    struct selkie_thread_notification news; /* must be first: selkie_thread_notification_free casts it back */
+    struct selkie_thread_notification visible; /* must be first: selkie_thread_notification_free casts it back */
     struct notification *next;
     size_t size;           /* bytes charged against the queue's limit. 0: it is never dropped */
     selkie_thread *thread; /* to call when the notification is freed. NULL: none */
     union {
         struct selkie_node_member member;
         struct selkie_node_event event;
-        struct selkie_node_incoming_query question;
+        struct selkie_node_incoming_query query;
         struct selkie_node_reply reply;
         struct selkie_node_message message;
         struct selkie_node_response response;

@@ -126,14 +126,14 @@ int selkie_thread_send_to_all_among(selkie_thread *thread, const char *among,
 }
 
 size_t selkie_thread_owners(selkie_thread *thread, const void *key, size_t key_size, const char *among,
-                            struct selkie_inet *owners, size_t most) {
+                            struct selkie_inet *owners, size_t count) {
     const selkie_node *node = thread_call_begin(thread);
     if (node == NULL) {
         return 0;
     }
-    size_t count = selkie_node_owners(node, key, key_size, among, owners, most);
+    size_t found = selkie_node_owners(node, key, key_size, among, owners, count);
     ticket_lock_release(&thread->lock);
-    return count;
+    return found;
 }
 
 bool selkie_thread_owns(selkie_thread *thread, const void *key, size_t key_size, const char *among) {
@@ -182,8 +182,8 @@ int selkie_thread_request_owner(selkie_thread *thread, const void *key, size_t k
 
 int selkie_thread_request_sync(selkie_thread *thread, const struct selkie_inet *to,
                                const struct selkie_node_message *request, uint64_t timeout_us,
-                               struct selkie_thread_notification **news) {
-    *news = NULL;
+                               struct selkie_thread_notification **notification) {
+    *notification = NULL;
     selkie_node *node = thread_call_begin(thread);
     if (node == NULL) {
         return SELKIE_NODE_E_FORKED;
@@ -192,14 +192,14 @@ int selkie_thread_request_sync(selkie_thread *thread, const struct selkie_inet *
     waiter_add(&thread->requesters, &waiter);
     int error = selkie_node_request(node, to, request, timeout_us, &waiter.id);
     error = waiter_block(thread, &thread->requesters, &waiter, error);
-    *news = waiter.news;
+    *notification = waiter.notification;
     return error;
 }
 
 int selkie_thread_request_owner_sync(selkie_thread *thread, const void *key, size_t key_size, const char *among,
                                      const struct selkie_node_message *request, uint64_t timeout_us,
-                                     struct selkie_thread_notification **news) {
-    *news = NULL;
+                                     struct selkie_thread_notification **notification) {
+    *notification = NULL;
     selkie_node *node = thread_call_begin(thread);
     if (node == NULL) {
         return SELKIE_NODE_E_FORKED;
@@ -208,7 +208,7 @@ int selkie_thread_request_owner_sync(selkie_thread *thread, const void *key, siz
     waiter_add(&thread->requesters, &waiter);
     int error = selkie_node_request_owner(node, key, key_size, among, request, timeout_us, &waiter.id);
     error = waiter_block(thread, &thread->requesters, &waiter, error);
-    *news = waiter.news;
+    *notification = waiter.notification;
     return error;
 }
 
@@ -246,16 +246,16 @@ int selkie_thread_leave(selkie_thread *thread, uint64_t timeout_us) {
 
 struct selkie_thread_notification *selkie_thread_next(selkie_thread *thread) {
     struct notification *item = thread_call_is_possible(thread) ? notifications_next(&thread->queue) : NULL;
-    return item != NULL ? &item->news : NULL;
+    return item != NULL ? &item->visible : NULL;
 }
 
 struct selkie_thread_notification *selkie_thread_wait(selkie_thread *thread, uint64_t timeout_us) {
     struct pollfd readable = {selkie_thread_fd(thread), POLLIN, 0};
     for (uint64_t start_us = selkie_clock_us();;) { /* another thread may take the notification that ended the poll */
-        struct selkie_thread_notification *news = selkie_thread_next(thread);
+        struct selkie_thread_notification *notification = selkie_thread_next(thread);
         uint64_t waited_us = selkie_clock_us() - start_us;
-        if (news != NULL || readable.fd < 0 || waited_us >= timeout_us) {
-            return news;
+        if (notification != NULL || readable.fd < 0 || waited_us >= timeout_us) {
+            return notification;
         }
         uint64_t wait_ms = (timeout_us - waited_us - 1) / 1000 + 1;
         if (poll(&readable, 1, wait_ms < INT_MAX ? (int)wait_ms : INT_MAX) < 0) {

@@ -7,7 +7,7 @@ void waiter_add(struct waiter **list, struct waiter *waiter) {
     *list = waiter;
 }
 
-struct waiter *waiter_take(struct waiter **list, uint64_t id) {
+struct waiter *waiter_remove(struct waiter **list, uint64_t id) {
     struct waiter **link = list;
     while (*link != NULL && (*link)->id != id) {
         link = &(*link)->next;
@@ -19,18 +19,18 @@ struct waiter *waiter_take(struct waiter **list, uint64_t id) {
     return waiter;
 }
 
-void waiter_finish(struct waiter *waiter, int error, struct selkie_thread_notification *news) {
+void waiter_finish(struct waiter *waiter, int error, struct selkie_thread_notification *notification) {
     pthread_mutex_lock(&waiter->mutex);
     waiter->has_ended = true;
     waiter->error = error;
-    waiter->news = news;
+    waiter->notification = notification;
     pthread_cond_signal(&waiter->ended);
     pthread_mutex_unlock(&waiter->mutex);
 }
 
 int waiter_block(selkie_thread *thread, struct waiter **list, struct waiter *waiter, int start_error) {
     if (start_error != 0) {
-        (void)waiter_take(list, waiter->id);
+        (void)waiter_remove(list, waiter->id);
         waiter_finish(waiter, start_error, NULL);
     }
     (void)thread_call_end(thread, 0);

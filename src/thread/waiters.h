@@ -15,17 +15,17 @@ struct waiter {
     pthread_cond_t ended;
     bool has_ended;
     int error;
-    struct selkie_thread_notification *news; /* the result of a request */
+    struct selkie_thread_notification *notification; /* the result of a request */
 };
 
 /* Call it before the operation starts, because that may end at once. Requires the node's lock. */
 void waiter_add(struct waiter **list, struct waiter *waiter);
 
 /* Removes and returns the waiter of an operation, or NULL if no thread waits for it. Requires the node's lock. */
-struct waiter *waiter_take(struct waiter **list, uint64_t id);
+struct waiter *waiter_remove(struct waiter **list, uint64_t id);
 
-/* Unblocks a waiter that was taken from its list. Its memory may be gone when this returns. */
-void waiter_finish(struct waiter *waiter, int error, struct selkie_thread_notification *news);
+/* Unblocks a waiter that was removed from its list. Its memory may be gone when this returns. */
+void waiter_finish(struct waiter *waiter, int error, struct selkie_thread_notification *notification);
 
 /* Unlocks the node, blocks until waiter_finish, and returns that error. If the operation could not start, it returns
  * `start_error` at once. The node keeps the timeout. */

@@ -10,10 +10,10 @@ struct selkie_thread_options options_with(const char *seeds) {
 }
 
 selkie_thread *start_with(const struct selkie_thread_options *options) {
-    char complaint[SELKIE_ERRMSG_SIZE] = "";
+    char errmsg[SELKIE_ERRMSG_SIZE] = "";
     selkie_thread *thread;
-    int error = selkie_thread_new(&thread, options, complaint);
-    assert_string_equal(complaint, "");
+    int error = selkie_thread_new(&thread, options, errmsg);
+    assert_string_equal(errmsg, "");
     assert_int_equal(error, 0);
     return thread;
 }
@@ -44,9 +44,9 @@ struct selkie_thread_notification *await(selkie_thread *thread, enum selkie_thre
 
 void await_change(selkie_thread *thread, enum selkie_node_change change) {
     for (bool is_over = false; !is_over;) {
-        struct selkie_thread_notification *news = await(thread, SELKIE_THREAD_NOTIFY_MEMBER);
-        is_over = news->change == change;
-        selkie_thread_notification_free(news);
+        struct selkie_thread_notification *notification = await(thread, SELKIE_THREAD_NOTIFY_MEMBER);
+        is_over = notification->change == change;
+        selkie_thread_notification_free(notification);
     }
 }
 

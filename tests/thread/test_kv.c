@@ -192,9 +192,9 @@ static void assert_stored(const char *key, const char *value) {
 
 static void await_log(selkie_thread *thread, const char *text) {
     for (bool is_found = false; !is_found;) {
-        struct selkie_thread_notification *news = await(thread, SELKIE_THREAD_NOTIFY_LOG);
-        is_found = strstr(news->text, text) != NULL;
-        selkie_thread_notification_free(news);
+        struct selkie_thread_notification *notification = await(thread, SELKIE_THREAD_NOTIFY_LOG);
+        is_found = strstr(notification->text, text) != NULL;
+        selkie_thread_notification_free(notification);
     }
 }
 
@@ -574,13 +574,13 @@ static void a_slow_watcher_gets_only_the_latest_state(void **state) {
     uint64_t id;
     unsigned announcements = 0;
     assert_int_equal(selkie_thread_kv_start_wait(thread, DEADLINE, &id), 0);
-    struct selkie_thread_notification *news;
-    for (; (news = selkie_thread_wait(thread, DEADLINE))->kind != SELKIE_THREAD_NOTIFY_KV_WAITED;
-         selkie_thread_notification_free(news)) {
-        announcements += news->kind == SELKIE_THREAD_NOTIFY_KV_CHANGED;
+    struct selkie_thread_notification *notification;
+    for (; (notification = selkie_thread_wait(thread, DEADLINE))->kind != SELKIE_THREAD_NOTIFY_KV_WAITED;
+         selkie_thread_notification_free(notification)) {
+        announcements += notification->kind == SELKIE_THREAD_NOTIFY_KV_CHANGED;
     }
-    assert_true(news->kv_wait->wait == id && news->kv_wait->error == 0);
-    selkie_thread_notification_free(news);
+    assert_true(notification->kv_wait->wait == id && notification->kv_wait->error == 0);
+    selkie_thread_notification_free(notification);
     assert_int_equal(announcements, 3); /* one for each new watch, and one after we had read to the end */
     assert_changes(thread, watch, "w/a=w/999 w/b ");
     selkie_thread_kv_unwatch(thread, watch);

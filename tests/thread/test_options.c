@@ -29,19 +29,19 @@ static struct selkie_thread_options good(void) {
 }
 
 static void assert_starts(const struct selkie_thread_options *options) {
-    char complaint[SELKIE_ERRMSG_SIZE] = "";
+    char errmsg[SELKIE_ERRMSG_SIZE] = "";
     selkie_thread *thread;
-    int error = selkie_thread_new(&thread, options, complaint);
-    assert_string_equal(complaint, "");
+    int error = selkie_thread_new(&thread, options, errmsg);
+    assert_string_equal(errmsg, "");
     assert_int_equal(error, 0);
     selkie_thread_stop(thread, SELKIE_S(10));
 }
 
 static void assert_complains(const struct selkie_thread_options *options, const char *text) {
-    char complaint[SELKIE_ERRMSG_SIZE];
+    char errmsg[SELKIE_ERRMSG_SIZE];
     selkie_thread *thread;
-    assert_int_not_equal(selkie_thread_new(&thread, options, complaint), 0);
-    assert_string_equal(complaint, text);
+    assert_int_not_equal(selkie_thread_new(&thread, options, errmsg), 0);
+    assert_string_equal(errmsg, text);
     assert_int_not_equal(selkie_thread_new(&thread, options, NULL), 0);
 }
 

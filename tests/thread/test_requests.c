@@ -8,9 +8,9 @@
 
 static void await_state(selkie_thread *thread, enum selkie_node_state state) {
     for (bool is_over = false; !is_over;) {
-        struct selkie_thread_notification *news = await(thread, SELKIE_THREAD_NOTIFY_STATE);
-        is_over = news->state == state;
-        selkie_thread_notification_free(news);
+        struct selkie_thread_notification *notification = await(thread, SELKIE_THREAD_NOTIFY_STATE);
+        is_over = notification->state == state;
+        selkie_thread_notification_free(notification);
     }
 }
 
@@ -42,12 +42,12 @@ static uint64_t request_second(struct pair pair, const char *name) {
 }
 
 static void expect_response(selkie_thread *thread, uint64_t id, int error, const char *payload) {
-    struct selkie_thread_notification *news = await(thread, SELKIE_THREAD_NOTIFY_RESPONSE);
-    assert_int_equal(news->response->request, id);
-    assert_int_equal(news->response->error, error);
-    assert_string_equal(news->response->payload, payload);
-    assert_int_equal(selkie_thread_notification_respond(news, "", 0), SELKIE_NODE_E_INVALID);
-    selkie_thread_notification_free(news);
+    struct selkie_thread_notification *notification = await(thread, SELKIE_THREAD_NOTIFY_RESPONSE);
+    assert_int_equal(notification->response->request, id);
+    assert_int_equal(notification->response->error, error);
+    assert_string_equal(notification->response->payload, payload);
+    assert_int_equal(selkie_thread_notification_respond(notification, "", 0), SELKIE_NODE_E_INVALID);
+    selkie_thread_notification_free(notification);
 }
 
 /* ---- Blocking requests ---- */
@@ -57,14 +57,15 @@ enum { CLIENTS = 4, REQUESTS_PER_CLIENT = 50 };
 /* Responds with the name of each request, until it is interrupted. */
 static void *serve(void *thread) {
     for (bool is_over = false; !is_over;) {
-        struct selkie_thread_notification *news = selkie_thread_wait(thread, UINT64_MAX);
-        is_over = news->kind == SELKIE_THREAD_NOTIFY_INTERRUPTED;
-        if (news->kind != SELKIE_THREAD_NOTIFY_REQUEST) {
-            selkie_thread_notification_free(news);
-        } else if (strcmp(news->message->name, "bad") == 0) {
-            selkie_thread_notification_reject(news, "why");
+        struct selkie_thread_notification *notification = selkie_thread_wait(thread, UINT64_MAX);
+        is_over = notification->kind == SELKIE_THREAD_NOTIFY_INTERRUPTED;
+        if (notification->kind != SELKIE_THREAD_NOTIFY_REQUEST) {
+            selkie_thread_notification_free(notification);
+        } else if (strcmp(notification->message->name, "bad") == 0) {
+            selkie_thread_notification_reject(notification, "why");
         } else {
-            (void)selkie_thread_notification_respond(news, news->message->name, strlen(news->message->name));
+            (void)selkie_thread_notification_respond(notification, notification->message->name,
+                                                     strlen(notification->message->name));
         }
     }
     return NULL;
@@ -81,10 +82,11 @@ static void *run_client(void *argument) {
     struct client *client = argument;
     const struct selkie_node_message request = message_with(client->name, "");
     for (int key = 0; key < REQUESTS_PER_CLIENT; key++) {
-        struct selkie_thread_notification *news;
-        int error = selkie_thread_request_owner_sync(client->thread, &key, sizeof key, NULL, &request, DEADLINE, &news);
-        client->correct_responses += error == 0 && strcmp(news->response->payload, client->name) == 0;
-        selkie_thread_notification_free(news);
+        struct selkie_thread_notification *notification;
+        int error =
+            selkie_thread_request_owner_sync(client->thread, &key, sizeof key, NULL, &request, DEADLINE, &notification);
+        client->correct_responses += error == 0 && strcmp(notification->response->payload, client->name) == 0;
+        selkie_thread_notification_free(notification);
     }
     return NULL;
 }
@@ -115,18 +117,20 @@ static void a_blocking_request_returns_its_error(void **state) {
     struct pair pair = start_joined_pair(options_with(NULL));
     const struct selkie_node_message request = message_with("bad", "");
     const struct selkie_inet to = inet_of(pair.second);
-    struct selkie_thread_notification *news;
+    struct selkie_thread_notification *notification;
     pthread_t server;
     (void)state;
-    assert_int_equal(selkie_thread_request_sync(pair.first, &to, &request, 1000, &news), SELKIE_NODE_E_DEADLINE);
-    selkie_thread_notification_free(news);
-    assert_int_equal(selkie_thread_request_owner_sync(pair.first, "", 0, "none", &request, 0, &news),
+    assert_int_equal(selkie_thread_request_sync(pair.first, &to, &request, 1000, &notification),
+                     SELKIE_NODE_E_DEADLINE);
+    selkie_thread_notification_free(notification);
+    assert_int_equal(selkie_thread_request_owner_sync(pair.first, "", 0, "none", &request, 0, &notification),
                      SELKIE_NODE_E_NO_OWNER);
-    assert_null(news);
+    assert_null(notification);
     assert_int_equal(pthread_create(&server, NULL, serve, pair.second), 0);
-    assert_int_equal(selkie_thread_request_sync(pair.first, &to, &request, DEADLINE, &news), SELKIE_NODE_E_REJECTED);
-    assert_string_equal(news->response->payload, "why");
-    selkie_thread_notification_free(news);
+    assert_int_equal(selkie_thread_request_sync(pair.first, &to, &request, DEADLINE, &notification),
+                     SELKIE_NODE_E_REJECTED);
+    assert_string_equal(notification->response->payload, "why");
+    selkie_thread_notification_free(notification);
     assert_null(pair.first->requesters);
     assert_int_equal(selkie_thread_interrupt(pair.second), 0);
     pthread_join(server, NULL);
@@ -146,7 +150,7 @@ static void an_interrupt_passes_a_full_queue(void **state) {
 
 /* ---- Requests and messages ---- */
 
-static void open_requests_are_settled_in_any_order(void **state) {
+static void open_requests_are_answered_in_any_order(void **state) {
     static const char too_large[SELKIE_NODE_MESSAGE_MAX + 1];
     struct pair pair = start_joined_pair(options_with(NULL));
     struct selkie_thread_notification *requests[5];
@@ -178,9 +182,9 @@ static void both_sides_learn_of_a_cancellation(void **state) {
     struct selkie_thread_notification *request = await(pair.second, SELKIE_THREAD_NOTIFY_REQUEST);
     selkie_thread_cancel(pair.first, id);
     expect_response(pair.first, id, SELKIE_NODE_E_CANCELLED, "");
-    struct selkie_thread_notification *news = await(pair.second, SELKIE_THREAD_NOTIFY_CANCELLED);
-    assert_int_equal(news->cancelled, request->message->id);
-    selkie_thread_notification_free(news);
+    struct selkie_thread_notification *notification = await(pair.second, SELKIE_THREAD_NOTIFY_CANCELLED);
+    assert_int_equal(notification->cancelled, request->message->id);
+    selkie_thread_notification_free(notification);
     selkie_thread_notification_free(request);
     stop_pair(pair);
 }
@@ -222,10 +226,10 @@ static void only_a_rejected_message_is_reported_as_lost(void **state) {
     send_to(pair.first, pair.second, &bad);
     selkie_thread_notification_acknowledge(await(pair.second, SELKIE_THREAD_NOTIFY_MESSAGE));
     selkie_thread_notification_reject(await(pair.second, SELKIE_THREAD_NOTIFY_MESSAGE), NULL);
-    struct selkie_thread_notification *news = await(pair.first, SELKIE_THREAD_NOTIFY_LOST);
-    assert_string_equal(news->message->name, "bad");
-    assert_int_equal(news->error, SELKIE_NODE_E_REJECTED);
-    selkie_thread_notification_free(news);
+    struct selkie_thread_notification *notification = await(pair.first, SELKIE_THREAD_NOTIFY_LOST);
+    assert_string_equal(notification->message->name, "bad");
+    assert_int_equal(notification->error, SELKIE_NODE_E_REJECTED);
+    selkie_thread_notification_free(notification);
     stop_pair(pair);
 }
 
@@ -248,9 +252,9 @@ static void stopping_tells_that_a_message_was_rejected_meanwhile(void **state) {
     const struct selkie_node_message message = message_with("bad", "");
     (void)state;
     send_to(pair.first, pair.second, &message);
-    struct selkie_thread_notification *news = await(pair.second, SELKIE_THREAD_NOTIFY_MESSAGE);
+    struct selkie_thread_notification *notification = await(pair.second, SELKIE_THREAD_NOTIFY_MESSAGE);
     assert_int_equal(selkie_thread_leave(pair.first, DEADLINE), 0);
-    selkie_thread_notification_reject(news, NULL);
+    selkie_thread_notification_reject(notification, NULL);
     assert_int_equal(selkie_thread_stop(pair.first, DEADLINE), SELKIE_NODE_E_UNDELIVERED);
     selkie_thread_stop(pair.second, 0);
 }
@@ -323,9 +327,9 @@ static void stopping_tells_that_a_message_was_not_delivered(void **state) {
 
 static void await_log(selkie_thread *thread, const char *text) {
     for (bool is_over = false; !is_over;) {
-        struct selkie_thread_notification *news = await(thread, SELKIE_THREAD_NOTIFY_LOG);
-        is_over = strstr(news->text, text) != NULL;
-        selkie_thread_notification_free(news);
+        struct selkie_thread_notification *notification = await(thread, SELKIE_THREAD_NOTIFY_LOG);
+        is_over = strstr(notification->text, text) != NULL;
+        selkie_thread_notification_free(notification);
     }
 }
 
@@ -389,9 +393,9 @@ static void an_idle_program_that_hangs_gives_up_its_keys_and_leadership(void **s
 
 static struct selkie_node_election await_election(selkie_thread *thread, bool is_self, bool must_stop) {
     for (;;) {
-        struct selkie_thread_notification *news = await(thread, SELKIE_THREAD_NOTIFY_ELECTION);
-        struct selkie_node_election election = *news->election;
-        selkie_thread_notification_free(news);
+        struct selkie_thread_notification *notification = await(thread, SELKIE_THREAD_NOTIFY_ELECTION);
+        struct selkie_node_election election = *notification->election;
+        selkie_thread_notification_free(notification);
         if (election.term != 0 && election.is_self == is_self && election.must_stop == must_stop) {
             return election;
         }
@@ -424,7 +428,7 @@ int main(void) {
         cmocka_unit_test(each_blocked_thread_gets_its_own_response),
         cmocka_unit_test(a_blocking_request_returns_its_error),
         cmocka_unit_test(an_interrupt_passes_a_full_queue),
-        cmocka_unit_test(open_requests_are_settled_in_any_order),
+        cmocka_unit_test(open_requests_are_answered_in_any_order),
         cmocka_unit_test(both_sides_learn_of_a_cancellation),
         cmocka_unit_test(responses_are_never_dropped_but_limit_new_requests),
         cmocka_unit_test(only_a_rejected_message_is_reported_as_lost),

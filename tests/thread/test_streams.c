@@ -80,10 +80,10 @@ static void the_text_of_each_message_names_its_sender(void **state) {
     (void)state;
     for (size_t i = 0; i < sizeof senders / sizeof *senders; i++) {
         send_to(senders[i], pair.second, &message);
-        struct selkie_thread_notification *news = await(pair.second, SELKIE_THREAD_NOTIFY_MESSAGE);
+        struct selkie_thread_notification *notification = await(pair.second, SELKIE_THREAD_NOTIFY_MESSAGE);
         snprintf(expected, sizeof expected, "message job from %s", address_of(senders[i], address));
-        assert_string_equal(news->text, expected);
-        selkie_thread_notification_free(news);
+        assert_string_equal(notification->text, expected);
+        selkie_thread_notification_free(notification);
     }
     stop_pair(pair);
 }

@@ -27,12 +27,12 @@ static void members_find_each_other_and_leave(void **state) {
     options.tag_list[0] = "port=80";
     selkie_thread *second = start_with(&options);
 
-    struct selkie_thread_notification *news = await(first, SELKIE_THREAD_NOTIFY_MEMBER);
-    assert_int_equal(news->change, SELKIE_NODE_JOINED);
-    snprintf(text, sizeof text, "%s%s joined", news->member->name[0] != '\0' ? "second at " : "",
+    struct selkie_thread_notification *notification = await(first, SELKIE_THREAD_NOTIFY_MEMBER);
+    assert_int_equal(notification->change, SELKIE_NODE_JOINED);
+    snprintf(text, sizeof text, "%s%s joined", notification->member->name[0] != '\0' ? "second at " : "",
              address_of(second, seed));
-    assert_string_equal(news->text, text);
-    selkie_thread_notification_free(news);
+    assert_string_equal(notification->text, text);
+    selkie_thread_notification_free(notification);
 
     const struct selkie_members *members = selkie_thread_members(second);
     assert_string_equal(members->list[0].name, "second");
@@ -56,10 +56,10 @@ static void a_tag_that_is_set_reaches_the_others(void **state) {
     assert_int_equal(selkie_thread_set_tag(pair.first, "role", "cache"), 0);
     assert_int_equal(selkie_thread_set_tag(pair.first, "=", ""), SELKIE_NODE_E_INVALID);
     while (role == NULL) {
-        struct selkie_thread_notification *news = await(pair.second, SELKIE_THREAD_NOTIFY_MEMBER);
-        role = selkie_node_tag(news->member, "role");
+        struct selkie_thread_notification *notification = await(pair.second, SELKIE_THREAD_NOTIFY_MEMBER);
+        role = selkie_node_tag(notification->member, "role");
         assert_true(role == NULL || strcmp(role, "cache") == 0);
-        selkie_thread_notification_free(news);
+        selkie_thread_notification_free(notification);
     }
     stop_pair(pair);
 }
@@ -103,10 +103,10 @@ static void waiting_ends_at_the_timeout(void **state) {
     (void)state;
     for (bool is_idle = false; !is_idle;) {
         uint64_t begin = selkie_clock_us();
-        struct selkie_thread_notification *news = selkie_thread_wait(thread, SELKIE_MS(50));
-        is_idle = news == NULL;
+        struct selkie_thread_notification *notification = selkie_thread_wait(thread, SELKIE_MS(50));
+        is_idle = notification == NULL;
         assert_true(!is_idle || selkie_clock_us() - begin >= SELKIE_MS(50));
-        selkie_thread_notification_free(news);
+        selkie_thread_notification_free(notification);
     }
     selkie_thread_stop(thread, ENOUGH);
 }
@@ -129,12 +129,13 @@ static void events_reach_all(void **state) {
     (void)state;
     assert_int_equal(selkie_thread_send_event(pair.first, "deploy", "1\0002", 3), 0);
     for (unsigned i = 0; i < 2; i++) {
-        struct selkie_thread_notification *news = await(i == 0 ? pair.first : pair.second, SELKIE_THREAD_NOTIFY_EVENT);
-        assert_string_equal(news->event->name, "deploy");
-        assert_int_equal(news->event->payload_size, 3);
-        assert_memory_equal(news->event->payload, "1\0002", 4); /* including the final zero */
-        assert_memory_equal(news->text, "event deploy from 127.0.0.1:", 28);
-        selkie_thread_notification_free(news);
+        struct selkie_thread_notification *notification =
+            await(i == 0 ? pair.first : pair.second, SELKIE_THREAD_NOTIFY_EVENT);
+        assert_string_equal(notification->event->name, "deploy");
+        assert_int_equal(notification->event->payload_size, 3);
+        assert_memory_equal(notification->event->payload, "1\0002", 4); /* including the final zero */
+        assert_memory_equal(notification->text, "event deploy from 127.0.0.1:", 28);
+        selkie_thread_notification_free(notification);
     }
     stop_pair(pair);
 }
@@ -147,20 +148,20 @@ static void queries_are_answered_or_end_soon(void **state) {
     uint64_t number;
     (void)state;
     assert_int_equal(selkie_thread_send_query(pair.first, &query, &number), 0);
-    struct selkie_thread_notification *news = await(pair.second, SELKIE_THREAD_NOTIFY_QUERY);
-    assert_string_equal(news->query->name, "load");
-    assert_int_equal(selkie_thread_answer(pair.second, news->query->query, "0.5", 3), 0);
-    selkie_thread_notification_free(news);
+    struct selkie_thread_notification *notification = await(pair.second, SELKIE_THREAD_NOTIFY_QUERY);
+    assert_string_equal(notification->query->name, "load");
+    assert_int_equal(selkie_thread_answer(pair.second, notification->query->query, "0.5", 3), 0);
+    selkie_thread_notification_free(notification);
     selkie_thread_notification_free(await(pair.first, SELKIE_THREAD_NOTIFY_QUERY));
     while (replies[SELKIE_REPLY_END] == 0) {
-        news = await(pair.first, SELKIE_THREAD_NOTIFY_REPLY);
-        assert_int_equal(news->reply->query, number);
-        replies[news->reply->kind]++;
-        if (news->reply->kind == SELKIE_REPLY_ANSWER) {
-            assert_int_equal(news->reply->answer_size, 3);
-            assert_memory_equal(news->reply->answer, "0.5", 3);
+        notification = await(pair.first, SELKIE_THREAD_NOTIFY_REPLY);
+        assert_int_equal(notification->reply->query, number);
+        replies[notification->reply->kind]++;
+        if (notification->reply->kind == SELKIE_REPLY_ANSWER) {
+            assert_int_equal(notification->reply->answer_size, 3);
+            assert_memory_equal(notification->reply->answer, "0.5", 3);
         }
-        selkie_thread_notification_free(news);
+        selkie_thread_notification_free(notification);
     }
     assert_int_equal(replies[SELKIE_REPLY_ANSWER], 1);
     assert_int_equal(replies[SELKIE_REPLY_NONE], 1);
@@ -187,15 +188,15 @@ static void freeing_a_notification_confirms_its_message(void **state) {
     }
     assert_int_equal(selkie_thread_send_to_all(pair.first, &message), 0);
     for (uint32_t i = 0; i <= 3; i++) {
-        struct selkie_thread_notification *news = await(pair.second, SELKIE_THREAD_NOTIFY_MESSAGE);
-        assert_string_equal(news->message->name, "put");
-        assert_int_equal(news->message->number, i);
-        assert_int_equal(news->message->is_for_all, i == 3);
-        assert_int_equal(news->message->payload_size, 3);
-        assert_memory_equal(news->message->payload, "1\0002", 4); /* including the final zero */
-        assert_memory_equal(news->text, "message put from 127.0.0.1:", 27);
+        struct selkie_thread_notification *notification = await(pair.second, SELKIE_THREAD_NOTIFY_MESSAGE);
+        assert_string_equal(notification->message->name, "put");
+        assert_int_equal(notification->message->number, i);
+        assert_int_equal(notification->message->is_for_all, i == 3);
+        assert_int_equal(notification->message->payload_size, 3);
+        assert_memory_equal(notification->message->payload, "1\0002", 4); /* including the final zero */
+        assert_memory_equal(notification->text, "message put from 127.0.0.1:", 27);
         assert_true(selkie_thread_call(pair.first, count_handled, NULL) <= (int)i);
-        selkie_thread_notification_free(news);
+        selkie_thread_notification_free(notification);
     }
     while (selkie_thread_call(pair.first, count_handled, NULL) != 4) {
         assert_true(selkie_clock_us() - begin < DEADLINE);
@@ -212,12 +213,12 @@ static void unhandled_messages_are_reported_as_lost(void **state) {
     (void)state;
     send_to(pair.first, pair.second, &message);
     selkie_thread_stop(pair.second, ENOUGH);
-    struct selkie_thread_notification *news = await(pair.first, SELKIE_THREAD_NOTIFY_LOST);
-    assert_string_equal(news->message->name, "put");
-    assert_string_equal(news->message->payload, "x");
-    assert_true(selkie_inet_same_address(news->receiver, &second));
-    assert_int_equal(news->error, SELKIE_NODE_E_MEMBER_DOWN);
-    selkie_thread_notification_free(news);
+    struct selkie_thread_notification *notification = await(pair.first, SELKIE_THREAD_NOTIFY_LOST);
+    assert_string_equal(notification->message->name, "put");
+    assert_string_equal(notification->message->payload, "x");
+    assert_true(selkie_inet_same_address(notification->receiver, &second));
+    assert_int_equal(notification->error, SELKIE_NODE_E_MEMBER_DOWN);
+    selkie_thread_notification_free(notification);
     selkie_thread_stop(pair.first, ENOUGH);
 }
 
@@ -237,9 +238,9 @@ static void each_key_belongs_to_one_node(void **state) {
         assert_int_equal(selkie_thread_owners(pair.first, key, 1, NULL, owners, 3), 2);
         assert_true(selkie_inet_same_address(&owners[0], &address));
         assert_int_equal(selkie_thread_send_to_owner(pair.second, key, 1, NULL, &message), 0);
-        struct selkie_thread_notification *news = await(owner, SELKIE_THREAD_NOTIFY_MESSAGE);
-        assert_string_equal(news->message->name, key);
-        selkie_thread_notification_free(news);
+        struct selkie_thread_notification *notification = await(owner, SELKIE_THREAD_NOTIFY_MESSAGE);
+        assert_string_equal(notification->message->name, key);
+        selkie_thread_notification_free(notification);
     }
     assert_false(selkie_thread_owns(pair.first, "a", 1, "role=cache"));
     stop_pair(pair);
@@ -249,13 +250,14 @@ static void each_key_belongs_to_one_node(void **state) {
 static void await_leader(struct pair pair, const selkie_thread *leader) {
     selkie_thread *const threads[] = {pair.first, pair.second};
     for (unsigned i = 0; i < 2; i++) {
-        struct selkie_thread_notification *news = await(threads[i], SELKIE_THREAD_NOTIFY_DEPRECATED_LEADER);
+        struct selkie_thread_notification *notification = await(threads[i], SELKIE_THREAD_NOTIFY_DEPRECATED_LEADER);
         struct selkie_node_leader asked;
-        assert_non_null(news->deprecated_leader);
-        assert_int_equal(news->deprecated_leader->is_self, threads[i] == leader);
+        assert_non_null(notification->deprecated_leader);
+        assert_int_equal(notification->deprecated_leader->is_self, threads[i] == leader);
         assert_true(selkie_thread_leader(threads[i], &asked));
-        assert_true(asked.term == news->deprecated_leader->term && asked.is_self == news->deprecated_leader->is_self);
-        selkie_thread_notification_free(news);
+        assert_true(asked.term == notification->deprecated_leader->term &&
+                    asked.is_self == notification->deprecated_leader->is_self);
+        selkie_thread_notification_free(notification);
     }
 }
 
@@ -267,10 +269,10 @@ static void both_nodes_learn_the_leader(void **state) {
     assert_int_equal(selkie_thread_set_can_lead(pair.second, true, 0), 0);
     await_leader(pair, pair.second);
     assert_int_equal(selkie_thread_set_can_lead(pair.second, false, 0), 0);
-    struct selkie_thread_notification *news = await(pair.first, SELKIE_THREAD_NOTIFY_DEPRECATED_LEADER);
-    assert_null(news->deprecated_leader);
-    assert_string_equal(news->text, "there is no leader");
-    selkie_thread_notification_free(news);
+    struct selkie_thread_notification *notification = await(pair.first, SELKIE_THREAD_NOTIFY_DEPRECATED_LEADER);
+    assert_null(notification->deprecated_leader);
+    assert_string_equal(notification->text, "there is no leader");
+    selkie_thread_notification_free(notification);
     assert_false(selkie_thread_leader(pair.second, &leader));
     stop_pair(pair);
 }
@@ -279,14 +281,14 @@ static void *count_messages_until_the_other_leaves(void *thread) {
     uintptr_t count = 0;
     for (bool is_over = false; !is_over;) {
         struct pollfd readable = {selkie_thread_fd(thread), POLLIN, 0};
-        struct selkie_thread_notification *news = selkie_thread_next(thread);
-        if (news == NULL) {
+        struct selkie_thread_notification *notification = selkie_thread_next(thread);
+        if (notification == NULL) {
             poll(&readable, 1, 1000);
             continue;
         }
-        count += news->kind == SELKIE_THREAD_NOTIFY_MESSAGE;
-        is_over = news->kind == SELKIE_THREAD_NOTIFY_MEMBER && news->change == SELKIE_NODE_LEFT;
-        selkie_thread_notification_free(news);
+        count += notification->kind == SELKIE_THREAD_NOTIFY_MESSAGE;
+        is_over = notification->kind == SELKIE_THREAD_NOTIFY_MEMBER && notification->change == SELKIE_NODE_LEFT;
+        selkie_thread_notification_free(notification);
     }
     return (void *)count;
 }
@@ -351,10 +353,10 @@ static void the_text_of_a_message_cuts_a_long_name_between_characters(void **sta
     }
     const struct selkie_node_message message = message_with(name, "");
     send_to(thread, thread, &message);
-    struct selkie_thread_notification *news = await(thread, SELKIE_THREAD_NOTIFY_MESSAGE);
-    assert_string_equal(news->message->name, name);
-    assert_non_null(strstr(news->text, "\xc3\xa4 from 127.0.0.1:"));
-    selkie_thread_notification_free(news);
+    struct selkie_thread_notification *notification = await(thread, SELKIE_THREAD_NOTIFY_MESSAGE);
+    assert_string_equal(notification->message->name, name);
+    assert_non_null(strstr(notification->text, "\xc3\xa4 from 127.0.0.1:"));
+    selkie_thread_notification_free(notification);
     selkie_thread_stop(thread, ENOUGH);
 }
 
@@ -417,14 +419,14 @@ static void a_program_that_reads_no_notifications_stays_a_member(void **state) {
     const struct selkie_node_message message = message_with("", "never missing");
     send_to(pair.first, pair.second, &message);
     await_received(pair.second, 1); /* while other notifications are dropped */
-    struct selkie_thread_notification *news = await(pair.second, SELKIE_THREAD_NOTIFY_MISSED);
-    assert_in_range(news->missed, missed, events);
-    assert_non_null(strstr(news->text, " notifications were dropped"));
-    selkie_thread_notification_free(news);
+    struct selkie_thread_notification *notification = await(pair.second, SELKIE_THREAD_NOTIFY_MISSED);
+    assert_in_range(notification->missed, missed, events);
+    assert_non_null(strstr(notification->text, " notifications were dropped"));
+    selkie_thread_notification_free(notification);
     selkie_thread_notification_free(await(pair.second, SELKIE_THREAD_NOTIFY_MESSAGE));
-    while ((news = selkie_thread_next(pair.first)) != NULL) {
-        assert_true(news->kind != SELKIE_THREAD_NOTIFY_MEMBER || news->change != SELKIE_NODE_FAILED);
-        selkie_thread_notification_free(news);
+    while ((notification = selkie_thread_next(pair.first)) != NULL) {
+        assert_true(notification->kind != SELKIE_THREAD_NOTIFY_MEMBER || notification->change != SELKIE_NODE_FAILED);
+        selkie_thread_notification_free(notification);
     }
     send_event(pair.second, "awake"); /* now it gets notifications again */
     selkie_thread_notification_free(await(pair.second, SELKIE_THREAD_NOTIFY_EVENT));
@@ -540,17 +542,17 @@ static void nodes_can_start_and_stop_a_thousand_times(void **state) {
 
 /* The port of the node is free for another program when the parent ends, because the fork closes the child's copy. */
 static void in_the_child(selkie_thread *thread) {
-    bool is_well = selkie_thread_set_tag(thread, "a", "b") == SELKIE_NODE_E_FORKED &&
-                   selkie_thread_next(thread) == NULL && selkie_thread_fd(thread) == -1 &&
-                   !selkie_thread_owns(thread, "a", 1, NULL);
+    bool is_correct = selkie_thread_set_tag(thread, "a", "b") == SELKIE_NODE_E_FORKED &&
+                      selkie_thread_next(thread) == NULL && selkie_thread_fd(thread) == -1 &&
+                      !selkie_thread_owns(thread, "a", 1, NULL);
     const struct selkie_members *members = selkie_thread_members(thread);
-    is_well &= members->count == 0;
+    is_correct &= members->count == 0;
     selkie_members_free(members);
-    is_well &= selkie_thread_wait(thread, UINT64_MAX) == NULL && fcntl(thread->socket, F_GETFD) == -1;
+    is_correct &= selkie_thread_wait(thread, UINT64_MAX) == NULL && fcntl(thread->socket, F_GETFD) == -1;
     int reused = dup2(STDIN_FILENO, thread->socket);
     selkie_thread_stop(thread, ENOUGH);
-    is_well &= fcntl(reused, F_GETFD) != -1;
-    _exit(is_well ? 0 : 1);
+    is_correct &= fcntl(reused, F_GETFD) != -1;
+    _exit(is_correct ? 0 : 1);
 }
 
 static void a_child_gets_errors_and_the_parent_stays_a_member(void **state) {
@@ -572,9 +574,9 @@ static void a_child_gets_errors_and_the_parent_stays_a_member(void **state) {
     pthread_join(thread, NULL);
     send_event(pair.first, "still here");
     for (bool is_here = false; !is_here;) {
-        struct selkie_thread_notification *news = await(pair.second, SELKIE_THREAD_NOTIFY_EVENT);
-        is_here = strcmp(news->event->name, "still here") == 0;
-        selkie_thread_notification_free(news);
+        struct selkie_thread_notification *notification = await(pair.second, SELKIE_THREAD_NOTIFY_EVENT);
+        is_here = strcmp(notification->event->name, "still here") == 0;
+        selkie_thread_notification_free(notification);
     }
     stop_pair(pair);
 }
