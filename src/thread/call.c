@@ -24,7 +24,7 @@ int thread_call_end(selkie_thread *thread, int result) {
 
 /* Returns when the node's thread has work, on the loop's clock. */
 static uint64_t next_work_ms(const selkie_thread *thread) {
-    if (thread->queue.added.first != NULL || thread->queue.failed > 0) {
+    if (!list_is_empty(&thread->queue.added) || thread->queue.failed > 0) {
         return 0;
     }
     int wait_ms = uv_backend_timeout(&thread->loop);

@@ -50,9 +50,7 @@ bool selkie_thread_leader_(selkie_thread *thread, struct selkie_node_leader *lea
     if (node == NULL) {
         return false;
     }
-    bool is_there = selkie_node_leader_(node, leader, struct_size);
+    bool has_leader = selkie_node_leader_(node, leader, struct_size);
     ticket_lock_release(&thread->lock);
-    return is_there;
+    return has_leader;
 }
-
-/* ---- Named elections ---- */

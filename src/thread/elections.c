@@ -4,8 +4,6 @@
 #include "thread/call.h"
 #include "thread/inner.h"
 
-/* ---- The unnamed election ---- */
-
 int selkie_thread_join_election(selkie_thread *thread, const struct selkie_node_election_options *options) {
     selkie_node *node = thread_call_begin(thread);
     return node != NULL ? thread_call_end(thread, selkie_node_join_election(node, options)) : SELKIE_NODE_E_FORKED;

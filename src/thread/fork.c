@@ -7,8 +7,8 @@
 #include "thread/inner.h"
 
 static pthread_mutex_t registry_lock = PTHREAD_MUTEX_INITIALIZER;
-static selkie_thread *registry; /* linked by next_registered */
-static int handlers_error;      /* of pthread_atfork */
+static struct list registry; /* of selkie_thread */
+static int handlers_error;   /* of pthread_atfork */
 
 /* 0 during a fork, because the program's own fork handlers may call a node before ours have run. */
 static _Atomic pid_t cached_process_id;
@@ -33,13 +33,14 @@ void fork_unblock(void) {
 }
 
 static void close_sockets_in_child(void) {
-    for (; registry != NULL; registry = registry->next_registered) {
-        close(registry->socket);
-        if (selkie_uv_kv_lock_fd(&registry->member) >= 0) {
-            close(selkie_uv_kv_lock_fd(&registry->member));
+    LIST_EACH (thread, &registry, selkie_thread, registration) {
+        close(thread->socket);
+        if (selkie_uv_kv_lock_fd(&thread->member) >= 0) {
+            close(selkie_uv_kv_lock_fd(&thread->member));
         }
-        registry->process = 0; /* in a new PID namespace, the child can have the ID of its parent */
+        thread->process = 0; /* in a new PID namespace, the child can have the ID of its parent */
     }
+    registry = (struct list){0};
     fork_unblock();
 }
 
@@ -57,16 +58,11 @@ int fork_block(void) {
 }
 
 void fork_register(selkie_thread *thread) {
-    thread->next_registered = registry;
-    registry = thread;
+    list_append(&registry, &thread->registration);
 }
 
 void fork_unregister(selkie_thread *thread) {
-    selkie_thread **link = &registry;
-    while (*link != NULL && *link != thread) {
-        link = &(*link)->next_registered;
-    }
-    if (*link != NULL) {
-        *link = thread->next_registered;
+    if (list_contains(&registry, &thread->registration)) {
+        list_remove(&registry, &thread->registration);
     }
 }

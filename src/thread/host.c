@@ -101,12 +101,16 @@ static void on_query(void *ctx, const struct selkie_node_incoming_query *query) 
 
 static void on_replied(void *ctx, const struct selkie_node_reply *reply) {
     static const char *const texts[] = {"answered", "has no answer to", "did not answer"};
-    char member[SELKIE_INET_TEXT_SIZE] = "end of";
-    bool is_end = reply->kind >= sizeof texts / sizeof *texts;
-    struct notification *item =
-        format_notification(SELKIE_THREAD_NOTIFY_REPLY, SELKIE_LOG_INFO, reply->answer_size, "%s%s%s query %" PRIu64,
-                            is_end ? member : selkie_inet_format(&reply->member, member), is_end ? "" : " ",
-                            is_end ? "" : texts[reply->kind], reply->query);
+    char member[SELKIE_INET_TEXT_SIZE];
+    struct notification *item;
+    if (reply->kind < sizeof texts / sizeof *texts) {
+        item =
+            format_notification(SELKIE_THREAD_NOTIFY_REPLY, SELKIE_LOG_INFO, reply->answer_size, "%s %s query %" PRIu64,
+                                selkie_inet_format(&reply->member, member), texts[reply->kind], reply->query);
+    } else {
+        item = format_notification(SELKIE_THREAD_NOTIFY_REPLY, SELKIE_LOG_INFO, reply->answer_size,
+                                   "end of query %" PRIu64, reply->query);
+    }
     if (item != NULL) {
         char *cursor = item->bytes;
         item->reply = *reply;
@@ -270,7 +274,9 @@ static void on_state_changed(void *ctx, enum selkie_node_state state) {
         format_notification(SELKIE_THREAD_NOTIFY_STATE, SELKIE_LOG_INFO, 0, "state: %s", selkie_node_state_name(state));
     if (item != NULL) {
         item->visible.state = state;
-        item->size = state == SELKIE_NODE_STATE_LEFT ? 0 : item->size; /* programs wait for it, and it comes once */
+        if (state == SELKIE_NODE_STATE_LEFT) {
+            item->size = 0; /* programs wait for it, and it comes once */
+        }
     }
     member_cache_invalidate(&thread->member_cache);
     notifications_add(&thread->queue, item);

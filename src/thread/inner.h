@@ -21,13 +21,12 @@ struct selkie_thread {
     uint64_t wakes_at_ms; /* when the thread runs its loop at the latest, on the loop's clock */
     selkie_uv member;
     int socket;                     /* the member's UDP socket */
-    selkie_thread *next_registered; /* see fork.h */
-    uint64_t
-        stop_us; /* deadline for stopping, on the node's clock; UINT64_MAX: selkie_thread_stop has not been called */
+    struct list_link registration;  /* see fork.h */
+    uint64_t stop_us;               /* the deadline of selkie_thread_stop, or UINT64_MAX before that call */
     uint64_t undelivered;           /* selkie_node_undelivered when the node stopped */
     struct selkie_inet last_sender; /* of a message, and its text */
     char last_sender_text[SELKIE_INET_TEXT_SIZE];
-    struct waiter *requesters; /* the threads that are blocked in a request */
+    struct list requesters; /* the threads that are blocked in a request */
     struct stall stall;
     struct thread_kv kv;
     struct member_cache member_cache;

@@ -4,10 +4,12 @@
 
 #include "selkie/thread.h"
 
+#include "base/list.h"
+
 struct thread_kv {
     bool is_enabled;
-    selkie_kv_watch *watches;
-    struct waiter *waiters; /* the threads that are blocked in selkie_thread_kv_wait */
+    struct list watches;
+    struct list waiters; /* the threads that are blocked in selkie_thread_kv_wait */
 };
 
 /* Like thread_call_begin, but returns FORKED or NO_KV instead of locking a node that has no store. */

@@ -20,20 +20,19 @@ struct entry_name {
 };
 
 struct watched {
-    struct entry_name name;          /* must be first: compare_names gets both */
-    struct watched *previous, *next; /* in the queue */
-    bool is_queued;
-    bool is_known;         /* the program has read a value, and has not read its deletion */
-    uint64_t time, writer; /* the version of that value */
+    struct entry_name name; /* must be first: compare_names gets both */
+    struct list_link link;  /* in the queue */
+    bool is_known;          /* the program has read a value, and has not read its deletion */
+    uint64_t time;          /* the version of that value */
     char key[];
 };
 
 struct selkie_kv_watch {
-    selkie_kv_watch *next;
-    void *entries;                /* a tree of search.h, with each struct watched that is queued or known */
-    struct watched *first, *last; /* the queue, oldest change first */
-    bool is_announced;            /* a notification was sent, and the program has not read to the end since */
-    bool has_failed;              /* a change was lost for lack of memory */
+    struct list_link link;
+    void *entries;     /* a tree of search.h, with each struct watched that is queued or known */
+    struct list queue; /* of struct watched, oldest change first */
+    bool is_announced; /* a notification was sent, and the program has not read to the end since */
+    bool has_failed;   /* a change was lost for lack of memory */
     char prefix[];
 };
 
@@ -50,25 +49,24 @@ static struct entry_name name_of(const struct selkie_kv_entry *entry) {
 static int compare_names(const void *left, const void *right) {
     const struct entry_name *a = left, *b = right;
     int order = strcmp(a->key, b->key);
-    order = order != 0 ? order : a->is_ephemeral - b->is_ephemeral;
-    return order != 0 ? order : memcmp(&a->member, &b->member, sizeof a->member);
+    if (order != 0) {
+        return order;
+    }
+    if (a->is_ephemeral != b->is_ephemeral) {
+        return a->is_ephemeral - b->is_ephemeral;
+    }
+    return memcmp(&a->member, &b->member, sizeof a->member);
 }
 
 static void enqueue(selkie_kv_watch *watch, struct watched *item) {
-    if (!item->is_queued) {
-        item->is_queued = true;
-        item->previous = watch->last;
-        item->next = NULL;
-        *(watch->last != NULL ? &watch->last->next : &watch->first) = item;
-        watch->last = item;
+    if (!list_contains(&watch->queue, &item->link)) {
+        list_append(&watch->queue, &item->link);
     }
 }
 
 static void dequeue(selkie_kv_watch *watch, struct watched *item) {
-    if (item->is_queued) {
-        item->is_queued = false;
-        *(item->previous != NULL ? &item->previous->next : &watch->first) = item->next;
-        *(item->next != NULL ? &item->next->previous : &watch->last) = item->previous;
+    if (list_contains(&watch->queue, &item->link)) {
+        list_remove(&watch->queue, &item->link);
     }
 }
 
@@ -104,7 +102,8 @@ static void free_watch(selkie_kv_watch *watch) {
 
 static void record_change(selkie_kv_watch *watch, const struct selkie_kv_entry *entry) {
     struct entry_name name = name_of(entry);
-    struct watched **found = tfind(&name, &watch->entries, compare_names), *item = found != NULL ? *found : NULL;
+    struct watched **found = tfind(&name, &watch->entries, compare_names);
+    struct watched *item = found != NULL ? *found : NULL;
     if (item == NULL && entry->value != NULL) {
         item = add_watched(watch, name);
         watch->has_failed |= item == NULL;
@@ -117,7 +116,7 @@ static void record_change(selkie_kv_watch *watch, const struct selkie_kv_entry *
 }
 
 static void announce(selkie_thread *thread, selkie_kv_watch *watch) {
-    if (!watch->is_announced && (watch->first != NULL || watch->has_failed)) {
+    if (!watch->is_announced && (!list_is_empty(&watch->queue) || watch->has_failed)) {
         watch->is_announced = true;
         notifications_add(&thread->queue, notification_new(SELKIE_THREAD_NOTIFY_KV_CHANGED, SELKIE_LOG_INFO,
                                                            "a watch of the key-value store has changes", 0));
@@ -126,7 +125,7 @@ static void announce(selkie_thread *thread, selkie_kv_watch *watch) {
 
 void kv_on_changed(void *ctx, const struct selkie_kv_entry *entry) {
     selkie_thread *thread = ((selkie_uv *)ctx)->data;
-    for (selkie_kv_watch *watch = thread->kv.watches; watch != NULL; watch = watch->next) {
+    LIST_EACH (watch, &thread->kv.watches, selkie_kv_watch, link) {
         if (!watch->has_failed && strncmp(entry->key, watch->prefix, strlen(watch->prefix)) == 0) {
             record_change(watch, entry);
             announce(thread, watch);
@@ -150,11 +149,10 @@ static struct selkie_kv_entry read_entry(const selkie_node *node, const struct e
 
 /* Takes the first entry from the queue. Sets *change unless the program already knows the entry as it is now. */
 static int dequeue_change(const selkie_node *node, selkie_kv_watch *watch, struct selkie_kv_entry **change) {
-    struct watched *item = watch->first;
+    struct watched *item = LIST_FRONT(&watch->queue, struct watched, link);
     struct selkie_kv_entry entry = read_entry(node, &item->name);
     bool exists = entry.value != NULL;
-    bool is_same =
-        exists ? item->is_known && item->time == entry.time && item->writer == entry.writer : !item->is_known;
+    bool is_same = exists == item->is_known && (!exists || item->time == entry.time);
     if (!is_same && (*change = kv_entry_copy(&entry)) == NULL) {
         return SELKIE_NODE_E_NO_MEMORY;
     }
@@ -162,7 +160,6 @@ static int dequeue_change(const selkie_node *node, selkie_kv_watch *watch, struc
         dequeue(watch, item);
         item->is_known = true;
         item->time = entry.time;
-        item->writer = entry.writer;
     } else {
         remove_watched(watch, item);
     }
@@ -202,8 +199,7 @@ int selkie_thread_kv_watch(selkie_thread *thread, const char *prefix, selkie_kv_
     if (*watch == NULL) {
         return thread_call_end(thread, SELKIE_NODE_E_NO_MEMORY);
     }
-    (*watch)->next = thread->kv.watches;
-    thread->kv.watches = *watch;
+    list_append(&thread->kv.watches, &(*watch)->link);
     announce(thread, *watch);
     return thread_call_end(thread, 0);
 }
@@ -216,7 +212,7 @@ int selkie_thread_kv_next_change(selkie_thread *thread, selkie_kv_watch *watch, 
         return error;
     }
     error = watch->has_failed ? SELKIE_NODE_E_NO_MEMORY : 0;
-    while (error == 0 && *change == NULL && watch->first != NULL) {
+    while (error == 0 && *change == NULL && !list_is_empty(&watch->queue)) {
         error = dequeue_change(node, watch, change);
     }
     if (*change == NULL) {
@@ -230,18 +226,13 @@ void selkie_thread_kv_unwatch(selkie_thread *thread, selkie_kv_watch *watch) {
     if (watch == NULL || thread_call_begin(thread) == NULL) {
         return;
     }
-    selkie_kv_watch **link = &thread->kv.watches;
-    while (*link != watch) {
-        link = &(*link)->next;
-    }
-    *link = watch->next;
+    list_remove(&thread->kv.watches, &watch->link);
     ticket_lock_release(&thread->lock);
     free_watch(watch);
 }
 
 void kv_free_watches(struct thread_kv *kv) {
-    for (selkie_kv_watch *watch; (watch = kv->watches) != NULL;) {
-        kv->watches = watch->next;
+    LIST_EACH_SAFE (watch, &kv->watches, selkie_kv_watch, link) {
         free_watch(watch);
     }
 }

@@ -1,8 +1,10 @@
 #include "thread/loop.h"
+#include "base/minmax.h"
 
 #include <limits.h>
 #include <poll.h>
 
+#include "base/minmax.h"
 #include "thread/complete.h"
 #include "thread/fork.h"
 #include "thread/inner.h"
@@ -15,9 +17,9 @@ static uint64_t publish(selkie_thread *thread) {
     if (wait_us > 0) {
         return wait_us;
     }
-    for (struct notification *dropped = notifications_publish(&thread->queue), *next; dropped != NULL; dropped = next) {
-        next = dropped->next;
-        complete_unread(dropped);
+    struct list dropped = notifications_publish(&thread->queue);
+    LIST_EACH_SAFE (item, &dropped, struct notification, link) {
+        complete_unread(item);
     }
     return UINT64_MAX;
 }
@@ -37,22 +39,18 @@ static uint64_t continue_shutdown(selkie_thread *thread) {
     return 0;
 }
 
-static uint64_t min_us(uint64_t a, uint64_t b) {
-    return a < b ? a : b;
-}
-
 static uint64_t run_steps(selkie_thread *thread) {
     uint64_t wait_us = publish(thread);
     if (thread->stop_us != UINT64_MAX) {
-        return min_us(wait_us, continue_shutdown(thread));
+        return min_u64(wait_us, continue_shutdown(thread));
     }
-    wait_us = min_us(wait_us, stall_check(thread));
-    return min_us(wait_us, publish(thread)); /* what the check has added */
+    wait_us = min_u64(wait_us, stall_check(thread));
+    return min_u64(wait_us, publish(thread)); /* what the check has added */
 }
 
 /* Returns the shorter of two timeouts, for poll. */
 static int poll_timeout(int loop_ms, uint64_t wait_us) {
-    uint64_t wait_ms = min_us(wait_us / 1000 + (wait_us % 1000 != 0), INT_MAX);
+    uint64_t wait_ms = min_u64(wait_us / 1000 + (wait_us % 1000 != 0), INT_MAX);
     return loop_ms >= 0 && (uint64_t)loop_ms < wait_ms ? loop_ms : (int)wait_ms;
 }
 

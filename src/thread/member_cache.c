@@ -9,7 +9,7 @@ enum { IDLE_FACTOR = 9 }; /* wait this many times as long as a copy took, which 
 #define REFRESH_US SELKIE_S(2)      /* keeps the RTTs fresh */
 #define NO_MEMORY_US SELKIE_MS(100) /* until the next attempt */
 
-struct list {
+struct members_copy {
     struct selkie_members members; /* must be first: selkie_members_free casts it back */
     atomic_uint references;
     struct selkie_node_member items[];
@@ -20,7 +20,7 @@ static const struct selkie_members empty_list = {0, NULL};
 /* ---- One copy ---- */
 
 /* Allocates a list with space for all members and their strings. */
-static struct list *allocate_list(const selkie_node *node) {
+static struct members_copy *allocate_copy(const selkie_node *node) {
     struct selkie_cursor cursor = {0};
     struct selkie_node_member member;
     size_t count = 0, strings = 0;
@@ -28,33 +28,33 @@ static struct list *allocate_list(const selkie_node *node) {
         count++;
         strings += selkie_node_copy_member(NULL, &member, NULL, 0);
     }
-    struct list *list = (struct list *)malloc(sizeof *list + count * sizeof member + strings);
-    if (list != NULL) {
-        list->members = (struct selkie_members){count, list->items};
+    struct members_copy *copy = (struct members_copy *)malloc(sizeof *copy + count * sizeof member + strings);
+    if (copy != NULL) {
+        copy->members = (struct selkie_members){count, copy->items};
     }
-    return list;
+    return copy;
 }
 
 static const struct selkie_members *copy_members(const selkie_node *node) {
     struct selkie_cursor cursor = {0};
     struct selkie_node_member member;
-    struct list *list = allocate_list(node);
-    if (list == NULL) {
+    struct members_copy *copy = allocate_copy(node);
+    if (copy == NULL) {
         return NULL;
     }
-    char *strings = (char *)&list->items[list->members.count]; /* large enough: the node has not changed */
-    for (struct selkie_node_member *item = list->items; selkie_node_next(node, &cursor, &member); item++) {
+    char *strings = (char *)&copy->items[copy->members.count]; /* large enough: the node has not changed */
+    for (struct selkie_node_member *item = copy->items; selkie_node_next(node, &cursor, &member); item++) {
         strings += selkie_node_copy_member(item, &member, strings, SIZE_MAX);
     }
-    atomic_init(&list->references, 1);
-    return &list->members;
+    atomic_init(&copy->references, 1);
+    return &copy->members;
 }
 
 void selkie_members_free(const struct selkie_members *members) {
     if (members != NULL && members != &empty_list) {
-        struct list *list = (struct list *)members;
-        if (atomic_fetch_sub(&list->references, 1) == 1) {
-            free(list);
+        struct members_copy *copy = (struct members_copy *)members;
+        if (atomic_fetch_sub(&copy->references, 1) == 1) {
+            free(copy);
         }
     }
 }
@@ -143,7 +143,7 @@ const struct selkie_members *member_cache_get(struct member_cache *cache) {
     pthread_mutex_lock(&cache->lock);
     const struct selkie_members *members = cache->newest;
     if (members != &empty_list) {
-        atomic_fetch_add(&((struct list *)members)->references, 1);
+        atomic_fetch_add(&((struct members_copy *)members)->references, 1);
     }
     pthread_mutex_unlock(&cache->lock);
     return members;

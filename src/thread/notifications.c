@@ -12,7 +12,8 @@
 
 struct notification *notification_new(enum selkie_thread_notification_kind kind, enum selkie_log_level level,
                                       const char *text, size_t more_bytes) {
-    size_t text_size = strlen(text) + 1, size = sizeof(struct notification) + text_size + more_bytes;
+    size_t text_size = strlen(text) + 1;
+    size_t size = sizeof(struct notification) + text_size + more_bytes;
     struct notification *item = calloc(1, size);
     if (item == NULL) {
         return NULL;
@@ -39,28 +40,13 @@ static struct notification *describe_missed(uint64_t count) {
     return item;
 }
 
-/* ---- Lists ---- */
-
-static void append(struct notification_list *list, struct notification *item) {
-    item->next = NULL;
-    *(list->first != NULL ? &list->last->next : &list->first) = item;
-    list->last = item;
-}
-
-static struct notification *remove_first(struct notification_list *list) {
-    struct notification *item = list->first;
-    if (item != NULL) {
-        list->first = item->next;
-    }
-    return item;
-}
-
-static void free_list(struct notification_list *list) {
-    for (struct notification *item; (item = remove_first(list)) != NULL;) {
+static void free_list(struct list *list) {
+    LIST_EACH_SAFE (item, list, struct notification, link) {
         if (!notification_is_in_node(item)) {
             free(item);
         }
     }
+    *list = (struct list){0};
 }
 
 /* ---- The wakeup pipe ---- */
@@ -82,11 +68,13 @@ static int open_pipe(int fds[2]) {
 
 /* The pipe holds at most one byte, so neither call fails. */
 static void update_pipe(struct notification_queue *queue) {
-    bool has_items = queue->waiting.first != NULL || queue->missed > 0;
+    bool has_items = !list_is_empty(&queue->waiting) || queue->missed > 0;
     char byte = 0;
     if (has_items != queue->is_readable) {
         ssize_t count = has_items ? write(queue->fds[1], &byte, 1) : read(queue->fds[0], &byte, 1);
-        queue->is_readable = count == 1 ? has_items : queue->is_readable;
+        if (count == 1) {
+            queue->is_readable = has_items;
+        }
     }
 }
 
@@ -119,7 +107,7 @@ void notifications_add(struct notification_queue *queue, struct notification *it
     if (item == NULL) {
         queue->failed++;
     } else {
-        append(&queue->added, item);
+        list_append(&queue->added, &item->link);
     }
 }
 
@@ -142,34 +130,42 @@ static size_t *size_for(struct notification_queue *queue, const struct notificat
 }
 
 /* After one notification is dropped, all are dropped until the program has been told, so there is a single gap. Only
- * messages, requests, responses and reports of lost messages still get through. The reports come in bursts, as large as a send queue, before
- * the program can read any, so a burst is admitted whole. */
-struct notification *notifications_publish(struct notification_queue *queue) {
-    struct notification_list dropped = {NULL, NULL};
-    if (queue->added.first == NULL && queue->failed == 0) {
-        return NULL;
+ * messages, requests, responses and reports of lost messages still get through. */
+static bool is_admitted(const struct notification_queue *queue, const struct notification *item, bool admits_lost) {
+    if (item->size == 0 || is_response(item)) {
+        return true;
+    }
+    if (item->visible.kind == SELKIE_THREAD_NOTIFY_LOST) {
+        return admits_lost;
+    }
+    return queue->missed == 0 && item->size <= queue->size_max - queue->size;
+}
+
+struct list notifications_publish(struct notification_queue *queue) {
+    struct list dropped = {0};
+    if (list_is_empty(&queue->added) && queue->failed == 0) {
+        return dropped;
     }
     pthread_mutex_lock(&queue->lock);
+    /* Reports of lost messages come in bursts as large as a send queue, so a burst is admitted whole. */
     bool admits_lost = queue->lost_size < queue->size_max;
-    for (struct notification *item; (item = remove_first(&queue->added)) != NULL;) {
-        bool fits = item->visible.kind == SELKIE_THREAD_NOTIFY_LOST
-                        ? admits_lost
-                        : queue->missed == 0 && item->size <= queue->size_max - queue->size;
-        if (fits || item->size == 0 || is_response(item)) {
+    LIST_EACH_SAFE (item, &queue->added, struct notification, link) {
+        list_remove(&queue->added, &item->link);
+        if (is_admitted(queue, item, admits_lost)) {
             queue->messages += notification_is_in_node(item);
             *size_for(queue, item) += item->size;
             queue->published++;
-            append(&queue->waiting, item);
+            list_append(&queue->waiting, &item->link);
         } else {
             count_dropped(queue, 1);
-            append(&dropped, item);
+            list_append(&dropped, &item->link);
         }
     }
     count_dropped(queue, queue->failed);
     queue->failed = 0;
     update_pipe(queue);
     pthread_mutex_unlock(&queue->lock);
-    return dropped.first;
+    return dropped;
 }
 
 struct notification *notifications_next(struct notification_queue *queue) {
@@ -177,8 +173,11 @@ struct notification *notifications_next(struct notification_queue *queue) {
     struct notification *item = NULL;
     if (queue->missed > 0 && queue->taken == queue->gap_at) {
         item = describe_missed(queue->missed);
-        queue->missed = item != NULL ? 0 : queue->missed;
-    } else if ((item = remove_first(&queue->waiting)) != NULL) {
+        if (item != NULL) {
+            queue->missed = 0;
+        }
+    } else if (!list_is_empty(&queue->waiting)) {
+        item = LIST_POP(&queue->waiting, struct notification, link);
         *size_for(queue, item) -= item->size;
         queue->messages -= notification_is_in_node(item);
         queue->taken++;
@@ -191,7 +190,7 @@ struct notification *notifications_next(struct notification_queue *queue) {
 struct queue_status notifications_status(struct notification_queue *queue) {
     pthread_mutex_lock(&queue->lock);
     struct queue_status status = {.reads = queue->taken,
-                                  .is_empty = queue->waiting.first == NULL,
+                                  .is_empty = list_is_empty(&queue->waiting),
                                   .has_messages = queue->messages > 0,
                                   .is_full_of_responses = queue->response_size >= queue->size_max};
     pthread_mutex_unlock(&queue->lock);

@@ -9,11 +9,13 @@
 #include "selkie/deprecated_node.h" /* the unnamed election */
 #include "selkie/thread.h"
 
+#include "base/list.h"
+
 enum { QUEUE_BYTES_MAX = 16 << 20 }; /* documented in selkie/thread.h */
 
 struct notification {
     struct selkie_thread_notification visible; /* must be first: selkie_thread_notification_free casts it back */
-    struct notification *next;
+    struct list_link link;
     size_t size;           /* bytes charged against the queue's limit. 0: it is never dropped */
     selkie_thread *thread; /* to call when the notification is freed. NULL: none */
     union {
@@ -21,26 +23,24 @@ struct notification {
         struct selkie_node_event event;
         struct selkie_node_incoming_query query;
         struct selkie_node_reply reply;
-        struct selkie_node_message message;
+        struct {
+            struct selkie_node_message message;
+            struct selkie_inet receiver; /* of a lost message */
+        };
         struct selkie_node_response response;
         struct selkie_node_leader leader;
         struct selkie_node_election election;
         struct selkie_kv_wait_result kv_wait;
     };
-    struct selkie_inet receiver; /* of a lost message */
-    char bytes[];                /* storage for the strings and payloads */
-};
-
-struct notification_list {
-    struct notification *first, *last;
+    char bytes[]; /* storage for the strings and payloads */
 };
 
 struct notification_queue {
-    struct notification_list added; /* not published yet; protected by the node's lock */
-    uint64_t failed;                /* failed allocations; protected by the node's lock */
+    struct list added; /* not published yet; protected by the node's lock */
+    uint64_t failed;   /* failed allocations; protected by the node's lock */
 
     pthread_mutex_t lock; /* protects all following fields */
-    struct notification_list waiting;
+    struct list waiting;
     size_t size, size_max;     /* bytes in `waiting`, and their limit */
     size_t lost_size;          /* of the reports of lost messages that wait, which have a limit of their own */
     size_t response_size;      /* of the responses that wait, which are never dropped */
@@ -78,7 +78,7 @@ void notifications_add(struct notification_queue *queue, struct notification *it
 
 /* Makes the added notifications visible to the program. Returns a list of those that did not fit, which the caller
  * frees. */
-struct notification *notifications_publish(struct notification_queue *queue);
+struct list notifications_publish(struct notification_queue *queue);
 
 /* Returns the next notification, which the caller frees, or NULL. */
 struct notification *notifications_next(struct notification_queue *queue);

@@ -4,6 +4,7 @@
 #include <limits.h>
 #include <poll.h>
 
+#include "base/minmax.h"
 #include "thread/call.h"
 #include "thread/inner.h"
 #include "thread/waiters.h"
@@ -152,64 +153,71 @@ bool selkie_thread_owns(selkie_thread *thread, const void *key, size_t key_size,
 
 /* ---- Requests ---- */
 
+struct request {
+    const struct selkie_inet *to; /* unless is_for_owner */
+    bool is_for_owner;
+    const void *key;
+    size_t key_size;
+    const char *among;
+    const struct selkie_node_message *message;
+    uint64_t timeout_us;
+};
+
+static int start_request(selkie_node *node, const struct request *request, uint64_t *id) {
+    if (request->is_for_owner) {
+        return selkie_node_request_owner(node, request->key, request->key_size, request->among, request->message,
+                                         request->timeout_us, id);
+    }
+    return selkie_node_request(node, request->to, request->message, request->timeout_us, id);
+}
+
 /* Responses are never dropped, so a program that does not read them must not cause more. */
-static int admit_request(selkie_thread *thread) {
-    return notifications_status(&thread->queue).is_full_of_responses ? SELKIE_NODE_E_BUSY : 0;
+static int request_async(selkie_thread *thread, const struct request *request, uint64_t *id) {
+    selkie_node *node = thread_call_begin(thread);
+    if (node == NULL) {
+        return SELKIE_NODE_E_FORKED;
+    }
+    if (notifications_status(&thread->queue).is_full_of_responses) {
+        return thread_call_end(thread, SELKIE_NODE_E_BUSY);
+    }
+    return thread_call_end(thread, start_request(node, request, id));
+}
+
+static int request_sync(selkie_thread *thread, const struct request *request,
+                        struct selkie_thread_notification **response) {
+    *response = NULL;
+    selkie_node *node = thread_call_begin(thread);
+    if (node == NULL) {
+        return SELKIE_NODE_E_FORKED;
+    }
+    struct waiter waiter;
+    waiter_add(&thread->requesters, &waiter);
+    int error = start_request(node, request, &waiter.id);
+    error = waiter_block(thread, &thread->requesters, &waiter, error);
+    *response = waiter.notification;
+    return error;
 }
 
 int selkie_thread_request(selkie_thread *thread, const struct selkie_inet *to,
                           const struct selkie_node_message *request, uint64_t timeout_us, uint64_t *id) {
-    selkie_node *node = thread_call_begin(thread);
-    if (node == NULL) {
-        return SELKIE_NODE_E_FORKED;
-    }
-    int error = admit_request(thread);
-    return thread_call_end(thread, error != 0 ? error : selkie_node_request(node, to, request, timeout_us, id));
+    return request_async(thread, &(struct request){.to = to, .message = request, .timeout_us = timeout_us}, id);
 }
 
 int selkie_thread_request_owner(selkie_thread *thread, const void *key, size_t key_size, const char *among,
                                 const struct selkie_node_message *request, uint64_t timeout_us, uint64_t *id) {
-    selkie_node *node = thread_call_begin(thread);
-    if (node == NULL) {
-        return SELKIE_NODE_E_FORKED;
-    }
-    int error = admit_request(thread);
-    if (error == 0) {
-        error = selkie_node_request_owner(node, key, key_size, among, request, timeout_us, id);
-    }
-    return thread_call_end(thread, error);
+    return request_async(thread, &(struct request){NULL, true, key, key_size, among, request, timeout_us}, id);
 }
 
 int selkie_thread_request_sync(selkie_thread *thread, const struct selkie_inet *to,
                                const struct selkie_node_message *request, uint64_t timeout_us,
-                               struct selkie_thread_notification **notification) {
-    *notification = NULL;
-    selkie_node *node = thread_call_begin(thread);
-    if (node == NULL) {
-        return SELKIE_NODE_E_FORKED;
-    }
-    struct waiter waiter;
-    waiter_add(&thread->requesters, &waiter);
-    int error = selkie_node_request(node, to, request, timeout_us, &waiter.id);
-    error = waiter_block(thread, &thread->requesters, &waiter, error);
-    *notification = waiter.notification;
-    return error;
+                               struct selkie_thread_notification **response) {
+    return request_sync(thread, &(struct request){.to = to, .message = request, .timeout_us = timeout_us}, response);
 }
 
 int selkie_thread_request_owner_sync(selkie_thread *thread, const void *key, size_t key_size, const char *among,
                                      const struct selkie_node_message *request, uint64_t timeout_us,
-                                     struct selkie_thread_notification **notification) {
-    *notification = NULL;
-    selkie_node *node = thread_call_begin(thread);
-    if (node == NULL) {
-        return SELKIE_NODE_E_FORKED;
-    }
-    struct waiter waiter;
-    waiter_add(&thread->requesters, &waiter);
-    int error = selkie_node_request_owner(node, key, key_size, among, request, timeout_us, &waiter.id);
-    error = waiter_block(thread, &thread->requesters, &waiter, error);
-    *notification = waiter.notification;
-    return error;
+                                     struct selkie_thread_notification **response) {
+    return request_sync(thread, &(struct request){NULL, true, key, key_size, among, request, timeout_us}, response);
 }
 
 void selkie_thread_cancel(selkie_thread *thread, uint64_t id) {
@@ -258,7 +266,7 @@ struct selkie_thread_notification *selkie_thread_wait(selkie_thread *thread, uin
             return notification;
         }
         uint64_t wait_ms = (timeout_us - waited_us - 1) / 1000 + 1;
-        if (poll(&readable, 1, wait_ms < INT_MAX ? (int)wait_ms : INT_MAX) < 0) {
+        if (poll(&readable, 1, (int)min_u64(wait_ms, INT_MAX)) < 0) {
             return NULL;
         }
     }

@@ -2,21 +2,19 @@
 
 #include "thread/call.h"
 
-void waiter_add(struct waiter **list, struct waiter *waiter) {
-    *waiter = (struct waiter){.next = *list, .mutex = PTHREAD_MUTEX_INITIALIZER, .ended = PTHREAD_COND_INITIALIZER};
-    *list = waiter;
+void waiter_add(struct list *list, struct waiter *waiter) {
+    *waiter = (struct waiter){.mutex = PTHREAD_MUTEX_INITIALIZER, .ended = PTHREAD_COND_INITIALIZER};
+    list_append(list, &waiter->link);
 }
 
-struct waiter *waiter_remove(struct waiter **list, uint64_t id) {
-    struct waiter **link = list;
-    while (*link != NULL && (*link)->id != id) {
-        link = &(*link)->next;
+struct waiter *waiter_remove(struct list *list, uint64_t id) {
+    LIST_EACH (waiter, list, struct waiter, link) {
+        if (waiter->id == id) {
+            list_remove(list, &waiter->link);
+            return waiter;
+        }
     }
-    struct waiter *waiter = *link;
-    if (waiter != NULL) {
-        *link = waiter->next;
-    }
-    return waiter;
+    return NULL;
 }
 
 void waiter_finish(struct waiter *waiter, int error, struct selkie_thread_notification *notification) {
@@ -28,7 +26,7 @@ void waiter_finish(struct waiter *waiter, int error, struct selkie_thread_notifi
     pthread_mutex_unlock(&waiter->mutex);
 }
 
-int waiter_block(selkie_thread *thread, struct waiter **list, struct waiter *waiter, int start_error) {
+int waiter_block(selkie_thread *thread, struct list *list, struct waiter *waiter, int start_error) {
     if (start_error != 0) {
         (void)waiter_remove(list, waiter->id);
         waiter_finish(waiter, start_error, NULL);

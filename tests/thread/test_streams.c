@@ -37,7 +37,7 @@ static void a_fork_handler_of_the_program_gets_an_error(void **state) {
 
 /* The node's timers would hide a missing wakeup, so these tests hold the lock and look at the thread's state. */
 static void pretend_sleep(selkie_thread *thread, uint64_t sleep_ms) {
-    assert_null(notifications_publish(&thread->queue));
+    assert_null(notifications_publish(&thread->queue).first);
     thread->wakes_at_ms = uv_now(&thread->loop) + sleep_ms;
 }
 
