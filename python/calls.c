@@ -129,37 +129,6 @@ static bool has_delivered_all(selkie_thread *thread) {
     return selkie_thread_call(thread, check_delivered, NULL) == 1;
 }
 
-struct output {
-    void *items;
-    size_t capacity;
-};
-
-static int write_metrics(selkie_node *node, void *ctx) {
-    const struct output *output = ctx;
-    return (int)selkie_node_metrics(node, output->items, output->capacity);
-}
-
-/* Returns the full length, like snprintf. */
-static int read_metrics(selkie_thread *thread, char *text, size_t size) {
-    return selkie_thread_call(thread, write_metrics, &(struct output){text, size});
-}
-
-static int write_elections(selkie_node *node, void *ctx) {
-    const struct output *output = ctx;
-    struct selkie_node_election *elections = output->items;
-    struct selkie_cursor cursor = {0};
-    size_t count = 0;
-    while (count < output->capacity && selkie_node_next_election(node, &cursor, &elections[count])) {
-        count++;
-    }
-    return (int)count;
-}
-
-/* Returns how many were written. */
-static int read_elections(selkie_thread *thread, struct selkie_node_election *elections, size_t capacity) {
-    return selkie_thread_call(thread, write_elections, &(struct output){elections, capacity});
-}
-
 /* ---- The key-value store ---- */
 
 static int set_entry(selkie_thread *thread, const char *key, const char *value, size_t size, uint64_t ttl_us,

@@ -62,14 +62,15 @@ struct selkie_thread_options {
     const char *kv_path; /* the store's file, as in selkie/uv.h */
 };
 
-/* Starts a node, which then joins the cluster. If there is no network yet, it waits for one. On failure, sets *thread to
- * NULL, and writes an error message that names the option to `message`, which may be NULL. ADDRESS_IN_USE, BAD_KEY_FILE,
- * BAD_KV_FILE, INSECURE, INVALID, SYSTEM, NO_MEMORY, or an error of selkie_node_set_tag or selkie_node_join. */
+/* Starts a node, which then joins the cluster. If there is no network yet, it waits for one. On failure, sets *thread
+ * to NULL, and writes an error message that names the option to `message`, which may be NULL. ADDRESS_IN_USE,
+ * BAD_KEY_FILE, BAD_KV_FILE, INSECURE, INVALID, SYSTEM, NO_MEMORY, or an error of selkie_node_set_tag or
+ * selkie_node_join. */
 SELKIE_API int selkie_thread_new(selkie_thread **thread, const struct selkie_thread_options *options,
                                  char message[SELKIE_ERRMSG_SIZE]) SELKIE_CHECK;
 
-/* Returns the state of selkie/life_cycle.h; SELKIE_THREAD_NOTIFY_STATE reports its changes. You need not wait for JOINED before
- * you send to owners or to all: those messages and requests wait while the node is joining. */
+/* Returns the state of selkie/life_cycle.h; SELKIE_THREAD_NOTIFY_STATE reports its changes. You need not wait for
+ * JOINED before you send to owners or to all: those messages and requests wait while the node is joining. */
 SELKIE_API enum selkie_node_state selkie_thread_get_state(selkie_thread *thread);
 
 /* Starts to leave, as selkie_node_leave does, and returns at once. Keep handling notifications until the state is LEFT,
@@ -89,10 +90,10 @@ SELKIE_API int selkie_thread_stop(selkie_thread *thread, uint64_t timeout_us);
 
 /* The kinds of notification, with the fields that are set. The numbers never change, so bindings can copy them.
  *
- * If the queue exceeds 16 MiB, notifications are dropped, and MISSED takes their place: then read the members, the state
- * and the elections again. MESSAGE, REQUEST, RESPONSE, KV_SYNCED, KV_WAITED and INTERRUPTED are never dropped. The sender
- * of a QUERY that is freed without selkie_thread_answer is told that this member has no answer. The errors of LOST are
- * those of host.lost. */
+ * If the queue exceeds 16 MiB, notifications are dropped, and MISSED takes their place: then read the members, the
+ * state and the elections again. MESSAGE, REQUEST, RESPONSE, KV_SYNCED, KV_WAITED and INTERRUPTED are never dropped.
+ * The sender of a QUERY that is freed without selkie_thread_answer is told that this member has no answer. The errors
+ * of LOST are those of host.lost. */
 enum selkie_thread_notification_kind {
     SELKIE_THREAD_NOTIFY_LOG = 0,               /* a log line */
     SELKIE_THREAD_NOTIFY_MEMBER = 1,            /* another member changed: change, member */
@@ -146,8 +147,9 @@ SELKIE_API struct selkie_thread_notification *selkie_thread_next(selkie_thread *
 SELKIE_API struct selkie_thread_notification *selkie_thread_wait(selkie_thread *thread,
                                                                  uint64_t timeout_us) SELKIE_CHECK;
 
-/* Queues one SELKIE_THREAD_NOTIFY_INTERRUPTED, which ends one selkie_thread_wait, now or later. Call it once for each thread that
- * you want to wake, for example to join them before selkie_thread_stop. Not for signal handlers. NO_MEMORY. */
+/* Queues one SELKIE_THREAD_NOTIFY_INTERRUPTED, which ends one selkie_thread_wait, now or later. Call it once for each
+ * thread that you want to wake, for example to join them before selkie_thread_stop. Not for signal handlers.
+ * NO_MEMORY. */
 SELKIE_API int selkie_thread_interrupt(selkie_thread *thread);
 
 /* Each of these frees a notification, so call exactly one of them. You may keep any number of notifications meanwhile.
@@ -194,6 +196,7 @@ SELKIE_API const struct selkie_node_member *selkie_members_find_name(const struc
 
 /* These are the functions of selkie/node.h with the same names. */
 SELKIE_API int selkie_thread_join(selkie_thread *thread, const char *seeds) SELKIE_CHECK;
+SELKIE_API int selkie_thread_force_leave(selkie_thread *thread, const struct selkie_inet *address) SELKIE_CHECK;
 SELKIE_API int selkie_thread_set_tag(selkie_thread *thread, const char *key, const char *value) SELKIE_CHECK;
 SELKIE_API int selkie_thread_set_instance(selkie_thread *thread,
                                           const struct selkie_node_instance *instance) SELKIE_CHECK;
@@ -218,8 +221,8 @@ SELKIE_API int selkie_thread_send_to_all_among(selkie_thread *thread, const char
 SELKIE_API size_t selkie_thread_owners(selkie_thread *thread, const void *key, size_t key_size, const char *among,
                                        struct selkie_inet *owners, size_t count);
 
-/* As in selkie/requests.h. Each request ends with one SELKIE_THREAD_NOTIFY_RESPONSE, which another thread may read before the
- * call has returned. BUSY also means that 16 MiB of responses are unread. */
+/* As in selkie/requests.h. Each request ends with one SELKIE_THREAD_NOTIFY_RESPONSE, which another thread may read
+ * before the call has returned. BUSY also means that 16 MiB of responses are unread. */
 SELKIE_API int selkie_thread_request(selkie_thread *thread, const struct selkie_inet *to,
                                      const struct selkie_node_message *request, uint64_t timeout_us,
                                      uint64_t *id) SELKIE_CHECK;
@@ -229,8 +232,9 @@ SELKIE_API int selkie_thread_request_owner(selkie_thread *thread, const void *ke
 SELKIE_API void selkie_thread_cancel(selkie_thread *thread, uint64_t id);
 
 /* Like the two calls above, but they block until the request has ended, and return its error. *response is set to the
- * request's SELKIE_THREAD_NOTIFY_RESPONSE, which does not pass through the queue, or to NULL if the call itself failed. Free it
- * with selkie_thread_notification_free, also after an error. If this node may get the request, another thread has to respond. */
+ * request's SELKIE_THREAD_NOTIFY_RESPONSE, which does not pass through the queue, or to NULL if the call itself failed.
+ * Free it with selkie_thread_notification_free, also after an error. If this node may get the request, another thread
+ * has to respond. */
 SELKIE_API int selkie_thread_request_sync(selkie_thread *thread, const struct selkie_inet *to,
                                           const struct selkie_node_message *request, uint64_t timeout_us,
                                           struct selkie_thread_notification **response) SELKIE_CHECK;
@@ -243,11 +247,15 @@ SELKIE_API int selkie_thread_request_owner_sync(selkie_thread *thread, const voi
 #define selkie_thread_get_stats(thread, stats) selkie_thread_get_stats_((thread), (stats), sizeof *(stats))
 SELKIE_API int selkie_thread_get_stats_(selkie_thread *thread, struct selkie_node_stats *stats, size_t struct_size);
 
+/* Writes all metrics in the Prometheus text format. Like snprintf, it truncates the text to `size` bytes and returns
+ * the full length without the final zero. The text is empty in the child of a fork. */
+SELKIE_API size_t selkie_thread_metrics(selkie_thread *thread, char *text, size_t size);
+
 /* Returns whether this node owns a key. It owns none while it is joining. */
 SELKIE_API bool selkie_thread_owns(selkie_thread *thread, const void *key, size_t key_size, const char *among);
 
-/* As in selkie/election.h. SELKIE_THREAD_NOTIFY_ELECTION waits in the queue, and can be out of date when the program reads
- * it. selkie_thread_election checks the lease, so a leader calls it before each action. */
+/* As in selkie/election.h. SELKIE_THREAD_NOTIFY_ELECTION waits in the queue, and can be out of date when the program
+ * reads it. selkie_thread_election checks the lease, so a leader calls it before each action. */
 SELKIE_API int selkie_thread_join_election(selkie_thread *thread,
                                            const struct selkie_node_election_options *options) SELKIE_CHECK;
 SELKIE_API int selkie_thread_leave_election(selkie_thread *thread, const char *name) SELKIE_CHECK;
@@ -262,6 +270,21 @@ SELKIE_API int selkie_thread_raise_election_term(selkie_thread *thread, const ch
 SELKIE_API bool selkie_thread_election_(selkie_thread *thread, const char *name, struct selkie_node_election *election,
                                         size_t struct_size);
 
+/* Copies up to `capacity` of the elections that have voters, sorted by name, as they are at one moment. Returns how
+ * many were copied. There are at most SELKIE_NODE_CLUSTER_ELECTIONS_MAX + 1. */
+#define selkie_thread_elections(thread, elections, capacity)                                                           \
+    selkie_thread_elections_((thread), (elections), (capacity), sizeof *(elections))
+SELKIE_API size_t selkie_thread_elections_(selkie_thread *thread, struct selkie_node_election *elections,
+                                           size_t capacity, size_t struct_size);
+
+/* Sets *instance to a copy of the leader's instance of its `service`, or to NULL if selkie_node_leader_instance finds
+ * none or the call fails. NO_MEMORY. */
+SELKIE_API int selkie_thread_leader_instance(selkie_thread *thread, const char *name,
+                                             struct selkie_node_instance **instance) SELKIE_CHECK;
+
+/* Frees the copy, also after selkie_thread_stop. NULL is allowed. */
+SELKIE_API void selkie_instance_free(struct selkie_node_instance *instance);
+
 /* Calls `function` with the node, for everything else in selkie/node.h, and returns its result. The node's thread is
  * stopped meanwhile, so the function must not block. */
 SELKIE_API int selkie_thread_call(selkie_thread *thread, int (*function)(selkie_node *node, void *ctx), void *ctx);
@@ -270,7 +293,8 @@ SELKIE_API int selkie_thread_call(selkie_thread *thread, int (*function)(selkie_
 
 /* selkie/kv.h describes the store and its errors. Without kv_size, these functions return NO_KV. */
 
-/* On failure, writes an error message that names the limit to `message`: a buffer of SELKIE_ERRMSG_SIZE bytes, or NULL. */
+/* On failure, writes an error message that names the limit to `message`: a buffer of SELKIE_ERRMSG_SIZE bytes, or
+ * NULL. */
 SELKIE_API int selkie_thread_kv_set(selkie_thread *thread, const struct selkie_kv_entry *entry,
                                     char *message) SELKIE_CHECK;
 SELKIE_API int selkie_thread_kv_delete(selkie_thread *thread, const char *key, bool is_ephemeral) SELKIE_CHECK;
@@ -299,8 +323,8 @@ SELKIE_API void selkie_kv_list_free(struct selkie_kv_list *list);
 #define selkie_thread_kv_get_status(thread, status) selkie_thread_kv_get_status_((thread), (status), sizeof *(status))
 SELKIE_API int selkie_thread_kv_get_status_(selkie_thread *thread, struct selkie_kv_status *status, size_t struct_size);
 
-/* Merges a store's file, such as the kv_path.aside of an earlier key, into the store: see selkie_node_kv_merge. The node
- * pauses while the file is read. On failure, writes an error message to `message`, which may be NULL. BAD_KV_FILE,
+/* Merges a store's file, such as the kv_path.aside of an earlier key, into the store: see selkie_node_kv_merge. The
+ * node pauses while the file is read. On failure, writes an error message to `message`, which may be NULL. BAD_KV_FILE,
  * KV_FULL, INVALID, LEAVING, NO_MEMORY. */
 SELKIE_API int selkie_thread_kv_merge(selkie_thread *thread, const char *path,
                                       char message[SELKIE_ERRMSG_SIZE]) SELKIE_CHECK;
@@ -317,12 +341,20 @@ SELKIE_API int selkie_thread_kv_wait_synced(selkie_thread *thread, uint64_t time
  * selkie_node_kv_wait. */
 SELKIE_API int selkie_thread_kv_wait(selkie_thread *thread, uint64_t timeout_us) SELKIE_CHECK;
 
-/* Like selkie_thread_kv_wait, but returns at once. The outcome is a SELKIE_THREAD_NOTIFY_KV_WAITED, which also names the missing
- * members. BUSY also means that 16 MiB of responses and outcomes are unread. */
+/* Like selkie_thread_kv_wait, but returns at once. The outcome is a SELKIE_THREAD_NOTIFY_KV_WAITED, which also names
+ * the missing members. BUSY also means that 16 MiB of responses and outcomes are unread. */
 SELKIE_API int selkie_thread_kv_start_wait(selkie_thread *thread, uint64_t timeout_us, uint64_t *id) SELKIE_CHECK;
 
+/* Like selkie_thread_kv_wait, but also requires this many files, up to SELKIE_KV_DISKS_MAX. KV_TOO_FEW_DISKS. */
+SELKIE_API int selkie_thread_kv_wait_disks(selkie_thread *thread, uint32_t disks, uint64_t timeout_us) SELKIE_CHECK;
+
+/* Like selkie_thread_kv_start_wait, with the `disks` of selkie_thread_kv_wait_disks. */
+SELKIE_API int selkie_thread_kv_start_wait_disks(selkie_thread *thread, uint32_t disks, uint64_t timeout_us,
+                                                 uint64_t *id) SELKIE_CHECK;
+
 /* A watch reports the entries whose keys begin with `prefix` (NULL: all), and then their changes. After each
- * SELKIE_THREAD_NOTIFY_KV_CHANGED and SELKIE_THREAD_NOTIFY_MISSED, read all your watches until they have no change left.
+ * SELKIE_THREAD_NOTIFY_KV_CHANGED and SELKIE_THREAD_NOTIFY_MISSED, read all your watches until they have no change
+ * left.
  *
  * A watch never misses the latest state of an entry, however slowly you read: it skips the values that were replaced
  * meanwhile, and the entries that came and went. It takes about 150 bytes and the key for each entry. */

@@ -33,7 +33,7 @@ from selkie._native import ffi, lib
 from selkie._notifications import Event, Message, Notification, IncomingQuery, Request
 from selkie._options import PLAINTEXT, PROFILES, Keys, Options, Seeds, Struct, c_keys, c_kv, c_seeds, choose
 from selkie._pending import Call
-from selkie._services import c_instance_address, c_instance_filter, c_instance_tags
+from selkie._services import Instance, c_instance_address, c_instance_filter, c_instance_tags
 from selkie._session import Session
 from selkie._values import Address, Election, Member, Receiver, c_address
 
@@ -283,7 +283,7 @@ class BaseCluster(DeprecatedCalls):
     def metrics(self) -> str:
         """Returns all metrics in the Prometheus text format."""
         text = ffi.new("char[]", 1)
-        while (length := self._handle.call(lib.read_metrics, text, len(text))) >= len(text):
+        while (length := self._handle.call(lib.selkie_thread_metrics, text, len(text))) >= len(text):
             text = ffi.new("char[]", 2 * length)
         return text_of(text)
 
@@ -360,6 +360,11 @@ class BaseCluster(DeprecatedCalls):
         finally:
             lib.selkie_members_free(members)
 
+    def force_leave(self, member: Receiver) -> None:
+        """Marks another member as left on all members, for a machine that is gone for good. A failed member then no
+        longer counts as failed. A member that is still running comes back as restarted."""
+        self._handle.run(lib.selkie_thread_force_leave, c_address(member))
+
     # ---- Events and queries ----
 
     def send_event(self, name: str, payload: Content = b"") -> None:
@@ -419,8 +424,18 @@ class BaseCluster(DeprecatedCalls):
     def elections(self) -> list[Election]:
         """All elections of the cluster."""
         elections = ffi.new("struct selkie_node_election[]", lib.SELKIE_NODE_CLUSTER_ELECTIONS_MAX + 1)
-        count = self._handle.call(lib.read_elections, elections, len(elections))
+        count = self._handle.call(lib.selkie_thread_elections_, elections, len(elections), ffi.sizeof(elections[0]))
         return [Election._from_native(elections[index]) for index in range(count)]
+
+    def leader_instance(self, name: str) -> Optional[Instance]:
+        """Returns the instance of an election's service on its leader, whatever its state: where clients connect. None
+        if there is no leader, it has no `service`, or it has not exactly one instance of that service."""
+        instance = ffi.new("struct selkie_node_instance **")
+        self._handle.run(lib.selkie_thread_leader_instance, c_text("the election", name), instance)
+        try:
+            return Instance._from_native(instance[0]) if instance[0] != ffi.NULL else None
+        finally:
+            lib.selkie_instance_free(instance[0])
 
     def join_election(
         self, name: str, *, quorum: int, priority: int = 0, service: Optional[str] = None, stop_timeout: float = 0

@@ -89,9 +89,9 @@ class KvEvents:
         except asyncio.TimeoutError:
             raise Timeout(f"the key-value store is not synced after {timeout:g} s", "TIMEOUT") from None
 
-    async def wait(self, timeout_us: int) -> None:
+    async def wait(self, timeout_us: int, disks: int) -> None:
         number = ffi.new("uint64_t *")
-        self._handle.run(lib.selkie_thread_kv_start_wait, timeout_us, number)
+        self._handle.run(lib.selkie_thread_kv_start_wait_disks, disks, timeout_us, number)
         future = self._waits[number[0]] = asyncio.get_running_loop().create_future()
         try:
             await future

@@ -16,8 +16,8 @@ selkie_node *thread_call_begin(selkie_thread *thread);
 /* Unlocks the node, wakes its thread, and returns `result`. */
 int thread_call_end(selkie_thread *thread, int result);
 
-/* Like thread_call_end, for calls that send or acknowledge a message. These come in streams, so the node's thread is woken
- * only if the call has queued a notification or set an earlier timer. */
+/* Like thread_call_end, for calls that send or acknowledge a message. These come in streams, so the node's thread is
+ * woken only if the call has queued a notification or set an earlier timer. */
 int thread_call_end_message(selkie_thread *thread, int result);
 
 #endif

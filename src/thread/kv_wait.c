@@ -66,21 +66,22 @@ void kv_on_waited(void *ctx, const struct selkie_kv_wait_result *result) {
 }
 
 /* The other waits of a thread accept UINT64_MAX too. */
-static int start_node_wait(selkie_node *node, uint64_t timeout_us, uint64_t *id) {
-    return selkie_node_kv_wait(node, timeout_us == UINT64_MAX ? SELKIE_KV_WAIT_TIMEOUT_MAX : timeout_us, id);
+static int start_node_wait(selkie_node *node, uint32_t disks, uint64_t timeout_us, uint64_t *id) {
+    return selkie_node_kv_wait_disks(node, disks, timeout_us == UINT64_MAX ? SELKIE_KV_WAIT_TIMEOUT_MAX : timeout_us,
+                                     id);
 }
 
-int selkie_thread_kv_start_wait(selkie_thread *thread, uint64_t timeout_us, uint64_t *id) {
+int selkie_thread_kv_start_wait_disks(selkie_thread *thread, uint32_t disks, uint64_t timeout_us, uint64_t *id) {
     selkie_node *node;
     int error = kv_call_begin(thread, &node);
     if (error != 0) {
         return error;
     }
     bool is_full = notifications_status(&thread->queue).is_full_of_responses; /* outcomes are never dropped */
-    return thread_call_end(thread, is_full ? SELKIE_NODE_E_BUSY : start_node_wait(node, timeout_us, id));
+    return thread_call_end(thread, is_full ? SELKIE_NODE_E_BUSY : start_node_wait(node, disks, timeout_us, id));
 }
 
-int selkie_thread_kv_wait(selkie_thread *thread, uint64_t timeout_us) {
+int selkie_thread_kv_wait_disks(selkie_thread *thread, uint32_t disks, uint64_t timeout_us) {
     selkie_node *node;
     int error = kv_call_begin(thread, &node);
     if (error != 0) {
@@ -88,6 +89,14 @@ int selkie_thread_kv_wait(selkie_thread *thread, uint64_t timeout_us) {
     }
     struct waiter waiter;
     waiter_add(&thread->kv.waiters, &waiter);
-    error = start_node_wait(node, timeout_us, &waiter.id);
+    error = start_node_wait(node, disks, timeout_us, &waiter.id);
     return waiter_block(thread, &thread->kv.waiters, &waiter, error);
+}
+
+int selkie_thread_kv_start_wait(selkie_thread *thread, uint64_t timeout_us, uint64_t *id) {
+    return selkie_thread_kv_start_wait_disks(thread, 0, timeout_us, id);
+}
+
+int selkie_thread_kv_wait(selkie_thread *thread, uint64_t timeout_us) {
+    return selkie_thread_kv_wait_disks(thread, 0, timeout_us);
 }

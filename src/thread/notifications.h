@@ -1,5 +1,5 @@
-/* The queue of notifications (struct selkie_thread_notification) for the program. The node adds them while its lock is held, and any
- * thread can take them. They are published only once the member list reflects them. */
+/* The queue of notifications (struct selkie_thread_notification) for the program. The node adds them while its lock is
+ * held, and any thread can take them. They are published only once the member list reflects them. */
 #ifndef SELKIE_THREAD_NOTIFICATIONS_H
 #define SELKIE_THREAD_NOTIFICATIONS_H
 
@@ -63,7 +63,8 @@ struct queue_status {
 int notifications_init(struct notification_queue *queue);
 void notifications_free(struct notification_queue *queue);
 
-/* Drops all notifications. Those of messages and requests live in the node's memory, so call this before the node is freed. */
+/* Drops all notifications. Those of messages and requests live in the node's memory, so call this before the node is
+ * freed. */
 void notifications_discard(struct notification_queue *queue);
 
 /* Creates a notification with this text and `more_bytes` of storage. Returns NULL if out of memory. */

@@ -36,6 +36,24 @@ int selkie_thread_get_stats_(selkie_thread *thread, struct selkie_node_stats *st
     return 0;
 }
 
+size_t selkie_thread_metrics(selkie_thread *thread, char *text, size_t size) {
+    const selkie_node *node = thread_call_begin(thread);
+    if (node == NULL) {
+        if (size > 0) {
+            text[0] = '\0';
+        }
+        return 0;
+    }
+    size_t length = selkie_node_metrics(node, text, size);
+    ticket_lock_release(&thread->lock);
+    return length;
+}
+
+int selkie_thread_force_leave(selkie_thread *thread, const struct selkie_inet *address) {
+    selkie_node *node = thread_call_begin(thread);
+    return node != NULL ? thread_call_end(thread, selkie_node_force_leave(node, address)) : SELKIE_NODE_E_FORKED;
+}
+
 int selkie_thread_set_tag(selkie_thread *thread, const char *key, const char *value) {
     selkie_node *node = thread_call_begin(thread);
     if (node == NULL) {

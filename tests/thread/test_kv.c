@@ -532,6 +532,7 @@ static void errors_say_what_is_wrong(void **state) {
     assert_int_equal(selkie_thread_kv_wait_synced(thread, 0), SELKIE_NODE_E_TIMEOUT);
     assert_int_equal(selkie_thread_kv_wait(thread, SELKIE_KV_WAIT_TIMEOUT_MAX + 1), SELKIE_NODE_E_INVALID);
     assert_int_equal(selkie_thread_kv_start_wait(thread, UINT64_MAX, NULL), 0);
+    assert_int_equal(selkie_thread_kv_wait_disks(thread, 1, DEADLINE), SELKIE_NODE_E_KV_TOO_FEW_DISKS);
     assert_int_equal(selkie_thread_kv_delete(thread, SELKIE_KV_RESERVED_PREFIX "key", false), SELKIE_NODE_E_INVALID);
     assert_int_equal(selkie_thread_leave(thread, ENOUGH), 0);
     assert_int_equal(selkie_thread_kv_wait_synced(thread, UINT64_MAX), SELKIE_NODE_E_LEAVING);

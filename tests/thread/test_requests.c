@@ -423,6 +423,46 @@ static void a_leader_hands_over_after_its_program_has_confirmed(void **state) {
     stop_pair(pair);
 }
 
+static void elections_are_listed_by_name_also_for_a_smaller_struct(void **state) {
+    struct selkie_node_election_options options = {.struct_size = sizeof options, .name = "jobs"};
+    struct selkie_node_election elections[3];
+    struct {
+        size_t struct_size;
+        char name[sizeof elections[0].name];
+    } older[2];
+    selkie_thread *thread = start(NULL);
+    (void)state;
+    assert_int_equal(selkie_thread_join_election(thread, &options), 0);
+    options.name = "db";
+    assert_int_equal(selkie_thread_join_election(thread, &options), 0);
+    assert_int_equal(selkie_thread_elections(thread, elections, 1), 1);
+    assert_int_equal(selkie_thread_elections(thread, elections, 3), 2);
+    assert_string_equal(elections[0].name, "db");
+    assert_int_equal(selkie_thread_elections_(thread, (void *)older, 2, sizeof *older), 2);
+    assert_string_equal(older[1].name, "jobs");
+    selkie_thread_stop(thread, ENOUGH);
+}
+
+static void the_copy_of_the_leaders_instance_outlives_the_node(void **state) {
+    const struct selkie_node_election_options options = {.struct_size = sizeof options, .name = "db", .service = "sql"};
+    struct selkie_node_instance instance = {.struct_size = sizeof instance, .service = "sql", .tags = "a,b"};
+    struct selkie_node_instance *copy = &instance;
+    selkie_thread *thread = start(NULL);
+    (void)state;
+    selkie_inet_set_port(&instance.address, 5432);
+    assert_int_equal(selkie_thread_set_instance(thread, &instance), 0);
+    assert_int_equal(selkie_thread_leader_instance(thread, "db", &copy), 0);
+    assert_null(copy);
+    assert_int_equal(selkie_thread_join_election(thread, &options), 0);
+    (void)await_election(thread, true, false);
+    assert_int_equal(selkie_thread_leader_instance(thread, "db", &copy), 0);
+    selkie_thread_stop(thread, ENOUGH);
+    assert_string_equal(copy->service, "sql");
+    assert_string_equal(copy->tags, "a,b");
+    assert_int_equal(selkie_inet_port(&copy->address), 5432);
+    selkie_instance_free(copy);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_blocked_thread_gets_its_own_response),
@@ -441,6 +481,8 @@ int main(void) {
         cmocka_unit_test(a_program_that_reads_no_messages_is_logged_and_keeps_its_keys),
         cmocka_unit_test(an_idle_program_that_hangs_gives_up_its_keys_and_leadership),
         cmocka_unit_test(a_leader_hands_over_after_its_program_has_confirmed),
+        cmocka_unit_test(elections_are_listed_by_name_also_for_a_smaller_struct),
+        cmocka_unit_test(the_copy_of_the_leaders_instance_outlives_the_node),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

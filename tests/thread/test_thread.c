@@ -546,7 +546,11 @@ static void in_the_child(selkie_thread *thread) {
                       selkie_thread_next(thread) == NULL && selkie_thread_fd(thread) == -1 &&
                       !selkie_thread_owns(thread, "a", 1, NULL);
     const struct selkie_members *members = selkie_thread_members(thread);
+    char metrics[] = "unchanged";
+    struct selkie_node_election election;
     is_correct &= members->count == 0;
+    is_correct &= selkie_thread_metrics(thread, metrics, sizeof metrics) == 0 && metrics[0] == '\0';
+    is_correct &= selkie_thread_elections(thread, &election, 1) == 0;
     selkie_members_free(members);
     is_correct &= selkie_thread_wait(thread, UINT64_MAX) == NULL && fcntl(thread->socket, F_GETFD) == -1;
     int reused = dup2(STDIN_FILENO, thread->socket);

@@ -77,6 +77,8 @@ class Elections(Case):
         for is_passing, candidacy in ((False, "failing"), (True, "candidate")):
             cluster.set_instance("db", 5432, is_passing=is_passing)
             self.assertIs(cluster.election("db").candidacy, selkie.Candidacy(candidacy))
+        await until(lambda: cluster.leader_instance("db"))
+        self.assertEqual((cluster.leader_instance("db").port, cluster.leader_instance("other")), (5432, None))
         self.assertIsNone(cluster.election("other"))
         with self.fails("UNKNOWN_ELECTION"):
             cluster.leave_election("other")

@@ -211,6 +211,17 @@ class Store(Case):
         child.send_signal(signal.SIGCONT)
         await cluster.kv.wait(timeout=SECONDS)
 
+    async def test_a_wait_requires_as_many_files_as_it_names(self):
+        first = await self.start(kv_file=self.temporary_path())
+        second = await self.start(first)
+        await second.kv.synced()
+        second.kv["key"] = "value"
+        await second.kv.wait(timeout=SECONDS, disks=1)
+        with self.fails("KV_TOO_FEW_DISKS"):
+            await second.kv.wait(timeout=SECONDS, disks=2)
+        with self.assertRaisesRegex(ValueError, "disks is 17: expected 0 to 16"):
+            await second.kv.wait(disks=17)
+
     async def test_the_file_keeps_the_shared_entries_and_has_one_user(self):
         path = self.temporary_path()
         cluster = await self.start(kv_file=path)
