@@ -12,7 +12,7 @@
 #   make soak         let the swarm look at new seeds for SOAK_SECONDS
 #   make fuzz         run each fuzzer for FUZZ_SECONDS
 #   make cross        32 bits, big-endian, and bare metal
-#   make bench        what an engine costs (BENCH_ARGS="--json --codec packed --n 1000,100000": only that), then bench-sim
+#   make bench        what an engine costs (BENCH_ARGS="--codec packed --n 1000,100000": only that), then bench-sim
 #   make bench-sim    how fast and how large a simulated cluster is (BENCH_SIZES="100 1000")
 #   make bench-detection  how soon members know of simulated faults (BENCH_ARGS=--full: with many seeds)
 #   make bench-count  the same operations as instruction counts, under valgrind
@@ -76,8 +76,6 @@ cross:
 	@scripts/setup --check cross
 	@scripts/cross
 
-# What is asked for by BENCH_ARGS may be JSON: nothing else goes to standard output (with `make -C` also say
-# --no-print-directory).
 bench: bench-build
 	@build/bench/bench/bench_engine $(BENCH_ARGS)
 	@$(if $(strip $(BENCH_ARGS)),,$(MAKE) --no-print-directory bench-sim)
@@ -85,10 +83,10 @@ bench: bench-build
 bench-sim: bench-build
 	@build/bench/bench/bench_sim $(BENCH_SIZES)
 
-# What nodes and agents cost, compared with serf if it is installed. Takes half an hour.
+# What nodes and agents cost, compared with serf if it is installed. Takes a quarter of an hour.
 bench-agents: bench-build
 	@build/bench/bench/bench_node
-	@bench/compare --build build/bench $(BENCH_ARGS)
+	@SELKIE_BUILD_DIR=build/bench bench/compare $(BENCH_ARGS)
 
 bench-detection: lab
 	@bench/detection $(BENCH_ARGS)

@@ -20,19 +20,16 @@ int main(int argc, char **argv) {
         return 2;
     }
     incast_init(&incast, (unsigned)count - 1, key, 1);
-    incast.crowd.buffer = CROWD_LINUX_BUFFER;
-    printf("asker's us per datagram  answers        seconds  answers lost  datagrams dropped\n");
-    for (size_t i = 0; i < 2 * sizeof read_times_us / sizeof *read_times_us; i++) {
-        incast.crowd.read_us = read_times_us[i / 2];
-        incast.spreads_answers = i % 2 == 0;
+    printf("asker's us per datagram  seconds  answers lost  datagrams dropped\n");
+    for (size_t i = 0; i < sizeof read_times_us / sizeof *read_times_us; i++) {
+        incast.crowd.buffer = CROWD_LINUX_BUFFER;
+        incast.crowd.read_us = read_times_us[i];
         incast_forget_sessions(&incast); /* in a large cluster, most members have never talked to each other */
         incast_query(&incast, SELKIE_S(5));
-        printf("%23u  %-13s  %7.2f  %12u  %17" PRIu64 "\n", incast.crowd.read_us,
-               incast.spreads_answers ? "spread" : "at once (0.2)", (double)incast.duration_us / 1e6, incast.silent,
-               incast.crowd.dropped);
+        printf("%23u  %7.2f  %12u  %17" PRIu64 "\n", incast.crowd.read_us, (double)incast.duration_us / 1e6,
+               incast.silent, incast.crowd.dropped);
         incast.crowd.buffer = 0; /* the idle channels close, and the members forget their RTTs */
         crowd_run(&incast.crowd, SELKIE_S(65));
-        incast.crowd.buffer = CROWD_LINUX_BUFFER;
     }
     incast_free(&incast);
     return 0;

@@ -1,38 +1,21 @@
-/* What is measured, operation by operation. Members are taken at random, so that the caches see what they would see
- * in a cluster of that size; packets are written beforehand. */
-#include "operations.h"
+/* The operations. Members are drawn at random, so that the caches hold no more of them than in a real cluster. Packets
+ * are written beforehand. */
+#include "world.h"
 
-#include <stdlib.h>
-#include <string.h>
+enum { PACKETS = 1024, BACKLOG = 1000, HIGH_INCARNATION = 1000, CYCLES = 20000, GOSSIPS = 2000, FULL_GOSSIPS = 50 };
 
-enum {
-    PACKETS = 1024,
-    UPDATES_MAX = 160,
-    BACKLOG = 1000,
-    NEWS_INCARNATION = 1000,
-    CYCLES = 20000,
-    GOSSIPS = 2000,
-    FULL_GOSSIPS = 50,
-    FEEDS = 1000
-};
-
-uint32_t bench_fewer = 1;
+uint32_t bench_divisor = 1;
 static struct bench_world world;
-static struct bench_packet *packets;
+static struct bench_packet packets[PACKETS];
 static uint32_t updates; /* in each packet */
 static uint16_t incarnation;
-static uint64_t chance;
+static uint64_t random_state;
 static uint32_t size; /* of the cluster */
 
-/* How often to do what is done so many times. */
-static uint32_t times(uint32_t count) {
-    return count / bench_fewer > 0 ? count / bench_fewer : 1;
-}
-
 static uint64_t run_packets(void) {
-    uint32_t count = times(PACKETS);
+    uint32_t count = PACKETS / bench_divisor;
     for (uint32_t i = 0; i < count; i++) {
-        bench_packet_in(&world, &packets[i]);
+        bench_receive(&world, &packets[i]);
     }
     return count;
 }
@@ -41,97 +24,80 @@ static uint64_t run_updates(void) {
     return run_packets() * updates;
 }
 
-static void begin(const struct selkie_codec *codec, uint32_t members, const struct selkie_config *config) {
-    packets = malloc(PACKETS * sizeof *packets);
-    bench_must(packets != NULL);
-    bench_begin(&world, codec, config);
+static void init(const struct selkie_codec *codec, uint32_t members, const struct selkie_config *config) {
+    bench_init(&world, codec, config);
     size = members;
     incarnation = 0;
-    chance = 7;
+    random_state = 7;
 }
 
-static void end(void) {
-    bench_end(&world);
-    free(packets);
+void bench_operation_free(void) {
+    bench_free(&world);
 }
 
-static void begin_populated(const struct selkie_codec *codec, uint32_t members) {
-    begin(codec, members, NULL);
+static void init_populated(const struct selkie_codec *codec, uint32_t members) {
+    init(codec, members, NULL);
     bench_populate(&world, members, false);
 }
 
-/* ---- packets that come in ---- */
+/* ---- Incoming packets ---- */
 
-/* From other members each time: those of the last time would still be in the caches. */
+/* Each run has other senders, because the previous ones are still in the caches. */
 static void write_messages(uint8_t message) {
-    for (uint32_t i = 0; i < times(PACKETS); i++) {
-        bench_write(&world, &packets[i], message, bench_random(&chance, size), 1);
+    for (uint32_t i = 0; i < PACKETS / bench_divisor; i++) {
+        bench_write(&world, &packets[i], message, bench_random(&random_state, size), 1);
     }
 }
 
-static void ready_pings(void) {
+static void prepare_pings(void) {
     write_messages(SELKIE_PING);
 }
 
-static void ready_announces(void) {
+static void prepare_announces(void) {
     write_messages(SELKIE_ANNOUNCE);
 }
 
-static uint64_t run_announces(void) {
-    uint32_t count = times(FEEDS);
-    for (uint32_t i = 0; i < count; i++) {
-        bench_packet_in(&world, &packets[i]);
-    }
-    return count;
-}
-
-static void ready_known(void) {
+static void prepare_known(void) {
     uint32_t members[UPDATES_MAX];
-    for (uint32_t i = 0; i < times(PACKETS); i++) {
-        bench_write(&world, &packets[i], SELKIE_GOSSIP, bench_random(&chance, size), 0);
+    for (uint32_t i = 0; i < PACKETS / bench_divisor; i++) {
+        bench_write(&world, &packets[i], SELKIE_GOSSIP, bench_random(&random_state, size), 0);
         for (uint32_t j = 0; j < updates; j++) {
-            members[j] = bench_random(&chance, size);
+            members[j] = bench_random(&random_state, size);
         }
         bench_write_updates(&world, &packets[i], members, updates, incarnation);
     }
 }
 
-static void begin_known(const struct selkie_codec *codec, uint32_t members) {
-    begin_populated(codec, members);
+static void init_known(const struct selkie_codec *codec, uint32_t members) {
+    init_populated(codec, members);
     updates = bench_updates_per_packet(codec, 0);
 }
 
-static void begin_news(const struct selkie_codec *codec, uint32_t members) {
-    struct selkie_config config = {.struct_size = sizeof config};
-    selkie_config_simple(&config);
-    begin(codec, members, &config);
+static void init_news(const struct selkie_codec *codec, uint32_t members) {
+    init(codec, members, NULL);
     bench_populate(&world, members, true);
-    incarnation = NEWS_INCARNATION; /* of a size that stays as it grows */
+    incarnation = HIGH_INCARNATION; /* its encoding keeps its size as it grows */
     updates = bench_updates_per_packet(codec, incarnation);
+    updates = updates < members ? updates : members;
 }
 
-/* In each packet every update is news: the members of one packet differ, and the next has a higher incarnation. */
-static void ready_news(void) {
+/* In each packet every update is new: the members of a packet differ, and the next packet has a higher incarnation. */
+static void prepare_news(void) {
     uint32_t members[UPDATES_MAX];
-    for (uint32_t i = 0; i < times(PACKETS); i++) {
-        uint32_t stride = size / updates > 0 ? size / updates : 1, first = bench_random(&chance, size);
+    for (uint32_t i = 0; i < PACKETS / bench_divisor; i++) {
+        uint32_t stride = size / updates, first = bench_random(&random_state, size);
         for (uint32_t j = 0; j < updates; j++) {
             members[j] = (first + j * stride) % size;
         }
-        bench_write(&world, &packets[i], SELKIE_GOSSIP, bench_random(&chance, size), 0);
-        uint32_t count = updates < size ? updates : size;
-        bench_write_updates(&world, &packets[i], members, count, ++incarnation);
+        bench_write(&world, &packets[i], SELKIE_GOSSIP, bench_random(&random_state, size), 0);
+        bench_write_updates(&world, &packets[i], members, updates, ++incarnation);
     }
 }
 
-static uint64_t run_news(void) {
-    return run_packets() * (updates < size ? updates : size);
-}
-
-/* ---- what it does by itself ---- */
+/* ---- Probes and gossip ---- */
 
 static uint64_t run_cycles(void) {
-    uint32_t count = times(CYCLES);
+    uint32_t count = CYCLES / bench_divisor;
     for (uint32_t i = 0; i < count; i++) {
         bench_probe(&world);
     }
@@ -139,14 +105,14 @@ static uint64_t run_cycles(void) {
 }
 
 static uint64_t run_gossips(void) {
-    uint32_t count = times(GOSSIPS);
+    uint32_t count = GOSSIPS / bench_divisor;
     for (uint32_t i = 0; i < count; i++) {
         bench_gossip(&world);
     }
     return count;
 }
 
-/* The largest packet that updates of one size fill but for so many bytes. */
+/* The largest packet that updates of one size fill, except for `bytes_over`. */
 static uint32_t packet_with(const struct selkie_codec *codec, uint32_t bytes_over) {
     struct bench_world probe = {.codec = *codec};
     struct bench_packet packet;
@@ -158,25 +124,25 @@ static uint32_t packet_with(const struct selkie_codec *codec, uint32_t bytes_ove
     return (uint32_t)(PACKET_BYTES - (PACKET_BYTES - header - bytes_over) % update);
 }
 
-static void begin_full(const struct selkie_codec *codec, uint32_t members, uint32_t packet_size) {
+static void init_full(const struct selkie_codec *codec, uint32_t members, uint32_t packet_size) {
     struct selkie_config config = {.struct_size = sizeof config};
     selkie_config_simple(&config);
     config.max_transmissions = 255;
     config.max_packet_size = packet_size;
-    begin(codec, members, &config);
+    init(codec, members, &config);
     bench_populate(&world, members, false);
 }
 
-static void begin_full_even(const struct selkie_codec *codec, uint32_t members) {
-    begin_full(codec, members, packet_with(codec, 0));
+static void init_full_even(const struct selkie_codec *codec, uint32_t members) {
+    init_full(codec, members, packet_with(codec, 0));
 }
 
-static void begin_full_uneven(const struct selkie_codec *codec, uint32_t members) {
-    begin_full(codec, members, packet_with(codec, 1));
+static void init_full_uneven(const struct selkie_codec *codec, uint32_t members) {
+    init_full(codec, members, packet_with(codec, 1));
 }
 
 /* Queue BACKLOG members afresh. */
-static void ready_full(void) {
+static void prepare_full(void) {
     uint32_t count = BACKLOG < size ? BACKLOG : size;
     incarnation++;
     for (uint32_t i = 0; i < count; i++) {
@@ -186,25 +152,25 @@ static void ready_full(void) {
     }
 }
 
-/* So few that all stay queued. */
+/* Few enough calls that all updates stay queued. */
 static uint64_t run_full(void) {
-    uint32_t count = times(FULL_GOSSIPS);
+    uint32_t count = FULL_GOSSIPS / bench_divisor;
     for (uint32_t i = 0; i < count; i++) {
         bench_gossip(&world);
     }
     return count;
 }
 
-/* ---- a cluster that grows ---- */
+/* ---- A growing cluster ---- */
 
-static void begin_populate(const struct selkie_codec *codec, uint32_t members) {
-    begin(codec, members, NULL);
+static void init_populate(const struct selkie_codec *codec, uint32_t members) {
+    init(codec, members, NULL);
 }
 
-static void ready_populate(void) {
+static void prepare_populate(void) {
     struct selkie_codec codec = world.codec;
-    bench_end(&world);
-    bench_begin(&world, &codec, NULL);
+    bench_free(&world);
+    bench_init(&world, &codec, NULL);
 }
 
 static uint64_t run_populate(void) {
@@ -212,16 +178,13 @@ static uint64_t run_populate(void) {
     return size;
 }
 
-const struct bench_operation bench_operations[] = {
-    {"ping_ack", begin_populated, ready_pings, run_packets, end},
-    {"gossip_known", begin_known, ready_known, run_updates, end},
-    {"gossip_news", begin_news, ready_news, run_news, end},
-    {"probe_cycle", begin_populated, NULL, run_cycles, end},
-    {"gossip_idle", begin_populated, NULL, run_gossips, end},
-    {"gossip_full", begin_full_even, ready_full, run_full, end},
-    {"gossip_full_uneven", begin_full_uneven, ready_full, run_full, end},
-    {"announce_feed", begin_populated, ready_announces, run_announces, end},
-    {"populate", begin_populate, ready_populate, run_populate, end},
-};
-
-const size_t bench_operation_count = sizeof bench_operations / sizeof *bench_operations;
+const struct bench_operation bench_operations[] = {{"ping_ack", init_populated, prepare_pings, run_packets},
+                                                   {"gossip_known", init_known, prepare_known, run_updates},
+                                                   {"gossip_news", init_news, prepare_news, run_updates},
+                                                   {"probe_cycle", init_populated, NULL, run_cycles},
+                                                   {"gossip_idle", init_populated, NULL, run_gossips},
+                                                   {"gossip_full", init_full_even, prepare_full, run_full},
+                                                   {"gossip_full_uneven", init_full_uneven, prepare_full, run_full},
+                                                   {"announce_feed", init_populated, prepare_announces, run_packets},
+                                                   {"populate", init_populate, prepare_populate, run_populate},
+                                                   {NULL, NULL, NULL, NULL}};

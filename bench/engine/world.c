@@ -1,35 +1,12 @@
-/* The engine under measurement: its runtime only counts, its allocator knows how much is held. */
+/* The engine under measurement. Its runtime drops what it sends, and its allocator counts bytes. */
 #include "world.h"
 
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
-static const struct bench_watch *watch;
+/* The bytes in which the identities of members differ. */
+enum { MEMBER_OFFSET = 1, MEMBER_BYTES = 3 };
 
-void bench_watch(const struct bench_watch *wanted) {
-    watch = wanted;
-}
-
-_Noreturn void bench_fail(const char *what) {
-    fprintf(stderr, "bench: does not hold: %s\n", what);
-    exit(1);
-}
-
-static double clock_ns(clockid_t clock) {
-    struct timespec now;
-    clock_gettime(clock, &now);
-    return (double)now.tv_sec * 1e9 + (double)now.tv_nsec;
-}
-
-double bench_now_ns(void) {
-    return clock_ns(CLOCK_MONOTONIC);
-}
-
-double bench_cpu_ns(void) {
-    return clock_ns(CLOCK_PROCESS_CPUTIME_ID);
-}
+static const struct bench_identity self = {{11, 0, 0, 0, 0x1f, 0x90, 0, 1}};
 
 uint32_t bench_random(uint64_t *state, uint32_t bound) {
     *state = *state * UINT64_C(6364136223846793005) + UINT64_C(1442695040888963407);
@@ -44,12 +21,7 @@ struct bench_identity bench_identity(uint32_t n) {
     return identity;
 }
 
-static struct bench_identity ours(void) {
-    struct bench_identity identity = {{11, 0, 0, 0, 0x1f, 0x90, 0, 1}};
-    return identity;
-}
-
-/* ---- what the engine is given ---- */
+/* ---- The engine ---- */
 
 static const struct selkie_field fields[] = {
     {SELKIE_FIELD_IPV4, 0}, {SELKIE_FIELD_U16, 0}, {SELKIE_FIELD_U16, 0}, {SELKIE_FIELD_END, 0}};
@@ -66,8 +38,7 @@ static void send_to(void *ctx, const void *identity, const void *bytes, size_t s
     struct bench_world *world = ctx;
     memcpy(&world->last_to, identity, sizeof world->last_to);
     (void)bytes;
-    world->sent++;
-    world->sent_bytes += size;
+    (void)size;
 }
 
 static bool submit_after(void *ctx, const struct selkie_timer *timer, uint64_t delay_us) {
@@ -79,9 +50,8 @@ static bool submit_after(void *ctx, const struct selkie_timer *timer, uint64_t d
 }
 
 static void *resize(void *ctx, void *memory, size_t old_size, size_t new_size) {
-    struct bench_memory *sum = ctx;
-    sum->held = sum->held - old_size + new_size;
-    sum->most = sum->held > sum->most ? sum->held : sum->most;
+    struct bench_world *world = ctx;
+    world->allocated += new_size - old_size;
     if (new_size == 0) {
         free(memory);
         return NULL;
@@ -89,18 +59,15 @@ static void *resize(void *ctx, void *memory, size_t old_size, size_t new_size) {
     return realloc(memory, new_size);
 }
 
-/* The first byte in which two packets differ. */
 static size_t first_difference(const struct bench_packet *a, const struct bench_packet *b) {
     size_t at = 0;
-    bench_must(a->size == b->size);
     while (at < a->size && a->bytes[at] == b->bytes[at]) {
         at++;
     }
-    bench_must(at < a->size);
     return at;
 }
 
-/* All but what differs from probe to probe is written beforehand: it is not the engine's work. */
+/* Encoding the Ack is not the engine's work, so it is done beforehand. */
 static void write_ack(struct bench_world *world) {
     struct bench_packet other;
     bench_write(world, &world->ack, SELKIE_ACK, 0, 0);
@@ -110,16 +77,14 @@ static void write_ack(struct bench_world *world) {
     world->ack_number = first_difference(&world->ack, &other);
 }
 
-void bench_begin(struct bench_world *world, const struct selkie_codec *codec, const struct selkie_config *config) {
+void bench_init(struct bench_world *world, const struct selkie_codec *codec, const struct selkie_config *config) {
     static const struct selkie_identity_type type = {
         .struct_size = sizeof type, .size = IDENTITY_BYTES, .addr_size = ADDRESS_BYTES, .renew = selkie_renew_by_one};
-    struct bench_identity self = ours();
     memset(world, 0, sizeof *world);
     world->codec = *codec;
-    world->watch = watch;
     struct selkie_runtime runtime = {
         .struct_size = sizeof runtime, .ctx = world, .send_to = send_to, .submit_after = submit_after};
-    struct selkie_allocator allocator = {.struct_size = sizeof allocator, .ctx = &world->memory, .resize = resize};
+    struct selkie_allocator allocator = {.struct_size = sizeof allocator, .ctx = world, .resize = resize};
     struct selkie_options options = {.struct_size = sizeof options,
                                      .identity = &self,
                                      .type = &type,
@@ -127,19 +92,60 @@ void bench_begin(struct bench_world *world, const struct selkie_codec *codec, co
                                      .codec = &world->codec,
                                      .config = config,
                                      .seed = {1, 2, 3, 4, 5, 6, 7, 8}};
-    bench_must(selkie_new_with(&world->engine, &allocator, &options) == SELKIE_OK);
+    require(selkie_new_with(&world->engine, &allocator, &options) == SELKIE_OK, "cannot create an engine");
     write_ack(world);
-    if (world->watch != NULL) {
-        world->watch->begun(world->watch->ctx);
+}
+
+void bench_free(struct bench_world *world) {
+    selkie_free(world->engine);
+    require(world->allocated == 0, "the engine leaks");
+}
+
+/* ---- Calls ---- */
+
+static void before_call(const struct bench_world *world) {
+    if (world->before_call != NULL) {
+        world->before_call();
     }
 }
 
-void bench_end(struct bench_world *world) {
-    if (world->watch != NULL) {
-        world->watch->ended(world->watch->ctx);
+static void after_call(const struct bench_world *world, int result) {
+    if (world->after_call != NULL) {
+        world->after_call();
     }
-    selkie_free(world->engine);
-    bench_must(world->memory.held == 0);
+    require(result == SELKIE_OK, "a call of the engine has failed");
+}
+
+void bench_receive(struct bench_world *world, const struct bench_packet *packet) {
+    before_call(world);
+    after_call(world, selkie_handle_data(world->engine, packet->bytes, packet->size));
+}
+
+static void fire_timer(struct bench_world *world, const struct selkie_timer *timer) {
+    struct selkie_timer copy = *timer; /* it may be the world's own, which the call changes */
+    before_call(world);
+    after_call(world, selkie_handle_timer(world->engine, &copy));
+}
+
+void bench_gossip(struct bench_world *world) {
+    before_call(world);
+    after_call(world, selkie_gossip(world->engine));
+}
+
+void bench_apply(struct bench_world *world, const struct selkie_member *members, size_t count, bool disseminate) {
+    before_call(world);
+    after_call(world, selkie_apply_many(world->engine, members, count, disseminate));
+}
+
+/* The probe's timer, then the answer, then the timer of the indirect probe, which finds it answered. */
+void bench_probe(struct bench_world *world) {
+    fire_timer(world, &world->last_timer[1]);
+    struct selkie_timer indirect = world->last_timer[0], next = world->last_timer[1];
+    memcpy(world->ack.bytes + world->ack_member, world->last_to.bytes + MEMBER_OFFSET, MEMBER_BYTES);
+    world->ack.bytes[world->ack_number] = ++world->probe_number;
+    bench_receive(world, &world->ack);
+    fire_timer(world, &indirect);
+    world->last_timer[1] = next;
 }
 
 void bench_populate(struct bench_world *world, uint32_t count, bool disseminate) {
@@ -157,7 +163,7 @@ void bench_populate(struct bench_world *world, uint32_t count, bool disseminate)
     }
 }
 
-/* ---- packets ---- */
+/* ---- Packets ---- */
 
 static struct selkie_writer writer_of(struct bench_packet *packet) {
     struct selkie_writer writer = {packet->bytes + packet->size, PACKET_BYTES - packet->size, false};
@@ -166,7 +172,7 @@ static struct selkie_writer writer_of(struct bench_packet *packet) {
 
 void bench_write(const struct bench_world *world, struct bench_packet *packet, uint8_t message, uint32_t from,
                  uint8_t number) {
-    struct bench_identity source = bench_identity(from), self = ours();
+    struct bench_identity source = bench_identity(from);
     struct selkie_header header = {.struct_size = sizeof header,
                                    .source = &source,
                                    .destination = &self,
@@ -174,18 +180,19 @@ void bench_write(const struct bench_world *world, struct bench_packet *packet, u
                                    .probe_number = number};
     packet->size = 0;
     struct selkie_writer writer = writer_of(packet);
-    bench_must(world->codec.encode_header(&world->codec, &writer, &header));
+    require(world->codec.encode_header(&world->codec, &writer, &header), "a header does not fit");
     packet->size = PACKET_BYTES - writer.left;
 }
 
 void bench_write_updates(const struct bench_world *world, struct bench_packet *packet, const uint32_t *members,
                          uint32_t count, uint16_t incarnation) {
     struct selkie_writer writer = writer_of(packet);
-    bench_must(selkie_put_u8(&writer, (uint8_t)(count >> 8)) && selkie_put_u8(&writer, (uint8_t)count));
+    require(selkie_put_u8(&writer, (uint8_t)(count >> 8)) && selkie_put_u8(&writer, (uint8_t)count),
+            "the count does not fit");
     for (uint32_t i = 0; i < count; i++) {
         struct bench_identity identity = bench_identity(members[i]);
         struct selkie_member member = {.struct_size = sizeof member, .identity = &identity, .incarnation = incarnation};
-        bench_must(world->codec.encode_member(&world->codec, &writer, &member));
+        require(world->codec.encode_member(&world->codec, &writer, &member), "an update does not fit");
     }
     packet->size = PACKET_BYTES - writer.left;
 }

@@ -4,27 +4,22 @@
 #include <inttypes.h>
 #include <math.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
-enum { KEY_SIZE = 20, IP_AND_UDP_HEADERS = 28, BYTES_PER_SECOND = 12500000, QUEUE_BYTES = 256 << 10 };
-
-void demand(bool holds, const char *what) {
-    if (!holds) {
-        fprintf(stderr, "bench_kv: %s\n", what);
-        exit(2);
-    }
-}
+enum { SEED = 1, KEY_SIZE = 20, IP_AND_UDP_HEADERS = 28, BYTES_PER_SECOND = 12500000, QUEUE_BYTES = 256 << 10 };
 
 static void *must_have(void *memory) {
-    demand(memory != NULL, "out of memory");
+    require(memory != NULL, "out of memory");
     return memory;
 }
 
 /* ---- The program of a member ---- */
 
 static size_t chunk_size(size_t size) {
-    return size == 0 ? 0 : size <= 24 ? 32 : (size + 8 + 15) / 16 * 16;
+    if (size == 0) {
+        return 0;
+    }
+    return size <= 24 ? 32 : (size + 8 + 15) / 16 * 16;
 }
 
 static void *resize(void *ctx, void *memory, size_t old_size, size_t new_size) {
@@ -87,11 +82,11 @@ static void start(void *ctx, selkie_sim *sim, uint32_t index, selkie_sim_machine
     (void)sim;
     member->cluster = cluster;
     cluster->running++;
-    demand(selkie_sim_start_node(machine, &member->node, &options) == 0, "a node does not start");
-    demand(member->file.size == 0 ||
-               selkie_node_kv_load(member->node, member->file.bytes, member->file.size, &state) == 0,
-           "a file does not load");
-    demand(state == SELKIE_KV_FILE_INTACT, "a file is not intact");
+    require(selkie_sim_start_node(machine, &member->node, &options) == 0, "a node does not start");
+    require(member->file.size == 0 ||
+                selkie_node_kv_load(member->node, member->file.bytes, member->file.size, &state) == 0,
+            "a file does not load");
+    require(state == SELKIE_KV_FILE_INTACT, "a file is not intact");
 }
 
 static void stop(void *ctx, uint32_t index) {
@@ -108,7 +103,7 @@ static void count_datagram(void *ctx, uint32_t index, const struct selkie_inet *
 
 /* ---- The cluster ---- */
 
-struct cluster *cluster_new(struct cluster_plan plan, uint64_t seed) {
+struct cluster *cluster_new(struct cluster_plan plan) {
     struct cluster *cluster = must_have(malloc(sizeof *cluster));
     uint32_t size = plan.members + plan.newcomers;
     *cluster = (struct cluster){.plan = plan,
@@ -119,8 +114,8 @@ struct cluster *cluster_new(struct cluster_plan plan, uint64_t seed) {
                                           .sent = count_datagram},
                                 .members = must_have(calloc(size, sizeof *cluster->members)),
                                 .writes = must_have(calloc(WRITES_MAX, sizeof *cluster->writes)),
-                                .random = seed};
-    cluster->sim = selkie_sim_new_nodes(SELKIE_SIM_OPTIONS(.members = size, .seed = seed, .checks_off = UINT32_MAX),
+                                .random = SEED};
+    cluster->sim = selkie_sim_new_nodes(SELKIE_SIM_OPTIONS(.members = size, .seed = SEED, .checks_off = UINT32_MAX),
                                         &cluster->nodes);
     selkie_sim_bandwidth(cluster->sim, SELKIE_SIM_ALL, BYTES_PER_SECOND, QUEUE_BYTES);
     selkie_sim_start(cluster->sim, 0);
@@ -171,17 +166,17 @@ void cluster_set(struct cluster *cluster, uint32_t member, uint32_t key) {
     unsigned char value[ENTRY_SIZE - KEY_SIZE] = {0};
     const struct selkie_kv_entry entry = {
         .struct_size = sizeof entry, .key = format_key(key, text), .value = value, .value_size = sizeof value};
-    demand(cluster->write_count < WRITES_MAX, "too many writes");
+    require(cluster->write_count < WRITES_MAX, "too many writes");
     memcpy(value, &cluster->write_count, sizeof cluster->write_count);
     cluster->writes[cluster->write_count++] =
         (struct write){.at_us = selkie_sim_now(cluster->sim), .missing = cluster->running};
-    demand(selkie_node_kv_set(cluster->members[member].node, &entry) == 0, "a write is refused");
+    require(selkie_node_kv_set(cluster->members[member].node, &entry) == 0, "a write is refused");
 }
 
 void cluster_delete(struct cluster *cluster, uint32_t member, uint32_t key) {
     char text[KEY_SIZE + 1];
-    demand(selkie_node_kv_delete(cluster->members[member].node, format_key(key, text), false) == 0,
-           "a delete is refused");
+    require(selkie_node_kv_delete(cluster->members[member].node, format_key(key, text), false) == 0,
+            "a delete is refused");
 }
 
 uint32_t cluster_get(const struct cluster *cluster, uint32_t member, uint32_t key) {
@@ -198,7 +193,7 @@ void cluster_fill(struct cluster *cluster, uint32_t count) {
             selkie_sim_run(cluster->sim, SELKIE_MS(100));
         }
     }
-    demand(isfinite(cluster_until_converged(cluster)), "the stores do not fill");
+    require(isfinite(cluster_until_converged(cluster)), "the stores do not fill");
     selkie_sim_run(cluster->sim, SELKIE_S(3));
 }
 
@@ -237,20 +232,14 @@ double cluster_traffic(struct cluster *cluster, uint64_t duration_us) {
     return (double)(cluster->bytes_sent - before) * 1e6 / (double)duration_us;
 }
 
-static int compare_doubles(const void *a, const void *b) {
-    double x = *(const double *)a, y = *(const double *)b;
-    return (x > y) - (x < y);
-}
-
-double cluster_latency(const struct cluster *cluster, uint32_t first, double quantile) {
+double cluster_latency(const struct cluster *cluster, uint32_t first, double fraction) {
     size_t count = cluster->write_count - first;
     double *latencies = must_have(calloc(count, sizeof *latencies));
     for (size_t i = 0; i < count; i++) {
         const struct write *write = &cluster->writes[first + i];
         latencies[i] = write->missing == 0 ? (double)(write->everywhere_at_us - write->at_us) / 1e3 : (double)INFINITY;
     }
-    qsort(latencies, count, sizeof *latencies, compare_doubles);
-    double latency = latencies[(size_t)(quantile * (double)(count - 1))];
+    double latency = quantile(latencies, count, fraction);
     free(latencies);
     return latency;
 }

@@ -5,6 +5,7 @@
 #ifndef BENCH_KV_CLUSTER_H
 #define BENCH_KV_CLUSTER_H
 
+#include "bench/common.h"
 #include "selkie/sim_node.h"
 
 enum { ENTRY_SIZE = 100, WRITES_MAX = 1 << 18 };
@@ -44,11 +45,8 @@ struct cluster {
     uint64_t memory; /* of all nodes, with the overhead of glibc's malloc */
 };
 
-/* Ends the program unless something holds. */
-void demand(bool holds, const char *what);
-
 /* Returns a cluster that has formed and is at rest. */
-struct cluster *cluster_new(struct cluster_plan plan, uint64_t seed);
+struct cluster *cluster_new(struct cluster_plan plan);
 void cluster_free(struct cluster *cluster);
 
 uint32_t cluster_random_member(struct cluster *cluster); /* one that runs */
@@ -71,6 +69,6 @@ double cluster_until_converged(struct cluster *cluster);
 double cluster_traffic(struct cluster *cluster, uint64_t duration_us);
 
 /* Returns a quantile of the milliseconds until all had a write, for those from index `first` on. */
-double cluster_latency(const struct cluster *cluster, uint32_t first, double quantile);
+double cluster_latency(const struct cluster *cluster, uint32_t first, double fraction);
 
 #endif

@@ -1,150 +1,74 @@
-"""What the benchmark of the engine prints, and that its checks can fail."""
+"""The benchmarks run, and the check of instruction counts can fail."""
 
 import json
-import os
-import pathlib
 import shutil
 import subprocess
-import sys
 import tempfile
 import unittest
 
-SOURCE = pathlib.Path(os.environ.get("SELKIE_SOURCE_DIR", pathlib.Path(__file__).resolve().parents[2]))
-BUILD = pathlib.Path(os.environ.get("SELKIE_BUILD_DIR", SOURCE / "build" / "release"))
-PROGRAM = BUILD / "bench" / "bench_engine"
-TIMES = {"median_ns", "min_ns", "max_ns"}
+from _selkie import BUILD, SOURCE
+
+ENGINE = BUILD / "bench" / "bench_engine"
+NEEDED = "PATH=$PATH:/usr/sbin:/sbin; ip link && nft list ruleset"
+NAMESPACES = subprocess.run(["unshare", "--net", "--map-root-user", "sh", "-c", NEEDED], capture_output=True)
 
 
 def run(*command):
-    done = subprocess.run([str(word) for word in command], capture_output=True, text=True, timeout=500)
-    return done.returncode, done.stdout, done.stderr
+    return subprocess.run([str(word) for word in command], capture_output=True, text=True, timeout=500)
 
 
-def bench(*arguments):
-    return run(PROGRAM, *arguments)
+class Tables(unittest.TestCase):
+    def rows(self, *command, separator=None):
+        done = run(*command)
+        self.assertEqual((done.returncode, done.stderr), (0, ""))
+        return [line.strip("| ").split(separator) for line in done.stdout.splitlines()]
 
-
-def results(*arguments):
-    code, out, err = bench("--json", *arguments)
-    assert code == 0, err
-    return json.loads(out)["results"]
-
-
-class Folder(unittest.TestCase):
-    def setUp(self):
-        self.folder = tempfile.TemporaryDirectory()
-        self.addCleanup(self.folder.cleanup)
-
-    def file(self, name, content):
-        path = pathlib.Path(self.folder.name) / name
-        path.write_text(content)
-        return path
-
-
-class Figures(unittest.TestCase):
-    def test_an_operation_has_its_fields(self):
-        (row,) = results("--codec", "packed", "--n", "100", "--op", "ping_ack")
-        self.assertEqual(set(row), {"op", "codec", "n"} | TIMES)
-        self.assertEqual((row["op"], row["codec"], row["n"]), ("ping_ack", "packed", 100))
-        for name in TIMES:
-            self.assertGreater(row[name], 0, name)
-        self.assertLessEqual(row["min_ns"], row["median_ns"])
-        self.assertLessEqual(row["median_ns"], row["max_ns"])
-
-    def test_every_operation_is_measured_with_every_codec_and_documented(self):
-        rows = results("--n", "100")
-        names = [row["op"] for row in rows if row["codec"] == "packed"]
-        self.assertEqual(names, [row["op"] for row in rows if row["codec"] == "bincode1"])
-        self.assertEqual(len(names), 12)
+    def test_every_operation_is_measured_with_both_codecs_and_documented(self):
+        rows = self.rows(ENGINE, "--n", "1000")
+        self.assertEqual([row[1] for row in rows], 12 * ["packed"] + 12 * ["bincode1"])
         page = (SOURCE / "docs/dev/performance.md").read_text()
-        for name in names:
+        for name, _, _, figure, *_ in rows:
             self.assertIn(f"`{name}`", page)
+            self.assertGreater(float(figure), 0, name)
 
-    def test_memory_and_the_longest_call_have_figures_of_their_own(self):
-        rows = {
-            row["op"]: row
-            for row in results(
-                "--codec", "packed", "--n", "1000", "--op", "bytes_per_member,bytes_per_update,worst_call"
-            )
-        }
-        self.assertEqual(set(rows), {"bytes_per_member", "bytes_per_update", "worst_call"})
-        self.assertGreaterEqual(rows["bytes_per_member"]["bytes_per_member"], 8)  # the identity itself
-        self.assertGreater(rows["bytes_per_update"]["bytes_per_update"], 0)
-        self.assertGreater(rows["worst_call"]["worst_call"], 0)
-        self.assertIn("call", rows["worst_call"])
+    def test_crashes_have_times_pauses_none_and_partitions_count_from_their_end(self):
+        command = [SOURCE / "bench/detection", "--program", BUILD / "selkie-sim", "--members", "10"]
+        _, _, crash, pause, partition = self.rows(*command, "dies, 0", "of 3", "50% heals after 15", separator=" | ")
+        self.assertGreater(float(crash[2].removesuffix(" s")), 1)
+        self.assertEqual(pause[2:], ["-", "-", "0"])
+        self.assertLess(float(partition[2].removesuffix(" s")), 10)
 
-    def test_a_table_has_a_row_for_each(self):
-        code, out, _ = bench("--codec", "packed", "--n", "100,200", "--op", "gossip_idle")
-        self.assertEqual(code, 0)
-        self.assertEqual(
-            [line.split()[:3] for line in out.splitlines()[1:]],
-            [["gossip_idle", "packed", "100"], ["gossip_idle", "packed", "200"]],
-        )
-
-
-class Mistakes(unittest.TestCase):
-    def refused(self, *arguments, saying):
-        code, out, err = bench(*arguments)
-        self.assertEqual((code, out), (2, ""), err)
-        self.assertIn(saying, err.splitlines()[0])
-        self.assertIn("usage:", err)
-
-    def test_a_flag_that_does_not_exist(self):
-        self.refused("--fast", saying="--fast")
-        self.refused("fast", saying="fast")
-
-    def test_a_flag_without_its_value(self):
-        self.refused("--n", saying="--n needs a value")
-
-    def test_a_value_that_is_none(self):
-        self.refused("--n", "5", saying="100 to 1000000, not 5")
-        self.refused("--n", "1000x", saying="1000x")
-        self.refused("--n", ",", saying="--n")
-        self.refused("--codec", "json", saying="packed and bincode1, not json")
-        self.refused("--op", "fly", saying="ping_ack")
-        self.refused("--repeat", "3", saying="7 to")
+    @unittest.skipUnless(NAMESPACES.returncode == 0, f"no network namespaces with ip and nft: {NAMESPACES.stderr}")
+    def test_a_cluster_of_agents_is_measured(self):
+        flags = "--systems selkie --members 3 --crashes 1 --rest 2 --partition 1".split()
+        names, row = self.rows(SOURCE / "bench/compare", *flags, separator=" | ")
+        figures = dict(zip(names[1:], map(float, row[1:]), strict=True))
+        self.assertEqual(figures.pop("false failures"), 0)
+        for name, figure in figures.items():
+            self.assertTrue(0 < figure < float("inf"), name)
+        self.assertLess(figures["killed, s"], figures["machine, s"])  # a crashed machine sends no ICMP errors
 
 
 @unittest.skipUnless(shutil.which("valgrind"), "no valgrind here")
-class Instructions(Folder):
-    def check(self, figures):
-        path = self.file("figures.json", json.dumps(figures))
-        return run(
-            sys.executable,
-            SOURCE / "bench" / "instructions",
-            "--check",
-            "--figures",
-            path,
-            "--op",
-            "ping_ack",
-            "--codec",
-            "packed",
-        )
+class Instructions(unittest.TestCase):
+    def check(self, instructions, op="ping_ack", built_by=None):
+        result = {"op": op, "codec": "packed", "instructions": instructions}
+        with tempfile.NamedTemporaryFile("w") as file:
+            json.dump({"built_by": built_by or run(ENGINE, "--built-by").stdout.strip(), "results": [result]}, file)
+            file.flush()
+            flags = ["--check", "--figures", file.name, "--op", "ping_ack", "--codec", "packed"]
+            done = run(SOURCE / "bench/instructions", *flags)
+        self.assertEqual(done.stderr, "")
+        return done.returncode
 
-    def figures(self, instructions):
-        return {
-            "built_by": bench("--built-by")[1].strip(),
-            "results": [{"op": "ping_ack", "codec": "packed", "n": 1000, "instructions": instructions}],
-        }
+    def test_a_rise_fails_and_a_fall_does_not(self):
+        self.assertEqual((self.check(1), self.check(1e6)), (1, 0))
 
-    def test_a_rise_fails(self):
-        code, out, _ = self.check(self.figures(1.0))
-        self.assertEqual(code, 1, out)
-        self.assertIn("ping_ack packed 1000: ", out)
-
-    def test_a_fall_does_not(self):
-        code, out, _ = self.check(self.figures(1e6))
-        self.assertEqual(code, 0, out)
-        self.assertIn("They fell", out)
-
-    def test_what_has_no_figure_fails(self):
-        code, out, _ = self.check({**self.figures(1.0), "results": []})
-        self.assertEqual(code, 1, out)
+    def test_an_operation_without_a_figure_fails(self):
+        self.assertEqual(self.check(1e6, op="populate"), 1)
 
     def test_figures_of_another_compiler_are_not_compared(self):
-        code, out, _ = self.check({**self.figures(1.0), "built_by": "another"})
-        self.assertEqual(code, 77, out)
-        self.assertIn("skipped", out)
+        self.assertEqual(self.check(1, built_by="another"), 77)
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-/* How fast channels are, on simulated lines with real limits. bench/line measures more cases, and for longer. */
+/* How fast channels are, on simulated lines with real limits. bench_line measures larger clusters. */
 #include "common/line.h"
 
 #include "node/core/state.h"

@@ -1,7 +1,7 @@
 /* 10,000 messages between 20 members, on a bad network and while members crash, pause and restart: all of them arrive,
  * once and in order at each receiver. The program sends again what is lost because a process has ended.
  *
- * test_storm [--seed N] [--loss PERCENT]: bench/messages runs it with many. */
+ * test_storm [--seed N] [--loss PERCENT] */
 #include "common/network.h"
 
 #include "node/core/state.h"

@@ -1,6 +1,6 @@
-"""One end of a stream of messages between two asyncio programs. The arguments are those of main.c:
+"""One end of a stream of messages between two asyncio programs. The arguments are those of stream.c:
 
-    stream.py listener|handler|pyzmq send|receive BYTES COUNTER"""
+    stream.py listener|handler|pyzmq send|receive BYTES COUNTER SENDER RECEIVER"""
 
 from __future__ import annotations
 
@@ -10,9 +10,7 @@ import mmap
 import sys
 from typing import Any
 
-SENDER, RECEIVER = "127.0.0.1:7001", "127.0.0.1:7002"
-
-kind, role, size, path = sys.argv[1:]
+kind, role, size, path, SENDER, RECEIVER = sys.argv[1:]
 payload = bytes(int(size))
 with open(path, "r+b") as file:
     counter = memoryview(mmap.mmap(file.fileno(), 8)).cast("Q")
@@ -35,15 +33,15 @@ async def stream_on_selkie() -> None:
                 cluster.send(to, "", payload)
             except selkie.Error:
                 await asyncio.sleep(0.005)
-        async for news in cluster:
-            if isinstance(news, selkie.Message):
+        async for notification in cluster:
+            if isinstance(notification, selkie.Message):
                 counter[0] += 1
 
 
 async def stream_on_pyzmq() -> None:
     zmq = importlib.import_module("zmq")
     socket = importlib.import_module("zmq.asyncio").Context().socket(zmq.DEALER)
-    socket.curve_secretkey = secret_key = b"JTKVSB%%)wK0E.X)V>+}o?pNmC{O&4W4b!Ni{Lh6"  # as in zeromq.c
+    socket.curve_secretkey = secret_key = b"JTKVSB%%)wK0E.X)V>+}o?pNmC{O&4W4b!Ni{Lh6"  # as in stream.c
     if role == "send":
         socket.curve_publickey = socket.curve_serverkey = zmq.curve_public(secret_key)
         socket.connect(f"tcp://{RECEIVER}")

@@ -1,6 +1,6 @@
 /* The longest time for which API requests hold the loop of an agent that has reached its limits.
  *
- *     bench_api [MEMBERS [CLIENTS [FIRST]]]
+ *     bench_api [MEMBERS [CLIENTS]]
  *
  * The agent runs in this process, and serves its control socket. Its node is the hub of a crowd (tests/common/crowd.h) of
  * 16,000 members, with two tags and a service each, and 64 named elections. They answer pings but no queries, so all are
@@ -8,19 +8,17 @@
  *
  * All clients, by default one, send their request in the same iteration of the loop. The hold is the CPU time of the
  * longest iteration, with the node's timers. Each datagram of the agent also goes through a real socket, so that its
- * cost counts. FIRST, such as `stats`, skips the requests before that one. */
+ * cost counts. */
 #include "agent/jobs/catalog.h"
 #include "agent/kv/entry.h"
 #include "agent/served.h"
+#include "bench/common.h"
 #include "common/crowd.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 enum { JOB_NAME_LENGTH = 1000, CLIENTS_MAX = 64, BODY_SIZE = 65536 };
@@ -82,19 +80,6 @@ static unsigned long client_count = 1;
 static uint64_t clock_offset_us; /* of the crowd's clock from the real one */
 static int sink;                 /* a UDP socket that is connected to itself, and never read */
 
-static void require(bool holds, const char *what) {
-    if (!holds) {
-        fprintf(stderr, "bench_api: %s failed\n", what);
-        exit(1);
-    }
-}
-
-static double cpu_ms(void) {
-    struct timespec time;
-    clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time);
-    return (double)time.tv_sec * 1e3 + (double)time.tv_nsec / 1e6;
-}
-
 /* ---- The cluster ---- */
 
 static void open_sink(void) {
@@ -104,7 +89,7 @@ static void open_sink(void) {
     require(bind(sink, (struct sockaddr *)&address, size) == 0 &&
                 getsockname(sink, (struct sockaddr *)&address, &size) == 0 &&
                 connect(sink, (struct sockaddr *)&address, size) == 0,
-            "opening a socket");
+            "cannot open a socket");
 }
 
 static void send_datagram(const struct selkie_inet *to, const void *bytes, size_t size) {
@@ -117,7 +102,7 @@ static void suspect_first_member(void) {
     selkie *engine = (selkie *)(uintptr_t)selkie_node_engine(crowd.hub); /* NOLINT(performance-no-int-to-ptr) */
     const struct selkie_member update = {
         .struct_size = sizeof update, .identity = &crowd.members[0].address, .state = SELKIE_SUSPECT};
-    require(selkie_apply_many(engine, &update, 1, false) == 0, "suspecting a member");
+    require(selkie_apply_many(engine, &update, 1, false) == 0, "cannot suspect a member");
 }
 
 /* ---- The store ---- */
@@ -125,16 +110,16 @@ static void suspect_first_member(void) {
 static void add_jobs(void) {
     char name[JOB_NAME_LENGTH + 1];
     struct error error;
-    require(crowd.members != NULL, "forming the cluster");
+    require(crowd.members != NULL, "the cluster does not form");
     for (unsigned i = 0; i < JOBS_MAX; i++) {
         snprintf(name, sizeof name, "%0*u", JOB_NAME_LENGTH, i);
         const struct job_definition definition = {.name = name, .interval_s = i % 2 == 0 ? 60 : JOB_INTERVAL_ABSENT};
         struct job_run run = {.id = "0000000000000001", .state = JOB_SUCCEEDED, .address = crowd.members[0].address};
         require(catalog_define(&served.agent, &definition, &error) && catalog_record(&served.agent, name, &run, &error),
-                "adding a job");
+                "cannot add a job");
         run.id[0] = '1';
         run.state = JOB_FAILED;
-        require(catalog_record(&served.agent, name, &run, &error), "recording a run");
+        require(catalog_record(&served.agent, name, &run, &error), "cannot record a run");
     }
 }
 
@@ -147,13 +132,13 @@ static void fill_store(void) {
         snprintf(key, sizeof key, "data/%05u", i);
         const struct selkie_kv_entry entry = {
             .struct_size = sizeof entry, .key = key, .value = value, .value_size = i < 20 ? sizeof value : 100};
-        require(selkie_node_kv_set(crowd.hub, &entry) == 0, "filling the store");
+        require(selkie_node_kv_set(crowd.hub, &entry) == 0, "cannot fill the store");
     }
 }
 
 static void write_batches(void) {
     FILE *import = fmemopen(import_body, BODY_SIZE, "w"), *removal = fmemopen(delete_body, BODY_SIZE, "w");
-    require(import != NULL && removal != NULL, "writing the batches");
+    require(import != NULL && removal != NULL, "cannot write the batches");
     fputs("{\"stale\": true, \"entries\": [", import);
     fputs("{\"keys\": [", removal);
     for (unsigned i = 0; i < KV_BATCH_ENTRIES_MAX; i++) {
@@ -161,7 +146,7 @@ static void write_batches(void) {
         fprintf(import, "{\"key\": \"batch/%u\", \"value\": \"##%0200u\"}%s", i, i, end);
         fprintf(removal, "\"data/1##%02u\"%s", i, end);
     }
-    require(fclose(import) == 0 && fclose(removal) == 0, "writing the batches");
+    require(fclose(import) == 0 && fclose(removal) == 0, "cannot write the batches");
 }
 
 /* ---- Requests ---- */
@@ -177,20 +162,20 @@ struct client {
     bool has_begun;
 };
 
-static void add_hold(struct cost *cost, double started_ms) {
-    double ms = cpu_ms() - started_ms;
+static void add_hold(struct cost *cost, double started_ns) {
+    double ms = (cpu_ns() - started_ns) / 1e6;
     cost->hold_ms = ms > cost->hold_ms ? ms : cost->hold_ms;
     cost->total_ms += ms;
 }
 
 /* The agent's own timers run in real time, so the crowd keeps pace with that. */
 static void run_one_turn(struct cost *cost) {
-    double started_ms = cpu_ms();
+    double started_ns = cpu_ns();
     (void)uv_run(&served.agent.loop, UV_RUN_NOWAIT);
     if (selkie_node_wait_ms(crowd.hub) == 0) {
         selkie_node_wake(crowd.hub);
     }
-    add_hold(cost, started_ms);
+    add_hold(cost, started_ns);
     usleep(1000);
     for (uint64_t due = selkie_clock_us() + clock_offset_us; crowd.now < due;) {
         crowd_step(&crowd);
@@ -221,7 +206,7 @@ static void send_request(const struct request *request, int file, unsigned numbe
     }
     require(dprintf(file, "%s /v1/%s HTTP/1.1\r\nContent-Length: %zu\r\n\r\n%s", request->method, request->path,
                     strlen(body), body) > 0,
-            "sending a request");
+            "cannot send a request");
 }
 
 /* A stream without an end is read until it has been quiet for a while. */
@@ -250,7 +235,7 @@ static void measure(const struct request *request) {
     clock_offset_us = crowd.now - selkie_clock_us();
     for (unsigned i = 0; i < client_count; i++) {
         clients[i] = (struct client){.file = served_connect(&served)};
-        require(clients[i].file >= 0, "connecting");
+        require(clients[i].file >= 0, "cannot connect");
         (void)uv_run(&served.agent.loop, UV_RUN_NOWAIT);
     }
     for (unsigned i = 0; i < client_count; i++) {
@@ -267,17 +252,16 @@ static void measure(const struct request *request) {
          selkie_clock_us() < end_us;) {
         run_one_turn(&cost);
     }
-    require(cost.successes > 0, request->path);
     printf("%-5s %-40s  %7.1f  %8.0f  %9zu  %3u\n", request->method, request->path, cost.hold_ms, cost.total_ms,
            cost.size, cost.successes);
-    fflush(stdout);
+    require(cost.successes > 0, "no request has succeeded");
 }
 
 int main(int argc, char **argv) {
     unsigned long count = argc > 1 ? strtoul(argv[1], NULL, 10) : 16000;
     client_count = argc > 2 ? strtoul(argv[2], NULL, 10) : 1;
-    if (argc > 4 || count < 10 || count > 16000 || client_count < 1 || client_count > CLIENTS_MAX) {
-        fputs("usage: bench_api [MEMBERS [CLIENTS [FIRST]]], with 10 to 16000 members and 1 to 64 clients\n", stderr);
+    if (argc > 3 || count < 10 || count > 16000 || client_count < 1 || client_count > CLIENTS_MAX) {
+        fputs("usage: bench_api [MEMBERS [CLIENTS]], with 10 to 16000 members and 1 to 64 clients\n", stderr);
         return 2;
     }
     open_sink();
@@ -292,12 +276,8 @@ int main(int argc, char **argv) {
     crowd_run(&crowd, SELKIE_S(3));
     crowd.caller_wakes_hub = true;
     printf("request                                         hold ms  total ms      bytes   OK\n");
-    bool is_skipping = argc > 3;
     for (size_t i = 0; i < sizeof requests / sizeof *requests; i++) {
-        is_skipping = is_skipping && strcmp(requests[i].path, argv[3]) != 0;
-        if (!is_skipping) {
-            measure(&requests[i]);
-        }
+        measure(&requests[i]);
     }
     suspect_first_member();
     measure(&(struct request){"POST", "force-leave", "{\"address\": \"10.1.0.1:7946\"}"});

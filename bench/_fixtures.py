@@ -1,0 +1,38 @@
+"""The benchmarks start agents and network namespaces as the tests do. They measure the programs in build/release, or in
+SELKIE_BUILD_DIR."""
+
+import importlib
+import os
+import pathlib
+import sys
+from typing import Any
+
+ROOT = pathlib.Path(__file__).resolve().parents[1]
+sys.path += [str(ROOT / "tests" / name) for name in ("agent", "common", "network")]
+
+# Imported by name, because the tests have no type annotations.
+agents: Any = importlib.import_module("_agents")
+loopback: Any = importlib.import_module("_loopback")
+namespaces: Any = importlib.import_module("_namespaces")
+network: Any = importlib.import_module("_network")
+BUILD: pathlib.Path = importlib.import_module("_selkie").BUILD
+
+
+def isolate() -> None:
+    """Restart this program in namespaces of its own. All processes that it starts end with it."""
+    if "SELKIE_TEST_NETWORK" not in os.environ:
+        os.environ["SELKIE_TEST_NETWORK"] = str(os.getpid())
+        os.environ["PATH"] += ":/usr/sbin:/sbin"
+        os.execvp("unshare", [*network.OWN, sys.executable, *sys.argv])
+    network.run("mount", "-t", "tmpfs", "none", "/run")  # for the names of `ip netns`
+
+
+def cpu_seconds(pid: int) -> float:
+    """Of all threads, in user space and in the kernel."""
+    files = pathlib.Path(f"/proc/{pid}/task").glob("*/schedstat")
+    return sum(int(file.read_text().split()[0]) for file in files) / 1e9
+
+
+def resident_mib(pid: int) -> float:
+    pages = int(pathlib.Path(f"/proc/{pid}/statm").read_text().split()[1])
+    return pages * os.sysconf("SC_PAGE_SIZE") / 2**20
