@@ -4,8 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "selkie/deprecated_node.h"
-
 enum { DELAY_US = 250, PHASES = 1000 / CROWD_STEP_US, JOINS_PER_MS = 4, JOIN_TIMEOUT_MS = 20000, HOSTS_PER_NET = 250 };
 
 struct crowd_datagram {
@@ -28,8 +26,13 @@ static void require(bool holds, const char *what) {
 
 static void push(struct crowd_queue *queue, struct crowd_datagram *datagram) {
     datagram->next = NULL;
-    *(queue->count++ > 0 ? &queue->last->next : &queue->first) = datagram;
+    if (queue->count > 0) {
+        queue->last->next = datagram;
+    } else {
+        queue->first = datagram;
+    }
     queue->last = datagram;
+    queue->count++;
 }
 
 static struct crowd_datagram *pop(struct crowd_queue *queue) {
@@ -183,18 +186,19 @@ static void start_member(struct crowd *crowd) {
     if (number < crowd->elections) {
         join_election(member->node, number);
     }
-    require(selkie_node_set_tag(member->node, "role", "cache") == 0 &&
-                selkie_node_set_tag(member->node, "zone", "eu-west-1a") == 0 &&
-                selkie_node_set_service(member->node, "web", 8080, true) == 0,
-            "starting a member");
+    require(selkie_node_set_tag(member->node, "role", "cache") == 0, "setting a tag");
+    require(selkie_node_set_tag(member->node, "zone", "eu-west-1a") == 0, "setting a tag");
+    struct selkie_node_instance instance = {.struct_size = sizeof instance, .service = "web"};
+    selkie_inet_set_port(&instance.address, 8080);
+    require(selkie_node_set_instance(member->node, &instance) == 0, "setting an instance");
 }
 
 static bool is_introduced(const struct crowd *crowd, const struct crowd_member *member) {
     struct selkie_node_member found;
-    struct selkie_node_service service;
+    struct selkie_node_instance instance;
     struct selkie_cursor cursor = {0};
     return selkie_node_find(crowd->hub, &member->address, &found) &&
-           selkie_node_next_service(&found, &cursor, &service);
+           selkie_node_next_instance(&found, &cursor, &instance);
 }
 
 /* A member can never agree with the hub's list, and would keep asking for repair. */
