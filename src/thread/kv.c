@@ -54,7 +54,8 @@ struct list_copy {
 
 static struct selkie_kv_list *copy_list(const selkie_node *node, const char *prefix) {
     struct selkie_kv_entry entry;
-    size_t count = 0, size = sizeof(struct list_copy);
+    size_t count = 0;
+    size_t size = sizeof(struct list_copy);
     for (; selkie_node_kv_next(node, prefix, count > 0 ? &entry : NULL, &entry); count++) {
         size += sizeof entry + content_size(&entry);
     }

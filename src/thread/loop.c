@@ -1,5 +1,4 @@
 #include "thread/loop.h"
-#include "base/minmax.h"
 
 #include <limits.h>
 #include <poll.h>

@@ -19,7 +19,10 @@ void stall_init(struct stall *stall, uint64_t timeout_us, bool releases) {
 static int update_availability(selkie_thread *thread) {
     struct stall *stall = &thread->stall;
     bool must_release = !stall->is_available || (stall->releases && stall->state == READER_STALLED);
-    int error = must_release != stall->is_released ? selkie_node_set_available(thread->member.node, !must_release) : 0;
+    if (must_release == stall->is_released) {
+        return 0;
+    }
+    int error = selkie_node_set_available(thread->member.node, !must_release);
     if (error == 0) {
         stall->is_released = must_release;
     }
@@ -30,7 +33,9 @@ int stall_set_available(selkie_thread *thread, bool is_available) {
     bool before = thread->stall.is_available;
     thread->stall.is_available = is_available;
     int error = update_availability(thread);
-    thread->stall.is_available = error == 0 ? is_available : before;
+    if (error != 0) {
+        thread->stall.is_available = before;
+    }
     return error;
 }
 

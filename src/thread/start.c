@@ -150,9 +150,11 @@ static int start_member(selkie_thread *thread, const struct selkie_thread_option
         fork_register(thread);
     }
     fork_unblock();
-    return error == 0 ? 0
-                      : fail_with(message, node_error_of(error, selkie_uv_start_cause(&thread->member)), "%s",
-                                  selkie_uv_errmsg(&thread->member));
+    if (error != 0) {
+        const int code = node_error_of(error, selkie_uv_start_cause(&thread->member));
+        return fail_with(message, code, "%s", selkie_uv_errmsg(&thread->member));
+    }
+    return 0;
 }
 
 /* `tag` is key=value. */
@@ -180,7 +182,9 @@ static int set_tags(selkie_node *node, const struct selkie_thread_options *optio
         error = set_tag_option(node, "tags", tag, message);
     }
     for (size_t i = 0; error == 0 && i < SELKIE_THREAD_TAG_LIST_MAX; i++) {
-        error = options->tag_list[i] != NULL ? set_tag_option(node, "tag_list", options->tag_list[i], message) : 0;
+        if (options->tag_list[i] != NULL) {
+            error = set_tag_option(node, "tag_list", options->tag_list[i], message);
+        }
     }
     return error;
 }
