@@ -1,5 +1,5 @@
-/* Tests of the packed codec: that it reads what it writes and nothing else, at every size and every byte. The bytes
- * themselves are held by test_vectors.c. */
+/* Tests of the packed codec: its sizes, and what it refuses. test_vectors.c checks its bytes, and tests/sim/conform
+ * that it reads what it writes and stays within its buffers. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -14,11 +14,7 @@
 enum { ROOM = 4 * SELKIE_IDENTITY_MAX, CANARY = 0xa5 };
 
 static const size_t identity_sizes[] = {1, 2, 8, 26, SELKIE_IDENTITY_MAX};
-static const uint16_t incarnations[] = {0, 1, 255, 256, 0x1234, UINT16_MAX};
-enum {
-    IDENTITY_SIZES = sizeof identity_sizes / sizeof *identity_sizes,
-    INCARNATIONS = sizeof incarnations / sizeof *incarnations
-};
+enum { IDENTITY_SIZES = sizeof identity_sizes / sizeof *identity_sizes };
 
 /* Three identities that differ in every byte. */
 static unsigned char ours[SELKIE_IDENTITY_MAX];
@@ -115,62 +111,6 @@ static int decode_member(const struct selkie_codec *codec, const unsigned char *
     return error;
 }
 
-/* Rules: P27.1, P27.7 */
-static void every_header_comes_back_as_it_went(void **state) {
-    (void)state;
-    for (size_t i = 0; i < IDENTITY_SIZES; i++) {
-        struct selkie_codec codec;
-        selkie_codec_packed(&codec, identity_sizes[i]);
-        for (size_t j = 0; j < INCARNATIONS * SELKIE_MESSAGE_COUNT; j++) {
-            struct selkie_header header = a_header((int)(j % SELKIE_MESSAGE_COUNT));
-            header.source_incarnation = incarnations[j / SELKIE_MESSAGE_COUNT];
-            unsigned char bytes[ROOM];
-            struct decoded decoded;
-            size_t size = encode_header(&codec, &header, bytes);
-            assert_int_not_equal(size, 0);
-            assert_int_equal(decode_header(&codec, bytes, size, &decoded), 0);
-            assert_int_equal(decoded.left, 0);
-            assert_int_equal(decoded.header.message, header.message);
-            assert_int_equal(decoded.header.probe_number, header.probe_number);
-            assert_int_equal(decoded.header.source_incarnation, header.source_incarnation);
-            assert_int_equal(decoded.header.flags, 0);
-            assert_memory_equal(decoded.first, ours, identity_sizes[i]);
-            assert_memory_equal(decoded.second, theirs, identity_sizes[i]);
-            if (header.peer) {
-                assert_memory_equal(decoded.third, third, identity_sizes[i]);
-            }
-        }
-    }
-}
-
-/* Rules: P27.1, P27.7 */
-static void every_member_comes_back_as_it_went(void **state) {
-    (void)state;
-    for (size_t i = 0; i < IDENTITY_SIZES; i++) {
-        struct selkie_codec codec;
-        selkie_codec_packed(&codec, identity_sizes[i]);
-        for (size_t j = 0; j < INCARNATIONS * LEGAL; j++) {
-            struct selkie_member member =
-                a_member(legal[j % LEGAL].state, legal[j % LEGAL].flags, legal[j % LEGAL].accused);
-            member.incarnation = incarnations[j / LEGAL];
-            unsigned char bytes[ROOM];
-            struct decoded decoded;
-            size_t size = encode_member(&codec, &member, bytes);
-            assert_int_not_equal(size, 0);
-            assert_int_equal(decode_member(&codec, bytes, size, &decoded), 0);
-            assert_int_equal(decoded.left, 0);
-            assert_int_equal(decoded.member.incarnation, member.incarnation);
-            assert_int_equal(decoded.member.state, member.state);
-            assert_int_equal(decoded.member.flags, member.flags);
-            assert_memory_equal(decoded.first, ours, identity_sizes[i]);
-            assert_ptr_equal(decoded.member.accuser, member.accuser ? decoded.second : NULL);
-            if (member.accuser) {
-                assert_memory_equal(decoded.second, third, identity_sizes[i]);
-            }
-        }
-    }
-}
-
 /* The codec's own statement of its sizes is what bounds the engine's buffers: neither less nor more than the truth. */
 static void the_sizes_that_the_codec_states_are_exact(void **state) {
     (void)state;
@@ -226,62 +166,6 @@ static void a_member_that_ends_at_any_byte_too_early_is_refused(void **state) {
         size_t size = encode_member(&codec, &member, bytes);
         for (size_t cut = 0; cut < size; cut++) {
             assert_int_equal(decode_member(&codec, bytes, cut, &decoded), SELKIE_E_DECODE);
-        }
-    }
-}
-
-static void bytes_after_a_header_or_a_member_are_left_alone(void **state) {
-    (void)state;
-    struct selkie_codec codec;
-    selkie_codec_packed(&codec, 8);
-    unsigned char bytes[ROOM];
-    struct decoded decoded;
-    struct selkie_header header = a_header(SELKIE_PING_REQ);
-    size_t size = encode_header(&codec, &header, bytes);
-    assert_int_equal(decode_header(&codec, bytes, size + 3, &decoded), 0);
-    assert_int_equal(decoded.left, 3);
-    struct selkie_member member = a_member(SELKIE_SUSPECT, 0, true);
-    size = encode_member(&codec, &member, bytes);
-    assert_int_equal(decode_member(&codec, bytes, size + 3, &decoded), 0);
-    assert_int_equal(decoded.left, 3);
-}
-
-static void a_header_is_never_written_past_the_end_of_its_room(void **state) {
-    (void)state;
-    struct selkie_codec codec;
-    selkie_codec_packed(&codec, 8);
-    for (int message = 0; message < SELKIE_MESSAGE_COUNT; message++) {
-        struct selkie_header header = a_header(message);
-        unsigned char whole[ROOM];
-        size_t size = encode_header(&codec, &header, whole);
-        for (size_t room = 0; room <= size; room++) {
-            unsigned char bytes[ROOM];
-            memset(bytes, CANARY, sizeof bytes);
-            struct selkie_writer writer = {bytes, room, false};
-            assert_int_equal(codec.encode_header(&codec, &writer, &header), room == size);
-            for (size_t i = room; i < ROOM; i++) {
-                assert_int_equal(bytes[i], CANARY);
-            }
-        }
-    }
-}
-
-static void a_member_is_never_written_past_the_end_of_its_room(void **state) {
-    (void)state;
-    struct selkie_codec codec;
-    selkie_codec_packed(&codec, 8);
-    for (size_t i = 0; i < LEGAL; i++) {
-        struct selkie_member member = a_member(legal[i].state, legal[i].flags, legal[i].accused);
-        unsigned char whole[ROOM];
-        size_t size = encode_member(&codec, &member, whole);
-        for (size_t room = 0; room <= size; room++) {
-            unsigned char bytes[ROOM];
-            memset(bytes, CANARY, sizeof bytes);
-            struct selkie_writer writer = {bytes, room, false};
-            assert_int_equal(codec.encode_member(&codec, &writer, &member), room == size);
-            for (size_t j = room; j < ROOM; j++) {
-                assert_int_equal(bytes[j], CANARY);
-            }
         }
     }
 }
@@ -458,14 +342,9 @@ static void a_caller_with_a_larger_struct_gets_the_rest_cleared(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_header_comes_back_as_it_went),
-        cmocka_unit_test(every_member_comes_back_as_it_went),
         cmocka_unit_test(the_sizes_that_the_codec_states_are_exact),
         cmocka_unit_test(a_header_that_ends_at_any_byte_too_early_is_refused),
         cmocka_unit_test(a_member_that_ends_at_any_byte_too_early_is_refused),
-        cmocka_unit_test(bytes_after_a_header_or_a_member_are_left_alone),
-        cmocka_unit_test(a_header_is_never_written_past_the_end_of_its_room),
-        cmocka_unit_test(a_member_is_never_written_past_the_end_of_its_room),
         cmocka_unit_test(only_version_one_is_spoken),
         cmocka_unit_test(messages_and_header_flags_of_later_versions_are_refused),
         cmocka_unit_test(a_members_bits_are_taken_only_in_their_five_meanings),

@@ -201,29 +201,6 @@ static void packets_that_are_cut_off_at_any_byte_are_refused(void **state) {
     }
 }
 
-static void writers_never_write_past_their_end(void **state) {
-    (void)state;
-    for (size_t i = 0; i < FORMATS * TABLES * 2; i++) {
-        struct selkie_codec codec = a_codec((int)(i % FORMATS), tables[i / FORMATS % TABLES], i / FORMATS / TABLES);
-        struct selkie_header header = a_header(SELKIE_PING_REQ, 300);
-        struct selkie_member member = a_member(SELKIE_SUSPECT, 300);
-        unsigned char bytes[ROOM];
-        size_t header_size = encode_header(&codec, &header, bytes), member_size = encode_member(&codec, &member, bytes);
-        for (size_t room = 0; room <= header_size; room++) {
-            memset(bytes, CANARY, header_size + 1);
-            struct selkie_writer writer = {bytes, room, false};
-            assert_int_equal(codec.encode_header(&codec, &writer, &header), room == header_size);
-            assert_int_equal(bytes[room], CANARY);
-        }
-        for (size_t room = 0; room <= member_size; room++) {
-            memset(bytes, CANARY, member_size + 1);
-            struct selkie_writer writer = {bytes, room, false};
-            assert_int_equal(codec.encode_member(&codec, &writer, &member), room == member_size);
-            assert_int_equal(bytes[room], CANARY);
-        }
-    }
-}
-
 /* Rules: P29.4 */
 static void messages_and_states_that_foca_does_not_know_are_neither_read_nor_written(void **state) {
     (void)state;
@@ -338,7 +315,6 @@ int main(void) {
         cmocka_unit_test(every_header_and_every_member_comes_back_as_it_went),
         cmocka_unit_test(the_sizes_that_the_codec_states_are_exact),
         cmocka_unit_test(packets_that_are_cut_off_at_any_byte_are_refused),
-        cmocka_unit_test(writers_never_write_past_their_end),
         cmocka_unit_test(messages_and_states_that_foca_does_not_know_are_neither_read_nor_written),
         cmocka_unit_test(a_tag_is_not_cut_down_to_a_byte),
         cmocka_unit_test(an_identity_that_is_no_text_is_not_written),

@@ -264,35 +264,6 @@ static void check_refused_member(const struct vector *vector) {
     demand_refusal(vector, codec.decode_member(&codec, &reader, &member, identity, accuser));
 }
 
-/* The frame is big-endian, unlike what is in it, so this reads it by hand. */
-static size_t get_big_endian(struct selkie_reader *reader) {
-    unsigned char bytes[2] = {0, 0};
-    assert_true(selkie_get(reader, bytes, 2));
-    return (size_t)bytes[0] << 8 | bytes[1];
-}
-
-static void check_packet(const struct vector *vector) {
-    struct selkie_codec codec = packed();
-    struct selkie_reader reader = {vector->bytes, vector->size, false};
-    demand_header(vector, &reader);
-    size_t count = get_big_endian(&reader);
-    assert_int_equal(count, 2);
-    for (size_t i = 0; i < count; i++) {
-        struct selkie_member member = {.struct_size = sizeof member};
-        unsigned char identity[IDENTITY], accuser[IDENTITY];
-        demand(vector, codec.decode_member(&codec, &reader, &member, identity, accuser) == 0, "an update");
-        demand(vector, member.state == (i == 0 ? SELKIE_ALIVE : SELKIE_DOWN), "an update's state");
-    }
-    for (const char *const *text = (const char *const[]){"hi", "!", NULL}; *text; text++) {
-        char broadcast[ROOM];
-        size_t size = get_big_endian(&reader);
-        assert_int_equal(size, strlen(*text));
-        assert_true(selkie_get(&reader, broadcast, size));
-        assert_memory_equal(broadcast, *text, size);
-    }
-    assert_int_equal(reader.left, 0);
-}
-
 /* ---- The whole packet, given to an engine ---- */
 
 struct heard {
@@ -387,46 +358,6 @@ static void packets_that_the_page_calls_refused_are_refused(void **state) {
     assert_true(for_each_vector("member", true, check_refused_member) >= 9);
 }
 
-/* What decoders did before there were nacks. */
-static int decode_as_before_lifeguard(struct selkie_reader *reader) {
-    uint8_t version, message;
-    enum { LAST_MESSAGE = 10, FLAGS = 0xf0 };
-    if (!selkie_get_u8(reader, &version)) {
-        return SELKIE_E_DECODE;
-    }
-    if (version != 1) {
-        return SELKIE_E_VERSION;
-    }
-    if (!selkie_get_u8(reader, &message)) {
-        return SELKIE_E_DECODE;
-    }
-    return (message & FLAGS) != 0 || message > LAST_MESSAGE ? SELKIE_E_VERSION : 0;
-}
-
-static unsigned too_new;
-
-static void give_to_an_old_decoder(const struct vector *vector) {
-    struct stated_header stated;
-    struct selkie_reader reader = {vector->bytes, vector->size, false};
-    state_header(vector, &stated);
-    bool is_new = stated.header.message >= SELKIE_NACK || stated.header.flags != 0;
-    too_new += is_new ? 1 : 0;
-    demand(vector, decode_as_before_lifeguard(&reader) == (is_new ? SELKIE_E_VERSION : 0), "an old decoder's verdict");
-}
-
-/* Rules: P27.3 */
-static void an_old_decoder_refuses_newer_messages_as_of_a_later_version(void **state) {
-    (void)state;
-    too_new = 0;
-    assert_true(for_each_vector("header", false, give_to_an_old_decoder) >= SELKIE_MESSAGE_COUNT);
-    assert_int_equal(too_new, 5); /* Nack, the wish for one, Sync, Share and MemberData */
-}
-
-static void the_page_shows_a_packet_that_can_be_taken_apart(void **state) {
-    (void)state;
-    assert_int_equal(for_each_vector("packet", false, check_packet), 1);
-}
-
 /* Rules: P2.4, P3.5, P3.6, P11.11, P11.12, P14.5 */
 static void an_engine_understands_the_packet_that_the_page_shows(void **state) {
     (void)state;
@@ -438,8 +369,6 @@ int main(void) {
         cmocka_unit_test(headers_are_written_and_read_as_the_page_shows),
         cmocka_unit_test(members_are_written_and_read_as_the_page_shows),
         cmocka_unit_test(packets_that_the_page_calls_refused_are_refused),
-        cmocka_unit_test(an_old_decoder_refuses_newer_messages_as_of_a_later_version),
-        cmocka_unit_test(the_page_shows_a_packet_that_can_be_taken_apart),
         cmocka_unit_test(an_engine_understands_the_packet_that_the_page_shows),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

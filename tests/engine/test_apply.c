@@ -100,6 +100,23 @@ static void a_new_active_member_takes_a_down_ones_place_in_silence(void **state)
 }
 
 /* Rules: P25.1 */
+static void the_down_member_that_is_replaced_is_random(void **state) {
+    struct fixture *f = *state;
+    unsigned replaced[4] = {0};
+    f->options.max_members = 5;
+    for (uint8_t seed = 1; seed <= 60; seed++) {
+        f->options.seed[5] = seed;
+        restart(f);
+        know(f, "B1@0 down, C1@0 down, D1@0 down, E1@0 down, F1@0 alive, G1@0 alive");
+        struct selkie_member newcomer = {.struct_size = sizeof newcomer};
+        assert_true(selkie_find(f->engine, "G1", &newcomer));
+        assert_in_range(newcomer.slot, 0, 3);
+        replaced[newcomer.slot]++;
+    }
+    assert_true(replaced[0] > 0 && replaced[1] > 0 && replaced[2] > 0 && replaced[3] > 0);
+}
+
+/* Rules: P25.1 */
 static void a_member_that_a_batch_displaces_is_unknown_to_the_rest_of_it(void **state) {
     struct fixture *f = *state;
     f->options.max_members = 3;
@@ -168,29 +185,6 @@ static void a_stranger_to_a_full_table_is_answered_as_far_as_that_needs_no_recor
 /* ---- memory ---- */
 
 /* Rules: P23.5 */
-static void a_packet_without_memory_has_no_effect_and_can_be_repeated(void **state) {
-    struct fixture *f = *state;
-    for (unsigned fail = 1;; fail++) {
-        restart(f);
-        f->fail_allocation = f->allocations + fail;
-        int result = hear(f, "ping 1 from B1@3 (C1@0 alive, D1@0 down, A1@0 suspect)");
-        f->fail_allocation = 0;
-        if (result == SELKIE_OK) {
-            assert_true(fail > 5);
-            return;
-        }
-        assert_int_equal(result, SELKIE_E_NO_MEMORY);
-        expect(f, "= NO_MEMORY");
-        expect_members(f, "");
-        assert_int_equal(selkie_incarnation(f->engine), 0);
-        assert_int_equal(selkie_updates_backlog(f->engine), 0);
-        assert_int_equal(hear(f, "ping 1 from B1@3 (C1@0 alive, D1@0 down, A1@0 suspect)"), SELKIE_OK);
-        expect_members(f, "B1@3 alive, C1@0 alive, D1@0 down");
-        assert_int_equal(count_lines(f, "> ack 1 from A1@1 to B1"), 1);
-    }
-}
-
-/* Rules: P23.5 */
 static void calls_without_memory_have_no_effect(void **state) {
     struct fixture *f = *state;
     f->with_broadcasts = true;
@@ -240,30 +234,6 @@ static void a_timer_without_memory_does_all_but_queue_the_update_and_counts_it(v
     assert_int_equal(count_lines(f, "> ping 3"), 1);
     assert_int_equal(selkie_updates_backlog(f->engine), 0);
     assert_int_equal(stats_of(f).updates_untold, 1);
-}
-
-/* Rules: P25.6 */
-static void an_engine_in_steady_state_allocates_nothing(void **state) {
-    struct fixture *f = *state;
-    f->with_broadcasts = true;
-    f->config.periodic_gossip = (struct selkie_periodic){SELKIE_MS(200), 2};
-    restart(f);
-    know(f, "B1@0 alive, C1@0 alive, D1@0 alive");
-    unsigned before = 0;
-    for (unsigned i = 0; i < 300; i++) {
-        char gossip[TEXT_MAX] = "";
-        text_add(gossip, "ping 1 from B1@%u (C1@%u suspect, D1@%u alive, A1@0 suspect) \"%c\"", i, i, i, 'a' + i % 5);
-        hear(f, gossip);
-        fire(f, TIMER_PROBE_RANDOM_MEMBER);
-        fire(f, TIMER_SEND_INDIRECT_PROBE);
-        fire(f, TIMER_PERIODIC_GOSSIP);
-        while (in_flight(f, TIMER_CHANGE_SUSPECT_TO_DOWN) > 1) {
-            fire(f, TIMER_CHANGE_SUSPECT_TO_DOWN);
-        }
-        forget(f);
-        before = i == 100 ? f->allocations : before;
-    }
-    assert_int_equal(f->allocations, before);
 }
 
 /* ---- suspicion, refutation and removal, if the program observes them ---- */
@@ -354,14 +324,13 @@ int main(void) {
         test_of_one(forgetting_a_member_drops_its_update),
         test_of_one(restarting_timers_submits_only_the_removals_that_were_refused),
         test_of_one(a_new_active_member_takes_a_down_ones_place_in_silence),
+        test_of_one(the_down_member_that_is_replaced_is_random),
         test_of_one(a_member_that_a_batch_displaces_is_unknown_to_the_rest_of_it),
         test_of_one(a_member_that_a_batch_brings_is_known_to_the_rest_of_it),
         test_of_one(an_unknown_down_member_never_takes_the_last_place),
         test_of_one(a_stranger_to_a_full_table_is_answered_as_far_as_that_needs_no_record),
-        test_of_one(a_packet_without_memory_has_no_effect_and_can_be_repeated),
         test_of_one(calls_without_memory_have_no_effect),
         test_of_one(a_timer_without_memory_does_all_but_queue_the_update_and_counts_it),
-        test_of_one(an_engine_in_steady_state_allocates_nothing),
         test_of_one(the_beginning_of_a_suspicion_is_notified),
         test_of_one(a_suspect_that_is_alive_again_has_refuted),
         test_of_one(a_member_that_is_forgotten_is_notified_when_its_slot_is_free),

@@ -9,10 +9,11 @@
 #include <cmocka.h>
 
 #include "base/arena.h"
+#include "common/memory.h"
 #include "engine/backlog.h"
-#include "memory.h"
 #include "seed.h"
 
+static struct memory memory;
 static struct seed seed;
 
 enum { ITEMS = 300, LARGEST = 40 };
@@ -38,7 +39,7 @@ static void begin(struct world *world, uint32_t limit) {
     struct hash_key key = {{seed_next(&seed), seed_next(&seed)}};
     memset(world, 0, sizeof *world);
     memset(&world->backlog, 0xa5, sizeof world->backlog);
-    world->allocator = memory_of_the_c_library();
+    world->allocator = memory_allocator(&memory);
     random_init(&world->random, &key);
     backlog_init(&world->backlog, &world->allocator, &world->random, limit, LARGEST + 1);
 }

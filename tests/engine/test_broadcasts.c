@@ -9,10 +9,11 @@
 #include <cmocka.h>
 
 #include "base/arena.h"
+#include "common/memory.h"
 #include "engine/broadcasts.h"
-#include "memory.h"
 #include "seed.h"
 
+static struct memory memory;
 static struct seed seed;
 
 enum { KEYS = 40, LARGEST = 200 };
@@ -45,7 +46,7 @@ static void begin(struct world *world, bool by_equal_keys, uint32_t max_count, u
     struct hash_key key = {{seed_next(&seed), seed_next(&seed)}};
     memset(world, 0, sizeof *world);
     memset(&world->queue, 0xa5, sizeof world->queue);
-    world->allocator = memory_of_the_c_library();
+    world->allocator = memory_allocator(&memory);
     world->handler =
         (struct selkie_broadcasts){.struct_size = sizeof world->handler, .key_size = 1, .receive = receive};
     world->handler.invalidates = by_equal_keys ? NULL : same_parity_and_not_larger;

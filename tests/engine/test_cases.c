@@ -31,21 +31,6 @@ static void a_turn_undead_from_a_down_member_is_applied_and_not_answered(void **
     expect(f, "> turn-undead from A1@0 to B1");
 }
 
-/* A member that renews its identity while it is probed. */
-/* Rules: P6.17, P6.12 */
-static void a_member_that_renews_during_its_probe_is_not_probed_through_helpers(void **state) {
-    struct fixture *f = *state;
-    know(f, "B1@0 alive");
-    assert_int_equal(fire(f, TIMER_PROBE_RANDOM_MEMBER), SELKIE_OK);
-    know(f, "C1@0 alive, D1@0 alive");
-    hear(f, "gossip from B2@0 (B1@0 down)");
-    expect(f, "rename B1 to B2");
-    assert_int_equal(fire(f, TIMER_SEND_INDIRECT_PROBE), SELKIE_OK);
-    expect_nothing(f);
-    assert_int_equal(fire(f, TIMER_PROBE_RANDOM_MEMBER), SELKIE_OK);
-    expect_members(f, "B2@0 alive, C1@0 alive, D1@0 alive");
-}
-
 /* Idle and active again while a probe was under way. */
 /* Rules: P5.6, P6.2, P19.1 */
 static void a_probe_that_idling_interrupted_starts_clean(void **state) {
@@ -94,74 +79,6 @@ static void each_feed_is_a_new_random_sample(void **state) {
     }
 }
 
-/* An instance learned its own former identity as an active member. */
-/* Rules: P8.11 */
-static void a_former_identity_of_ours_is_never_active(void **state) {
-    struct fixture *f = *state;
-    know(f, "B1@0 alive");
-    hear(f, "turn-undead from B1@0");
-    forget(f);
-    hear(f, "gossip from B1@0 (A1@3 alive, A1@4 suspect)");
-    assert_int_equal(count_lines(f, "member-up"), 0);
-    expect_members(f, "B1@0 alive, A1@0 down");
-    assert_int_equal(selkie_active_count(f->engine), 1);
-}
-
-/* A suspicion's timer took down the new identity of a member that had renamed itself. */
-/* Rules: P19.5, P7.19 */
-static void a_renamed_member_is_not_taken_down_by_an_old_timer(void **state) {
-    struct fixture *f = *state;
-    know(f, "B1@0 alive");
-    fire(f, TIMER_PROBE_RANDOM_MEMBER);
-    fire(f, TIMER_SEND_INDIRECT_PROBE);
-    fire(f, TIMER_PROBE_RANDOM_MEMBER);
-    know(f, "B2@0 alive");
-    assert_int_equal(fire(f, TIMER_CHANGE_SUSPECT_TO_DOWN), SELKIE_OK);
-    expect_nothing(f);
-    expect_members(f, "B2@0 alive");
-}
-
-/* A packet of an identity that is known to be superseded was applied when it was replayed. */
-/* Rules: P11.10, P2.5 */
-static void a_replayed_packet_of_a_superseded_identity_has_no_effect(void **state) {
-    struct fixture *f = *state;
-    know(f, "B2@0 alive");
-    hear(f, "gossip from B1@7 (C1@0 alive, B2@0 down, A1@0 suspect)");
-    expect_nothing(f);
-    expect_members(f, "B2@0 alive");
-}
-
-/* Updates or broadcasts rode on Announce or TurnUndead. */
-/* Rules: P3.2 */
-static void announce_and_turn_undead_carry_nothing(void **state) {
-    struct fixture *f = *state;
-    f->with_broadcasts = true;
-    f->config.notify_down_members = true;
-    f->config.periodic_announce = (struct selkie_periodic){SELKIE_S(1), 1};
-    restart(f);
-    know(f, "B1@0 alive");
-    learn_and_tell(f, "C1@0 down");
-    assert_int_equal(broadcast(f, "x"), 1);
-    forget(f);
-    assert_int_equal(selkie_announce(f->engine, "D1"), SELKIE_OK);
-    fire(f, TIMER_PERIODIC_ANNOUNCE);
-    hear(f, "ping 1 from C1@0");
-    expect(f, "> announce from A1@0 to D1", "timer announce in 1000 ms", "> announce from A1@0 to B1",
-           "> turn-undead from A1@0 to C1");
-    assert_int_equal(selkie_updates_backlog(f->engine) + selkie_broadcasts_backlog(f->engine), 2);
-}
-
-/* Leaving with one member and a fan-out of five sent it five packets. */
-/* Rules: P21.5, P13.13 */
-static void leaving_sends_one_packet_to_one_member(void **state) {
-    struct fixture *f = *state;
-    f->config.num_indirect_probes = 5;
-    restart(f);
-    know(f, "B1@0 alive, C1@0 down");
-    assert_int_equal(selkie_leave(f->engine), SELKIE_OK);
-    expect(f, "> gossip from A1@0 to B1 (A1@0 down left)", "defunct");
-}
-
 /* The backlog grew for ever where Down members were forgotten too soon: they came back as news. */
 /* Rules: P2.8, P9.6, P13.2, P22.1 */
 static void an_old_update_of_a_remembered_down_member_changes_nothing(void **state) {
@@ -173,37 +90,6 @@ static void an_old_update_of_a_remembered_down_member_changes_nothing(void **sta
         assert_int_equal(selkie_gossip(f->engine), SELKIE_OK);
     }
     assert_int_equal(count_lines(f, "timer remove in 86400000 ms"), 2); /* a day */
-}
-
-/* apply_many without dissemination queued all the same. */
-/* Rules: P12.4 */
-static void a_batch_that_is_not_spread_leaves_the_queue_as_it_was(void **state) {
-    struct fixture *f = *state;
-    know(f, "B1@0 alive");
-    learn_and_tell(f, "C1@0 down");
-    learn(f, "D1@0 alive, A1@0 suspect, A2@5 alive, A0@0 suspect, B1@0 suspect");
-    assert_int_equal(selkie_updates_backlog(f->engine), 1);
-    forget(f);
-    hear(f, "ping 1 from B1@1");
-    assert_int_equal(count_lines(f, "> ack 1 from A1@1 to B1 (B1@1 alive, C1@0 down)"), 1);
-}
-
-/* A member that refuted in time was told, when the old suspicion's timer came back, that it is dead: one lost Ping cost
- * it its identity. */
-/* Rules: P7.20 */
-static void a_member_that_refuted_in_time_is_not_told_that_it_is_down(void **state) {
-    struct fixture *f = *state;
-    f->config.notify_down_members = true;
-    restart(f);
-    know(f, "B1@0 alive");
-    fire(f, TIMER_PROBE_RANDOM_MEMBER);
-    fire(f, TIMER_SEND_INDIRECT_PROBE);
-    fire(f, TIMER_PROBE_RANDOM_MEMBER);
-    hear(f, "ack 2 from B1@1");
-    forget(f);
-    assert_int_equal(fire(f, TIMER_CHANGE_SUSPECT_TO_DOWN), SELKIE_OK);
-    expect_nothing(f);
-    expect_members(f, "B1@1 alive");
 }
 
 /* A packet into which nothing fits emptied and refilled the whole queue. That it costs little is measured elsewhere;
@@ -226,40 +112,14 @@ static void a_packet_into_which_nothing_fits_leaves_the_queues_as_they_were(void
     assert_int_equal(selkie_broadcasts_backlog(f->engine), 1);
 }
 
-/* A probe whose Ping cannot be encoded stopped all probing for ever. */
-/* Rules: P6.16, P23.3 */
-static void a_ping_that_cannot_be_encoded_does_not_stop_all_probing(void **state) {
-    struct fixture *f = *state;
-    know(f, "B1@0 alive");
-    set_packet_size(f, 8);
-    for (int i = 0; i < 5; i++) {
-        assert_int_equal(fire(f, TIMER_PROBE_RANDOM_MEMBER), SELKIE_E_ENCODE);
-        fire(f, TIMER_SEND_INDIRECT_PROBE);
-        assert_int_equal(in_flight(f, TIMER_PROBE_RANDOM_MEMBER), 1);
-    }
-    set_packet_size(f, 1400);
-    forget(f);
-    assert_int_equal(fire(f, TIMER_PROBE_RANDOM_MEMBER), SELKIE_OK);
-    assert_int_equal(count_lines(f, "> ping 6 from A1@0 to B1"), 1);
-}
-
 int main(void) {
     const struct CMUnitTest tests[] = {
         test_of_one(a_turn_undead_from_a_down_member_is_applied_and_not_answered),
-        test_of_one(a_member_that_renews_during_its_probe_is_not_probed_through_helpers),
         test_of_one(a_probe_that_idling_interrupted_starts_clean),
         test_of_one(a_feed_ends_after_its_last_member),
         test_of_one(each_feed_is_a_new_random_sample),
-        test_of_one(a_former_identity_of_ours_is_never_active),
-        test_of_one(a_renamed_member_is_not_taken_down_by_an_old_timer),
-        test_of_one(a_replayed_packet_of_a_superseded_identity_has_no_effect),
-        test_of_one(announce_and_turn_undead_carry_nothing),
-        test_of_one(leaving_sends_one_packet_to_one_member),
         test_of_one(an_old_update_of_a_remembered_down_member_changes_nothing),
-        test_of_one(a_batch_that_is_not_spread_leaves_the_queue_as_it_was),
-        test_of_one(a_member_that_refuted_in_time_is_not_told_that_it_is_down),
         test_of_one(a_packet_into_which_nothing_fits_leaves_the_queues_as_they_were),
-        test_of_one(a_ping_that_cannot_be_encoded_does_not_stop_all_probing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

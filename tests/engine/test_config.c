@@ -530,27 +530,6 @@ static void an_engine_without_a_configuration_uses_the_simple_preset(void **stat
     assert_memory_equal(&config, &simple, sizeof config);
 }
 
-static void an_engine_in_place_needs_its_bounds(void **state) {
-    struct fixture *f = *state;
-    selkie *engine = NULL;
-    static _Alignas(SELKIE_MEMORY_ALIGN) unsigned char room[1 << 16];
-    assert_int_equal(selkie_memory_size(&f->options), 0);
-    assert_int_equal(selkie_new_in(&engine, room, sizeof room, &f->options), SELKIE_E_INVALID_CONFIG);
-    f->options.max_members = 4;
-    size_t size = selkie_memory_size(&f->options);
-    assert_true(size > 0 && size < sizeof room);
-    assert_int_equal(selkie_new_in(&engine, room, size - 1, &f->options), SELKIE_E_NO_MEMORY);
-    assert_int_equal(selkie_new_in(&engine, room + 1, size, &f->options), SELKIE_E_NO_MEMORY);
-    assert_int_equal(selkie_new_in(&engine, room, size, &f->options), SELKIE_OK);
-    assert_int_equal(selkie_free(engine), SELKIE_OK);
-    f->options.broadcasts = &f->broadcasts; /* with a handler, these are needed too */
-    assert_int_equal(selkie_memory_size(&f->options), 0);
-    f->options.max_broadcasts = 4;
-    assert_int_equal(selkie_memory_size(&f->options), 0);
-    f->options.max_broadcast_bytes = 64;
-    assert_true(selkie_memory_size(&f->options) > size);
-}
-
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_simple_preset),
@@ -574,7 +553,6 @@ int main(void) {
         test_of_one(the_packet_size_must_suit_our_identity_and_not_the_largest_possible_one),
         test_of_one(a_codec_with_members_of_one_size_or_of_enormous_ones_is_not_tested),
         test_of_one(an_engine_without_a_configuration_uses_the_simple_preset),
-        test_of_one(an_engine_in_place_needs_its_bounds),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

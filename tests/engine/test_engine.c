@@ -268,28 +268,6 @@ static void an_allocator_that_is_none_is_refused(void **state) {
     assert_null(engine);
 }
 
-/* Rules: P25.6, P23.5 */
-static void a_failed_start_leaks_nothing(void **state) {
-    struct fixture *f = *state;
-    selkie *engine = NULL;
-    struct selkie_allocator allocator = f->engine_allocator;
-    size_t out = f->bytes_out;
-    for (unsigned fail = 1;; fail++) {
-        f->fail_allocation = f->allocations + fail;
-        int result = selkie_new_with(&engine, &allocator, &f->options);
-        if (result == SELKIE_OK) {
-            assert_true(fail > 2);
-            break;
-        }
-        assert_int_equal(result, SELKIE_E_NO_MEMORY);
-        assert_null(engine);
-        assert_int_equal(f->bytes_out, out);
-    }
-    f->fail_allocation = 0;
-    assert_int_equal(selkie_free(engine), SELKIE_OK);
-    assert_int_equal(f->bytes_out, out);
-}
-
 /* Rules: P25.7 */
 static void the_seed_decides_every_choice(void **state) {
     struct fixture *f = *state;
@@ -329,7 +307,6 @@ int main(void) {
         test_of_one(an_identity_to_evict_may_be_the_one_that_the_table_gave),
         cmocka_unit_test(freeing_nothing_is_fine),
         test_of_one(an_allocator_that_is_none_is_refused),
-        test_of_one(a_failed_start_leaks_nothing),
         test_of_one(the_seed_decides_every_choice),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

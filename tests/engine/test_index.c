@@ -9,10 +9,11 @@
 #include <cmocka.h>
 
 #include "base/arena.h"
+#include "common/memory.h"
 #include "engine/index.h"
-#include "memory.h"
 #include "seed.h"
 
+static struct memory memory;
 static struct seed seed;
 
 /* An item is a key, other bytes, and the link. Keys of up to eight bytes have another hash than longer ones. */
@@ -42,7 +43,7 @@ static void begin(struct world *world, const struct shape *shape, uint32_t capac
     memset(world, 0, sizeof *world);
     memset(&world->items, 0xa5, sizeof world->items);
     memset(&world->index, 0xa5, sizeof world->index);
-    world->allocator = memory_of_the_c_library();
+    world->allocator = memory_allocator(&memory);
     pages_init(&world->items, &world->allocator, size + INDEX_LINK_BYTES, UINT32_MAX);
     assert_true(pages_reserve(&world->items, ITEMS));
     index_init(&world->index, &world->items, shape->key, size, &key);

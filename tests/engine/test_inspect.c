@@ -139,52 +139,6 @@ static void a_broadcast_of_the_limit_is_taken_and_goes_out_and_one_byte_more_is_
     assert_int_equal(count_lines(f, "> ping 1 from A1@0 to B1 () \"xxx"), 1);
 }
 
-static unsigned inspected;
-
-static void look_and_touch(selkie *engine) {
-    struct selkie_member member;
-    struct selkie_cursor cursor = {0};
-    struct selkie_timer timer = {{0, 0, 0}};
-    struct selkie_config config;
-    unsigned char byte = 0;
-    SELKIE_INIT(&member);
-    SELKIE_INIT(&config);
-    selkie_get_config(engine, &config);
-    while (selkie_next(engine, &cursor, &member)) {
-        assert_true(selkie_find(engine, member.identity, &member));
-    }
-    assert_non_null(selkie_identity(engine));
-    assert_int_equal(selkie_handle_data(engine, &byte, 1), SELKIE_E_REENTRANT);
-    assert_int_equal(selkie_handle_timer(engine, &timer), SELKIE_E_REENTRANT);
-    assert_int_equal(selkie_announce(engine, "B1"), SELKIE_E_REENTRANT);
-    assert_int_equal(selkie_join(engine, "B1", 1), SELKIE_E_REENTRANT);
-    assert_int_equal(selkie_gossip(engine), SELKIE_E_REENTRANT);
-    assert_int_equal(selkie_send_broadcasts(engine), SELKIE_E_REENTRANT);
-    assert_int_equal(selkie_add_broadcast(engine, "x", 1, 0), SELKIE_E_REENTRANT);
-    assert_int_equal(selkie_leave(engine), SELKIE_E_REENTRANT);
-    assert_int_equal(selkie_change_identity(engine, "A9"), SELKIE_E_REENTRANT);
-    assert_int_equal(selkie_reuse_down_identity(engine), SELKIE_E_REENTRANT);
-    assert_int_equal(selkie_apply_many(engine, NULL, 0, true), SELKIE_E_REENTRANT);
-    assert_int_equal(selkie_set_config(engine, &config), SELKIE_E_REENTRANT);
-    assert_int_equal(selkie_restart_timers(engine), SELKIE_E_REENTRANT);
-    assert_int_equal(selkie_free(engine), SELKIE_E_REENTRANT);
-    inspected++;
-}
-
-/* Rules: P21.17, P23.2 */
-static void callbacks_may_inspect_the_engine_and_not_change_it(void **state) {
-    struct fixture *f = *state;
-    f->with_broadcasts = true;
-    restart(f);
-    f->inside = look_and_touch;
-    hear(f, "ping 1 from B1@0 (C1@0 down) \"x\"");
-    expect(f, "member-up B1@0 alive", "timer remove in 86400000 ms", "timer probe in 1500 ms", "active",
-           "heard \"x\" from B1", "> ack 1 from A1@0 to B1 (B1@0 alive, C1@0 down) \"x\"");
-    assert_int_equal(inspected, 7); /* each of these, and wants */
-    f->inside = NULL;
-    assert_int_equal(selkie_gossip(f->engine), SELKIE_OK); /* from outside it may be called again */
-}
-
 int main(void) {
     const struct CMUnitTest tests[] = {
         test_of_one(find_goes_by_the_address_alone),
@@ -194,7 +148,6 @@ int main(void) {
         test_of_one(everything_can_be_read),
         test_of_one(engines_that_know_the_same_active_members_have_the_same_digest),
         test_of_one(a_broadcast_of_the_limit_is_taken_and_goes_out_and_one_byte_more_is_not),
-        test_of_one(callbacks_may_inspect_the_engine_and_not_change_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

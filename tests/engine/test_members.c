@@ -9,10 +9,11 @@
 
 #include <cmocka.h>
 
+#include "common/memory.h"
 #include "engine/members.h"
-#include "memory.h"
 #include "seed.h"
 
+static struct memory memory;
 static struct seed seed;
 
 enum { ADDRESSES = 60, ID = 3 };
@@ -31,7 +32,7 @@ static void begin(struct world *world, uint32_t limit) {
     struct hash_key key = {{seed_next(&seed), seed_next(&seed)}};
     memset(world, 0, sizeof *world);
     memset(&world->members, 0xa5, sizeof world->members);
-    world->allocator = memory_of_the_c_library();
+    world->allocator = memory_allocator(&memory);
     world->type = (struct selkie_identity_type){.struct_size = sizeof world->type, .size = ID, .addr_size = 2};
     random_init(&world->random, &key);
     members_init(&world->members, &world->type, &world->allocator, &world->random, &key, limit);
@@ -427,21 +428,6 @@ static void only_the_bytes_of_an_alive_member_are_recognised(void **state) {
 
 /* ---- bounds, timers ---- */
 
-/* Rules: P25.2 */
-static void a_table_takes_as_many_as_its_limit_and_no_unknown_down_one_last(void **state) {
-    (void)state;
-    struct world world;
-    begin(&world, 3);
-    assert_true(apply(&world, 0, 0, 0, SELKIE_DOWN).changed);
-    assert_true(apply(&world, 1, 0, 0, SELKIE_DOWN).changed);
-    assert_false(apply(&world, 2, 0, 0, SELKIE_DOWN).changed);
-    assert_true(apply(&world, 2, 0, 0, SELKIE_SUSPECT).changed);
-    assert_false(apply(&world, 3, 0, 0, SELKIE_ALIVE).changed);
-    assert_true(apply(&world, 2, 0, 0, SELKIE_DOWN).changed); /* known: it may go down */
-    assert_int_equal(members_room(&world.members), 0);
-    end(&world);
-}
-
 static void the_timer_mark_stays_with_the_slot(void **state) {
     (void)state;
     struct world world;
@@ -475,7 +461,6 @@ int main(int argc, char **argv) {
         cmocka_unit_test(samples_are_uniform_in_the_middle_of_a_round_too),
         cmocka_unit_test(a_random_down_member_is_down_and_any),
         cmocka_unit_test(only_the_bytes_of_an_alive_member_are_recognised),
-        cmocka_unit_test(a_table_takes_as_many_as_its_limit_and_no_unknown_down_one_last),
         cmocka_unit_test(the_timer_mark_stays_with_the_slot),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

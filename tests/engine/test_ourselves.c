@@ -104,15 +104,6 @@ static void a_member_that_is_declared_down_takes_a_renewed_identity(void **state
     assert_int_equal(selkie_incarnation(f->engine), 0);
 }
 
-/* Rules: P8.5, P5.4, P11.13 */
-static void a_turn_undead_has_the_same_effect_without_an_adjustment(void **state) {
-    struct fixture *f = *state;
-    know(f, "B1@0 alive");
-    hear(f, "turn-undead from B1@0");
-    expect(f, "> gossip from A2@0 to B1 (A1@0 down)", "rejoin A1 to A2");
-    assert_int_equal(selkie_connection(f->engine), SELKIE_DISCONNECTED);
-}
-
 static bool renew_nothing(void *ctx, void *identity) {
     (void)ctx, (void)identity;
     return true;
@@ -160,7 +151,7 @@ static void a_defunct_member_can_rejoin_too(void **state) {
 
 /* ---- leaving ---- */
 
-/* Rules: P24.5, P21.3, P21.13, P21.4, P5.7 */
+/* Rules: P24.5, P21.3, P21.5, P21.13, P21.4, P5.7 */
 static void leaving_tells_the_others_and_then_the_user(void **state) {
     struct fixture *f = *state;
     know(f, "B1@0 alive");
@@ -307,7 +298,6 @@ int main(void) {
         test_of_one(a_suspicion_is_refuted_even_while_no_member_is_known),
         test_of_one(a_defunct_member_refutes_nothing_and_repeats_its_farewell),
         test_of_one(a_member_that_is_declared_down_takes_a_renewed_identity),
-        test_of_one(a_turn_undead_has_the_same_effect_without_an_adjustment),
         test_of_one(a_member_without_a_better_identity_does_not_rejoin),
         test_of_one(a_defunct_member_can_rejoin_too),
         test_of_one(leaving_tells_the_others_and_then_the_user),

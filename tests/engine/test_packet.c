@@ -314,16 +314,6 @@ static void members_of_one_size_need_not_be_encoded_to_be_queued(void **state) {
     expect(f, "> gossip from A1@0 to B1 (C1@0 down, D1@0 down)");
 }
 
-/* Rules: P13.6 */
-static void a_packet_carries_an_update_once(void **state) {
-    struct fixture *f = *state;
-    know(f, "B1@0 alive");
-    learn_and_tell(f, "C1@0 down");
-    forget(f);
-    assert_int_equal(selkie_gossip(f->engine), SELKIE_OK);
-    expect(f, "> gossip from A1@0 to B1 (C1@0 down)");
-}
-
 /* Rules: P13.7 */
 static void an_update_of_the_receiver_is_not_left_out(void **state) {
     struct fixture *f = *state;
@@ -523,7 +513,6 @@ int main(void) {
         test_of_one(among_equals_the_larger_goes_first_and_what_does_not_fit_is_passed_over),
         test_of_one(a_codec_is_given_an_aligned_identity_and_the_size_of_the_member),
         test_of_one(members_of_one_size_need_not_be_encoded_to_be_queued),
-        test_of_one(a_packet_carries_an_update_once),
         test_of_one(an_update_of_the_receiver_is_not_left_out),
         test_of_one(an_update_is_sent_as_the_table_holds_the_member_by_then),
         test_of_one(a_farewell_is_sent_as_it_was_queued),

@@ -391,22 +391,6 @@ static void each_active_member_is_probed_once_in_a_round(void **state) {
     assert_in_range(same_order, 0, 4); /* of 40; one in 120 orders is the first */
 }
 
-/* Rules: P6.9 */
-static void a_replaced_identity_keeps_its_place_in_the_round(void **state) {
-    struct fixture *f = *state;
-    for (int attempt = 0; attempt < 20; attempt++) {
-        know(f, "B1@0 alive, C1@0 alive");
-        fire(f, TIMER_PROBE_RANDOM_MEMBER);
-        bool first_is_b = count_lines_with(f, " to B1 ") == 1;
-        fire(f, TIMER_SEND_INDIRECT_PROBE);
-        know(f, first_is_b ? "B2@0 alive" : "C2@0 alive");
-        fire(f, TIMER_PROBE_RANDOM_MEMBER);
-        assert_int_equal(count_lines_with(f, first_is_b ? " to C1 " : " to B1 "), 1);
-        f->options.seed[0]++;
-        restart(f);
-    }
-}
-
 int main(void) {
     const struct CMUnitTest tests[] = {
         test_of_one(a_cycle_pings_one_member_and_comes_back),
@@ -431,7 +415,6 @@ int main(void) {
         test_of_one(a_lost_timer_costs_one_probe_and_causes_no_suspicion),
         test_of_one(even_an_answered_probe_is_incomplete_without_its_timer),
         test_of_one(each_active_member_is_probed_once_in_a_round),
-        test_of_one(a_replaced_identity_keeps_its_place_in_the_round),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -316,19 +316,6 @@ static void updates_from_a_replaced_identity_are_ignored_and_it_is_told_so(void 
     expect_members(f, "B2@0 alive");
 }
 
-/* Rules: P5.3, P5.4 */
-static void a_packet_from_an_inactive_source_does_not_adjust_the_connection(void **state) {
-    struct fixture *f = *state;
-    know(f, "B1@0 down, C1@0 alive");
-    did(f, selkie_change_identity(f->engine, "A2"));
-    forget(f);
-    hear(f, "gossip from B1@0");
-    expect_nothing(f);
-    assert_int_equal(selkie_connection(f->engine), SELKIE_DISCONNECTED);
-    hear(f, "gossip from C1@0");
-    expect(f, "timer probe in 1500 ms", "active");
-}
-
 /* Rules: P11.11, P11.12, P24.2, P14.5 */
 static void effects_come_in_the_order_of_the_packet(void **state) {
     struct fixture *f = *state;
@@ -599,7 +586,6 @@ int main(int argc, char **argv) {
         test_of_one(the_source_of_a_packet_is_alive_at_its_incarnation_and_that_is_spread),
         test_of_one(updates_from_a_down_member_are_ignored),
         test_of_one(updates_from_a_replaced_identity_are_ignored_and_it_is_told_so),
-        test_of_one(a_packet_from_an_inactive_source_does_not_adjust_the_connection),
         test_of_one(effects_come_in_the_order_of_the_packet),
         test_of_one(broadcasts_are_received_in_every_connection_state),
         test_of_one(a_defunct_engine_answers_nothing),

@@ -7,18 +7,19 @@
 
 #include <cmocka.h>
 
+#include "common/memory.h"
 #include "engine/suspicion_table.h"
-#include "memory.h"
 
 enum { ACCUSERS = 4 };
 
 static const struct selkie_identity_type type = {.struct_size = sizeof type, .size = 2, .addr_size = 1};
+static struct memory memory;
 static struct selkie_allocator allocator;
 
 /* With room for the hashes of so many accusers. */
 static void table_of(struct suspicion_table *table, uint32_t limit, uint32_t accusers) {
     static const struct hash_key key = {{1, 2}};
-    allocator = memory_of_the_c_library();
+    allocator = memory_allocator(&memory);
     suspicion_table_init(table, &type, &allocator, &key, limit, accusers);
 }
 
@@ -188,7 +189,7 @@ static void an_identity_of_any_size_keeps_its_bytes(void **state) {
     static const struct hash_key key = {{1, 2}};
     unsigned char identity[SELKIE_IDENTITY_MAX];
     memset(identity, 0xa5, sizeof identity);
-    allocator = memory_of_the_c_library();
+    allocator = memory_allocator(&memory);
     for (uint16_t size = 1; size <= SELKIE_IDENTITY_MAX; size++) {
         struct selkie_identity_type sized = {.struct_size = sizeof sized, .size = size, .addr_size = size};
         struct suspicion_table table;

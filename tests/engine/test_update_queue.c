@@ -9,10 +9,11 @@
 
 #include <cmocka.h>
 
+#include "common/memory.h"
 #include "engine/update_queue.h"
-#include "memory.h"
 #include "seed.h"
 
+static struct memory memory;
 static struct seed seed;
 
 enum { ADDRESSES = 20, SIZE = 5, NEVER = 0 };
@@ -32,7 +33,7 @@ static void begin(struct world *world, uint32_t max_members) {
     memset(world, 0, sizeof *world);
     memset(&world->members, 0xa5, sizeof world->members);
     memset(&world->queue, 0xa5, sizeof world->queue);
-    world->allocator = memory_of_the_c_library();
+    world->allocator = memory_allocator(&memory);
     world->type = (struct selkie_identity_type){.struct_size = sizeof world->type, .size = 2, .addr_size = 1};
     random_init(&world->random, &key);
     members_init(&world->members, &world->type, &world->allocator, &world->random, &key, max_members);

@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "memory.h"
+#include "common/memory.h"
 #include "selkie/codec.h"
 #include "selkie/queue.h"
 #include "timers.h"
@@ -218,7 +218,7 @@ static void once_grown_it_allocates_nothing_any_more(void **state) {
     assert_int_equal(selkie_queue_new(&queue, &allocator, IDENTITY_SIZE, 0), SELKIE_OK);
     for (uint64_t now_us = 0; now_us < 200; now_us += 20) {
         if (now_us == 40) { /* both stretches have seen a burst */
-            memory.dry = true;
+            memory.chance = 100;
         }
         burst(queue, &notification);
         while (selkie_queue_next_due(queue, now_us) != NULL) {
@@ -244,11 +244,11 @@ static void allocations_are_counted_by_growth_and_not_by_items(void **state) {
         for (; selkie_queue_next_due(queue, now_us) != NULL; taken++) {
         }
         if (now_us == 20) { /* both stretches have seen a burst */
-            grown = memory.calls;
+            grown = memory.asked;
         }
     }
     assert_in_range(grown, 4, 25); /* the queue, its schedule and both stretches, which double */
-    assert_int_equal(memory.calls, grown);
+    assert_int_equal(memory.asked, grown);
     for (; selkie_queue_next_due(queue, UINT64_MAX) != NULL; taken++) {
     }
     assert_int_equal(taken, 60000);
@@ -280,11 +280,11 @@ static bool run_with_failure_at(unsigned fail_at) {
             assert_true(kind != SELKIE_QUEUED_TIMER || lost == refused);
             lost_in_all += lost;
         }
-        assert_int_equal(lost_in_all > 0, memory.calls >= fail_at);
+        assert_int_equal(lost_in_all > 0, memory.asked >= fail_at);
         selkie_queue_free(queue);
     }
     assert_int_equal(memory.blocks, 0);
-    return memory.calls < fail_at;
+    return memory.asked < fail_at;
 }
 
 static void every_allocation_may_fail(void **state) {
@@ -365,7 +365,7 @@ static void a_timer_that_cannot_be_kept_is_refused(void **state) {
     struct selkie_allocator allocator = memory_allocator(&memory);
     struct selkie_queue *queue;
     assert_int_equal(selkie_queue_new(&queue, &allocator, IDENTITY_SIZE, 0), SELKIE_OK);
-    memory.dry = true;
+    memory.chance = 100;
     assert_false(submit(queue, &pool[0], 1));
     assert_int_equal(selkie_queue_lost(queue, SELKIE_QUEUED_TIMER), 1);
     selkie_queue_free(queue);

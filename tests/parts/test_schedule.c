@@ -11,7 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "memory.h"
+#include "common/memory.h"
 #include "selkie/schedule.h"
 #include "timers.h"
 
@@ -190,7 +190,7 @@ static void reserved_room_needs_no_memory_any_more(void **state) {
     struct selkie_schedule *schedule;
     assert_int_equal(selkie_schedule_new(&schedule, &allocator, 4), SELKIE_OK);
     assert_true(selkie_schedule_reserve(schedule, 6));
-    memory.dry = true;
+    memory.chance = 100;
     for (uint32_t i = 0; i < 6; i++) {
         assert_true(selkie_schedule_push(schedule, &pool[i], i));
     }
@@ -221,7 +221,7 @@ static bool run_with_failure_at(unsigned fail_at) {
         selkie_schedule_free(schedule);
     }
     assert_int_equal(memory.blocks, 0);
-    return memory.calls < fail_at;
+    return memory.asked < fail_at;
 }
 
 static void every_allocation_may_fail(void **state) {
@@ -246,8 +246,8 @@ static void a_schedule_that_grows_moves_nothing(void **state) {
         assert_true(selkie_schedule_push(schedule, &pool[i % TIMERS], i));
     }
     assert_true(selkie_schedule_reserve(schedule, 10000));
-    assert_int_equal(memory.freed, 0);
-    assert_true(memory.calls < 20);
+    assert_int_equal(memory.blocks, memory.asked);
+    assert_true(memory.asked < 20);
     selkie_schedule_free(schedule);
     assert_int_equal(memory.blocks, 0);
 }
@@ -262,11 +262,11 @@ static void a_refused_reserve_leaves_everything_as_it_was(void **state) {
     for (uint32_t i = 0; i < 100; i++) {
         assert_true(selkie_schedule_push(schedule, &pool[i % TIMERS], 100 - i));
     }
-    unsigned blocks = memory.blocks;
-    memory.fail_at = memory.calls + 2;
+    size_t blocks = memory.blocks;
+    memory.fail_at = memory.asked + 2;
     assert_false(selkie_schedule_reserve(schedule, 1000));
     assert_int_equal(memory.blocks, blocks);
-    assert_true(memory.calls == memory.fail_at);
+    assert_true(memory.asked == memory.fail_at);
     assert_int_equal(selkie_schedule_count(schedule), 100);
     for (uint32_t i = 0; i < 1000; i++) { /* there is memory again */
         assert_true(selkie_schedule_push(schedule, &pool[0], 101));
@@ -279,14 +279,14 @@ static void a_refused_reserve_leaves_everything_as_it_was(void **state) {
 
 static void more_than_there_can_be_is_refused(void **state) {
     (void)state;
-    struct memory memory = {.dry = true};
+    struct memory memory = {.chance = 100};
     struct selkie_allocator allocator = memory_allocator(&memory);
     struct selkie_schedule *schedule;
     assert_int_equal(selkie_schedule_new(&schedule, &allocator, UINT32_MAX), SELKIE_E_NO_MEMORY);
-    memory.dry = false;
+    memory.chance = 0;
     assert_int_equal(selkie_schedule_new(&schedule, &allocator, 1), SELKIE_OK);
     assert_true(selkie_schedule_push(schedule, &pool[0], 1));
-    memory.fail_at = memory.calls + 5;
+    memory.fail_at = memory.asked + 5;
     assert_false(selkie_schedule_reserve(schedule, UINT32_MAX));
     assert_pops(schedule, 1, &pool[0]);
     selkie_schedule_free(schedule);
