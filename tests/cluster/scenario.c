@@ -128,10 +128,14 @@ void check_between_(selkie_sim *sim, uint64_t took_us, uint64_t least_us, uint64
     }
 }
 
-void finish(selkie_sim *sim) {
+struct selkie_sim_counters counters_of(const selkie_sim *sim) {
     struct selkie_sim_counters counters;
     selkie_sim_get_counters(sim, &counters);
-    check(sim, counters.errors == 0);
+    return counters;
+}
+
+void finish(selkie_sim *sim) {
+    check(sim, counters_of(sim).errors == 0);
     selkie_sim_free(sim);
 }
 

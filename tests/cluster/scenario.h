@@ -34,6 +34,8 @@ selkie_sim *watch_plain(struct watch *watch, uint32_t members);
 selkie_sim *watch_renewing(struct watch *watch, uint32_t members);
 selkie_sim *watch_talkative(struct watch *watch, uint32_t members);
 
+struct selkie_sim_counters counters_of(const selkie_sim *sim);
+
 /* A cluster's end: nothing may have gone wrong inside the engines. */
 void finish(selkie_sim *sim);
 

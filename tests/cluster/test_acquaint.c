@@ -1,19 +1,13 @@
 /* Clusters whose members know each other without ever having joined. */
 #include "scenario.h"
 
-static uint64_t packets_of(const selkie_sim *sim) {
-    struct selkie_sim_counters counters;
-    selkie_sim_get_counters(sim, &counters);
-    return counters.packets;
-}
-
 static void acquainted_members_know_all_at_once_and_without_a_packet(void **state) {
     (void)state;
     struct watch watch;
     selkie_sim *sim = watch_cluster(&watch, SELKIE_SIM_OPTIONS(.members = 30));
     selkie_sim_acquaint(sim, SELKIE_S(1));
     check(sim, selkie_sim_is_agreed(sim));
-    check(sim, selkie_sim_now(sim) == 0 && packets_of(sim) == 0);
+    check(sim, selkie_sim_now(sim) == 0 && counters_of(sim).packets == 0);
     for (uint32_t member = 0; member < 30; member++) {
         check(sim, selkie_active_count(selkie_sim_engine(sim, member)) == 29);
         check(sim, selkie_updates_backlog(selkie_sim_engine(sim, member)) == 0);

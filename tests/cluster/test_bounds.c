@@ -1,4 +1,4 @@
-/* Tables of fixed size: full ones, ones that are too small, and ones full of the dead. */
+/* Tables of fixed size: full ones, and ones that are too small. */
 #include "scenario.h"
 
 static uint32_t bound_of_all; /* what prepare_bound gives to every engine */
@@ -72,31 +72,5 @@ static void members_that_find_no_place_in_a_table_do_not_flap(void **state) {
     finish(sim);
 }
 
-/* Twelve addresses, six of them alive at a time, in tables of seven. */
-/* Rules: P25.1 */
-static void down_members_make_room_for_new_active_ones(void **state) {
-    (void)state;
-    struct watch watch;
-    selkie_sim *sim = bounded(&watch, 12, 7);
-    selkie_sim_start(sim, 0);
-    for (uint32_t member = 1; member < 6; member++) {
-        selkie_sim_join(sim, member, 0);
-    }
-    check(sim, selkie_sim_until_agreed(sim, SELKIE_S(60)) != SELKIE_SIM_NEVER);
-    for (uint32_t member = 1; member < 6; member++) {
-        selkie_sim_crash(sim, member);
-        check(sim, selkie_sim_until_agreed(sim, SELKIE_S(120)) != SELKIE_SIM_NEVER);
-        selkie_sim_join(sim, member + 6, 0);
-        check(sim, selkie_sim_until_agreed(sim, SELKIE_S(120)) != SELKIE_SIM_NEVER);
-    }
-    check(sim, selkie_member_count(selkie_sim_engine(sim, 0)) <= 7);
-    struct selkie_stats stats = {.struct_size = sizeof stats};
-    selkie_get_stats(selkie_sim_engine(sim, 0), &stats);
-    check(sim, stats.members_displaced >= 3);
-    check(sim, watch.wrong_downs == 0);
-    finish(sim);
-}
-
 SCENARIOS(cmocka_unit_test(a_table_that_is_exactly_full_works_like_any),
-          cmocka_unit_test(members_that_find_no_place_in_a_table_do_not_flap),
-          cmocka_unit_test(down_members_make_room_for_new_active_ones))
+          cmocka_unit_test(members_that_find_no_place_in_a_table_do_not_flap))

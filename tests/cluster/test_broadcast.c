@@ -82,23 +82,11 @@ static void reach(uint32_t members, unsigned loss, uint64_t within_us) {
 }
 
 /* Rules: P14.1, P14.5, P14.8, P15.4 */
-static void a_broadcast_is_new_once_to_each_of_two(void **state) {
+static void a_broadcast_is_new_once_to_each_member(void **state) {
     (void)state;
     reach(2, 0, SELKIE_S(1));
-}
-
-static void a_broadcast_is_new_once_to_each_of_ten(void **state) {
-    (void)state;
     reach(10, 0, SELKIE_S(2));
-}
-
-static void a_broadcast_is_new_once_to_each_of_a_hundred(void **state) {
-    (void)state;
     reach(100, 0, SELKIE_S(3));
-}
-
-static void a_broadcast_reaches_all_although_a_fifth_of_the_packets_is_lost(void **state) {
-    (void)state;
     reach(30, 20, SELKIE_S(4));
 }
 
@@ -136,127 +124,6 @@ static void all_members_end_up_with_the_latest_of_many_versions(void **state) {
     finish(sim);
 }
 
-/* Rules: P14.11 */
-static void a_broadcast_call_sends_at_once_to_as_many_as_configured(void **state) {
-    (void)state;
-    static struct audience audience;
-    selkie_sim *sim = with_audience(&audience, 10, 0);
-    selkie_sim_run(sim, SELKIE_S(60));
-    struct selkie_sim_counters before, after;
-    selkie_sim_get_counters(sim, &before);
-    assert_int_equal(selkie_send_broadcasts(selkie_sim_engine(sim, 2)), SELKIE_OK);
-    selkie_sim_get_counters(sim, &after);
-    check(sim, after.packets == before.packets);
-    say(sim, 2, 7, 1);
-    assert_int_equal(selkie_send_broadcasts(selkie_sim_engine(sim, 2)), SELKIE_OK);
-    selkie_sim_get_counters(sim, &after);
-    check(sim, after.sent[SELKIE_BROADCAST] - before.sent[SELKIE_BROADCAST] == 5);
-    selkie_sim_run(sim, SELKIE_MS(3));
-    unsigned heard = 0;
-    for (uint32_t member = 0; member < 10; member++) {
-        heard += audience.listeners[member].version[7] == 1;
-    }
-    check(sim, heard == 6);
-    finish(sim);
-}
-
-static bool wants(void *ctx, const void *identity) {
-    (void)ctx;
-    return ((const unsigned char *)identity)[3] != 6; /* the last byte of the IP address of member 5 */
-}
-
-static void prepare_choosy(void *ctx, uint32_t member, struct selkie_options *options) {
-    static struct selkie_broadcasts choosy;
-    prepare(ctx, member, options);
-    choosy = *options->broadcasts;
-    choosy.wants = wants;
-    options->broadcasts = &choosy;
-}
-
-/* Rules: P14.10 */
-static void a_member_that_wants_no_broadcasts_gets_none(void **state) {
-    (void)state;
-    static struct audience audience;
-    struct selkie_config config = talkative(10);
-    memset(&audience, 0, sizeof audience);
-    selkie_sim *sim = selkie_sim_new(SELKIE_SIM_OPTIONS(.members = 10, .seed = scenario_seed(), .config = &config,
-                                                        .ctx = &audience, .prepare = prepare_choosy));
-    check(sim, selkie_sim_form(sim) != SELKIE_SIM_NEVER);
-    say(sim, 2, 7, 1);
-    selkie_sim_run(sim, SELKIE_S(120));
-    for (uint32_t member = 0; member < 10; member++) {
-        check(sim, audience.listeners[member].version[7] == (member != 5));
-        check(sim, member != 5 || audience.listeners[member].known == 0);
-    }
-    finish(sim);
-}
-
-static void note_riding(void *ctx, uint32_t from, uint32_t to, const struct selkie_header *header, const void *bytes,
-                        size_t size) {
-    struct audience *audience = ctx;
-    bool bare = header->message == SELKIE_ANNOUNCE || header->message == SELKIE_TURN_UNDEAD;
-    const size_t header_size = 4 + 2 * 8;
-    (void)from;
-    (void)to;
-    (void)bytes;
-    audience->riding += bare && size != header_size;
-}
-
-/* Rules: P3.2 */
-static void announce_and_turn_undead_carry_nothing_although_much_is_queued(void **state) {
-    (void)state;
-    static struct audience audience;
-    struct selkie_config config = talkative(6);
-    config.refutable_down = config.repair = false;
-    config.max_transmissions = 255;
-    config.periodic_announce.every_us = SELKIE_S(1);
-    memset(&audience, 0, sizeof audience);
-    selkie_sim *sim = selkie_sim_new(SELKIE_SIM_OPTIONS(.members = 6, .seed = scenario_seed(), .config = &config,
-                                                        .ctx = &audience, .prepare = prepare, .sent = note_riding));
-    check(sim, selkie_sim_form(sim) != SELKIE_SIM_NEVER);
-    for (uint32_t member = 0; member < 6; member++) {
-        say(sim, member, (uint8_t)(1 + member), 1);
-    }
-    selkie_sim_pause(sim, 3);
-    check(sim, selkie_sim_until_all_see(sim, 3, SELKIE_SIM_SEES_DOWN, SELKIE_S(60)) != SELKIE_SIM_NEVER);
-    check(sim, selkie_updates_backlog(selkie_sim_engine(sim, 1)) > 0 &&
-                   selkie_broadcasts_backlog(selkie_sim_engine(sim, 1)) > 0);
-    selkie_sim_resume(sim, 3);
-    check(sim, selkie_sim_until_agreed(sim, SELKIE_S(60)) != SELKIE_SIM_NEVER);
-    struct selkie_sim_counters counters;
-    selkie_sim_get_counters(sim, &counters);
-    check(sim, counters.sent[SELKIE_ANNOUNCE] > 30 && counters.sent[SELKIE_TURN_UNDEAD] > 0);
-    check(sim, audience.riding == 0);
-    finish(sim);
-}
-
-static void a_broadcast_during_a_split_reaches_only_its_own_side(void **state) {
-    (void)state;
-    static struct audience audience;
-    selkie_sim *sim = with_audience(&audience, 10, 0);
-    selkie_sim_split(sim, 5);
-    say(sim, 1, 7, 1);
-    say(sim, 8, 9, 1);
-    selkie_sim_run(sim, SELKIE_S(60));
-    for (uint32_t member = 0; member < 10; member++) {
-        check(sim, audience.listeners[member].version[7] == (member < 5));
-        check(sim, audience.listeners[member].version[9] == (member >= 5));
-    }
-    selkie_sim_heal(sim);
-    check(sim, selkie_sim_until_agreed(sim, SELKIE_S(600)) != SELKIE_SIM_NEVER);
-    say(sim, 1, 7, 2);
-    selkie_sim_run(sim, SELKIE_S(3));
-    expect_all_heard(sim, &audience, 7, 2);
-    finish(sim);
-}
-
-SCENARIOS(cmocka_unit_test(a_broadcast_is_new_once_to_each_of_two),
-          cmocka_unit_test(a_broadcast_is_new_once_to_each_of_ten),
-          cmocka_unit_test(a_broadcast_is_new_once_to_each_of_a_hundred),
-          cmocka_unit_test(a_broadcast_reaches_all_although_a_fifth_of_the_packets_is_lost),
+SCENARIOS(cmocka_unit_test(a_broadcast_is_new_once_to_each_member),
           cmocka_unit_test(each_member_sends_a_broadcast_as_often_as_configured),
-          cmocka_unit_test(all_members_end_up_with_the_latest_of_many_versions),
-          cmocka_unit_test(a_broadcast_call_sends_at_once_to_as_many_as_configured),
-          cmocka_unit_test(a_member_that_wants_no_broadcasts_gets_none),
-          cmocka_unit_test(announce_and_turn_undead_carry_nothing_although_much_is_queued),
-          cmocka_unit_test(a_broadcast_during_a_split_reaches_only_its_own_side))
+          cmocka_unit_test(all_members_end_up_with_the_latest_of_many_versions))

@@ -48,75 +48,27 @@ static void honest_members_violate_nothing(void **state) {
 
 /* ---- Each check can fail ---- */
 
-static void a_member_that_invents_an_incarnation_is_found(void **state) {
+static void each_lie_is_found_by_its_check(void **state) {
     (void)state;
     assert_finds(LIE_INCARNATION_OF_ANOTHER, SELKIE_SIM_CHECK_INCARNATION);
     assert_finds(LIE_OWN_INCARNATION, SELKIE_SIM_CHECK_INCARNATION);
-}
-
-static void a_member_that_invents_an_identity_is_found(void **state) {
-    (void)state;
     assert_finds(LIE_IDENTITY, SELKIE_SIM_CHECK_STRANGER);
-}
-
-static void a_member_that_notifies_too_little_or_too_much_is_found(void **state) {
-    (void)state;
     assert_finds(LIE_NO_UP, SELKIE_SIM_CHECK_TABLE);
     assert_finds(LIE_NO_UP, SELKIE_SIM_CHECK_NEWS);
     assert_finds(LIE_TWO_UPS, SELKIE_SIM_CHECK_NEWS);
     assert_finds(LIE_NO_ACTIVE, SELKIE_SIM_CHECK_NEWS);
-}
-
-static void packets_that_are_not_well_formed_are_found(void **state) {
-    (void)state;
     assert_finds(LIE_JUNK, SELKIE_SIM_CHECK_PACKET);
     assert_finds(LIE_STRAY_BYTES, SELKIE_SIM_CHECK_PACKET);
     assert_finds(LIE_TOO_LARGE, SELKIE_SIM_CHECK_PACKET);
     assert_finds(LIE_FROM_ANOTHER, SELKIE_SIM_CHECK_PACKET);
-}
-
-static void packets_that_nothing_called_for_are_found(void **state) {
-    (void)state;
     assert_finds(LIE_TWO_ANSWERS, SELKIE_SIM_CHECK_TRAFFIC);
-}
-
-static void more_timers_than_there_may_be_are_found(void **state) {
-    (void)state;
     assert_finds(LIE_MANY_TIMERS, SELKIE_SIM_CHECK_TIMERS);
-}
-
-static void an_update_that_is_sent_for_ever_is_found(void **state) {
-    (void)state;
     assert_finds(LIE_SAME_NEWS, SELKIE_SIM_CHECK_BACKLOG);
-}
-
-static void a_member_that_suspects_without_a_cause_is_found(void **state) {
-    (void)state;
     assert_finds(LIE_ALIVE_IS_SUSPECT, SELKIE_SIM_CHECK_SUSPICION);
-}
-
-static void a_member_that_calls_a_live_one_down_is_found(void **state) {
-    (void)state;
     assert_finds(LIE_ALIVE_IS_DOWN, SELKIE_SIM_CHECK_DOWN);
-}
-
-static void a_member_that_does_not_answer_is_found(void **state) {
-    (void)state;
     assert_finds(LIE_NO_ACK, SELKIE_SIM_CHECK_ANSWER);
-}
-
-static void a_member_that_does_not_probe_is_found(void **state) {
-    (void)state;
     assert_finds(LIE_NO_PING, SELKIE_SIM_CHECK_PROBING);
-}
-
-static void a_member_that_sends_no_updates_is_found(void **state) {
-    (void)state;
     assert_finds(LIE_NO_NEWS, SELKIE_SIM_CHECK_TELLING);
-}
-
-static void a_member_that_does_not_learn_of_a_crash_is_found(void **state) {
-    (void)state;
     assert_finds(LIE_DEAF_TO_BAD_NEWS, SELKIE_SIM_CHECK_DETECTION);
 }
 
@@ -296,20 +248,7 @@ static void a_made_up_update_with_an_excuse_is_no_violation(void **state) {
     assert_true((found_of_made_up_updates(false, false) & made_up) != 0);
 }
 
-SCENARIOS(cmocka_unit_test(honest_members_violate_nothing),
-          cmocka_unit_test(a_member_that_invents_an_incarnation_is_found),
-          cmocka_unit_test(a_member_that_invents_an_identity_is_found),
-          cmocka_unit_test(a_member_that_notifies_too_little_or_too_much_is_found),
-          cmocka_unit_test(packets_that_are_not_well_formed_are_found),
-          cmocka_unit_test(packets_that_nothing_called_for_are_found),
-          cmocka_unit_test(more_timers_than_there_may_be_are_found),
-          cmocka_unit_test(an_update_that_is_sent_for_ever_is_found),
-          cmocka_unit_test(a_member_that_suspects_without_a_cause_is_found),
-          cmocka_unit_test(a_member_that_calls_a_live_one_down_is_found),
-          cmocka_unit_test(a_member_that_does_not_answer_is_found),
-          cmocka_unit_test(a_member_that_does_not_probe_is_found),
-          cmocka_unit_test(a_member_that_sends_no_updates_is_found),
-          cmocka_unit_test(a_member_that_does_not_learn_of_a_crash_is_found),
+SCENARIOS(cmocka_unit_test(honest_members_violate_nothing), cmocka_unit_test(each_lie_is_found_by_its_check),
           cmocka_unit_test(a_member_that_never_agrees_with_the_others_is_found),
           cmocka_unit_test(a_call_that_fails_is_found),
           cmocka_unit_test(a_check_that_is_off_reports_and_counts_nothing),

@@ -1,12 +1,6 @@
 /* The simulated cluster itself: that its verbs do what they say, and that its checks can fail. */
 #include "scenario.h"
 
-static struct selkie_sim_counters counters_of(const selkie_sim *sim) {
-    struct selkie_sim_counters counters;
-    selkie_sim_get_counters(sim, &counters);
-    return counters;
-}
-
 /* ---- Time ---- */
 
 static bool never(const selkie_sim *sim, void *ctx) {

@@ -69,34 +69,18 @@ static void an_hour_of_churn_with_the_packed_codec(void **state) {
 }
 
 /* Rules: P29.1 */
-static void an_hour_of_churn_with_bincode_1(void **state) {
+static void an_hour_of_churn_with_each_codec_of_foca(void **state) {
     (void)state;
     struct selkie_codec codec;
     assert_int_equal(selkie_codec_bincode1(&codec, named_fields), 0);
     live_through_an_hour(&codec);
-}
-
-static void an_hour_of_churn_with_fixed_bincode_1(void **state) {
-    (void)state;
-    struct selkie_codec codec;
     assert_int_equal(selkie_codec_bincode1_fixed(&codec, named_fields), 0);
     live_through_an_hour(&codec);
-}
-
-static void an_hour_of_churn_with_bincode_2(void **state) {
-    (void)state;
-    struct selkie_codec codec;
     assert_int_equal(selkie_codec_bincode2(&codec, named_fields), 0);
     live_through_an_hour(&codec);
-}
-
-static void an_hour_of_churn_with_postcard(void **state) {
-    (void)state;
-    struct selkie_codec codec;
     assert_int_equal(selkie_codec_postcard(&codec, named_fields), 0);
     live_through_an_hour(&codec);
 }
 
-SCENARIOS(cmocka_unit_test(an_hour_of_churn_with_the_packed_codec), cmocka_unit_test(an_hour_of_churn_with_bincode_1),
-          cmocka_unit_test(an_hour_of_churn_with_fixed_bincode_1), cmocka_unit_test(an_hour_of_churn_with_bincode_2),
-          cmocka_unit_test(an_hour_of_churn_with_postcard))
+SCENARIOS(cmocka_unit_test(an_hour_of_churn_with_the_packed_codec),
+          cmocka_unit_test(an_hour_of_churn_with_each_codec_of_foca))

@@ -12,12 +12,6 @@ static selkie_sim *formed(struct watch *watch) {
     return sim;
 }
 
-static struct selkie_sim_counters counters_of(const selkie_sim *sim) {
-    struct selkie_sim_counters counters;
-    selkie_sim_get_counters(sim, &counters);
-    return counters;
-}
-
 /* For long enough that all checks of a calm cluster come to their end. */
 static void expect_calm(selkie_sim *sim) {
     selkie_sim_run(sim, SELKIE_S(60));

@@ -74,19 +74,14 @@ static void form(struct cluster *cluster, size_t size,
     selkie_sim_run(cluster->sim, SELKIE_S(30));
 }
 
-static uint64_t data_packets(const selkie_sim *sim) {
-    struct selkie_sim_counters counters;
-    selkie_sim_get_counters(sim, &counters);
-    return counters.sent[SELKIE_MEMBER_DATA];
-}
-
 /* Nothing is left to tell but the digests, two a minute. */
 static void expect_rest(struct cluster *cluster) {
     selkie_sim_run(cluster->sim, SELKIE_S(60));
-    uint64_t before = data_packets(cluster->sim);
+    uint64_t before = counters_of(cluster->sim).sent[SELKIE_MEMBER_DATA];
     selkie_sim_run(cluster->sim, SELKIE_S(60));
     check(cluster->sim, selkie_sim_all_have_data(cluster->sim));
-    check_between(cluster->sim, data_packets(cluster->sim) - before, 2 * MEMBERS - 2, 2 * MEMBERS + 2);
+    check_between(cluster->sim, counters_of(cluster->sim).sent[SELKIE_MEMBER_DATA] - before, 2 * MEMBERS - 2,
+                  2 * MEMBERS + 2);
     finish(cluster->sim);
 }
 

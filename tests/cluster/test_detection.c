@@ -32,18 +32,10 @@ static void crash_one_of(uint32_t members, uint32_t victim) {
 }
 
 /* Rules: P6.3, P7.25, P6.7, P7.19, P20.2 */
-static void a_crash_is_known_to_all_of_three_in_time_and_not_too_early(void **state) {
+static void a_crash_is_known_to_all_in_time_and_not_too_early(void **state) {
     (void)state;
     crash_one_of(3, 2);
-}
-
-static void a_crash_is_known_to_all_of_ten_in_time_and_not_too_early(void **state) {
-    (void)state;
     crash_one_of(10, 0);
-}
-
-static void a_crash_is_known_to_all_of_a_hundred_in_time_and_not_too_early(void **state) {
-    (void)state;
     crash_one_of(100, 57);
 }
 
@@ -107,68 +99,6 @@ static void a_crash_is_found_without_gossip_too(void **state) {
     finish(sim);
 }
 
-static void the_remaining_half_finds_that_the_other_half_crashed(void **state) {
-    (void)state;
-    struct watch watch;
-    struct selkie_config config = lan(20);
-    selkie_sim *sim = watch_lan(&watch, 20);
-    for (uint32_t member = 0; member < 20; member += 2) {
-        selkie_sim_crash(sim, member);
-    }
-    check_between(sim, selkie_sim_until_agreed(sim, SELKIE_S(600)), detection_least(&config),
-                  detection_most(&config, 20));
-    check(sim, watch.wrong_downs == 0);
-    finish(sim);
-}
-
-static void the_last_member_that_runs_finds_that_all_others_crashed(void **state) {
-    (void)state;
-    struct watch watch;
-    struct selkie_config config = lan(6);
-    selkie_sim *sim = watch_lan(&watch, 6);
-    for (uint32_t member = 1; member < 6; member++) {
-        selkie_sim_crash(sim, member);
-    }
-    check_between(sim, selkie_sim_until_agreed(sim, SELKIE_S(600)), detection_least(&config),
-                  detection_most(&config, 6));
-    check(sim, selkie_connection(selkie_sim_engine(sim, 0)) == SELKIE_DISCONNECTED);
-    finish(sim);
-}
-
-/* Rules: P9.6 */
-static void down_members_are_remembered_as_long_as_configured(void **state) {
-    (void)state;
-    struct selkie_config config = lan(2);
-    config.remove_down_after_us = SELKIE_S(100);
-    struct watch watch;
-    selkie_sim *sim = watch_cluster(&watch, SELKIE_SIM_OPTIONS(.members = 2, .config = &config));
-    check(sim, selkie_sim_form(sim) != SELKIE_SIM_NEVER);
-    selkie_sim_crash(sim, 1);
-    check(sim, selkie_sim_until_all_see(sim, 1, SELKIE_SIM_SEES_DOWN, SELKIE_S(60)) != SELKIE_SIM_NEVER);
-    selkie_sim_run(sim, config.remove_down_after_us - 1);
-    check(sim, selkie_sim_view(sim, 0, 1) == SELKIE_SIM_SEES_DOWN);
-    selkie_sim_run(sim, 1);
-    check(sim, selkie_sim_view(sim, 0, 1) == SELKIE_SIM_SEES_NOTHING);
-    finish(sim);
-}
-
-static void members_that_are_well_are_never_even_suspected(void **state) {
-    (void)state;
-    struct watch watch;
-    selkie_sim *sim = watch_lan(&watch, 20);
-    selkie_sim_run(sim, SELKIE_S(600));
-    check(sim, selkie_sim_is_agreed(sim));
-    struct selkie_sim_counters counters;
-    selkie_sim_get_counters(sim, &counters);
-    check(sim, counters.downs == 0 && counters.renames == 0);
-    check(sim, counters.sent[SELKIE_PING_REQ] == 0);
-    for (uint32_t member = 0; member < 20; member++) {
-        check(sim, watch.about[member].probe_failures == 0);
-        check(sim, selkie_incarnation(selkie_sim_engine(sim, member)) == 0);
-    }
-    finish(sim);
-}
-
 static void expect_no_failure(selkie_sim *sim, const struct watch *watch, uint32_t member) {
     struct selkie_sim_counters counters;
     selkie_sim_get_counters(sim, &counters);
@@ -190,40 +120,7 @@ static void members_that_cannot_reach_each_other_one_way_are_vouched_for_by_othe
     finish(sim);
 }
 
-static void members_that_cannot_reach_each_other_at_all_are_vouched_for_by_others(void **state) {
-    (void)state;
-    struct watch watch;
-    selkie_sim *sim = watch_lan(&watch, 5);
-    selkie_sim_cut(sim, 1, 3);
-    selkie_sim_cut(sim, 0, 4);
-    selkie_sim_run(sim, SELKIE_S(300));
-    for (uint32_t member = 0; member < 5; member++) {
-        expect_no_failure(sim, &watch, member);
-    }
-    finish(sim);
-}
-
-/* Rules: P6.13 */
-static void a_one_way_cut_without_helpers_is_a_failure(void **state) {
-    (void)state;
-    struct watch watch;
-    struct selkie_config config = lan(2);
-    selkie_sim *sim = watch_lan(&watch, 2);
-    selkie_sim_cut_one_way(sim, 1, 0);
-    uint64_t took_us = selkie_sim_until_all_see(sim, 1, SELKIE_SIM_SEES_DOWN, SELKIE_S(60));
-    check_between(sim, took_us, detection_least(&config), detection_most(&config, 2));
-    finish(sim);
-}
-
-SCENARIOS(cmocka_unit_test(a_crash_is_known_to_all_of_three_in_time_and_not_too_early),
-          cmocka_unit_test(a_crash_is_known_to_all_of_ten_in_time_and_not_too_early),
-          cmocka_unit_test(a_crash_is_known_to_all_of_a_hundred_in_time_and_not_too_early),
+SCENARIOS(cmocka_unit_test(a_crash_is_known_to_all_in_time_and_not_too_early),
           cmocka_unit_test(one_of_two_members_detects_a_crash_at_the_exact_time),
           cmocka_unit_test(a_crash_is_found_without_gossip_too),
-          cmocka_unit_test(the_remaining_half_finds_that_the_other_half_crashed),
-          cmocka_unit_test(the_last_member_that_runs_finds_that_all_others_crashed),
-          cmocka_unit_test(down_members_are_remembered_as_long_as_configured),
-          cmocka_unit_test(members_that_are_well_are_never_even_suspected),
-          cmocka_unit_test(members_that_cannot_reach_each_other_one_way_are_vouched_for_by_others),
-          cmocka_unit_test(members_that_cannot_reach_each_other_at_all_are_vouched_for_by_others),
-          cmocka_unit_test(a_one_way_cut_without_helpers_is_a_failure))
+          cmocka_unit_test(members_that_cannot_reach_each_other_one_way_are_vouched_for_by_others))

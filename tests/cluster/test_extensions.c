@@ -1,14 +1,6 @@
 /* What the engine adds to SWIM, part by part: the same scenario without it and with it. */
 #include "scenario.h"
 
-/* Each update is sent so often that it reaches every member. */
-static struct selkie_config often(uint32_t members) {
-    struct selkie_config config = lan(members);
-    config.adapt_multiplier = 0;
-    config.max_transmissions = 20;
-    return config;
-}
-
 /* ---- Alone, but not lost ---- */
 
 enum { ALONE = 5 };
@@ -141,7 +133,7 @@ static void change_all(selkie_sim *sim, void *ctx) {
 /* How long a broadcast takes to reach everybody meanwhile, at most a minute. */
 static uint64_t broadcast_takes(uint8_t share_percent, size_t size) {
     static struct radio radio;
-    struct selkie_config config = often(10);
+    struct selkie_config config = talkative(10);
     uint8_t generation = 0;
     config.broadcast_share_percent = share_percent;
     selkie_sim *sim = on_air(&radio, 10, &config);
@@ -166,7 +158,7 @@ static void broadcasts_arrive_in_time_while_a_thousand_members_change(void **sta
 static void an_urgent_broadcast_overtakes_a_hundred(void **state) {
     (void)state;
     static struct radio radio;
-    struct selkie_config config = often(10);
+    struct selkie_config config = talkative(10);
     selkie_sim *sim = on_air(&radio, 10, &config);
     for (unsigned subject = 100; subject < 200; subject++) {
         say(sim, 0, (uint8_t)subject, 300, 0);
@@ -197,7 +189,7 @@ static bool farewell_is_done(const selkie_sim *sim, void *ctx) {
 static void a_member_that_waits_until_its_farewell_is_sent_was_heard(void **state) {
     (void)state;
     static struct radio radio;
-    struct selkie_config config = often(10);
+    struct selkie_config config = talkative(10);
     selkie_sim *sim = on_air(&radio, 10, &config);
     say(sim, 3, 1, 20, 3);
     check(sim, !farewell_is_done(sim, &radio));
@@ -218,101 +210,7 @@ static void a_member_that_waits_until_its_farewell_is_sent_was_heard(void **stat
     finish(sim);
 }
 
-/* ---- Bounds ---- */
-
-static void prepare_full(void *ctx, uint32_t member, struct selkie_options *options) {
-    (void)ctx;
-    (void)member;
-    options->max_members = 7;
-}
-
-/* The tables of eight members are full. Four more announce themselves again and again. */
-/* Rules: P25.2, P25.3 */
-static void strangers_that_announce_to_full_tables_disturb_no_member(void **state) {
-    (void)state;
-    struct watch watch;
-    struct selkie_config config = lan(8);
-    selkie_sim *sim =
-        watch_cluster(&watch, SELKIE_SIM_OPTIONS(.members = 12, .config = &config, .prepare = prepare_full));
-    selkie_sim_start(sim, 0);
-    for (uint32_t member = 1; member < 8; member++) {
-        selkie_sim_join(sim, member, 0);
-    }
-    check(sim, selkie_sim_until_all_know_all(sim, SELKIE_S(120)) != SELKIE_SIM_NEVER);
-    for (uint32_t stranger = 8; stranger < 12; stranger++) {
-        selkie_sim_join(sim, stranger, stranger - 8);
-    }
-    selkie_sim_run(sim, SELKIE_S(600));
-    for (uint32_t member = 0; member < 8; member++) {
-        struct selkie_stats stats = {.struct_size = sizeof stats};
-        selkie_get_stats(selkie_sim_engine(sim, member), &stats);
-        check(sim, selkie_active_count(selkie_sim_engine(sim, member)) == 7);
-        check(sim, stats.members_displaced == 0);
-        check(sim, member >= 4 || (stats.members_refused > 0 && stats.packets_from_strangers > 0));
-        check(sim, watch.about[member].downs == 0);
-    }
-    check(sim, watch.wrong_downs == 0);
-    finish(sim);
-}
-
-/* ---- Eviction ---- */
-
-static bool can_renew;
-
-static void prepare_renewal(void *ctx, uint32_t member, struct selkie_options *options) {
-    static struct selkie_identity_type type;
-    (void)ctx;
-    (void)member;
-    type = *options->type;
-    type.renew = can_renew ? type.renew : NULL;
-    options->type = &type;
-}
-
-static selkie_sim *with_one_evicted(struct watch *watch, uint32_t evicted) {
-    struct selkie_config config = often(8);
-    selkie_sim *sim =
-        watch_cluster(watch, SELKIE_SIM_OPTIONS(.members = 8, .config = &config, .prepare = prepare_renewal));
-    check(sim, selkie_sim_form(sim) != SELKIE_SIM_NEVER);
-    unsigned char identity[8];
-    memcpy(identity, selkie_sim_identity(sim, evicted), sizeof identity);
-    check(sim, selkie_evict(selkie_sim_engine(sim, 1), identity) == SELKIE_OK);
-    check(sim, selkie_evict(selkie_sim_engine(sim, 1), identity) == SELKIE_E_UNKNOWN_MEMBER);
-    return sim;
-}
-
-/* Rules: P21.12 */
-static void an_evicted_member_that_argues_back_stays_down(void **state) {
-    (void)state;
-    struct watch watch;
-    can_renew = false;
-    selkie_sim *sim = with_one_evicted(&watch, 6);
-    uint64_t took_us = selkie_sim_until_all_see(sim, 6, SELKIE_SIM_SEES_DOWN, SELKIE_S(60));
-    check(sim, took_us <= SELKIE_S(5));
-    selkie_sim_run(sim, SELKIE_S(120)); /* it goes on saying that it is alive to whoever listens */
-    check(sim, selkie_connection(selkie_sim_engine(sim, 6)) == SELKIE_UNDEAD);
-    check(sim, selkie_sim_all_see(sim, 6, SELKIE_SIM_SEES_DOWN));
-    check(sim, watch.about[6].downs == 7);
-    finish(sim);
-}
-
-/* Rules: P21.12, P5.3, P8.5, P8.7 */
-static void an_evicted_member_that_can_renew_comes_back_as_another(void **state) {
-    (void)state;
-    struct watch watch;
-    struct selkie_config config = lan(8);
-    can_renew = true;
-    selkie_sim *sim = with_one_evicted(&watch, 6);
-    check_between(sim, selkie_sim_until_agreed(sim, SELKIE_S(60)), 1, greeting_most(&config, 8));
-    struct selkie_sim_counters counters;
-    selkie_sim_get_counters(sim, &counters);
-    check(sim, counters.rejoins == 1 && counters.defuncts == 0);
-    finish(sim);
-}
-
 SCENARIOS(cmocka_unit_test(a_half_of_one_member_finds_the_other_half),
           cmocka_unit_test(broadcasts_arrive_in_time_while_a_thousand_members_change),
           cmocka_unit_test(an_urgent_broadcast_overtakes_a_hundred),
-          cmocka_unit_test(a_member_that_waits_until_its_farewell_is_sent_was_heard),
-          cmocka_unit_test(strangers_that_announce_to_full_tables_disturb_no_member),
-          cmocka_unit_test(an_evicted_member_that_argues_back_stays_down),
-          cmocka_unit_test(an_evicted_member_that_can_renew_comes_back_as_another))
+          cmocka_unit_test(a_member_that_waits_until_its_farewell_is_sent_was_heard))

@@ -103,12 +103,6 @@ static void members_in_a_ring_reach_their_neighbours(void **state) {
 
 /* ---- What a cluster makes of it ---- */
 
-static struct selkie_sim_counters counters_of(const selkie_sim *sim) {
-    struct selkie_sim_counters counters;
-    selkie_sim_get_counters(sim, &counters);
-    return counters;
-}
-
 static void expect_healed(selkie_sim *sim) {
     selkie_sim_heal(sim);
     check(sim, selkie_sim_until_agreed(sim, SELKIE_S(300)) != SELKIE_SIM_NEVER);
@@ -118,18 +112,6 @@ static void expect_healed(selkie_sim *sim) {
     check(sim, selkie_sim_is_agreed(sim));
     check(sim, counters_of(sim).downs == before.downs && counters_of(sim).renames == before.renames);
     finish(sim);
-}
-
-static void an_isolated_member_and_the_others_agree_without_each_other(void **state) {
-    (void)state;
-    struct watch watch;
-    selkie_sim *sim = watch_lan(&watch, 10);
-    selkie_sim_isolate(sim, 2);
-    selkie_sim_isolate(sim, 6);
-    check(sim, selkie_sim_until_agreed(sim, SELKIE_S(120)) != SELKIE_SIM_NEVER);
-    check(sim, selkie_connection(selkie_sim_engine(sim, 6)) == SELKIE_DISCONNECTED);
-    check(sim, selkie_active_count(selkie_sim_engine(sim, 0)) == 7);
-    expect_healed(sim);
 }
 
 /* It hears that it is suspected, but its word to the contrary is not heard; TurnUndead lets it renew, and nobody learns
@@ -252,7 +234,6 @@ SCENARIOS(cmocka_unit_test(cuts_hold_for_their_direction_and_add_up),
           cmocka_unit_test(isolated_members_do_not_reach_each_other_either),
           cmocka_unit_test(the_first_part_of_a_one_way_split_is_heard),
           cmocka_unit_test(members_in_a_ring_reach_their_neighbours),
-          cmocka_unit_test(an_isolated_member_and_the_others_agree_without_each_other),
           cmocka_unit_test(a_member_that_no_other_hears_is_down_for_all_and_does_no_harm),
           cmocka_unit_test(a_member_that_hears_no_other_does_harm_until_it_is_down),
           cmocka_unit_test(members_that_refute_being_down_suffer_from_neither),

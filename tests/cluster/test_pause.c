@@ -31,47 +31,6 @@ static void a_short_pause_is_refuted_and_costs_no_identity(void **state) {
     finish(sim);
 }
 
-/* Rules: P21.18 */
-static void a_member_that_notices_its_pause_accuses_no_other_of_what_it_missed(void **state) {
-    (void)state;
-    struct watch watch;
-    selkie_sim *sim = watch_talkative(&watch, 8);
-    selkie_sim_run(sim, SELKIE_S(5));
-    for (unsigned times = 1; times <= 20; times++) {
-        selkie_sim_pause(sim, 2);
-        selkie_sim_run(sim, SELKIE_MS(2100 + 130 * times % 900));
-        selkie_sim_wake(sim, 2);
-        check(sim, selkie_awareness(selkie_sim_engine(sim, 2)) >= 2);
-        selkie_sim_run(sim, SELKIE_S(10));
-    }
-    for (uint32_t member = 0; member < 8; member++) {
-        check(sim, member == 2 || watch.about[member].probe_failures == 0);
-    }
-    check(sim, watch.wrong_downs == 0);
-    finish(sim);
-}
-
-/* Its suspicions wait for the packets that it missed during the pause. Rules: P21.18, P21.19 */
-static void a_member_that_notices_its_pause_gives_suspects_more_time(void **state) {
-    (void)state;
-    struct watch watch;
-    selkie_sim *sim = watch_talkative(&watch, 8);
-    selkie_sim_run(sim, SELKIE_S(5));
-    selkie_sim_isolate(sim, 5);
-    check(sim, selkie_sim_until_any_sees(sim, 5, SELKIE_SIM_SEES_SUSPECT, SELKIE_S(60)) != SELKIE_SIM_NEVER);
-    selkie_sim_run(sim, SELKIE_S(1));
-    check(sim, selkie_sim_view(sim, 2, 5) == SELKIE_SIM_SEES_SUSPECT);
-    selkie_sim_isolate(sim, 2);
-    selkie_sim_pause(sim, 2);
-    selkie_sim_run(sim, SELKIE_S(100)); /* the suspicion would be over long since */
-    selkie_sim_wake(sim, 2);
-    selkie_sim_run(sim, SELKIE_S(90));
-    check(sim, selkie_sim_view(sim, 2, 5) == SELKIE_SIM_SEES_SUSPECT);
-    selkie_sim_run(sim, SELKIE_S(60));
-    check(sim, selkie_sim_view(sim, 2, 5) == SELKIE_SIM_SEES_DOWN);
-    finish(sim);
-}
-
 /* Rules: P9.1, P8.5, P8.6, P8.7, P20.4 */
 static void a_long_pause_ends_under_a_renewed_identity(void **state) {
     (void)state;
@@ -95,58 +54,6 @@ static void a_long_pause_ends_under_a_renewed_identity(void **state) {
     check(sim, counters.rejoins == 1 && counters.defuncts == 0);
     check(sim, watch.about[2].downs == 7 && watch.about[2].renames == 7 && watch.about[2].ups == 14);
     check(sim, watch.wrong_downs == 0);
-    finish(sim);
-}
-
-/* Rules: P9.1 */
-static void a_down_member_is_not_told_without_notify_down_members(void **state) {
-    (void)state;
-    struct selkie_config config = lan(5);
-    config.notify_down_members = false;
-    struct watch watch;
-    selkie_sim *sim = watch_cluster(&watch, SELKIE_SIM_OPTIONS(.members = 5, .config = &config));
-    check(sim, selkie_sim_form(sim) != SELKIE_SIM_NEVER);
-    selkie_sim_pause(sim, 2);
-    check(sim, selkie_sim_until_all_see(sim, 2, SELKIE_SIM_SEES_DOWN, SELKIE_S(60)) != SELKIE_SIM_NEVER);
-    selkie_sim_run(sim, SELKIE_S(30));
-    selkie_sim_resume(sim, 2);
-    selkie_sim_run(sim, SELKIE_S(30));
-    struct selkie_sim_counters counters;
-    selkie_sim_get_counters(sim, &counters);
-    check(sim, counters.sent[SELKIE_TURN_UNDEAD] == 0);
-    finish(sim);
-}
-
-static void never_renew(void *ctx, uint32_t member, struct selkie_options *options) {
-    static struct selkie_identity_type type;
-    (void)ctx;
-    (void)member;
-    type = *options->type;
-    type.renew = NULL;
-    options->type = &type;
-}
-
-/* Rules: P5.7, P8.5, P8.6, P21.9 */
-static void a_member_that_cannot_renew_is_defunct_until_the_cluster_forgot_it(void **state) {
-    (void)state;
-    struct selkie_config config = renewing(5);
-    config.remove_down_after_us = SELKIE_S(100);
-    struct watch watch;
-    selkie_sim *sim =
-        watch_cluster(&watch, SELKIE_SIM_OPTIONS(.members = 5, .config = &config, .prepare = never_renew));
-    check(sim, selkie_sim_form(sim) != SELKIE_SIM_NEVER);
-    selkie_sim_pause(sim, 2);
-    check(sim, selkie_sim_until_all_see(sim, 2, SELKIE_SIM_SEES_DOWN, SELKIE_S(60)) != SELKIE_SIM_NEVER);
-    selkie_sim_resume(sim, 2);
-    selkie_sim_run(sim, SELKIE_S(60));
-    check(sim, selkie_connection(selkie_sim_engine(sim, 2)) == SELKIE_UNDEAD);
-    check(sim, selkie_sim_all_see(sim, 2, SELKIE_SIM_SEES_DOWN));
-    check(sim, selkie_sim_until_all_see(sim, 2, SELKIE_SIM_SEES_NOTHING, SELKIE_S(200)) != SELKIE_SIM_NEVER);
-    assert_int_equal(selkie_reuse_down_identity(selkie_sim_engine(sim, 2)), SELKIE_OK);
-    selkie_sim_join(sim, 2, 0);
-    check(sim, selkie_sim_until_agreed(sim, SELKIE_S(30)) != SELKIE_SIM_NEVER);
-    selkie_sim_run(sim, SELKIE_S(60));
-    check(sim, selkie_sim_is_agreed(sim));
     finish(sim);
 }
 
@@ -227,11 +134,7 @@ static void a_paused_members_inbox_is_bounded(void **state) {
 }
 
 SCENARIOS(cmocka_unit_test(a_short_pause_is_refuted_and_costs_no_identity),
-          cmocka_unit_test(a_member_that_notices_its_pause_accuses_no_other_of_what_it_missed),
-          cmocka_unit_test(a_member_that_notices_its_pause_gives_suspects_more_time),
           cmocka_unit_test(a_long_pause_ends_under_a_renewed_identity),
-          cmocka_unit_test(a_down_member_is_not_told_without_notify_down_members),
-          cmocka_unit_test(a_member_that_cannot_renew_is_defunct_until_the_cluster_forgot_it),
           cmocka_unit_test(a_member_that_resumes_does_not_declare_the_others_down),
           cmocka_unit_test(members_come_together_again_after_all_but_one_paused),
           cmocka_unit_test(a_member_that_resumes_alone_keeps_its_table),

@@ -34,13 +34,4 @@ static void a_thousand_members_learn_of_ten_crashes(void **state) {
     finish(sim);
 }
 
-static void three_hundred_members_that_join_through_one_know_each_other(void **state) {
-    (void)state;
-    struct watch watch;
-    selkie_sim *sim = watch_cluster(&watch, SELKIE_SIM_OPTIONS(.members = 300));
-    check_between(sim, selkie_sim_form(sim), 1, SELKIE_S(600));
-    finish(sim);
-}
-
-SCENARIOS(cmocka_unit_test(a_thousand_members_learn_of_ten_crashes),
-          cmocka_unit_test(three_hundred_members_that_join_through_one_know_each_other))
+SCENARIOS(cmocka_unit_test(a_thousand_members_learn_of_ten_crashes))

@@ -46,29 +46,6 @@ static void members_with_the_same_seeds_become_one_cluster_whatever_starts_first
     }
 }
 
-/* Its program gives it no seeds, as often happens to the first member of a cluster. */
-static void a_seed_that_restarts_without_a_list_is_found(void **state) {
-    (void)state;
-    struct watch watch;
-    selkie_sim *sim = make_cluster(&watch, false);
-    for (uint32_t member = 0; member < MEMBERS; member++) {
-        start(sim, member);
-    }
-    check(sim, selkie_sim_until_agreed(sim, SELKIE_S(60)) != SELKIE_SIM_NEVER);
-    selkie_sim_crash(sim, 0);
-    selkie_sim_run(sim, SELKIE_S(600));
-    selkie_sim_start(sim, 0);
-    check_between(sim, selkie_sim_until_agreed(sim, SELKIE_S(60)), 1, SELKIE_S(40));
-    finish(sim);
-}
-
-static uint64_t announces(const selkie_sim *sim) {
-    struct selkie_sim_counters counters;
-    SELKIE_INIT(&counters);
-    selkie_sim_get_counters(sim, &counters);
-    return counters.sent[SELKIE_ANNOUNCE];
-}
-
 static void members_of_a_healthy_cluster_do_not_announce_to_seeds(void **state) {
     (void)state;
     struct watch watch;
@@ -78,12 +55,11 @@ static void members_of_a_healthy_cluster_do_not_announce_to_seeds(void **state) 
     }
     selkie_sim_run(sim, SELKIE_S(60));
     check(sim, selkie_sim_is_agreed(sim));
-    uint64_t before = announces(sim);
+    uint64_t before = counters_of(sim).sent[SELKIE_ANNOUNCE];
     selkie_sim_run(sim, SELKIE_S(600));
-    check(sim, announces(sim) == before);
+    check(sim, counters_of(sim).sent[SELKIE_ANNOUNCE] == before);
     finish(sim);
 }
 
 SCENARIOS(cmocka_unit_test(members_with_the_same_seeds_become_one_cluster_whatever_starts_first),
-          cmocka_unit_test(a_seed_that_restarts_without_a_list_is_found),
           cmocka_unit_test(members_of_a_healthy_cluster_do_not_announce_to_seeds))

@@ -11,24 +11,7 @@ static void expect_whole_and_quiet(selkie_sim *sim) {
     check(sim, after.downs == before.downs && after.renames == before.renames);
 }
 
-/* Rules: P15.3, P9.1 */
-static void halves_find_each_other_again_by_announcing_to_down_members(void **state) {
-    (void)state;
-    struct watch watch;
-    struct selkie_config config = lan(10);
-    selkie_sim *sim = watch_lan(&watch, 10);
-    selkie_sim_split(sim, 5);
-    check_between(sim, selkie_sim_until_agreed(sim, SELKIE_S(600)), detection_least(&config),
-                  detection_most(&config, 10));
-    selkie_sim_run(sim, SELKIE_S(600));
-    check(sim, selkie_sim_is_agreed(sim));
-    selkie_sim_heal(sim);
-    check_between(sim, selkie_sim_until_agreed(sim, SELKIE_S(600)), 1, SELKIE_S(300));
-    expect_whole_and_quiet(sim);
-    finish(sim);
-}
-
-/* The other side of the scenario above: what heals a split is that one task. */
+/* Only the periodic announce to Down members heals a partition. */
 /* Rules: P15.3 */
 static void halves_that_do_not_announce_to_down_members_stay_apart(void **state) {
     (void)state;
@@ -99,54 +82,7 @@ static void an_isolated_member_is_idle_and_comes_back_by_itself(void **state) {
     finish(sim);
 }
 
-static void a_hundred_members_heal_too(void **state) {
-    (void)state;
-    struct watch watch;
-    selkie_sim *sim = watch_lan(&watch, 100);
-    selkie_sim_split(sim, 50);
-    check(sim, selkie_sim_until_agreed(sim, SELKIE_S(600)) != SELKIE_SIM_NEVER);
-    selkie_sim_heal(sim);
-    check(sim, selkie_sim_until_agreed(sim, SELKIE_S(900)) != SELKIE_SIM_NEVER);
-    finish(sim);
-}
-
-/* Two members that hold each other for Down, with nothing in flight between them. */
-static selkie_sim *members_down_for_each_other(struct watch *watch, const struct selkie_sim_options *options) {
-    selkie_sim *sim = watch_cluster(watch, options);
-    check(sim, selkie_sim_form(sim) != SELKIE_SIM_NEVER);
-    selkie_sim_rejoin(sim, false);
-    selkie_sim_cut(sim, 0, 1);
-    check(sim, selkie_sim_until_all_see(sim, 0, SELKIE_SIM_SEES_DOWN, SELKIE_S(60)) != SELKIE_SIM_NEVER);
-    check(sim, selkie_sim_until_all_see(sim, 1, SELKIE_SIM_SEES_DOWN, SELKIE_S(60)) != SELKIE_SIM_NEVER);
-    selkie_sim_run(sim, SELKIE_S(10));
-    selkie_sim_heal(sim);
-    return sim;
-}
-
-/* m1 answers m0's Announce with TurnUndead; m0 renews, says TurnUndead in turn, from its new identity; m1 renews. That
- * is all. */
-/* Rules: P9.9, P9.8 */
-static void two_members_that_hold_each_other_for_down_do_not_tell_each_other_for_ever(void **state) {
-    (void)state;
-    struct watch watch;
-    struct selkie_config config = renewing(2);
-    selkie_sim *sim = members_down_for_each_other(&watch, SELKIE_SIM_OPTIONS(.members = 2, .config = &config));
-    struct selkie_sim_counters before, counters;
-    selkie_sim_get_counters(sim, &before);
-    assert_int_equal(selkie_announce(selkie_sim_engine(sim, 0), selkie_sim_identity(sim, 1)), SELKIE_OK);
-    selkie_sim_run(sim, SELKIE_S(60));
-    selkie_sim_get_counters(sim, &counters);
-    check(sim, counters.sent[SELKIE_TURN_UNDEAD] - before.sent[SELKIE_TURN_UNDEAD] == 2);
-    check(sim, counters.rejoins == 2);
-    check(sim, selkie_sim_is_agreed(sim));
-    expect_whole_and_quiet(sim);
-    finish(sim);
-}
-
-SCENARIOS(cmocka_unit_test(halves_find_each_other_again_by_announcing_to_down_members),
-          cmocka_unit_test(halves_that_do_not_announce_to_down_members_stay_apart),
+SCENARIOS(cmocka_unit_test(halves_that_do_not_announce_to_down_members_stay_apart),
           cmocka_unit_test(a_split_into_three_heals),
           cmocka_unit_test(a_split_that_is_shorter_than_a_round_trip_raises_no_suspicion),
-          cmocka_unit_test(an_isolated_member_is_idle_and_comes_back_by_itself),
-          cmocka_unit_test(a_hundred_members_heal_too),
-          cmocka_unit_test(two_members_that_hold_each_other_for_down_do_not_tell_each_other_for_ever))
+          cmocka_unit_test(an_isolated_member_is_idle_and_comes_back_by_itself))

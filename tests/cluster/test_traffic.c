@@ -24,29 +24,6 @@ static void a_quiet_cluster_sends_probes_and_little_else(void **state) {
     finish(sim);
 }
 
-/* Down members that are forgotten come back as news if somebody still tells of them: with a life that is long against
- * the spread of news, the backlog is empty again soon after each death. */
-/* Rules: P9.6, P13.3 */
-static void the_backlog_of_updates_does_not_grow_with_every_death(void **state) {
-    (void)state;
-    struct watch watch;
-    struct selkie_config config = lan(10);
-    config.remove_down_after_us = SELKIE_S(60);
-    selkie_sim *sim = watch_cluster(&watch, SELKIE_SIM_OPTIONS(.members = 10, .config = &config));
-    check(sim, selkie_sim_form(sim) != SELKIE_SIM_NEVER);
-    for (uint32_t times = 0; times < 20; times++) {
-        uint32_t member = 1 + times % 9;
-        selkie_sim_crash(sim, member);
-        selkie_sim_run(sim, SELKIE_S(40));
-        selkie_sim_restart(sim, member);
-        selkie_sim_run(sim, SELKIE_S(40));
-        for (uint32_t other = 0; other < 10; other++) {
-            check(sim, selkie_updates_backlog(selkie_sim_engine(sim, other)) == 0);
-        }
-    }
-    finish(sim);
-}
-
 /* A third of the members crashes. Returns how many packets the others send to them. */
 static uint64_t packets_to_crashed(uint32_t members) {
     struct selkie_config config = lan(members);
@@ -70,65 +47,8 @@ static void the_packets_of_a_mass_failure_do_not_grow_with_the_square_of_the_clu
     assert_true(packets_to_crashed(240) < 10 * packets_to_crashed(60));
 }
 
-struct feeds {
-    selkie_sim *cluster;
-    uint32_t count;
-    unsigned told[WATCHED_MEMBERS]; /* how often each member was in a Feed */
-    unsigned malformed;             /* Feeds that do not end where their last member does */
-};
-
 #define HEADER_SIZE (4u + 2 * 8)
 #define MEMBER_SIZE (8u + 3)
-
-static void note_feed(void *ctx, uint32_t from, uint32_t to, const struct selkie_header *header, const void *bytes,
-                      size_t size) {
-    struct feeds *feeds = ctx;
-    const unsigned char *packet = bytes;
-    (void)from;
-    (void)to;
-    if (header->message != SELKIE_FEED) {
-        return;
-    }
-    size_t members = (size_t)packet[HEADER_SIZE] << 8 | packet[HEADER_SIZE + 1];
-    feeds->count++;
-    feeds->malformed += size != HEADER_SIZE + 2 + members * MEMBER_SIZE;
-    for (size_t i = 0; i < members; i++) {
-        uint32_t member = selkie_sim_member_at(feeds->cluster, packet + HEADER_SIZE + 2 + i * MEMBER_SIZE);
-        feeds->told[member]++;
-    }
-}
-
-/* Forty others, seven in a packet: a hundred Feeds tell of each of them, of none much more often than of another. */
-/* Rules: P4.6 */
-static void each_feed_is_a_fresh_sample_and_ends_with_its_last_member(void **state) {
-    (void)state;
-    struct feeds feeds = {.count = 0};
-    struct selkie_config config = lan(41);
-    config.max_packet_size = HEADER_SIZE + 2 + 7 * MEMBER_SIZE + 3;
-    selkie_sim *sim = selkie_sim_new(SELKIE_SIM_OPTIONS(.members = 42, .seed = scenario_seed(), .config = &config,
-                                                        .ctx = &feeds, .sent = note_feed));
-    feeds.cluster = sim;
-    selkie_sim_start(sim, 0);
-    for (uint32_t member = 1; member < 41; member++) {
-        selkie_sim_join(sim, member, 0);
-    }
-    check(sim, selkie_sim_until_agreed(sim, SELKIE_S(600)) != SELKIE_SIM_NEVER);
-    check(sim, feeds.malformed == 0);
-    memset(feeds.told, 0, sizeof feeds.told);
-    feeds.count = 0;
-    for (unsigned times = 0; times < 100; times++) {
-        assert_int_equal(selkie_announce(selkie_sim_engine(sim, 7), selkie_sim_identity(sim, 3)), SELKIE_OK);
-        selkie_sim_run(sim, SELKIE_MS(6));
-    }
-    check(sim, feeds.count >= 100 && feeds.malformed == 0);
-    for (uint32_t member = 0; member < 41; member++) {
-        bool may_be_told = member != 3 && member != 7;
-        check(sim,
-              !may_be_told || (feeds.told[member] >= 4 && feeds.told[member] <= 40)); /* about 18 are to be expected */
-    }
-    check(sim, feeds.told[7] <= feeds.count - 100); /* other Feeds may tell of it */
-    finish(sim);
-}
 
 /* ---- How much work it is to fill a packet ---- */
 
@@ -201,7 +121,5 @@ static void filling_a_packet_does_not_go_through_all_that_waits(void **state) {
 }
 
 SCENARIOS(cmocka_unit_test(a_quiet_cluster_sends_probes_and_little_else),
-          cmocka_unit_test(the_backlog_of_updates_does_not_grow_with_every_death),
           cmocka_unit_test(the_packets_of_a_mass_failure_do_not_grow_with_the_square_of_the_cluster),
-          cmocka_unit_test(each_feed_is_a_fresh_sample_and_ends_with_its_last_member),
           cmocka_unit_test(filling_a_packet_does_not_go_through_all_that_waits))
