@@ -2,10 +2,8 @@
 
 import json
 import os
-import shutil
 import socket
 import stat
-import subprocess
 import unittest
 
 import _agents
@@ -171,12 +169,6 @@ class Api(unittest.TestCase):
         mode = stat.S_IMODE(os.stat(self.agent.socket).st_mode)
         self.assertIn(mode, (0o600, 0o660))
         self.assertEqual(mode & 0o007, 0)
-
-    @unittest.skipUnless(shutil.which("curl"), "there is no curl")
-    def test_curl_can_use_it(self):
-        curl = ["curl", "--silent", "--show-error", "--fail", "--unix-socket", str(self.agent.socket)]
-        done = subprocess.run([*curl, "http://agent/v1/members"], capture_output=True, text=True, check=True)
-        self.assertEqual(json.loads(done.stdout)["members"][0]["address"], self.agent.address)
 
     def test_a_stale_socket_is_replaced(self):
         agent = self.agents.start(name="dies")

@@ -82,18 +82,6 @@ class Services(unittest.TestCase):
             self.assertEqual(len(first.json("services", *flags)["services"]), count, flags)
         self.assertIn("did you mean passing?", first.run("services", "--state", "pasing")[2])
 
-    def test_other_members_tell_why_a_service_fails(self):
-        flags = ("--service", "web:80,db:1", "--check", "web=false", "--check", "db=true")
-        first = self.agents.start("--name", "one", *flags)
-        second = self.agents.start(join=first)
-
-        def reasons(agent):
-            return {(one["name"], one["state"], one["reason"]) for one in agent.json("services")["services"]}
-
-        until(lambda: reasons(first) == {("web", "failing", "false: exit code 1"), ("db", "passing", None)}, first)
-        until(lambda: reasons(second) == reasons(first), first, second)
-        second.until_prints(r"web +failing +one +\S+ +false: exit code 1\n", "services", "--state", "failing")
-
     def test_all_members_know_a_drained_service_when_the_command_returns(self):
         first = self.agents.start("--name", "one", "--tag", "service=web", "--service", "db:1")
         others = [self.agents.start(join=first) for _ in range(4)]

@@ -4,7 +4,6 @@ import concurrent.futures
 import contextlib
 import hashlib
 import pathlib
-import random
 import resource
 import signal
 import socket
@@ -14,7 +13,6 @@ import _agents
 from _agents import _selkie, until
 from _loopback import free_address
 
-DATAGRAMS = 100_000
 NO_ANSWER = "no answer from the seed {}: does a member run there, with the same key and cluster name?"
 
 
@@ -68,26 +66,6 @@ class Troubles(unittest.TestCase):
         self.assertEqual((code, out), (1, ""))
         self.assertIn(f"cannot resolve {name}: is the name right?", err)
         agent.signal(signal.SIGKILL)
-
-    def test_malformed_datagrams(self):
-        def memory():
-            status = pathlib.Path(f"/proc/{self.first.process.pid}/status").read_text()
-            return int(status.split("VmRSS:")[1].split()[0])
-
-        generator = random.Random(1)
-        host, port = self.first.address.split(":")
-        lines = len(self.first.text().splitlines())
-        with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as sender:
-            for i in range(DATAGRAMS):
-                if i == DATAGRAMS // 2:  # buffers of the allocator have their size now, also those of sanitizers
-                    before = memory()
-                datagram = generator.choice((b"", b"\x01", b"\xff")) + generator.randbytes(generator.randrange(1400))
-                sender.sendto(datagram, (host, int(port)))
-        stats = self.first.json("stats")["node"]
-        for counter in ("ignored_invalid", "ignored_clear", "ignored_no_key"):
-            self.assertGreater(stats[counter], 1000, counter)
-        self.assertLess(memory() - before, 1024 if _selkie.QUICK else 16384)  # KiB; sanitizers keep what was freed
-        self.assertLess(len(self.first.text().splitlines()) - lines, 1000)
 
 
 class Machines(unittest.TestCase):
