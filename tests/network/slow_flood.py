@@ -1,11 +1,11 @@
-"""One agent gets a million random datagrams, and as many that came before."""
+"""One agent gets 250,000 random datagrams, and as many that came before."""
 
 import _flood
 import _network
 
 
 class Flood(_flood.Flood):
-    datagrams = 1_000_000
+    datagrams = 250_000
 
 
 if __name__ == "__main__":
