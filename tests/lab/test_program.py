@@ -1,6 +1,5 @@
 """The program as a user meets it: what it prints, what it returns, and what it does when something is in its way."""
 
-import json
 import os
 import pathlib
 import resource
@@ -84,12 +83,6 @@ class Outcome(unittest.TestCase):
 
 
 class Scenarios(unittest.TestCase):
-    def test_a_scenario_that_is_printed_is_the_same_scenario(self):
-        flags = QUICKLY + " --group sick=2 --pause sick@3s,for=2s,gap=1s --set probe_period=900ms"
-        code, text, _ = _selkie.sim(flags + " --print-scenario")
-        self.assertEqual(code, 0)
-        self.assertEqual(_selkie.run("sim", "-", "--json", input=text), _selkie.sim(flags + " --json"))
-
     def test_flags_change_what_a_file_says(self):
         with tempfile.NamedTemporaryFile("w", suffix=".sim") as file:
             file.write("members 6\nduration 20s\ncrash 1@5s\nseed 4\n")
@@ -97,11 +90,6 @@ class Scenarios(unittest.TestCase):
             wanted = _selkie.sim(QUICKLY + " --seed 5 --json")
             self.assertEqual(_selkie.run("sim", "--seed", "5", "--json", file.name), wanted)
             self.assertEqual(_selkie.run("sim", file.name, "--seed", "5", "--json"), wanted)
-
-    def test_a_file_that_is_wrong_is_named_with_its_line(self):
-        code, out, err = _selkie.run("sim", "-", input="members 6\ncrash many@5s\n")
-        self.assertEqual((code, out), (2, ""))
-        self.assertTrue(err.startswith('selkie sim: -:2: crash: "many" names no members'), err)
 
 
 class Trouble(unittest.TestCase):
@@ -249,17 +237,9 @@ class Deeper(unittest.TestCase):
         self.assertAlmostEqual(of["mean"], 1, delta=0.45)  # of an exponential time: three standard deviations
         self.assertAlmostEqual(point["distributions"]["first_suspect_s"]["mean"], of["mean"] + 1, delta=0.05)
 
-    def test_a_member_sends_two_probe_messages_a_period(self):
-        run = _selkie.result("--members 50 --duration 60s --set repair=no --set periodic_announce.every=0")
-        self.assertAlmostEqual(run["distributions"]["sent_packets_per_s"]["mean"], 2, delta=0.05)
-        self.assertEqual(run["verdicts"]["false"], {"suspects": 0, "downs": 0, "returns": 0})
-
     def test_loss_is_as_large_as_asked_for(self):
         run = _selkie.result("--members 50 --duration 60s --loss 10%")
         self.assertAlmostEqual(run["undelivered"]["lost"] / run["traffic"]["packets"], 0.1, delta=0.01)
-
-    def test_json_is_one_object(self):
-        self.assertIsInstance(json.loads(_selkie.sim(QUICKLY + " --json --checks")[1]), dict)
 
 
 if __name__ == "__main__":

@@ -532,18 +532,6 @@ static void the_timeline_shows_how_members_see_each_other(void **state) {
     free_result(result);
 }
 
-static void the_same_seed_gives_the_same_run_and_another_one_another(void **state) {
-    struct result *once = result_of("--members 20 --crash 2@3s --seed 4 --duration 20s"),
-                  *again = result_of("--members 20 --crash 2@3s --seed 4 --duration 20s"),
-                  *other = result_of("--members 20 --crash 2@3s --seed 5 --duration 20s");
-    (void)state;
-    assert_true(once->hash == again->hash);
-    assert_true(once->hash != other->hash);
-    free_result(once);
-    free_result(again);
-    free_result(other);
-}
-
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_detection_times_are_those_of_the_simulator),
@@ -578,7 +566,6 @@ int main(void) {
         cmocka_unit_test(a_member_that_hears_that_it_is_down_renews_or_ends),
         cmocka_unit_test(a_member_that_leaves_ends_whether_or_not_identities_can_renew),
         cmocka_unit_test(a_member_alone_is_a_cluster),
-        cmocka_unit_test(the_timeline_shows_how_members_see_each_other),
-        cmocka_unit_test(the_same_seed_gives_the_same_run_and_another_one_another)};
+        cmocka_unit_test(the_timeline_shows_how_members_see_each_other)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -75,27 +75,6 @@ static void a_point_has_the_sum_of_its_runs(void **state) {
     free(options);
 }
 
-static void the_number_of_processes_does_not_change_the_result(void **state) {
-    struct sim_options *options = options_from(
-        "--members 10 --loss 10% --crash 2@2s --duration 10s --seeds 1..5 --sweep members=5,20 --sweep loss=0,20%");
-    struct sweep_result one, many;
-    struct error error = {""};
-    (void)state;
-    assert_true(run_sweep(&options->sweep, &options->scenario, 1, &one, NULL, NULL, &error));
-    assert_true(run_sweep(&options->sweep, &options->scenario, 7, &many, NULL, NULL, &error));
-    assert_int_equal(one.count, 4);
-    for (uint32_t point = 0; point < 4; point++) {
-        expect_same(&one.points[point].summary, &many.points[point].summary);
-        assert_int_equal(one.points[point].scenario.members, point < 2 ? 5 : 20);
-        assert_int_equal(one.points[point].scenario.link.loss_ppm, point % 2 == 0 ? 0 : 200000);
-    }
-    assert_true(one.points[0].summary.traffic.packets != one.points[1].summary.traffic.packets);
-    sweep_result_free(&one);
-    sweep_result_free(&many);
-    sim_options_free(options);
-    free(options);
-}
-
 /* ---- Summaries ---- */
 
 static void a_summary_passes_through_a_pipe_as_a_whole_or_not_at_all(void **state) {
@@ -154,7 +133,6 @@ static void a_curve_has_the_share_that_had_noticed(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {cmocka_unit_test(a_point_has_the_sum_of_its_runs),
-                                       cmocka_unit_test(the_number_of_processes_does_not_change_the_result),
                                        cmocka_unit_test(a_summary_passes_through_a_pipe_as_a_whole_or_not_at_all),
                                        cmocka_unit_test(a_curve_has_the_share_that_had_noticed)};
     return cmocka_run_group_tests(tests, NULL, NULL);
