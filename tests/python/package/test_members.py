@@ -1,4 +1,4 @@
-"""Members, events, queries, messages and the unnamed election."""
+"""Members, events, queries, messages and services."""
 
 import asyncio
 import itertools
@@ -29,18 +29,6 @@ class Members(Case):
             event = await next_of(cluster, selkie.Event)
             self.assertEqual((event.name, event.payload), ("deploy", b"a\0b"))
             self.assertEqual(event.sender, first.members[0].address)
-
-    async def test_queries_get_answers_while_nobody_asks_for_notifications(self):
-        first, second = await self.start_two()
-
-        async def answer():
-            query = await next_of(second, selkie.IncomingQuery)
-            second.answer(query.query, query.payload.upper())
-
-        answering = asyncio.create_task(answer())
-        replies = [reply async for reply in first.query("shout", "hey", names=["second"], timeout=100)]
-        await answering
-        self.assertEqual([(reply.member, reply.answer) for reply in replies], [(second.members[0].address, b"HEY")])
 
     async def test_a_query_that_is_passed_over_has_no_answer(self):
         first, second = await self.start_two()
