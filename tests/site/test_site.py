@@ -23,7 +23,7 @@ MISTAKES = [
     ("include/selkie/kv.h", "\nSELKIE_API int selkie_bare(void);\n", "selkie_bare has no comment"),
     ("include/selkie/kv.h", "\n#define SELKIE_BARE 1\n", "SELKIE_BARE has no comment"),
     ("include/selkie/kv.h", "\n/* A. */\nstruct selkie_a {\n    int bare;\n};\n", "selkie_a.bare has no comment"),
-    ("python/selkie/_cluster.py", "\nclass Cluster:\n    def bare(self): ...\n", "Cluster.bare is not documented"),
+    ("python/selkie/_cluster.py", "\n    def bare(self): ...\n", "Cluster.bare is not documented"),
 ]
 
 
