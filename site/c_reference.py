@@ -201,7 +201,7 @@ def add_header(reference: Reference, headers: Headers, header: str, title: str) 
     reference.targets[f"selkie/{header}.h"] = ("header", page, "")
     introduction, *entries = headers.entries(header)
     comments = " ".join(re.findall(COMMENT, headers.texts[header]))
-    text = heading(title) + prose(f"    #include <selkie/{header}.h>\n\n{introduction.text}")
+    text = heading(f"{title} ({header}.h)") + prose(f"    #include <selkie/{header}.h>\n\n{introduction.text}")
     for entry in entries:
         if section := SECTION.fullmatch(entry.text):
             text += heading(section[1], "-")
@@ -226,7 +226,7 @@ def add_to(reference: Reference, root: pathlib.Path) -> None:
         index += heading(concept, "-") + ".. list-table::\n\n"
         for header, title in titles.items():
             summary = add_header(reference, headers, header, title)
-            index += f"   * - :doc:`{header}`\n     - ``{header}.h``\n     - {inline(summary)}\n"
+            index += f"   * - :doc:`{header}`\n     - {inline(summary)}\n"
         index += "\n"
     listed = [header for titles in CONCEPTS.values() for header in titles]
     pages = toctree([f"reference/c/{header}" for header in listed])

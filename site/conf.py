@@ -57,7 +57,7 @@ class Entry(ObjectDescription):
         if note:
             node += nodes.inline("", note, classes=["note"])
         node["ids"].append(anchor)
-        node["label"] = name if kind in ("function", "class", "method") else f"{kind} {name}"
+        node["label"] = f"{kind} {name}" if kind in ("struct", "enum", "class") else name
         node["is_listed"] = kind in ("function", "class", "method", "struct", "enum") and "__" not in anchor
         return anchor
 
@@ -89,7 +89,7 @@ class Names(Domain):
 def find_target(name: str, page: str, is_code: bool) -> list[str] | None:
     spellings = [name, f"struct {name}", f"enum {name}", name.removeprefix("struct "), name.removeprefix("include/")]
     spellings.append(re.sub(r"^host\.", "selkie_host.", name))
-    if page.startswith(("python/", "reference/python/")) and is_code:
+    if page.startswith(("python/", "reference/python/")) and (is_code or "." in name):
         spellings += [f"selkie.{name}", f"selkie.{name.replace('cluster.', 'Cluster.')}"]
     if is_code and name.endswith(".h"):
         spellings.append(f"selkie/{name}")

@@ -15,8 +15,8 @@ PAGES = {
     "cluster": ("Cluster", "Cluster"),
     "blocking": ("BlockingCluster", "BlockingCluster"),
     "notifications": ("Notifications", "Notification"),
-    "kv": ("Key-value store", r"\w*Kv\w*"),
-    "errors": ("Errors", "Error|ErrorCode"),
+    "kv": ("Kv and BlockingKv", r"\w*Kv\w*"),
+    "errors": ("Exceptions", "Error|ErrorCode"),
     "values": ("Values and types", ".*"),
 }
 INTERNAL = {"of"}  # converts a C struct
@@ -116,7 +116,7 @@ def add_to(reference: Reference, root: pathlib.Path) -> None:
     package = Package(root / "python/selkie")
     texts = {page: heading(title) for page, (title, _) in PAGES.items()}
     signatures = ""
-    for name in package.public:
+    for name in sorted(package.public, key=lambda name: len(package.lineage(name))):  # base classes first
         family = [name, *(owner.name for owner in package.lineage(name))]
         page = next(page for page in PAGES if any(re.fullmatch(PAGES[page][1], one) for one in family))
         entry = package.entry(name)
