@@ -9,6 +9,7 @@
  * Events lie in one array and are known by their places in it; place 0 stands for none. */
 #include "sim/events.h"
 
+#include "base/heap.h"
 #include "sim/memory.h"
 
 #include <stdlib.h>
@@ -33,8 +34,15 @@ static bool before(const struct event *a, const struct event *b) {
 
 /* ---- The present moment ---- */
 
-static bool places_in_order(const struct events *events, uint32_t a, uint32_t b) {
-    return before(&events->pool[a], &events->pool[b]);
+static bool is_present_before(const void *items, size_t one, size_t other) {
+    const struct events *events = items;
+    return before(&events->pool[events->present[one]], &events->pool[events->present[other]]);
+}
+
+static void swap_present(void *items, size_t one, size_t other) {
+    uint32_t *heap = ((struct events *)items)->present, place = heap[one];
+    heap[one] = heap[other];
+    heap[other] = place;
 }
 
 static void present_push(struct events *events, uint32_t place) {
@@ -42,30 +50,14 @@ static void present_push(struct events *events, uint32_t place) {
         events->present_room = events->present_room == 0 ? 64 : events->present_room * 2;
         events->present = sim_realloc(events->present, events->present_room, sizeof *events->present);
     }
-    uint32_t *heap = events->present;
-    size_t at = events->present_count++;
-    while (at > 0 && places_in_order(events, place, heap[(at - 1) / 2])) {
-        heap[at] = heap[(at - 1) / 2];
-        at = (at - 1) / 2;
-    }
-    heap[at] = place;
+    events->present[events->present_count++] = place;
+    heap_fix(events, events->present_count, events->present_count - 1, is_present_before, swap_present);
 }
 
 static uint32_t present_pop(struct events *events) {
-    uint32_t *heap = events->present;
-    uint32_t first = heap[0], last = heap[--events->present_count];
-    size_t at = 0, child;
-    while ((child = 2 * at + 1) < events->present_count) {
-        if (child + 1 < events->present_count && places_in_order(events, heap[child + 1], heap[child])) {
-            child++;
-        }
-        if (!places_in_order(events, heap[child], last)) {
-            break;
-        }
-        heap[at] = heap[child];
-        at = child;
-    }
-    heap[at] = last;
+    uint32_t first = events->present[0];
+    events->present[0] = events->present[--events->present_count];
+    heap_fix(events, events->present_count, 0, is_present_before, swap_present);
     return first;
 }
 

@@ -24,7 +24,7 @@ MAY = {
     "src/thread": ({"thread", "base"} | PUBLIC, None),
     "src/sim": ({"sim/", "base"} | PUBLIC, None),
     "src/sim_node": ({"sim_node", "base"} | PUBLIC, None),
-    "src/sim/checks": ({"sim/", "sim/checks"} | PUBLIC, None),
+    "src/sim/checks": ({"sim/", "sim/checks", "base"} | PUBLIC, None),
     "src/sim/conform": ({"sim/", "sim/conform", "base"} | PUBLIC, None),
     "src/cli": ({"cli", "base"} | PUBLIC, None),
     "agent": ({"cli", "agent", "base"} | PUBLIC, None),

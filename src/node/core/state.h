@@ -9,6 +9,7 @@
 #include "selkie/node.h"
 #include "selkie/schedule.h"
 
+#include "base/minmax.h"
 #include "node/core/problems.h"
 #include "node/events/events.h"
 #include "node/events/propagation.h"

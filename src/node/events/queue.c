@@ -11,7 +11,7 @@ enum {
 };
 
 struct queued_event {
-    struct queued_event *next;
+    struct list_link link;
     struct event_draft draft;
     unsigned char text[];
 };
@@ -23,31 +23,25 @@ bool event_queue_push(selkie_node *node, const struct event_draft *draft) {
     if (queued == NULL) {
         return false;
     }
-    queued->next = NULL;
     queued->draft = *draft;
     queued->draft.text = memcpy(queued->text, draft->text, draft->text_size);
-    *(queue->last != NULL ? &queue->last->next : &queue->first) = queued;
-    queue->last = queued;
+    list_append(&queue->list, &queued->link);
     queue->count++;
     queue->bytes += event_log_footprint(draft->size);
     return true;
 }
 
 const struct event_draft *event_queue_peek(const struct event_queue *queue) {
-    return queue->first != NULL ? &queue->first->draft : NULL;
+    return queue->count > 0 ? &LIST_FRONT(&queue->list, struct queued_event, link)->draft : NULL;
 }
 
 void event_queue_pop(selkie_node *node) {
     struct event_queue *queue = &node->events.queue;
-    struct queued_event *queued = queue->first;
+    struct queued_event *queued = LIST_POP(&queue->list, struct queued_event, link);
     SELKIE_ASSERT(queue->count > 0);
-    queue->first = queued->next;
     queue->count--;
     queue->bytes -= event_log_footprint(queued->draft.size);
-    if (queue->first == NULL) {
-        SELKIE_ASSERT(queue->count == 0 && queue->bytes == 0);
-        queue->last = NULL;
-    }
+    SELKIE_ASSERT(queue->count > 0 || queue->bytes == 0);
     node_release(node, queued, sizeof *queued + queued->draft.text_size);
 }
 
@@ -71,7 +65,7 @@ bool event_queue_spend_budget(selkie_node *node, size_t size) {
 }
 
 void event_queue_free(selkie_node *node) {
-    while (node->events.queue.first != NULL) {
+    while (node->events.queue.count > 0) {
         event_queue_pop(node);
     }
 }

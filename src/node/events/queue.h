@@ -7,6 +7,7 @@
 #ifndef SELKIE_NODE_EVENTS_QUEUE_H
 #define SELKIE_NODE_EVENTS_QUEUE_H
 
+#include "base/list.h"
 #include "selkie/node.h"
 
 #define EVENT_PACING_INTERVAL SELKIE_MS(100)
@@ -21,7 +22,7 @@ struct event_draft {
 };
 
 struct event_queue {
-    struct queued_event *first, *last;
+    struct list list;
     uint32_t count;
     size_t bytes; /* that these events will take in the log */
 

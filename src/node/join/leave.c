@@ -162,14 +162,13 @@ int leave_declare(selkie_node *node, const struct selkie_inet *identity, bool sp
 }
 
 struct forced_leave {
-    struct forced_leave *next;
+    struct list_link link;
     struct selkie_inet who;
     struct selkie_cursor cursor; /* the members before it have been notified */
 };
 
 static void remove_forced(selkie_node *node) {
-    struct forced_leave *forced = node->leave.forced;
-    node->leave.forced = forced->next;
+    struct forced_leave *forced = LIST_POP(&node->leave.forced, struct forced_leave, link);
     node_release(node, forced, sizeof *forced);
 }
 
@@ -177,22 +176,23 @@ static void remove_forced(selkie_node *node) {
  * paced, because thousands at once would hold the host's loop. */
 void leave_notify_next(selkie_node *node) {
     struct selkie_member member;
-    for (unsigned sent = 0; node->leave.forced != NULL && sent < NOTICES_PER_MS;) {
-        if (!selkie_next(node->engine, &node->leave.forced->cursor, &member)) {
+    for (unsigned sent = 0; !list_is_empty(&node->leave.forced) && sent < NOTICES_PER_MS;) {
+        struct forced_leave *forced = LIST_FRONT(&node->leave.forced, struct forced_leave, link);
+        if (!selkie_next(node->engine, &forced->cursor, &member)) {
             remove_forced(node);
         } else if (member.state != SELKIE_DOWN) {
             struct selkie_inet to = node_identity_of(&member);
-            notice_send_left(node, &to, &node->leave.forced->who);
+            notice_send_left(node, &to, &forced->who);
             sent++;
         }
     }
-    if (node->leave.forced != NULL) {
+    if (!list_is_empty(&node->leave.forced)) {
         node_set_deadline(node, DEADLINE_FORCED, SELKIE_MS(1));
     }
 }
 
 void leave_free(selkie_node *node) {
-    while (node->leave.forced != NULL) {
+    while (!list_is_empty(&node->leave.forced)) {
         remove_forced(node);
     }
 }
@@ -213,8 +213,8 @@ int leave_force(selkie_node *node, const struct selkie_inet *address) {
         node_release(node, forced, sizeof *forced);
         return SELKIE_NODE_E_NO_MEMORY;
     }
-    *forced = (struct forced_leave){.next = node->leave.forced, .who = identity};
-    node->leave.forced = forced;
+    *forced = (struct forced_leave){.who = identity};
+    list_prepend(&node->leave.forced, &forced->link);
     leave_notify_next(node);
     return 0;
 }

@@ -3,6 +3,7 @@
 #ifndef SELKIE_NODE_JOIN_LEAVE_H
 #define SELKIE_NODE_JOIN_LEAVE_H
 
+#include "base/list.h"
 #include "node/transport/notice.h"
 
 enum { LEAVE_WITNESSES = 3 };
@@ -17,7 +18,7 @@ struct leave {
     uint32_t repeats;
     uint32_t witness_count;
     struct selkie_inet witnesses[LEAVE_WITNESSES]; /* members that have confirmed */
-    struct forced_leave *forced;                   /* force-leaves of which some members have yet to be notified */
+    struct list forced;                            /* force-leaves of which some members have yet to be notified */
 };
 
 /* See selkie_node_leave. */

@@ -58,8 +58,8 @@ void kv_confirmations_restart(selkie_node *node) {
 static void raise_own_mark(selkie_node *node) {
     struct kv_confirmations *state = &node->kv->confirmations;
     const uint64_t wall_clock = kv_wall_clock(node);
-    const uint64_t wall_clock_growth = wall_clock - kv_min(wall_clock, state->raised_wall_clock);
-    state->number += 1 + kv_max(wall_clock_growth, node->now - state->raised_at);
+    const uint64_t wall_clock_growth = wall_clock - min_u64(wall_clock, state->raised_wall_clock);
+    state->number += 1 + max_u64(wall_clock_growth, node->now - state->raised_at);
     state->is_raise_deferred = false;
     state->raised_at = node->now;
     state->raised_wall_clock = wall_clock;
@@ -71,7 +71,7 @@ static void check_echo(selkie_node *node) {
     struct kv_confirmations *state = &node->kv->confirmations;
     const struct kv_mark *mark = kv_marks_find(node, state->origin);
     if (mark != NULL && mark->awaited == 0) {
-        state->echoed = kv_min(mark->record.number, state->number);
+        state->echoed = min_u64(mark->record.number, state->number);
     }
 }
 
@@ -90,8 +90,8 @@ uint64_t kv_confirmations_request(selkie_node *node) {
         state->count_at = node->now; /* there may be nobody to ask */
         state->ask_at = NEVER;
     }
-    state->ask_at = kv_min(state->ask_at, node->now + KV_ASK_FIRST_US);
-    return kv_max(number, state->number);
+    state->ask_at = min_u64(state->ask_at, node->now + KV_ASK_FIRST_US);
+    return max_u64(number, state->number);
 }
 
 /* ---- Counting ---- */
@@ -107,8 +107,8 @@ struct kv_confirmation kv_confirmation_of(const selkie_node *node, const struct 
 
 static void insert_descending(uint64_t numbers[SELKIE_KV_DISKS_MAX], uint64_t number) {
     for (unsigned i = 0; i < SELKIE_KV_DISKS_MAX; i++) {
-        const uint64_t lower = kv_min(numbers[i], number);
-        numbers[i] = kv_max(numbers[i], number);
+        const uint64_t lower = min_u64(numbers[i], number);
+        numbers[i] = max_u64(numbers[i], number);
         number = lower;
     }
 }
@@ -119,7 +119,7 @@ void kv_confirmations_count(selkie_node *node) {
     struct selkie_member member;
     while (kv_next_active(node, &cursor, &member)) {
         const struct kv_confirmation confirmation = kv_confirmation_of(node, &member);
-        tally.reached = kv_min(tally.reached, confirmation.number);
+        tally.reached = min_u64(tally.reached, confirmation.number);
         tally.files += confirmation.has_file;
         insert_descending(tally.stored, confirmation.stored);
     }
@@ -130,7 +130,7 @@ void kv_confirmations_count(selkie_node *node) {
 uint32_t kv_confirmations_disks(const selkie_node *node, uint64_t number) {
     const struct kv_tally *tally = &node->kv->confirmations.tally;
     uint32_t disks = 0;
-    while (disks < SELKIE_KV_DISKS_MAX && tally->stored[disks] >= kv_max(number, 1)) {
+    while (disks < SELKIE_KV_DISKS_MAX && tally->stored[disks] >= max_u64(number, 1)) {
         disks++;
     }
     return disks;
@@ -172,7 +172,7 @@ static void ask_members(selkie_node *node, uint64_t number, uint32_t disks) {
     }
     state->cursor = (struct selkie_cursor){0};
     state->count_at = node->now; /* members may have left */
-    state->backoff_us = kv_min(2 * state->backoff_us, KV_ASK_MAX_US);
+    state->backoff_us = min_u64(2 * state->backoff_us, KV_ASK_MAX_US);
     state->ask_at = node->now + state->backoff_us;
 }
 
@@ -202,8 +202,8 @@ static void receive_confirmation(selkie_node *node, const struct selkie_member *
         return;
     }
     struct kv_confirmation known = kv_confirmation_of(node, member);
-    known.number = kv_max(known.number, answer->number);
-    known.stored = kv_max(known.stored, answer->stored);
+    known.number = max_u64(known.number, answer->number);
+    known.stored = max_u64(known.stored, answer->stored);
     known.has_answered = true;
     known.has_file = (answer->flags & KV_HAS_FILE) != 0;
     struct kv_confirmation *by_slot =
@@ -214,7 +214,7 @@ static void receive_confirmation(selkie_node *node, const struct selkie_member *
     state->by_slot = by_slot;
     by_slot[member->slot] = known;
     const uint64_t delay_us = KV_ASK_PACING_US + KV_COUNT_US_PER_MEMBER * (uint64_t)state->capacity;
-    state->count_at = kv_min(state->count_at, node->now + delay_us);
+    state->count_at = min_u64(state->count_at, node->now + delay_us);
     kv_wake_at(node, state->count_at);
 }
 

@@ -12,7 +12,7 @@ enum { KV_FILE_RECEIVER = 0, KV_RECEIVERS = 41 };
 #define KV_ALL_LINKS (~KV_FILE_BIT)
 
 struct kv_queue {
-    struct kv_entry *last;
+    struct list entries;
     struct kv_entry *cursors[KV_RECEIVERS]; /* no earlier entry is due for this receiver; NULL: none is */
     uint64_t receivers;                     /* that are subscribed */
 };

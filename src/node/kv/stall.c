@@ -32,7 +32,7 @@ static void retry_when_due(selkie_node *node) {
     struct kv_stall *stall = &node->kv->stall;
     const struct kv_links *links = &node->kv->links;
     const uint64_t pause_us = stall->has_seen_delete ? 0 : stall->refused_bytes * KV_STALL_US_PER_BYTE;
-    if (!kv_has_come(node, stall->refused_at + kv_max(pause_us, KV_STALL_RETRY_US))) {
+    if (!kv_has_come(node, stall->refused_at + max_u64(pause_us, KV_STALL_RETRY_US))) {
         return;
     }
     for (unsigned i = 0; i < links->count; i++) {

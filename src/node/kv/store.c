@@ -7,7 +7,7 @@
 uint64_t kv_wall_clock(const selkie_node *node) {
     const struct selkie_host *host = &node->host;
     const uint64_t time = host->wall_clock != NULL ? host->wall_clock(host->ctx) : node->now + node->kv->clock_offset;
-    return kv_min(time, KV_TIME_END / 2);
+    return min_u64(time, KV_TIME_END / 2);
 }
 
 uint32_t kv_random_below(const selkie_node *node, uint32_t count) {

@@ -7,14 +7,14 @@ enum { KV_ENDS_PER_RUN = 4096, KV_TOMBSTONE_SPACE_MIN = 1 << 20 };
 void kv_tombstones_raise_horizon(selkie_node *node, uint64_t time) {
     struct kv_tombstones *tombstones = &node->kv->tombstones;
     if (time > tombstones->horizon) {
-        tombstones->horizon = kv_max(tombstones->horizon, kv_min(time, kv_wall_clock(node)));
+        tombstones->horizon = max_u64(tombstones->horizon, min_u64(time, kv_wall_clock(node)));
     }
 }
 
 uint64_t kv_tombstones_proven_horizon(const selkie_node *node) {
     const struct kv_tombstones *tombstones = &node->kv->tombstones;
     const uint64_t wall_clock = kv_wall_clock(node);
-    return wall_clock > tombstones->lasting_us ? kv_min(tombstones->horizon, wall_clock - tombstones->lasting_us) : 0;
+    return wall_clock > tombstones->lasting_us ? min_u64(tombstones->horizon, wall_clock - tombstones->lasting_us) : 0;
 }
 
 /* ---- Values ---- */
@@ -71,7 +71,7 @@ static void end_tombstone(selkie_node *node, struct kv_entry *entry) {
 /* Deleting a value does not add to the second sum, so even deleting everything evicts none of those tombstones. */
 static bool has_too_many_tombstones(const struct kv *kv) {
     const struct kv_entries *entries = &kv->entries;
-    return entries->tombstone_size > kv_max(kv->limit / 4, KV_TOMBSTONE_SPACE_MIN) &&
+    return entries->tombstone_size > max_u64(kv->limit / 4, KV_TOMBSTONE_SPACE_MIN) &&
            entries->size + entries->tombstone_size > kv->limit;
 }
 

@@ -11,13 +11,6 @@ struct kv_tree {
     struct kv_tree *children[2]; /* lower keys, higher keys */
 };
 
-/* Returns the struct that has this node as its `field`, or NULL for NULL. */
-#define KV_OWNER(node, type, field) ((type *)kv_tree_owner((node), offsetof(type, field)))
-
-static inline void *kv_tree_owner(const struct kv_tree *node, size_t offset) {
-    return node != NULL ? (void *)((uintptr_t)node - offset) : NULL; /* NOLINT(performance-no-int-to-ptr) */
-}
-
 /* The finalizer of splitmix64. It is part of the protocol, because digests use it. */
 static inline uint64_t kv_mix(uint64_t x) {
     x = (x ^ x >> 30) * UINT64_C(0xbf58476d1ce4e5b9);

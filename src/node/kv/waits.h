@@ -2,14 +2,11 @@
 #ifndef SELKIE_NODE_KV_WAITS_H
 #define SELKIE_NODE_KV_WAITS_H
 
+#include "base/list.h"
 #include "selkie/node.h"
 
-struct kv_wait_list {
-    struct kv_wait *first, *last;
-};
-
 struct kv_waits {
-    struct kv_wait_list open, ended;
+    struct list open, ended;
     uint32_t count; /* in both lists */
     uint64_t last_id;
 };

@@ -2,6 +2,7 @@
 
 #include "selkie/selkie.h"
 
+#include "base/minmax.h"
 #include "node/messages/wire.h"
 
 /* Without a measurement. QUIC assumes 333 ms, and retransmits after a second. But a receiver drops the first segments
@@ -21,14 +22,6 @@
 #define CURVE_END_US SELKIE_S(60) /* CUBIC's curve is far above any window by then */
 
 enum { WINDOW_INITIAL = 10, WINDOW_MIN = 4, PTO_COUNT_TO_COLLAPSE = 2, BLIND_TIMEOUTS_MAX = 6, DOUBLINGS_MAX = 10 };
-
-static uint64_t max_u64(uint64_t a, uint64_t b) {
-    return a > b ? a : b;
-}
-
-static uint64_t min_u64(uint64_t a, uint64_t b) {
-    return a < b ? a : b;
-}
 
 /* ---- The RTT ---- */
 

@@ -62,21 +62,18 @@ void delivery_free(selkie_node *node, struct delivery *delivery) {
 }
 
 void delivery_queue_push(struct delivery_queue *queue, struct delivery *delivery) {
-    delivery->next = NULL;
-    *(queue->first != NULL ? &queue->last->next : &queue->first) = delivery;
-    queue->last = delivery;
+    list_append(&queue->list, &delivery->link);
     queue->count++;
     queue->bytes += message_cost(delivery->message);
 }
 
 struct delivery *delivery_queue_pop(struct delivery_queue *queue) {
-    struct delivery *delivery = queue->first;
+    struct delivery *delivery = LIST_POP(&queue->list, struct delivery, link);
     if (delivery != NULL) {
-        queue->first = delivery->next;
         queue->count--;
         queue->bytes -= message_cost(delivery->message);
     }
-    SELKIE_ASSERT(queue->first != NULL || (queue->count == 0 && queue->bytes == 0));
+    SELKIE_ASSERT(!list_is_empty(&queue->list) || (queue->count == 0 && queue->bytes == 0));
     return delivery;
 }
 

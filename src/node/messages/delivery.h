@@ -5,6 +5,7 @@
 #ifndef SELKIE_NODE_MESSAGES_DELIVERY_H
 #define SELKIE_NODE_MESSAGES_DELIVERY_H
 
+#include "base/list.h"
 #include "node/messages/wire.h"
 
 struct message {
@@ -27,7 +28,7 @@ struct message {
 };
 
 struct delivery {
-    struct delivery *next;
+    struct list_link link;
     struct message *message;
     struct selkie_inet to;
     bool may_have_arrived; /* in messages.dropped: some of its bytes were sent */
@@ -35,7 +36,7 @@ struct delivery {
 };
 
 struct delivery_queue {
-    struct delivery *first, *last;
+    struct list list;
     size_t count;
     size_t bytes; /* the sum of message_cost */
 };
@@ -77,6 +78,10 @@ void message_release(selkie_node *node, struct message *message);
 /* Creates a delivery, which holds a reference to the message. Returns NULL if out of memory. */
 struct delivery *delivery_new(selkie_node *node, struct message *message, const struct selkie_inet *to);
 void delivery_free(selkie_node *node, struct delivery *delivery);
+
+static inline struct delivery *delivery_queue_first(const struct delivery_queue *queue) {
+    return LIST_FRONT(&queue->list, struct delivery, link);
+}
 
 void delivery_queue_push(struct delivery_queue *queue, struct delivery *delivery);
 

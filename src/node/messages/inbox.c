@@ -22,7 +22,7 @@ enum {
 
 /* An out-of-order segment, or a segment that is waiting for memory. */
 struct buffered_segment {
-    struct buffered_segment *next; /* in ascending order of number */
+    struct list_link link;
     uint64_t number;
     uint32_t before;
     uint16_t size;
@@ -30,32 +30,31 @@ struct buffered_segment {
 };
 
 struct inbox {
-    struct inbox *next_delayed;
-    uint64_t ack_at; /* NEVER: no ack is pending */
-    bool is_delayed; /* it is in messages.delayed_acks */
+    struct list_link delayed_link; /* in messages.delayed_acks */
+    uint64_t ack_at;               /* NEVER: no ack is pending */
     uint32_t slot;
     enum channel_kind kind;
     struct selkie_inet sender;
     uint64_t channel; /* 0: none */
     uint64_t closed[CLOSED_MAX];
     unsigned closed_count;
-    uint32_t epoch;          /* of the latest channel of this generation of the sender; 0: none */
-    uint64_t own_generation; /* of this node, when the channel began */
-    uint64_t up_to;          /* all segments up to this number are processed */
-    uint32_t hash;           /* of the channel up to `up_to` */
-    uint32_t processed;      /* bytes of the next segment that were processed before memory ran out */
-    struct buffered_segment *buffered;
+    uint32_t epoch;                 /* of the latest channel of this generation of the sender; 0: none */
+    uint64_t own_generation;        /* of this node, when the channel began */
+    uint64_t up_to;                 /* all segments up to this number are processed */
+    uint32_t hash;                  /* of the channel up to `up_to` */
+    uint32_t processed;             /* bytes of the next segment that were processed before memory ran out */
+    struct list buffered;           /* segments, in ascending order of number */
     unsigned char head[FRAME_HEAD]; /* of the next message */
     uint32_t head_size;             /* bytes of `head` received so far */
     struct received *unfinished;
-    struct received *first, *last; /* complete messages that the host has not handled */
-    uint64_t handled;              /* messages */
-    uint64_t rejected;             /* as in struct ack, until the sender's receipt arrives */
-    uint64_t counted_at;           /* when `handled` last grew */
-    bool is_version_0_2;           /* the sender knows neither rejections nor shares */
-    uint32_t unacked;              /* segments since the last ack */
-    uint64_t received_at;          /* when the last new segment arrived */
-    uint64_t round;                /* the last interval in which it sent segments */
+    struct list received; /* complete messages that the host has not handled */
+    uint64_t handled;     /* messages */
+    uint64_t rejected;    /* as in struct ack, until the sender's receipt arrives */
+    uint64_t counted_at;  /* when `handled` last grew */
+    bool is_version_0_2;  /* the sender knows neither rejections nor shares */
+    uint32_t unacked;     /* segments since the last ack */
+    uint64_t received_at; /* when the last new segment arrived */
+    uint64_t round;       /* the last interval in which it sent segments */
 };
 
 /* ---- Reassembly ---- */
@@ -125,8 +124,7 @@ static bool finish_message(selkie_node *node, struct inbox *inbox) {
         return false;
     }
     received->inbox = inbox;
-    *(inbox->first != NULL ? &inbox->last->next_in_inbox : &inbox->first) = received;
-    inbox->last = received;
+    list_append(&inbox->received, &received->inbox_link);
     intake_add(node, received);
     inbox->unfinished = NULL;
     inbox->head_size = 0;
@@ -192,7 +190,7 @@ static void send_ack(selkie_node *node, struct inbox *inbox) {
         node->messages.intakes[inbox->kind].is_blocked = true;
     }
     ack.delay_us = delay_us < UINT32_MAX ? (uint32_t)delay_us : UINT32_MAX;
-    for (const struct buffered_segment *segment = inbox->buffered; segment != NULL; segment = segment->next) {
+    LIST_EACH (segment, &inbox->buffered, struct buffered_segment, link) {
         uint64_t index = segment->number - inbox->up_to - 1;
         ack.sack[index / 8] |= (unsigned char)(1u << index % 8);
     }
@@ -201,29 +199,22 @@ static void send_ack(selkie_node *node, struct inbox *inbox) {
 
 static void schedule_ack(selkie_node *node, struct inbox *inbox, uint64_t delay_us) {
     struct messages *messages = &node->messages;
-    uint64_t at = node->now + delay_us;
-    inbox->ack_at = at < inbox->ack_at ? at : inbox->ack_at;
+    inbox->ack_at = min_u64(inbox->ack_at, node->now + delay_us);
     node_lower_deadline(node, DEADLINE_ACKS, inbox->ack_at);
-    if (!inbox->is_delayed) {
-        inbox->is_delayed = true;
-        inbox->next_delayed = messages->delayed_acks;
-        messages->delayed_acks = inbox;
+    if (!list_contains(&messages->delayed_acks, &inbox->delayed_link)) {
+        list_prepend(&messages->delayed_acks, &inbox->delayed_link);
     }
 }
 
 void inbox_ack_all(selkie_node *node, bool at_once) {
-    struct inbox **at = &node->messages.delayed_acks;
-    while (*at != NULL) {
-        struct inbox *inbox = *at;
+    LIST_EACH_SAFE (inbox, &node->messages.delayed_acks, struct inbox, delayed_link) {
         if (inbox->ack_at <= node->now || (at_once && inbox->ack_at != NEVER)) {
             send_ack(node, inbox);
         }
         if (inbox->ack_at == NEVER) {
-            inbox->is_delayed = false;
-            *at = inbox->next_delayed;
+            list_remove(&node->messages.delayed_acks, &inbox->delayed_link);
         } else {
             node_lower_deadline(node, DEADLINE_ACKS, inbox->ack_at);
-            at = &inbox->next_delayed;
         }
     }
 }
@@ -234,27 +225,25 @@ static size_t buffered_cost(size_t size) {
     return heap_cost(sizeof(struct buffered_segment) + size);
 }
 
-static void free_first_buffered(selkie_node *node, struct inbox *inbox) {
+static void free_buffered(selkie_node *node, struct inbox *inbox, struct buffered_segment *segment) {
     struct intake *intake = &node->messages.intakes[inbox->kind];
-    struct buffered_segment *segment = inbox->buffered;
     SELKIE_ASSERT(intake->buffered_bytes >= buffered_cost(segment->size));
-    inbox->buffered = segment->next;
+    list_remove(&inbox->buffered, &segment->link);
     intake->buffered_bytes -= buffered_cost(segment->size);
     node_release(node, segment, sizeof *segment + segment->size);
 }
 
 /* Complete messages stay in the intake. */
 static void close_channel(selkie_node *node, struct inbox *inbox) {
-    while (inbox->buffered != NULL) {
-        free_first_buffered(node, inbox);
+    LIST_EACH_SAFE (segment, &inbox->buffered, struct buffered_segment, link) {
+        free_buffered(node, inbox, segment);
     }
     if (inbox->unfinished != NULL) {
         intake_free_message(node, inbox->unfinished);
         inbox->unfinished = NULL;
     }
-    while (inbox->first != NULL) {
-        struct received *received = inbox->first;
-        inbox->first = received->next_in_inbox;
+    LIST_EACH_SAFE (received, &inbox->received, struct received, inbox_link) {
+        list_remove(&inbox->received, &received->inbox_link);
         received->inbox = NULL;
         if (received->is_handled) {
             intake_remove(node, received);
@@ -324,12 +313,12 @@ static bool find_channel(selkie_node *node, struct inbox *inbox, const struct se
 /* Returns the memory of the sender's incomplete message and buffered segments, or 0 unless the sender is down. */
 static size_t abandoned_bytes(const selkie_node *node, const struct inbox *inbox) {
     struct selkie_member member;
-    if (inbox == NULL || (inbox->unfinished == NULL && inbox->buffered == NULL) ||
+    if (inbox == NULL || (inbox->unfinished == NULL && list_is_empty(&inbox->buffered)) ||
         !selkie_find(node->engine, &inbox->sender, &member) || member.state != SELKIE_DOWN) {
         return 0;
     }
     size_t bytes = inbox->unfinished != NULL ? intake_cost(node, inbox->unfinished) : 0;
-    for (const struct buffered_segment *segment = inbox->buffered; segment != NULL; segment = segment->next) {
+    LIST_EACH (segment, &inbox->buffered, struct buffered_segment, link) {
         bytes += buffered_cost(segment->size);
     }
     return bytes;
@@ -342,8 +331,10 @@ static size_t unreceipted_bytes(const selkie_node *node, const struct inbox *inb
     if (inbox == NULL || inbox->rejected >> 63 == 0 || node->now - inbox->counted_at < RECEIPT_OVERDUE_US) {
         return 0;
     }
-    for (const struct received *at = inbox->first; at != NULL; at = at->next_in_inbox) {
-        bytes += at->is_handled && !at->is_retained ? intake_cost(node, at) : 0;
+    LIST_EACH (received, &inbox->received, struct received, inbox_link) {
+        if (received->is_handled && !received->is_retained) {
+            bytes += intake_cost(node, received);
+        }
     }
     return bytes;
 }
@@ -380,11 +371,11 @@ void inbox_reclaim(selkie_node *node, enum channel_kind kind) {
 static bool buffer_segment(selkie_node *node, struct inbox *inbox, const struct segment_header *head,
                            const unsigned char *bytes, size_t size) {
     struct intake *intake = &node->messages.intakes[inbox->kind];
-    struct buffered_segment **at = &inbox->buffered;
-    while (*at != NULL && (*at)->number < head->number) {
-        at = &(*at)->next;
+    struct buffered_segment *previous = LIST_BACK(&inbox->buffered, struct buffered_segment, link);
+    while (previous != NULL && previous->number > head->number) {
+        previous = LIST_BEFORE(previous, struct buffered_segment, link);
     }
-    if (*at != NULL && (*at)->number == head->number) {
+    if (previous != NULL && previous->number == head->number) {
         return false;
     }
     /* Senders that wait for the queue leave some of the limit to those whose messages will free it. Otherwise each
@@ -397,11 +388,10 @@ static bool buffer_segment(selkie_node *node, struct inbox *inbox, const struct 
     if (segment == NULL) {
         return false;
     }
-    *segment =
-        (struct buffered_segment){.next = *at, .number = head->number, .before = head->before, .size = (uint16_t)size};
+    *segment = (struct buffered_segment){.number = head->number, .before = head->before, .size = (uint16_t)size};
     memcpy(segment->bytes, bytes, size);
     intake->buffered_bytes += buffered_cost(size);
-    *at = segment;
+    list_insert_after(&inbox->buffered, previous != NULL ? &previous->link : NULL, &segment->link);
     return true;
 }
 
@@ -425,17 +415,19 @@ static enum progress process_segment(selkie_node *node, struct inbox *inbox, uin
 
 /* Processes the buffered segments that are now in order. A retransmission may have overtaken a buffered segment. */
 static enum progress process_buffered(selkie_node *node, struct inbox *inbox) {
-    enum progress progress = PROCESSED;
-    while (progress == PROCESSED && inbox->buffered != NULL && inbox->buffered->number <= inbox->up_to + 1) {
-        const struct buffered_segment *segment = inbox->buffered;
+    LIST_EACH_SAFE (segment, &inbox->buffered, struct buffered_segment, link) {
+        if (segment->number > inbox->up_to + 1) {
+            break;
+        }
         if (segment->number == inbox->up_to + 1) {
-            progress = process_segment(node, inbox, segment->before, segment->bytes, segment->size);
+            enum progress progress = process_segment(node, inbox, segment->before, segment->bytes, segment->size);
+            if (progress != PROCESSED) {
+                return progress;
+            }
         }
-        if (progress == PROCESSED) {
-            free_first_buffered(node, inbox);
-        }
+        free_buffered(node, inbox, segment);
     }
-    return progress;
+    return PROCESSED;
 }
 
 static void reset_channel(selkie_node *node, struct inbox *inbox) {
@@ -445,7 +437,7 @@ static void reset_channel(selkie_node *node, struct inbox *inbox) {
 
 static void receive_segment(selkie_node *node, struct inbox *inbox, const struct segment_header *head,
                             const unsigned char *bytes, size_t size) {
-    bool is_next = head->number == inbox->up_to + 1, has_gap = inbox->buffered != NULL;
+    bool is_next = head->number == inbox->up_to + 1, has_gap = !list_is_empty(&inbox->buffered);
     enum progress progress = is_next ? process_segment(node, inbox, head->before, bytes, size) : PROCESSED;
     bool is_ahead = head->number > inbox->up_to && head->number <= inbox->up_to + SEGMENTS_MAX;
     if (progress != INVALID && ((is_ahead && buffer_segment(node, inbox, head, bytes, size)) || is_next)) {
@@ -525,9 +517,11 @@ void inbox_resume(selkie_node *node, enum channel_kind kind) {
 /* Counts the messages that are handled without a gap. An ack has room for the last 64 outcomes, so the count stops
  * before it would push out a rejection that the sender has not seen. */
 static void remove_handled(selkie_node *node, struct inbox *inbox) {
-    while (inbox->first != NULL && inbox->first->is_handled && inbox->rejected >> 63 == 0) {
-        struct received *received = inbox->first;
-        inbox->first = received->next_in_inbox;
+    LIST_EACH_SAFE (received, &inbox->received, struct received, inbox_link) {
+        if (!received->is_handled || inbox->rejected >> 63 != 0) { /* P34.28 */
+            break;
+        }
+        list_remove(&inbox->received, &received->inbox_link);
         inbox->handled++;
         inbox->counted_at = node->now;
         inbox->rejected = inbox->rejected << 1 | (received->is_rejected && !inbox->is_version_0_2);
@@ -567,9 +561,9 @@ void inbox_finish(selkie_node *node, struct received *received) {
 
 void inbox_confirm(selkie_node *node, uint64_t id, bool is_rejected) {
     const struct intake *intake = &node->messages.intakes[CHANNEL_MESSAGES];
-    struct received *received = intake->first;
+    struct received *received = LIST_FRONT(&intake->received, struct received, link);
     while (received != intake->undelivered && received->id != id) {
-        received = received->next;
+        received = LIST_AFTER(received, struct received, link);
     }
     if (received != intake->undelivered && !received->is_handled) {
         received->is_rejected = is_rejected;
@@ -608,13 +602,9 @@ void inbox_receive(selkie_node *node, const unsigned char *payload, size_t size)
 /* ---- Freeing ---- */
 
 static void free_inbox(selkie_node *node, struct inbox *inbox) {
-    struct inbox **at = &node->messages.delayed_acks;
     close_channel(node, inbox);
-    while (inbox->is_delayed && *at != inbox) {
-        at = &(*at)->next_delayed;
-    }
-    if (inbox->is_delayed) {
-        *at = inbox->next_delayed;
+    if (list_contains(&node->messages.delayed_acks, &inbox->delayed_link)) {
+        list_remove(&node->messages.delayed_acks, &inbox->delayed_link);
     }
     node_release(node, inbox, sizeof *inbox);
 }
@@ -635,8 +625,8 @@ void inbox_free_all(selkie_node *node) {
     }
     delivery_queue_free(node, &node->messages.own);
     for (unsigned kind = 0; kind < CHANNEL_KINDS; kind++) {
-        while (node->messages.intakes[kind].first != NULL) {
-            intake_remove(node, node->messages.intakes[kind].first);
+        LIST_EACH_SAFE (received, &node->messages.intakes[kind].received, struct received, link) {
+            intake_remove(node, received);
         }
         SELKIE_ASSERT(node->messages.intakes[kind].bytes == 0 && node->messages.intakes[kind].buffered_bytes == 0);
     }

@@ -48,9 +48,7 @@ void intake_free_message(selkie_node *node, struct received *received) {
 
 void intake_remove(selkie_node *node, struct received *received) {
     struct intake *intake = &node->messages.intakes[wire_channel_of(received->kind)];
-    *(received->previous != NULL ? &received->previous->next : &intake->first) = received->next;
-    *(received->next != NULL ? &received->next->previous : &intake->last) = received->previous;
-    received->is_listed = false;
+    list_remove(&intake->received, &received->link);
     if (!received->is_retained) {
         intake_free_message(node, received);
     }
@@ -59,7 +57,7 @@ void intake_remove(selkie_node *node, struct received *received) {
 void intake_release(selkie_node *node, struct received *received) {
     SELKIE_ASSERT(received->is_retained);
     received->is_retained = false;
-    if (!received->is_listed) {
+    if (!list_contains(&node->messages.intakes[wire_channel_of(received->kind)].received, &received->link)) {
         intake_free_message(node, received);
     }
 }
@@ -67,10 +65,7 @@ void intake_release(selkie_node *node, struct received *received) {
 void intake_add(selkie_node *node, struct received *received) {
     struct intake *intake = &node->messages.intakes[wire_channel_of(received->kind)];
     received->id = ++node->messages.last_id;
-    received->is_listed = true;
-    received->previous = intake->last;
-    *(intake->last != NULL ? &intake->last->next : &intake->first) = received;
-    intake->last = received;
+    list_append(&intake->received, &received->link);
     if (intake->undelivered == NULL) {
         intake->undelivered = received;
     }
@@ -106,10 +101,10 @@ bool intake_takes_own(const selkie_node *node) {
 
 static void admit_next_own(selkie_node *node) {
     struct messages *messages = &node->messages;
-    if (messages->own.first == NULL || messages->intakes[CHANNEL_MESSAGES].bytes >= messages->incoming_max) {
+    if (messages->own.count == 0 || messages->intakes[CHANNEL_MESSAGES].bytes >= messages->incoming_max) {
         return;
     }
-    struct message *message = messages->own.first->message;
+    struct message *message = delivery_queue_first(&messages->own)->message;
     const struct frame_header head = wire_get_frame(message->frame);
     struct received *received = new_received(node, node_self(node), &head, message);
     if (received == NULL) {
@@ -130,7 +125,7 @@ static bool must_hand_over(const selkie_node *node, const struct message *messag
  * redeliveries. */
 void intake_return_own(selkie_node *node) {
     struct messages *messages = &node->messages;
-    for (struct received *at = messages->intakes[CHANNEL_MESSAGES].first; at != NULL; at = at->next) {
+    LIST_EACH (at, &messages->intakes[CHANNEL_MESSAGES].received, struct received, link) {
         if (at->delivery != NULL && must_hand_over(node, at->own)) {
             at->delivery->why = SELKIE_NODE_E_MEMBER_DOWN;
             at->own->was_local = true;
@@ -160,6 +155,6 @@ struct received *intake_next_undelivered(selkie_node *node, enum frame_kind kind
     if (received == NULL || received->kind != kind) {
         return NULL;
     }
-    intake->undelivered = received->next;
+    intake->undelivered = LIST_AFTER(received, struct received, link);
     return received;
 }

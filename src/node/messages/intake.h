@@ -11,17 +11,16 @@ enum { INTAKE_REQUEST_COST = 112 }; /* what requests/responder.c needs for an op
 
 /* A received message, which may still be incomplete. */
 struct received {
-    struct received *next, *previous; /* in order of arrival */
-    struct received *next_in_inbox;   /* from the same sender */
-    struct inbox *inbox;              /* NULL: it is our own, or its channel is closed */
-    struct message *own;              /* this node sent it, and `bytes` point into this message; or NULL */
-    struct delivery *delivery;        /* of `own`; NULL: it was handed over to the next owner */
+    struct list_link link;       /* in the intake, in order of arrival */
+    struct list_link inbox_link; /* with the messages from the same sender */
+    struct inbox *inbox;         /* NULL: it is our own, or its channel is closed */
+    struct message *own;         /* this node sent it, and `bytes` point into this message; or NULL */
+    struct delivery *delivery;   /* of `own`; NULL: it was handed over to the next owner */
     uint64_t id;
     struct selkie_inet sender;
     enum frame_kind kind;
     uint32_t number;
     bool is_for_all, is_handled, is_rejected;
-    bool is_listed;   /* it is in the queue */
     bool is_retained; /* the host still uses it, so it outlives its place in the queue */
     uint8_t redeliveries;
     uint32_t size; /* of name, zero and payload, excluding the final zero */

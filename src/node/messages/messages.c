@@ -142,7 +142,7 @@ static int send_to_all(selkie_node *node, struct message *message) {
 
 static int hold_until_joined(selkie_node *node, struct message *message) {
     struct delivery_queue *early = &node->messages.early;
-    if (early->first != NULL && early->bytes + message_cost(message) > node->messages.outgoing_max) {
+    if (early->count > 0 && early->bytes + message_cost(message) > node->messages.outgoing_max) {
         return SELKIE_NODE_E_BUSY;
     }
     struct delivery *delivery = delivery_new(node, message, node_self(node));
@@ -323,14 +323,14 @@ uint64_t messages_count_pending(const selkie_node *node) {
     const struct messages *messages = &node->messages;
     uint64_t count = messages->early.count + messages->queued[FRAME_MESSAGE] + messages->routes.returned.count +
                      messages->routes.held_count;
-    for (const struct outbox *outbox = messages->outboxes; outbox != NULL; outbox = outbox->next) {
+    LIST_EACH (outbox, &messages->outboxes, struct outbox, link) {
         count += outbox->missed != NULL;
     }
     return count;
 }
 
 bool messages_are_in_flight(const selkie_node *node) {
-    return node->messages.routes.count > 0 || messages_count_pending(node) > 0;
+    return node->messages.routes.table.count > 0 || messages_count_pending(node) > 0;
 }
 
 /* ---- Members that have stopped reading ---- */
@@ -344,7 +344,7 @@ int messages_set_available(selkie_node *node, bool is_available) {
 }
 
 static bool has_moved_key(const selkie_node *node, const struct outbox *outbox) {
-    for (const struct delivery *at = outbox->queue.first; at != NULL; at = at->next) {
+    LIST_EACH (at, &outbox->queue.list, struct delivery, link) {
         if (at->message->route != NULL && owners_has_moved(node, at->message, &outbox->to)) {
             return true;
         }
@@ -355,8 +355,7 @@ static bool has_moved_key(const selkie_node *node, const struct outbox *outbox) 
 /* Otherwise each key with an unconfirmed message would wait for the stalled member. A message cannot be taken out of a
  * channel, so the whole channel ends. */
 static void take_over_from_stalled(selkie_node *node) {
-    for (struct outbox *outbox = node->messages.outboxes, *next; outbox != NULL; outbox = next) {
-        next = outbox->next;
+    LIST_EACH_SAFE (outbox, &node->messages.outboxes, struct outbox, link) {
         if (availability_of(node, &outbox->to) == AVAILABILITY_STALLED && has_moved_key(node, outbox)) {
             outbox_close(node, outbox, SELKIE_NODE_E_RESET);
         }

@@ -25,29 +25,7 @@ static void free_table(selkie_node *node, struct outbox *outbox) {
     flight_free(node, &outbox->flight);
 }
 
-/* ---- The list of outboxes ---- */
-
-static void add_to_list(struct messages *messages, struct outbox *outbox) {
-    outbox->next = NULL;
-    if (messages->outboxes_end == NULL) {
-        messages->outboxes = outbox;
-    } else {
-        messages->outboxes_end->next = outbox;
-    }
-    messages->outboxes_end = outbox;
-}
-
-static void remove_from_list(struct messages *messages, const struct outbox *outbox) {
-    struct outbox **at = &messages->outboxes, *before = NULL;
-    while (*at != outbox) {
-        before = *at;
-        at = &before->next;
-    }
-    *at = outbox->next;
-    if (messages->outboxes_end == outbox) {
-        messages->outboxes_end = before;
-    }
-}
+/* ---- Opening ---- */
 
 /* The first epoch is random, so that a restarted process does not repeat the channels of its predecessor. */
 static uint32_t next_epoch(selkie_node *node) {
@@ -84,7 +62,7 @@ struct outbox *outbox_for(selkie_node *node, const struct selkie_member *member,
     *outbox = (struct outbox){.slot = member->slot, .kind = kind, .to = node_identity_of(member)};
     begin_channel(node, outbox);
     congestion_init(&outbox->congestion, rtt_of(node, member->slot));
-    add_to_list(&node->messages, outbox);
+    list_append(&node->messages.outboxes, &outbox->link);
     peer->outboxes[kind] = outbox;
     node_lower_deadline(node, DEADLINE_MESSAGES, node->now + IDLE_US); /* in case nothing is added */
     return outbox;
@@ -104,7 +82,7 @@ static void free_outbox(selkie_node *node, struct outbox *outbox) {
     if (outbox->missed != NULL) {
         delivery_free(node, outbox->missed);
     }
-    remove_from_list(&node->messages, outbox);
+    list_remove(&node->messages.outboxes, &outbox->link);
     peers_find(node, outbox->slot)->outboxes[outbox->kind] = NULL;
     free_table(node, outbox);
     node_release(node, outbox, sizeof *outbox);
@@ -113,7 +91,8 @@ static void free_outbox(selkie_node *node, struct outbox *outbox) {
 /* Returns how many messages at the front of the queue were sent, at least in part. */
 static size_t count_sent(const struct outbox *outbox) {
     size_t count = outbox->unsent != NULL && outbox->unsent_from > 0;
-    for (const struct delivery *at = outbox->queue.first; at != outbox->unsent; at = at->next) {
+    for (const struct delivery *at = delivery_queue_first(&outbox->queue); at != outbox->unsent;
+         at = LIST_AFTER(at, struct delivery, link)) {
         count++;
     }
     return count;
@@ -122,7 +101,7 @@ static size_t count_sent(const struct outbox *outbox) {
 /* After a timeout the owner is still a member, and may yet handle its messages: no other member gets them. */
 void outbox_close(selkie_node *node, struct outbox *outbox, int why) {
     size_t sent = count_sent(outbox);
-    for (size_t i = 0; outbox->queue.first != NULL; i++) {
+    for (size_t i = 0; outbox->queue.count > 0; i++) {
         struct delivery *delivery = outcome_dequeue(node, &outbox->queue);
         if (why != SELKIE_NODE_E_TIMEOUT) {
             outcome_returned(node, delivery, why, i < sent);
@@ -147,13 +126,13 @@ static void reset_channel(selkie_node *node, struct outbox *outbox) {
     outbox->handled += sent;
     report_missed_if_due(node, outbox);
     outbox->missed_after -= outbox->missed != NULL ? outbox->handled : 0;
-    outbox->unsent = outbox->queue.first;
+    outbox->unsent = delivery_queue_first(&outbox->queue);
     begin_channel(node, outbox);
     node_lower_deadline(node, DEADLINE_MESSAGES, node->now);
 }
 
 void outbox_reset_all(selkie_node *node) {
-    for (struct outbox *outbox = node->messages.outboxes; outbox != NULL; outbox = outbox->next) {
+    LIST_EACH (outbox, &node->messages.outboxes, struct outbox, link) {
         if (outbox->state == OUTBOX_OPEN) {
             reset_channel(node, outbox);
         }
@@ -171,8 +150,8 @@ void outbox_close_soon(selkie_node *node, struct outbox *outbox) {
 }
 
 void outbox_free_all(selkie_node *node) {
-    while (node->messages.outboxes != NULL) {
-        free_outbox(node, node->messages.outboxes);
+    LIST_EACH_SAFE (outbox, &node->messages.outboxes, struct outbox, link) {
+        free_outbox(node, outbox);
     }
 }
 
@@ -186,7 +165,7 @@ static void copy_stream(struct selkie_writer *writer, struct delivery **delivery
         selkie_put(writer, message->frame + *from, size);
         *from += (uint32_t)size;
         if (size == rest) {
-            *delivery = (*delivery)->next;
+            *delivery = LIST_AFTER(*delivery, struct delivery, link);
             *from = 0;
         }
     }
@@ -269,20 +248,16 @@ static void send_receipt(selkie_node *node, const struct outbox *outbox) {
 
 /* ---- Choosing what to send ---- */
 
-static uint64_t earlier(uint64_t one, uint64_t other) {
-    return one < other ? one : other;
-}
-
 static uint64_t next_due(const selkie_node *node, const struct outbox *outbox) {
     if (outbox->state == OUTBOX_REFUSED || outbox->state == OUTBOX_CLOSING) {
         return outbox->closes_at;
     }
-    if (outbox->queue.first == NULL) {
+    if (outbox->queue.count == 0) {
         return outbox->active_at + IDLE_US;
     }
-    uint64_t due = earlier(stall_due(node, &outbox->stall), outbox->flight.loss_time);
+    uint64_t due = min_u64(stall_due(node, &outbox->stall), outbox->flight.loss_time);
     return outbox->state == OUTBOX_OPEN
-               ? earlier(due, outbox->active_at + congestion_probe_timeout(&outbox->congestion))
+               ? min_u64(due, outbox->active_at + congestion_probe_timeout(&outbox->congestion))
                : due;
 }
 
@@ -359,13 +334,13 @@ bool outbox_has_capacity(const selkie_node *node, const struct outbox *outbox, s
     if (outbox->kind == CHANNEL_ANSWERS) {
         return messages->answer_bytes < messages->outgoing_max && outbox->queue.bytes < messages->outgoing_max / 4;
     }
-    return outbox->queue.first == NULL || outbox->queue.bytes + cost <= messages->outgoing_max;
+    return outbox->queue.count == 0 || outbox->queue.bytes + cost <= messages->outgoing_max;
 }
 
 /* In a stream, a message waits for the next turn of the host's loop, or for an ack if the window is full. So the messages
  * of one turn share segments. */
 void outbox_push(selkie_node *node, struct outbox *outbox, struct delivery *delivery) {
-    if (outbox->queue.first == NULL) {
+    if (outbox->queue.count == 0) {
         stall_restart(&outbox->stall, node->now);
     }
     outcome_enqueue(node, &outbox->queue, delivery);
@@ -436,7 +411,8 @@ static void free_handled(selkie_node *node, struct outbox *outbox, const struct 
     const struct delivery *needed = outbox->flight.acked < outbox->flight.sent
                                         ? flight_at(&outbox->flight, outbox->flight.acked + 1)->delivery
                                         : outbox->unsent;
-    while (outbox->handled < ack->handled && outbox->queue.first != NULL && outbox->queue.first != needed) {
+    while (outbox->handled < ack->handled && outbox->queue.count > 0 &&
+           delivery_queue_first(&outbox->queue) != needed) {
         struct delivery *delivery = outcome_dequeue(node, &outbox->queue);
         outbox->handled++;
         outbox->congestion.pto_count = 0;
@@ -447,7 +423,7 @@ static void free_handled(selkie_node *node, struct outbox *outbox, const struct 
         }
     }
     report_missed_if_due(node, outbox);
-    if (outbox->queue.first == NULL && outbox->flight.capacity > FLIGHT_CAPACITY_FIRST) {
+    if (outbox->queue.count == 0 && outbox->flight.capacity > FLIGHT_CAPACITY_FIRST) {
         SELKIE_ASSERT(outbox->flight.acked == outbox->flight.sent);
         free_table(node, outbox);
     }
@@ -584,7 +560,7 @@ static int reason_to_close(selkie_node *node, struct outbox *outbox) {
     if (outbox->state == OUTBOX_REFUSED || outbox->state == OUTBOX_CLOSING) {
         return outbox->closes_at <= node->now ? SELKIE_NODE_E_MEMBER_DOWN : 0;
     }
-    if (outbox->queue.first == NULL) {
+    if (outbox->queue.count == 0) {
         return outbox->active_at + IDLE_US <= node->now ? SELKIE_NODE_E_RESET : 0;
     }
     if (outbox->state == OUTBOX_WAITING && !peers_take_messages(node, &outbox->to)) {
@@ -608,7 +584,7 @@ static void run_timers(selkie_node *node, struct outbox *outbox) {
     if (outbox->flight.in_flight == 0) { /* if it has only waited for its turn, it needs no probe */
         send_segments(node, outbox);
     }
-    bool awaits_ack = outbox->state == OUTBOX_OPEN && outbox->queue.first != NULL;
+    bool awaits_ack = outbox->state == OUTBOX_OPEN && outbox->queue.count > 0;
     if (awaits_ack && (outbox->flight.in_flight > 0 || outbox->flight.lost == 0) &&
         outbox->active_at + congestion_probe_timeout(&outbox->congestion) <= node->now) {
         on_probe_timeout(node, outbox);
@@ -618,14 +594,13 @@ static void run_timers(selkie_node *node, struct outbox *outbox) {
 
 /* Round robin: outboxes that the pacer cuts off come first in the next interval. */
 void outbox_run_all(selkie_node *node) {
-    struct messages *messages = &node->messages;
-    const struct outbox *last = messages->outboxes_end;
+    struct list *outboxes = &node->messages.outboxes;
+    const struct list_link *last = outboxes->last;
     pacer_begin_round(node);
-    for (bool more = true; more && messages->outboxes != NULL && pacer_allows(node);) {
-        struct outbox *outbox = messages->outboxes;
-        more = outbox != last;
-        remove_from_list(messages, outbox);
-        add_to_list(messages, outbox);
-        run_timers(node, outbox);
+    for (bool more = true; more && !list_is_empty(outboxes) && pacer_allows(node);) {
+        struct list_link *link = list_pop_first(outboxes);
+        more = link != last;
+        list_append(outboxes, link);
+        run_timers(node, CONTAINER_OF(link, struct outbox, link));
     }
 }

@@ -23,7 +23,7 @@ enum outbox_state {
 };
 
 struct outbox {
-    struct outbox *next;
+    struct list_link link;
     uint32_t slot;
     enum channel_kind kind;
     struct selkie_inet to;

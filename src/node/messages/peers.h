@@ -15,18 +15,18 @@ struct messages {
     uint32_t peer_capacity;
 
     /* Outgoing: outbox.h. */
-    struct outbox *outboxes, *outboxes_end; /* a list, least recently served first */
-    size_t outgoing_max;                    /* bytes queued for one receiver */
-    size_t answer_bytes;                    /* bytes of answers queued for all askers together */
-    uint64_t timeout_us;                    /* of a stalled channel */
-    uint32_t epoch;                         /* of the latest channel; 0: none yet */
-    struct delivery_queue lost;             /* until the host is notified */
-    struct delivery_queue dropped;          /* requests and responses that left an outbox unconfirmed */
-    struct delivery_queue dropped_links;    /* the same for frames of links: link_channel.h */
-    bool has_link_progress;                 /* a frame of a link was handled */
-    size_t queued[FRAME_LINK + 1];          /* frames in all outboxes, by kind */
-    uint64_t lost_count;                    /* messages, requests and responses: selkie_node_undelivered */
-    struct delivery_queue early;            /* messages to owners and to all, until this node has joined */
+    struct list outboxes;                /* least recently served first */
+    size_t outgoing_max;                 /* bytes queued for one receiver */
+    size_t answer_bytes;                 /* bytes of answers queued for all askers together */
+    uint64_t timeout_us;                 /* of a stalled channel */
+    uint32_t epoch;                      /* of the latest channel; 0: none yet */
+    struct delivery_queue lost;          /* until the host is notified */
+    struct delivery_queue dropped;       /* requests and responses that left an outbox unconfirmed */
+    struct delivery_queue dropped_links; /* the same for frames of links: link_channel.h */
+    bool has_link_progress;              /* a frame of a link was handled */
+    size_t queued[FRAME_LINK + 1];       /* frames in all outboxes, by kind */
+    uint64_t lost_count;                 /* messages, requests and responses: selkie_node_undelivered */
+    struct delivery_queue early;         /* messages to owners and to all, until this node has joined */
     struct pacer pacer;
 
     /* To the owners of keys: routes.h. */
@@ -40,14 +40,14 @@ struct messages {
     bool are_owners_reported;
 
     /* Incoming: inbox.h and intake.h. */
-    struct delivery_queue own;         /* messages to this node itself, until the intake has capacity */
-    struct inbox *delayed_acks;        /* a list of the inboxes with a delayed ack */
-    struct intake {                    /* shared by all senders */
-        struct received *first, *last; /* messages that the host has not handled */
-        struct received *undelivered;  /* the first of them that the host has not seen */
-        size_t bytes, buffered_bytes;  /* memory of messages, and of out-of-order segments */
-        bool is_blocked;               /* input is waiting for memory, and must be resumed */
-        uint64_t reclaimed_at;         /* when inbox_reclaim last ran */
+    struct delivery_queue own;        /* messages to this node itself, until the intake has capacity */
+    struct list delayed_acks;         /* the inboxes with a delayed ack */
+    struct intake {                   /* shared by all senders */
+        struct list received;         /* messages that the host has not handled */
+        struct received *undelivered; /* the first of them that the host has not seen */
+        size_t bytes, buffered_bytes; /* memory of messages, and of out-of-order segments */
+        bool is_blocked;              /* input is waiting for memory, and must be resumed */
+        uint64_t reclaimed_at;        /* when inbox_reclaim last ran */
     } intakes[CHANNEL_KINDS];
     uint64_t last_id;                 /* of a message */
     size_t incoming_max;              /* bytes per intake */

@@ -6,40 +6,8 @@
 #include "base/panic.h"
 #include "node/core/state.h"
 
-enum { CAPACITY_MIN = 64 };
-
 _Static_assert(sizeof((struct routes *)0)->secret == crypto_shorthash_KEYBYTES, "the key of SipHash");
 _Static_assert(sizeof(uint64_t) == crypto_shorthash_BYTES, "the result of SipHash");
-
-static struct route **bucket_of(const struct routes *routes, uint64_t hash) {
-    return &routes->buckets[hash & (routes->capacity - 1)];
-}
-
-static void insert_route(struct routes *routes, struct route *route) {
-    struct route **bucket = bucket_of(routes, route->hash);
-    route->next = *bucket;
-    *bucket = route;
-}
-
-/* Without memory the table stays as it is, which only costs time. */
-static void resize_table(selkie_node *node, size_t capacity) {
-    struct routes *routes = &node->messages.routes;
-    struct route **old = routes->buckets, **buckets = node_allocate(node, capacity * sizeof *buckets);
-    size_t old_capacity = routes->capacity;
-    if (buckets == NULL) {
-        return;
-    }
-    memset(buckets, 0, capacity * sizeof *buckets);
-    routes->buckets = buckets;
-    routes->capacity = capacity;
-    for (size_t i = 0; i < old_capacity; i++) {
-        for (struct route *route = old[i], *next; route != NULL; route = next) {
-            next = route->next;
-            insert_route(routes, route);
-        }
-    }
-    node_release(node, old, old_capacity * sizeof *old);
-}
 
 static uint64_t hash_key(const struct routes *routes, const struct message *message) {
     unsigned char bytes[crypto_shorthash_BYTES];
@@ -49,60 +17,38 @@ static uint64_t hash_key(const struct routes *routes, const struct message *mess
     return hash;
 }
 
-static struct route *add_route(selkie_node *node, uint64_t hash) {
+struct route *routes_find_or_add(selkie_node *node, const struct message *message) {
     struct routes *routes = &node->messages.routes;
-    struct route *route = node_allocate(node, sizeof *route);
-    if (route == NULL) {
-        return NULL;
+    if (!routes->has_secret) {
+        node_random(node, routes->secret, sizeof routes->secret);
+        routes->has_secret = true;
     }
-    *route = (struct route){.hash = hash};
-    insert_route(routes, route);
-    if (++routes->count > routes->capacity) {
-        resize_table(node, 2 * routes->capacity);
+    uint64_t hash = hash_key(routes, message);
+    struct route *route = CONTAINER_OF(hash_table_find(&routes->table, hash), struct route, by_key);
+    if (route != NULL) {
+        return route;
+    }
+    route = node_allocate(node, sizeof *route);
+    if (route != NULL) {
+        *route = (struct route){0};
+        hash_table_add(&routes->table, &route->by_key, hash, &node->allocator);
     }
     return route;
 }
 
-struct route *routes_find_or_add(selkie_node *node, const struct message *message) {
-    struct routes *routes = &node->messages.routes;
-    if (routes->capacity == 0) {
-        node_random(node, routes->secret, sizeof routes->secret);
-        resize_table(node, CAPACITY_MIN);
-    }
-    if (routes->capacity == 0) {
-        return NULL;
-    }
-    uint64_t hash = hash_key(routes, message);
-    struct route *route = *bucket_of(routes, hash);
-    while (route != NULL && route->hash != hash) {
-        route = route->next;
-    }
-    return route != NULL ? route : add_route(node, hash);
-}
-
 void routes_remove_if_unused(selkie_node *node, struct route *route) {
     struct routes *routes = &node->messages.routes;
-    if (route->in_flight > 0 || route->held.first != NULL || route->is_ready) {
+    if (route->in_flight > 0 || route->held.count > 0 || list_contains(&routes->ready, &route->ready_link)) {
         return;
     }
-    struct route **at = bucket_of(routes, route->hash);
-    while (*at != route) {
-        at = &(*at)->next;
-    }
-    *at = route->next;
+    hash_table_remove(&routes->table, &route->by_key, &node->allocator);
     node_release(node, route, sizeof *route);
-    routes->count--;
-    SELKIE_ASSERT(routes->count > 0 || (routes->bytes == 0 && routes->held_bytes == 0));
-    if (routes->capacity > CAPACITY_MIN && routes->count < routes->capacity / 4) {
-        resize_table(node, routes->capacity / 2);
-    }
+    SELKIE_ASSERT(routes->table.count > 0 || (routes->bytes == 0 && routes->held_bytes == 0));
 }
 
 void routes_mark_ready(struct routes *routes, struct route *route) {
-    if (!route->is_ready) {
-        route->is_ready = true;
-        route->next_ready = routes->ready;
-        routes->ready = route;
+    if (!list_contains(&routes->ready, &route->ready_link)) {
+        list_prepend(&routes->ready, &route->ready_link);
     }
 }
 
@@ -134,12 +80,11 @@ void routes_return(selkie_node *node, struct delivery *delivery, bool may_have_a
 void routes_free(selkie_node *node) {
     struct routes *routes = &node->messages.routes;
     delivery_queue_free(node, &routes->returned);
-    for (size_t i = 0; i < routes->capacity; i++) {
-        for (struct route *route = routes->buckets[i], *next; route != NULL; route = next) {
-            next = route->next;
-            delivery_queue_free(node, &route->held);
-            node_release(node, route, sizeof *route);
-        }
+    for (struct hash_link *link = hash_table_next(&routes->table, NULL); link != NULL;) {
+        struct route *route = CONTAINER_OF(link, struct route, by_key);
+        link = hash_table_next(&routes->table, link);
+        delivery_queue_free(node, &route->held);
+        node_release(node, route, sizeof *route);
     }
-    node_release(node, routes->buckets, routes->capacity * sizeof *routes->buckets);
+    hash_table_free(&routes->table, &node->allocator);
 }

@@ -3,24 +3,23 @@
 #ifndef SELKIE_NODE_MESSAGES_ROUTE_TABLE_H
 #define SELKIE_NODE_MESSAGES_ROUTE_TABLE_H
 
+#include "base/hash_table.h"
 #include "node/messages/delivery.h"
 
 struct route {
-    struct route *next;       /* in its bucket */
-    struct route *next_ready; /* in routes.ready */
-    uint64_t hash; /* of key and `among`. Keys that collide share a route, and at worst wait for each other */
+    struct hash_link by_key; /* with `among`. Keys with equal hashes share a route, and at worst wait for each other */
+    struct list_link ready_link;
     struct delivery_queue held;
     uint32_t in_flight;       /* messages, including returned messages */
     struct selkie_inet owner; /* the receiver of these messages */
     bool has_returned;        /* the messages came back from `owner` */
-    bool is_ready;            /* it is in routes.ready */
 };
 
 struct routes {
-    struct route **buckets; /* by hash % capacity, a power of two */
-    size_t capacity, count;
+    struct hash_table table;
     unsigned char secret[16]; /* key of the hash, because the keys may come from the program's clients */
-    struct route *ready;
+    bool has_secret;
+    struct list ready; /* routes whose held messages may go on */
     struct delivery_queue returned;
     size_t bytes;      /* of all messages that have a route */
     size_t held_bytes; /* of the held messages */

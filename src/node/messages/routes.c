@@ -100,7 +100,7 @@ static bool has_capacity(const selkie_node *node, const struct selkie_inet *owne
 static int admit(selkie_node *node, struct route *route, struct delivery *delivery, bool is_accepted) {
     struct routes *routes = &node->messages.routes;
     size_t cost = message_cost(delivery->message);
-    bool must_wait = route->held.first != NULL || !keeps_order(route, &delivery->to);
+    bool must_wait = route->held.count > 0 || !keeps_order(route, &delivery->to);
     if (!is_accepted && !has_capacity(node, &delivery->to, cost, must_wait)) {
         return SELKIE_NODE_E_BUSY;
     }
@@ -173,8 +173,8 @@ static void reroute_or_lose(selkie_node *node, struct delivery *delivery) {
 
 static void release_held(selkie_node *node, struct route *route) {
     struct selkie_inet owner;
-    while (route->held.first != NULL) {
-        const struct message *message = route->held.first->message;
+    while (route->held.count > 0) {
+        const struct message *message = delivery_queue_first(&route->held)->message;
         if (find_owner(node, message, &owner) ? !keeps_order(route, &owner) : route->in_flight > 0) {
             return;
         }
@@ -194,10 +194,7 @@ void routes_run(selkie_node *node) {
         routes_mark_ready(routes, route);
         reroute_or_lose(node, delivery);
     }
-    while (routes->ready != NULL) {
-        struct route *route = routes->ready;
-        routes->ready = route->next_ready;
-        route->is_ready = false;
+    for (struct route *route; (route = LIST_POP(&routes->ready, struct route, ready_link)) != NULL;) {
         release_held(node, route);
         routes_remove_if_unused(node, route);
     }

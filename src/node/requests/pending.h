@@ -10,7 +10,7 @@
 struct requests {
     /* Of this node: requester.h. */
     struct request_table outgoing;
-    struct outgoing_request *oldest, *newest; /* a list of the same requests */
+    struct list outgoing_by_age; /* the same requests, oldest first */
     size_t outgoing_bytes;
     uint64_t last_id; /* 0: none yet */
 

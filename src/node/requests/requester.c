@@ -16,7 +16,7 @@ enum request_state { REQUEST_WAITING, REQUEST_SENT, REQUEST_FAILED };
 
 struct outgoing_request {
     struct request_entry entry; /* due at the deadline, or at once if it has failed */
-    struct outgoing_request *older, *newer;
+    struct list_link link;
     struct message *message;
     enum request_state state;
     int error;              /* FAILED: why. WAITING: why the last receiver did not respond, or 0 */
@@ -26,7 +26,7 @@ struct outgoing_request {
 };
 
 static struct outgoing_request *request_of(struct request_entry *entry) {
-    return (struct outgoing_request *)(void *)entry;
+    return CONTAINER_OF(entry, struct outgoing_request, entry);
 }
 
 static bool is_for_owner(const struct outgoing_request *request) {
@@ -61,15 +61,13 @@ static struct outgoing_request *add_request(selkie_node *node, struct message *m
     if (request == NULL) {
         return NULL;
     }
-    *request =
-        (struct outgoing_request){.entry = {.id = id, .due = due}, .older = requests->newest, .message = message};
-    if (!request_table_add(node, &requests->outgoing, &request->entry)) {
+    *request = (struct outgoing_request){.message = message};
+    if (!request_table_add(node, &requests->outgoing, &request->entry, id, due)) {
         node_release(node, request, sizeof *request);
         return NULL;
     }
     message->references++;
-    *(requests->newest != NULL ? &requests->newest->newer : &requests->oldest) = request;
-    requests->newest = request;
+    list_append(&requests->outgoing_by_age, &request->link);
     requests->outgoing_bytes += request_cost(message);
     return request;
 }
@@ -78,8 +76,7 @@ static void remove_request(selkie_node *node, struct outgoing_request *request) 
     struct requests *requests = &node->requests;
     SELKIE_ASSERT(requests->outgoing_bytes >= request_cost(request->message));
     requests->outgoing_bytes -= request_cost(request->message);
-    *(request->older != NULL ? &request->older->newer : &requests->oldest) = request->newer;
-    *(request->newer != NULL ? &request->newer->older : &requests->newest) = request->older;
+    list_remove(&requests->outgoing_by_age, &request->link);
     request_table_remove(node, &requests->outgoing, &request->entry);
     message_release(node, request->message);
     node_release(node, request, sizeof *request);
@@ -181,8 +178,8 @@ static int start_request(selkie_node *node, const struct request_target *target,
     if (message == NULL) {
         return SELKIE_NODE_E_NO_MEMORY;
     }
-    bool fits =
-        requests->oldest == NULL || requests->outgoing_bytes + request_cost(message) <= node->messages.outgoing_max;
+    bool fits = list_is_empty(&requests->outgoing_by_age) ||
+                requests->outgoing_bytes + request_cost(message) <= node->messages.outgoing_max;
     struct outgoing_request *request = fits ? add_request(node, message, id, node->now + timeout_us) : NULL;
     message_release(node, message);
     if (request == NULL) {
@@ -306,7 +303,7 @@ static void review_sent(selkie_node *node, struct outgoing_request *request) {
 }
 
 void requester_review(selkie_node *node) {
-    for (struct outgoing_request *request = node->requests.oldest; request != NULL; request = request->newer) {
+    LIST_EACH (request, &node->requests.outgoing_by_age, struct outgoing_request, link) {
         if (request->state == REQUEST_WAITING) {
             send_waiting(node, request);
         } else if (request->state == REQUEST_SENT) {
@@ -320,7 +317,7 @@ void requester_review(selkie_node *node) {
 /* The request is removed first, because the callback may cancel it. */
 static void end_request(selkie_node *node, struct outgoing_request *request, struct selkie_node_response response) {
     response.struct_size = sizeof response;
-    response.request = request->entry.id;
+    response.request = request->entry.by_id.hash;
     response.number = wire_get_frame(request->message->frame).number;
     node->stats.requests_failed += response.error != 0;
     remove_request(node, request);
@@ -381,8 +378,8 @@ bool requester_deliver(selkie_node *node) {
 }
 
 void requester_free(selkie_node *node) {
-    while (node->requests.oldest != NULL) {
-        remove_request(node, node->requests.oldest);
+    LIST_EACH_SAFE (request, &node->requests.outgoing_by_age, struct outgoing_request, link) {
+        remove_request(node, request);
     }
     request_table_free(node, &node->requests.outgoing);
 }

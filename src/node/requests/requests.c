@@ -58,7 +58,7 @@ bool requests_deliver(selkie_node *node) {
 
 uint64_t requests_count_pending(const selkie_node *node) {
     const struct requests *requests = &node->requests;
-    return requests->outgoing.count + requests->awaited + requests->unsent.count +
+    return requests->outgoing.by_id.count + requests->awaited + requests->unsent.count +
            node->messages.queued[FRAME_RESPONSE];
 }
 

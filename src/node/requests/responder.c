@@ -17,7 +17,7 @@ _Static_assert(sizeof(struct incoming_request) + 8 + 8 * sizeof(void *) <= INTAK
 _Static_assert(sizeof((struct requests *)0)->secret == crypto_shorthash_KEYBYTES, "the key of SipHash");
 
 static struct incoming_request *incoming_of(struct request_entry *entry) {
-    return (struct incoming_request *)(void *)entry;
+    return CONTAINER_OF(entry, struct incoming_request, entry);
 }
 
 /* Returns the ID under which the program knows the request that a frame is about. Requesters choose their IDs
@@ -53,8 +53,8 @@ static bool add_incoming(selkie_node *node, struct received *received, uint64_t 
     if (request == NULL) {
         return false;
     }
-    *request = (struct incoming_request){.entry = {.id = id, .due = due}, .received = received};
-    if (!request_table_add(node, &node->requests.incoming, &request->entry)) {
+    *request = (struct incoming_request){.received = received};
+    if (!request_table_add(node, &node->requests.incoming, &request->entry, id, due)) {
         node_release(node, request, sizeof *request);
         return false;
     }
@@ -144,7 +144,7 @@ static bool deliver_expiry(selkie_node *node) {
     request_table_set_due(&node->requests.incoming, entry, NEVER);
     node->requests.awaited--;
     if (node->host.cancelled != NULL) {
-        node->host.cancelled(node->host.ctx, entry->id);
+        node->host.cancelled(node->host.ctx, entry->by_id.hash);
     }
     return true;
 }

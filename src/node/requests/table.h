@@ -3,21 +3,24 @@
 #ifndef SELKIE_NODE_REQUESTS_TABLE_H
 #define SELKIE_NODE_REQUESTS_TABLE_H
 
+#include "base/hash_table.h"
 #include "selkie/node.h"
 
 struct request_entry {
-    struct request_entry *next; /* in its bucket */
-    uint64_t id, due;
+    struct hash_link by_id; /* its hash is the ID */
+    uint64_t due;
     size_t index; /* in the heap */
 };
 
 struct request_table {
-    struct request_entry **heap, **buckets; /* one allocation */
-    size_t count, capacity;                 /* the capacity of each is 0 or a power of two */
+    struct hash_table by_id;
+    struct request_entry **heap;
+    size_t heap_capacity;
 };
 
-/* Adds an entry whose `id` and `due` are set. Returns false if out of memory. */
-bool request_table_add(selkie_node *node, struct request_table *table, struct request_entry *entry);
+/* Returns false if out of memory. */
+bool request_table_add(selkie_node *node, struct request_table *table, struct request_entry *entry, uint64_t id,
+                       uint64_t due);
 void request_table_remove(selkie_node *node, struct request_table *table, const struct request_entry *entry);
 void request_table_set_due(struct request_table *table, struct request_entry *entry, uint64_t due);
 

@@ -17,6 +17,7 @@
  * chance 1 - members / (D + 1). To miss 28 (D + 1) / members times in a row has a chance of 10^-12. Two members that do
  * not know each other hear of each other in a Feed: 20 Feeds are enough, and more if a Feed has no room for all
  * members. */
+#include "base/minmax.h"
 #include "sim/state.h"
 
 #define DETECTIONS 4u
@@ -42,10 +43,6 @@ static uint64_t times(uint64_t duration_us, uint64_t count) {
     return count > 0 && duration_us > UINT64_MAX / count ? UINT64_MAX : duration_us * count;
 }
 
-static uint64_t larger(uint64_t a, uint64_t b) {
-    return a > b ? a : b;
-}
-
 /* Returns how many periods a suspicion lasts if it adapts to this many members with a multiplier of one. The preset has
  * a multiplier of 4 and a period of a second. */
 static double adapted_periods(uint32_t members) {
@@ -65,7 +62,7 @@ static uint64_t adapted(const struct selkie_config *config, double periods_each)
 static uint64_t suspicion_most(const struct selkie_config *config, double adapted_periods) {
     uint64_t most_us = config->suspect_to_down_after_us;
     if (config->adapt_multiplier > 0) {
-        most_us = larger(most_us, adapted(config, adapted_periods));
+        most_us = max_u64(most_us, adapted(config, adapted_periods));
     }
     bool longer = config->suspicion_max_factor > 1 && config->suspicion_confirmations > 0;
     return longer ? times(most_us, config->suspicion_max_factor) : most_us;
@@ -74,8 +71,8 @@ static uint64_t suspicion_most(const struct selkie_config *config, double adapte
 static void note_config(struct slowest *slowest, const struct selkie_config *config) {
     const struct selkie_periodic *down = &config->periodic_announce_to_down_members;
     slowest->period_us = config->probe_period_us > slowest->period_us ? config->probe_period_us : slowest->period_us;
-    slowest->suspicion_us = larger(suspicion_most(config, slowest->adapted_periods), slowest->suspicion_us);
-    slowest->health_most = larger(config->awareness_max, slowest->health_most);
+    slowest->suspicion_us = max_u64(suspicion_most(config, slowest->adapted_periods), slowest->suspicion_us);
+    slowest->health_most = max_u64(config->awareness_max, slowest->health_most);
     slowest->remove_least_us = config->remove_down_after_us < slowest->remove_least_us ? config->remove_down_after_us
                                                                                        : slowest->remove_least_us;
     slowest->announce_us = slower(config->periodic_announce.every_us, slowest->announce_us);

@@ -29,7 +29,7 @@ static void note_record(const struct kv_record *record) {
 static void note_frame(uint32_t session, struct selkie_reader in) {
     scripted.frames++;
     scripted.frame_size = in.left;
-    memcpy(scripted.frame, in.next, (size_t)kv_min(in.left, sizeof scripted.frame));
+    memcpy(scripted.frame, in.next, (size_t)min_u64(in.left, sizeof scripted.frame));
     const bool is_first = kv_get_number(&in) == 0;
     if (is_first && in.next[0] != KV_CLOSE && session != scripted.session) {
         scripted.session = session;

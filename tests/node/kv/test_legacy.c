@@ -44,7 +44,7 @@ static struct stores_file decode(const char *hex) {
 
 static void start_from_legacy_file(unsigned member, const char *hex, size_t size) {
     const struct stores_file file = decode(hex);
-    stores_put_file(member, file.bytes, (size_t)kv_min(size, file.size));
+    stores_put_file(member, file.bytes, (size_t)min_u64(size, file.size));
     stores_start(member, FILE_AGE_S);
 }
 

@@ -167,7 +167,7 @@ static void the_oldest_is_not_synced_if_an_older_member_has_just_appeared(void *
     stores_run(SELKIE_S(1));
     const struct kv *kv = stores_node(1)->kv;
     assert_true(kv->topology.is_oldest && !kv->topology.is_alone && kv->sync.has_reached_seed);
-    const uint64_t due = kv_max(kv->topology.grown_at, kv->sync.seed_reached_at) + SELKIE_MS(1500);
+    const uint64_t due = max_u64(kv->topology.grown_at, kv->sync.seed_reached_at) + SELKIE_MS(1500);
     stores_run(due - SELKIE_MS(50) - stores.network.now);
     stores_start(0, -YEAR_S);
     stores_set(0, "a", "1");

@@ -219,7 +219,7 @@ static void a_confirmed_write_survives_a_power_cut_on_two_disks_or_on_all_that_e
         stores_set(2, "a", "1");
         assert_int_equal(stores_wait(2, 0), 0);
         const uint64_t reported = stores.hosts[2].waited.disks;
-        assert_in_range(reported, kv_min(file_counts[has_file], 2), count_disks_after_power_cut("a"));
+        assert_in_range(reported, min_u64(file_counts[has_file], 2), count_disks_after_power_cut("a"));
         assert_true(stores.hosts[2].has_no_file || stores_status(2).entries == 1);
     }
 }

@@ -29,7 +29,7 @@ static unsigned logged(const char *text) {
 }
 
 static struct outbox *outbox(void) {
-    return ledger_node(0)->messages.outboxes;
+    return LIST_FRONT(&ledger_node(0)->messages.outboxes, struct outbox, link);
 }
 
 /* ---- The network ---- */

@@ -276,7 +276,7 @@ static void a_channel_with_a_wrong_hash_is_reset(void **state) {
     form(2, 8);
     send_some(0, 1, 10);
     run_until_handled(SELKIE_S(1));
-    network.members[0].node->messages.outboxes->hash_sent++;
+    LIST_FRONT(&network.members[0].node->messages.outboxes, struct outbox, link)->hash_sent++;
     send_some(0, 1, 10);
     network_run(&network, SELKIE_S(1));
     assert_int_equal(came[0][1], 10);

@@ -116,9 +116,11 @@ static bool is_done(void) {
     }
     for (unsigned i = 0; i < MEMBERS; i++) {
         const selkie_node *node = network.members[i].node;
-        for (const struct outbox *outbox = node != NULL ? node->messages.outboxes : NULL; outbox != NULL;
-             outbox = outbox->next) {
-            if (outbox->queue.first != NULL) {
+        if (node == NULL) {
+            continue;
+        }
+        LIST_EACH (outbox, &node->messages.outboxes, struct outbox, link) {
+            if (outbox->queue.count > 0) {
                 return false;
             }
         }
