@@ -84,7 +84,7 @@ static void send_segment(unsigned index, struct segment_header head, const unsig
     unsigned char payload[SEGMENT_HEADER_V4 + FRAME_HEAD + BODY_MAX];
     struct selkie_writer writer = {payload, sizeof payload, false};
     head.sender = wire_identity(WIRE_MALICIOUS);
-    head.is_at_start = head.has_epoch = true;
+    head.is_at_start = true;
     wire_put_segment(&writer, &head);
     selkie_put(&writer, contents, size);
     wire_announce(&world.wire, index + 1);

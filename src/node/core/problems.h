@@ -27,7 +27,6 @@
       "the other members consider this node failed, and it has no higher generation to rejoin with")                   \
     X(PAUSE, pauses, WARNING, "this process did not run for a while")                                                  \
     X(STALL, message_stalls, WARNING, "messages are not acknowledged by")                                              \
-    X(OWNER_ID, owner_id_warnings, WARNING, "the tag owner-id is ignored by the member")                               \
     X(ELECTION, elections_timed_out, WARNING, "an election timed out")                                                 \
     X(KV_STALL, kv_stalls, ERROR, "the key-value store refuses the writes of other members")                           \
     X(KV_FILE, kv_file_errors, ERROR, "cannot write the file of the key-value store")                                  \

@@ -1,4 +1,4 @@
-/* Whether a member wants to own keys at present. It says so in a section of its data, which version 0.2 ignores. */
+/* Whether a member wants to own keys at present. It says so in a section of its data (P37.6). */
 #ifndef SELKIE_NODE_MESSAGES_AVAILABILITY_H
 #define SELKIE_NODE_MESSAGES_AVAILABILITY_H
 

@@ -42,7 +42,8 @@ bool candidate_is_among(const selkie_node *node, const struct selkie_member *mem
     return is_among(&described, among);
 }
 
-const char *candidate_id_of(const struct selkie_node_member *member) {
+/* Returns the tag `owner-id`, or NULL if the member has none or it is empty. */
+static const char *candidate_id_of(const struct selkie_node_member *member) {
     const char *id = selkie_node_tag(member, "owner-id");
     return id != NULL && id[0] != '\0' ? id : NULL;
 }

@@ -29,9 +29,6 @@ bool candidate_is_superseded(const selkie_node *node, const struct candidate *ca
 /* Returns true if another member matches `among`, which may be NULL. */
 bool candidate_is_among(const selkie_node *node, const struct selkie_member *member, const char *among);
 
-/* Returns the tag `owner-id`, or NULL if the member has none or it is empty. */
-const char *candidate_id_of(const struct selkie_node_member *member);
-
 /* Hashes all that decides the owners of keys, whatever `among` is. */
 uint64_t candidates_hash(const selkie_node *node);
 

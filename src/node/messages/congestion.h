@@ -24,7 +24,7 @@ struct congestion {
     uint16_t window;         /* congestion window */
     uint16_t window_max;     /* before the last reduction */
     uint16_t ssthresh;       /* slow start threshold */
-    uint8_t share;           /* 0: none, because no ack has arrived or the receiver has version 0.2 */
+    uint8_t share;           /* 0: no ack has arrived */
     bool is_measured;
     uint8_t blind_timeouts; /* probe timeouts since the last RTT sample */
     unsigned pto_count;     /* consecutive probe timeouts */

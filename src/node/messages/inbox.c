@@ -16,7 +16,7 @@
 enum {
     ACK_EVERY = 2,              /* segments: then the ack waits only for the datagrams that are already in the socket */
     ACK_LATEST = SHARE_MAX / 2, /* and then not even for those, so that the sender works while we do */
-    CLOSED_MAX = 4,             /* former channels of a sender without epochs, whose segments may still be in flight */
+    CLOSED_MAX = 4,             /* former channels: the epoch is lost when the sender renews its identity */
     CAPACITY_FIRST = 1024       /* bytes of a message */
 };
 
@@ -32,7 +32,6 @@ struct buffered_segment {
 struct inbox {
     struct list_link delayed_link; /* in messages.delayed_acks */
     uint64_t ack_at;               /* NEVER: no ack is pending */
-    uint32_t slot;
     enum channel_kind kind;
     struct selkie_inet sender;
     uint64_t channel; /* 0: none */
@@ -51,7 +50,7 @@ struct inbox {
     uint64_t handled;     /* messages */
     uint64_t rejected;    /* as in struct ack, until the sender's receipt arrives */
     uint64_t counted_at;  /* when `handled` last grew */
-    bool is_version_0_2;  /* the sender knows neither rejections nor shares */
+
     uint32_t unacked;     /* segments since the last ack */
     uint64_t received_at; /* when the last new segment arrived */
     uint64_t round;       /* the last interval in which it sent segments */
@@ -174,12 +173,8 @@ static void send_ack(selkie_node *node, struct inbox *inbox) {
                       .is_leaving = node_is_leaving(node),
                       .handled = inbox->handled,
                       .rejected = inbox->rejected,
-                      .window = receive_window_size(node, inbox->kind, inbox->unfinished != NULL)};
-    if (inbox->is_version_0_2) {
-        ack.window = receive_window_without_share(node, inbox->slot, ack.window);
-    } else {
-        ack.share = receive_window_share(node);
-    }
+                      .window = receive_window_size(node, inbox->kind, inbox->unfinished != NULL),
+                      .share = receive_window_share(node)};
     uint64_t delay_us = node->now - inbox->received_at;
     inbox->ack_at = NEVER;
     inbox->unacked = 0;
@@ -257,7 +252,7 @@ static void close_channel(selkie_node *node, struct inbox *inbox) {
 
 /* Returns true if a segment belongs to a channel that has ended, even if no segment of that channel arrived before. */
 static bool is_obsolete(const struct inbox *inbox, const struct segment_header *head) {
-    if (head->has_epoch && inbox->epoch != 0 && wire_epoch_is_used(wire_epoch(head->channel), inbox->epoch)) {
+    if (inbox->epoch != 0 && wire_epoch_is_used(wire_epoch(head->channel), inbox->epoch)) {
         return true;
     }
     for (unsigned i = 0; i < CLOSED_MAX; i++) {
@@ -278,11 +273,10 @@ static void open_channel(selkie_node *node, struct inbox *inbox, const struct se
     struct messages *messages = &node->messages;
     close_channel(node, inbox);
     inbox->channel = head->channel;
-    inbox->epoch = head->has_epoch ? wire_epoch(head->channel) : 0;
+    inbox->epoch = wire_epoch(head->channel);
     inbox->own_generation = selkie_inet_generation(node_self(node));
     inbox->hash = wire_hash_init(node_self(node));
     inbox->up_to = inbox->handled = inbox->rejected = 0;
-    inbox->is_version_0_2 = !head->has_epoch;
     inbox->processed = inbox->head_size = inbox->unacked = 0;
     if (inbox->kind == CHANNEL_MESSAGES && !messages->has_received) {
         messages->has_received = true;
@@ -297,7 +291,7 @@ static bool find_channel(selkie_node *node, struct inbox *inbox, const struct se
         close_channel(node, inbox);
     }
     if (head->channel == inbox->channel && head->channel != 0) {
-        inbox->epoch = head->has_epoch ? wire_epoch(head->channel) : 0; /* the sender may have renewed its identity */
+        inbox->epoch = wire_epoch(head->channel); /* the sender may have renewed its identity */
         return true;
     }
     if (!head->is_at_start || is_obsolete(inbox, head)) {
@@ -470,7 +464,7 @@ static struct inbox *find_inbox(selkie_node *node, const struct selkie_inet *sen
     }
     struct inbox *inbox = peer->inboxes[kind] = node_allocate(node, sizeof *inbox);
     if (inbox != NULL) {
-        *inbox = (struct inbox){.slot = member.slot, .kind = kind, .ack_at = NEVER};
+        *inbox = (struct inbox){.kind = kind, .ack_at = NEVER};
     }
     return inbox;
 }
@@ -524,7 +518,7 @@ static void remove_handled(selkie_node *node, struct inbox *inbox) {
         list_remove(&inbox->received, &received->inbox_link);
         inbox->handled++;
         inbox->counted_at = node->now;
-        inbox->rejected = inbox->rejected << 1 | (received->is_rejected && !inbox->is_version_0_2);
+        inbox->rejected = inbox->rejected << 1 | received->is_rejected;
         intake_remove(node, received);
     }
 }

@@ -10,7 +10,7 @@
 #define LEFT_US SELKIE_MS(100) /* wait for the last acks of a member that left */
 #define RENAME_US SELKIE_S(10) /* how long the update that a member has restarted may take */
 
-enum { COALESCE_FROM = 3 }; /* segments in flight */
+enum { COALESCE_FROM = 3, INITIAL_PEER_WINDOW = 512 }; /* segments in flight */
 
 /* An asker controls how large the segment table gets, so a table that has grown is charged to the limit for answers. */
 static size_t table_cost(const struct outbox *outbox) {
@@ -44,7 +44,7 @@ static void begin_channel(selkie_node *node, struct outbox *outbox) {
     outbox->hash_sent = wire_hash_init(&outbox->to);
     flight_restart(&outbox->flight);
     outbox->handled = outbox->unsent_from = 0;
-    outbox->peer_window = SEGMENTS_MAX_0_2;
+    outbox->peer_window = INITIAL_PEER_WINDOW;
     outbox->closes_at = NEVER;
     outbox->active_at = node->now;
     stall_restart(&outbox->stall, node->now);
@@ -179,7 +179,6 @@ static struct selkie_writer begin_segment(const selkie_node *node, const struct 
                                         .number = number,
                                         .before = before,
                                         .is_at_start = outbox->flight.acked == 0,
-                                        .has_epoch = true,
                                         .kind = outbox->kind};
     wire_put_segment(&writer, &head);
     return writer;

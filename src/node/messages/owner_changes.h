@@ -1,4 +1,4 @@
-/* Notifies the host when keys may have moved, and warns about members that ignore the tag `owner-id`. */
+/* Notifies the host when keys may have moved. */
 #ifndef SELKIE_NODE_MESSAGES_OWNER_CHANGES_H
 #define SELKIE_NODE_MESSAGES_OWNER_CHANGES_H
 

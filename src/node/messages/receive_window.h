@@ -18,7 +18,4 @@ uint16_t receive_window_size(const selkie_node *node, enum channel_kind kind, bo
 /* Returns the share of each active sender. */
 uint8_t receive_window_share(const selkie_node *node);
 
-/* A sender of version 0.2 knows no share, and does not pace. Returns the window that has to protect the socket too. */
-uint16_t receive_window_without_share(const selkie_node *node, uint32_t slot, uint16_t window);
-
 #endif

@@ -19,9 +19,10 @@ _Static_assert(SELKIE_NODE_DELIVERIES_MAX - 1 <= UINT8_MAX >> FRAME_REDELIVERIES
 /* ---- Segments ---- */
 
 void wire_put_segment(struct selkie_writer *writer, const struct segment_header *head) {
-    unsigned flags =
-        (selkie_inet_is_v4(&head->sender) ? 0u : SEGMENT_V6) | (head->is_at_start ? SEGMENT_AT_START : 0u) |
-        (head->kind == CHANNEL_ANSWERS ? SEGMENT_OF_ANSWERS : 0u) | (head->has_epoch ? SEGMENT_HAS_EPOCH : 0u);
+    unsigned flags = SEGMENT_HAS_EPOCH;
+    flags |= selkie_inet_is_v4(&head->sender) ? 0u : SEGMENT_V6;
+    flags |= head->is_at_start ? SEGMENT_AT_START : 0u;
+    flags |= head->kind == CHANNEL_ANSWERS ? SEGMENT_OF_ANSWERS : 0u;
     flags |= head->kind == CHANNEL_LINKS ? SEGMENT_OF_LINKS : 0u;
     selkie_put_u8(writer, PAYLOAD_SEGMENT);
     selkie_put_u8(writer, (uint8_t)flags);
@@ -33,11 +34,10 @@ void wire_put_segment(struct selkie_writer *writer, const struct segment_header 
 
 bool wire_get_segment(struct selkie_reader *reader, struct segment_header *head) {
     uint8_t kind, flags;
-    if (!selkie_get_u8(reader, &kind) || !selkie_get_u8(reader, &flags)) {
+    if (!selkie_get_u8(reader, &kind) || !selkie_get_u8(reader, &flags) || (flags & SEGMENT_HAS_EPOCH) == 0) {
         return false;
     }
     head->is_at_start = (flags & SEGMENT_AT_START) != 0;
-    head->has_epoch = (flags & SEGMENT_HAS_EPOCH) != 0;
     head->kind = (flags & SEGMENT_OF_ANSWERS) != 0 ? CHANNEL_ANSWERS : CHANNEL_MESSAGES;
     head->kind = (flags & SEGMENT_OF_LINKS) != 0 ? CHANNEL_LINKS : head->kind;
     return codec_get_identity(reader, &head->sender, (flags & SEGMENT_V6) != 0) &&

@@ -15,9 +15,8 @@
 enum channel_kind { CHANNEL_MESSAGES, CHANNEL_ANSWERS, CHANNEL_LINKS, CHANNEL_KINDS };
 
 enum {
-    SEGMENTS_MAX = 2048,    /* sent and not acknowledged cumulatively, per channel */
-    SEGMENTS_MAX_0_2 = 512, /* the same in version 0.2 */
-    SHARE_MAX = 32,         /* segments. Linux's default socket buffer of 208 KB holds 92, at 2,304 bytes each */
+    SEGMENTS_MAX = 2048, /* sent and not acknowledged cumulatively, per channel */
+    SHARE_MAX = 32,      /* segments. Linux's default socket buffer of 208 KB holds 92, at 2,304 bytes each */
     SEGMENT_HEADER_V4 = 1 + 1 + 12 + 8 + 8 + 4,
     SEGMENT_HEADER_V6 = SEGMENT_HEADER_V4 + 12
 };
@@ -29,12 +28,12 @@ struct segment_header {
     uint64_t number;  /* from 1; 0: an empty probe that only elicits an ack */
     uint32_t before;  /* hash of the channel before this segment */
     bool is_at_start; /* the sender has received no ack yet */
-    bool has_epoch;   /* later channels of this sender have a higher wire_epoch. Version 0.2 draws it at random */
+
     enum channel_kind kind;
 };
 
 /* An ack, or a reset if `is_reset` is set. In a reset, `up_to` is the sender's latest epoch and `hash` is
- * wire_hash_init of the member that resets. Version 0.2 leaves both 0. */
+ * wire_hash_init of the member that resets. */
 struct ack {
     uint64_t channel;
     bool is_reset;     /* the receiver no longer has this channel */
@@ -52,7 +51,8 @@ struct ack {
 enum { SEGMENT_V6 = 1, SEGMENT_AT_START = PAYLOAD_AT_START, SEGMENT_OF_ANSWERS = 4, SEGMENT_HAS_EPOCH = 8 };
 enum { SEGMENT_OF_LINKS = 16 }; /* link_channel.h */
 
-/* A channel's ID is its epoch, followed by the slot that the receiver has at the sender. */
+/* A channel's ID is its epoch, followed by the slot that the receiver has at the sender. Later channels of a sender
+ * have higher epochs. */
 static inline uint32_t wire_epoch(uint64_t channel) {
     return (uint32_t)(channel >> 32);
 }

@@ -295,39 +295,20 @@ static void a_process_with_the_generation_of_its_predecessor_loses_nothing(void 
     ledger_free();
 }
 
-/* ---- Version 0.2 ---- */
-
-/* Its segments have no epoch, and its resets say nothing but the channel. */
-static bool speak_version_0_2(struct network *network, struct datagram *datagram) {
+static bool hide_who_resets(struct network *network, struct datagram *datagram) {
     unsigned char *payload = datagram->bytes + SELKIE_CLUSTER_PREFIX;
     (void)network;
-    if (ledger_is_payload(datagram, PAYLOAD_SEGMENT)) {
-        payload[1] &= (unsigned char)~SEGMENT_HAS_EPOCH;
-    } else if (ledger_is_payload(datagram, PAYLOAD_SEGMENT_ACK) && payload[1] != 0) {
+    if (ledger_is_payload(datagram, PAYLOAD_SEGMENT_ACK) && payload[1] != 0) {
         memset(payload + 2 + 8, 0, 8 + 4);
     }
     return true;
 }
 
-/* Rules: P34.4 */
-static void channels_of_version_0_2_come_in_any_order(void **state) {
-    (void)state;
-    form(2);
-    ledger.network.on_datagram = speak_version_0_2;
-    for (unsigned i = 0; i < 3; i++) {
-        send_one(1, 100);
-        ledger_run(SELKIE_S(61));
-        ledger_node(0)->messages.epoch -= 1000;
-    }
-    assert_string_equal(ledger_received(1), "1 2 3");
-    ledger_free();
-}
-
 /* Rules: P34.6, P34.7 */
-static void a_reset_by_version_0_2_loses_only_what_was_sent(void **state) {
+static void a_reset_by_an_unknown_process_loses_only_what_was_sent(void **state) {
     (void)state;
     form(2);
-    ledger.network.on_datagram = speak_version_0_2;
+    ledger.network.on_datagram = hide_who_resets;
     send_one(1, 100);
     ledger_run(SELKIE_S(1));
     outbox()->hash_sent++;
@@ -542,8 +523,7 @@ int main(void) {
         cmocka_unit_test(late_segments_of_an_earlier_channel_change_nothing),
         cmocka_unit_test(a_restored_sender_skips_the_epochs_it_has_used),
         cmocka_unit_test(a_process_with_the_generation_of_its_predecessor_loses_nothing),
-        cmocka_unit_test(channels_of_version_0_2_come_in_any_order),
-        cmocka_unit_test(a_reset_by_version_0_2_loses_only_what_was_sent),
+        cmocka_unit_test(a_reset_by_an_unknown_process_loses_only_what_was_sent),
         cmocka_unit_test(a_broken_direct_path_is_logged_and_times_out),
         cmocka_unit_test(a_small_mtu_is_logged_and_times_out_although_small_segments_arrive),
         cmocka_unit_test(the_default_timeout_lets_a_crashed_owner_fail_first),

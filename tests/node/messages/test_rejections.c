@@ -140,25 +140,6 @@ static void a_host_that_does_not_confirm_can_reject_in_its_callback(void **state
     ledger_free();
 }
 
-static bool clear_epoch_flag(struct network *network, struct datagram *datagram) {
-    (void)network;
-    if (ledger_is_payload(datagram, PAYLOAD_SEGMENT)) {
-        datagram->bytes[6] &= (unsigned char)~SEGMENT_HAS_EPOCH;
-    }
-    return true;
-}
-
-/* Rules: P34.27 */
-static void a_sender_of_an_earlier_version_sees_a_confirmation(void **state) {
-    (void)state;
-    form_rejecting();
-    ledger.network.on_datagram = clear_epoch_flag;
-    assert_int_equal(ledger_send(1, 0), 0);
-    ledger_run(SELKIE_S(1));
-    assert_int_equal(ledger_stats(0).messages_handled, 1);
-    ledger_free();
-}
-
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_sender_is_told_and_the_next_owner_gets_nothing),
@@ -166,7 +147,6 @@ int main(void) {
         cmocka_unit_test(a_receipt_clears_only_the_rejections_that_the_sender_has_seen),
         cmocka_unit_test(a_sender_that_sends_no_receipt_does_not_keep_the_receivers_memory),
         cmocka_unit_test(a_host_that_does_not_confirm_can_reject_in_its_callback),
-        cmocka_unit_test(a_sender_of_an_earlier_version_sees_a_confirmation),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

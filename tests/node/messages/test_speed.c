@@ -205,36 +205,6 @@ static void random_loss_does_not_throttle_a_flood(void **state) {
     line_free();
 }
 
-/* ---- Version 0.2 ---- */
-
-static unsigned largest_window;
-
-static bool speak_version_0_2(struct network *network, struct datagram *datagram) {
-    unsigned char *payload = datagram->bytes + SELKIE_CLUSTER_PREFIX;
-    struct selkie_reader reader = {payload, datagram->size - SELKIE_CLUSTER_PREFIX, false};
-    struct ack ack;
-    (void)network;
-    if (payload[0] == PAYLOAD_SEGMENT) {
-        payload[1] &= (unsigned char)~SEGMENT_HAS_EPOCH;
-    } else if (payload[0] == PAYLOAD_SEGMENT_ACK) {
-        assert_true(wire_get_ack(&reader, &ack));
-        assert_int_equal(ack.share, 0); /* it would take the share for selective acks */
-        largest_window = ack.window > largest_window ? ack.window : largest_window;
-    }
-    return true;
-}
-
-/* Rules: P34.24 */
-static void a_sender_of_version_0_2_gets_a_small_window_and_no_share(void **state) {
-    const struct line_options options = line_of(100, SELKIE_MS(5));
-    (void)state;
-    line_init(&options);
-    line_network.on_datagram = speak_version_0_2;
-    assert_int_not_equal(kb_per_s(&one_stream, SELKIE_MS(50)), 0);
-    assert_int_equal(largest_window, 32);
-    line_free();
-}
-
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_first_messages_after_a_join_do_not_stall),
@@ -250,7 +220,6 @@ int main(void) {
         cmocka_unit_test(a_flood_to_all_leaves_room_for_the_failure_detector),
         cmocka_unit_test(the_throttle_ends_with_its_cause),
         cmocka_unit_test(random_loss_does_not_throttle_a_flood),
-        cmocka_unit_test(a_sender_of_version_0_2_gets_a_small_window_and_no_share),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,4 @@
 /* The tag `owner-id`, notifications about owners, messages to some members, and finding a member by name. */
-#include "node/earlier.h"
 #include "node/ledger.h"
 
 #include <setjmp.h>
@@ -114,18 +113,6 @@ static void the_hash_of_an_id_is_stable_and_an_empty_id_is_none(void **state) {
     ledger_free();
 }
 
-static void a_member_with_an_id_warns_about_earlier_versions(void **state) {
-    (void)state;
-    form();
-    set_tag(0, "owner-id", "cache-0");
-    assert_int_equal(ledger_stats(0).owner_id_warnings, 0);
-    earlier_knows_no_requests(ledger_node(2));
-    ledger_run(SELKIE_S(2));
-    assert_int_equal(network_logged(&ledger.network, 0, "owner-id is ignored by the member 10.0.0.3:7946"), 1);
-    assert_int_equal(ledger_stats(1).owner_id_warnings, 0);
-    ledger_free();
-}
-
 /* ---- Notifications ---- */
 
 static void expect_notifications(unsigned at_least, unsigned at_most) {
@@ -204,7 +191,6 @@ int main(void) {
         cmocka_unit_test(a_member_that_returns_at_another_address_gets_exactly_its_keys),
         cmocka_unit_test(only_a_candidate_supersedes_another),
         cmocka_unit_test(the_hash_of_an_id_is_stable_and_an_empty_id_is_none),
-        cmocka_unit_test(a_member_with_an_id_warns_about_earlier_versions),
         cmocka_unit_test(the_host_is_notified_when_keys_may_have_moved),
         cmocka_unit_test(a_message_to_all_can_be_limited),
         cmocka_unit_test(a_name_finds_a_live_member_and_then_the_latest),

@@ -15,7 +15,7 @@ static const struct selkie_inet sender = {
 static const struct selkie_inet receiver = {
     .ip = {[10] = 0xff, 0xff, 10, 0, 0, 2}, .port = {0x1f, 0x0a}, .generation = {[6] = 3, 0xe8}};
 
-static const unsigned char part_sample[] = {41,   2,    10,   0,   0, 1,    0x1f, 0x0a,
+static const unsigned char part_sample[] = {41,   10,   10,   0,   0, 1,    0x1f, 0x0a,
                                             0,    0,    0,    0,   3, 0xe8,          /* flags, sender */
                                             9,    8,    7,    6,   5, 4,    3,    2, /* channel */
                                             1,    0,    0,    0,   0, 0,    0,    0, /* number */
@@ -51,6 +51,8 @@ static void segments_have_their_format(void **state) {
         reader = (struct selkie_reader){part_sample, size, false};
         assert_false(wire_get_segment(&reader, &read));
     }
+    bytes[1] &= (unsigned char)~SEGMENT_HAS_EPOCH;
+    assert_false(wire_get_segment(&(struct selkie_reader){bytes, sizeof part_sample, false}, &read));
 }
 
 static void acks_have_their_format(void **state) {
@@ -99,7 +101,7 @@ static void the_flags_of_version_0_3_have_their_format(void **state) {
     unsigned char bytes[64];
     struct selkie_writer writer = {bytes, sizeof bytes, false};
     (void)state;
-    wire_put_segment(&writer, &(struct segment_header){.sender = sender, .has_epoch = true});
+    wire_put_segment(&writer, &(struct segment_header){.sender = sender});
     assert_int_equal(bytes[1], 8);
     assert_int_equal(wire_epoch(0x0203040506070809), 0x02030405);
     assert_true(wire_epoch_is_used(UINT32_MAX, 1) && wire_epoch_is_used(1, 1) && wire_epoch_is_used(1, 1 << 20));
