@@ -6,6 +6,7 @@
 #include "fuzz/host.h"
 #include "fuzz/input.h"
 #include "fuzz/store.h"
+#include "node/core/codec.h"
 #include "node/kv/file_format.h"
 #include "node/kv/fingerprints.h"
 
@@ -49,7 +50,7 @@ static void build_header(unsigned what) {
         struct selkie_writer out = {given.bytes + MAGIC_SIZE, KV_FILE_HEADER_SIZE - MAGIC_SIZE, false};
         selkie_put_u32(&out, what & IS_LEGACY ? 1 : 3);
         selkie_put_u64(&out, SALT);
-        selkie_put_u64(&out, kv_siphash(0, given.bytes + MAGIC_SIZE, sizeof(uint32_t) + sizeof(uint64_t)));
+        selkie_put_u64(&out, codec_hash(0, given.bytes + MAGIC_SIZE, sizeof(uint32_t) + sizeof(uint64_t)));
     }
 }
 

@@ -10,6 +10,7 @@
 #include "node/join/absent.h"
 #include "node/kv/kv.h"
 #include "node/leader/leader.h"
+#include "node/messages/inbox.h"
 #include "node/messages/messages.h"
 
 #define PAUSE_MIN SELKIE_MS(200) /* shorter pauses are harmless */
@@ -17,7 +18,7 @@
 uint64_t deadlines_next(const selkie_node *node) {
     uint64_t due = selkie_schedule_next_due(node->timers);
     for (unsigned i = 0; i < DEADLINE_COUNT; i++) {
-        due = node->deadlines[i] < due ? node->deadlines[i] : due;
+        due = min_u64(due, node->deadlines[i]);
     }
     return due;
 }
@@ -28,11 +29,11 @@ int selkie_node_wait_ms(const selkie_node *node) {
         return -1;
     }
     uint64_t wait_ms = due > now ? (due - now + 999) / 1000 : 0;
-    return wait_ms < INT_MAX ? (int)wait_ms : INT_MAX;
+    return (int)min_u64(wait_ms, INT_MAX);
 }
 
 void deadlines_detect_pause(selkie_node *node) {
-    uint64_t due = deadlines_next(node), since = due > node->last ? due : node->last;
+    uint64_t since = max_u64(deadlines_next(node), node->last);
     if (node->last != NEVER && since != NEVER && node->now > since && node->now - since >= PAUSE_MIN) {
         char length[40];
         snprintf(length, sizeof length, "%" PRIu64 " ms", (node->now - since) / 1000);
@@ -48,6 +49,11 @@ typedef void deadline_handler(selkie_node *node);
 /* For work that the end of every call does anyway: see call.c. */
 static void wake_only(selkie_node *node) {
     (void)node;
+}
+
+/* This is due after most batches of datagrams, so it has its own deadline and visits no outbox. */
+static void send_delayed_acks(selkie_node *node) {
+    inbox_ack_all(node, false);
 }
 
 static void restart_engine_timers(selkie_node *node) {
@@ -94,7 +100,7 @@ static deadline_handler *handler_of(enum deadline deadline) {
     case DEADLINE_LEADER:
         return leader_run;
     case DEADLINE_ACKS:
-        return messages_send_acks;
+        return send_delayed_acks;
     case DEADLINE_MESSAGES:
         return messages_run;
     case DEADLINE_KV:

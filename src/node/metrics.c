@@ -21,7 +21,7 @@ struct text {
 };
 
 __attribute__((format(printf, 2, 3))) static void print(struct text *text, const char *format, ...) {
-    size_t used = text->size < text->capacity ? text->size : text->capacity;
+    size_t used = min_size(text->size, text->capacity);
     va_list arguments;
     va_start(arguments, format);
     int size = vsnprintf(text->capacity > used ? text->bytes + used : NULL, text->capacity - used, format, arguments);

@@ -15,6 +15,7 @@
 #include "node/members/tags.h"
 #include "node/messages/inbox.h"
 #include "node/messages/messages.h"
+#include "node/messages/outbox.h"
 #include "node/queries/queries.h"
 #include "node/receive.h"
 #include "node/requests/requester.h"
@@ -34,7 +35,7 @@ static int change_address(selkie_node *node, const struct selkie_inet *address) 
     bool is_new = !selkie_inet_same_address(address, node_self(node));
     int error = move_to(node, *address);
     if (error == 0 && is_new) {
-        messages_moved(node);
+        outbox_reset_all(node);
         requests_review_soon(node);
         leader_moved(node);
         seeds_reset_backoff(node);

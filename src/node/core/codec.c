@@ -4,7 +4,9 @@
  * Headers and members may have a length-prefixed extension, which this version skips. So later versions can add fields
  * and still share a cluster with this one. */
 #include "node/core/codec.h"
+#include "base/small.h"
 
+#include <sodium.h>
 #include <string.h>
 
 enum {
@@ -215,4 +217,19 @@ void codec_fill(struct selkie_codec *codec) {
         .decode_header = decode_header,
         .decode_member = decode_member,
     };
+}
+
+/* ---- Hashes ---- */
+
+uint64_t codec_secret_hash(const unsigned char secret[16], const void *bytes, size_t size) {
+    _Static_assert(crypto_shorthash_KEYBYTES == 16 && crypto_shorthash_BYTES == 8, "SipHash");
+    unsigned char hash[crypto_shorthash_BYTES];
+    crypto_shorthash(hash, size > 0 ? bytes : "", size, secret);
+    return small_word(hash);
+}
+
+uint64_t codec_hash(uint64_t key, const void *bytes, size_t size) {
+    unsigned char padded_key[crypto_shorthash_KEYBYTES] = {0};
+    selkie_put_u64(&(struct selkie_writer){padded_key, sizeof padded_key, false}, key);
+    return codec_secret_hash(padded_key, bytes, size);
 }

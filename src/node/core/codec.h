@@ -22,4 +22,8 @@ bool codec_get_identity(struct selkie_reader *reader, void *identity, bool v6);
 bool codec_put_marked_identity(struct selkie_writer *writer, const struct selkie_inet *identity);
 bool codec_get_marked_identity(struct selkie_reader *reader, struct selkie_inet *identity);
 
+/* SipHash-2-4, read as a little-endian number. codec_hash pads its key with zeros. */
+uint64_t codec_secret_hash(const unsigned char secret[16], const void *bytes, size_t size);
+uint64_t codec_hash(uint64_t key, const void *bytes, size_t size);
+
 #endif

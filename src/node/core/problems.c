@@ -35,10 +35,7 @@ static bool should_log(selkie_node *node, enum problem problem, const char *reas
         return false;
     }
     bool is_new = backoff->interval_us == 0 || node->now - backoff->quiet_until >= BACKOFF_MAX;
-    backoff->interval_us = is_new ? BACKOFF_INITIAL : 2 * backoff->interval_us;
-    if (backoff->interval_us > BACKOFF_MAX) {
-        backoff->interval_us = BACKOFF_MAX;
-    }
+    backoff->interval_us = is_new ? BACKOFF_INITIAL : min_u64(2 * backoff->interval_us, BACKOFF_MAX);
     backoff->quiet_until = node->now + backoff->interval_us;
     return true;
 }

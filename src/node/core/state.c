@@ -27,7 +27,7 @@ void snapshot_change(selkie_node *node, bool now) {
     if (node->host.write_snapshot == NULL || (!now && *deadline != NEVER)) {
         return;
     }
-    *deadline = now ? node->now : soon > node->snapshot.pause_until ? soon : node->snapshot.pause_until;
+    *deadline = now ? node->now : max_u64(soon, node->snapshot.pause_until); /* P33.6 */
 }
 
 void *node_grow_array(const selkie_node *node, void *items, uint32_t *capacity, size_t item_size, uint32_t index,

@@ -179,6 +179,17 @@ static inline struct selkie_inet node_identity_of(const struct selkie_member *me
     return identity;
 }
 
+/* Unlike selkie_inet_same_address, this tells a restarted member from its previous process. */
+static inline bool node_same_identity(const struct selkie_inet *one, const struct selkie_inet *other) {
+    return memcmp(one, other, sizeof *one) == 0;
+}
+
+/* Returns true if the member at this address is alive or suspect, and then fills in *member. */
+static inline bool node_find_active(const selkie_node *node, const struct selkie_inet *address,
+                                    struct selkie_member *member) {
+    return selkie_find(node->engine, address, member) && member->state != SELKIE_DOWN;
+}
+
 /* Converts a time of the host's clock to wall-clock time, in milliseconds since 1970. That assumes that the node's
  * initial generation was the wall-clock time: it has no other source. */
 static inline uint64_t node_date(const selkie_node *node, uint64_t time_us) {
@@ -197,9 +208,7 @@ static inline void node_set_deadline(selkie_node *node, enum deadline deadline, 
 
 /* Moves a deadline forward to this time, unless it is already earlier. */
 static inline void node_lower_deadline(selkie_node *node, enum deadline deadline, uint64_t time) {
-    if (time < node->deadlines[deadline]) {
-        node->deadlines[deadline] = time;
-    }
+    node->deadlines[deadline] = min_u64(node->deadlines[deadline], time);
 }
 
 /* The same for a timer of an election. */

@@ -50,7 +50,7 @@ static void schedule_repair(selkie_node *node) {
 
 static void schedule_ask(selkie_node *node) {
     uint64_t next = node->events.asked_at + EVENTS_ASK_INTERVAL;
-    node_lower_deadline(node, DEADLINE_EVENT_REPAIR, next > node->now ? next : node->now);
+    node_lower_deadline(node, DEADLINE_EVENT_REPAIR, max_u64(next, node->now));
 }
 
 void events_note_missing(selkie_node *node) {
@@ -232,7 +232,8 @@ int events_send(selkie_node *node, enum event_kind kind, const void *text, size_
     }
     notice_own_pause(node);
     bool is_next = queue->count == 0 && clear_to_publish(node, &draft);
-    return (is_next ? publish(node, &draft) : event_queue_push(node, &draft)) ? 0 : SELKIE_NODE_E_NO_MEMORY;
+    bool is_accepted = is_next ? publish(node, &draft) : event_queue_push(node, &draft);
+    return is_accepted ? 0 : SELKIE_NODE_E_NO_MEMORY;
 }
 
 /* No host gets the empty event, so it does not matter if members ignore it. */
@@ -280,13 +281,11 @@ bool events_await_clock(const struct events *events) {
 void events_learn_clock(selkie_node *node, uint64_t base) {
     struct events *events = &node->events;
     events->knows_clock = true;
-    events->joined_time = base > events->joined_time ? base : events->joined_time;
+    events->joined_time = max_u64(events->joined_time, base);
     if (!events->replays && base > events->base) {
         events->base = base;
     }
-    if (events->delivered_time < events->base) {
-        events->delivered_time = events->base;
-    }
+    events->delivered_time = max_u64(events->delivered_time, events->base);
     for (uint32_t i = 0; i < events->log.count && events->log.events[i]->time <= events->base; i++) {
         if (!events->log.events[i]->delivered) {
             events->log.events[i]->received_at = 0;
@@ -359,9 +358,7 @@ bool events_next(selkie_node *node, struct event_copy *next) {
     if (follows_gap) {
         events_note_missing(node);
     }
-    if (event->time > events->delivered_time) {
-        events->delivered_time = event->time;
-    }
+    events->delivered_time = max_u64(events->delivered_time, event->time);
     event_log_mark_delivered(&events->log, event);
     next->ends_at = event->ends_at;
     memcpy(next->bytes, event->bytes, event->size + 1u);

@@ -24,7 +24,7 @@ static void schedule_rounds(selkie_node *node, unsigned rounds) {
     uint64_t next = node->events.gossiped_at + ROUND_INTERVAL;
     node->events.gossip_rounds = rounds;
     if (node->deadlines[DEADLINE_EVENT_GOSSIP] == NEVER) {
-        node->deadlines[DEADLINE_EVENT_GOSSIP] = next > node->now ? next : node->now;
+        node->deadlines[DEADLINE_EVENT_GOSSIP] = max_u64(next, node->now);
     }
 }
 

@@ -1,23 +1,10 @@
 #include "node/events/head.h"
 
-#include <sodium.h>
 #include <string.h>
 
 #include "node/core/codec.h"
 
 enum { EVENT_V6 = 1, EVENT_KIND_SHIFT = 1, EVENT_HEAD_V4 = 1 + 8 + 12 };
-
-_Static_assert(crypto_shorthash_BYTES == sizeof(uint64_t), "an id is a hash");
-
-static uint64_t hash(const void *bytes, size_t size) {
-    static const unsigned char key[crypto_shorthash_KEYBYTES] = {0};
-    unsigned char hashed[crypto_shorthash_BYTES];
-    struct selkie_reader reader = {hashed, sizeof hashed, false};
-    uint64_t id = 0;
-    crypto_shorthash(hashed, bytes, size, key);
-    selkie_get_u64(&reader, &id);
-    return id;
-}
 
 size_t event_head_size(const struct selkie_inet *sender) {
     return selkie_inet_is_v4(sender) ? EVENT_HEAD_V4 : EVENT_HEAD_MAX;
@@ -29,7 +16,7 @@ uint64_t event_head_put(struct selkie_writer *writer, enum event_kind kind, uint
     selkie_put_u8(writer, (uint8_t)((unsigned)kind << EVENT_KIND_SHIFT | (selkie_inet_is_v4(sender) ? 0u : EVENT_V6)));
     selkie_put_u64(writer, time);
     codec_put_identity(writer, sender);
-    return hash(before.next, before.left - writer->left);
+    return codec_hash(0, before.next, before.left - writer->left);
 }
 
 bool event_head_read(const void *bytes, size_t size, struct event_header *head) {
@@ -40,7 +27,7 @@ bool event_head_read(const void *bytes, size_t size, struct event_header *head) 
         return false;
     }
     head->kind = flags >> EVENT_KIND_SHIFT;
-    head->id = hash(bytes, size - reader.left);
+    head->id = codec_hash(0, bytes, size - reader.left);
     head->text = reader.next;
     head->text_size = reader.left;
     return true;

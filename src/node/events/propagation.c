@@ -16,7 +16,7 @@ enum { CONFIRMERS = 5, MARKER_MAX = EVENT_HEAD_MAX + 1 + 2 * DELAYS_MAX };
 static void add_delay(struct delays *delays, uint64_t delay_us) {
     uint64_t ms = (delay_us + 999) / 1000;
     if (delays->count < DELAYS_MAX) {
-        delays->ms[delays->count++] = ms < UINT16_MAX ? (uint16_t)ms : UINT16_MAX;
+        delays->ms[delays->count++] = (uint16_t)min_u64(ms, UINT16_MAX);
     }
 }
 
@@ -52,7 +52,7 @@ static void count_delays(selkie_node *node, const struct delays *delays) {
         }
         histogram->counts[bucket]++;
         histogram->sum_us += delay_us;
-        slowest_us = delay_us > slowest_us ? delay_us : slowest_us;
+        slowest_us = max_u64(slowest_us, delay_us);
     }
     if (delays->count > 0) {
         histogram->latest_count = delays->count;
@@ -151,7 +151,7 @@ static void maybe_confirm(selkie_node *node, const struct event_header *head) {
     unsigned char payload[1 + 8];
     struct selkie_writer writer = {payload, sizeof payload, false};
     struct selkie_member sender = {.struct_size = sizeof sender};
-    if (selkie_find(node->engine, &head->sender, &sender) && sender.state != SELKIE_DOWN &&
+    if (node_find_active(node, &head->sender, &sender) &&
         random_below(node, selkie_active_count(node->engine)) < CONFIRMERS) {
         struct selkie_inet to = node_identity_of(&sender);
         selkie_put_u8(&writer, PAYLOAD_CONFIRMATION);

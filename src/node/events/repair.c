@@ -95,7 +95,7 @@ static void receive_base(selkie_node *node, uint64_t base, bool is_guess) {
         return;
     }
     events->answered_at = events->answered_at == 0 ? node->now : events->answered_at;
-    events->answered_base = base > events->answered_base ? base : events->answered_base;
+    events->answered_base = max_u64(events->answered_base, base);
 }
 
 /* The member that came up last has one EVENTS_ASK_INTERVAL to answer. Then any member will do, because that member may
@@ -108,7 +108,12 @@ static void finish_clock_check(selkie_node *node, const struct selkie_inet *from
     }
 }
 
-static void receive_known(selkie_node *node, const struct selkie_inet *from, struct selkie_reader *reader) {
+void event_repair_receive_known(selkie_node *node, const struct selkie_inet *from, const unsigned char *bytes,
+                                size_t size) {
+    struct selkie_reader reader = {bytes + 1, size - 1, false};
+    if (!node->events.knows_clock && node->events.joined_at == 0) {
+        return; /* others may know us before we know them */
+    }
     struct events *events = &node->events;
     struct hashes ours = {0};
     unsigned char payload[PAYLOAD_MAX];
@@ -116,10 +121,10 @@ static void receive_known(selkie_node *node, const struct selkie_inet *from, str
     uint8_t flags = 0;
     uint64_t clock = 0, base = 0;
     uint16_t hash;
-    selkie_get_u8(reader, &flags);
-    selkie_get_u64(reader, &clock);
-    selkie_get_u64(reader, &base);
-    if (!selkie_get_u64(reader, &ours.salt) || !events_advance_clock(node, clock)) {
+    selkie_get_u8(&reader, &flags);
+    selkie_get_u64(&reader, &clock);
+    selkie_get_u64(&reader, &base);
+    if (!selkie_get_u64(&reader, &ours.salt) || !events_advance_clock(node, clock)) {
         return;
     }
     if ((flags & KNOWN_ANSWER) != 0 && events_await_clock(events)) {
@@ -134,7 +139,7 @@ static void receive_known(selkie_node *node, const struct selkie_inet *from, str
     selkie_put_u8(&writer, PAYLOAD_WANT);
     selkie_put_u64(&writer, ours.salt);
     size_t head = writer.left;
-    while (writer.left >= sizeof hash && selkie_get_u16(reader, &hash)) { /* the rest waits for the next round */
+    while (writer.left >= sizeof hash && selkie_get_u16(&reader, &hash)) { /* the rest waits for the next round */
         if (!hashes_contain(&ours, hash)) {
             selkie_put_u16(&writer, hash);
         }
@@ -167,13 +172,15 @@ static void batch_flush(selkie_node *node, const struct selkie_inet *to, struct 
     batch_init(node, batch);
 }
 
-static void receive_want(selkie_node *node, const struct selkie_inet *from, struct selkie_reader *reader) {
+void event_repair_receive_want(selkie_node *node, const struct selkie_inet *from, const unsigned char *bytes,
+                               size_t size) {
+    struct selkie_reader reader = {bytes + 1, size - 1, false};
     const struct event_log *log = &node->events.log;
     struct hashes wanted = {0};
     struct batch batch = {.sent = 0};
     uint16_t hash;
-    selkie_get_u64(reader, &wanted.salt);
-    while (selkie_get_u16(reader, &hash)) {
+    selkie_get_u64(&reader, &wanted.salt);
+    while (selkie_get_u16(&reader, &hash)) {
         hashes_add(&wanted, hash);
     }
     batch_init(node, &batch);
@@ -194,16 +201,19 @@ static void receive_want(selkie_node *node, const struct selkie_inet *from, stru
 }
 
 /* A marker is valid only in gossip: by the time of repair it is too old to measure anything. */
-static void receive_events(selkie_node *node, struct selkie_reader *reader) {
+void event_repair_receive_events(selkie_node *node, const struct selkie_inet *from, const unsigned char *bytes,
+                                 size_t size) {
+    (void)from;
+    struct selkie_reader reader = {bytes + 1, size - 1, false};
     struct event_header head;
-    uint16_t size;
-    while (selkie_get_u16(reader, &size) && size <= reader->left) {
-        if (event_head_read(reader->next, size, &head) && head.kind != EVENT_KIND_MARKER &&
-            events_receive(node, &head, reader->next, size) == SELKIE_NEW) {
+    uint16_t event_size;
+    while (selkie_get_u16(&reader, &event_size) && event_size <= reader.left) {
+        if (event_head_read(reader.next, event_size, &head) && head.kind != EVENT_KIND_MARKER &&
+            events_receive(node, &head, reader.next, event_size) == SELKIE_NEW) {
             node->stats.events_repaired++;
         }
-        reader->next += size;
-        reader->left -= size;
+        reader.next += event_size;
+        reader.left -= event_size;
     }
 }
 
@@ -229,14 +239,16 @@ static uint64_t clock_at(const selkie_node *node, uint64_t then) {
             return events->log.events[i - 1]->time;
         }
     }
-    return events->log.last_time > events->joined_time ? events->log.last_time : events->joined_time;
+    return max_u64(events->log.last_time, events->joined_time);
 }
 
-static void receive_ask(selkie_node *node, const struct selkie_inet *from, struct selkie_reader *reader) {
+void event_repair_receive_ask(selkie_node *node, const struct selkie_inet *from, const unsigned char *bytes,
+                              size_t size) {
+    struct selkie_reader reader = {bytes + 1, size - 1, false};
     uint8_t flags = 0;
     uint64_t joined_us = 0;
-    selkie_get_u8(reader, &flags);
-    if (!selkie_get_u64(reader, &joined_us)) {
+    selkie_get_u8(&reader, &flags);
+    if (!selkie_get_u64(&reader, &joined_us)) {
         return;
     }
     uint64_t joined_at = node->now > joined_us ? node->now - joined_us : 0;
@@ -323,32 +335,4 @@ void event_repair_run(selkie_node *node) {
         pull_missing(node);
     }
     repair_periodically(node);
-}
-
-void event_repair_receive_known(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,
-                                size_t size) {
-    struct selkie_reader reader = {payload + 1, size - 1, false};
-    bool has_joined = node->events.knows_clock || node->events.joined_at != 0;
-    if (has_joined) { /* others may know us before we know them */
-        receive_known(node, from, &reader);
-    }
-}
-
-void event_repair_receive_want(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,
-                               size_t size) {
-    struct selkie_reader reader = {payload + 1, size - 1, false};
-    receive_want(node, from, &reader);
-}
-
-void event_repair_receive_events(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,
-                                 size_t size) {
-    struct selkie_reader reader = {payload + 1, size - 1, false};
-    (void)from;
-    receive_events(node, &reader);
-}
-
-void event_repair_receive_ask(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,
-                              size_t size) {
-    struct selkie_reader reader = {payload + 1, size - 1, false};
-    receive_ask(node, from, &reader);
 }

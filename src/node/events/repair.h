@@ -16,13 +16,13 @@
 void event_repair_run(selkie_node *node);
 
 /* Handlers of payloads: see transport/payloads.h. */
-void event_repair_receive_known(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,
+void event_repair_receive_known(selkie_node *node, const struct selkie_inet *from, const unsigned char *bytes,
                                 size_t size);
-void event_repair_receive_want(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,
+void event_repair_receive_want(selkie_node *node, const struct selkie_inet *from, const unsigned char *bytes,
                                size_t size);
-void event_repair_receive_events(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,
+void event_repair_receive_events(selkie_node *node, const struct selkie_inet *from, const unsigned char *bytes,
                                  size_t size);
-void event_repair_receive_ask(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,
+void event_repair_receive_ask(selkie_node *node, const struct selkie_inet *from, const unsigned char *bytes,
                               size_t size);
 
 #endif

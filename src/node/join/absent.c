@@ -80,7 +80,10 @@ static void ask_whether_left(selkie_node *node, const struct remembered *absent)
  * clock may have gone backwards. */
 static uint64_t to_host_time(const selkie_node *node, uint64_t wall_clock_ms) {
     uint64_t epoch_ms = node_date(node, 0), now_ms = node_date(node, node->now);
-    return wall_clock_ms >= now_ms ? node->now : wall_clock_ms > epoch_ms ? (wall_clock_ms - epoch_ms) * 1000 : 1;
+    if (wall_clock_ms >= now_ms) {
+        return node->now;
+    }
+    return wall_clock_ms > epoch_ms ? (wall_clock_ms - epoch_ms) * 1000 : 1;
 }
 
 /* Returns false, and changes nothing, if there is no memory. */

@@ -30,10 +30,10 @@ const char *lan_ask(selkie_node *node) {
     node->stats.datagrams_sent++;
     node->stats.bytes_sent += size;
     int error = node->host.discover(node->host.ctx, datagram, size);
-    return error == 0 ? NULL
-           : selkie_inet_is_loopback(node_self(node))
-               ? "this node has a loopback address, which other machines cannot reach"
-               : strerror(error);
+    if (error != 0 && selkie_inet_is_loopback(node_self(node))) {
+        return "this node has a loopback address, which other machines cannot reach";
+    }
+    return error != 0 ? strerror(error) : NULL;
 }
 
 void lan_note_answer(selkie_node *node, const struct opened *opened) {
@@ -69,8 +69,7 @@ bool lan_is_verified(selkie_node *node, const struct selkie_inet *from, const st
 static bool should_ignore(const selkie_node *node, const struct selkie_inet *from, const struct opened *request) {
     struct selkie_member member;
     return request->nonce.session == node->sent.session ||
-           ((request->payload[0] & HAS_OTHERS) != 0 && selkie_find(node->engine, from, &member) &&
-            member.state != SELKIE_DOWN);
+           ((request->payload[0] & HAS_OTHERS) != 0 && node_find_active(node, from, &member));
 }
 
 /* Estimates how many nodes receive a request. When many start at once, none knows the others, but each receives their
@@ -83,7 +82,7 @@ static uint32_t estimate_receivers(selkie_node *node) {
         lan->received = 0;
     }
     lan->received++;
-    return lan->received > active ? lan->received : active;
+    return max_u32(lan->received, active);
 }
 
 static int compare_distance(const struct selkie_inet *to, const struct selkie_inet *a, const struct selkie_inet *b) {

@@ -19,9 +19,8 @@ enum { FULL_WITNESS_REPEATS = 5, NOTICES_PER_MS = 128 };
 /* Returns how many members must confirm the leave: several at first, and later one, because the others may have left
  * too. */
 static uint32_t witnesses_wanted(const selkie_node *node) {
-    uint32_t others = selkie_active_count(node->engine),
-             maximum = node->leave.repeats <= FULL_WITNESS_REPEATS ? (uint32_t)LEAVE_WITNESSES : 1;
-    return others < maximum ? others : maximum;
+    uint32_t maximum = node->leave.repeats <= FULL_WITNESS_REPEATS ? (uint32_t)LEAVE_WITNESSES : 1;
+    return min_u32(selkie_active_count(node->engine), maximum);
 }
 
 /* Every running member replies to our gossip. If others were leaving too and the replies have stopped, all are gone. */
@@ -146,7 +145,7 @@ int leave_start(selkie_node *node, uint64_t timeout_us) {
         if (!node->messages.is_unavailable) { /* if this fails, the others learn it from the farewell */
             (void)availability_publish(node, AVAILABILITY_LEAVING);
         }
-        node_set_deadline(node, DEADLINE_LEAVE, timeout_us / 2 < HANDOVER_MAX ? timeout_us / 2 : HANDOVER_MAX);
+        node_set_deadline(node, DEADLINE_LEAVE, min_u64(timeout_us / 2, HANDOVER_MAX));
     } else {
         leave_repeat(node);
     }

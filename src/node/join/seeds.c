@@ -27,10 +27,7 @@ static void schedule_retry(selkie_node *node) {
     uint64_t jitter;
     node_random(node, &jitter, sizeof jitter);
     node_set_deadline(node, DEADLINE_JOIN, seeds->retry_us + jitter % (seeds->retry_us / 4));
-    seeds->retry_us += seeds->retry_us / 8;
-    if (seeds->retry_us > RETRY_MAX) {
-        seeds->retry_us = RETRY_MAX;
-    }
+    seeds->retry_us = min_u64(seeds->retry_us + seeds->retry_us / 8, RETRY_MAX);
 }
 
 /* Asks a random few of the snapshot's members. Returns false if none of them is missing. */
@@ -158,13 +155,11 @@ static void recheck(selkie_node *node, uint32_t seed) {
 static void recheck_when_due(selkie_node *node, uint32_t number) {
     struct seed *seed = &node->seeds.list[number];
     uint64_t for_all_us = seed->is_lan ? selkie_active_count(node->engine) * SELKIE_S(1) : 0;
-    uint64_t maximum_us = for_all_us > RECHECK_MAX ? for_all_us : RECHECK_MAX;
+    uint64_t maximum_us = max_u64(for_all_us, RECHECK_MAX);
     if (seed->recheck_at <= node->now) {
         bool is_first = seed->recheck_interval_us == 0;
         seed->recheck_interval_us = is_first ? RECHECK_INITIAL : RECHECK_GROWTH * seed->recheck_interval_us;
-        if (seed->recheck_interval_us > maximum_us) {
-            seed->recheck_interval_us = maximum_us;
-        }
+        seed->recheck_interval_us = min_u64(seed->recheck_interval_us, maximum_us);
         seed->recheck_at = node->now + seed->recheck_interval_us;
         if (!is_first) {
             recheck(node, number);

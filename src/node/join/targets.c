@@ -42,8 +42,7 @@ bool targets_is_own_address(const selkie_node *node, const struct selkie_inet *a
 
 bool targets_is_active_member(const selkie_node *node, const struct selkie_inet *address) {
     struct selkie_member member;
-    return targets_is_own_address(node, address) ||
-           (selkie_find(node->engine, address, &member) && member.state != SELKIE_DOWN);
+    return targets_is_own_address(node, address) || node_find_active(node, address, &member);
 }
 
 /* Returns the member at the target, as far as we know. */

@@ -99,7 +99,7 @@ uint64_t kv_confirmations_request(selkie_node *node) {
 struct kv_confirmation kv_confirmation_of(const selkie_node *node, const struct selkie_member *member) {
     const struct kv_confirmations *state = &node->kv->confirmations;
     const struct selkie_inet identity = node_identity_of(member);
-    if (member->slot < state->capacity && kv_is_same_member(&state->by_slot[member->slot].member, &identity)) {
+    if (member->slot < state->capacity && node_same_identity(&state->by_slot[member->slot].member, &identity)) {
         return state->by_slot[member->slot];
     }
     return (struct kv_confirmation){.member = identity};

@@ -2,7 +2,9 @@
 
 #include <string.h>
 
+#include "base/minmax.h"
 #include "base/panic.h"
+#include "node/core/codec.h"
 #include "node/kv/records.h"
 
 #define KV_MAGIC "selkiekv"
@@ -12,7 +14,7 @@ enum { KV_MAGIC_SIZE = sizeof KV_MAGIC - 1, KV_FILE_VERSION = 2, KV_LEGACY_FILE_
 
 /* It leaves out the magic, so that a file with a damaged magic is still recognised as ours. */
 static uint64_t file_header_checksum(const unsigned char *header) {
-    return kv_siphash(0, header + KV_MAGIC_SIZE, KV_FILE_HEADER_SIZE - KV_MAGIC_SIZE - KV_CHECKSUM_SIZE);
+    return codec_hash(0, header + KV_MAGIC_SIZE, KV_FILE_HEADER_SIZE - KV_MAGIC_SIZE - KV_CHECKSUM_SIZE);
 }
 
 void kv_file_header_write(struct selkie_writer *out, uint64_t salt) {
@@ -26,7 +28,7 @@ void kv_file_header_write(struct selkie_writer *out, uint64_t salt) {
 
 enum selkie_kv_file kv_file_header_read(struct selkie_reader *in, uint64_t *salt, bool *is_legacy) {
     const unsigned char *header = in->next;
-    const bool has_magic = memcmp(header, KV_MAGIC, in->left < KV_MAGIC_SIZE ? in->left : KV_MAGIC_SIZE) == 0;
+    const bool has_magic = memcmp(header, KV_MAGIC, min_size(in->left, KV_MAGIC_SIZE)) == 0;
     uint64_t magic, checksum;
     uint32_t version;
     if (!selkie_get_u64(in, &magic) || !selkie_get_u32(in, &version) || !selkie_get_u64(in, salt) ||
@@ -46,8 +48,8 @@ void kv_block_header_write(unsigned char *header, uint64_t salt, const struct kv
     selkie_put_u32(&out, block->number);
     selkie_put_u32(&out, (uint32_t)block->records.left | (block->is_continued ? KV_CONTINUED : 0));
     selkie_put_u64(&out, block->time);
-    selkie_put_u64(&out, kv_siphash(salt, block->records.next, block->records.left));
-    selkie_put_u64(&out, kv_siphash(salt, header, KV_BLOCK_HEADER_SIZE - KV_CHECKSUM_SIZE));
+    selkie_put_u64(&out, codec_hash(salt, block->records.next, block->records.left));
+    selkie_put_u64(&out, codec_hash(salt, header, KV_BLOCK_HEADER_SIZE - KV_CHECKSUM_SIZE));
 }
 
 /* The header has a checksum of its own, so that a damaged size does not pass for a short block. The records that it
@@ -65,14 +67,14 @@ static bool read_block_header(struct selkie_reader in, uint64_t salt, struct kv_
     }
     block->records = (struct selkie_reader){in.next, size & ~KV_CONTINUED, false};
     block->is_continued = (size & KV_CONTINUED) != 0;
-    return header_checksum == kv_siphash(salt, header, KV_BLOCK_HEADER_SIZE - KV_CHECKSUM_SIZE);
+    return header_checksum == codec_hash(salt, header, KV_BLOCK_HEADER_SIZE - KV_CHECKSUM_SIZE);
 }
 
 bool kv_block_read(struct selkie_reader *in, uint64_t salt, uint32_t number, struct kv_block *block) {
     uint64_t checksum;
     if (!read_block_header(*in, salt, block, &checksum) || block->number != number ||
         block->records.left > in->left - KV_BLOCK_HEADER_SIZE ||
-        checksum != kv_siphash(salt, block->records.next, block->records.left)) {
+        checksum != codec_hash(salt, block->records.next, block->records.left)) {
         return false;
     }
     in->next += KV_BLOCK_HEADER_SIZE + block->records.left;

@@ -1,5 +1,6 @@
 #include "node/kv/file_reader.h"
 
+#include "base/minmax.h"
 #include "node/kv/file_format.h"
 
 /* Returns false at the end of the block, and if it is invalid. */
@@ -35,9 +36,7 @@ static bool survey_block(struct kv_file_reader *reader, const struct kv_block *b
         reader->fingerprints = cluster.hashes;
     }
     reader->has_updates = reader->has_updates || has_updates;
-    if (block->time > reader->last_block_time) {
-        reader->last_block_time = block->time;
-    }
+    reader->last_block_time = max_u64(reader->last_block_time, block->time);
     return true;
 }
 

@@ -48,10 +48,8 @@ int kv_peers_announce(selkie_node *node) {
 }
 
 bool kv_find_active(const selkie_node *node, const struct selkie_inet *identity, struct selkie_member *member) {
-    if (selkie_inet_same_address(identity, node_self(node)) || !selkie_find(node->engine, identity, member)) {
-        return false;
-    }
-    return member->state != SELKIE_DOWN && memcmp(member->identity, identity, sizeof *identity) == 0;
+    return !selkie_inet_same_address(identity, node_self(node)) && node_find_active(node, identity, member) &&
+           node_same_identity(member->identity, identity);
 }
 
 bool kv_next_active(const selkie_node *node, struct selkie_cursor *cursor, struct selkie_member *member) {

@@ -49,7 +49,7 @@ static bool has_caught_up(const selkie_node *node) {
     const struct kv_links *links = &node->kv->links;
     for (unsigned i = 0; i < links->count; i++) {
         const struct kv_link *link = links->all[i];
-        if (link->session.peer.was_synced || kv_is_same_member(&link->peer, &node->kv->stall.refused_from)) {
+        if (link->session.peer.was_synced || node_same_identity(&link->peer, &node->kv->stall.refused_from)) {
             return true;
         }
     }

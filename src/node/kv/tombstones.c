@@ -7,7 +7,8 @@ enum { KV_ENDS_PER_RUN = 4096, KV_TOMBSTONE_SPACE_MIN = 1 << 20 };
 void kv_tombstones_raise_horizon(selkie_node *node, uint64_t time) {
     struct kv_tombstones *tombstones = &node->kv->tombstones;
     if (time > tombstones->horizon) {
-        tombstones->horizon = max_u64(tombstones->horizon, min_u64(time, kv_wall_clock(node)));
+        time = min_u64(time, kv_wall_clock(node));
+        tombstones->horizon = max_u64(tombstones->horizon, time);
     }
 }
 

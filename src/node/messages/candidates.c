@@ -55,7 +55,7 @@ static unsigned weight_of(const struct selkie_node_member *member) {
         return WEIGHT_DEFAULT;
     }
     unsigned long weight = strtoul(text, NULL, 10);
-    return weight < WEIGHT_MAX ? (unsigned)weight : WEIGHT_MAX;
+    return (unsigned)min_u64(weight, WEIGHT_MAX);
 }
 
 /* The flags come from the same bytes as the name and tags in the member list, which may be remembered from before a

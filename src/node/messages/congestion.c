@@ -145,7 +145,8 @@ void congestion_on_loss(struct congestion *cc, uint64_t sent_at, uint64_t now) {
 void congestion_on_timeout(struct congestion *cc, uint64_t now) {
     if (!cc->is_measured) {
         uint64_t guess_us = max_u64(cc->smoothed_rtt + (uint64_t)cc->smoothed_rtt / 2, INITIAL_RTT);
-        set_rtt(cc, min_u64(guess_us, max_u64(cc->smoothed_rtt, GUESSED_RTT_MAX)));
+        uint64_t guess_max_us = max_u64(cc->smoothed_rtt, GUESSED_RTT_MAX);
+        set_rtt(cc, min_u64(guess_us, guess_max_us));
         cc->recovery_start = now;
         return;
     }
@@ -161,7 +162,8 @@ void congestion_on_timeout(struct congestion *cc, uint64_t now) {
 
 /* Reordering raises the RTT variance, and with it this delay. */
 uint64_t congestion_loss_delay(const struct congestion *cc) {
-    return cc->smoothed_rtt + max_u64(max_u64(UINT64_C(4) * cc->rttvar, cc->smoothed_rtt / 8), GRANULARITY);
+    uint64_t reordering_us = max_u64(UINT64_C(4) * cc->rttvar, cc->smoothed_rtt / 8);
+    return cc->smoothed_rtt + max_u64(reordering_us, GRANULARITY);
 }
 
 /* When losses have made the window small, a timeout is usually the only way to detect the next one, and a spurious
@@ -169,6 +171,6 @@ uint64_t congestion_loss_delay(const struct congestion *cc) {
 uint64_t congestion_probe_timeout(const struct congestion *cc) {
     uint64_t ack_delay_us = cc->window_max != 0 && cc->window < WINDOW_INITIAL ? USUAL_ACK_DELAY : MAX_ACK_DELAY;
     uint64_t first = cc->smoothed_rtt + max_u64(UINT64_C(4) * cc->rttvar, GRANULARITY) + ack_delay_us;
-    uint64_t backed_off = first << (cc->pto_count < DOUBLINGS_MAX ? cc->pto_count : DOUBLINGS_MAX);
+    uint64_t backed_off = first << min_u32(cc->pto_count, DOUBLINGS_MAX);
     return backed_off < PTO_MAX ? backed_off : max_u64(first, PTO_MAX);
 }

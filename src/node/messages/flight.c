@@ -122,9 +122,9 @@ struct newly_lost flight_detect_losses(struct flight *flight, const struct conge
             flight->in_flight--;
             flight->lost++;
             newly.count++;
-            newly.sent_at = segment->sent_at > newly.sent_at ? segment->sent_at : newly.sent_at;
-        } else if (segment->sent_at + after < flight->loss_time) {
-            flight->loss_time = segment->sent_at + after;
+            newly.sent_at = max_u64(newly.sent_at, segment->sent_at);
+        } else {
+            flight->loss_time = min_u64(flight->loss_time, segment->sent_at + after);
         }
     }
     return newly;

@@ -63,8 +63,8 @@ struct inbox {
 static bool append_bytes(selkie_node *node, struct received *received, const unsigned char *bytes, size_t size) {
     size_t needed = received->filled + size + 1;
     if (received->bytes == NULL || needed > received->capacity) {
-        size_t capacity = 2 * needed > CAPACITY_FIRST ? 2 * needed : CAPACITY_FIRST;
-        capacity = capacity < received->size + 1u ? capacity : received->size + 1u;
+        size_t capacity = max_size(2 * needed, CAPACITY_FIRST);
+        capacity = min_size(capacity, received->size + 1u);
         char *larger = node_allocate(node, capacity);
         if (larger == NULL) {
             return false;
@@ -93,10 +93,10 @@ static bool was_renamed(const selkie_node *node) {
 
 /* Returns the size of a frame without name, key and payload. */
 static uint32_t empty_size_of(enum frame_kind kind) {
-    if (kind == FRAME_LINK) {
+    if (kind == FRAME_MESSAGE || kind == FRAME_LINK) {
         return 1;
     }
-    return kind == FRAME_MESSAGE ? 1 : kind == FRAME_REQUEST ? 1 + FRAME_REQUEST_FIELDS : 1 + FRAME_QUERY;
+    return kind == FRAME_REQUEST ? 1 + FRAME_REQUEST_FIELDS : 1 + FRAME_QUERY;
 }
 
 static enum progress begin_message(selkie_node *node, struct inbox *inbox) {
@@ -143,7 +143,8 @@ static enum progress process_bytes(selkie_node *node, struct inbox *inbox, const
             return begun;
         }
         struct received *received = inbox->unfinished;
-        size_t rest = received->size - received->filled, next = size - *used < rest ? size - *used : rest;
+        size_t rest = received->size - received->filled;
+        size_t next = min_size(size - *used, rest);
         if (!append_bytes(node, received, bytes + *used, next)) {
             return BLOCKED;
         }
@@ -175,7 +176,6 @@ static void send_ack(selkie_node *node, struct inbox *inbox) {
                       .rejected = inbox->rejected,
                       .window = receive_window_size(node, inbox->kind, inbox->unfinished != NULL),
                       .share = receive_window_share(node)};
-    uint64_t delay_us = node->now - inbox->received_at;
     inbox->ack_at = NEVER;
     inbox->unacked = 0;
     if (inbox->channel == 0 || inbox->up_to == 0) {
@@ -184,7 +184,7 @@ static void send_ack(selkie_node *node, struct inbox *inbox) {
     if (ack.window == 0) { /* the sender waits for a window update */
         node->messages.intakes[inbox->kind].is_blocked = true;
     }
-    ack.delay_us = delay_us < UINT32_MAX ? (uint32_t)delay_us : UINT32_MAX;
+    ack.delay_us = (uint32_t)min_u64(node->now - inbox->received_at, UINT32_MAX);
     LIST_EACH (segment, &inbox->buffered, struct buffered_segment, link) {
         uint64_t index = segment->number - inbox->up_to - 1;
         ack.sack[index / 8] |= (unsigned char)(1u << index % 8);
@@ -431,10 +431,12 @@ static void reset_channel(selkie_node *node, struct inbox *inbox) {
 
 static void receive_segment(selkie_node *node, struct inbox *inbox, const struct segment_header *head,
                             const unsigned char *bytes, size_t size) {
-    bool is_next = head->number == inbox->up_to + 1, has_gap = !list_is_empty(&inbox->buffered);
+    bool is_next = head->number == inbox->up_to + 1;
+    bool has_gap = !list_is_empty(&inbox->buffered);
     enum progress progress = is_next ? process_segment(node, inbox, head->before, bytes, size) : PROCESSED;
     bool is_ahead = head->number > inbox->up_to && head->number <= inbox->up_to + SEGMENTS_MAX;
-    if (progress != INVALID && ((is_ahead && buffer_segment(node, inbox, head, bytes, size)) || is_next)) {
+    bool is_buffered = progress != INVALID && is_ahead && buffer_segment(node, inbox, head, bytes, size);
+    if (is_buffered || (is_next && progress != INVALID)) {
         inbox->received_at = node->now;
     }
     if (progress == PROCESSED) {
@@ -543,7 +545,7 @@ void inbox_finish(selkie_node *node, struct received *received) {
     }
     if (inbox == NULL) {
         intake_remove(node, received);
-    } else if (node_is_leaving(node)) { /* the program may exit soon */
+    } else if (node_is_leaving(node)) { /* P34.12: the program may exit soon */
         remove_handled(node, inbox);
         send_ack(node, inbox);
     } else {
@@ -568,7 +570,8 @@ void inbox_confirm(selkie_node *node, uint64_t id, bool is_rejected) {
 
 /* ---- Input ---- */
 
-void inbox_receive(selkie_node *node, const unsigned char *payload, size_t size) {
+void inbox_receive(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload, size_t size) {
+    (void)from;
     struct selkie_reader reader = {payload, size, false};
     struct segment_header head;
     if (!wire_get_segment(&reader, &head) || (head.kind == CHANNEL_MESSAGES && !node_accepts_messages(node)) ||

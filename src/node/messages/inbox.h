@@ -10,8 +10,8 @@
 
 #define RECLAIM_EVERY SELKIE_S(1) /* more frequent calls of inbox_reclaim do nothing */
 
-/* Handles a segment. */
-void inbox_receive(selkie_node *node, const unsigned char *payload, size_t size);
+/* Handles a segment: see transport/payloads.h. */
+void inbox_receive(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload, size_t size);
 
 /* See selkie_node_confirm and selkie_node_reject. */
 void inbox_confirm(selkie_node *node, uint64_t id, bool is_rejected);

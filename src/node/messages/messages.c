@@ -18,8 +18,8 @@
 enum { BYTES_DEFAULT = 16 << 20, BYTES_MIN = 128 << 10, DELIVERIES_DEFAULT = 3 };
 
 static size_t limit_of(uint64_t given) {
-    uint64_t limit = given == 0 ? BYTES_DEFAULT : given > BYTES_MIN ? given : BYTES_MIN;
-    return limit < SIZE_MAX ? (size_t)limit : SIZE_MAX;
+    uint64_t limit = given != 0 ? given : BYTES_DEFAULT;
+    return (size_t)clamp_u64(limit, BYTES_MIN, SIZE_MAX);
 }
 
 /* By default a member that is down is considered failed before its messages time out, so the next owner gets them. */
@@ -27,7 +27,7 @@ static uint64_t timeout_of(const struct selkie_node_options *options) {
     if (options->message_timeout_us != 0) {
         return options->message_timeout_us;
     }
-    return 2 * options->failed_after_us > TIMEOUT_DEFAULT ? 2 * options->failed_after_us : TIMEOUT_DEFAULT;
+    return max_u64(2 * options->failed_after_us, TIMEOUT_DEFAULT);
 }
 
 void messages_init(selkie_node *node, const struct selkie_node_options *options) {
@@ -89,9 +89,10 @@ int messages_validate(const selkie_node *node, const struct selkie_node_message 
 static int copy_message(const selkie_node *node, const struct selkie_node_message *given,
                         const struct receivers *receivers, struct message **message) {
     struct selkie_node_message copy;
-    int error = receivers->key_size > SELKIE_NODE_MESSAGE_MAX
-                    ? SELKIE_NODE_E_MESSAGE_TOO_LARGE
-                    : messages_validate(node, given, SELKIE_NODE_MESSAGE_MAX, &copy);
+    if (receivers->key_size > SELKIE_NODE_MESSAGE_MAX) {
+        return SELKIE_NODE_E_MESSAGE_TOO_LARGE;
+    }
+    int error = messages_validate(node, given, SELKIE_NODE_MESSAGE_MAX, &copy);
     if (error != 0) {
         return error;
     }
@@ -197,7 +198,7 @@ int messages_send_frame(selkie_node *node, const struct selkie_inet *to, struct 
     if (selkie_inet_same_address(to, node_self(node))) {
         return send_to_self(node, message);
     }
-    if (!selkie_find(node->engine, to, &member) || member.state == SELKIE_DOWN) {
+    if (!node_find_active(node, to, &member)) {
         return SELKIE_NODE_E_UNKNOWN_MEMBER;
     }
     if (!peers_take_messages(node, to)) {
@@ -240,19 +241,7 @@ int messages_send_to_all(selkie_node *node, const char *among, const struct selk
     return error;
 }
 
-/* ---- Receiving ---- */
-
-void messages_receive_segment(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,
-                              size_t size) {
-    (void)from;
-    inbox_receive(node, payload, size);
-}
-
-void messages_receive_ack(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,
-                          size_t size) {
-    (void)from;
-    outbox_receive_ack(node, payload, size);
-}
+/* ---- Notifications and timers ---- */
 
 static void close_outboxes(selkie_node *node, const struct peer *peer, const struct selkie_notification *notification) {
     bool left = notification->kind == SELKIE_NOTIFY_MEMBER_DOWN && (notification->member.flags & SELKIE_LEFT) != 0;
@@ -299,17 +288,7 @@ void messages_run(selkie_node *node) {
     inbox_reclaim(node, CHANNEL_MESSAGES);
 }
 
-void messages_send_acks(selkie_node *node) {
-    inbox_ack_all(node, false);
-}
-
-/* ---- Moving and leaving ---- */
-
-/* A receiver that has not acknowledged anything would treat the same channel from the new address as a new channel, and
- * deliver its messages twice. */
-void messages_moved(selkie_node *node) {
-    outbox_reset_all(node);
-}
+/* ---- Leaving ---- */
 
 /* A host without confirms_messages handles its messages before the current call returns. */
 void messages_hand_over(selkie_node *node) {

@@ -24,22 +24,11 @@ int messages_validate(const selkie_node *node, const struct selkie_node_message 
 /* Queues a frame in the channel of messages to this address, and takes a reference. Errors as for selkie_node_send. */
 int messages_send_frame(selkie_node *node, const struct selkie_inet *to, struct message *message);
 
-/* Handlers of payloads: see transport/payloads.h. */
-void messages_receive_segment(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,
-                              size_t size);
-void messages_receive_ack(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload, size_t size);
-
 /* Handles a notification of the engine. */
 void messages_notify(selkie_node *node, const struct selkie_notification *notification);
 
 /* Timer: retransmissions and pacing. */
 void messages_run(selkie_node *node);
-
-/* Timer: delayed acks. It is due after most batches of datagrams, and must not have to visit every outbox. */
-void messages_send_acks(selkie_node *node);
-
-/* This node has changed its address, so its receivers see a new sender. */
-void messages_moved(selkie_node *node);
 
 /* This node starts to leave: hands the messages that it sent to its own keys over to their next owners. */
 void messages_hand_over(selkie_node *node);

@@ -161,7 +161,8 @@ void outbox_free_all(selkie_node *node) {
 static void copy_stream(struct selkie_writer *writer, struct delivery **delivery, uint32_t *from) {
     while (*delivery != NULL && writer->left > 0) {
         const struct message *message = (*delivery)->message;
-        size_t rest = message->frame_size - *from, size = rest < writer->left ? rest : writer->left;
+        size_t rest = message->frame_size - *from;
+        size_t size = min_size(rest, writer->left);
         selkie_put(writer, message->frame + *from, size);
         *from += (uint32_t)size;
         if (size == rest) {
@@ -262,8 +263,7 @@ static uint64_t next_due(const selkie_node *node, const struct outbox *outbox) {
 
 /* No earlier than the next pacing interval, because a segment that is due may be blocked by the window. */
 static void arm_timer(selkie_node *node, const struct outbox *outbox) {
-    uint64_t due = next_due(node, outbox), soon = node->now + PACING_US;
-    node_lower_deadline(node, DEADLINE_MESSAGES, due > soon ? due : soon);
+    node_lower_deadline(node, DEADLINE_MESSAGES, max_u64(next_due(node, outbox), node->now + PACING_US));
 }
 
 /* Returns true if congestion control and pacing let the outbox send a segment now, and then counts the segment. */
@@ -297,7 +297,7 @@ static void retransmit_lost(selkie_node *node, struct outbox *outbox) {
 }
 
 static bool may_send_new(const struct outbox *outbox) {
-    uint32_t window = outbox->peer_window < SEGMENTS_MAX ? outbox->peer_window : SEGMENTS_MAX;
+    uint32_t window = min_u32(outbox->peer_window, SEGMENTS_MAX);
     return outbox->unsent != NULL && outbox->flight.lost == 0 && outbox->flight.sent - outbox->flight.acked < window;
 }
 
@@ -478,7 +478,8 @@ static void skip_leaving_member(selkie_node *node, struct outbox *outbox) {
 }
 
 /* If the receiver's hash differs from ours, one of the two machines was restored to an earlier state. */
-void outbox_receive_ack(selkie_node *node, const unsigned char *payload, size_t size) {
+void outbox_receive_ack(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload, size_t size) {
+    (void)from;
     struct selkie_reader reader = {payload, size, false};
     struct ack ack;
     struct outbox *outbox = wire_get_ack(&reader, &ack) ? find_channel(node, ack.channel) : NULL;
@@ -497,7 +498,7 @@ void outbox_receive_ack(selkie_node *node, const unsigned char *payload, size_t 
         receive_reset(node, outbox, true);
         return;
     }
-    outbox->congestion.share = ack.share < SHARE_MAX ? ack.share : SHARE_MAX;
+    outbox->congestion.share = (uint8_t)min_u32(ack.share, SHARE_MAX);
     bool has_advanced = ack.up_to > outbox->flight.acked;
     struct newly_acked newly = flight_apply_ack(&outbox->flight, &ack, &outbox->congestion, node->now);
     uint64_t rtt_us = node->now - newly.sent_at;

@@ -72,11 +72,12 @@ void outbox_close(selkie_node *node, struct outbox *outbox, int why);
 /* The member has left. Waits briefly for its last acks, and then closes the outbox. */
 void outbox_close_soon(selkie_node *node, struct outbox *outbox);
 
-/* Starts new channels to all members. The messages that were in flight are lost. */
+/* Starts new channels to all members after a change of our address, and loses the messages in flight. A receiver would
+ * treat the same channel from the new address as a new channel, and deliver its messages twice. */
 void outbox_reset_all(selkie_node *node);
 
-/* Handles an ack or a reset. */
-void outbox_receive_ack(selkie_node *node, const unsigned char *payload, size_t size);
+/* Handles an ack or a reset: see transport/payloads.h. */
+void outbox_receive_ack(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload, size_t size);
 
 /* Timer: loss detection, probe timeouts, pacing and closing. */
 void outbox_run_all(selkie_node *node);

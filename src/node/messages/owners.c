@@ -63,7 +63,7 @@ static size_t list_owners(const selkie_node *node, const struct candidate_filter
     struct ranking ranking;
     ranking.filter = filter;
     ranking.key = score_key_of(key, key_size);
-    ranking.capacity = capacity < SELKIE_NODE_OWNERS_MAX ? capacity : SELKIE_NODE_OWNERS_MAX;
+    ranking.capacity = min_size(capacity, SELKIE_NODE_OWNERS_MAX);
     ranking.count = ranking.alive = 0;
     const struct candidate_list *cached = candidate_cache_get(node, filter);
     if (cached != NULL) {

@@ -13,7 +13,7 @@ bool pacer_allows(selkie_node *node) {
     uint64_t ready_at = throttle_ready_at(&pacer->throttle);
     if (pacer->has_queue || ready_at > node->now) {
         pacer->has_queue = true;
-        node_lower_deadline(node, DEADLINE_MESSAGES, ready_at > node->now ? ready_at : node->now);
+        node_lower_deadline(node, DEADLINE_MESSAGES, max_u64(ready_at, node->now));
         return false;
     }
     if (node->now - pacer->burst_began >= PACING_US) {
@@ -35,6 +35,6 @@ bool pacer_consume(selkie_node *node) {
 void pacer_on_ack(selkie_node *node, uint32_t segments, uint64_t sent_at) {
     struct pacer *pacer = &node->messages.pacer;
     if (sent_at >= pacer->burst_began) {
-        pacer->burst_left = pacer->burst_left + segments < PACING_BURST ? pacer->burst_left + segments : PACING_BURST;
+        pacer->burst_left = min_u32(pacer->burst_left + segments, PACING_BURST);
     }
 }

@@ -28,7 +28,7 @@ uint16_t receive_window_size(const selkie_node *node, enum channel_kind kind, bo
     if (is_in_message && window < SEGMENTS_TO_FINISH) {
         return SEGMENTS_TO_FINISH;
     }
-    return (uint16_t)(window < SEGMENTS_MAX ? window : SEGMENTS_MAX);
+    return (uint16_t)min_size(window, SEGMENTS_MAX);
 }
 
 uint8_t receive_window_share(const selkie_node *node) {

@@ -1,21 +1,8 @@
 #include "node/messages/route_table.h"
 
-#include <sodium.h>
-#include <string.h>
-
 #include "base/panic.h"
+#include "node/core/codec.h"
 #include "node/core/state.h"
-
-_Static_assert(sizeof((struct routes *)0)->secret == crypto_shorthash_KEYBYTES, "the key of SipHash");
-_Static_assert(sizeof(uint64_t) == crypto_shorthash_BYTES, "the result of SipHash");
-
-static uint64_t hash_key(const struct routes *routes, const struct message *message) {
-    unsigned char bytes[crypto_shorthash_BYTES];
-    uint64_t hash;
-    crypto_shorthash(bytes, message_key(message), (size_t)message->key_size + message->among_size, routes->secret);
-    memcpy(&hash, bytes, sizeof hash);
-    return hash;
-}
 
 struct route *routes_find_or_add(selkie_node *node, const struct message *message) {
     struct routes *routes = &node->messages.routes;
@@ -23,7 +10,8 @@ struct route *routes_find_or_add(selkie_node *node, const struct message *messag
         node_random(node, routes->secret, sizeof routes->secret);
         routes->has_secret = true;
     }
-    uint64_t hash = hash_key(routes, message);
+    uint64_t hash =
+        codec_secret_hash(routes->secret, message_key(message), (size_t)message->key_size + message->among_size);
     struct route *route = CONTAINER_OF(hash_table_find(&routes->table, hash), struct route, by_key);
     if (route != NULL) {
         return route;

@@ -10,17 +10,13 @@
 
 /* ---- Choosing the owner ---- */
 
-static bool is_same_identity(const struct selkie_inet *one, const struct selkie_inet *other) {
-    return memcmp(one, other, sizeof *one) == 0;
-}
-
 static bool find_owner(const selkie_node *node, const struct message *message, struct selkie_inet *owner) {
     return owners_find(node, message_key(message), message->key_size, message_among(message), owner);
 }
 
 /* Returns true if a message to this owner cannot overtake the messages in flight. */
 static bool keeps_order(const struct route *route, const struct selkie_inet *owner) {
-    return route->in_flight == 0 || (!route->has_returned && is_same_identity(&route->owner, owner));
+    return route->in_flight == 0 || (!route->has_returned && node_same_identity(&route->owner, owner));
 }
 
 bool routes_is_earlier_owner(const selkie_node *node, struct message *message, const struct selkie_inet *owner) {
@@ -28,7 +24,7 @@ bool routes_is_earlier_owner(const selkie_node *node, struct message *message, c
         return true;
     }
     for (unsigned i = 0; i < message->owner_count; i++) {
-        if (is_same_identity(&message_owners(message)[i], owner)) {
+        if (node_same_identity(&message_owners(message)[i], owner)) {
             return true;
         }
     }

@@ -7,6 +7,7 @@
 
 #include "selkie/node.h"
 
+#include "base/minmax.h"
 #include "base/siphash.h"
 
 /* An ID is part of the member data. It is followed by the number of the unit of weight, and by SipHash's length. */
@@ -66,7 +67,7 @@ static inline uint64_t score_of_size(const struct score_key *key, const struct s
             score_absorb(&s, unit_word[1]);
         }
         uint64_t score = score_finish(&s);
-        highest = score > highest ? score : highest;
+        highest = max_u64(highest, score);
     }
     return highest;
 }

@@ -18,13 +18,13 @@ void stall_measure(struct stall *stall, uint64_t now, bool skips_pauses) {
 }
 
 static uint64_t log_after(const selkie_node *node) {
-    return node->messages.timeout_us < LOG_AFTER ? node->messages.timeout_us : LOG_AFTER;
+    return min_u64(node->messages.timeout_us, LOG_AFTER);
 }
 
 uint64_t stall_due(const selkie_node *node, const struct stall *stall) {
     uint64_t limit_us = stall->duration_us >= log_after(node) ? node->messages.timeout_us : log_after(node);
     uint64_t left_us = limit_us > stall->duration_us ? limit_us - stall->duration_us : 0;
-    return stall->measured_at + (left_us < MEASURE_EVERY ? left_us : MEASURE_EVERY);
+    return stall->measured_at + min_u64(left_us, MEASURE_EVERY);
 }
 
 bool stall_wants_probe(const struct stall *stall) {

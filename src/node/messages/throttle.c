@@ -1,5 +1,6 @@
 #include "node/messages/throttle.h"
 
+#include "base/minmax.h"
 #include "selkie/selkie.h"
 
 #define PERIOD_MIN SELKIE_MS(100) /* longer than it takes to detect a loss on a LAN */
@@ -42,7 +43,7 @@ static void end_period(struct throttle *throttle, uint64_t now) {
     switch (throttle->state) {
     case THROTTLE_OFF:
         if (loss > LOSS_MIN && count_losers(period) >= LOSERS_MIN) {
-            throttle->loss_max = loss / 6 > LOSS_MIN ? loss / 6 : LOSS_MIN; /* some may have other causes */
+            throttle->loss_max = max_u32(loss / 6, LOSS_MIN); /* some may have other causes */
             begin_trial(throttle, now);
         }
         break;

@@ -1,7 +1,6 @@
 #include "node/messages/wire.h"
 
-#include <sodium.h>
-
+#include "base/minmax.h"
 #include "node/core/codec.h"
 #include "node/transport/envelope.h"
 
@@ -52,10 +51,12 @@ void wire_put_ack(struct selkie_writer *writer, const struct ack *ack) {
     while (size > 0 && ack->sack[size - 1] == 0) {
         size--;
     }
+    unsigned flags = ack->is_reset ? ACK_RESET : 0u;
+    flags |= ack->is_leaving ? ACK_IS_LEAVING : 0u;
+    flags |= ack->rejected != 0 ? ACK_HAS_REJECTED : 0u;
+    flags |= ack->share != 0 ? ACK_HAS_SHARE : 0u;
     selkie_put_u8(writer, PAYLOAD_SEGMENT_ACK);
-    selkie_put_u8(writer,
-                  (uint8_t)((ack->is_reset ? ACK_RESET : 0) | (ack->is_leaving ? ACK_IS_LEAVING : 0) |
-                            (ack->rejected != 0 ? ACK_HAS_REJECTED : 0) | (ack->share != 0 ? ACK_HAS_SHARE : 0)));
+    selkie_put_u8(writer, (uint8_t)flags);
     selkie_put_u64(writer, ack->channel);
     selkie_put_u64(writer, ack->up_to);
     selkie_put_u32(writer, ack->hash);
@@ -87,22 +88,13 @@ bool wire_get_ack(struct selkie_reader *reader, struct ack *ack) {
     return selkie_get_u32(reader, &ack->delay_us) &&
            ((flags & ACK_HAS_REJECTED) == 0 || selkie_get_u64(reader, &ack->rejected)) &&
            ((flags & ACK_HAS_SHARE) == 0 || selkie_get_u8(reader, &ack->share)) &&
-           selkie_get(reader, ack->sack, reader->left < sizeof ack->sack ? reader->left : sizeof ack->sack);
+           selkie_get(reader, ack->sack, min_size(reader->left, sizeof ack->sack));
 }
 
 /* ---- Hashes: the lower half of SipHash-2-4, keyed with the previous hash ---- */
 
-_Static_assert(crypto_shorthash_KEYBYTES >= 4 && crypto_shorthash_BYTES >= 4, "room for the hash");
-
 uint32_t wire_hash(uint32_t before, const void *bytes, size_t size) {
-    unsigned char key[crypto_shorthash_KEYBYTES] = {0}, hash[crypto_shorthash_BYTES];
-    struct selkie_writer writer = {key, sizeof key, false};
-    struct selkie_reader reader = {hash, sizeof hash, false};
-    uint32_t after = 0;
-    selkie_put_u32(&writer, before);
-    crypto_shorthash(hash, bytes, size, key);
-    selkie_get_u32(&reader, &after);
-    return after;
+    return (uint32_t)codec_hash(before, bytes, size);
 }
 
 uint32_t wire_hash_init(const struct selkie_inet *receiver) {

@@ -108,7 +108,7 @@ bool frames_read_request(const void *bytes, size_t size, struct selkie_node_mess
         return false;
     }
     request->name = bytes;
-    request->timeout_us = timeout_us < SELKIE_NODE_REQUEST_TIMEOUT_MAX ? timeout_us : SELKIE_NODE_REQUEST_TIMEOUT_MAX;
+    request->timeout_us = min_u64(timeout_us, SELKIE_NODE_REQUEST_TIMEOUT_MAX);
     request->key = key_field > 0 ? reader.next : NULL;
     request->key_size = key_size;
     request->payload = reader.next + key_size + 1;

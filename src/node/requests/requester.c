@@ -33,10 +33,6 @@ static bool is_for_owner(const struct outgoing_request *request) {
     return request->message->owners_max > 0;
 }
 
-static bool is_same_process(const struct selkie_inet *one, const struct selkie_inet *other) {
-    return memcmp(one, other, sizeof *one) == 0;
-}
-
 /* ---- The open requests ---- */
 
 /* The table may be a quarter full. */
@@ -102,7 +98,7 @@ static int choose_owner(const selkie_node *node, const struct outgoing_request *
     if (!owners_find(node, message_key(message), message->key_size, message_among(message), owner)) {
         return node_awaits_members(node) ? MUST_WAIT : SELKIE_NODE_E_NO_OWNER; /* P38.4 */
     }
-    if (request->error == SELKIE_NODE_E_LEAVING && is_same_process(owner, &request->to)) {
+    if (request->error == SELKIE_NODE_E_LEAVING && node_same_identity(owner, &request->to)) {
         return MUST_WAIT; /* for the update that it has given up its keys */
     }
     if (routes_is_earlier_owner(node, message, owner)) {
@@ -115,7 +111,7 @@ static int choose_owner(const selkie_node *node, const struct outgoing_request *
  * nothing is sent before the member's data has arrived. */
 static int find_receiver(const selkie_node *node, const struct selkie_inet *to, struct selkie_member *member) {
     size_t size;
-    if (!selkie_find(node->engine, to, member) || member->state == SELKIE_DOWN) {
+    if (!node_find_active(node, to, member)) {
         return node_awaits_members(node) ? MUST_WAIT : SELKIE_NODE_E_UNKNOWN_MEMBER;
     }
     const void *data = selkie_member_data(node->engine, to, &size);
@@ -152,7 +148,10 @@ static int dispatch_request(selkie_node *node, struct outgoing_request *request)
         return error;
     }
     bool is_local = selkie_inet_same_address(&to, node_self(node));
-    error = !is_local ? find_receiver(node, &to, &member) : node->host.request != NULL ? 0 : SELKIE_NODE_E_NO_REQUESTS;
+    if (is_local && node->host.request == NULL) {
+        return SELKIE_NODE_E_NO_REQUESTS;
+    }
+    error = is_local ? 0 : find_receiver(node, &to, &member);
     if (error != 0) {
         return error;
     }
@@ -229,7 +228,7 @@ void requester_cancel(selkie_node *node, uint64_t id) {
     }
     bool is_reachable =
         request->state == REQUEST_SENT && (request->is_local || (find_receiver(node, &request->to, &member) == 0 &&
-                                                                 is_same_process(member.identity, &request->to)));
+                                                                 node_same_identity(member.identity, &request->to)));
     struct message *notice = is_reachable ? frames_new_cancel(node, id) : NULL;
     if (notice != NULL) {
         (void)messages_send_frame(node, request->is_local ? node_self(node) : &request->to, notice);
@@ -281,8 +280,8 @@ void requester_take_back(selkie_node *node, struct delivery *delivery) {
 
 static bool is_receiver_gone(const selkie_node *node, const struct outgoing_request *request) {
     struct selkie_member member;
-    return !request->is_local && (!selkie_find(node->engine, &request->to, &member) || member.state == SELKIE_DOWN ||
-                                  !is_same_process(member.identity, &request->to));
+    return !request->is_local &&
+           (!node_find_active(node, &request->to, &member) || !node_same_identity(member.identity, &request->to));
 }
 
 /* A stalled owner may yet respond, so the request stays with it unless it can go to another owner. */
@@ -339,7 +338,7 @@ static void receive_response(selkie_node *node, const struct selkie_inet *sender
         response.responder = *sender;
         end_request(node, request, response);
     } else if (request->state == REQUEST_SENT &&
-               (is_local ? request->is_local : is_same_process(sender, &request->to))) {
+               (is_local ? request->is_local : node_same_identity(sender, &request->to))) {
         give_up_on_receiver(node, request, SELKIE_NODE_E_LEAVING, false);
     }
 }

@@ -1,7 +1,6 @@
 #include "node/requests/responder.h"
 
-#include <sodium.h>
-
+#include "node/core/codec.h"
 #include "node/core/state.h"
 #include "node/messages/inbox.h"
 #include "node/requests/frames.h"
@@ -14,7 +13,6 @@ struct incoming_request {
 
 _Static_assert(sizeof(struct incoming_request) + 8 + 8 * sizeof(void *) <= INTAKE_REQUEST_COST,
                "with the heap's header, and its share of a table that is a quarter full");
-_Static_assert(sizeof((struct requests *)0)->secret == crypto_shorthash_KEYBYTES, "the key of SipHash");
 
 static struct incoming_request *incoming_of(struct request_entry *entry) {
     return CONTAINER_OF(entry, struct incoming_request, entry);
@@ -24,17 +22,15 @@ static struct incoming_request *incoming_of(struct request_entry *entry) {
  * independently, so it is a hash of the requester and its ID. */
 static uint64_t local_id_of(selkie_node *node, const struct received *received) {
     struct requests *requests = &node->requests;
-    unsigned char input[sizeof received->sender + 8], hash[crypto_shorthash_BYTES];
+    unsigned char input[sizeof received->sender + 8];
     struct selkie_writer writer = {input, sizeof input, false};
-    uint64_t id;
     if (!requests->has_secret) {
         node_random(node, requests->secret, sizeof requests->secret);
         requests->has_secret = true;
     }
     selkie_put(&writer, &received->sender, sizeof received->sender);
     selkie_put_u64(&writer, frames_read_id(received->bytes, received->size));
-    crypto_shorthash(hash, input, sizeof input, requests->secret);
-    memcpy(&id, hash, sizeof id);
+    const uint64_t id = codec_secret_hash(requests->secret, input, sizeof input);
     return id | UINT64_C(1) << 63; /* never 0, and never the ID of a message */
 }
 

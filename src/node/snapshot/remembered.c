@@ -87,14 +87,19 @@ static bool describe_member(const selkie_node *node, const struct selkie_member 
     bool is_down = member->state == SELKIE_DOWN, has_left = is_down && (member->flags & SELKIE_LEFT) != 0;
     uint64_t since = is_down && history != NULL && history->since_us != 0 ? history->since_us : node->now;
     memcpy(&described->identity, member->identity, sizeof described->identity);
-    described->status = has_left ? SELKIE_MEMBER_LEFT : is_down ? SELKIE_MEMBER_FAILED : SELKIE_MEMBER_ALIVE;
+    described->status = SELKIE_MEMBER_ALIVE;
+    if (is_down) {
+        described->status = has_left ? SELKIE_MEMBER_LEFT : SELKIE_MEMBER_FAILED;
+    }
     described->since_ms = node_date(node, since);
     described->data = history_data(node, member, &described->data_size);
     if (described->data == NULL) {
         described->data_size = 0;
     }
-    return (history == NULL || !(duplicate_names_is_replaced(node, member->slot) || (has_left && history->failed))) &&
-           (!has_left || is_recent(node, described->since_ms));
+    if (history != NULL && (duplicate_names_is_replaced(node, member->slot) || (has_left && history->failed))) {
+        return false;
+    }
+    return !has_left || is_recent(node, described->since_ms); /* P33.8 */
 }
 
 static bool is_known(const selkie_node *node, const struct remembered *member) {
@@ -130,7 +135,7 @@ size_t remembered_size(const selkie_node *node) {
     while (size < SECTION_MAX && remembered_next(node, &cursor, &member)) {
         size += ENTRY_MAX + member.data_size;
     }
-    return size < SECTION_MAX ? size : SECTION_MAX;
+    return min_size(size, SECTION_MAX);
 }
 
 /* Writes either the members that have left or all others, as far as they fit. */

@@ -170,8 +170,7 @@ void snapshot_init(selkie_node *node) {
 
 static bool read_members(selkie_node *node, struct selkie_reader reader) {
     struct snapshot *snapshot = &node->snapshot;
-    size_t maximum = reader.left / IDENTITY_MIN;
-    snapshot->capacity = maximum < SNAPSHOT_MEMBERS_MAX ? (uint32_t)maximum : (uint32_t)SNAPSHOT_MEMBERS_MAX;
+    snapshot->capacity = (uint32_t)min_size(reader.left / IDENTITY_MIN, SNAPSHOT_MEMBERS_MAX);
     if (snapshot->capacity == 0) {
         return true;
     }

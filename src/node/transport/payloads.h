@@ -26,8 +26,8 @@
     X(ASK,             38, event_repair_receive_ask,      true,  true,  RESEND_ALWAYS) \
     X(ANSWER,          39, queries_receive_answer,        true,  false, RESEND_ALWAYS) \
     X(RECEIPT,         40, queries_receive_receipt,       true,  true,  RESEND_ALWAYS) \
-    X(SEGMENT,         41, messages_receive_segment,      true,  false, RESEND_AT_START) \
-    X(SEGMENT_ACK,     42, messages_receive_ack,          true,  false, RESEND_NEVER) \
+    X(SEGMENT,         41, inbox_receive,                 true,  false, RESEND_AT_START) \
+    X(SEGMENT_ACK,     42, outbox_receive_ack,            true,  false, RESEND_NEVER) \
     X(CONFIRMATION,    45, propagation_receive,           true,  true,  RESEND_ALWAYS) \
     X(VOTE_REQUEST,    46, leader_receive_request,        true,  false, RESEND_ALWAYS) \
     X(VOTE_REPLY,      47, leader_receive_reply,          true,  false, RESEND_ALWAYS) \
