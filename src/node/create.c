@@ -50,7 +50,7 @@ static struct selkie_inet choose_identity(selkie_node *node, const struct option
     struct selkie_inet identity = options->given.address;
     uint64_t now = selkie_inet_generation(&identity), before = selkie_inet_generation(&node->snapshot.self);
     if (now <= before && before < CODEC_GENERATION_MAX) {
-        selkie_inet_set_generation(&identity, before + 1);
+        selkie_inet_set_generation(&identity, before + 1); /* P33.4 */
     }
     if (before > now + CLOCK_TOLERANCE_MS) {
         char details[80];

@@ -67,7 +67,7 @@ bool events_advance_clock(selkie_node *node, uint64_t clock) {
     struct events *events = &node->events;
     uint64_t ahead = clock > events->clock ? clock - events->clock : 0;
     if (ahead > CLOCK_STEP_MAX && events->knows_clock) {
-        if (events->leapt_at != 0 && node->now - events->leapt_at < CLOCK_LEAP_INTERVAL) {
+        if (events->leapt_at != 0 && node->now - events->leapt_at < CLOCK_LEAP_INTERVAL) { /* P32.16 */
             return false;
         }
         events->leapt_at = node->now;
@@ -83,7 +83,7 @@ bool events_advance_clock(selkie_node *node, uint64_t clock) {
 enum selkie_verdict events_receive(selkie_node *node, const struct event_header *head, const void *bytes, size_t size) {
     struct events *events = &node->events;
     uint64_t lifetime_us;
-    if (!is_valid(head, &lifetime_us) || !events_advance_clock(node, head->time)) {
+    if (!is_valid(head, &lifetime_us) || !events_advance_clock(node, head->time)) { /* P32.4 */
         return SELKIE_REFUSED;
     }
     bool is_old = events->knows_clock && head->time <= events->base;
@@ -147,7 +147,7 @@ static bool clear_to_publish(selkie_node *node, const struct event_draft *draft)
     if (events_await_clock(&node->events) && !is_last_chance) {
         return false;
     }
-    if (!make_log_space(node, 1, event_log_footprint(draft->size))) {
+    if (!make_log_space(node, 1, event_log_footprint(draft->size))) { /* P32.8 */
         return false;
     }
     if (is_alone(node) && node_is_joining(node) && draft->kind == EVENT_KIND_PLAIN && !is_last_chance) {
@@ -156,11 +156,11 @@ static bool clear_to_publish(selkie_node *node, const struct event_draft *draft)
     if (is_alone(node) || is_last_chance) {
         return true;
     }
-    if (waits_for_clock(node, draft)) {
+    if (waits_for_clock(node, draft)) { /* P32.9 */
         schedule_ask(node);
         return false;
     }
-    if (is_gossip_congested(node)) {
+    if (is_gossip_congested(node)) { /* P32.10 */
         node_lower_deadline(node, DEADLINE_EVENT_GOSSIP, node->now + EVENT_PACING_INTERVAL);
         return false;
     }
@@ -180,7 +180,7 @@ static bool publish(selkie_node *node, const struct event_draft *draft) {
     if (event_log_add(node, &event, bytes) != EVENT_ADDED) {
         return false;
     }
-    events->clock++;
+    events->clock++; /* P32.7 */
     events->received_at = node->now;
     events->published_at = node->now;
     node->stats.events_sent++;
@@ -196,7 +196,7 @@ static bool publish(selkie_node *node, const struct event_draft *draft) {
 static void publish_queued(selkie_node *node) {
     const struct event_draft *draft;
     while ((draft = event_queue_peek(&node->events.queue)) != NULL) {
-        if (draft->ends_at > node->now && !(clear_to_publish(node, draft) && publish(node, draft))) {
+        if (draft->ends_at > node->now && !(clear_to_publish(node, draft) && publish(node, draft))) { /* P32.8 */
             uint64_t interval_ends = node->events.queue.interval_start + EVENT_PACING_INTERVAL;
             node_lower_deadline(node, DEADLINE_ORDER,
                                 interval_ends > node->now ? interval_ends : node->now + EVENT_PACING_INTERVAL);
@@ -224,10 +224,10 @@ int events_send(selkie_node *node, enum event_kind kind, const void *text, size_
     if (node_is_leaving(node)) {
         return SELKIE_NODE_E_LEAVING;
     }
-    if (draft.size > selkie_broadcast_limit(node->engine)) {
+    if (draft.size > selkie_broadcast_limit(node->engine)) { /* P32.5 */
         return SELKIE_NODE_E_EVENT_TOO_LARGE;
     }
-    if (!make_log_space(node, queue->count + 1, queue->bytes + event_log_footprint(draft.size))) {
+    if (!make_log_space(node, queue->count + 1, queue->bytes + event_log_footprint(draft.size))) { /* P32.6 */
         return SELKIE_NODE_E_BUSY;
     }
     notice_own_pause(node);
@@ -282,7 +282,7 @@ void events_learn_clock(selkie_node *node, uint64_t base) {
     struct events *events = &node->events;
     events->knows_clock = true;
     events->joined_time = max_u64(events->joined_time, base);
-    if (!events->replays && base > events->base) {
+    if (!events->replays && base > events->base) { /* P32.23 */
         events->base = base;
     }
     events->delivered_time = max_u64(events->delivered_time, events->base);
@@ -293,7 +293,7 @@ void events_learn_clock(selkie_node *node, uint64_t base) {
         }
     }
     if (events->base > base) { /* we would ignore the others' next events; an event of ours advances their clocks */
-        (void)events_send(node, EVENT_KIND_EMPTY, "", 0, NEVER);
+        (void)events_send(node, EVENT_KIND_EMPTY, "", 0, NEVER); /* P32.25 */
     }
 }
 
@@ -351,7 +351,7 @@ bool events_next(selkie_node *node, struct event_copy *next) {
         return false;
     }
     bool follows_gap = event->time > events->delivered_time + 1;
-    if (follows_gap && node->now - event->received_at < ORDER_WAIT) {
+    if (follows_gap && node->now - event->received_at < ORDER_WAIT) { /* P32.17 */
         node_lower_deadline(node, DEADLINE_ORDER, event->received_at + ORDER_WAIT);
         return false;
     }

@@ -105,7 +105,7 @@ void event_gossip_run(selkie_node *node) {
     events->gossiped_at = node->now;
     if (events->gossip_rounds > 1) {
         schedule_rounds(node, events->gossip_rounds - 1);
-    } else if (has_sent && events->backlog_bytes > node->max_payload_size) {
+    } else if (has_sent && events->backlog_bytes > node->max_payload_size) { /* P32.12 */
         schedule_rounds(node, 1);
     }
 }

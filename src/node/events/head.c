@@ -27,7 +27,7 @@ bool event_head_read(const void *bytes, size_t size, struct event_header *head) 
         return false;
     }
     head->kind = flags >> EVENT_KIND_SHIFT;
-    head->id = codec_hash(0, bytes, size - reader.left);
+    head->id = codec_hash(0, bytes, size - reader.left); /* P32.13 */
     head->text = reader.next;
     head->text_size = reader.left;
     return true;

@@ -115,7 +115,7 @@ static uint32_t evict_for(selkie_node *node, const struct event *event) {
     size_t bytes = event_log_footprint(event->size);
     uint32_t index = index_of(log, event);
     for (; index > 0 && !fits_capacity(log, 1, bytes); index--) {
-        if (fits_reserve(log, bytes) && !may_evict_first(node, EVENT_RETENTION)) {
+        if (fits_reserve(log, bytes) && !may_evict_first(node, EVENT_RETENTION)) { /* P32.15 */
             break;
         }
         evict_first(node);
@@ -125,7 +125,7 @@ static uint32_t evict_for(selkie_node *node, const struct event *event) {
 
 enum event_added event_log_add(selkie_node *node, const struct event *event, const void *bytes) {
     struct event_log *log = &node->events.log;
-    if (!is_above_watermark(log, event) || contains(log, event)) {
+    if (!is_above_watermark(log, event) || contains(log, event)) { /* P32.14, P32.13 */
         return EVENT_DUPLICATE;
     }
     size_t footprint = event_log_footprint(event->size);

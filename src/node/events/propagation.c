@@ -152,7 +152,7 @@ static void maybe_confirm(selkie_node *node, const struct event_header *head) {
     struct selkie_writer writer = {payload, sizeof payload, false};
     struct selkie_member sender = {.struct_size = sizeof sender};
     if (node_find_active(node, &head->sender, &sender) &&
-        random_below(node, selkie_active_count(node->engine)) < CONFIRMERS) {
+        random_below(node, selkie_active_count(node->engine)) < CONFIRMERS) { /* P32.35 */
         struct selkie_inet to = node_identity_of(&sender);
         selkie_put_u8(&writer, PAYLOAD_CONFIRMATION);
         selkie_put_u64(&writer, head->id);

@@ -55,7 +55,7 @@ bool event_queue_spend_budget(selkie_node *node, size_t size) {
         queue->spent = 0;
         queue->interval_start = node->now;
     }
-    size_t share = CLUSTER_BUDGET / (selkie_active_count(node->engine) + 1);
+    size_t share = CLUSTER_BUDGET / (selkie_active_count(node->engine) + 1); /* P32.10 */
     size_t cost = max_size(event_log_footprint(size), COST_MIN);
     if (queue->spent >= share + queue->spent_before) {
         return false;

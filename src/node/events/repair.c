@@ -84,7 +84,7 @@ static void send_known(selkie_node *node, const struct selkie_inet *to, uint8_t 
             }
         }
         envelope_send(node, to, payload, (size_t)(writer.next - payload));
-    } while (left > 0);
+    } while (left > 0); /* P32.19 */
 }
 
 /* When all members start at once, nobody knows the clock, and all answers are guesses. */
@@ -184,7 +184,7 @@ void event_repair_receive_want(selkie_node *node, const struct selkie_inet *from
         hashes_add(&wanted, hash);
     }
     batch_init(node, &batch);
-    for (uint32_t i = 0; i < log->count && batch.sent < REPLY_BYTES_MAX; i++) {
+    for (uint32_t i = 0; i < log->count && batch.sent < REPLY_BYTES_MAX; i++) { /* P32.20 */
         const struct event *event = log->events[i];
         if (!hashes_contain(&wanted, short_hash(event->id, wanted.salt)) || event->ends_at <= node->now) {
             continue;
@@ -297,7 +297,7 @@ static void check_clock(selkie_node *node) {
 static void pull_missing(selkie_node *node) {
     const struct events *events = &node->events;
     struct selkie_inet other;
-    if (node->now >= events->pulls_until) {
+    if (node->now >= events->pulls_until) { /* P32.21 */
         return;
     }
     if (node->now - events->asked_at >= EVENTS_PULL_INTERVAL && pick_random_member(node, &other)) {

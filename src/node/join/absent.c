@@ -124,7 +124,7 @@ void absent_run(selkie_node *node) {
         }
         if (!node->absent_asked) {
             ask_whether_left(node, &member);
-        } else if (!mark_failed(node, &member)) {
+        } else if (!mark_failed(node, &member)) { /* P33.9 */
             node_set_deadline(node, DEADLINE_ABSENT, RETRY_US);
             return;
         }

@@ -65,7 +65,7 @@ bool lan_is_verified(selkie_node *node, const struct selkie_inet *from, const st
 /* ---- Replies ---- */
 
 /* A member of our own cluster searches for other clusters, and needs no reply from us. But a requester that is alone
- * does, even if we know it: it may have restarted. */
+ * does, even if we know it: it may have restarted (P31.32). */
 static bool should_ignore(const selkie_node *node, const struct selkie_inet *from, const struct opened *request) {
     struct selkie_member member;
     return request->nonce.session == node->sent.session ||
@@ -105,6 +105,7 @@ static bool is_among_nearest(const selkie_node *node, const struct selkie_inet *
     return nearer < NEAREST;
 }
 
+/* P31.31 */
 void lan_receive(selkie_node *node, const struct selkie_inet *from, const struct opened *request) {
     uint64_t random;
     if (!node->seeds.lan.is_on || node_is_leaving(node) || selkie_inet_is_placeholder(node_self(node)) ||

@@ -104,6 +104,7 @@ void leave_receive(selkie_node *node, const struct notice *notice) {
     }
 }
 
+/* P32.11 */
 static bool has_work_in_flight(const selkie_node *node) {
     bool has_early_events = node_is_joining(node) && node->events.queue.count > 0;
     return messages_are_in_flight(node) || requests_count_pending(node) > 0 || events_are_in_flight(node) ||
@@ -141,7 +142,7 @@ int leave_start(selkie_node *node, uint64_t timeout_us) {
     node->leave.lost_before = node->messages.lost_count;
     messages_hand_over(node);
     kv_hand_over(node);
-    if (has_work_in_flight(node)) {
+    if (has_work_in_flight(node)) {           /* P37.5 */
         if (!node->messages.is_unavailable) { /* if this fails, the others learn it from the farewell */
             (void)availability_publish(node, AVAILABILITY_LEAVING);
         }

@@ -25,7 +25,7 @@ static bool expects_members(const selkie_node *node) {
 int life_cycle_join(selkie_node *node, const char *seeds) {
     struct joining *joining = &node->joining;
     int error = seeds_join(node, seeds);
-    if (error == 0 && joining->state == SELKIE_NODE_STATE_ALONE && expects_members(node)) {
+    if (error == 0 && joining->state == SELKIE_NODE_STATE_ALONE && expects_members(node)) { /* P37.1 */
         joining->state = SELKIE_NODE_STATE_JOINING;
         joining->ends_at = node->now + joining->timeout_us;
         joining->awaits_seeds = true;
@@ -59,7 +59,7 @@ static bool is_done_joining(const selkie_node *node) {
 
 static enum selkie_node_state next_state(const selkie_node *node) {
     enum selkie_node_state state = node->joining.state;
-    if (state == SELKIE_NODE_STATE_JOINING && !is_done_joining(node)) {
+    if (state == SELKIE_NODE_STATE_JOINING && !is_done_joining(node)) { /* P37.2 */
         return state;
     }
     bool has_joined =

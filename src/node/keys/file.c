@@ -42,7 +42,11 @@ static bool next_line(struct line *line, const char *at, const char *end) {
     while (from < to && is_blank(to[-1])) {
         to--;
     }
-    line->kind = from == to ? LINE_EMPTY : *from == '#' ? LINE_COMMENT : read_key(line, from, to);
+    if (from == to) {
+        line->kind = LINE_EMPTY;
+    } else {
+        line->kind = *from == '#' ? LINE_COMMENT : read_key(line, from, to);
+    }
     return true;
 }
 

@@ -142,13 +142,13 @@ int keys_remove(selkie_node *node, const void *key) {
     if (found == keys->count) {
         return SELKIE_NODE_E_UNKNOWN_KEY;
     }
-    if (found == 0) {
+    if (found == 0) { /* P31.11 */
         return SELKIE_NODE_E_KEY_IN_USE;
     }
     for (; found + 1 < keys->count; found++) {
         swap_keys(keys, found, found + 1);
     }
-    sodium_memzero(keys->secret[--keys->count], SELKIE_KEY_SIZE);
+    sodium_memzero(keys->secret[--keys->count], SELKIE_KEY_SIZE); /* P31.12 */
     keys->revision++;
     snapshot_change(node, true);
     return 0;
@@ -179,7 +179,7 @@ static size_t write_associated_data(struct keys *keys, const unsigned char *data
                                     const struct selkie_inet *receiver) {
     size_t size = keys->associated_size - SELKIE_INET_ADDR_SIZE;
     memcpy(keys->associated, datagram, NONCE_AT);
-    if (datagram[0] != SEALED_FOR_ONE || receiver == NULL) {
+    if (datagram[0] != SEALED_FOR_ONE || receiver == NULL) { /* P31.3 */
         return size;
     }
     memcpy(keys->associated + size, receiver, SELKIE_INET_ADDR_SIZE);

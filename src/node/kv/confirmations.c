@@ -197,7 +197,7 @@ static void receive_confirmation(selkie_node *node, const struct selkie_member *
     if (node->kv->waits.count == 0 || answer->origin != state->origin) {
         return;
     }
-    if (answer->number > state->number) { /* it is from a past that this machine has lost */
+    if (answer->number > state->number) { /* P39.24: it is from a past that this machine has lost */
         kv_confirmations_restart(node);
         return;
     }

@@ -51,7 +51,7 @@ static enum selkie_kv_file survey_blocks(struct kv_file_reader *reader) {
         reader->block_count++;
         is_in_rewrite = block.is_continued;
     }
-    if (is_in_rewrite) { /* a rewrite is synced before it becomes the file, so no crash explains this */
+    if (is_in_rewrite) { /* P39.21: a rewrite is synced before it becomes the file, so no crash explains this */
         return SELKIE_KV_FILE_DAMAGED;
     }
     if (rest.left == 0) {

@@ -16,7 +16,7 @@ static uint64_t cluster_fingerprint(const selkie_node *node, uint64_t salt, uint
     struct selkie_writer out = {message, sizeof message, false};
     selkie_put(&out, purpose, sizeof purpose);
     selkie_put_u64(&out, salt);
-    selkie_put(&out, node->cluster, sizeof node->cluster);
+    selkie_put(&out, node->cluster, sizeof node->cluster); /* P39.23 */
 
     const unsigned char *key = index < node->keys.count ? node->keys.secret[index] : NULL;
     unsigned char hash[crypto_generichash_BYTES_MIN];

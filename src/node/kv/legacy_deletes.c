@@ -102,7 +102,7 @@ static bool apply_legacy_lists(selkie_node *node, struct kv_file_reader reader) 
     struct kv_record record;
     bool has_memory = index_legacy_values(node, &values);
     while (has_memory && kv_file_reader_next(&reader, &record)) {
-        if (record.type == KV_LEGACY_LIST) {
+        if (record.type == KV_LEGACY_LIST) { /* P39.28 */
             has_memory = apply_legacy_list(node, &values, record.legacy_list);
         }
     }
@@ -165,7 +165,7 @@ int kv_legacy_deletes_load(selkie_node *node, const struct kv_file_reader *reade
 /* The file may lack a value with a TTL only because its member's clock was wrong. */
 bool kv_legacy_deletes_apply(const selkie_node *node, struct kv_update *update) {
     const struct kv_legacy_versions *vector = &node->kv->legacy_vector;
-    if (update->is_ephemeral || update->ttl_us != 0) {
+    if (update->is_ephemeral || update->ttl_us != 0) { /* P39.28 */
         return false;
     }
     const size_t index = search_legacy_versions(vector, update->tag, update->time);

@@ -59,7 +59,7 @@ static bool has_caught_up(const selkie_node *node) {
 static void end_stall_when_due(selkie_node *node) {
     struct kv_stall *stall = &node->kv->stall;
     if (kv_has_come(node, stall->refused_at + KV_STALL_RETRY_US + KV_STALL_MARGIN_US)) {
-        if (!has_caught_up(node) && !kv_is_partial(node)) {
+        if (!has_caught_up(node) && !kv_is_partial(node)) { /* P39.18 */
             kv_synced_note_partial(node, "it has refused entries of a member that is gone", &stall->refused_from,
                                    false);
         }

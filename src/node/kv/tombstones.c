@@ -7,7 +7,7 @@ enum { KV_ENDS_PER_RUN = 4096, KV_TOMBSTONE_SPACE_MIN = 1 << 20 };
 void kv_tombstones_raise_horizon(selkie_node *node, uint64_t time) {
     struct kv_tombstones *tombstones = &node->kv->tombstones;
     if (time > tombstones->horizon) {
-        time = min_u64(time, kv_wall_clock(node));
+        time = min_u64(time, kv_wall_clock(node)); /* P39.7 */
         tombstones->horizon = max_u64(tombstones->horizon, time);
     }
 }
@@ -62,7 +62,7 @@ static void collect_tombstone(selkie_node *node, struct kv_entry *entry) {
  * lose to the copy of a member that was off. */
 static void end_tombstone(selkie_node *node, struct kv_entry *entry) {
     const bool is_abandoned = kv_entry_hidden_until(entry) <= node->now;
-    if (!is_abandoned && entry->time >= kv_wall_clock(node)) {
+    if (!is_abandoned && entry->time >= kv_wall_clock(node)) { /* P39.7 */
         kv_entries_set_end(node, entry, node->now + node->kv->tombstones.brief_us, kv_entry_hidden_until(entry));
     } else {
         collect_tombstone(node, entry);

@@ -55,8 +55,8 @@ static int compare_score_inputs(const void *one, const void *other) {
     return memcmp(first->words, second->words, score_word_count(first) * sizeof *first->words);
 }
 
-/* Spares lookups the search for a later member with the same ID. Sorting by size also makes the branches of score_of
- * predictable. */
+/* Spares lookups the search for a later member with the same ID (P35.10). Sorting by size also makes the branches of
+ * score_of predictable. */
 static void find_unique_ids(struct candidate_list *list) {
     struct candidate *all = list->candidates;
     if (list->count > 1) {
@@ -128,7 +128,7 @@ const struct candidate_list *candidate_cache_get(const selkie_node *node, const 
     }
     struct candidate_cache *cache = node->candidate_cache.writable;
     uint64_t digest = selkie_view_digest(node->engine);
-    if (cache->is_stale || cache->view_digest != digest) {
+    if (cache->is_stale || cache->view_digest != digest) { /* P35.8 */
         clear_candidate_cache(node, cache);
         cache->view_digest = digest;
         cache->is_stale = false;

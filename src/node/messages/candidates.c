@@ -18,7 +18,7 @@ static bool has_passing_service(const struct selkie_node_member *member, const c
     struct selkie_cursor cursor = {0};
     struct selkie_node_instance instance;
     while (selkie_node_next_instance(member, &cursor, &instance)) {
-        if (instance.state == SELKIE_SERVICE_PASSING && service_compare(instance.service, name) == 0) {
+        if (instance.state == SELKIE_SERVICE_PASSING && service_compare(instance.service, name) == 0) { /* P35.6 */
             return true;
         }
     }
@@ -51,7 +51,7 @@ static const char *candidate_id_of(const struct selkie_node_member *member) {
 static unsigned weight_of(const struct selkie_node_member *member) {
     const char *text = selkie_node_tag(member, "weight");
     size_t digits = text != NULL ? strspn(text, "0123456789") : 0;
-    if (digits == 0 || digits > WEIGHT_DIGITS || text[digits] != '\0') {
+    if (digits == 0 || digits > WEIGHT_DIGITS || text[digits] != '\0') { /* P35.3 */
         return WEIGHT_DEFAULT;
     }
     unsigned long weight = strtoul(text, NULL, 10);
@@ -85,7 +85,7 @@ static bool is_passed_over(const selkie_node *node, const struct selkie_node_mem
     return peer != NULL && peer->is_leaving;
 }
 
-/* Returns the member's weight, or 0 if it cannot own the key. */
+/* Returns the member's weight, or 0 if it cannot own the key (P35.4). */
 static unsigned eligible_weight(const selkie_node *node, const struct selkie_node_member *member,
                                 const struct candidate_filter *filter) {
     bool can_own = member_is_live(member) && is_among(member, filter->among) &&
@@ -107,7 +107,7 @@ static void describe_candidate(const selkie_node *node, const struct selkie_node
         !filter->is_job && (summary != NULL ? summary->accepts_messages : has_flag(node, member, tags_accept_messages));
     bool is_ready = filter->is_job || (summary != NULL && !summary->has_availability) || is_available(node, member);
     candidate->address = member->address;
-    candidate->tier = (uint8_t)(2 * takes_messages + is_ready);
+    candidate->tier = (uint8_t)(2 * takes_messages + is_ready); /* P35.5 */
     candidate->is_alive = member->status == SELKIE_MEMBER_ALIVE;
 }
 
@@ -125,7 +125,7 @@ bool candidates_next(const selkie_node *node, const struct candidate_filter *fil
     describe_candidate(node, &member, filter, candidate);
     candidate->may_share_id = id != NULL;
     candidate->input = id != NULL ? score_input_of(id, strlen(id), weight, words)
-                                  : score_input_of(&member.address, SELKIE_INET_ADDR_SIZE, weight, words);
+                                  : score_input_of(&member.address, SELKIE_INET_ADDR_SIZE, weight, words); /* P35.2 */
     return true;
 }
 

@@ -14,7 +14,7 @@ size_t message_size(const struct message *message) {
 /* In the worst case each message for an owner has a route of its own. */
 size_t message_cost(const struct message *message) {
     size_t route = message->owners_max > 0 ? heap_cost(sizeof(struct route)) + 2 * sizeof(struct route *) : 0;
-    return heap_cost(message_size(message)) + heap_cost(sizeof(struct delivery)) + route;
+    return heap_cost(message_size(message)) + heap_cost(sizeof(struct delivery)) + route; /* P34.22 */
 }
 
 struct message *message_new(const selkie_node *node, struct message fields, const struct frame_header *head,

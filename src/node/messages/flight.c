@@ -117,7 +117,7 @@ struct newly_lost flight_detect_losses(struct flight *flight, const struct conge
         if (is_after || segment->state != SEGMENT_IN_FLIGHT) {
             continue;
         }
-        if (segment->sent_at + after <= now) {
+        if (segment->sent_at + after <= now) { /* P34.23 */
             segment->state = SEGMENT_LOST;
             flight->in_flight--;
             flight->lost++;

@@ -99,6 +99,7 @@ static uint32_t empty_size_of(enum frame_kind kind) {
     return kind == FRAME_REQUEST ? 1 + FRAME_REQUEST_FIELDS : 1 + FRAME_QUERY;
 }
 
+/* P34.5 */
 static enum progress begin_message(selkie_node *node, struct inbox *inbox) {
     struct frame_header head = wire_get_frame(inbox->head);
     if (inbox->kind != CHANNEL_MESSAGES && head.kind == FRAME_MESSAGE) {
@@ -108,10 +109,10 @@ static enum progress begin_message(selkie_node *node, struct inbox *inbox) {
     if (head.size < min || head.size - min > SELKIE_NODE_MESSAGE_MAX || wire_channel_of(head.kind) != inbox->kind) {
         return INVALID;
     }
-    if (head.may_be_renamed && was_renamed(node)) { /* the reset tells the sender, and nothing arrives twice */
+    if (head.may_be_renamed && was_renamed(node)) { /* P34.15: the reset tells the sender, and nothing arrives twice */
         return INVALID;
     }
-    if (node->messages.intakes[inbox->kind].bytes < node->messages.incoming_max) {
+    if (node->messages.intakes[inbox->kind].bytes < node->messages.incoming_max) { /* P34.12 */
         inbox->unfinished = intake_make_message(node, &inbox->sender, &head);
     }
     return inbox->unfinished != NULL ? PROCESSED : BLOCKED;
@@ -252,7 +253,7 @@ static void close_channel(selkie_node *node, struct inbox *inbox) {
 
 /* Returns true if a segment belongs to a channel that has ended, even if no segment of that channel arrived before. */
 static bool is_obsolete(const struct inbox *inbox, const struct segment_header *head) {
-    if (inbox->epoch != 0 && wire_epoch_is_used(wire_epoch(head->channel), inbox->epoch)) {
+    if (inbox->epoch != 0 && wire_epoch_is_used(wire_epoch(head->channel), inbox->epoch)) { /* P34.4 */
         return true;
     }
     for (unsigned i = 0; i < CLOSED_MAX; i++) {
@@ -287,7 +288,7 @@ static void open_channel(selkie_node *node, struct inbox *inbox, const struct se
 /* Returns false if the segment belongs to another channel and cannot open it. A channel is bound to one identity of
  * this node, because the sender reroutes its messages when it learns of a new identity. */
 static bool find_channel(selkie_node *node, struct inbox *inbox, const struct segment_header *head) {
-    if (inbox->own_generation != selkie_inet_generation(node_self(node))) {
+    if (inbox->own_generation != selkie_inet_generation(node_self(node))) { /* P34.3 */
         close_channel(node, inbox);
     }
     if (head->channel == inbox->channel && head->channel != 0) {
@@ -351,7 +352,7 @@ void inbox_reclaim(selkie_node *node, enum channel_kind kind) {
     for (uint32_t slot = 0; slot < messages->peer_capacity; slot++) {
         struct inbox *inbox = messages->peers[slot].inboxes[kind];
         size_t bytes = abandoned_bytes(node, inbox) + unreceipted_bytes(node, inbox);
-        if (kept + bytes > messages->incoming_max / 8) {
+        if (kept + bytes > messages->incoming_max / 8) { /* P34.9 */
             close_channel(node, inbox);
         } else {
             kept += bytes;
@@ -393,7 +394,7 @@ static bool buffer_segment(selkie_node *node, struct inbox *inbox, const struct 
  * state, or the segment is for our predecessor at this address and the sender will soon learn of us. */
 static enum progress process_segment(selkie_node *node, struct inbox *inbox, uint32_t before,
                                      const unsigned char *bytes, size_t size) {
-    if (before != inbox->hash) {
+    if (before != inbox->hash) { /* P34.5 */
         return inbox->up_to == 0 ? BLOCKED : INVALID;
     }
     enum progress progress = process_bytes(node, inbox, bytes, size, &inbox->processed);
@@ -431,7 +432,7 @@ static void reset_channel(selkie_node *node, struct inbox *inbox) {
 
 static void receive_segment(selkie_node *node, struct inbox *inbox, const struct segment_header *head,
                             const unsigned char *bytes, size_t size) {
-    bool is_next = head->number == inbox->up_to + 1;
+    bool is_next = head->number == inbox->up_to + 1; /* P34.1 */
     bool has_gap = !list_is_empty(&inbox->buffered);
     enum progress progress = is_next ? process_segment(node, inbox, head->before, bytes, size) : PROCESSED;
     bool is_ahead = head->number > inbox->up_to && head->number <= inbox->up_to + SEGMENTS_MAX;
@@ -528,7 +529,7 @@ static void remove_handled(selkie_node *node, struct inbox *inbox) {
 /* The sender has seen the outcomes of its first `seen` messages. */
 static void receive_receipt(selkie_node *node, struct inbox *inbox, uint64_t seen) {
     if (seen <= inbox->handled && inbox->handled - seen < 64) {
-        inbox->rejected &= (UINT64_C(1) << (inbox->handled - seen)) - 1;
+        inbox->rejected &= (UINT64_C(1) << (inbox->handled - seen)) - 1; /* P34.28 */
         remove_handled(node, inbox);
     }
 }

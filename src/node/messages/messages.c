@@ -127,7 +127,7 @@ static bool prepare_deliveries(selkie_node *node, struct message *message, struc
 static int send_to_all(selkie_node *node, struct message *message) {
     struct delivery_queue deliveries = {0};
     struct selkie_member member;
-    if (!prepare_deliveries(node, message, &deliveries)) {
+    if (!prepare_deliveries(node, message, &deliveries)) { /* P34.11 */
         delivery_queue_free(node, &deliveries);
         return SELKIE_NODE_E_NO_MEMORY;
     }
@@ -204,7 +204,7 @@ int messages_send_frame(selkie_node *node, const struct selkie_inet *to, struct 
     if (!peers_take_messages(node, to)) {
         return SELKIE_NODE_E_NO_MESSAGES;
     }
-    release_early(node, true); /* this message must not overtake those to all */
+    release_early(node, true); /* P37.4: this message must not overtake those to all */
     struct outbox *outbox = outbox_for(node, &member, CHANNEL_MESSAGES);
     return outbox != NULL ? outbox_add(node, outbox, message) : SELKIE_NODE_E_NO_MEMORY;
 }
@@ -225,7 +225,7 @@ int messages_send_to_owner(selkie_node *node, const void *key, size_t key_size, 
     struct message *message;
     int error = copy_message(node, given, &receivers, &message);
     if (error == 0) {
-        error = node_is_joining(node) ? hold_until_joined(node, message) : routes_send(node, message);
+        error = node_is_joining(node) ? hold_until_joined(node, message) : routes_send(node, message); /* P37.4 */
         message_release(node, message);
     }
     return error;
@@ -247,7 +247,7 @@ static void close_outboxes(selkie_node *node, const struct peer *peer, const str
     bool left = notification->kind == SELKIE_NOTIFY_MEMBER_DOWN && (notification->member.flags & SELKIE_LEFT) != 0;
     for (unsigned kind = 0; kind < CHANNEL_KINDS; kind++) {
         struct outbox *outbox = peer->outboxes[kind];
-        if (outbox != NULL && left) {
+        if (outbox != NULL && left) { /* P34.10 */
             outbox_close_soon(node, outbox);
         } else if (outbox != NULL) {
             outbox_close(node, outbox, SELKIE_NODE_E_MEMBER_DOWN);
@@ -293,7 +293,7 @@ void messages_run(selkie_node *node) {
 /* A host without confirms_messages handles its messages before the current call returns. */
 void messages_hand_over(selkie_node *node) {
     SELKIE_ASSERT(node_is_leaving(node)); /* so this node owns no keys */
-    if (node->host.confirms_messages) {
+    if (node->host.confirms_messages) {   /* P34.18 */
         intake_return_own(node);
     }
 }
@@ -335,7 +335,7 @@ static bool has_moved_key(const selkie_node *node, const struct outbox *outbox) 
  * channel, so the whole channel ends. */
 static void take_over_from_stalled(selkie_node *node) {
     LIST_EACH_SAFE (outbox, &node->messages.outboxes, struct outbox, link) {
-        if (availability_of(node, &outbox->to) == AVAILABILITY_STALLED && has_moved_key(node, outbox)) {
+        if (availability_of(node, &outbox->to) == AVAILABILITY_STALLED && has_moved_key(node, outbox)) { /* P37.7 */
             outbox_close(node, outbox, SELKIE_NODE_E_RESET);
         }
     }

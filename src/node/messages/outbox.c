@@ -103,13 +103,13 @@ void outbox_close(selkie_node *node, struct outbox *outbox, int why) {
     size_t sent = count_sent(outbox);
     for (size_t i = 0; outbox->queue.count > 0; i++) {
         struct delivery *delivery = outcome_dequeue(node, &outbox->queue);
-        if (why != SELKIE_NODE_E_TIMEOUT) {
+        if (why != SELKIE_NODE_E_TIMEOUT) { /* P34.14 */
             outcome_returned(node, delivery, why, i < sent);
         } else {
             outcome_lost(node, delivery, why, i < sent);
         }
     }
-    if (outbox->missed != NULL && why != SELKIE_NODE_E_NO_MESSAGES) {
+    if (outbox->missed != NULL && why != SELKIE_NODE_E_NO_MESSAGES) { /* P34.11 */
         outcome_report(node, outbox->missed, SELKIE_NODE_E_BUSY);
         outbox->missed = NULL;
     }
@@ -120,7 +120,7 @@ void outbox_close(selkie_node *node, struct outbox *outbox, int why) {
  * them might deliver them twice. */
 static void reset_channel(selkie_node *node, struct outbox *outbox) {
     size_t sent = count_sent(outbox);
-    for (size_t i = 0; i < sent; i++) {
+    for (size_t i = 0; i < sent; i++) { /* P34.6 */
         outcome_lost(node, outcome_dequeue(node, &outbox->queue), SELKIE_NODE_E_RESET, true);
     }
     outbox->handled += sent;
@@ -208,7 +208,7 @@ static void send_new(selkie_node *node, struct outbox *outbox) {
     segment->before = outbox->hash_sent;
     struct selkie_writer writer = begin_segment(node, outbox, outbox->flight.sent, segment->before, payload);
     const unsigned char *contents = writer.next;
-    if (outbox->flight.sent == 1 && outbox->kind == CHANNEL_MESSAGES) {
+    if (outbox->flight.sent == 1 && outbox->kind == CHANNEL_MESSAGES) { /* P34.20 */
         writer.left = FRAME_HEAD;
     }
     copy_stream(&writer, &outbox->unsent, &outbox->unsent_from);
@@ -272,7 +272,7 @@ static bool admit_segment(selkie_node *node, struct outbox *outbox) {
     if (outbox->flight.in_flight >= congestion_limit(cc)) {
         return false;
     }
-    if (cc->paced_until > node->now) {
+    if (cc->paced_until > node->now) { /* P34.30 */
         node_lower_deadline(node, DEADLINE_MESSAGES, cc->paced_until);
         return false;
     }
@@ -304,7 +304,7 @@ static bool may_send_new(const struct outbox *outbox) {
 static void open_if_ready(const selkie_node *node, struct outbox *outbox) {
     size_t size;
     const void *data = outbox->state == OUTBOX_WAITING ? selkie_member_data(node->engine, &outbox->to, &size) : NULL;
-    if (data != NULL && tags_accept_messages(data, size)) {
+    if (data != NULL && tags_accept_messages(data, size)) { /* P34.2 */
         outbox->state = OUTBOX_OPEN;
     }
 }
@@ -327,7 +327,7 @@ static void send_segments(selkie_node *node, struct outbox *outbox) {
 
 /* ---- Queueing messages ---- */
 
-/* Any member can send queries, so all askers share one limit, of which no asker gets more than a quarter. */
+/* Any member can send queries, so all askers share one limit, of which no asker gets more than a quarter (P34.25). */
 bool outbox_has_capacity(const selkie_node *node, const struct outbox *outbox, size_t cost) {
     const struct messages *messages = &node->messages;
     if (outbox->kind == CHANNEL_ANSWERS) {
@@ -347,7 +347,7 @@ void outbox_push(selkie_node *node, struct outbox *outbox, struct delivery *deli
         outbox->unsent = delivery;
         outbox->unsent_from = 0;
     }
-    if (outbox->flight.in_flight < COALESCE_FROM) {
+    if (outbox->flight.in_flight < COALESCE_FROM) { /* P34.31 */
         send_segments(node, outbox);
     } else if (outbox->flight.in_flight < congestion_limit(&outbox->congestion)) {
         node_lower_deadline(node, DEADLINE_MESSAGES, node->now);
@@ -415,7 +415,7 @@ static void free_handled(selkie_node *node, struct outbox *outbox, const struct 
         struct delivery *delivery = outcome_dequeue(node, &outbox->queue);
         outbox->handled++;
         outbox->congestion.pto_count = 0;
-        if (is_rejected(ack, outbox->handled)) {
+        if (is_rejected(ack, outbox->handled)) { /* P34.27 */
             outcome_lost(node, delivery, SELKIE_NODE_E_REJECTED, true);
         } else {
             outcome_handled(node, delivery);
@@ -433,7 +433,7 @@ static void free_handled(selkie_node *node, struct outbox *outbox, const struct 
 static void note_ack(const selkie_node *node, struct outbox *outbox, bool has_advanced) {
     bool has_gap = outbox->flight.acked < outbox->flight.sent &&
                    flight_at(&outbox->flight, outbox->flight.acked + 1)->state != SEGMENT_ACKED;
-    if (has_advanced || !has_gap || outbox->peer_window == 0) {
+    if (has_advanced || !has_gap || outbox->peer_window == 0) { /* P34.19 */
         stall_restart(&outbox->stall, node->now);
     }
     outbox->stall.acked_at = node->now;
@@ -452,7 +452,7 @@ static struct outbox *find_channel(const selkie_node *node, uint64_t channel) {
 /* After this machine was restored to an earlier state, receivers know later epochs of this node than the node does. */
 static void skip_epochs(selkie_node *node, uint32_t latest) {
     if (latest != 0 && wire_epoch_is_used(node->messages.epoch, latest)) {
-        node->messages.epoch = latest;
+        node->messages.epoch = latest; /* P34.4 */
     }
 }
 
@@ -462,7 +462,7 @@ static void receive_reset(selkie_node *node, struct outbox *outbox, bool is_same
     if (outbox->state != OUTBOX_OPEN) {
         return;
     }
-    if (is_same_process || outbox->kind != CHANNEL_MESSAGES) {
+    if (is_same_process || outbox->kind != CHANNEL_MESSAGES) { /* P34.7 */
         reset_channel(node, outbox);
     } else {
         stop_sending(node, outbox, OUTBOX_REFUSED, RENAME_US);
@@ -472,7 +472,7 @@ static void receive_reset(selkie_node *node, struct outbox *outbox, bool is_same
 /* Two members that leave together would hand over to each other, and each would wait for the other to finish. */
 static void skip_leaving_member(selkie_node *node, struct outbox *outbox) {
     if (outbox->kind == CHANNEL_MESSAGES && outbox->state == OUTBOX_OPEN) {
-        peers_find(node, outbox->slot)->is_leaving = true;
+        peers_find(node, outbox->slot)->is_leaving = true; /* P34.26 */
         outbox_close_soon(node, outbox);
     }
 }
@@ -494,7 +494,7 @@ void outbox_receive_ack(selkie_node *node, const struct selkie_inet *from, const
         receive_reset(node, outbox, is_same_process);
         return;
     }
-    if (ack.up_to > outbox->flight.sent || hash_after(outbox, ack.up_to) != ack.hash) {
+    if (ack.up_to > outbox->flight.sent || hash_after(outbox, ack.up_to) != ack.hash) { /* P34.5 */
         receive_reset(node, outbox, true);
         return;
     }
@@ -511,7 +511,7 @@ void outbox_receive_ack(selkie_node *node, const struct selkie_inet *from, const
         throttle_on_ack(&node->messages.pacer.throttle, newly.count, newly.bytes, newly.sent_at, node->now);
     }
     free_handled(node, outbox, &ack);
-    if (ack.rejected != 0) {
+    if (ack.rejected != 0) { /* P34.28 */
         send_receipt(node, outbox);
     }
     outbox->peer_window = ack.window;
@@ -534,7 +534,7 @@ static void on_probe_timeout(selkie_node *node, struct outbox *outbox) {
         send_probe(node, outbox);
         return;
     }
-    while (flight_at(&outbox->flight, number)->state == SEGMENT_ACKED) {
+    while (flight_at(&outbox->flight, number)->state == SEGMENT_ACKED) { /* P34.23 */
         number++;
     }
     report_to_throttle(node, outbox, (struct newly_lost){1, flight_at(&outbox->flight, number)->sent_at});
@@ -548,7 +548,7 @@ static void on_probe_timeout(selkie_node *node, struct outbox *outbox) {
 /* Pauses of this process count before the first ack, because a retransmission would then open the channel again at a
  * receiver that has forgotten it meanwhile. */
 static bool has_timed_out(selkie_node *node, struct outbox *outbox) {
-    stall_measure(&outbox->stall, node->now, outbox->flight.acked > 0);
+    stall_measure(&outbox->stall, node->now, outbox->flight.acked > 0); /* P34.21 */
     if (outbox->kind == CHANNEL_MESSAGES) {
         stall_log(node, &outbox->stall, &outbox->to, outbox->state != OUTBOX_WAITING);
     }
@@ -584,7 +584,7 @@ static void run_timers(selkie_node *node, struct outbox *outbox) {
     if (outbox->flight.in_flight == 0) { /* if it has only waited for its turn, it needs no probe */
         send_segments(node, outbox);
     }
-    bool awaits_ack = outbox->state == OUTBOX_OPEN && outbox->queue.count > 0;
+    bool awaits_ack = outbox->state == OUTBOX_OPEN && outbox->queue.count > 0; /* P34.13 */
     if (awaits_ack && (outbox->flight.in_flight > 0 || outbox->flight.lost == 0) &&
         outbox->active_at + congestion_probe_timeout(&outbox->congestion) <= node->now) {
         on_probe_timeout(node, outbox);

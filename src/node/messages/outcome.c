@@ -44,7 +44,7 @@ void outcome_report(selkie_node *node, struct delivery *delivery, int why) {
 }
 
 /* An answer is not reported, because its query keeps it for retransmission. Nor is a message to all, if the member
- * accepts no messages. */
+ * accepts no messages (P34.10). */
 void outcome_lost(selkie_node *node, struct delivery *delivery, int why, bool may_have_arrived) {
     const struct message *message = delivery->message;
     node->stats.messages_lost += message->kind == FRAME_MESSAGE;
@@ -68,5 +68,5 @@ void outcome_returned(selkie_node *node, struct delivery *delivery, int why, boo
     }
     node->stats.messages_lost++;
     delivery->why = why;
-    routes_return(node, delivery, may_have_arrived);
+    routes_return(node, delivery, may_have_arrived); /* P34.16 */
 }

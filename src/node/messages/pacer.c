@@ -18,7 +18,7 @@ bool pacer_allows(selkie_node *node) {
     }
     if (node->now - pacer->burst_began >= PACING_US) {
         pacer->burst_began = node->now;
-        pacer->burst_left = PACING_BURST;
+        pacer->burst_left = PACING_BURST; /* P34.24 */
     }
     if (pacer->burst_left == 0) {
         node_lower_deadline(node, DEADLINE_MESSAGES, pacer->burst_began + PACING_US);

@@ -16,7 +16,7 @@ static bool find_owner(const selkie_node *node, const struct message *message, s
 
 /* Returns true if a message to this owner cannot overtake the messages in flight. */
 static bool keeps_order(const struct route *route, const struct selkie_inet *owner) {
-    return route->in_flight == 0 || (!route->has_returned && node_same_identity(&route->owner, owner));
+    return route->in_flight == 0 || (!route->has_returned && node_same_identity(&route->owner, owner)); /* P34.17 */
 }
 
 bool routes_is_earlier_owner(const selkie_node *node, struct message *message, const struct selkie_inet *owner) {
@@ -84,7 +84,7 @@ static bool has_capacity_at(const selkie_node *node, const struct selkie_inet *o
 }
 
 /* The next owner inherits messages beyond its own limit. The limit on the total keeps that from adding up while owners
- * come and go. */
+ * come and go (P34.22). */
 static bool has_capacity(const selkie_node *node, const struct selkie_inet *owner, size_t cost, bool must_wait) {
     const struct messages *messages = &node->messages;
     const struct routes *routes = &messages->routes;
@@ -96,7 +96,7 @@ static bool has_capacity(const selkie_node *node, const struct selkie_inet *owne
 static int admit(selkie_node *node, struct route *route, struct delivery *delivery, bool is_accepted) {
     struct routes *routes = &node->messages.routes;
     size_t cost = message_cost(delivery->message);
-    bool must_wait = route->held.count > 0 || !keeps_order(route, &delivery->to);
+    bool must_wait = route->held.count > 0 || !keeps_order(route, &delivery->to); /* P34.17 */
     if (!is_accepted && !has_capacity(node, &delivery->to, cost, must_wait)) {
         return SELKIE_NODE_E_BUSY;
     }
@@ -145,13 +145,13 @@ int routes_send_accepted(selkie_node *node, struct message *message) {
 static int reroute(selkie_node *node, struct delivery *delivery) {
     struct message *message = delivery->message;
     struct selkie_inet owner;
-    if (message->owner_count == message->owners_max) {
+    if (message->owner_count == message->owners_max) { /* P34.16 */
         return SELKIE_NODE_E_DELIVERY_LIMIT;
     }
     if (!find_owner(node, message, &owner)) {
         return SELKIE_NODE_E_NO_OWNER;
     }
-    if (routes_is_earlier_owner(node, message, &owner)) {
+    if (routes_is_earlier_owner(node, message, &owner)) { /* P34.14, P34.15 */
         return delivery->why;
     }
     delivery->to = owner;

@@ -43,7 +43,7 @@ static void end_period(struct throttle *throttle, uint64_t now) {
     switch (throttle->state) {
     case THROTTLE_OFF:
         if (loss > LOSS_MIN && count_losers(period) >= LOSERS_MIN) {
-            throttle->loss_max = max_u32(loss / 6, LOSS_MIN); /* some may have other causes */
+            throttle->loss_max = max_u32(loss / 6, LOSS_MIN); /* P34.32: some may have other causes */
             begin_trial(throttle, now);
         }
         break;

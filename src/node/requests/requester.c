@@ -89,7 +89,7 @@ static void fail_request(selkie_node *node, struct outgoing_request *request, in
 /* Returns 0 and the receiver, MUST_WAIT or an error. */
 static int choose_owner(const selkie_node *node, const struct outgoing_request *request, struct selkie_inet *owner) {
     struct message *message = request->message;
-    if (message->owner_count == message->owners_max) {
+    if (message->owner_count == message->owners_max) { /* P34.16 */
         return SELKIE_NODE_E_DELIVERY_LIMIT;
     }
     if (node_is_joining(node)) {
@@ -101,14 +101,14 @@ static int choose_owner(const selkie_node *node, const struct outgoing_request *
     if (request->error == SELKIE_NODE_E_LEAVING && node_same_identity(owner, &request->to)) {
         return MUST_WAIT; /* for the update that it has given up its keys */
     }
-    if (routes_is_earlier_owner(node, message, owner)) {
+    if (routes_is_earlier_owner(node, message, owner)) { /* P38.5 */
         return request->error != 0 ? request->error : SELKIE_NODE_E_MEMBER_DOWN;
     }
     return 0;
 }
 
 /* Returns 0 and the member, MUST_WAIT or an error. A member of version 0.2 would take a request for a message, so
- * nothing is sent before the member's data has arrived. */
+ * nothing is sent before the member's data has arrived (P38.4). */
 static int find_receiver(const selkie_node *node, const struct selkie_inet *to, struct selkie_member *member) {
     size_t size;
     if (!node_find_active(node, to, member)) {
@@ -159,7 +159,7 @@ static int dispatch_request(selkie_node *node, struct outgoing_request *request)
         return SELKIE_NODE_E_NO_MEMORY;
     }
     frames_set_timeout(request->message, request->entry.due - node->now);
-    routes_mark_frame(node, request->message, is_local ? NULL : &member);
+    routes_mark_frame(node, request->message, is_local ? NULL : &member); /* P38.5 */
     error = messages_send_frame(node, &to, request->message);
     if (error == 0) {
         request->state = REQUEST_SENT;
@@ -297,7 +297,7 @@ static void review_sent(selkie_node *node, struct outgoing_request *request) {
     if (is_receiver_gone(node, request) || can_bypass_receiver(node, request)) {
         give_up_on_receiver(node, request, SELKIE_NODE_E_MEMBER_DOWN, true);
     } else if (!request->is_local && request->as_generation != selkie_inet_generation(node_self(node))) {
-        fail_request(node, request, SELKIE_NODE_E_RESET); /* the response would go to our former identity */
+        fail_request(node, request, SELKIE_NODE_E_RESET); /* P38.6: the response would go to our former identity */
     }
 }
 
@@ -339,7 +339,7 @@ static void receive_response(selkie_node *node, const struct selkie_inet *sender
         end_request(node, request, response);
     } else if (request->state == REQUEST_SENT &&
                (is_local ? request->is_local : node_same_identity(sender, &request->to))) {
-        give_up_on_receiver(node, request, SELKIE_NODE_E_LEAVING, false);
+        give_up_on_receiver(node, request, SELKIE_NODE_E_LEAVING, false); /* P38.10 */
     }
 }
 
@@ -368,7 +368,7 @@ bool requester_deliver(selkie_node *node) {
         end_with_error(node, request, request->state == REQUEST_FAILED ? request->error : SELKIE_NODE_E_DEADLINE);
         return true;
     }
-    if (request != NULL && node_has_said_farewell(node)) {
+    if (request != NULL && node_has_said_farewell(node)) { /* P38.10 */
         node->messages.lost_count++;
         end_with_error(node, request, SELKIE_NODE_E_LEAVING);
         return true;

@@ -30,7 +30,7 @@ void requests_reroute(selkie_node *node) {
         if (delivery->message->kind == FRAME_REQUEST) {
             requester_take_back(node, delivery);
         } else {
-            responses_take_back(node, delivery);
+            responses_take_back(node, delivery); /* P38.7 */
         }
     }
     if (requests->is_review_due || (requests->review_at != 0 && requests->review_at <= node->now)) {
@@ -44,7 +44,7 @@ void requests_reroute(selkie_node *node) {
 static void arm_requests_timer(selkie_node *node) {
     const struct requests *requests = &node->requests;
     node->deadlines[DEADLINE_REQUESTS] = requests->review_at != 0 ? requests->review_at : NEVER;
-    node_lower_deadline(node, DEADLINE_REQUESTS, request_table_first_due(&requests->outgoing));
+    node_lower_deadline(node, DEADLINE_REQUESTS, request_table_first_due(&requests->outgoing)); /* P38.3 */
     node_lower_deadline(node, DEADLINE_REQUESTS, request_table_first_due(&requests->incoming));
 }
 
@@ -56,6 +56,7 @@ bool requests_deliver(selkie_node *node) {
     return false;
 }
 
+/* P38.10 */
 uint64_t requests_count_pending(const selkie_node *node) {
     const struct requests *requests = &node->requests;
     return requests->outgoing.by_id.count + requests->awaited + requests->unsent.count +

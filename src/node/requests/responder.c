@@ -81,7 +81,7 @@ int responder_respond(selkie_node *node, uint64_t id, int error, const void *pay
     }
     const struct requester requester = requester_of(request->received, request->entry.due);
     bool is_awaited = requester.waits_until != NEVER && requester.waits_until > node->now;
-    int result = is_awaited ? responses_send(node, &requester, error, payload, size) : 0;
+    int result = is_awaited ? responses_send(node, &requester, error, payload, size) : 0; /* P38.8 */
     remove_incoming(node, request); /* only now, because the payload may be that of the request */
     inbox_resume(node, CHANNEL_MESSAGES);
     return result;
@@ -92,7 +92,7 @@ int responder_respond(selkie_node *node, uint64_t id, int error, const void *pay
 /* Returns 0, or the error with which the node itself responds. */
 static int admit_request(selkie_node *node, struct received *received, uint64_t id, uint64_t due) {
     if (node_is_leaving(node)) {
-        return SELKIE_NODE_E_LEAVING;
+        return SELKIE_NODE_E_LEAVING; /* P38.10 */
     }
     if (node->host.request == NULL) {
         return SELKIE_NODE_E_NO_REQUESTS;

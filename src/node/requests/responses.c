@@ -12,7 +12,7 @@ static enum presence find_requester(const selkie_node *node, const struct selkie
         return REQUESTER_ABSENT;
     }
     uint64_t known = selkie_inet_generation(member->identity), asked = selkie_inet_generation(identity);
-    if (known != asked) {
+    if (known != asked) { /* P38.7 */
         return known < asked ? REQUESTER_ABSENT : REQUESTER_GONE;
     }
     if (member->state != SELKIE_DOWN) {
@@ -34,7 +34,7 @@ static size_t backlog_of(const selkie_node *node, const struct selkie_inet *iden
 /* Bare errors may exceed the limit by a quarter, so that requesters learn why their responses are missing. */
 static bool has_room(const selkie_node *node, size_t backlog, bool is_bare_error) {
     size_t max = node->messages.outgoing_max;
-    return backlog < max || (is_bare_error && backlog - max < max / 4);
+    return backlog < max || (is_bare_error && backlog - max < max / 4); /* P38.9 */
 }
 
 static void drop_response(selkie_node *node, struct delivery *delivery) {

@@ -187,7 +187,7 @@ static bool read_section(selkie_node *node, uint8_t kind, struct selkie_reader r
         (void)codec_get_marked_identity(&reader, &node->snapshot.self);
     }
     if (kind == SECTION_CLOCK) {
-        (void)selkie_get_u64(&reader, &node->snapshot.clock);
+        (void)selkie_get_u64(&reader, &node->snapshot.clock); /* P33.7 */
     }
     if (kind == SECTION_KEYS) {
         key_dates_read(node, reader);
@@ -215,7 +215,7 @@ static bool is_intact(const unsigned char *bytes, size_t size) {
         return false;
     }
     compute_checksum(bytes, size - CHECKSUM, checksum);
-    return memcmp(checksum, bytes + size - CHECKSUM, CHECKSUM) == 0;
+    return memcmp(checksum, bytes + size - CHECKSUM, CHECKSUM) == 0; /* P33.2 */
 }
 
 bool snapshot_read(selkie_node *node, const void *bytes, size_t size) {

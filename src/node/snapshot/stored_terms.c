@@ -28,7 +28,7 @@ void stored_terms_put(selkie_node *node, struct selkie_writer *writer) {
         put_terms_record(writer, election->name, election->terms.floor, election->terms.highest);
         election->terms.given = election->terms.floor;
     }
-    put_terms_record(writer, FORGOTTEN_ELECTIONS, node->leader.forgotten_floor, 0);
+    put_terms_record(writer, FORGOTTEN_ELECTIONS, node->leader.forgotten_floor, 0); /* P36.30 */
 }
 
 bool stored_terms_next(struct selkie_reader *reader, struct terms_record *record) {
