@@ -8,7 +8,6 @@
 #include "fuzz/store.h"
 #include "node/core/codec.h"
 #include "node/kv/file_format.h"
-#include "node/kv/fingerprints.h"
 
 #define NOW_MS UINT64_C(1000000000000)
 #define STALE_AGE_US SELKIE_S(UINT64_C(40) * 86400)

@@ -2,7 +2,7 @@
 
 #include "fuzz/input.h"
 #include "node/call.h"
-#include "node/kv/link_receiver.h"
+#include "node/kv/session.h"
 
 static const struct kv_entry *next_entry(const selkie_node *node, struct kv_cursor *cursor) {
     return kv_entries_next_by_hash(node, cursor, UINT64_MAX);

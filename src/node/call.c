@@ -6,7 +6,7 @@
 #include "node/kv/kv.h"
 #include "node/leader/leader.h"
 #include "node/messages/messages.h"
-#include "node/messages/owner_changes.h"
+#include "node/messages/owners.h"
 #include "node/requests/requests.h"
 
 selkie_node *call_begin(selkie_node *node) {

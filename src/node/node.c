@@ -1,4 +1,5 @@
-/* The public calls that change a node. Each runs one module between call_begin and call_end. */
+/* The public calls that change a node. Each runs one module between call_begin and call_end. The calls that only read
+ * are in the modules. */
 #include "selkie/node.h"
 
 #include "node/call.h"
@@ -8,21 +9,22 @@
 #include "node/join/leave.h"
 #include "node/join/life_cycle.h"
 #include "node/join/move.h"
-#include "node/join/resolve.h"
 #include "node/join/seeds.h"
 #include "node/keys/keys.h"
+#include "node/kv/access.h"
+#include "node/kv/file_loader.h"
+#include "node/kv/store.h"
 #include "node/leader/leader.h"
+#include "node/leader/settings.h"
 #include "node/members/tags.h"
 #include "node/messages/inbox.h"
 #include "node/messages/messages.h"
 #include "node/messages/outbox.h"
 #include "node/queries/queries.h"
-#include "node/receive.h"
 #include "node/requests/requester.h"
 #include "node/requests/requests.h"
 #include "node/requests/responder.h"
 #include "node/snapshot/snapshot.h"
-#include "node/snapshot/stored_terms.h"
 #include "node/transport/who.h"
 
 /* ---- The cluster ---- */
@@ -174,16 +176,6 @@ int selkie_node_remove_key(selkie_node *node, const unsigned char *key) {
 
 /* ---- Input from the host ---- */
 
-void selkie_node_receive(selkie_node *node, const struct selkie_inet *from, const void *bytes, size_t size) {
-    receive_datagram(call_begin(node), from, bytes, size);
-    call_end(node, 0);
-}
-
-void selkie_node_unreachable(selkie_node *node, const struct selkie_inet *address) {
-    receive_refusal(call_begin(node), address);
-    call_end(node, 0);
-}
-
 void selkie_node_wake(selkie_node *node) {
     deadlines_run(call_begin(node));
     call_end(node, 0);
@@ -202,4 +194,99 @@ void selkie_node_resolve_failed(selkie_node *node, uint32_t lookup, const char *
 void selkie_node_resolved(selkie_node *node, uint32_t lookup, const struct selkie_inet *addresses, size_t count) {
     resolve_succeeded(call_begin(node), lookup, addresses, count);
     call_end(node, 0);
+}
+
+/* ---- Elections ---- */
+
+int selkie_node_join_election(selkie_node *node, const struct selkie_node_election_options *options) {
+    return call_end(node, leader_join_election(call_begin(node), options));
+}
+
+int selkie_node_leave_election(selkie_node *node, const char *name) {
+    return call_end(node, leader_leave_election(call_begin(node), name));
+}
+
+int selkie_node_set_candidate(selkie_node *node, const char *name, bool is_candidate) {
+    return call_end(node, leader_set_candidate(call_begin(node), name, is_candidate));
+}
+
+int selkie_node_step_down(selkie_node *node, const char *name, uint64_t term) {
+    return call_end(node, leader_step_down(call_begin(node), name, term));
+}
+
+void selkie_node_confirm_stop(selkie_node *node, const char *name, uint64_t term) {
+    (void)call_end(node, leader_confirm_stop(call_begin(node), name, term));
+}
+
+int selkie_node_transfer_leader(selkie_node *node, const char *name, const struct selkie_inet *to) {
+    return call_end(node, leader_transfer(call_begin(node), name, to));
+}
+
+int selkie_node_raise_election_term(selkie_node *node, const char *name, uint64_t term) {
+    return call_end(node, leader_raise_term(call_begin(node), name, term));
+}
+
+/* ---- The key-value store ---- */
+
+int selkie_node_kv_set(selkie_node *node, const struct selkie_kv_entry *entry) {
+    return call_end(node, kv_set_entry(call_begin(node), entry));
+}
+
+int selkie_node_kv_delete(selkie_node *node, const char *key, bool is_ephemeral) {
+    return call_end(node, kv_delete_entry(call_begin(node), key, is_ephemeral, false));
+}
+
+int selkie_node_kv_delete_reserved(selkie_node *node, const char *key, bool is_ephemeral) {
+    return call_end(node, kv_delete_entry(call_begin(node), key, is_ephemeral, true));
+}
+
+int selkie_node_kv_wait(selkie_node *node, uint64_t timeout_us, uint64_t *id) {
+    return selkie_node_kv_wait_disks(node, 0, timeout_us, id);
+}
+
+int selkie_node_kv_wait_disks(selkie_node *node, uint32_t disks, uint64_t timeout_us, uint64_t *id) {
+    if (node->kv == NULL) {
+        return SELKIE_NODE_E_NO_KV;
+    }
+    return call_end(node, kv_waits_add(call_begin(node), disks, timeout_us, id));
+}
+
+int selkie_node_kv_merge(selkie_node *node, const void *bytes, size_t size, bool any_cluster,
+                         enum selkie_kv_file *state) {
+    if (node->kv == NULL) {
+        return SELKIE_NODE_E_NO_KV;
+    }
+    return call_end(node, kv_file_merge(call_begin(node), bytes, size, any_cluster, state));
+}
+
+void selkie_node_kv_written(selkie_node *node, const char *why) {
+    if (node->kv != NULL) {
+        kv_file_written(call_begin(node), why);
+        call_end(node, 0);
+    }
+}
+
+/* The following calls promise not to deliver anything to the host, so they do without call_begin and call_end. */
+
+static selkie_node *read_host_clock(selkie_node *node) {
+    if (node->depth == 0) {
+        node->now = selkie_node_now(node);
+    }
+    return node;
+}
+
+int selkie_node_kv_load(selkie_node *node, const void *bytes, size_t size, enum selkie_kv_file *state) {
+    return node->kv != NULL ? kv_file_load(read_host_clock(node), bytes, size, state) : SELKIE_NODE_E_NO_KV;
+}
+
+void selkie_node_kv_set_aside(selkie_node *node, bool is_aside) {
+    if (node->kv != NULL) {
+        kv_file_set_aside(read_host_clock(node), is_aside);
+    }
+}
+
+void selkie_node_kv_drain(selkie_node *node, void (*write)(void *ctx, const struct selkie_kv_write *write), void *ctx) {
+    if (node->kv != NULL) {
+        kv_file_drain(read_host_clock(node), write, ctx);
+    }
 }

@@ -1,13 +1,14 @@
-#include "node/receive.h"
-
+/* Input from the network: decrypts a datagram, rejects replays, and dispatches the payload by the table in
+ * transport/payloads.h. */
 #include <string.h>
 
+#include "node/call.h"
 #include "node/core/state.h"
 #include "node/events/repair.h"
 #include "node/join/absent.h"
 #include "node/join/lan.h"
-#include "node/kv/confirmations.h"
-#include "node/kv/repair.h"
+#include "node/kv/topology.h"
+#include "node/kv/waits.h"
 #include "node/leader/leader.h"
 #include "node/messages/inbox.h"
 #include "node/messages/outbox.h"
@@ -72,7 +73,7 @@ static bool admit(selkie_node *node, const struct selkie_inet *from, struct open
     return is_admitted;
 }
 
-void receive_datagram(selkie_node *node, const struct selkie_inet *from, const void *bytes, size_t size) {
+static void receive_datagram(selkie_node *node, const struct selkie_inet *from, const void *bytes, size_t size) {
     struct opened opened;
     if (!envelope_open(node, from, bytes, size, &opened)) {
         return;
@@ -88,10 +89,17 @@ void receive_datagram(selkie_node *node, const struct selkie_inet *from, const v
     handler_of(opened.payload[0])(node, from, opened.payload, opened.size);
 }
 
-void receive_refusal(selkie_node *node, const struct selkie_inet *address) {
+void selkie_node_receive(selkie_node *node, const struct selkie_inet *from, const void *bytes, size_t size) {
+    receive_datagram(call_begin(node), from, bytes, size);
+    call_end(node, 0);
+}
+
+void selkie_node_unreachable(selkie_node *node, const struct selkie_inet *address) {
+    call_begin(node);
     struct selkie_member member = {.struct_size = sizeof member};
     if (selkie_find(node->engine, address, &member)) {
         struct selkie_inet identity = node_identity_of(&member); /* the engine may change while it handles this */
         node_check(node, selkie_unreachable(node->engine, &identity));
     }
+    call_end(node, 0);
 }

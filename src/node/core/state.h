@@ -25,7 +25,7 @@
 #include "node/members/services.h"
 #include "node/members/slots.h"
 #include "node/members/tags.h"
-#include "node/messages/candidate_cache.h"
+#include "node/messages/owners.h"
 #include "node/messages/peers.h"
 #include "node/queries/queries.h"
 #include "node/requests/pending.h"

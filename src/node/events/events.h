@@ -11,9 +11,23 @@
 #ifndef SELKIE_NODE_EVENTS_EVENTS_H
 #define SELKIE_NODE_EVENTS_EVENTS_H
 
+#include "selkie/node.h"
+
+#include "base/list.h"
 #include "node/events/head.h"
 #include "node/events/log.h"
-#include "node/events/queue.h"
+
+struct event_queue {
+    struct list list;
+    uint32_t count;
+    size_t bytes; /* that these events will take in the log */
+
+    uint64_t interval_start;
+    size_t spent, spent_before; /* of the budget, in this interval and in the previous one */
+};
+
+/* Charges an event of this size to the budget. Returns false if it has to wait for the next interval. */
+bool event_queue_spend_budget(selkie_node *node, size_t size);
 
 #define EVENTS_REPAIR_INTERVAL SELKIE_S(1)  /* between two rounds of repair */
 #define EVENTS_PULL_INTERVAL SELKIE_MS(250) /* between two Asks for missing events */

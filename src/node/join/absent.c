@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "node/core/state.h"
-#include "node/snapshot/remembered.h"
+#include "node/snapshot/snapshot.h"
 
 #define CONNECTED_US SELKIE_S(30)       /* grace period after the first member is found */
 #define ALONE_US SELKIE_S(120)          /* grace period if none is found */

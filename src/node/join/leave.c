@@ -5,9 +5,9 @@
 #include "base/panic.h"
 #include "node/core/state.h"
 #include "node/kv/kv.h"
-#include "node/messages/availability.h"
 #include "node/messages/inbox.h"
 #include "node/messages/messages.h"
+#include "node/messages/peers.h"
 #include "node/requests/requests.h"
 
 #define REPEAT_US SELKIE_MS(100)

@@ -1,7 +1,7 @@
 #include "node/join/life_cycle.h"
 
 #include "node/core/state.h"
-#include "node/join/targets.h"
+#include "node/join/seeds.h"
 #include "node/messages/messages.h"
 #include "node/requests/requests.h"
 
@@ -11,21 +11,10 @@ void life_cycle_init(selkie_node *node, const struct selkie_node_options *option
     node->joining.timeout_us = options->join_timeout_us != 0 ? options->join_timeout_us : JOIN_TIMEOUT_DEFAULT;
 }
 
-/* Returns false if there is nobody to wait for, as when all members have one seed and this node is that seed. */
-static bool expects_members(const selkie_node *node) {
-    for (uint32_t seed = 0; seed < node->seeds.count; seed++) {
-        const struct target_summary summary = targets_summarize(node, seed);
-        if (summary.all == 0 || summary.own < summary.all) {
-            return true;
-        }
-    }
-    return node->snapshot.count > 0;
-}
-
 int life_cycle_join(selkie_node *node, const char *seeds) {
     struct joining *joining = &node->joining;
     int error = seeds_join(node, seeds);
-    if (error == 0 && joining->state == SELKIE_NODE_STATE_ALONE && expects_members(node)) { /* P37.1 */
+    if (error == 0 && joining->state == SELKIE_NODE_STATE_ALONE && seeds_expect_members(node)) { /* P37.1 */
         joining->state = SELKIE_NODE_STATE_JOINING;
         joining->ends_at = node->now + joining->timeout_us;
         joining->awaits_seeds = true;
@@ -54,7 +43,7 @@ static bool is_done_joining(const selkie_node *node) {
     if (node->now >= node->joining.ends_at) {
         return true;
     }
-    return selkie_active_count(node->engine) > 0 ? !has_member(node, false) : !expects_members(node);
+    return selkie_active_count(node->engine) > 0 ? !has_member(node, false) : !seeds_expect_members(node);
 }
 
 static enum selkie_node_state next_state(const selkie_node *node) {
@@ -71,7 +60,7 @@ static enum selkie_node_state next_state(const selkie_node *node) {
 static bool still_awaits_seeds(selkie_node *node) {
     struct joining *joining = &node->joining;
     if (selkie_active_count(node->engine) == 0) {
-        return expects_members(node);
+        return seeds_expect_members(node);
     }
     if (joining->data_due_at == 0) {
         joining->data_due_at = node->now + joining->timeout_us;

@@ -1,15 +1,262 @@
 #include "node/join/seeds.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "base/versioned.h"
 #include "node/core/state.h"
 #include "node/join/move.h"
-#include "node/join/resolve.h"
 #include "node/join/seed_text.h"
-#include "node/join/targets.h"
 #include "node/transport/who.h"
+
+/* ---- Targets ---- */
+
+/* The addresses of seeds, called targets, and which member has answered at each. A target is *missing* while no active
+ * member is known there. `seed` is an index into the list of seeds. */
+
+#define SEED_SNAPSHOT UINT32_MAX /* the seed of targets that come from the snapshot */
+
+/* A silent seed is logged after a few attempts, and then about every 15 minutes. A name that does not resolve is logged
+ * at once, and then just as often. */
+enum { ASKED_UNTIL_REPORT = 5, ASKED_UNTIL_REMINDER = 120 };
+
+/* Counts of a seed's targets. */
+struct target_summary {
+    uint32_t all;
+    uint32_t own;      /* lead to this node */
+    uint32_t others;   /* have another active member */
+    uint32_t missing;  /* have no active member */
+    uint32_t lost;     /* missing, but answered before */
+    uint32_t expected; /* missing, and the member there has not left */
+};
+
+/* Appends a target, or logs that there are too many. */
+static void targets_add(selkie_node *node, uint32_t seed, const struct selkie_inet *address) {
+    struct seeds *seeds = &node->seeds;
+    if (seeds->target_count >= SEED_TARGETS_MAX && seed != SEED_SNAPSHOT) {
+        problem_report(node, PROBLEM_SEEDS, address, NULL);
+        return;
+    }
+    struct target *target = &seeds->targets[seeds->target_count++];
+    *target = (struct target){.address = *address, .seed = seed};
+    node_random(node, &target->token, sizeof target->token);
+}
+
+/* Keeps the order of the other targets. */
+static void targets_remove(struct seeds *seeds, uint32_t index) {
+    memmove(&seeds->targets[index], &seeds->targets[index + 1],
+            (--seeds->target_count - index) * sizeof *seeds->targets);
+}
+
+/* Returns one address of the seed: IPv4 if possible, because not all machines have IPv6. */
+static struct selkie_inet targets_preferred_address(const struct seeds *seeds, uint32_t seed) {
+    struct selkie_inet found = {.port = {0}};
+    for (uint32_t i = 0; i < seeds->target_count; i++) {
+        const struct selkie_inet *address = &seeds->targets[i].address;
+        if (seeds->targets[i].seed == seed &&
+            (selkie_inet_port(&found) == 0 || (selkie_inet_is_v4(address) && !selkie_inet_is_v4(&found)))) {
+            found = *address;
+        }
+    }
+    return found;
+}
+
+static bool targets_is_own_address(const selkie_node *node, const struct selkie_inet *address) {
+    return selkie_inet_same_address(address, node_self(node));
+}
+
+/* This node counts as active. */
+static bool targets_is_active_member(const selkie_node *node, const struct selkie_inet *address) {
+    struct selkie_member member;
+    return targets_is_own_address(node, address) || node_find_active(node, address, &member);
+}
+
+/* Returns the member at the target, as far as we know. */
+static const struct selkie_inet *member_at(const struct target *target) {
+    return target->answered ? &target->member : &target->address;
+}
+
+static bool target_is_missing(const selkie_node *node, const struct target *target) {
+    return !targets_is_active_member(node, member_at(target));
+}
+
+/* The engine eventually forgets members that have left, so the target has to remember that. */
+static void note_whether_left(const selkie_node *node, struct target *target) {
+    struct selkie_member member;
+    if (selkie_find(node->engine, member_at(target), &member)) {
+        target->left = member.state == SELKIE_DOWN && (member.flags & SELKIE_LEFT) != 0;
+    }
+}
+
+/* Sends a Who. */
+static void target_ask(selkie_node *node, struct target *target) {
+    note_whether_left(node, target);
+    if (!target->left && target->asked++ % ASKED_UNTIL_REMINDER == ASKED_UNTIL_REPORT) {
+        problem_report(node, PROBLEM_SILENT_SEED, &target->address,
+                       "does a member run there, with the same key and cluster name?");
+    }
+    who_ask(node, &target->address, target->token, NULL);
+}
+
+static struct target_summary targets_summarize(const selkie_node *node, uint32_t seed) {
+    struct target_summary summary = {0};
+    for (uint32_t i = 0; i < node->seeds.target_count; i++) {
+        const struct target *target = &node->seeds.targets[i];
+        if (target->seed != seed) {
+            continue;
+        }
+        bool missing = target_is_missing(node, target), own = targets_is_own_address(node, member_at(target));
+        summary.all++;
+        summary.own += own;
+        summary.others += !own && !missing;
+        summary.missing += missing;
+        summary.lost += missing && target->answered;
+        summary.expected += missing && !target->left;
+    }
+    return summary;
+}
+
+/* Logs the addresses of a seed, once until it has none again. */
+static void targets_log_found(selkie_node *node, uint32_t seed) {
+    struct seed *entry = &node->seeds.list[seed];
+    uint64_t count = targets_summarize(node, seed).all;
+    char line[SEED_HOST_SIZE + 80], text[SELKIE_INET_TEXT_SIZE], more[30] = "";
+    if (entry->is_logged || count == 0 || node->host.log == NULL) {
+        return;
+    }
+    entry->is_logged = true;
+    struct selkie_inet address = targets_preferred_address(&node->seeds, seed);
+    if (count > 1) {
+        snprintf(more, sizeof more, " and %" PRIu64 " more", count - 1);
+    }
+    snprintf(line, sizeof line, "%s: found %s%s", entry->text, selkie_inet_format(&address, text), more);
+    node->host.log(node->host.ctx, SELKIE_LOG_INFO, line);
+}
+
+static struct target_summary targets_ask_missing(selkie_node *node, uint32_t seed) {
+    for (uint32_t i = 0; i < node->seeds.target_count; i++) {
+        struct target *target = &node->seeds.targets[i];
+        if (target->seed == seed && target_is_missing(node, target)) {
+            target_ask(node, target);
+        } else if (target->seed == seed) {
+            target->unjoined_answers = 0;
+        }
+    }
+    return targets_summarize(node, seed);
+}
+
+/* ---- Name resolution: each address that the host finds becomes a target ---- */
+
+/* Asks the host to resolve the seed. Does nothing if it is an address, or is being resolved already. */
+static void resolve_start(selkie_node *node, struct seed *seed) {
+    if (seed->name != NULL && seed->lookup == 0 && node->host.resolve != NULL) {
+        seed->lookup = ++node->seeds.lookups != 0 ? node->seeds.lookups : ++node->seeds.lookups;
+        node->host.resolve(node->host.ctx, seed->lookup, seed->name); /* which may answer at once */
+    }
+}
+
+/* Completes a resolved address with the seed's port, unless the source has provided one. */
+static struct selkie_inet with_port(const struct seed *seed, const struct selkie_inet *found) {
+    struct selkie_inet address = *found;
+    if (!seed->is_source || selkie_inet_port(found) == 0) {
+        selkie_inet_set_port(&address, seed->port);
+    }
+    return address;
+}
+
+static bool is_among(const struct selkie_inet *address, const struct seed *seed, const struct selkie_inet *found,
+                     size_t count) {
+    for (size_t i = 0; i < count; i++) {
+        struct selkie_inet other = with_port(seed, &found[i]);
+        if (selkie_inet_same_address(address, &other)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void remove_stale_targets(struct seeds *seeds, uint32_t seed, const struct selkie_inet *found, size_t count) {
+    for (uint32_t i = seeds->target_count; i-- > 0;) {
+        if (seeds->targets[i].seed == seed && !is_among(&seeds->targets[i].address, &seeds->list[seed], found, count)) {
+            targets_remove(seeds, i);
+        }
+    }
+}
+
+static void add_targets(selkie_node *node, uint32_t seed, const struct selkie_inet *found, size_t count) {
+    struct seeds *seeds = &node->seeds;
+    for (size_t i = 0; i < count; i++) {
+        struct selkie_inet address = with_port(&seeds->list[seed], &found[i]);
+        bool known = false;
+        for (uint32_t j = 0; j < seeds->target_count && !known; j++) {
+            known = seeds->targets[j].seed == seed && selkie_inet_same_address(&seeds->targets[j].address, &address);
+        }
+        if (!known && selkie_inet_member_validate(&address) == NULL) {
+            targets_add(node, seed, &address);
+        }
+    }
+}
+
+/* A name may disappear together with a member that has left, which is not logged. */
+static void report_failure(selkie_node *node, uint32_t number, const char *why) {
+    struct seed *seed = &node->seeds.list[number];
+    struct target_summary summary = targets_summarize(node, number);
+    char details[SEED_HOST_SIZE + SEED_ERROR_SIZE];
+    bool is_new = strncmp(seed->last_error, why, sizeof seed->last_error - 1) != 0;
+    snprintf(seed->last_error, sizeof seed->last_error, "%s", why);
+    if (summary.all > 0 && summary.expected == 0) {
+        return;
+    }
+    seed->is_logged = false;
+    if (seed->silent_at == 0) {
+        seed->silent_at = node->now;
+    }
+    if (seed->not_found++ % ASKED_UNTIL_REMINDER == 0 || is_new) {
+        snprintf(details, sizeof details, "%s%s%s", seed->name, *why != '\0' ? ": " : "", why);
+        problem_report(node, PROBLEM_LOOK_UP, NULL, details);
+    } else {
+        node->stats.lookups_failed++;
+    }
+}
+
+/* Returns the index of the seed that this lookup is for, or seeds->count. */
+static uint32_t finish_lookup(struct seeds *seeds, uint32_t lookup) {
+    uint32_t number = 0;
+    while (number < seeds->count && (lookup == 0 || seeds->list[number].lookup != lookup)) {
+        number++;
+    }
+    if (number < seeds->count) {
+        seeds->list[number].lookup = 0;
+    }
+    return number;
+}
+
+void resolve_failed(selkie_node *node, uint32_t lookup, const char *why) {
+    uint32_t number = finish_lookup(&node->seeds, lookup);
+    if (number < node->seeds.count) {
+        report_failure(node, number, why != NULL ? why : "");
+    }
+}
+
+void resolve_succeeded(selkie_node *node, uint32_t lookup, const struct selkie_inet *addresses, size_t count) {
+    struct seeds *seeds = &node->seeds;
+    if (count == 0) {
+        resolve_failed(node, lookup, NULL);
+        return;
+    }
+    uint32_t number = finish_lookup(seeds, lookup);
+    if (number < seeds->count && !node_has_stopped_joining(node)) {
+        seeds->list[number].not_found = 0;
+        seeds->list[number].last_error[0] = '\0';
+        remove_stale_targets(seeds, number, addresses, count);
+        add_targets(node, number, addresses, count);
+        targets_log_found(node, number);
+        targets_ask_missing(node, number);
+    }
+}
+
+/* ---- Retries ---- */
 
 /* The retry interval grows by only an eighth each time. The handshake takes several datagrams, so a lossy network needs
  * many attempts. */
@@ -187,6 +434,16 @@ static bool ask_if_missing(selkie_node *node, uint32_t number) {
     }
     resolve_start(node, seed);
     return true;
+}
+
+bool seeds_expect_members(const selkie_node *node) {
+    for (uint32_t seed = 0; seed < node->seeds.count; seed++) {
+        const struct target_summary summary = targets_summarize(node, seed);
+        if (summary.all == 0 || summary.own < summary.all) {
+            return true;
+        }
+    }
+    return node->snapshot.count > 0;
 }
 
 void seeds_run(selkie_node *node) {

@@ -1,7 +1,7 @@
 /* Joining the cluster through seeds.
  *
  * The engine ignores an Announce for an address other than its own, and a seed may be reachable at several. So each
- * address (targets.h) first gets a Who, and the Announce goes to the identity in the reply. Retries go on, with
+ * address first gets a Who, and the Announce goes to the identity in the reply. Retries go on, with
  * backoff, until every address leads to an active member.
  *
  * A seed can lead to this node itself: all nodes may have the same list, or the seed may be a load balancer that picks
@@ -10,7 +10,13 @@
 #ifndef SELKIE_NODE_JOIN_SEEDS_H
 #define SELKIE_NODE_JOIN_SEEDS_H
 
+#include "selkie/node.h"
+
 #include "node/join/lan.h"
+
+/* See selkie_node_resolved and selkie_node_resolve_failed. After a failure the seed keeps its earlier addresses. */
+void resolve_succeeded(selkie_node *node, uint32_t lookup, const struct selkie_inet *addresses, size_t count);
+void resolve_failed(selkie_node *node, uint32_t lookup, const char *why);
 
 enum {
     SEED_ERROR_SIZE = 160,
@@ -63,6 +69,9 @@ int seeds_join(selkie_node *node, const char *given);
 
 /* Handles DEADLINE_JOIN: asks all missing targets. */
 void seeds_run(selkie_node *node);
+
+/* Returns false if there is nobody to wait for, as when all members have one seed and this node is that seed. */
+bool seeds_expect_members(const selkie_node *node);
 
 /* Retries soon, because the network may have changed. */
 void seeds_reset_backoff(selkie_node *node);

@@ -3,7 +3,23 @@
 #ifndef SELKIE_NODE_KEYS_KEYS_H
 #define SELKIE_NODE_KEYS_KEYS_H
 
-#include "node/keys/dates.h"
+#include "selkie/codec.h"
+#include "selkie/node.h"
+
+enum { KEY_HASH_SIZE = 8, KEY_DATES_SIZE_MAX = SELKIE_KEYS_MAX * (KEY_HASH_SIZE + 8 + 8) };
+
+struct key_dates {
+    unsigned char hash[KEY_HASH_SIZE]; /* the key's fingerprint */
+    uint64_t added_ms;                 /* wall-clock times: see node_date */
+    uint64_t used_until_ms;            /* 0: never */
+};
+
+/* Sets the times of the initial keys: from the snapshot, or to now for new keys. */
+void key_dates_init(selkie_node *node);
+
+/* Read and write the section of the snapshot. */
+void key_dates_read(selkie_node *node, struct selkie_reader reader);
+void key_dates_put(const selkie_node *node, struct selkie_writer *writer);
 
 /* An encrypted ("sealed") datagram: form 1, key hint 1, nonce 24, ciphertext, tag 16. */
 enum {

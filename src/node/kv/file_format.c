@@ -1,10 +1,12 @@
 #include "node/kv/file_format.h"
 
+#include <sodium.h>
 #include <string.h>
 
 #include "base/minmax.h"
 #include "base/panic.h"
 #include "node/core/codec.h"
+#include "node/core/state.h"
 #include "node/kv/records.h"
 
 #define KV_MAGIC "selkiekv"
@@ -82,7 +84,8 @@ bool kv_block_read(struct selkie_reader *in, uint64_t salt, uint32_t number, str
     return true;
 }
 
-bool kv_block_is_short(struct selkie_reader in, uint64_t salt, uint32_t number) {
+/* Returns true if these bytes can be the start of the block with this number, and end before it does. */
+static bool kv_block_is_short(struct selkie_reader in, uint64_t salt, uint32_t number) {
     struct kv_block block;
     uint64_t checksum;
     if (in.left < KV_BLOCK_HEADER_SIZE) {
@@ -90,4 +93,142 @@ bool kv_block_is_short(struct selkie_reader in, uint64_t salt, uint32_t number) 
     }
     return read_block_header(in, salt, &block, &checksum) && block.number == number &&
            block.records.left > in.left - KV_BLOCK_HEADER_SIZE;
+}
+
+/* ---- Reading the records of either version, up to the first invalid block (P39.21) ---- */
+
+/* Returns false at the end of the block, and if it is invalid. */
+static bool next_in_block(bool is_legacy, struct kv_legacy_reader *block, struct kv_record *record) {
+    if (is_legacy) {
+        return kv_legacy_next(block, record);
+    }
+    return block->in.left > 0 && kv_record_read(&block->in, record);
+}
+
+/* Returns false if the records are not those of a file. */
+static bool survey_block(struct kv_file_reader *reader, const struct kv_block *block) {
+    struct kv_legacy_reader records = {.in = block->records, .block_time = block->time};
+    struct kv_record cluster = {.type = KV_CLUSTER};
+    const bool has_cluster = block->number == 0 && !reader->is_legacy;
+    if (has_cluster && (!kv_record_read(&records.in, &cluster) || cluster.type != KV_CLUSTER)) {
+        return false;
+    }
+    struct kv_record record;
+    bool has_updates = false;
+    while (next_in_block(reader->is_legacy, &records, &record)) {
+        const bool is_shared_update = record.type == KV_UPDATE && !record.update.is_ephemeral;
+        if (!is_shared_update && record.type != KV_LEGACY_LIST && record.type != KV_LEGACY_DELTA_END) {
+            return false;
+        }
+        has_updates = has_updates || is_shared_update;
+    }
+    if (records.in.failed) {
+        return false;
+    }
+    if (has_cluster) {
+        reader->cluster = cluster.cluster;
+        reader->fingerprints = cluster.hashes;
+    }
+    reader->has_updates = reader->has_updates || has_updates;
+    reader->last_block_time = max_u64(reader->last_block_time, block->time);
+    return true;
+}
+
+static enum selkie_kv_file survey_blocks(struct kv_file_reader *reader) {
+    struct selkie_reader rest = reader->rest;
+    struct kv_block block;
+    bool is_in_rewrite = true; /* every file starts with one */
+    while (kv_block_read(&rest, reader->salt, reader->block_count, &block)) {
+        if (!survey_block(reader, &block)) {
+            return SELKIE_KV_FILE_DAMAGED;
+        }
+        reader->block_count++;
+        is_in_rewrite = block.is_continued;
+    }
+    if (is_in_rewrite) { /* P39.21: a rewrite is synced before it becomes the file, so no crash explains this */
+        return SELKIE_KV_FILE_DAMAGED;
+    }
+    if (rest.left == 0) {
+        return SELKIE_KV_FILE_INTACT;
+    }
+    return kv_block_is_short(rest, reader->salt, reader->block_count) ? SELKIE_KV_FILE_TORN : SELKIE_KV_FILE_DAMAGED;
+}
+
+void kv_file_reader_init(struct kv_file_reader *reader, const void *bytes, size_t size) {
+    *reader = (struct kv_file_reader){.state = SELKIE_KV_FILE_INTACT, .rest = {bytes, size, false}};
+    if (size == 0) {
+        return;
+    }
+    reader->state = kv_file_header_read(&reader->rest, &reader->salt, &reader->is_legacy);
+    if (reader->state == SELKIE_KV_FILE_INTACT) {
+        reader->state = survey_blocks(reader);
+    }
+}
+
+bool kv_file_reader_next(struct kv_file_reader *reader, struct kv_record *record) {
+    for (;;) {
+        while (next_in_block(reader->is_legacy, &reader->block, record)) {
+            if (record->type != KV_CLUSTER) {
+                return true;
+            }
+        }
+        struct kv_block block;
+        if (reader->next_block == reader->block_count ||
+            !kv_block_read(&reader->rest, reader->salt, reader->next_block, &block)) {
+            return false;
+        }
+        reader->next_block++;
+        reader->block = (struct kv_legacy_reader){.in = block.records, .block_time = block.time};
+    }
+}
+
+/* ---- Fingerprints ---- */
+
+/* Binds a file to its cluster (P39.23). The file has a salted fingerprint of the cluster's name with each of our keys,
+ * and of the name alone if we accept plaintext. So a file matches if its member could have talked to us. */
+
+uint32_t kv_fingerprints_count(const selkie_node *node) {
+    const bool accepts_plaintext = node->keys.count == 0 || node->plaintext != SELKIE_PLAINTEXT_REFUSE;
+    return node->keys.count + accepts_plaintext;
+}
+
+/* BLAKE2b, keyed with the cluster key. The index after the last key stands for plaintext. */
+static uint64_t cluster_fingerprint(const selkie_node *node, uint64_t salt, uint32_t index) {
+    static const char purpose[] = "selkie kv file";
+    unsigned char message[sizeof purpose + sizeof salt + sizeof node->cluster];
+    struct selkie_writer out = {message, sizeof message, false};
+    selkie_put(&out, purpose, sizeof purpose);
+    selkie_put_u64(&out, salt);
+    selkie_put(&out, node->cluster, sizeof node->cluster); /* P39.23 */
+
+    const unsigned char *key = index < node->keys.count ? node->keys.secret[index] : NULL;
+    unsigned char hash[crypto_generichash_BYTES_MIN];
+    crypto_generichash(hash, sizeof hash, message, sizeof message, key, key != NULL ? SELKIE_KEY_SIZE : 0);
+    uint64_t fingerprint = 0;
+    selkie_get_u64(&(struct selkie_reader){hash, sizeof hash, false}, &fingerprint);
+    return fingerprint;
+}
+
+void kv_fingerprints_write(const selkie_node *node, uint64_t salt, struct selkie_writer *out) {
+    for (uint32_t i = 0; i < kv_fingerprints_count(node); i++) {
+        selkie_put_u64(out, cluster_fingerprint(node, salt, i));
+    }
+}
+
+static bool has_fingerprint(struct selkie_reader fingerprints, uint64_t wanted) {
+    uint64_t fingerprint;
+    while (selkie_get_u64(&fingerprints, &fingerprint)) {
+        if (fingerprint == wanted) {
+            return true;
+        }
+    }
+    return false;
+}
+
+uint32_t kv_fingerprints_shared(const selkie_node *node, uint64_t salt, struct selkie_reader fingerprints) {
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < kv_fingerprints_count(node); i++) {
+        count += has_fingerprint(fingerprints, cluster_fingerprint(node, salt, i));
+    }
+    return count;
 }

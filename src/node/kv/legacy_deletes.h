@@ -6,7 +6,7 @@
 
 #include "selkie/node.h"
 
-#include "node/kv/file_reader.h"
+#include "node/kv/file_format.h"
 
 /* Sorted by writer and time. */
 struct kv_legacy_versions {

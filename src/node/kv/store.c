@@ -3,6 +3,88 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+/* ---- What the member data says about the stores of other members (P39.12) ---- */
+
+enum {
+    KV_PEER_STALLED = 1,
+    KV_PEER_FILE_ASIDE = 2,
+    KV_PEER_INCOMPLETE = 4
+}; /* the flags in the section's first byte */
+
+struct kv_peer kv_peer_of(const selkie_node *node, const void *identity) {
+    size_t size;
+    const void *data = selkie_member_data(node->engine, identity, &size);
+    if (data == NULL) {
+        return (struct kv_peer){.kind = KV_PEER_UNKNOWN};
+    }
+    struct selkie_reader section = tags_read_section(data, size, SECTION_KV);
+    uint8_t flags;
+    if (selkie_get_u8(&section, &flags)) {
+        return (struct kv_peer){.kind = KV_PEER_CURRENT,
+                                .is_stalled = (flags & KV_PEER_STALLED) != 0,
+                                .is_file_aside = (flags & KV_PEER_FILE_ASIDE) != 0,
+                                .is_incomplete = (flags & KV_PEER_INCOMPLETE) != 0};
+    }
+    const bool is_legacy = tags_read_section(data, size, SECTION_KV_LEGACY).left > 0;
+    return (struct kv_peer){.kind = is_legacy ? KV_PEER_LEGACY : KV_PEER_WITHOUT_STORE};
+}
+
+static uint8_t peer_flags(const struct kv_peer *peer) {
+    unsigned flags = peer->is_stalled ? KV_PEER_STALLED : 0;
+    flags |= peer->is_file_aside ? KV_PEER_FILE_ASIDE : 0;
+    flags |= peer->is_incomplete ? KV_PEER_INCOMPLETE : 0;
+    return (uint8_t)flags;
+}
+
+int kv_peers_announce(selkie_node *node) {
+    struct kv *kv = node->kv;
+    const struct kv_peer own = {KV_PEER_CURRENT, kv->stall.is_stalled, kv->file.is_aside, kv_is_incomplete(node)};
+    const uint8_t flags = peer_flags(&own);
+    if (kv->announced.kind == own.kind && peer_flags(&kv->announced) == flags) {
+        return 0;
+    }
+    const int error = tags_set_section(node, SECTION_KV, &flags, sizeof flags);
+    if (error == 0) {
+        kv->announced = own;
+    }
+    return error;
+}
+
+bool kv_find_active(const selkie_node *node, const struct selkie_inet *identity, struct selkie_member *member) {
+    return !selkie_inet_same_address(identity, node_self(node)) && node_find_active(node, identity, member) &&
+           node_same_identity(member->identity, identity);
+}
+
+bool kv_next_active(const selkie_node *node, struct selkie_cursor *cursor, struct selkie_member *member) {
+    while (selkie_next(node->engine, cursor, member)) {
+        if (member->state != SELKIE_DOWN && kv_peer_of(node, member->identity).kind != KV_PEER_WITHOUT_STORE) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool kv_next_alive(const selkie_node *node, struct selkie_cursor *cursor, struct selkie_inet *identity) {
+    struct selkie_member member;
+    while (selkie_next(node->engine, cursor, &member)) {
+        if (member.state == SELKIE_ALIVE && kv_peer_of(node, member.identity).kind == KV_PEER_CURRENT) {
+            *identity = node_identity_of(&member);
+            return true;
+        }
+    }
+    return false;
+}
+
+int kv_compare_ages(const void *one, const void *other) {
+    const int order = kv_compare(selkie_inet_generation(one), selkie_inet_generation(other));
+    return order != 0 ? order : memcmp(one, other, sizeof(struct selkie_inet));
+}
+
+/* ---- Time, random numbers and the log ---- */
+
+/* The state of the key-value store, and the helpers that all its files use. Each file declares its own part of the
+ * state in its header; kv.h has an overview. */
+
 /* The bound leaves later writes space above the time of any clock. */
 uint64_t kv_wall_clock(const selkie_node *node) {
     const struct selkie_host *host = &node->host;

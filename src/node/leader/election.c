@@ -4,7 +4,7 @@
 #include "base/panic.h"
 #include "node/core/state.h"
 #include "node/leader/voters.h"
-#include "node/snapshot/stored_terms.h"
+#include "node/snapshot/snapshot.h"
 
 #define VACANCY_CHECK_US SELKIE_MS(250)
 #define OBJECTION_WAIT_US SELKIE_MS(500) /* without a quorum: how long a pre-candidate waits for objections */

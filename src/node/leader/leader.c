@@ -2,7 +2,7 @@
 
 #include "node/core/state.h"
 #include "node/leader/voters.h"
-#include "node/snapshot/stored_terms.h"
+#include "node/snapshot/snapshot.h"
 
 /* ---- Replies to the requests of others. vote.h decides what this node grants ---- */
 

@@ -3,7 +3,7 @@
 #include "base/minmax.h"
 #include "base/panic.h"
 #include "node/core/state.h"
-#include "node/snapshot/stored_terms.h"
+#include "node/snapshot/snapshot.h"
 
 _Static_assert(VOTE_US * 97 >= LEASE_US * 103, "a vote outlasts the lease if both clocks are off by 3 %");
 

@@ -15,9 +15,9 @@
 enum data_section {
     SECTION_INSTANCES = 1,
     SECTION_ELECTIONS = 2,
-    SECTION_AVAILABILITY = 3, /* messages/availability.h */
+    SECTION_AVAILABILITY = 3, /* messages/peers.h */
     SECTION_KV_LEGACY = 4,    /* only of version 0.3 */
-    SECTION_KV = 5,           /* kv/peers.h */
+    SECTION_KV = 5,           /* kv/store.h */
     SECTION_LAST = SECTION_KV
 };
 

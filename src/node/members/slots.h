@@ -47,7 +47,7 @@ struct data_summary {
     uint16_t services;   /* the same; 0: there are none */
     bool is_voter;       /* it can lead, or has a section for named elections */
     bool accepts_messages;
-    bool has_availability; /* the section of messages/availability.h */
+    bool has_availability; /* the section SECTION_AVAILABILITY */
 };
 
 /* Follows the engine's data of the member. */

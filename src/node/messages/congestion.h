@@ -4,7 +4,7 @@
  * The congestion window counts segments. It doubles per RTT in slow start, and shrinks to 70 % on loss. Then it follows
  * CUBIC's curve, and grows by at least one segment per RTT.
  *
- * The receiver grants a share of its socket's buffer (receive_window.h). The sender sends at most one share at once,
+ * The receiver grants a share of its socket's buffer (intake.h). The sender sends at most one share at once,
  * and at most one in SHARE_US. So on a LAN one share is in flight and acks alone clock it out. On a longer path the
  * window can grow with the bandwidth-delay product, and is paced. */
 #ifndef SELKIE_NODE_MESSAGES_CONGESTION_H

@@ -90,4 +90,21 @@ struct delivery *delivery_queue_pop(struct delivery_queue *queue);
 
 void delivery_queue_free(selkie_node *node, struct delivery_queue *queue);
 
+/* Append a delivery to the queue of an outbox, and remove the first. */
+void outcome_enqueue(selkie_node *node, struct delivery_queue *queue, struct delivery *delivery);
+struct delivery *outcome_dequeue(selkie_node *node, struct delivery_queue *queue);
+
+/* The following take ownership of the delivery. */
+
+void outcome_handled(selkie_node *node, struct delivery *delivery);
+
+/* The receiver has not confirmed it, and the outbox gives up. */
+void outcome_lost(selkie_node *node, struct delivery *delivery, int why, bool may_have_arrived);
+
+/* Like outcome_lost, but a message for an owner goes back to its route. */
+void outcome_returned(selkie_node *node, struct delivery *delivery, int why, bool may_have_arrived);
+
+/* Queues a message for host.lost. */
+void outcome_report(selkie_node *node, struct delivery *delivery, int why);
+
 #endif

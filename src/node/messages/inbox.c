@@ -5,8 +5,8 @@
 #include "base/panic.h"
 #include "node/core/state.h"
 #include "node/members/tags.h"
-#include "node/messages/outcome.h"
-#include "node/messages/receive_window.h"
+#include "node/messages/delivery.h"
+#include "node/messages/intake.h"
 #include "node/transport/envelope.h"
 
 #define ACK_DELAY SELKIE_MS(10) /* of the ack for a single segment */

@@ -6,6 +6,7 @@
 #include <stddef.h>
 
 #include "node/messages/peers.h"
+#include "node/messages/wire.h"
 
 enum { INTAKE_REQUEST_COST = 112 }; /* what requests/responder.c needs for an open request */
 
@@ -60,5 +61,14 @@ void intake_return_own(selkie_node *node);
 /* Returns the next frame of a queue that the host has not seen, and marks it as delivered. NULL: there is none, or it
  * is of another kind. */
 struct received *intake_next_undelivered(selkie_node *node, enum frame_kind kind);
+
+/* A segment has arrived. *round belongs to its channel, and makes sure that each sender counts once. */
+void receive_window_count_sender(selkie_node *node, uint64_t *round);
+
+/* Returns the window of a channel. `is_in_message`: it has begun a message, which it must be able to finish. */
+uint16_t receive_window_size(const selkie_node *node, enum channel_kind kind, bool is_in_message);
+
+/* Returns the share of each active sender. */
+uint8_t receive_window_share(const selkie_node *node);
 
 #endif

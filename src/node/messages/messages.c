@@ -5,11 +5,10 @@
 #include "base/panic.h"
 #include "base/versioned.h"
 #include "node/core/state.h"
-#include "node/messages/availability.h"
-#include "node/messages/candidates.h"
 #include "node/messages/inbox.h"
 #include "node/messages/outbox.h"
 #include "node/messages/owners.h"
+#include "node/messages/peers.h"
 #include "node/messages/routes.h"
 #include "node/transport/envelope.h"
 

@@ -2,7 +2,7 @@
 
 #include "base/panic.h"
 #include "node/core/state.h"
-#include "node/messages/outcome.h"
+#include "node/messages/delivery.h"
 #include "node/messages/pacer.h"
 #include "node/transport/envelope.h"
 

@@ -1,11 +1,444 @@
 #include "node/messages/owners.h"
 
+#include <sodium.h>
+#include <stdlib.h>
 #include <string.h>
 
+#include "base/fnv.h"
+#include "base/minmax.h"
+#include "base/panic.h"
+#include "base/siphash.h"
+#include "base/small.h"
 #include "node/core/state.h"
-#include "node/messages/candidate_cache.h"
-#include "node/messages/candidates.h"
-#include "node/messages/score.h"
+#include "node/members/instance_list.h"
+#include "node/members/services.h"
+#include "node/members/tags.h"
+#include "node/messages/peers.h"
+#include "selkie/node.h"
+
+/* ---- Scores ---- */
+
+/* The score of a member for a key: rules P35.1 and P35.2.
+ *
+ * A lookup hashes every candidate, so this is its inner loop. It is SipHash-2-4 like libsodium's crypto_shorthash, but
+ * takes half the time, because the input is already padded and split into words. */
+
+/* An ID is part of the member data. It is followed by the number of the unit of weight, and by SipHash's length. */
+#define SCORE_WORDS_MAX ((SELKIE_DATA_MAX + 1) / 8 + 1)
+
+struct score_key {
+    struct sip start;
+    struct sip after_zero; /* the state after a first word of 0, which every IPv4 address has */
+};
+
+static size_t score_word_count(const struct score_input *input) {
+    return (input->size + 1u) / 8 + 1;
+}
+
+static void score_absorb(struct sip *s, uint64_t word) {
+    s->d ^= word;
+    sip_round(s);
+    sip_round(s);
+    s->a ^= word;
+}
+
+static uint64_t score_finish(struct sip *s) {
+    s->c ^= 0xff;
+    sip_round(s);
+    sip_round(s);
+    sip_round(s);
+    sip_round(s);
+    return s->a ^ s->b ^ s->c ^ s->d;
+}
+
+/* The score is the highest of one hash per unit of weight. So changing a member's weight moves no key between other
+ * members. */
+static uint64_t score_of_size(const struct score_key *key, const struct score_input *input, size_t size) {
+    const uint64_t *word = input->words, *unit_word = word + size / 8;
+    bool skips_zero = word < unit_word && *word == 0;
+    struct sip shared = skips_zero ? key->after_zero : key->start;
+    for (word += skips_zero; word < unit_word; word++) {
+        score_absorb(&shared, *word);
+    }
+    uint64_t highest = 0;
+    for (uint64_t unit = 0; unit < input->weight; unit++) {
+        struct sip s = shared;
+        score_absorb(&s, *unit_word | unit << size % 8 * 8);
+        if (size % 8 == 7) { /* the unit has filled its word, so the length has the next one */
+            score_absorb(&s, unit_word[1]);
+        }
+        uint64_t score = score_finish(&s);
+        highest = max_u64(highest, score);
+    }
+    return highest;
+}
+
+/* The compiler unrolls the loops for the constant size of an address. */
+static uint64_t score_of(const struct score_key *key, const struct score_input *input) {
+    return input->size == SELKIE_INET_ADDR_SIZE ? score_of_size(key, input, SELKIE_INET_ADDR_SIZE)
+                                                : score_of_size(key, input, input->size);
+}
+
+static struct score_key score_key_of(const void *key, size_t size) {
+    uint8_t hash[crypto_shorthash_KEYBYTES];
+    crypto_generichash(hash, sizeof hash, key, size, NULL, 0);
+    struct score_key result;
+    result.start = result.after_zero = sip_start(small_word(hash), small_word(hash + 8));
+    score_absorb(&result.after_zero, 0);
+    return result;
+}
+
+/* `name` is an address or an ID. The result points into `words`. */
+static struct score_input score_input_of(const void *name, size_t size, unsigned weight,
+                                         uint64_t words[SCORE_WORDS_MAX]) {
+    const uint8_t *bytes = name;
+    const struct score_input input = {words, (uint16_t)size, (uint8_t)weight};
+    SELKIE_ASSERT(size <= SELKIE_DATA_MAX && weight <= UINT8_MAX);
+    size_t last = score_word_count(&input) - 1, whole = size / 8;
+    words[last] = 0;
+    for (size_t i = 0; i < whole; i++) {
+        words[i] = small_word(bytes + 8 * i);
+    }
+    words[whole] = small_number(bytes + 8 * whole, size % 8);
+    words[last] |= (uint64_t)((size + 1) & 0xff) << 56;
+    return input;
+}
+
+/* ---- Candidates ---- */
+
+struct candidate_filter {
+    const char *among;   /* as in selkie_node_owners */
+    bool is_job;         /* only agents are candidates */
+    bool is_for_message; /* a leaving node passes over members that are known to be leaving */
+};
+
+enum { WEIGHT_DEFAULT = 1, WEIGHT_MAX = 100, WEIGHT_DIGITS = 3 };
+
+/* ---- Which members can own keys ---- */
+
+static bool has_passing_service(const struct selkie_node_member *member, const char *name) {
+    struct selkie_cursor cursor = {0};
+    struct selkie_node_instance instance;
+    while (selkie_node_next_instance(member, &cursor, &instance)) {
+        if (instance.state == SELKIE_SERVICE_PASSING && service_compare(instance.service, name) == 0) { /* P35.6 */
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_among(const struct selkie_node_member *member, const char *among) {
+    static const char service[] = "service=";
+    if (among == NULL) {
+        return true;
+    }
+    return strncmp(among, service, sizeof service - 1) == 0 ? has_passing_service(member, among + sizeof service - 1)
+                                                            : tags_match(member, among);
+}
+
+bool candidate_is_among(const selkie_node *node, const struct selkie_member *member, const char *among) {
+    if (among == NULL) {
+        return true;
+    }
+    const struct selkie_node_member described = member_describe(node, member);
+    return is_among(&described, among);
+}
+
+/* Returns the tag `owner-id`, or NULL if the member has none or it is empty. */
+static const char *candidate_id_of(const struct selkie_node_member *member) {
+    const char *id = selkie_node_tag(member, "owner-id");
+    return id != NULL && id[0] != '\0' ? id : NULL;
+}
+
+static unsigned weight_of(const struct selkie_node_member *member) {
+    const char *text = selkie_node_tag(member, "weight");
+    size_t digits = text != NULL ? strspn(text, "0123456789") : 0;
+    if (digits == 0 || digits > WEIGHT_DIGITS || text[digits] != '\0') { /* P35.3 */
+        return WEIGHT_DEFAULT;
+    }
+    unsigned long weight = strtoul(text, NULL, 10);
+    return (unsigned)min_u64(weight, WEIGHT_MAX);
+}
+
+/* The flags come from the same bytes as the name and tags in the member list, which may be remembered from before a
+ * failure or a restart. So members with the same list find the same owners. A member of which nothing is known yet is
+ * assumed to have the flag. */
+static bool has_flag(const selkie_node *node, const struct selkie_node_member *member,
+                     bool (*test)(const void *data, size_t size)) {
+    struct selkie_member found;
+    if (member->is_self) {
+        return test(node->tags.data, node->tags.size);
+    }
+    size_t size = 0;
+    const void *data = selkie_find(node->engine, &member->address, &found) ? history_data(node, &found, &size) : NULL;
+    return data == NULL || test(data, size);
+}
+
+static bool is_available(const selkie_node *node, const struct selkie_node_member *member) {
+    return availability_of(node, &member->address) == AVAILABLE;
+}
+
+static bool is_passed_over(const selkie_node *node, const struct selkie_node_member *member) {
+    struct selkie_member found;
+    if (!node_is_leaving(node) || member->is_self || !selkie_find(node->engine, &member->address, &found)) {
+        return false;
+    }
+    const struct peer *peer = peers_find(node, found.slot);
+    return peer != NULL && peer->is_leaving;
+}
+
+/* Returns the member's weight, or 0 if it cannot own the key (P35.4). */
+static unsigned eligible_weight(const selkie_node *node, const struct selkie_node_member *member,
+                                const struct candidate_filter *filter) {
+    bool can_own = member_is_live(member) && is_among(member, filter->among) &&
+                   (!filter->is_job || has_flag(node, member, tags_run_jobs));
+    return can_own && !(filter->is_for_message && is_passed_over(node, member)) ? weight_of(member) : 0;
+}
+
+bool selkie_node_can_own_jobs(const selkie_node *node, const struct selkie_node_member *member, const char *among) {
+    const struct candidate_filter filter = {among, .is_job = true};
+    return eligible_weight(node, member, &filter) > 0;
+}
+
+static void describe_candidate(const selkie_node *node, const struct selkie_node_member *member,
+                               const struct candidate_filter *filter, struct candidate *candidate) {
+    struct selkie_member found;
+    bool is_other = !member->is_self && selkie_find(node->engine, &member->address, &found);
+    const struct data_summary *summary = is_other ? summary_of(node, found.slot) : NULL;
+    bool takes_messages =
+        !filter->is_job && (summary != NULL ? summary->accepts_messages : has_flag(node, member, tags_accept_messages));
+    bool is_ready = filter->is_job || (summary != NULL && !summary->has_availability) || is_available(node, member);
+    candidate->address = member->address;
+    candidate->tier = (uint8_t)(2 * takes_messages + is_ready); /* P35.5 */
+    candidate->is_alive = member->status == SELKIE_MEMBER_ALIVE;
+}
+
+/* Iterates over the candidates, like selkie_node_next. candidate->input points into `words`. */
+static bool candidates_next(const selkie_node *node, const struct candidate_filter *filter,
+                            struct selkie_cursor *cursor, struct candidate *candidate,
+                            uint64_t words[SCORE_WORDS_MAX]) {
+    struct selkie_node_member member;
+    unsigned weight = 0;
+    while (weight == 0) {
+        if (!selkie_node_next(node, cursor, &member)) {
+            return false;
+        }
+        weight = eligible_weight(node, &member, filter);
+    }
+    const char *id = candidate_id_of(&member);
+    describe_candidate(node, &member, filter, candidate);
+    candidate->may_share_id = id != NULL;
+    candidate->input = id != NULL ? score_input_of(id, strlen(id), weight, words)
+                                  : score_input_of(&member.address, SELKIE_INET_ADDR_SIZE, weight, words); /* P35.2 */
+    return true;
+}
+
+static bool is_later(const struct selkie_inet *one, const struct selkie_inet *other) {
+    uint64_t generation = selkie_inet_generation(one), other_generation = selkie_inet_generation(other);
+    return generation != other_generation ? generation > other_generation : memcmp(one, other, sizeof *one) > 0;
+}
+
+/* Returns true if a later candidate has the same `owner-id`. It reads the whole member list. */
+static bool candidate_is_superseded(const selkie_node *node, const struct candidate *candidate,
+                                    const struct candidate_filter *filter) {
+    struct selkie_cursor cursor = {0};
+    struct selkie_node_member member, other;
+    const char *id = selkie_node_find(node, &candidate->address, &member) ? candidate_id_of(&member) : NULL;
+    while (id != NULL && selkie_node_next(node, &cursor, &other)) {
+        const char *other_id = candidate_id_of(&other);
+        if (other_id != NULL && strcmp(id, other_id) == 0 && is_later(&other.address, &member.address) &&
+            eligible_weight(node, &other, filter) > 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* ---- Noticing changes ---- */
+
+static uint32_t hash_candidate(const selkie_node *node, const struct selkie_node_member *member) {
+    const bool flags[] = {has_flag(node, member, tags_accept_messages), has_flag(node, member, tags_run_jobs),
+                          is_available(node, member)};
+    size_t size = candidate_id_of(member) != NULL ? sizeof member->address : SELKIE_INET_ADDR_SIZE;
+    uint32_t hash = fnv_add(fnv_add(FNV_INIT, &member->address, size), flags, sizeof flags);
+    struct selkie_cursor cursor = {0};
+    struct service service;
+    for (const char *tag = member->tags; *tag != '\0'; tag += strlen(tag) + 1) {
+        hash = fnv_add_string(hash, tag);
+    }
+    while (services_next(member, &cursor, &service)) {
+        if (services_state(member, service.flags) == SELKIE_SERVICE_PASSING) {
+            hash = fnv_add_string(hash, service.name);
+        }
+    }
+    return hash;
+}
+
+/* Hashes all that decides the owners of keys, whatever `among` is. */
+static uint64_t candidates_hash(const selkie_node *node) {
+    const struct candidate_filter filter = {0};
+    struct selkie_cursor cursor = {0};
+    struct selkie_node_member member;
+    uint64_t sum = 0;
+    while (selkie_node_next(node, &cursor, &member)) {
+        uint64_t hash = eligible_weight(node, &member, &filter) > 0 ? hash_candidate(node, &member) : 0;
+        sum += hash * hash; /* FNV is nearly linear, so that plain sums would miss two members that swap a tag */
+    }
+    return sum;
+}
+
+/* ---- The cache of candidates ---- */
+
+/* The candidates for the most recently used filters. Reading a member's tags and services costs far more than its
+ * score, and the result only changes with the member list. */
+
+enum { INITIAL_CANDIDATES = 8, INITIAL_WORDS = 32 };
+
+/* ---- One list ---- */
+
+static void free_candidate_list(const selkie_node *node, struct candidate_list *list) {
+    node_release(node, list->among, list->among != NULL ? strlen(list->among) + 1 : 0);
+    node_release(node, list->candidates, list->capacity * sizeof *list->candidates);
+    node_release(node, list->words, list->word_capacity * sizeof *list->words);
+    *list = (struct candidate_list){0};
+}
+
+static bool append_candidate(const selkie_node *node, struct candidate_list *list, const struct candidate *candidate) {
+    uint32_t word_count = (uint32_t)score_word_count(&candidate->input);
+    struct candidate *candidates =
+        node_grow_array(node, list->candidates, &list->capacity, sizeof *candidates, list->count, INITIAL_CANDIDATES);
+    if (candidates == NULL) {
+        return false;
+    }
+    list->candidates = candidates;
+    uint64_t *words = node_grow_array(node, list->words, &list->word_capacity, sizeof *words,
+                                      list->word_count + word_count - 1, INITIAL_WORDS);
+    if (words == NULL) {
+        return false;
+    }
+    list->words = words;
+    candidates[list->count++] = *candidate;
+    memcpy(words + list->word_count, candidate->input.words, word_count * sizeof *words);
+    list->word_count += word_count;
+    return true;
+}
+
+/* The words move while their array grows, so the candidates point to them only at the end. */
+static void point_to_words(struct candidate_list *list) {
+    const uint64_t *words = list->words;
+    for (uint32_t i = 0; i < list->count; i++) {
+        list->candidates[i].input.words = words;
+        words += score_word_count(&list->candidates[i].input);
+    }
+}
+
+static int compare_score_inputs(const void *one, const void *other) {
+    const struct score_input *first = &((const struct candidate *)one)->input,
+                             *second = &((const struct candidate *)other)->input;
+    if (first->size != second->size) {
+        return first->size < second->size ? -1 : 1;
+    }
+    return memcmp(first->words, second->words, score_word_count(first) * sizeof *first->words);
+}
+
+/* Spares lookups the search for a later member with the same ID (P35.10). Sorting by size also makes the branches of
+ * score_of predictable. */
+static void find_unique_ids(struct candidate_list *list) {
+    struct candidate *all = list->candidates;
+    if (list->count > 1) {
+        qsort(all, list->count, sizeof *all, compare_score_inputs);
+    }
+    for (uint32_t i = 0; i < list->count; i++) {
+        all[i].may_share_id &= (i > 0 && compare_score_inputs(&all[i - 1], &all[i]) == 0) ||
+                               (i + 1 < list->count && compare_score_inputs(&all[i], &all[i + 1]) == 0);
+    }
+}
+
+static bool fill_candidate_list(const selkie_node *node, struct candidate_list *list,
+                                const struct candidate_filter *filter) {
+    if (filter->among != NULL) {
+        size_t size = strlen(filter->among) + 1;
+        list->among = node_allocate(node, size);
+        if (list->among == NULL) {
+            return false;
+        }
+        memcpy(list->among, filter->among, size);
+    }
+    list->is_job = filter->is_job;
+    struct selkie_cursor cursor = {0};
+    struct candidate candidate;
+    uint64_t words[SCORE_WORDS_MAX];
+    bool has_ids = false;
+    while (candidates_next(node, filter, &cursor, &candidate, words)) {
+        if (!append_candidate(node, list, &candidate)) {
+            return false;
+        }
+        has_ids |= candidate.may_share_id;
+    }
+    point_to_words(list);
+    if (has_ids) {
+        find_unique_ids(list);
+    }
+    return true;
+}
+
+static bool is_list_for(const struct candidate_list *list, const struct candidate_filter *filter) {
+    bool is_same_among = list->among != NULL && filter->among != NULL ? strcmp(list->among, filter->among) == 0
+                                                                      : list->among == filter->among;
+    return list->last_use != 0 && list->is_job == filter->is_job && is_same_among;
+}
+
+/* ---- The cache ---- */
+
+static void clear_candidate_cache(const selkie_node *node, struct candidate_cache *cache) {
+    for (unsigned i = 0; i < CANDIDATE_LISTS; i++) {
+        free_candidate_list(node, &cache->lists[i]);
+    }
+}
+
+void candidate_cache_init(selkie_node *node) {
+    node->candidate_cache.writable = &node->candidate_cache;
+}
+
+void candidate_cache_free(selkie_node *node) {
+    clear_candidate_cache(node, &node->candidate_cache);
+}
+
+void candidate_cache_invalidate(selkie_node *node) {
+    node->candidate_cache.is_stale = true;
+}
+
+/* Returns a list that is valid until the next call. NULL: there is no memory, or the node is leaving. */
+static const struct candidate_list *candidate_cache_get(const selkie_node *node,
+                                                        const struct candidate_filter *filter) {
+    if (node_is_leaving(node)) { /* then acks change the candidates, too: see is_for_message */
+        return NULL;
+    }
+    struct candidate_cache *cache = node->candidate_cache.writable;
+    uint64_t digest = selkie_view_digest(node->engine);
+    if (cache->is_stale || cache->view_digest != digest) { /* P35.8 */
+        clear_candidate_cache(node, cache);
+        cache->view_digest = digest;
+        cache->is_stale = false;
+    }
+    struct candidate_list *oldest = cache->lists;
+    for (struct candidate_list *list = cache->lists; list < cache->lists + CANDIDATE_LISTS; list++) {
+        if (is_list_for(list, filter)) {
+            list->last_use = ++cache->uses;
+            return list;
+        }
+        oldest = list->last_use < oldest->last_use ? list : oldest;
+    }
+    free_candidate_list(node, oldest);
+    if (!fill_candidate_list(node, oldest, filter)) {
+        free_candidate_list(node, oldest);
+        return NULL;
+    }
+    oldest->last_use = ++cache->uses;
+    return oldest;
+}
+
+/* ---- Ranking ---- */
 
 struct owner {
     struct selkie_inet address;
@@ -107,4 +540,29 @@ size_t selkie_node_job_owners(const selkie_node *node, const void *job, size_t j
                               struct selkie_inet *owners, size_t capacity, size_t *alive) {
     const struct candidate_filter filter = {among, .is_job = true};
     return list_owners(node, &filter, job, job_size, owners, capacity, alive);
+}
+
+/* ---- Notifying the host ---- */
+
+/* This runs in every call. The engine's digest is cheap, and changes whenever a member or its data does. */
+bool owner_changes_deliver(selkie_node *node) {
+    struct messages *messages = &node->messages;
+    uint64_t digest = selkie_view_digest(node->engine) + node_is_leaving(node);
+    if (node_is_joining(node)) {
+        messages->are_owners_reported = false;
+        return false;
+    }
+    if (digest == messages->view_digest && messages->are_owners_reported) {
+        return false;
+    }
+    uint64_t hash = node->host.owners_changed != NULL ? candidates_hash(node) : 0;
+    bool is_due =
+        node->host.owners_changed != NULL && (hash != messages->owners_hash || !messages->are_owners_reported);
+    messages->view_digest = digest;
+    messages->owners_hash = hash;
+    messages->are_owners_reported = true;
+    if (is_due) {
+        node->host.owners_changed(node->host.ctx);
+    }
+    return is_due;
 }

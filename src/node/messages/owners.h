@@ -4,11 +4,58 @@
 
 #include "node/messages/delivery.h"
 
+/* What is hashed of a member. */
+struct score_input {
+    const uint64_t *words; /* for the unit 0 */
+    uint16_t size;         /* of the address or ID, in bytes */
+    uint8_t weight;
+};
+
+struct candidate {
+    struct score_input input;
+    struct selkie_inet address;
+    uint8_t tier; /* a higher tier wins whatever the scores are: first by accepting messages, then by availability */
+    bool is_alive;
+    bool may_share_id; /* it has an `owner-id`, and candidate_is_superseded may be true */
+};
+
+/* Returns true if another member matches `among`, which may be NULL. */
+bool candidate_is_among(const selkie_node *node, const struct selkie_member *member, const char *among);
+
+#define CANDIDATE_LISTS 8u
+
+struct candidate_list {
+    uint64_t last_use; /* 0: the list is not in use */
+    char *among;       /* a copy of the filter's */
+    bool is_job;
+    struct candidate *candidates;
+    uint32_t count, capacity;
+    uint64_t *words; /* of the candidates' inputs */
+    uint32_t word_count, word_capacity;
+};
+
+struct candidate_cache {
+    struct candidate_cache *writable; /* points to this struct, since lookups take a const node */
+    struct candidate_list lists[CANDIDATE_LISTS];
+    uint64_t uses;
+    uint64_t view_digest; /* of the member list that the lists were made from */
+    bool is_stale;
+};
+
+void candidate_cache_init(selkie_node *node);
+void candidate_cache_free(selkie_node *node);
+
+/* Call it when the engine reports anything. The digest of the view covers neither suspicions nor remembered data. */
+void candidate_cache_invalidate(selkie_node *node);
+
 /* Finds the owner of a key, which may be this node. Returns false if there is none, or it accepts no messages. */
 bool owners_find(const selkie_node *node, const void *key, size_t key_size, const char *among,
                  struct selkie_inet *owner);
 
 /* Returns true if the key of a message has an owner at another address than this. */
 bool owners_has_moved(const selkie_node *node, const struct message *message, const struct selkie_inet *from);
+
+/* Calls host.owners_changed. Returns false if that is not due. */
+bool owner_changes_deliver(selkie_node *node);
 
 #endif

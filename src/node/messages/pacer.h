@@ -1,11 +1,36 @@
-/* Limits what all outboxes send together: a fixed number of segments per interval, and the rate of throttle.h. Otherwise
- * messages would fill the buffers of the kernel and the network, which the engine's probes need too. */
+/* Limits what all outboxes send together: a fixed number of segments per interval, and the rate of the throttle.
+ * Otherwise messages would fill the buffers of the kernel and the network, which the engine's probes need too. */
 #ifndef SELKIE_NODE_MESSAGES_PACER_H
 #define SELKIE_NODE_MESSAGES_PACER_H
 
 #include "selkie/node.h"
 
-#include "node/messages/throttle.h"
+enum throttle_state { THROTTLE_OFF, THROTTLE_TRIAL, THROTTLE_ON };
+
+/* All zero is a throttle that is off. */
+struct throttle {
+    enum throttle_state state;
+    uint64_t rate;         /* bytes per second */
+    uint64_t ready_at;     /* the next segment may be sent at this time */
+    uint64_t ignore_until; /* segments that were sent before this time say nothing about the present rate */
+    uint32_t loss_max;     /* per mille: a period with more has too much loss */
+    uint32_t increases;    /* of the rate, since the trial */
+    struct throttle_period {
+        uint64_t began;
+        uint64_t acked_bytes;
+        uint32_t acked, lost; /* segments */
+        uint64_t losers;      /* a bit for each channel that lost a segment, by its slot modulo 64 */
+    } period;
+};
+
+/* A segment with this many bytes of contents is being sent. */
+void throttle_on_send(struct throttle *throttle, size_t size, uint64_t now);
+
+/* Segments with `bytes` of contents were acked, the newest of which was sent at `sent_at`. */
+void throttle_on_ack(struct throttle *throttle, uint32_t segments, size_t bytes, uint64_t sent_at, uint64_t now);
+
+/* The channel to this slot has lost segments, the newest of which was sent at `sent_at`. */
+void throttle_on_loss(struct throttle *throttle, uint32_t slot, uint32_t segments, uint64_t sent_at, uint64_t now);
 
 #define PACING_US SELKIE_MS(1)
 

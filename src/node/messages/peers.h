@@ -2,6 +2,8 @@
 #ifndef SELKIE_NODE_MESSAGES_PEERS_H
 #define SELKIE_NODE_MESSAGES_PEERS_H
 
+#include "selkie/node.h"
+
 #include "node/messages/pacer.h"
 #include "node/messages/route_table.h"
 #include "node/messages/wire.h"
@@ -31,11 +33,11 @@ struct messages {
 
     /* To the owners of keys: routes.h. */
     struct routes routes;
-    bool is_unavailable;    /* this node: availability.h */
+    bool is_unavailable;    /* this node */
     bool is_takeover_due;   /* the keys of a stalled member may have another owner now */
     uint8_t deliveries_max; /* maximum number of owners that receive one message */
 
-    /* What the host knows about owners: owner_changes.h. */
+    /* What the host knows about owners: owners.h. */
     uint64_t view_digest, owners_hash;
     bool are_owners_reported;
 
@@ -67,5 +69,18 @@ struct peer *peers_at(selkie_node *node, uint32_t slot);
 
 /* Returns true if the member accepts messages, or if its member data has not arrived yet. */
 bool peers_take_messages(const selkie_node *node, const struct selkie_inet *address);
+
+/* Whether a member wants to own keys at present: the first byte of a section of its data (P37.6). */
+enum availability {
+    AVAILABLE,
+    AVAILABILITY_STALLED, /* its program does not read, so the next owners take over what it has got */
+    AVAILABILITY_LEAVING  /* it finishes what it has got */
+};
+
+/* The address may be that of this node. A member whose data is not known is available. */
+enum availability availability_of(const selkie_node *node, const struct selkie_inet *address);
+
+/* Returns 0, TOO_LARGE or NO_MEMORY. */
+int availability_publish(selkie_node *node, enum availability availability);
 
 #endif

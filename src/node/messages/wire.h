@@ -36,15 +36,15 @@ struct segment_header {
  * wire_hash_init of the member that resets. */
 struct ack {
     uint64_t channel;
-    bool is_reset;     /* the receiver no longer has this channel */
-    bool is_leaving;   /* the receiver is leaving, and may not have announced it yet */
-    uint64_t up_to;    /* cumulative ack: all segments up to this number have arrived */
-    uint32_t hash;     /* of the channel up to `up_to` */
-    uint64_t handled;  /* messages that the program has handled */
-    uint16_t window;   /* receive window: segments that the receiver accepts after `up_to` */
-    uint8_t share;     /* of the receiver's socket buffer, in segments (receive_window.h); 0: absent */
-    uint32_t delay_us; /* ack delay: time since the last segment arrived */
-    uint64_t rejected; /* bit i: the program rejected message number `handled` - i */
+    bool is_reset;                        /* the receiver no longer has this channel */
+    bool is_leaving;                      /* the receiver is leaving, and may not have announced it yet */
+    uint64_t up_to;                       /* cumulative ack: all segments up to this number have arrived */
+    uint32_t hash;                        /* of the channel up to `up_to` */
+    uint64_t handled;                     /* messages that the program has handled */
+    uint16_t window;                      /* receive window: segments that the receiver accepts after `up_to` */
+    uint8_t share;                        /* of the receiver's socket buffer, in segments (intake.h); 0: absent */
+    uint32_t delay_us;                    /* ack delay: time since the last segment arrived */
+    uint64_t rejected;                    /* bit i: the program rejected message number `handled` - i */
     unsigned char sack[SEGMENTS_MAX / 8]; /* selective acks. Bit i: segment up_to + 1 + i has arrived */
 };
 

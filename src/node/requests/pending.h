@@ -14,7 +14,7 @@ struct requests {
     size_t outgoing_bytes;
     uint64_t last_id; /* 0: none yet */
 
-    /* Of others: responder.h and responses.h. */
+    /* Of others: responder.h. */
     struct request_table incoming;
     size_t awaited;           /* incoming requests whose requesters still wait */
     unsigned char secret[16]; /* key of the hash that makes their IDs */

@@ -2,10 +2,10 @@
 
 #include "base/panic.h"
 #include "node/core/state.h"
-#include "node/messages/availability.h"
 #include "node/messages/inbox.h"
 #include "node/messages/messages.h"
 #include "node/messages/owners.h"
+#include "node/messages/peers.h"
 #include "node/messages/routes.h"
 
 #define REQUEST_TIMEOUT_DEFAULT SELKIE_S(5)

@@ -3,7 +3,6 @@
 #include "node/core/state.h"
 #include "node/requests/requester.h"
 #include "node/requests/responder.h"
-#include "node/requests/responses.h"
 
 void requests_review_soon(selkie_node *node) {
     node->requests.is_review_due = true;

@@ -5,6 +5,22 @@
 
 #include "selkie/node.h"
 
+#include "node/messages/delivery.h"
+
+struct requester {
+    struct selkie_inet identity;
+    bool is_local; /* this node, whatever its identity was */
+    uint64_t id;   /* of the request */
+    uint64_t waits_until;
+};
+
+/* Takes ownership of the delivery of a response that an outbox has dropped. It is sent again: requesters ignore
+ * duplicates. */
+void responses_take_back(selkie_node *node, struct delivery *delivery);
+
+/* Sends or drops the responses that wait. */
+void responses_review(selkie_node *node);
+
 /* See selkie_node_respond. */
 int responder_respond(selkie_node *node, uint64_t id, int error, const void *payload, size_t size);
 

@@ -1,16 +1,56 @@
 /* The snapshot: the state that survives a restart, as bytes that the host stores.
  *
  * It holds the node's generation, so that the next one is higher even if the wall clock went backwards; members to use
- * as seeds; the Lamport clock of events; the times of keys; draining and maintenance; election terms; and the members
- * of remembered.h. Section 33 of docs/protocol.md has the format. snapshot_change in core/state.h schedules the next
- * one. */
+ * as seeds; the Lamport clock of events; the times of keys; draining and maintenance; election terms; and the
+ * remembered members. Section 33 of docs/protocol.md has the format. snapshot_change in core/state.h schedules the
+ * next one. */
 #ifndef SELKIE_NODE_SNAPSHOT_SNAPSHOT_H
 #define SELKIE_NODE_SNAPSHOT_SNAPSHOT_H
 
 #include "selkie/bytes.h"
+#include "selkie/codec.h"
 #include "selkie/node.h"
 
-enum { SNAPSHOT_MEMBERS_MAX = 1024 };
+#include "node/leader/table.h"
+
+struct remembered {
+    struct selkie_inet identity;
+    enum selkie_member_status status; /* never SUSPECT */
+    uint64_t since_ms;                /* when it left or failed, or was last known to be alive: see node_date */
+    const void *data;                 /* its name and tags: see members/tags.h */
+    size_t data_size;
+};
+
+/* Iterates over the members of the previous run. Start with *offset 0. The pointers in *member are valid as long as the
+ * node. Returns false at the end. */
+bool remembered_next_former(const selkie_node *node, size_t *offset, struct remembered *member);
+
+/* Iterates over the members to store for the next run: those of the engine, and then those of the previous run that
+ * have not been heard of since. Start with a zeroed cursor. The pointers in *member are valid until the next call to
+ * the engine. */
+struct remembered_cursor {
+    struct selkie_cursor present;
+    bool present_done;
+    size_t former;
+};
+bool remembered_next(const selkie_node *node, struct remembered_cursor *cursor, struct remembered *member);
+
+struct terms_record {
+    char name[ELECTION_NAME_SIZE];
+    uint64_t floor, highest;
+};
+
+/* Reads the next record. Returns false at the end, or at a record that is not valid. */
+bool stored_terms_next(struct selkie_reader *reader, struct terms_record *record);
+
+/* The host has stored the latest snapshot. */
+void stored_terms_confirm(selkie_node *node);
+
+/* Makes sure that a snapshot with a floor of at least this term is being stored. */
+void stored_terms_request(selkie_node *node, const struct election *election, uint64_t term);
+
+/* Returns true once such a snapshot is stored, or if the host keeps no snapshots. */
+bool stored_terms_has(const selkie_node *node, const struct election *election, uint64_t term);
 
 /* What was read from the previous run's snapshot, and the state of storing the next one. */
 struct snapshot {
@@ -20,11 +60,11 @@ struct snapshot {
     uint32_t count, capacity;
     bool is_due;               /* store it at the end of this call */
     uint64_t pause_until;      /* only urgent changes are stored before this time */
-    unsigned char *remembered; /* the members of the previous run: see remembered.h */
+    unsigned char *remembered; /* the members of the previous run */
     size_t remembered_size;
     const void *draining, *instances; /* point into the host's snapshot: valid only in selkie_node_new */
     size_t draining_size, instances_size;
-    struct selkie_reader terms; /* likewise: see stored_terms.h */
+    struct selkie_reader terms; /* likewise */
 };
 
 /* Reads the snapshot of the previous run. A damaged snapshot is logged and ignored. Returns false if there is no

@@ -2,7 +2,7 @@
 #include "node/kv/scripted.h"
 
 #include "node/kv/kv.h"
-#include "node/kv/link_receiver.h"
+#include "node/kv/session.h"
 
 /* Member 0 has so many entries and is synced, and member 1 is scripted. */
 static void start_with_entries(unsigned count, uint64_t limit) {

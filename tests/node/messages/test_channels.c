@@ -506,7 +506,7 @@ static void an_idle_channel_is_silent_and_ends_while_others_are_busy(void **stat
         ledger_run(SELKIE_MS(500));
     }
     assert_int_equal(to_member_1, 0);
-    assert_null(outbox()->next);
+    assert_null(outbox()->link.next);
     ledger_free();
 }
 

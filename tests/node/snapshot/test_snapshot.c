@@ -3,7 +3,7 @@
 
 #include "node/core/state.h"
 #include "node/earlier.h"
-#include "node/snapshot/remembered.h"
+#include "node/snapshot/snapshot.h"
 
 #include <setjmp.h>
 #include <sodium.h>
