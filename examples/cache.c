@@ -53,7 +53,7 @@ static const char *on_request(const struct selkie_node_message *request) {
     return request->number == GET && is_here ? entry->value : "";
 }
 
-static void on_news(selkie_thread *cluster, struct selkie_thread_notification *notification) {
+static void on_notification(selkie_thread *cluster, struct selkie_thread_notification *notification) {
     if (notification->kind == SELKIE_THREAD_NOTIFY_REQUEST && notification->message->key != NULL) {
         const char *value = on_request(notification->message);
         selkie_thread_notification_respond(notification, value, strlen(value));
@@ -84,8 +84,9 @@ int main(int argc, char **argv) {
             const char *value = strtok(NULL, "\n");
             ask_owner(cluster, value != NULL ? PUT : GET, line, value != NULL ? value : "");
         }
-        for (struct selkie_thread_notification *notification; (notification = selkie_thread_next(cluster)) != NULL;)
-            on_news(cluster, notification);
+        struct selkie_thread_notification *notification;
+        while ((notification = selkie_thread_next(cluster)) != NULL)
+            on_notification(cluster, notification);
     }
     if (selkie_thread_set_available(cluster, false) == 0) /* gives up the keys, but can still send */
         move_entries(cluster);

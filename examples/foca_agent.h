@@ -16,20 +16,26 @@ struct hello {
     char text[128];
 };
 
-static const struct selkie_field identity_fields[] = {
-    {SELKIE_FIELD_SOCKADDR, 0}, {SELKIE_FIELD_U64, 0}, {SELKIE_FIELD_END, 0}};
 static const struct selkie_field hello_fields[] = {
     {SELKIE_FIELD_SOCKADDR, 0}, {SELKIE_FIELD_U64, 0}, {SELKIE_FIELD_STRING, 128}, {SELKIE_FIELD_END, 0}};
 
-/* Initializes *codec by name. Returns false if the name is unknown. */
+/* example: identity */
+/* struct ID { addr: SocketAddr, bump: u64 } */
+static const struct selkie_field identity_fields[] = {
+    {SELKIE_FIELD_SOCKADDR, 0}, {SELKIE_FIELD_U64, 0}, {SELKIE_FIELD_END, 0}};
+
+/* Initializes *codec, for `codec` in struct selkie_options. Returns false if the name is unknown. */
 static inline bool codec_by_name(struct selkie_codec *codec, const char *name) {
+    if (strcmp(name, "bincode1") == 0)
+        return selkie_codec_bincode1(codec, identity_fields) == 0;
+    if (strcmp(name, "bincode2") == 0)
+        return selkie_codec_bincode2(codec, identity_fields) == 0;
+    if (strcmp(name, "postcard") == 0)
+        return selkie_codec_postcard(codec, identity_fields) == 0;
     selkie_codec_packed(codec, sizeof(struct selkie_inet));
-    return strcmp(name, "packed") == 0     ? true
-           : strcmp(name, "bincode1") == 0 ? selkie_codec_bincode1(codec, identity_fields) == 0
-           : strcmp(name, "bincode2") == 0 ? selkie_codec_bincode2(codec, identity_fields) == 0
-           : strcmp(name, "postcard") == 0 ? selkie_codec_postcard(codec, identity_fields) == 0
-                                           : false;
+    return strcmp(name, "packed") == 0;
 }
+/* end: identity */
 
 /* Returns the initial generation: seconds for foca's agents, and milliseconds for selkie's. */
 static inline uint64_t first_generation(const struct selkie_codec *codec) {

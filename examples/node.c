@@ -9,9 +9,13 @@
 static int send_to(void *ctx, const struct selkie_inet *to, const void *bytes, size_t size) {
     return selkie_inet_send(*(int *)ctx, to, bytes, size) ? 0 : errno;
 }
+
 static void changed(void *ctx, enum selkie_node_change change, const struct selkie_node_member *member) {
-    (void)ctx, printf("%s %s\n", selkie_node_change_name(change), selkie_inet_format(&member->address, (char[54]){0}));
+    char address[SELKIE_INET_TEXT_SIZE];
+    (void)ctx;
+    printf("%s %s\n", selkie_inet_format(&member->address, address), selkie_node_change_name(change));
 }
+
 int main(int argc, char **argv) {
     struct selkie_node_options options = {.struct_size = sizeof options};
     struct selkie_inet from;
@@ -19,7 +23,10 @@ int main(int argc, char **argv) {
     if (argc < 2 || selkie_inet_parse_member(&options.address, argv[1]) != NULL)
         errx(2, "usage: node ADDRESS:PORT [SEEDS]");
     struct pollfd udp = {selkie_inet_open(&options.address), POLLIN, 0};
-    struct selkie_host host = {sizeof host, &udp.fd, .now = selkie_clock_with_sleep_us, .send = send_to,
+    struct selkie_host host = {.struct_size = sizeof host,
+                               .ctx = &udp.fd,
+                               .now = selkie_clock_with_sleep_us,
+                               .send = send_to,
                                .changed = changed};
     selkie_inet_set_generation(&options.address, selkie_inet_generation_now());
     options.host = &host;

@@ -13,8 +13,9 @@ int main(int argc, char **argv) {
     selkie_thread *cluster;
     if (selkie_thread_new(&cluster, &options, error) != 0)
         errx(1, "%s", error);
-    for (struct selkie_thread_notification *notification;
-         (notification = selkie_thread_wait(cluster, UINT64_MAX)) != NULL;
-         selkie_thread_notification_free(notification))
+    struct selkie_thread_notification *notification;
+    while ((notification = selkie_thread_wait(cluster, UINT64_MAX)) != NULL) {
         puts(notification->text);
+        selkie_thread_notification_free(notification);
+    }
 }

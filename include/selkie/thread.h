@@ -131,7 +131,10 @@ struct selkie_thread_notification {
     const struct selkie_node_message *message;
     const struct selkie_inet *receiver;
     int error;
+
+    /* Superseded by `election`. */
     SELKIE_RENAMED_(const struct selkie_node_leader *deprecated_leader, const struct selkie_node_leader *leader);
+
     enum selkie_node_state state;
     const struct selkie_node_response *response;
     uint64_t cancelled; /* the `id` of the request's message */

@@ -1,6 +1,8 @@
-"""The program of the README: members with the same key meet, and it says what is wrong."""
+"""The short programs of the README and the manual, on libuv, in a thread and on poll(2)."""
 
 import os
+import select
+import signal
 import subprocess
 import tempfile
 import unittest
@@ -8,8 +10,14 @@ import unittest
 import _terminal
 from _loopback import free_address
 
-PROGRAM = os.path.join(os.environ["SELKIE_BUILD_DIR"], "examples", "member")
 SECONDS = 60  # far more than anything here takes
+
+
+def example(name):
+    return os.path.join(os.environ["SELKIE_BUILD_DIR"], "examples", name)
+
+
+PROGRAM = example("member")
 
 
 @unittest.skipUnless(os.path.exists(PROGRAM), "built without libuv or libsodium")
@@ -30,6 +38,43 @@ class Member(unittest.TestCase):
         other = self.start(key, second, first)
         self.assertEqual(other.output.readline(), f"{first} joined\n")
         self.assertEqual(one.output.readline(), f"{second} joined\n")
+
+    def test_members_on_poll_meet(self):
+        first, second = free_address(), free_address()
+        one = _terminal.start(self, example("node"), first)
+        other = _terminal.start(self, example("node"), second, first)
+        self.assertEqual(other.output.readline(), f"{first} joined\n")
+        self.assertEqual(one.output.readline(), f"{second} joined\n")
+
+    def test_a_thread_sees_a_member_join_and_leave(self):
+        key, first = self.key_file("1"), free_address()
+        thread = _terminal.start(self, example("threaded"), key, first)
+        other = _terminal.start(self, example("keyed_node"), key, free_address(), first)
+        self.assertTrue(any("keyed" in line and "joined" in line for line in thread.output))
+        other.send_signal(signal.SIGINT)
+        self.assertEqual(other.wait(SECONDS), 0)
+        self.assertTrue(any("keyed" in line and "left" in line for line in thread.output))
+
+    def test_the_owner_responds_to_a_request(self):
+        command = [example("request"), "127.0.0.1:0", "colour"]
+        done = subprocess.run(command, capture_output=True, text=True, timeout=SECONDS)
+        self.assertEqual((done.returncode, done.stdout, done.stderr), (0, "colour\n", ""))
+
+    def test_the_leader_of_the_tour_sends_an_event_and_a_message(self):
+        key, first, second = self.key_file("1"), free_address(), free_address()
+        members = [_terminal.start(self, example("tour"), key, address, first) for address in (first, second)]
+        printed = {member.output.fileno(): "" for member in members}
+        expected = [f"{first} joined", f"{second} joined", "leading in term", "not leading", "put blue"]
+
+        def is_complete():
+            has_events = all("deploy v2" in text for text in printed.values())
+            return has_events and all(line in "".join(printed.values()) for line in expected)
+
+        while not is_complete():
+            readable = select.select(list(printed), [], [], SECONDS)[0]
+            self.assertTrue(readable, printed)
+            for descriptor in readable:
+                printed[descriptor] += os.read(descriptor, 4096).decode()
 
     def test_it_says_what_is_wrong(self):
         key = self.key_file("1")

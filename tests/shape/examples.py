@@ -1,9 +1,7 @@
-"""Every C block of the pages is code that is compiled. A line before the block says where it comes from:
+"""Every C block of the pages comes from an example that a test runs. A line before the block says where it comes from:
 
     <!-- example: examples/poll40.c -->        the whole file
     <!-- example: examples/poll40.c#join -->   what is between the lines `/* example: join */` and `/* end: join */`
-    <!-- example: compiles -->                 the block is a translation unit of its own, after all public headers
-    <!-- example: body -->                     the same, as the inside of a function with `selkie *engine`
 
 Blocks of a file must be equal to it, so that what is read is what is compiled and run."""
 
@@ -23,38 +21,23 @@ def region(path, name):
     return textwrap.dedent(match.group(1)) if match else None
 
 
-def compiles(code, as_body):
-    headers = "".join(
-        f'#include "selkie/{path.name}"\n' for path in sorted((_tree.SOURCE / "include/selkie").glob("*.h"))
-    )
-    if as_body:
-        code = f"void body(selkie *engine);\nvoid body(selkie *engine) {{\n(void)engine;\n{code}}}\n"
-    result, text = _tree.run(
-        "cc",
-        "-std=c11",
-        "-D_POSIX_C_SOURCE=200809L",  # uv.h requires it
-        "-Wall",
-        "-Wextra",
-        "-Werror",
-        "-I",
-        _tree.SOURCE / "include",
-        "-fsyntax-only",
-        "-x",
-        "c",
-        "-",
-        input=headers + code,
-    )
-    return text if result != 0 else None
+def is_run(path):
+    """A test names the program, or a program that includes this header."""
+    source = _tree.SOURCE / path
+    programs = [other for other in source.parent.glob("*.c") if other == source or f'"{source.name}"' in other.read_text()]
+    tests = [*_tree.SOURCE.glob("tests/examples/*.py"), *_tree.SOURCE.glob("tests/agent/*.py")]
+    call = re.compile(rf'(?:"examples"(?:,| /) |example\()"(?:{"|".join(program.stem for program in programs)})"')
+    return any(call.search(test.read_text()) for test in tests)
 
 
 def complain(mark, code):
     if mark is None:
         return "does not say where it comes from (<!-- example: ... -->)"
-    if mark in ("compiles", "body"):
-        return compiles(code, mark == "body")
     path, _, name = mark.partition("#")
     if not (_tree.SOURCE / path).is_file():
         return f"{path} does not exist"
+    if not is_run(path):
+        return f"no test of tests/examples or tests/agent runs {path}"
     wanted = region(path, name)
     if wanted is None:
         return f"{path} has no part {name}"
