@@ -33,7 +33,7 @@ extern "C" {
     X(MESSAGE_TOO_LARGE, -18, "name and payload of a message take more than 64 KiB together")                          \
     X(NO_MESSAGES, -19, "this member takes no messages")                                                               \
     X(MEMBER_DOWN, -20, "the member left, failed or restarted")                                                        \
-    X(NO_OWNER, -21, "no member that takes messages can own this key")                                                 \
+    X(NO_OWNER, -21, "no member accepts messages and matches the filter, which is one tag and not a list")             \
     X(DELIVERY_LIMIT, -22, "too many owners in a row left or failed before they had handled the message")              \
     X(TIMEOUT, -23, "a message was not acknowledged in time, or a wait has timed out")                                 \
     X(RESET, -24, "the channel to the member was reset")                                                               \

@@ -101,7 +101,7 @@ class ErrorCode(TextEnum):
     MESSAGE_TOO_LARGE = "MESSAGE_TOO_LARGE"  #: name and payload of a message exceed 64 KiB together
     NO_MESSAGES = "NO_MESSAGES"  #: the receiver accepts no messages: it is an agent, for example
     MEMBER_DOWN = "MEMBER_DOWN"  #: the member left, failed or restarted
-    NO_OWNER = "NO_OWNER"  #: no member that takes messages can own this key
+    NO_OWNER = "NO_OWNER"  #: no member accepts messages and matches `among`, which is one tag and not a list
     DELIVERY_LIMIT = "DELIVERY_LIMIT"  #: too many owners in a row left or failed before they had handled the message
     TIMEOUT = "TIMEOUT"  #: a message was not acknowledged in time, or a wait has timed out
     RESET = "RESET"  #: the channel to the member was reset

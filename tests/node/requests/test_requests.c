@@ -316,7 +316,8 @@ static void invalid_arguments_have_no_effect(void **state) {
     assert_int_equal(exchange_ask(1, large, sizeof large, 0), SELKIE_NODE_E_MESSAGE_TOO_LARGE);
     assert_int_equal(selkie_node_request_owner(node, "k", 1, NULL, &request, 0, NULL), SELKIE_NODE_E_MESSAGE_TOO_LARGE);
     assert_int_equal(selkie_node_request_owner(node, NULL, 1, NULL, &request, 0, NULL), SELKIE_NODE_E_INVALID);
-    assert_int_equal(selkie_node_request_owner(node, "", 0, "nobody", &request, 0, NULL), SELKIE_NODE_E_NO_OWNER);
+    assert_int_equal(selkie_node_request_owner(node, "", 0, "a=b,c=d", &request, 0, NULL), SELKIE_NODE_E_NO_OWNER);
+    assert_non_null(strstr(selkie_node_strerror(SELKIE_NODE_E_NO_OWNER), "not a list"));
     assert_int_equal(exchange_ask(1, large, SELKIE_NODE_MESSAGE_MAX, 0), 0);
     ledger_run(SELKIE_MS(100));
     uint64_t id = exchange.processes[1].received[1].id;
