@@ -24,6 +24,13 @@ def functions(headers: pathlib.Path) -> set[str]:
     return set(re.findall(r'visibility\("default"\)\)\)[^;]*?\b(selkie_\w+)\(', preprocessed(headers)))
 
 
+def names(headers: pathlib.Path, header: str) -> set[str]:
+    """The functions, types, constants and macros that a program gets by including one header."""
+    command = [os.environ.get("SELKIE_CC", "cc"), "-E", "-P", "-dD", "-I", str(headers), f"{headers}/selkie/{header}"]
+    text = subprocess.run(command, stdout=subprocess.PIPE, text=True, check=True).stdout
+    return {name for name in re.findall(r"\b(?:selkie|SELKIE)_\w+", text) if not name.endswith("_H")}
+
+
 def fields(body: str) -> Iterator[str]:
     for declaration in body.split(";")[:-1]:
         pointer_to_function = re.search(r"\(\*(\w+)\)", declaration)

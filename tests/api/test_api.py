@@ -37,6 +37,15 @@ LIBRARIES = {
 SYSTEM_LIBRARIES = {"selkie-uv": "-luv -lresolv -pthread", "selkie": "-lsodium"}  # what ours need
 SONAMES = {"cf4a4946": "0.2", "b6a0e4a6": "0.2"}  # of versions whose headers are in include/
 ONLY_BUILT = {"simulated_cache"}  # takes 10 s, and headers/ covers its calls
+FORMER_NAMES = """
+struct selkie_news;
+struct selkie_node_question;
+int is_leader(const struct selkie_news *news);
+void on_asked(void *ctx, const struct selkie_node_question *question);
+#include "selkie/thread.h"
+int is_leader(const struct selkie_news *news) { return news->kind == SELKIE_NEWS_LEADER && news->leader->is_self; }
+struct selkie_host host = {.struct_size = sizeof host, .look_up = 0, .asked = on_asked};
+"""
 
 
 def must(*command, environment=None, cwd=None):
@@ -89,6 +98,17 @@ class Api(unittest.TestCase):
 class Headers(Api):
     def test_all_that_the_headers_declared_works(self):
         self.for_each("headers/*.c", lambda source: must(self.build(source, is_shared=False), cwd=source.parents[1]))
+
+    def test_each_header_alone_still_declares_its_names(self):
+        for header in sorted((FOLDER / "b6a0e4a6/include/selkie").iterdir()):
+            old, new = (_layout.names(tree, header.name) for tree in (header.parents[1], self.prefix / "include"))
+            self.assertEqual(old - new, set(), header.name)
+
+    def test_forward_declarations_and_initializers_with_former_names_compile(self):
+        source = self.work / "former.c"
+        source.write_text(FORMER_NAMES)
+        for compiler in (["cc", "-std=c11"], ["c++", "-std=c++20", "-x", "c++"]):
+            must(*compiler, "-Wall", "-Wpedantic", "-Werror", "-fsyntax-only", "-I", self.prefix / "include", source)
 
 
 class Binaries(Api):

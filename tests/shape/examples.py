@@ -24,9 +24,10 @@ def region(path, name):
 def is_run(path):
     """A test names the program, or a program that includes this header."""
     source = _tree.SOURCE / path
-    programs = [other for other in source.parent.glob("*.c") if other == source or f'"{source.name}"' in other.read_text()]
+    users = [other for other in source.parent.glob("*.c") if f'"{source.name}"' in other.read_text()]
+    names = "|".join(program.stem for program in users or [source])
+    call = re.compile(rf'(?:"examples"(?:,| /) |example\(|program = )"(?:{names})"')
     tests = [*_tree.SOURCE.glob("tests/examples/*.py"), *_tree.SOURCE.glob("tests/agent/*.py")]
-    call = re.compile(rf'(?:"examples"(?:,| /) |example\()"(?:{"|".join(program.stem for program in programs)})"')
     return any(call.search(test.read_text()) for test in tests)
 
 
