@@ -23,10 +23,8 @@ extern "C" {
 
 #if defined(__GNUC__)
 #define SELKIE_CHECK __attribute__((warn_unused_result)) /* calls whose result must be checked */
-#define SELKIE_EXTENSION_ __extension__                  /* C99 has no anonymous unions */
 #else
 #define SELKIE_CHECK
-#define SELKIE_EXTENSION_
 #endif
 
 /* Names that earlier versions had keep working (selkie/deprecated.h). Define SELKIE_NO_DEPRECATED to hide them. */
@@ -34,7 +32,7 @@ extern "C" {
 #define SELKIE_RENAMED_(field, former_field) field
 #else
 #define SELKIE_RENAMED_(field, former_field)                                                                           \
-    SELKIE_EXTENSION_ union {                                                                                          \
+    union {                                                                                                            \
         field;                                                                                                         \
         former_field;                                                                                                  \
     }

@@ -1,6 +1,6 @@
 /* Names for programs that were written for earlier versions. They keep working, and docs/older-forms.md lists their
- * replacements. selkie/selkie.h includes this header, unless SELKIE_NO_DEPRECATED is defined. selkie/deprecated_node.h has
- * the names of the libraries above the engine. */
+ * replacements. selkie/selkie.h includes this header, unless SELKIE_NO_DEPRECATED is defined. selkie/deprecated_node.h
+ * has the names of the libraries above the engine. */
 #ifndef SELKIE_DEPRECATED_H
 #define SELKIE_DEPRECATED_H
 

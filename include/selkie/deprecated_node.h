@@ -112,21 +112,21 @@ struct selkie_node_leader {
 /* Lets this node lead and vote, or no longer. With a quorum, it leads only while that many voters vote for it, itself
  * included. Pass more than half of the voters, and the same number everywhere. 0: it leads without votes.
  *
- * A new voter casts its first vote after 3.2 s. A leader steps down if its quorum changes from or to 0. TOO_LARGE: name, tags
- * and services leave no room for the term, 10 bytes. LEAVING, NO_MEMORY. */
+ * A new voter casts its first vote after 3.2 s. A leader steps down if its quorum changes from or to 0. TOO_LARGE:
+ * name, tags and services leave no room for the term, 10 bytes. LEAVING, NO_MEMORY. */
 SELKIE_API int selkie_node_set_can_lead(selkie_node *node, bool can_lead, uint32_t quorum) SELKIE_CHECK;
 
-/* Returns the leader, also on nodes that cannot lead. Returns false and leaves *leader unchanged if there is none, or if this
- * node does not know it yet. is_self is checked against the lease at the time of this call; another member may have stopped
- * leading some seconds ago. */
+/* Returns the leader, also on nodes that cannot lead. Returns false and leaves *leader unchanged if there is none, or
+ * if this node does not know it yet. is_self is checked against the lease at the time of this call; another member may
+ * have stopped leading some seconds ago. */
 #define selkie_node_leader(node, leader) selkie_node_leader_((node), (leader), sizeof *(leader))
 SELKIE_API bool selkie_node_leader_(const selkie_node *node, struct selkie_node_leader *leader, size_t struct_size);
 
 /* Returns how many members that are alive can lead, including this one. */
 SELKIE_API uint32_t selkie_node_leader_candidates(const selkie_node *node);
 
-/* Returns how many voters this node knows, including itself and those that are suspect or have failed. The quorum has to be
- * more than half of this number, and the node logs a warning while it is not. */
+/* Returns how many voters this node knows, including itself and those that are suspect or have failed. The quorum has
+ * to be more than half of this number, and the node logs a warning while it is not. */
 SELKIE_API uint32_t selkie_node_leader_voters(const selkie_node *node);
 
 /* Like selkie_node_raise_election_term. */

@@ -1,8 +1,8 @@
 /* Leader election. selkie/node.h includes this file.
  *
  * The members that join an election are its *voters*. They elect one of them, which stays the leader until it fails,
- * leaves or loses its quorum. A voter that may lead at present is a *candidate*. Each election has its own name, voters,
- * quorum, leader and terms, and every member knows the leaders of all elections.
+ * leaves or loses its quorum. A voter that may lead at present is a *candidate*. Each election has its own name,
+ * voters, quorum, leader and terms, and every member knows the leaders of all elections.
  *
  *     struct selkie_node_election_options options = {.struct_size = sizeof options, .name = "db", .quorum = 2};
  *     selkie_node_join_election(node, &options);
@@ -61,9 +61,9 @@ struct selkie_node_election_options {
 
     /* 0: a term ends at once, and the next leader is elected when host.election has returned.
      *
-     * Otherwise a voluntary end takes two steps: the node reports `must_stop` and keeps renewing the lease, until you call
-     * selkie_node_confirm_stop or this time has passed (UINT64_MAX: no limit). And however a term ends, no other member
-     * leads before you have confirmed that, or the `lease_us` that you read last has passed. */
+     * Otherwise a voluntary end takes two steps: the node reports `must_stop` and keeps renewing the lease, until you
+     * call selkie_node_confirm_stop or this time has passed (UINT64_MAX: no limit). And however a term ends, no other
+     * member leads before you have confirmed that, or the `lease_us` that you read last has passed. */
     uint64_t stop_timeout_us;
 };
 
@@ -108,48 +108,48 @@ struct selkie_node_election {
     uint64_t reserved_numbers[4];
 };
 
-/* Makes this node a voter and a candidate, or changes its options. A new voter casts its first vote after 3.2 s. A leader
- * keeps its term, unless it stops being a candidate or its quorum changes from or to 0. INVALID: the name, service or
- * priority. TOO_MANY. TOO_LARGE: the member data has no room for 16 bytes, the name and the service. LEAVING, NO_MEMORY. */
+/* Makes this node a voter and a candidate, or changes its options. A new voter casts its first vote after 3.2 s. A
+ * leader keeps its term, unless it stops being a candidate or its quorum changes from or to 0. INVALID: the name,
+ * service or priority. TOO_MANY. TOO_LARGE: the member data has no room for 16 bytes, the name and the service.
+ * LEAVING, NO_MEMORY. */
 SELKIE_API int selkie_node_join_election(selkie_node *node,
                                          const struct selkie_node_election_options *options) SELKIE_CHECK;
 
 /* Stops voting. A leader ends its term voluntarily, and votes until then. UNKNOWN_ELECTION: this node is no voter.
  *
- * selkie_node_leave and selkie_node_move end all terms at once. If your work needs time to stop, first leave the elections
- * or suspend the candidacies, and wait until is_self is false. */
+ * selkie_node_leave and selkie_node_move end all terms at once. If your work needs time to stop, first leave the
+ * elections or suspend the candidacies, and wait until is_self is false. */
 SELKIE_API int selkie_node_leave_election(selkie_node *node, const char *name) SELKIE_CHECK;
 
-/* Suspends the candidacy of this voter, or resumes it. The node still votes. A leader ends its term voluntarily. This holds
- * until the node leaves the election. UNKNOWN_ELECTION: this node is no voter. */
+/* Suspends the candidacy of this voter, or resumes it. The node still votes. A leader ends its term voluntarily. This
+ * holds until the node leaves the election. UNKNOWN_ELECTION: this node is no voter. */
 SELKIE_API int selkie_node_set_candidate(selkie_node *node, const char *name, bool is_candidate) SELKIE_CHECK;
 
-/* Reports that the leader's work has failed in this term. The node ends the term voluntarily, and then is no candidate for
- * 5 s. That back-off doubles with each failure up to 5 minutes, and is reset after 10 minutes without a failure. Has no
- * effect unless `term` is the latest in which this node led. UNKNOWN_ELECTION: this node is no voter. */
+/* Reports that the leader's work has failed in this term. The node ends the term voluntarily, and then is no candidate
+ * for 5 s. That back-off doubles with each failure up to 5 minutes, and is reset after 10 minutes without a failure.
+ * Has no effect unless `term` is the latest in which this node led. UNKNOWN_ELECTION: this node is no voter. */
 SELKIE_API int selkie_node_step_down(selkie_node *node, const char *name, uint64_t term) SELKIE_CHECK;
 
-/* Confirms that the work of this term has stopped, after `must_stop` or after the term was lost. The node releases its votes.
- * Has no effect for any other term, or on a leader that was not told to stop. */
+/* Confirms that the work of this term has stopped, after `must_stop` or after the term was lost. The node releases its
+ * votes. Has no effect for any other term, or on a leader that was not told to stop. */
 SELKIE_API void selkie_node_confirm_stop(selkie_node *node, const char *name, uint64_t term);
 
-/* Asks the leader to end its term voluntarily, and to hand over to the candidate at `to`. NULL: to the best other candidate.
- * Call it on any member. The request is repeated for 5 s; host.election reports the outcome. If the successor has not won 3 s
- * after the term has ended, any candidate may. Has no effect if `to` leads already.
+/* Asks the leader to end its term voluntarily, and to hand over to the candidate at `to`. NULL: to the best other
+ * candidate. Call it on any member. The request is repeated for 5 s; host.election reports the outcome. If the
+ * successor has not won 3 s after the term has ended, any candidate may. Has no effect if `to` leads already.
  *
- * UNKNOWN_ELECTION, NO_LEADER. NOT_CANDIDATE: `to` is no candidate that is alive, or there is no other. INVALID: the leader
- * has version 0.2. LEAVING. */
+ * UNKNOWN_ELECTION, NO_LEADER. NOT_CANDIDATE: `to` is no candidate that is alive, or there is no other. LEAVING. */
 SELKIE_API int selkie_node_transfer_leader(selkie_node *node, const char *name,
                                            const struct selkie_inet *to) SELKIE_CHECK;
 
 /* Makes all future terms higher than `term`. A leader whose term is not higher steps down, and a new election follows
- * within seconds. Call it on any member if the voters have lost their snapshots while their wall clocks were wrong, with
- * the highest term that your database has seen. It cannot be undone. INVALID: `term` is above
+ * within seconds. Call it on any member if the voters have lost their snapshots while their wall clocks were wrong,
+ * with the highest term that your database has seen. It cannot be undone. INVALID: `term` is above
  * SELKIE_NODE_RAISED_TERM_MAX. UNKNOWN_ELECTION, LEAVING. */
 SELKIE_API int selkie_node_raise_election_term(selkie_node *node, const char *name, uint64_t term) SELKIE_CHECK;
 
-/* Reads an election, and checks the lease at the time of this call. Returns false and leaves *election unchanged if this node
- * knows no voter of it. Takes time in proportion to the number of members. */
+/* Reads an election, and checks the lease at the time of this call. Returns false and leaves *election unchanged if
+ * this node knows no voter of it. Takes time in proportion to the number of members. */
 #define selkie_node_election(node, name, election) selkie_node_election_((node), (name), (election), sizeof *(election))
 SELKIE_API bool selkie_node_election_(const selkie_node *node, const char *name, struct selkie_node_election *election,
                                       size_t struct_size);
@@ -160,8 +160,8 @@ SELKIE_API bool selkie_node_election_(const selkie_node *node, const char *name,
 SELKIE_API bool selkie_node_next_election_(const selkie_node *node, struct selkie_cursor *cursor,
                                            struct selkie_node_election *election, size_t struct_size);
 
-/* Reads the leader's instance of its `service`, whatever its state. Returns false if there is no leader, it has no `service`,
- * or it has not exactly one instance. The strings are valid until the next call that changes the node. */
+/* Reads the leader's instance of its `service`, whatever its state. Returns false if there is no leader, it has no
+ * `service`, or it has not exactly one instance. The strings are valid until the next call that changes the node. */
 #define selkie_node_leader_instance(node, name, instance)                                                              \
     selkie_node_leader_instance_((node), (name), (instance), sizeof *(instance))
 SELKIE_API bool selkie_node_leader_instance_(const selkie_node *node, const char *name,

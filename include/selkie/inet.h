@@ -108,9 +108,10 @@ SELKIE_API size_t selkie_inet_receive(int socket, void *bytes, size_t size, stru
 /* A machine refuses packets with ICMP port unreachable if no program listens on their port, for example because the
  * program was killed. Only Linux reports this to the sender.
  *
- * enable_icmp_errors enables the socket's error queue, and returns false if it cannot. next_icmp_error then returns true
- * for each refused packet, and writes the packet's destination to *by. Call it until it returns false whenever the
- * socket is readable or poll reports POLLERR, which stays set until then. Pass the addresses to selkie_node_unreachable.
+ * enable_icmp_errors enables the socket's error queue, and returns false if it cannot. next_icmp_error then returns
+ * true for each refused packet, and writes the packet's destination to *by. Call it until it returns false whenever the
+ * socket is readable or poll reports POLLERR, which stays set until then. Pass the addresses to
+ * selkie_node_unreachable.
  *
  * On such a socket, sendto and recvfrom can fail once with the error of an earlier packet. selkie_inet_send and
  * selkie_inet_receive handle that. */

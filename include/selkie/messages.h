@@ -49,7 +49,7 @@ struct selkie_node_message {
     const void *key; /* of a request for an owner, followed by a zero byte; otherwise NULL */
 
     /* How many earlier owners of the key may have received this message, and may have handled it in part or in full.
-     * 0: this is its first delivery, or its sender runs version 0.2. */
+     * 0: this is its first delivery. */
     uint64_t redeliveries;
 
     uint64_t key_size;   /* excludes the zero byte */
@@ -91,7 +91,7 @@ SELKIE_API int selkie_node_send_to_all_among(selkie_node *node, const char *amon
 SELKIE_API void selkie_node_confirm(selkie_node *node, uint64_t message);
 
 /* Like selkie_node_confirm, but the sender gets host.lost with REJECTED. The message does not go to the next owner. A
- * host without `confirms_messages` can call it in host.message. A sender of version 0.2 sees a confirmation. */
+ * host without `confirms_messages` can call it in host.message. */
 SELKIE_API void selkie_node_reject(selkie_node *node, uint64_t message);
 
 #ifdef __cplusplus

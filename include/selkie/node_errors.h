@@ -38,7 +38,7 @@ extern "C" {
     X(TIMEOUT, -23, "a message was not acknowledged in time, or a wait has timed out")                                 \
     X(RESET, -24, "the channel to the member was reset")                                                               \
     X(REJECTED, -25, "the receiver rejected the message, or its handler failed")                                       \
-    X(NO_REQUESTS, -26, "the receiver has no handler for the request, or runs version 0.2")                            \
+    X(NO_REQUESTS, -26, "the receiver has no handler for the request")                                                 \
     X(DEADLINE, -27, "there was no response before the deadline")                                                      \
     X(CANCELLED, -28, "the request was cancelled")                                                                     \
     X(UNKNOWN_REQUEST, -29, "this request was already answered")                                                       \

@@ -35,7 +35,7 @@ struct selkie_node_member;
  * sets its relative share of the keys. The default is 1.
  *
  * Keys stay with an address, or with the tag `owner-id` if the member has it. Of two candidates with the same ID, the
- * later generation counts. Members of version 0.2 ignore this tag, so set it only when all are upgraded.
+ * later generation counts.
  *
  * The result follows from the members that this node knows now, which are few while it is joining. host.owners_changed
  * tells when it may have changed.
@@ -46,7 +46,7 @@ SELKIE_API size_t selkie_node_owners(const selkie_node *node, const void *key, s
                                      struct selkie_inet *owners, size_t count);
 
 /* Like selkie_node_owners, for a job of `selkie run`. Only members with the option `runs_jobs`, such as agents, can own
- * jobs. A member of version 0.2 counts as an agent if it accepts no messages. *alive is set to the number of members
+ * jobs. *alive is set to the number of members
  * that can own the job and are considered alive, which members beyond a new network partition still are. */
 SELKIE_API size_t selkie_node_job_owners(const selkie_node *node, const void *job, size_t job_size, const char *among,
                                          struct selkie_inet *owners, size_t count, size_t *alive);

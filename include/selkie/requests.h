@@ -23,7 +23,7 @@ extern "C" {
 
 /* The outcome of a request. `error` is 0, or:
  *   REJECTED        the handler failed, and the payload is its error message
- *   NO_REQUESTS     the receiver has no handler, or runs version 0.2
+ *   NO_REQUESTS     the receiver has no handler
  *   DEADLINE        there was no response in time
  *   CANCELLED       by selkie_node_cancel
  *   LEAVING         this node has left, or the member at the address is leaving
