@@ -43,7 +43,7 @@ struct bench_world {
 /* Returns false unless the name is "packed" or "bincode1". */
 bool bench_codec(struct selkie_codec *codec, const char *name);
 
-struct bench_identity bench_identity(uint32_t member);
+struct bench_identity bench_identity(uint32_t n);
 uint32_t bench_random(uint64_t *state, uint32_t bound);
 
 /* Creates an engine without members. `config` NULL: the preset `simple`. */
