@@ -1,4 +1,5 @@
-# The fuzzers. Each fuzz_<name>.c is a target, fuzz/corpus/<name>/ its corpus, and the rest is what targets share.
+# The fuzzers. Each fuzz_<name>.c is a target, and the rest is what targets share. A target's corpus consists of the
+# seeds that seeds.py generates in the build directory, and of the inputs in corpus/<name>/, which a fuzzer has found.
 #
 # With any compiler, replay_<name> runs a target over files: the corpus is a test of every build. With
 # SELKIE_BUILD_FUZZERS and clang there is also fuzz_<name>, the target under libFuzzer with the whole library
@@ -7,6 +8,21 @@
 if(NOT SELKIE_BUILD_TESTS AND NOT SELKIE_BUILD_FUZZERS)
     return()
 endif()
+
+set(Python3_FIND_UNVERSIONED_NAMES FIRST) # the python3 that the scripts use
+find_package(Python3 3.9 QUIET COMPONENTS Interpreter)
+if(NOT Python3_FOUND)
+    message(STATUS "selkie: skipping the fuzzers: their seeds need Python 3.9 or later (Debian: python3)")
+    return()
+endif()
+set(seeds ${CMAKE_CURRENT_BINARY_DIR}/seeds)
+file(GLOB seed_sources *.py ../docs/protocol.md ../tests/codec/vectors/*)
+add_custom_command(OUTPUT seeds.stamp
+    COMMAND ${CMAKE_COMMAND} -E rm -rf ${seeds}
+    COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/seeds.py ${seeds}
+    COMMAND ${CMAKE_COMMAND} -E touch seeds.stamp
+    DEPENDS ${seed_sources} COMMENT "Generating the fuzzers' seeds" VERBATIM)
+add_custom_target(fuzz_seeds DEPENDS seeds.stamp)
 
 file(GLOB fuzzers CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/fuzz_*.c)
 set(of_node envelope events frames key_request kv kv_file kv_legacy messages node payloads snapshot tags)
@@ -68,6 +84,7 @@ set(smoke_runs_tags 4000)
 
 function(selkie_fuzz_target target name)
     selkie_compile_options(${target})
+    add_dependencies(${target} fuzz_seeds)
     if(name IN_LIST of_node)
         selkie_reach(${target} node)
     elseif(name IN_LIST of_uv)
@@ -128,7 +145,8 @@ endif()
 foreach(name IN LISTS names)
     set(target fuzz_${name})
     set(sources fuzz_${name}.c ${needs_${name}})
-    set(corpus ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name})
+    file(GLOB corpus corpus/${name}) # it may not exist
+    list(APPEND corpus ${seeds}/${name})
 
     if(SELKIE_BUILD_TESTS)
         add_executable(replay_${name} ${sources} replay.c)
@@ -172,6 +190,5 @@ endforeach()
 
 if(SELKIE_BUILD_TESTS AND SELKIE_CHECK_TREE AND EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/coverage)
     selkie_register(fuzz/parsers ${CMAKE_CURRENT_SOURCE_DIR}/parsers.py)
-    selkie_register(fuzz/seeds ${CMAKE_CURRENT_SOURCE_DIR}/seeds.py --check)
     selkie_register(fuzz/coverage ${CMAKE_CURRENT_SOURCE_DIR}/coverage ${CMAKE_CURRENT_BINARY_DIR}/coverage)
 endif()

@@ -1,10 +1,7 @@
 #!/usr/bin/env python3
-"""Writes the seed corpora: small inputs that mean something, each named after it.
+"""Writes the seed corpora, which the build does: seeds.py DIRECTORY
 
-    fuzz/seeds.py            write them
-    fuzz/seeds.py --check    fail if a corpus lacks a seed, or has an outdated one
-
-Inputs that a fuzzer found stay in the corpora beside them, under names of libFuzzer's (fuzz/grow)."""
+A seed is a small input that means something, and is named after it."""
 
 from __future__ import annotations
 
@@ -879,18 +876,17 @@ def all_seeds() -> Iterator[tuple[pathlib.Path, bytes]]:
         *agent_seeds.CORPORA,
     ):
         for name, data in seeds():
-            yield FUZZ / "corpus" / corpus / name, data
+            yield pathlib.Path(corpus, name), data
 
 
 def main() -> int | str:
-    if sys.argv[1:] not in ([], ["--check"]):
-        return "usage: fuzz/seeds.py [--check]"
-    stale = {path: data for path, data in dict(all_seeds()).items() if not path.exists() or path.read_bytes() != data}
-    if stale and sys.argv[1:]:
-        return "".join(f"{path} is missing or outdated\n" for path in stale) + "Run fuzz/seeds.py."
-    for path, data in stale.items():
-        path.parent.mkdir(parents=True, exist_ok=True)
-        path.write_bytes(data)
+    if len(sys.argv) != 2:
+        return "usage: fuzz/seeds.py DIRECTORY"
+    directory = pathlib.Path(sys.argv[1])
+    for fuzzer in FUZZ.glob("fuzz_*.c"):
+        (directory / fuzzer.stem.removeprefix("fuzz_")).mkdir(parents=True, exist_ok=True)
+    for path, data in all_seeds():
+        (directory / path).write_bytes(data)
     return 0
 
 
