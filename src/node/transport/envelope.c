@@ -35,7 +35,7 @@ static bool payload_is_padded(const unsigned char *payload) {
     return properties_of(payload[0]).is_padded;
 }
 
-static bool payload_is_kept(const unsigned char *payload) {
+bool payload_is_kept(const unsigned char *payload) {
     enum resend resend = properties_of(payload[0]).resend;
     return resend == RESEND_ALWAYS || (resend == RESEND_AT_START && (payload[1] & PAYLOAD_AT_START) != 0);
 }

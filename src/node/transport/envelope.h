@@ -13,8 +13,9 @@ enum {
     ENVELOPE_MAX = SEALED_OVERHEAD + HANDSHAKE_SIZE /* overhead, if a payload is resent in a handshake */
 };
 
-/* The column of payloads.h. Packets of the engine are not bound, and unknown kinds are. */
+/* Columns of payloads.h. Packets of the engine and unknown kinds have defaults. */
 bool payload_is_bound(const unsigned char *payload);
+bool payload_is_kept(const unsigned char *payload);
 
 /* Sends a payload of 1 to PAYLOAD_MAX bytes. */
 void envelope_send(selkie_node *node, const struct selkie_inet *to, const void *payload, size_t size);
