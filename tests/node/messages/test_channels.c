@@ -298,7 +298,7 @@ static void a_process_with_the_generation_of_its_predecessor_loses_nothing(void 
 static bool hide_who_resets(struct network *network, struct datagram *datagram) {
     unsigned char *payload = datagram->bytes + SELKIE_CLUSTER_PREFIX;
     (void)network;
-    if (ledger_is_payload(datagram, PAYLOAD_SEGMENT_ACK) && payload[1] != 0) {
+    if (ledger_is_payload(datagram, PAYLOAD_SEGMENT_ACK) && (payload[1] & 1) != 0) {
         memset(payload + 2 + 8, 0, 8 + 4);
     }
     return true;
