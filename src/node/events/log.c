@@ -90,22 +90,12 @@ bool event_log_make_space(selkie_node *node, uint32_t count, size_t bytes, uint6
 
 static bool reserve_slot(selkie_node *node) {
     struct event_log *log = &node->events.log;
-    if (log->count < log->slots) {
-        return true;
+    SELKIE_ASSERT(log->count < LIMIT_COUNT);
+    struct event **events = node_grow_array(node, log->events, &log->slots, sizeof *events, log->count, SLOTS_FIRST);
+    if (events != NULL) {
+        log->events = events;
     }
-    uint32_t slots = log->slots == 0 ? SLOTS_FIRST : 2 * log->slots;
-    SELKIE_ASSERT(slots <= LIMIT_COUNT);
-    struct event **events = node_allocate(node, slots * sizeof *events);
-    if (events == NULL) {
-        return false;
-    }
-    if (log->slots > 0) {
-        memcpy(events, log->events, log->count * sizeof *events);
-        node_release(node, log->events, log->slots * sizeof *events);
-    }
-    log->events = events;
-    log->slots = slots;
-    return true;
+    return events != NULL;
 }
 
 /* Evicts only events that sort before the new one, which would otherwise fall below the watermark. Returns its

@@ -151,7 +151,8 @@ static struct target_summary targets_ask_missing(selkie_node *node, uint32_t see
 /* Asks the host to resolve the seed. Does nothing if it is an address, or is being resolved already. */
 static void resolve_start(selkie_node *node, struct seed *seed) {
     if (seed->name != NULL && seed->lookup == 0 && node->host.resolve != NULL) {
-        seed->lookup = ++node->seeds.lookups != 0 ? node->seeds.lookups : ++node->seeds.lookups;
+        node->seeds.lookups = node->seeds.lookups == UINT32_MAX ? 1 : node->seeds.lookups + 1;
+        seed->lookup = node->seeds.lookups;
         node->host.resolve(node->host.ctx, seed->lookup, seed->name); /* which may answer at once */
     }
 }

@@ -136,7 +136,8 @@ static enum progress process_bytes(selkie_node *node, struct inbox *inbox, const
                                    uint32_t *used) {
     while (*used < size) {
         if (inbox->head_size < FRAME_HEAD) {
-            inbox->head[inbox->head_size++] = bytes[(*used)++];
+            inbox->head[inbox->head_size++] = bytes[*used];
+            ++*used;
             continue;
         }
         enum progress begun = inbox->unfinished != NULL ? PROCESSED : begin_message(node, inbox);
@@ -465,8 +466,9 @@ static struct inbox *find_inbox(selkie_node *node, const struct selkie_inet *sen
     if (peer == NULL || peer->inboxes[kind] != NULL) {
         return peer != NULL ? peer->inboxes[kind] : NULL;
     }
-    struct inbox *inbox = peer->inboxes[kind] = node_allocate(node, sizeof *inbox);
+    struct inbox *inbox = node_allocate(node, sizeof *inbox);
     if (inbox != NULL) {
+        peer->inboxes[kind] = inbox;
         *inbox = (struct inbox){.kind = kind, .ack_at = NEVER};
     }
     return inbox;

@@ -171,7 +171,9 @@ static void release_held(selkie_node *node, struct route *route) {
     struct selkie_inet owner;
     while (route->held.count > 0) {
         const struct message *message = delivery_queue_first(&route->held)->message;
-        if (find_owner(node, message, &owner) ? !keeps_order(route, &owner) : route->in_flight > 0) {
+        bool has_owner = find_owner(node, message, &owner);
+        bool may_overtake = has_owner ? !keeps_order(route, &owner) : route->in_flight > 0;
+        if (may_overtake) { /* P34.17 */
             return;
         }
         node->messages.routes.held_bytes -= message_cost(message);

@@ -15,20 +15,20 @@ static const struct selkie_inet sender = {
 static const struct selkie_inet receiver = {
     .ip = {[10] = 0xff, 0xff, 10, 0, 0, 2}, .port = {0x1f, 0x0a}, .generation = {[6] = 3, 0xe8}};
 
-static const unsigned char part_sample[] = {41,   10,   10,   0,   0, 1,    0x1f, 0x0a,
-                                            0,    0,    0,    0,   3, 0xe8,          /* flags, sender */
-                                            9,    8,    7,    6,   5, 4,    3,    2, /* channel */
-                                            1,    0,    0,    0,   0, 0,    0,    0, /* number */
-                                            0x44, 0x33, 0x22, 0x11};                 /* before */
+static const unsigned char segment_sample[] = {41,   10,   10,   0,   0, 1,    0x1f, 0x0a,
+                                               0,    0,    0,    0,   3, 0xe8,          /* flags, sender */
+                                               9,    8,    7,    6,   5, 4,    3,    2, /* channel */
+                                               1,    0,    0,    0,   0, 0,    0,    0, /* number */
+                                               0x44, 0x33, 0x22, 0x11};                 /* before */
 
-static const unsigned char report_sample[] = {42, 0,                    /* flags */
-                                              9,  8,  7, 6, 5, 4, 3, 2, /* channel */
-                                              5,  0,  0, 0, 0, 0, 0, 0, /* cumulative ack */
-                                              4,  3,  2, 1,             /* hash */
-                                              2,  0,  0, 0, 0, 0, 0, 0, /* handled */
-                                              0,  2,                    /* receive window */
-                                              16, 39, 0, 0,             /* ack delay */
-                                              2,  1};                   /* selective acks for segments 7 and 14 */
+static const unsigned char ack_sample[] = {42, 0,                    /* flags */
+                                           9,  8,  7, 6, 5, 4, 3, 2, /* channel */
+                                           5,  0,  0, 0, 0, 0, 0, 0, /* cumulative ack */
+                                           4,  3,  2, 1,             /* hash */
+                                           2,  0,  0, 0, 0, 0, 0, 0, /* handled */
+                                           0,  2,                    /* receive window */
+                                           16, 39, 0, 0,             /* ack delay */
+                                           2,  1};                   /* selective acks for segments 7 and 14 */
 
 static const unsigned char message_sample[] = {8, 0, 0, 0, 0, 7, 0, 0, 0, 'h', 'i', 0, 't', 'h', 'e', 'r', 'e'};
 
@@ -37,22 +37,22 @@ static void segments_have_their_format(void **state) {
         .sender = sender, .channel = 0x0203040506070809, .number = 1, .before = 0x11223344, .is_at_start = true};
     unsigned char bytes[64];
     struct selkie_writer writer = {bytes, sizeof bytes, false};
-    struct selkie_reader reader = {part_sample, sizeof part_sample, false};
+    struct selkie_reader reader = {segment_sample, sizeof segment_sample, false};
     struct segment_header read;
     (void)state;
     wire_put_segment(&writer, &head);
-    assert_int_equal(sizeof bytes - writer.left, sizeof part_sample);
-    assert_memory_equal(bytes, part_sample, sizeof part_sample);
-    assert_true(payload_is_kept(part_sample));
+    assert_int_equal(sizeof bytes - writer.left, sizeof segment_sample);
+    assert_memory_equal(bytes, segment_sample, sizeof segment_sample);
+    assert_true(payload_is_kept(segment_sample));
     assert_true(wire_get_segment(&reader, &read));
     assert_memory_equal(&read.sender, &sender, sizeof sender);
     assert_true(read.channel == head.channel && read.number == 1 && read.before == head.before && read.is_at_start);
-    for (size_t size = 0; size < sizeof part_sample; size++) {
-        reader = (struct selkie_reader){part_sample, size, false};
+    for (size_t size = 0; size < sizeof segment_sample; size++) {
+        reader = (struct selkie_reader){segment_sample, size, false};
         assert_false(wire_get_segment(&reader, &read));
     }
     bytes[1] &= (unsigned char)~SEGMENT_HAS_EPOCH;
-    assert_false(wire_get_segment(&(struct selkie_reader){bytes, sizeof part_sample, false}, &read));
+    assert_false(wire_get_segment(&(struct selkie_reader){bytes, sizeof segment_sample, false}, &read));
 }
 
 static void acks_have_their_format(void **state) {
@@ -60,18 +60,18 @@ static void acks_have_their_format(void **state) {
         .channel = 0x0203040506070809, .up_to = 5, .hash = 0x01020304, .handled = 2, .window = 512, .delay_us = 10000};
     unsigned char bytes[128];
     struct selkie_writer writer = {bytes, sizeof bytes, false};
-    struct selkie_reader reader = {report_sample, sizeof report_sample, false};
+    struct selkie_reader reader = {ack_sample, sizeof ack_sample, false};
     struct ack read;
     (void)state;
     ack.sack[0] = 2;
     ack.sack[1] = 1;
     wire_put_ack(&writer, &ack);
-    assert_int_equal(sizeof bytes - writer.left, sizeof report_sample);
-    assert_memory_equal(bytes, report_sample, sizeof report_sample);
+    assert_int_equal(sizeof bytes - writer.left, sizeof ack_sample);
+    assert_memory_equal(bytes, ack_sample, sizeof ack_sample);
     assert_true(wire_get_ack(&reader, &read));
     assert_memory_equal(&read, &ack, sizeof read);
     assert_true(wire_ack_has(&read, 1) && wire_ack_has(&read, 8) && !wire_ack_has(&read, 0));
-    reader = (struct selkie_reader){report_sample, 35, false};
+    reader = (struct selkie_reader){ack_sample, 35, false};
     assert_false(wire_get_ack(&reader, &read));
 
     ack.share = 16;
