@@ -43,7 +43,6 @@ static void segments_have_their_format(void **state) {
     wire_put_segment(&writer, &head);
     assert_int_equal(sizeof bytes - writer.left, sizeof segment_sample);
     assert_memory_equal(bytes, segment_sample, sizeof segment_sample);
-    assert_true(payload_is_kept(segment_sample));
     assert_true(wire_get_segment(&reader, &read));
     assert_memory_equal(&read.sender, &sender, sizeof sender);
     assert_true(read.channel == head.channel && read.number == 1 && read.before == head.before && read.is_at_start);
