@@ -1,4 +1,5 @@
-"""Start several: `cache.py cluster.key 127.0.0.1:7000`, and `cache.py cluster.key 127.0.0.1:7001 127.0.0.1:7000`.
+"""A cache that is sharded across its members.
+Start several: `cache.py cluster.key 127.0.0.1:7000`, and `cache.py cluster.key 127.0.0.1:7001 127.0.0.1:7000`.
 Then type `colour=blue` into one, and `colour` into another."""
 import sys
 import selkie

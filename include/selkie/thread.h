@@ -35,8 +35,8 @@ typedef struct selkie_thread selkie_thread;
 
 /* ---- Life cycle -------------------------------------------------------------------------------------------------- */
 
-#define SELKIE_THREAD_TAG_LIST_MAX 16u
-#define SELKIE_THREAD_STALL_TIMEOUT_MIN SELKIE_MS(100)
+#define SELKIE_THREAD_TAG_LIST_MAX 16u                 /* the capacity of tag_list */
+#define SELKIE_THREAD_STALL_TIMEOUT_MIN SELKIE_MS(100) /* the lower limit of stall_timeout_us */
 
 /* Zero selects the default. */
 struct selkie_thread_options {
@@ -309,6 +309,7 @@ SELKIE_API int selkie_thread_kv_get(selkie_thread *thread, const char *key,
 /* Sets *exists as selkie_node_kv_exists does, or to false if the call fails. */
 SELKIE_API int selkie_thread_kv_exists(selkie_thread *thread, const char *key, bool *exists) SELKIE_CHECK;
 
+/* The result of selkie_thread_kv_list. */
 struct selkie_kv_list {
     size_t count;                          /* of entries */
     const struct selkie_kv_entry *entries; /* in the order of selkie_node_kv_next */

@@ -106,7 +106,7 @@ class ErrorCode(TextEnum):
     TIMEOUT = "TIMEOUT"  #: a message was not acknowledged in time, or a wait has timed out
     RESET = "RESET"  #: the channel to the member was reset
     REJECTED = "REJECTED"  #: the receiver rejected the message, or its handler failed
-    NO_REQUESTS = "NO_REQUESTS"  #: the receiver has no handler for the request, or runs version 0.2
+    NO_REQUESTS = "NO_REQUESTS"  #: the receiver has no handler for the request
     DEADLINE = "DEADLINE"  #: there was no response before the deadline
     CANCELLED = "CANCELLED"  #: the request was cancelled
     UNKNOWN_REQUEST = "UNKNOWN_REQUEST"  #: this request was already answered
