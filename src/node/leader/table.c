@@ -93,11 +93,13 @@ struct election *table_add_election(selkie_node *node, const char *name) {
     }
     init_election(election, name);
     election->terms.floor = node->leader.forgotten_floor;
-    struct election *previous = LIST_BACK(&node->leader.elections, struct election, link);
-    while (strcmp(previous->name, name) > 0) { /* ends at the unnamed election at the latest */
-        previous = LIST_BEFORE(previous, struct election, link);
+    struct list_link *previous = NULL;
+    FOR_EACH_ELECTION(node, other) {
+        if (strcmp(other->name, name) < 0) {
+            previous = &other->link;
+        }
     }
-    list_insert_after(&node->leader.elections, &previous->link, &election->link);
+    list_insert_after(&node->leader.elections, previous, &election->link);
     node->leader.named_count++;
     return election;
 }

@@ -325,9 +325,9 @@ bool queries_deliver(selkie_node *node) {
 
 /* ---- Incoming queries ---- */
 
-static int answer_query(selkie_node *node, struct incoming_query *question, const void *bytes, size_t size,
+static int answer_query(selkie_node *node, struct incoming_query *incoming, const void *bytes, size_t size,
                         bool may_truncate) {
-    size_t capacity = answers_capacity(node, &question->asker, false), given = bytes != NULL ? size : 0;
+    size_t capacity = answers_capacity(node, &incoming->asker, false), given = bytes != NULL ? size : 0;
     unsigned flags = bytes != NULL ? ANSWER_WHOLE : ANSWER_NONE;
     if (given > capacity) {
         if (!may_truncate) {
@@ -336,42 +336,42 @@ static int answer_query(selkie_node *node, struct incoming_query *question, cons
         flags = ANSWER_CUT;
         given = capacity;
     }
-    if (!selkie_inet_same_address(&question->asker, node_self(node))) {
-        return answers_send(node, question, bytes, given, flags);
+    if (!selkie_inet_same_address(&incoming->asker, node_self(node))) {
+        return answers_send(node, incoming, bytes, given, flags);
     }
     struct selkie_inet self = *node_self(node);
-    uint64_t id = question->id;
-    answers_remove_query(node, question);
+    uint64_t id = incoming->id;
+    answers_remove_query(node, incoming);
     receive_answer(node, id, &self, bytes != NULL ? bytes : "", given, flags);
     return 0;
 }
 
 int queries_answer(selkie_node *node, uint64_t query, const void *bytes, size_t size, bool may_truncate) {
-    struct incoming_query *question = answers_find_open(node, query);
-    return question != NULL ? answer_query(node, question, bytes, size, may_truncate) : SELKIE_NODE_E_UNKNOWN_QUERY;
+    struct incoming_query *incoming = answers_find_open(node, query);
+    return incoming != NULL ? answer_query(node, incoming, bytes, size, may_truncate) : SELKIE_NODE_E_UNKNOWN_QUERY;
 }
 
 /* Answers a reserved query. A new member, whose data has not arrived, gets an answer that fits into a datagram. */
-static void answer_builtin(selkie_node *node, const struct selkie_node_incoming_query *question) {
-    size_t limit = answers_capacity(node, &question->sender, true), size = 0;
+static void answer_builtin(selkie_node *node, const struct selkie_node_incoming_query *incoming) {
+    size_t limit = answers_capacity(node, &incoming->sender, true), size = 0;
     char *bytes = node_allocate(node, limit), *answer = bytes;
     if (bytes == NULL) {
         return;
     }
-    if (strcmp(question->name, KEY_QUERY) == 0) {
-        size = key_query_answer(node, question, bytes, limit);
-    } else if (strcmp(question->name, RTT_QUERY) == 0) {
-        size = rtt_query_answer(node, question, bytes, limit);
-    } else if (strcmp(question->name, VIEW_QUERY) == 0) {
-        size = view_query_answer(node, question, bytes, limit);
-    } else if (strcmp(question->name, SERVICE_QUERY) == 0) {
+    if (strcmp(incoming->name, KEY_QUERY) == 0) {
+        size = key_query_answer(node, incoming, bytes, limit);
+    } else if (strcmp(incoming->name, RTT_QUERY) == 0) {
+        size = rtt_query_answer(node, incoming, bytes, limit);
+    } else if (strcmp(incoming->name, VIEW_QUERY) == 0) {
+        size = view_query_answer(node, incoming, bytes, limit);
+    } else if (strcmp(incoming->name, SERVICE_QUERY) == 0) {
         size = service_query_answer(node, bytes, limit);
-    } else if (strcmp(question->name, VERSION_QUERY) == 0) {
+    } else if (strcmp(incoming->name, VERSION_QUERY) == 0) {
         size = version_query_answer(bytes, limit);
     } else {
         answer = NULL;
     }
-    (void)queries_answer(node, question->query, answer, size, false);
+    (void)queries_answer(node, incoming->query, answer, size, false);
     node_release(node, bytes, limit);
 }
 
@@ -399,27 +399,27 @@ void queries_receive(selkie_node *node, const struct event_header *head, uint64_
         !selkie_node_next(node, &cursor, &self) || !query_text_selects(&text, &self)) {
         return;
     }
-    struct incoming_query *question = answers_add_query(node, text.id, &head->sender, ends_at);
-    if (question == NULL) {
+    struct incoming_query *incoming = answers_add_query(node, text.id, &head->sender, ends_at);
+    if (incoming == NULL) {
         return;
     }
-    question->target_count = selkie_inet_same_address(&head->sender, node_self(node)) ? 0 : count_targets(node, &text);
-    const struct selkie_node_incoming_query incoming = {.struct_size = sizeof incoming,
-                                                        .query = text.id,
-                                                        .name = text.name,
-                                                        .payload = text.payload,
-                                                        .payload_size = text.payload_size,
-                                                        .sender = head->sender,
-                                                        .timeout_us = ends_at - node->now,
-                                                        .time = head->time};
+    incoming->target_count = selkie_inet_same_address(&head->sender, node_self(node)) ? 0 : count_targets(node, &text);
+    const struct selkie_node_incoming_query described = {.struct_size = sizeof described,
+                                                         .query = text.id,
+                                                         .name = text.name,
+                                                         .payload = text.payload,
+                                                         .payload_size = text.payload_size,
+                                                         .sender = head->sender,
+                                                         .timeout_us = ends_at - node->now,
+                                                         .time = head->time};
     if (strcmp(text.name, REACH_QUERY) == 0 && reach_start(node)) {
-        question->waits_for_reach = true;
+        incoming->waits_for_reach = true;
     } else if (is_reserved(text.name)) {
-        answer_builtin(node, &incoming);
+        answer_builtin(node, &described);
     } else if (node->host.query == NULL) {
-        (void)answer_query(node, question, NULL, 0, false);
+        (void)answer_query(node, incoming, NULL, 0, false);
     } else {
-        node->host.query(node->host.ctx, &incoming);
+        node->host.query(node->host.ctx, &described);
     }
 }
 
@@ -433,16 +433,16 @@ static struct incoming_query *find_waiting(const selkie_node *node) {
 }
 
 void queries_reach(selkie_node *node) {
-    struct incoming_query *question;
+    struct incoming_query *incoming;
     if (!reach_run(node)) {
         return;
     }
-    while ((question = find_waiting(node)) != NULL) {
-        size_t limit = answers_capacity(node, &question->asker, true);
+    while ((incoming = find_waiting(node)) != NULL) {
+        size_t limit = answers_capacity(node, &incoming->asker, true);
         char *bytes = node_allocate(node, limit);
         size_t size = bytes != NULL ? reach_query_answer(node, bytes, limit) : 0;
-        question->waits_for_reach = false;
-        (void)answer_query(node, question, size > 0 ? bytes : NULL, size, false);
+        incoming->waits_for_reach = false;
+        (void)answer_query(node, incoming, size > 0 ? bytes : NULL, size, false);
         node_release(node, bytes, limit);
     }
     reach_free(node);

@@ -27,11 +27,11 @@ static void format_rtt(const selkie_node *node, const char *text, size_t length,
     }
 }
 
-size_t rtt_query_answer(const selkie_node *node, const struct selkie_node_incoming_query *question, char *answer,
+size_t rtt_query_answer(const selkie_node *node, const struct selkie_node_incoming_query *incoming, char *answer,
                         size_t capacity) {
     char word[WORD_SIZE];
     size_t size = 0;
-    for (const char *text = question->payload; *text != '\0' && size + WORD_SIZE < capacity;) {
+    for (const char *text = incoming->payload; *text != '\0' && size + WORD_SIZE < capacity;) {
         size_t length = strcspn(text, " ");
         format_rtt(node, text, length, word);
         memcpy(answer + size, word, strlen(word) + 1);
@@ -52,9 +52,9 @@ static size_t format_member_hash(const selkie_node *node, const char *text, char
                                  : snprintf(answer, capacity, "unknown"));
 }
 
-size_t view_query_answer(const selkie_node *node, const struct selkie_node_incoming_query *question, char *answer,
+size_t view_query_answer(const selkie_node *node, const struct selkie_node_incoming_query *incoming, char *answer,
                          size_t capacity) {
-    const char *address = question->payload;
+    const char *address = incoming->payload;
     return *address != '\0'
                ? format_member_hash(node, address, answer, capacity)
                : (size_t)snprintf(answer, capacity, "%016" PRIx64, selkie_view_digest(selkie_node_engine(node)));

@@ -8,14 +8,14 @@
  * 10.0.0.6:7946". The answer has one word per address: the RTT in microseconds, "0" if it is not known yet, or
  * "unknown" if there is no such member. */
 #define RTT_QUERY "selkie:rtt"
-size_t rtt_query_answer(const selkie_node *node, const struct selkie_node_incoming_query *question, char *answer,
+size_t rtt_query_answer(const selkie_node *node, const struct selkie_node_incoming_query *incoming, char *answer,
                         size_t capacity);
 
 /* Whether members agree. The answer is the digest of this node's view (selkie_view_digest), as 16 hexadecimal digits.
  * If the payload is the address of a member, the answer is a hash of that member's name, tags and services as this
  * node knows them, or "unknown". */
 #define VIEW_QUERY "selkie:view"
-size_t view_query_answer(const selkie_node *node, const struct selkie_node_incoming_query *question, char *answer,
+size_t view_query_answer(const selkie_node *node, const struct selkie_node_incoming_query *incoming, char *answer,
                          size_t capacity);
 
 /* The version of selkie, for `selkie members --versions`: "0.4.0". Versions before 0.4 reply without an answer. */

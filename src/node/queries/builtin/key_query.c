@@ -343,7 +343,7 @@ static void put_absentees(const selkie_node *node, struct selkie_writer *writer,
     put(writer, text);
 }
 
-size_t key_query_answer(selkie_node *node, const struct selkie_node_incoming_query *question, char *answer,
+size_t key_query_answer(selkie_node *node, const struct selkie_node_incoming_query *incoming, char *answer,
                         size_t capacity) {
     struct selkie_writer writer = {(unsigned char *)answer, capacity, false};
     struct key_request request;
@@ -352,10 +352,10 @@ size_t key_query_answer(selkie_node *node, const struct selkie_node_incoming_que
     const char *error;
     if (node->keys.count == 0) {
         error = "it runs without a key: start it with --key";
-    } else if (!key_request_read(&request, question->payload, question->payload_size)) {
+    } else if (!key_request_read(&request, incoming->payload, incoming->payload_size)) {
         error = "its version of selkie does not know this request";
     } else {
-        error = key_change_apply(node, &request, &question->sender);
+        error = key_change_apply(node, &request, &incoming->sender);
     }
     if (error == NULL && !key_absentees_list(node, absentees, &absentee_count)) {
         error = "out of memory";

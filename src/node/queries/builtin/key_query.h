@@ -16,7 +16,7 @@
 #define KEY_QUERY "selkie:keys"
 
 /* Applies the request and writes the answer. Returns the answer's size. */
-size_t key_query_answer(selkie_node *node, const struct selkie_node_incoming_query *question, char *answer,
+size_t key_query_answer(selkie_node *node, const struct selkie_node_incoming_query *incoming, char *answer,
                         size_t capacity);
 
 #endif
