@@ -2,7 +2,6 @@
 #include "agent/agent_state.h"
 #include "agent/banner.h"
 #include "agent/base/systemd.h"
-#include "agent/base/watchdog.h"
 #include "agent/commands.h"
 #include "agent/leave.h"
 #include "agent/reload.h"

@@ -5,16 +5,16 @@
 #include "agent/api/history.h"
 #include "agent/elections/elections.h"
 #include "agent/events/accusers.h"
-#include "agent/events/custom_events.h"
+#include "agent/events/notify.h"
 #include "agent/handlers/handlers.h"
 #include "agent/http/server.h"
 #include "agent/kv/store.h"
+#include "agent/own_files.h"
 #include "agent/services/lost.h"
 #include "agent/services/services.h"
 #include "agent/settings/key_file.h"
 #include "agent/settings/options.h"
 #include "agent/settings/token.h"
-#include "agent/snapshot_lock.h"
 #include "selkie/uv.h"
 
 enum { SIGNAL_COUNT = 3, LEAVE_REQUESTS_MAX = 64 };

@@ -2,7 +2,7 @@
 #include "agent/agent_state.h"
 #include "agent/api/api.h"
 #include "agent/api/join_waits.h"
-#include "agent/base/watchdog.h"
+#include "agent/base/systemd.h"
 #include "agent/dns/dns.h"
 #include "agent/events/notify.h"
 #include "agent/jobs/catalog.h"
@@ -11,10 +11,10 @@
 #include "agent/join/seed_search.h"
 #include "agent/kv/feed.h"
 #include "agent/kv/waits.h"
-#include "agent/member_keys.h"
 #include "agent/registry/registry.h"
 #include "agent/serve.h"
 #include "agent/services/lost.h"
+#include "agent/settings/member.h"
 
 #include <stdlib.h>
 

@@ -1,7 +1,6 @@
 #include "agent/reload.h"
 
 #include "agent/dns/dns.h"
-#include "agent/member_keys.h"
 #include "agent/settings/member.h"
 #include "agent/settings/programs.h"
 #include "cli/memory.h"

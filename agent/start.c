@@ -3,12 +3,11 @@
 #include "agent/banner.h"
 #include "agent/base/systemd.h"
 #include "agent/maintenance.h"
-#include "agent/member_keys.h"
 #include "agent/own_files.h"
 #include "agent/registry/registry.h"
 #include "agent/serve.h"
 #include "agent/settings/member.h"
-#include "agent/settings/profile.h"
+#include "agent/settings/options.h"
 
 #include <sys/mman.h>
 

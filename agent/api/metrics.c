@@ -1,14 +1,18 @@
 /* Routes for Prometheus and load balancers: metrics, and the health of the agent. */
-#include "agent/api/cluster_metrics.h"
-#include "agent/api/election_metrics.h"
-#include "agent/api/jobs_metrics.h"
+#include "agent/agent_state.h"
+#include "agent/api/election_cursor.h"
 #include "agent/api/requests.h"
 #include "agent/dns/dns.h"
 #include "agent/events/describe.h"
 #include "agent/http/slices.h"
+#include "agent/jobs/catalog.h"
 #include "agent/own_member.h"
+#include "agent/services/lost.h"
+#include "base/fnv.h"
+#include "cli/json.h"
 #include "cli/memory.h"
 #include "cli/printable.h"
+#include "selkie/node.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -18,7 +22,7 @@
 
 enum { MEMBERS_PER_STEP = 128, NODE_TEXT_SIZE = 64 << 10 };
 
-/* ---- Metrics ---- */
+/* ---- The text format ---- */
 
 static void print_header(FILE *out, const char *name, const char *type, const char *help) {
     fprintf(out, "# HELP selkie_%s %s\n# TYPE selkie_%s %s\n", name, help, name, type);
@@ -42,6 +46,237 @@ static void print_label(FILE *out, const char *before, const char *text) {
     fputc('"', out);
     free(shown);
 }
+
+/* ---- The cluster ----
+ *
+ * Metrics of the whole cluster as this agent sees it: the instances per service, and a hash of the live members. They
+ * are collected member by member, so that a scrape can pause in between. */
+
+/* All zeros at the start. */
+struct cluster_metrics {
+    json_t *passing; /* the number of passing instances per service, whose name is in lower case */
+    uint32_t members_hash;
+};
+
+static void add_passing(struct cluster_metrics *metrics, const char *service, json_int_t count) {
+    if (metrics->passing == NULL) {
+        metrics->passing = json_object();
+    }
+    json_t *sum = json_object_get(metrics->passing, service);
+    if (sum == NULL) {
+        json_put(metrics->passing, service, json_integer(count));
+    } else {
+        (void)json_integer_set(sum, json_integer_value(sum) + count);
+    }
+}
+
+/* A sum does not depend on the order of the members. The square keeps similar addresses from cancelling out. */
+static uint32_t hash_address(const struct selkie_inet *address) {
+    char text[SELKIE_INET_TEXT_SIZE];
+    selkie_inet_format(address, text);
+    const uint64_t hash = fnv_add(FNV_INIT, text, strlen(text));
+    return (uint32_t)(hash * hash >> 16);
+}
+
+static void cluster_metrics_add(struct cluster_metrics *metrics, const struct selkie_node_member *member) {
+    char service[SERVICE_NAME_SIZE];
+    struct selkie_node_instance instance;
+    if (member->status != SELKIE_MEMBER_ALIVE && member->status != SELKIE_MEMBER_SUSPECT) {
+        return;
+    }
+    metrics->members_hash += hash_address(&member->address);
+    for (struct selkie_cursor cursor = {0}; selkie_node_next_instance(member, &cursor, &instance);) {
+        add_passing(metrics, service_name_lower(instance.service, service), instance.state == SELKIE_SERVICE_PASSING);
+    }
+}
+
+/* Names of services are DNS labels, and need no escaping. */
+static void print_counts(FILE *out, const char *name, const char *help, json_t *services, const json_t *counts) {
+    const char *service;
+    json_t *unused;
+    print_header(out, name, "gauge", help);
+    json_object_foreach(services, service, unused) {
+        fprintf(out, "selkie_%s{service=\"%s\"} %" JSON_INTEGER_FORMAT "\n", name, service,
+                json_integer_value(json_object_get(counts, service)));
+    }
+}
+
+static void cluster_metrics_print(FILE *out, const struct agent *agent, struct cluster_metrics *metrics) {
+    json_t *lost = lost_count(agent), *unused;
+    const char *service;
+    json_object_foreach(lost, service, unused) {
+        add_passing(metrics, service, 0);
+    }
+    print_counts(out, "service_passing_instances", "the passing instances of each service in the cluster",
+                 metrics->passing, metrics->passing);
+    print_counts(out, "service_lost_instances", "the lost instances of each service in the cluster", metrics->passing,
+                 lost);
+    json_decref(lost);
+    print_header(out, "members_hash", "gauge",
+                 "a hash of the addresses of the live members, equal on agents that agree");
+    fprintf(out, "selkie_members_hash %" PRIu32 "\n", metrics->members_hash);
+}
+
+static void cluster_metrics_free(struct cluster_metrics *metrics) {
+    json_decref(metrics->passing);
+}
+
+/* ---- Named elections ---- */
+
+/* The elections that have been read. Start with all fields zero. */
+struct election_metrics {
+    struct election_cursor cursor;
+    struct selkie_node_election *states;
+    size_t count, capacity;
+};
+
+enum election_metric { LEADER, TERM, CANDIDATES, VOTERS, VOTER, QUORUM, STATE, FAILURES, ELECTION_METRIC_COUNT };
+
+static const struct {
+    const char *name, *type, *help;
+} election_descriptions[ELECTION_METRIC_COUNT] = {
+    [LEADER] = {"election_leader", "gauge", "1 if this member leads the election"},
+    [TERM] = {"election_term", "gauge", "the term of the election's leader; 0 if there is none"},
+    [CANDIDATES] = {"election_candidates", "gauge", "candidates of the election that are alive"},
+    [VOTERS] = {"election_voters", "gauge", "voters of the election, including suspect and failed ones"},
+    [VOTER] = {"election_voter", "gauge", "1 if this member votes in the election"},
+    [QUORUM] = {"election_quorum", "gauge", "the quorum configured on this member; 0 if there is none"},
+    [STATE] = {"election_state", "gauge", "1 for each election, labelled with this member's state in it"},
+    [FAILURES] = {"election_failures_total", "counter",
+                  "terms that this member ended because its handler or command failed"},
+};
+
+/* Names are DNS labels, so they need no escapes. */
+static void print_election_series(FILE *out, const struct agent *agent, enum election_metric metric,
+                                  const struct selkie_node_election *state) {
+    const struct election *election = elections_find(&agent->elections, state->name);
+    bool is_voter = state->candidacy != SELKIE_CANDIDACY_NOT_VOTER;
+    const uint64_t values[ELECTION_METRIC_COUNT] = {[LEADER] = state->is_self,
+                                                    [TERM] = state->term,
+                                                    [CANDIDATES] = state->candidates,
+                                                    [VOTERS] = state->voters,
+                                                    [VOTER] = is_voter,
+                                                    [QUORUM] = is_voter ? state->quorum : 0,
+                                                    [STATE] = 1,
+                                                    [FAILURES] = election != NULL ? election->failures : 0};
+    if (metric == FAILURES && !is_voter) {
+        return;
+    }
+    fprintf(out, "selkie_%s{election=\"%s\"", election_descriptions[metric].name, state->name);
+    if (metric == STATE) {
+        fprintf(out, ",state=\"%s\"", elections_state_name(agent, state));
+    }
+    fprintf(out, "} %" PRIu64 "\n", values[metric]);
+}
+
+/* Reads one more election. Returns false if there is none. */
+static bool election_metrics_read_next(struct election_metrics *elections, const selkie_node *node) {
+    struct selkie_node_election state;
+    if (!election_cursor_next(node, &elections->cursor, &state)) {
+        return false;
+    }
+    if (state.name[0] != '\0') {
+        elections->states =
+            memory_for_one_more(elections->states, elections->count, &elections->capacity, sizeof state);
+        elections->states[elections->count++] = state;
+    }
+    return true;
+}
+
+static void election_metrics_print(FILE *out, const struct agent *agent, const struct election_metrics *elections) {
+    for (unsigned metric = 0; metric < ELECTION_METRIC_COUNT; metric++) {
+        const char *name = election_descriptions[metric].name;
+        fprintf(out, "# HELP selkie_%s %s\n# TYPE selkie_%s %s\n", name, election_descriptions[metric].help, name,
+                election_descriptions[metric].type);
+        for (size_t i = 0; i < elections->count; i++) {
+            print_election_series(out, agent, (enum election_metric)metric, &elections->states[i]);
+        }
+    }
+}
+
+static void election_metrics_free(struct election_metrics *elections) {
+    free(elections->states);
+}
+
+/* ---- Jobs ----
+ *
+ * The metrics of jobs. Every agent with the store reports all jobs, so they outlast the machine that ran a job. */
+
+/* Start with all fields zero, and free `list` at the end. */
+struct jobs_metrics {
+    struct job_list list;
+    unsigned metric;
+    size_t next; /* the next job of that metric */
+};
+
+enum { SERIES_PER_STEP = 32 };
+
+enum job_metric { FIRST_SEEN, LAST_START, LAST_SUCCESS, INTERVAL, RUNNING, FAILING, JOB_METRIC_COUNT };
+
+static const struct {
+    const char *name, *help;
+} job_descriptions[JOB_METRIC_COUNT] = {
+    [FIRST_SEEN] = {"job_first_seen_timestamp_seconds",
+                    "when the job was first due on any machine, or first after it was unrecorded"},
+    [LAST_START] = {"job_last_start_timestamp_seconds", "the latest start of a run of the job; 0 if it never ran"},
+    [LAST_SUCCESS] = {"job_last_success_timestamp_seconds", "when the job's last successful run ended; 0 if none has"},
+    [INTERVAL] = {"job_interval_seconds", "the expected interval between runs of the job; 0 if it has none"},
+    [RUNNING] = {"job_running", "1 while a run of the job is going on"},
+    [FAILING] = {"job_failing", "1 if the job's last run that has ended failed or was lost"},
+};
+
+/* The label is not `job`, which Prometheus sets. */
+static void print_job_series(FILE *out, enum job_metric metric, const struct job *job) {
+    const uint64_t values[JOB_METRIC_COUNT] = {
+        [FIRST_SEEN] = job->first_seen_ms / 1000,      [LAST_START] = job->latest_start_ms / 1000,
+        [LAST_SUCCESS] = job->success_end_ms / 1000,   [INTERVAL] = job->interval_s,
+        [RUNNING] = job_get_state(job) == JOB_RUNNING, [FAILING] = job_is_failing(job)};
+    char *shown = printable_copy(job->name);
+    fprintf(out, "selkie_%s{name=\"", job_descriptions[metric].name);
+    for (const char *rest = shown; *rest != '\0';) {
+        const size_t length = strcspn(rest, "\\\"");
+        (void)fwrite(rest, 1, length, out);
+        rest += length;
+        if (*rest != '\0') {
+            fprintf(out, "\\%c", *rest++);
+        }
+    }
+    fprintf(out, "\"} %" PRIu64 "\n", values[metric]);
+    free(shown);
+}
+
+/* Both do little work, and return true if there is more. Read all before printing.
+ * If memory is short, the other metrics matter more. */
+static bool jobs_metrics_read_next(struct jobs_metrics *progress, struct agent *agent) {
+    const enum job_list_state state = catalog_continue_list(agent, &progress->list);
+    if (state == JOB_LIST_NO_MEMORY) {
+        job_list_free(&progress->list);
+        progress->list = (struct job_list){.count = 0};
+    }
+    return state == JOB_LIST_PARTIAL;
+}
+
+/* The metrics of an unrecorded job would raise false alerts. */
+static bool jobs_metrics_print_next(FILE *out, struct jobs_metrics *progress) {
+    const enum job_metric metric = (enum job_metric)progress->metric;
+    const char *name = job_descriptions[metric].name;
+    if (progress->next == 0) {
+        fprintf(out, "# HELP selkie_%s %s\n# TYPE selkie_%s gauge\n", name, job_descriptions[metric].help, name);
+    }
+    for (unsigned i = 0; i < SERIES_PER_STEP && progress->next < progress->list.count; i++) {
+        const struct job *job = &progress->list.jobs[progress->next++];
+        if (!job->is_unrecorded) {
+            print_job_series(out, metric, job);
+        }
+    }
+    if (progress->next == progress->list.count) {
+        progress->next = 0;
+        progress->metric++;
+    }
+    return progress->metric < JOB_METRIC_COUNT;
+}
+
+/* ---- Members, services and the agent ---- */
 
 /* One line for each of the next members, whose value is 1. Returns false after the last. */
 static bool print_members(FILE *out, const selkie_node *node, struct selkie_cursor *cursor, bool omits_alive,

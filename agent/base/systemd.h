@@ -5,6 +5,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <uv.h>
 
 /* Writes the path of a file in a directory that systemd created for the service: RUNTIME_DIRECTORY or STATE_DIRECTORY,
  * see systemd.exec(5). Returns false and changes nothing if there is no such directory, or if the path is too long. */
@@ -29,5 +30,18 @@ void systemd_send(int file, const char *state, int flags);
 
 /* Returns how long systemd waits for "WATCHDOG=1" from this process, or 0: see sd_watchdog_enabled(3). */
 uint64_t systemd_watchdog_timeout_us(void);
+
+/* ---- The watchdog ----
+ *
+ * Feeds the watchdog of systemd (WatchdogSec= in systemd.service(5)) from the event loop, so that an agent whose loop
+ * hangs is restarted. */
+
+struct watchdog;
+
+/* Returns NULL if systemd does not watch this process. */
+struct watchdog *watchdog_start(uv_loop_t *loop);
+
+/* Stops and frees the watchdog. NULL is allowed. */
+void watchdog_stop(struct watchdog *watchdog);
 
 #endif

@@ -8,4 +8,12 @@
 /* Appends a non-empty string. Returns false if it does not fit. */
 bool text_list_append(char *list, size_t list_size, const char *text);
 
+/* ---- Tags ---- */
+
+/* Returns the size in bytes, including the final empty string. */
+size_t tag_text_size(const char *tags);
+
+char *tag_text_copy(const char *tags);
+bool tag_text_equal(const char *a, const char *b);
+
 #endif

@@ -1,5 +1,5 @@
 /* `selkie keys`: list or change the keys of all members. Each change is checked first: no member may be locked out. */
-#include "agent/client/key_members.h"
+#include "agent/client/client.h"
 #include "agent/client/member_list.h"
 #include "agent/commands.h"
 #include "agent/settings/key_file.h"
@@ -16,6 +16,161 @@ struct keys_options {
     struct client_options common;
     bool force;
 };
+
+/* ---- Members and their keys ----
+ *
+ * The members of the cluster with their keys, for `selkie keys`: live members, and members that left within the last
+ * day and may rejoin. */
+
+#define KEY_QUERY "selkie:keys" /* src/node/queries/builtin/key_query.h describes the query and its answer */
+
+/* Returns the name of a member, or its address if it has none. */
+static const char *key_member_name(const json_t *member) {
+    const char *name = member_text(member, "name");
+    return *name != '\0' ? name : member_text(member, "address");
+}
+
+/* Returns the index of a key at a member: 0 if the member encrypts with it, -1 if the member does not have it. */
+static int key_member_index(const json_t *member, const char *fingerprint) {
+    size_t i;
+    const json_t *key;
+    json_array_foreach(json_object_get(member, "keys"), i, key) {
+        if (strcmp(json_string_value(key) != NULL ? json_string_value(key) : "", fingerprint) == 0) {
+            return (int)i;
+        }
+    }
+    return -1;
+}
+
+static bool key_member_is_away(const json_t *member) {
+    return json_object_get(member, "away_s") != NULL;
+}
+
+/* ---- Members and their keys: answers ---- */
+
+/* Add the answer of a member to the list: its "keys" or an "error". */
+static bool on_reply(void *context, const json_t *line) {
+    json_error_t invalid;
+    json_t *members = context, *answer, *member;
+    const char *reply = member_text(line, "reply");
+    if (strcmp(reply, "end") == 0) {
+        return true;
+    }
+    member = json_object();
+    json_put(member, "name", json_string(member_text(line, "name")));
+    json_put(member, "address", json_string(member_text(line, "address")));
+    if (strcmp(reply, "answer") == 0) {
+        answer = json_loads(member_text(line, "answer"), 0, &invalid);
+        (void)json_object_update(member, answer);
+        json_decref(answer);
+    }
+    if (json_object_get(member, "keys") == NULL && json_object_get(member, "error") == NULL) {
+        json_put(member, "error",
+                 json_string(strcmp(reply, "silent") == 0 ? "no answer" : "its version of selkie has no keys command"));
+    }
+    json_append(members, member);
+    return true;
+}
+
+/* ---- Members and their keys: members that are away ---- */
+
+static json_t *find(const json_t *members, const char *address) {
+    size_t i;
+    json_t *member;
+    json_array_foreach(members, i, member) {
+        if (strcmp(member_text(member, "address"), address) == 0) {
+            return member;
+        }
+    }
+    return NULL;
+}
+
+/* The keys of an absent member, which its witness reports as indexes into its own keys. */
+static json_t *keys_of(const json_t *away, const json_t *witness) {
+    size_t i;
+    const json_t *number;
+    json_t *keys = json_array();
+    json_array_foreach(json_object_get(away, "keys"), i, number) {
+        json_t *key = json_array_get(json_object_get(witness, "keys"), (size_t)json_integer_value(number));
+        if (json_is_integer(number) && json_is_string(key)) {
+            json_append(keys, json_incref(key));
+        }
+    }
+    return keys;
+}
+
+/* Witnesses can disagree, for example if one got a key before the others. Only the keys that all of them report are
+ * certain. */
+static void keep_common(json_t *known, json_t *keys) {
+    json_t *all = json_object_get(known, "keys");
+    for (size_t i = json_array_size(all); i-- > 0;) {
+        const json_t *key = json_array_get(all, i);
+        size_t j = 0;
+        while (j < json_array_size(keys) && !json_equal(key, json_array_get(keys, j))) {
+            j++;
+        }
+        if (j == json_array_size(keys)) {
+            (void)json_array_remove(all, i);
+        }
+    }
+    json_decref(keys);
+}
+
+static void add_away(json_t *members, const json_t *away, const json_t *witness) {
+    json_t *known = find(members, member_text(away, "address")), *keys = keys_of(away, witness);
+    if (known != NULL && key_member_is_away(known)) {
+        if (*member_text(known, "name") == '\0') { /* it left before that witness had its name */
+            json_put(known, "name", json_string(member_text(away, "name")));
+        }
+        keep_common(known, keys);
+    } else if (known != NULL) {
+        json_decref(keys); /* it is back */
+    } else {
+        json_t *member = json_object();
+        json_put(member, "name", json_string(member_text(away, "name")));
+        json_put(member, "address", json_string(member_text(away, "address")));
+        json_put(member, "away_s", json_integer(json_integer_value(json_object_get(away, "for_s"))));
+        json_put(member, "keys", keys);
+        json_append(members, member);
+    }
+}
+
+static void add_all_away(json_t *members) {
+    size_t count = json_array_size(members), j;
+    const json_t *away;
+    for (size_t i = 0; i < count; i++) {
+        json_t *witness = json_array_get(members, i);
+        json_array_foreach(json_object_get(witness, "away"), j, away) {
+            add_away(members, away, witness);
+        }
+        (void)json_object_del(witness, "away");
+        (void)json_object_del(witness, "away_count");
+    }
+}
+
+/* ---- Members and their keys: asking ---- */
+
+/* Sends an action to all members: "list", "install", "use" or "remove"; `key` may be NULL. Returns a list, which the
+ * caller frees, or NULL on error. Each member has a name, an address, and "keys" or an "error". A member that is away
+ * also has "away_s", the duration of its absence. */
+static json_t *key_members_query(const struct client_options *options, const char *what, const char *key, int *code,
+                                 struct error *error) {
+    json_t *body = json_object(), *payload = json_object(), *members = json_array();
+    json_put(payload, "do", json_string(what));
+    if (key != NULL) {
+        json_put(payload, "key", json_string(key));
+    }
+    char *text = json_line(payload);
+    json_put(body, "name", json_string(KEY_QUERY));
+    json_put(body, "payload", json_string(text));
+    free(text);
+    if (client_request_lines(options, "POST", "/v1/query", body, on_reply, members, code, error)) {
+        add_all_away(members);
+        return members;
+    }
+    json_decref(members);
+    return NULL;
+}
 
 /* ---- Listing ---- */
 

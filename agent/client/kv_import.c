@@ -1,6 +1,5 @@
 /* `selkie kv import`, also with --replace. */
 #include "agent/client/kv_export_file.h"
-#include "agent/client/kv_prefix.h"
 #include "agent/client/kv_request.h"
 #include "agent/client/member_list.h"
 #include "agent/kv/entry.h"

@@ -1,5 +1,4 @@
 /* `selkie kv set`, `delete` and `merge`. */
-#include "agent/client/kv_prefix.h"
 #include "agent/client/kv_request.h"
 #include "agent/kv/entry.h"
 #include "cli/human.h"

@@ -1,15 +1,17 @@
 #include "agent/client/leader_command.h"
 
-#include "agent/client/kill_timer.h"
 #include "agent/settings/elections.h"
 #include "agent/supervisor/wrapper.h"
 #include "base/panic.h"
+#include "cli/error.h"
 #include "selkie/schedule.h"
 
 #include <inttypes.h>
 #include <poll.h>
+#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 #include <uv.h>
 
@@ -21,6 +23,62 @@
 #define TERM_MARGIN_US SELKIE_MS(1100)
 #define KILL_MARGIN_US SELKIE_MS(500)
 #define SELF_KILL_MARGIN_US SELKIE_MS(100) /* the supervisor has not run, so the kernel kills it and the command */
+
+/* ---- The kill timer ----
+ *
+ * A timer with which the kernel kills this process, even if it is stopped. Its command dies with it. Linux only. */
+
+struct kill_timer {
+#ifdef __linux__
+    timer_t timer;
+#else
+    int unused;
+#endif
+};
+
+#ifdef __linux__
+
+#include <errno.h>
+#include <signal.h>
+#include <string.h>
+
+static bool kill_timer_init(struct kill_timer *timer, struct error *error) {
+    struct sigevent event = {.sigev_notify = SIGEV_SIGNAL, .sigev_signo = SIGKILL};
+    if (timer_create(CLOCK_BOOTTIME, &event, &timer->timer) != 0) {
+        return error_set(error, "cannot supervise a command: %s", strerror(errno));
+    }
+    return true;
+}
+
+static void kill_timer_free(struct kill_timer *timer) {
+    (void)timer_delete(timer->timer);
+}
+
+/* `deadline_us` is a time of selkie_clock_with_sleep_us. 0: never. */
+static void kill_timer_set(const struct kill_timer *timer, uint64_t deadline_us) {
+    const struct itimerspec time = {
+        .it_value = {.tv_sec = (time_t)(deadline_us / 1000000), .tv_nsec = (long)(deadline_us % 1000000 * 1000)}};
+    (void)timer_settime(timer->timer, TIMER_ABSTIME, &time, NULL);
+}
+
+#else
+
+bool kill_timer_init(struct kill_timer *timer, struct error *error) {
+    (void)timer;
+    return error_set(error, "--leader is only supported on Linux");
+}
+
+void kill_timer_free(struct kill_timer *timer) {
+    (void)timer;
+}
+
+void kill_timer_set(const struct kill_timer *timer, uint64_t deadline_us) {
+    (void)timer, (void)deadline_us;
+}
+
+#endif
+
+/* ---- The supervisor ---- */
 
 enum state { STATE_WAITING, STATE_RUNNING, STATE_STOPPING, STATE_KILLING, STATE_DONE };
 

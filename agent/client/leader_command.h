@@ -7,7 +7,7 @@
  *            +------------------------------------------ the command and its descendants are gone -------------+
  *
  * The supervisor needs nothing from the agent to stop the command: it has its own deadline, which only an answer of the
- * agent extends. agent/elections/supervision.h describes the requests. */
+ * agent extends. agent/elections/elections.h describes the requests. */
 #ifndef SELKIE_AGENT_CLIENT_LEADER_COMMAND_H
 #define SELKIE_AGENT_CLIENT_LEADER_COMMAND_H
 

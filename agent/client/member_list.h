@@ -1,4 +1,4 @@
-/* The agent's member list, for the commands that show members. */
+/* The agent's member list, and built-in queries to members, for the commands. */
 #ifndef SELKIE_AGENT_CLIENT_MEMBER_LIST_H
 #define SELKIE_AGENT_CLIENT_MEMBER_LIST_H
 
@@ -23,5 +23,20 @@ const char *member_since(const json_t *member, char text[SINCE_TEXT_SIZE]);
 
 /* The same for any time of the API. */
 const char *time_since(const char *time_text, char text[SINCE_TEXT_SIZE]);
+
+/* ---- Queries ---- */
+
+enum { QUERY_NAMES_MAX = 800 /* bytes of member names that fit into a query */ };
+
+struct member_query {
+    const char *name;
+    const char *payload; /* NULL: none */
+    json_t *names;       /* the members to query: a list, which is freed; NULL or empty: all */
+};
+
+/* Returns an object that maps each member's address to its answer, or to "" if the member was silent. Members that have
+ * no answer for this query are omitted. The caller frees the object. Returns NULL on error. */
+json_t *member_query_send(const struct client_options *options, const struct member_query *query, int *code,
+                          struct error *error);
 
 #endif

@@ -1,7 +1,6 @@
 #include "agent/client/rotation.h"
 
 #include "agent/client/member_list.h"
-#include "agent/client/member_query.h"
 #include "agent/services/filter.h"
 #include "selkie/schedule.h"
 

@@ -5,7 +5,7 @@
 #include "agent/client/owner_request.h"
 #include "agent/commands.h"
 #include "agent/jobs/quorum.h"
-#include "agent/supervisor/shell_syntax.h"
+#include "agent/supervisor/executable.h"
 #include "agent/supervisor/spawn.h"
 #include "selkie/selkie.h"
 

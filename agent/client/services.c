@@ -1,6 +1,5 @@
 /* `selkie services`: the services of all members. */
 #include "agent/client/member_list.h"
-#include "agent/client/member_query.h"
 #include "agent/commands.h"
 #include "agent/services/filter.h"
 #include "cli/memory.h"

@@ -1,19 +1,314 @@
 /* `selkie demo`: a cluster of five agents on this machine, of which some crash, freeze and leave. */
 #include "agent/client/client.h"
+#include "agent/client/member_list.h"
 #include "agent/commands.h"
-#include "agent/demo/demo_agents.h"
-#include "agent/demo/demo_screen.h"
+#include "agent/settings/key_file.h"
 #include "cli/human.h"
 #include "selkie/schedule.h"
 #include "selkie/selkie.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/types.h>
+#include <sys/wait.h>
 #include <time.h>
+#include <unistd.h>
+#include <uv.h>
 
 #define STEP_TIMEOUT SELKIE_S(60)
 #define POLL_MS 20
+
+/* ---- The agents ---- */
+
+enum { DEMO_AGENT_COUNT = 5, DEMO_STATUS_SIZE = 12, DEMO_DIRECTORY_SIZE = 90 };
+
+struct demo_agent {
+    const char *name;
+    struct client_options client;
+    char address[80]; /* assigned at the first start, and kept across restarts */
+    pid_t process;    /* 0: not running */
+    bool is_frozen;
+    char sees[DEMO_AGENT_COUNT][DEMO_STATUS_SIZE]; /* the status of each agent, as this agent sees it; "": unknown */
+};
+
+struct demo_agents {
+    char directory[DEMO_DIRECTORY_SIZE];
+    char program[4096];
+    struct demo_agent agents[DEMO_AGENT_COUNT];
+};
+
+#ifdef __linux__
+#include <sys/prctl.h>
+#endif
+
+#define START_SECONDS 20
+#define START_POLL_MS 10
+
+static const char *const names[DEMO_AGENT_COUNT] = {"ann", "bob", "cat", "dan", "eve"};
+
+extern char **environ;
+
+/* ---- The agents: processes ---- */
+
+/* The path of a file in the demo's directory. */
+static void path_of(const struct demo_agents *demo, char *path, size_t size, const char *name, const char *suffix) {
+    snprintf(path, size, "%s/%s%s", demo->directory, name, suffix);
+}
+
+/* Settings of the user's own agent do not concern the demo. */
+static void clear_environment(void) {
+    for (char **variable = environ; *variable != NULL;) {
+        char name[80];
+        if (strncmp(*variable, "SELKIE_", strlen("SELKIE_")) == 0) {
+            snprintf(name, sizeof name, "%.*s", (int)strcspn(*variable, "="), *variable);
+            (void)unsetenv(name);
+        } else {
+            variable++;
+        }
+    }
+}
+
+static _Noreturn void execute(const struct demo_agents *demo, const struct demo_agent *agent, const char *join,
+                              pid_t parent) {
+    char key[128], log[128];
+    path_of(demo, key, sizeof key, "cluster", ".key");
+    path_of(demo, log, sizeof log, agent->name, ".log");
+#ifdef __linux__
+    (void)prctl(PR_SET_PDEATHSIG, SIGKILL); /* no agent is left if the demo is killed */
+#endif
+    int file = open(log, O_WRONLY | O_CREAT | O_APPEND, 0600);
+    if (getppid() != parent || file < 0 || dup2(file, STDOUT_FILENO) < 0 || dup2(file, STDERR_FILENO) < 0) {
+        _exit(1);
+    }
+    (void)setsid(); /* Ctrl-C is for the demo */
+    execl(demo->program, "selkie", "agent", "--name", agent->name, "--key", key, "--profile", "local", "--socket",
+          agent->client.socket, "--bind", agent->address, *join != '\0' ? "--join" : (char *)NULL, join, (char *)NULL);
+    _exit(1);
+}
+
+/* Lists the running agents as seeds. */
+static void format_seeds(const struct demo_agents *demo, char *seeds, size_t size) {
+    snprintf(seeds, size, "%s", "");
+    for (size_t i = 0; i < DEMO_AGENT_COUNT; i++) {
+        size_t length = strlen(seeds);
+        if (demo->agents[i].process > 0) {
+            snprintf(seeds + length, size - length, "%s%s", length > 0 ? "," : "", demo->agents[i].address);
+        }
+    }
+}
+
+/* Ask the agent for its address until it answers. */
+static bool wait_for_address(struct demo_agent *agent, struct error *error) {
+    static const struct timespec pause = {.tv_nsec = START_POLL_MS * 1000000L};
+    for (unsigned i = 0; i < START_SECONDS * 1000 / START_POLL_MS; i++) {
+        int code;
+        json_t *answer = client_request(&agent->client, "GET", "/v1/agent", NULL, &code, error);
+        if (answer != NULL) {
+            snprintf(agent->address, sizeof agent->address, "%s", member_text(answer, "address"));
+            json_decref(answer);
+            return true;
+        }
+        if (waitpid(agent->process, NULL, WNOHANG) != 0) {
+            agent->process = 0;
+            return error_set(error, "%s failed to start", agent->name);
+        }
+        (void)nanosleep(&pause, NULL);
+    }
+    return error_set(error, "%s does not answer", agent->name);
+}
+
+/* Starts an agent that joins the others, and waits until it responds. */
+static bool demo_agents_start(struct demo_agents *demo, size_t which, struct error *error) {
+    struct demo_agent *agent = &demo->agents[which];
+    char seeds[500];
+    format_seeds(demo, seeds, sizeof seeds);
+    fflush(NULL);
+    pid_t parent = getpid();
+    agent->process = fork();
+    if (agent->process == 0) {
+        execute(demo, agent, seeds, parent);
+    }
+    if (agent->process < 0) {
+        agent->process = 0;
+        return error_set(error, "cannot start an agent: %s", strerror(errno));
+    }
+    return wait_for_address(agent, error);
+}
+
+/* Sends a signal. For SIGKILL and SIGTERM, it waits until the process has exited. */
+static void demo_agents_signal(struct demo_agents *demo, size_t which, int number) {
+    struct demo_agent *agent = &demo->agents[which];
+    if (agent->process <= 0) {
+        return;
+    }
+    (void)kill(agent->process, number);
+    agent->is_frozen = number == SIGSTOP;
+    if (number == SIGKILL || number == SIGTERM) {
+        (void)waitpid(agent->process, NULL, 0);
+        agent->process = 0;
+    }
+}
+
+/* ---- The agents: what they see ---- */
+
+static void poll_agent(struct demo_agents *demo, struct demo_agent *agent) {
+    struct error error;
+    int code;
+    size_t i;
+    const json_t *member;
+    json_t *members = member_list_get(&agent->client, &code, &error);
+    memset(agent->sees, 0, sizeof agent->sees);
+    json_array_foreach(members, i, member) {
+        for (size_t other = 0; other < DEMO_AGENT_COUNT; other++) {
+            if (strcmp(member_text(member, "address"), demo->agents[other].address) == 0) {
+                snprintf(agent->sees[other], DEMO_STATUS_SIZE, "%s", member_text(member, "status"));
+            }
+        }
+    }
+    json_decref(members);
+}
+
+/* Fetches the member list of each running agent. */
+static void demo_agents_poll(struct demo_agents *demo) {
+    for (size_t i = 0; i < DEMO_AGENT_COUNT; i++) {
+        struct demo_agent *agent = &demo->agents[i];
+        if (agent->process > 0 && !agent->is_frozen) {
+            poll_agent(demo, agent);
+        }
+    }
+}
+
+/* ---- The agents: the directory ---- */
+
+static bool make_key(const struct demo_agents *demo, struct error *error) {
+    char path[128];
+    path_of(demo, path, sizeof path, "cluster", ".key");
+    int file = open(path, O_WRONLY | O_CREAT | O_EXCL, 0600);
+    FILE *out = file >= 0 ? fdopen(file, "w") : NULL;
+    bool good = out != NULL && key_file_print_new(out);
+    good = (out == NULL || fclose(out) == 0) && good;
+    return good || error_set(error, "cannot create a key in %s", demo->directory);
+}
+
+/* Creates the directory and a key. */
+static bool demo_agents_init(struct demo_agents *demo, struct error *error) {
+    size_t size = sizeof demo->program;
+    const char *parent = getenv("TMPDIR");
+    *demo = (struct demo_agents){.directory = ""};
+    if (parent == NULL || parent[0] == '\0' || strlen(parent) > DEMO_DIRECTORY_SIZE / 2) {
+        parent = "/tmp"; /* the path of a socket has to be short */
+    }
+    snprintf(demo->directory, sizeof demo->directory, "%s/selkie-demo-XXXXXX", parent);
+    if (uv_exepath(demo->program, &size) != 0 || mkdtemp(demo->directory) == NULL) {
+        demo->directory[0] = '\0';
+        return error_set(error, "cannot create a directory in %s: %s", parent, strerror(errno));
+    }
+    for (size_t i = 0; i < DEMO_AGENT_COUNT; i++) {
+        struct demo_agent *agent = &demo->agents[i];
+        agent->name = names[i];
+        snprintf(agent->address, sizeof agent->address, "127.0.0.1:0");
+        path_of(demo, agent->client.socket, sizeof agent->client.socket, agent->name, ".sock");
+    }
+    clear_environment();
+    return make_key(demo, error);
+}
+
+/* Stops all processes, and removes the directory. */
+static void demo_agents_free(struct demo_agents *demo) {
+    static const char *const suffixes[] = {".sock", ".log"};
+    char path[128];
+    for (size_t i = 0; i < DEMO_AGENT_COUNT && demo->directory[0] != '\0'; i++) {
+        demo_agents_signal(demo, i, SIGKILL);
+        for (size_t j = 0; j < sizeof suffixes / sizeof *suffixes; j++) {
+            path_of(demo, path, sizeof path, names[i], suffixes[j]);
+            (void)unlink(path);
+        }
+    }
+    path_of(demo, path, sizeof path, "cluster", ".key");
+    (void)unlink(path);
+    (void)rmdir(demo->directory);
+}
+
+/* ---- The screen ---- */
+
+struct demo_screen {
+    bool is_live; /* standard output is a terminal */
+    bool has_colours;
+    unsigned drawn; /* lines that the next drawing replaces */
+};
+
+enum { COLUMN = 9 };
+
+static void demo_screen_init(struct demo_screen *screen) {
+    const char *terminal = getenv("TERM"), *no_colour = getenv("NO_COLOR");
+    bool is_live = isatty(STDOUT_FILENO) == 1 && terminal != NULL && strcmp(terminal, "dumb") != 0;
+    *screen = (struct demo_screen){.is_live = is_live, .has_colours = no_colour == NULL || no_colour[0] == '\0'};
+}
+
+static void erase(struct demo_screen *screen) {
+    if (screen->drawn > 0) {
+        printf("\033[%uA\033[J", screen->drawn); /* up, and clear what is below */
+        screen->drawn = 0;
+    }
+}
+
+static const char *colour_of(const char *status) {
+    return strcmp(status, "alive") == 0     ? "32"
+           : strcmp(status, "suspect") == 0 ? "33"
+           : strcmp(status, "failed") == 0  ? "31"
+                                            : "2";
+}
+
+static void print_cell(const struct demo_screen *screen, const char *status) {
+    const char *text = *status != '\0' ? status : "-";
+    if (screen->has_colours) {
+        printf("\033[%sm%-*s\033[0m", colour_of(status), COLUMN, text);
+    } else {
+        printf("%-*s", COLUMN, text);
+    }
+}
+
+static bool can_see(const struct demo_agent *agent) {
+    return agent->process > 0 && !agent->is_frozen;
+}
+
+/* Draws the table, and below it what the demo is waiting for. */
+static void demo_screen_draw(struct demo_screen *screen, const struct demo_agents *demo, const char *step) {
+    if (!screen->is_live) {
+        return;
+    }
+    erase(screen);
+    printf("\n  %-22s", "as seen by");
+    for (size_t i = 0; i < DEMO_AGENT_COUNT; i++) {
+        printf("%-*s", COLUMN, can_see(&demo->agents[i]) ? demo->agents[i].name : "");
+    }
+    for (size_t member = 0; member < DEMO_AGENT_COUNT; member++) {
+        printf("\n  %-4s%-18s", demo->agents[member].name, demo->agents[member].address);
+        for (size_t i = 0; i < DEMO_AGENT_COUNT; i++) {
+            if (can_see(&demo->agents[i])) {
+                print_cell(screen, demo->agents[i].sees[member]);
+            } else {
+                printf("%-*s", COLUMN, "");
+            }
+        }
+    }
+    printf("\n\n%s\n", step);
+    screen->drawn = DEMO_AGENT_COUNT + 4;
+    fflush(stdout);
+}
+
+/* Prints a permanent line. */
+static void demo_screen_print(struct demo_screen *screen, const char *line) {
+    erase(screen);
+    printf("%s\n", line);
+    fflush(stdout);
+}
+
+/* ---- The demo ---- */
 
 enum { BOB = 1, DAN = 3, EVE = 4 };
 

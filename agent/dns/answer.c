@@ -1,7 +1,7 @@
 #include "agent/dns/answer.h"
 
+#include "agent/dns/hosts.h"
 #include "agent/dns/names.h"
-#include "agent/dns/selection.h"
 #include "base/fnv.h"
 
 #include <stdio.h>

@@ -66,7 +66,7 @@ struct directory_entry {
     struct listing **listings;
     size_t count, capacity;
     uint64_t warned_at_ms;         /* when the log last warned that none of them is passing; 0: never */
-    struct selection **selections; /* NULL, or ENTRY_SELECTIONS slots: the cache of selection.h */
+    struct selection **selections; /* NULL, or ENTRY_SELECTIONS slots: the cache of hosts.h */
 };
 
 /* Reads a member from the node. Returns false unless it is alive or suspect. */

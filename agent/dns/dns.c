@@ -1,16 +1,21 @@
 #include "agent/dns/dns.h"
 
 #include "agent/agent_state.h"
-#include "agent/dns/listener.h"
 #include "agent/dns/local_address.h"
 #include "agent/dns/tcp.h"
+#include "agent/dns/udp.h"
+#include "agent/http/acceptor.h"
 #include "agent/http/tcp_socket.h"
 #include "agent/own_member.h"
 #include "agent/settings/address_text.h"
+#include "agent/settings/options.h"
+#include "cli/error.h"
 #include "cli/memory.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 enum {
     WARNING_INTERVAL_MS = 60000, /* the interval between two warnings of one kind */
@@ -191,6 +196,98 @@ struct dns_counts dns_counts(const struct dns *dns) {
         counts.dropped_clients = dns->tcp.dropped;
     }
     return counts;
+}
+
+/* ---- Listeners ---- */
+
+struct dns_listener {
+    struct dns_listener *next; /* for the caller's list */
+    struct selkie_inet wanted; /* the configured address */
+    struct selkie_inet bound;  /* the same, with the port that the system chose for port 0 */
+    /* The remaining fields are private. */
+    struct dns_udp udp;
+    struct acceptor clients;
+    uv_timer_t end;
+};
+
+enum { TRIES = 20 /* to find a port that is free for UDP and TCP */ };
+
+/* ---- Listeners: closing ---- */
+
+static void on_freeable(uv_handle_t *end) {
+    free(end->data);
+}
+
+/* The other handles close in the same loop iteration, before or after this one, so the next iteration frees them. */
+static void on_closed(uv_handle_t *end) {
+    (void)uv_timer_init(end->loop, (uv_timer_t *)end);
+    uv_close(end, on_freeable);
+}
+
+static void free_later(struct dns_listener *listener, uv_loop_t *loop) {
+    (void)uv_timer_init(loop, &listener->end);
+    listener->end.data = listener;
+    uv_close((uv_handle_t *)&listener->end, on_closed);
+}
+
+/* Stops listening, and frees the listener. Established TCP connections stay open. */
+static void dns_listener_close(struct dns_listener *listener) {
+    uv_loop_t *loop = listener->udp.poll.loop;
+    dns_udp_stop(&listener->udp);
+    acceptor_stop(&listener->clients);
+    free_later(listener, loop);
+}
+
+/* ---- Listeners: opening ---- */
+
+static void on_client(void *context, int socket) {
+    dns_tcp_serve(context, socket);
+}
+
+static void forward_accept_error(void *context, int error) {
+    const struct dns_tcp *tcp = context;
+    tcp->on_error(tcp->context, error);
+}
+
+/* Takes ownership of the socket. Returns 0 or a libuv error. */
+static int start_listener(struct dns_listener *listener, uv_loop_t *loop, int tcp_socket) {
+    int failed = dns_udp_start(&listener->udp, loop, &listener->bound);
+    if (failed != 0) {
+        close(tcp_socket);
+        return failed;
+    }
+    failed = acceptor_start(&listener->clients, loop, tcp_socket);
+    if (failed != 0) {
+        dns_udp_stop(&listener->udp);
+    }
+    return failed;
+}
+
+/* UDP and TCP have the same port. Port 0 becomes one that is free for TCP, but another program may have it for UDP. */
+static bool try_ports(struct dns_listener *listener, uv_loop_t *loop, const char *address, struct error *error) {
+    int failed = UV_EADDRINUSE;
+    for (unsigned i = 0; i < TRIES && failed == UV_EADDRINUSE; i++) {
+        int socket = tcp_socket_open(address, DNS_PORT, &listener->bound, error);
+        if (socket < 0) {
+            return false;
+        }
+        failed = start_listener(listener, loop, socket);
+    }
+    return failed == 0 || error_set(error, "%s%s", strerror(-failed), tcp_socket_advice(-failed));
+}
+
+/* Listens on an address, written as for --bind. `tcp` serves the TCP clients, and its callback also answers UDP
+ * queries. Returns NULL on error. */
+static struct dns_listener *dns_listener_open(struct dns_tcp *tcp, const char *address, struct error *error) {
+    struct dns_listener *listener = memory_zeroed(1, sizeof *listener);
+    listener->udp = (struct dns_udp){.asked = tcp->asked, .context = tcp->context};
+    listener->clients = (struct acceptor){.accepted = on_client, .on_error = forward_accept_error, .context = tcp};
+    if (address_text_read(address, DNS_PORT, &listener->wanted, error) &&
+        try_ports(listener, tcp->loop, address, error)) {
+        return listener;
+    }
+    free_later(listener, tcp->loop);
+    return NULL;
 }
 
 /* ---- Addresses ---- */

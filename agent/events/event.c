@@ -1,7 +1,7 @@
 #include "agent/events/event.h"
 
 #include "agent/base/log.h"
-#include "agent/base/tag_text.h"
+#include "agent/base/text_list.h"
 #include "agent/events/describe.h"
 #include "agent/services/instance.h"
 #include "base/panic.h"

@@ -1,8 +1,13 @@
 #include "agent/events/notify.h"
 
+#include "agent/agent_state.h"
 #include "agent/api/api.h"
 #include "agent/own_member.h"
 #include "agent/services/lost.h"
+#include "cli/memory.h"
+
+#include <stdlib.h>
+#include <string.h>
 
 unsigned notify_event(struct agent *agent, const struct agent_event *event) {
     api_publish_event(agent, event);
@@ -58,4 +63,92 @@ void notify_own_data(struct agent *agent) {
     struct selkie_node_member self = own_member(agent->member.node);
     notify_change(agent, SELKIE_NODE_UPDATED, &self);
     lost_delete_obsolete(agent);
+}
+
+/* ---- Custom events ---- */
+
+enum {
+    REPLAY_MS = 10000, /* how long a node asks for old events */
+    HOLD_MS = 2000,    /* the sender may have left long ago, or have no name */
+    TICK_MS = 20
+};
+
+struct held_event {
+    struct held_event *next;
+    uint64_t due_ms;
+    struct selkie_node_event event;
+    char bytes[]; /* the name and the payload, each followed by a NUL */
+};
+
+static void deliver(struct agent *agent, const struct selkie_node_event *custom) {
+    char address[SELKIE_INET_TEXT_SIZE];
+    struct agent_event event = agent_event_from_custom(agent->member.node, custom);
+    log_write_event(&agent->options.log, SELKIE_LOG_INFO, "event %s from %s", custom->name,
+                    selkie_inet_format(&custom->sender, address));
+    (void)notify_event(agent, &event);
+}
+
+static bool has_sender_name(const struct agent *agent, const struct selkie_node_event *event) {
+    return agent_event_from_custom(agent->member.node, event).member.name[0] != '\0';
+}
+
+static void free_timer(uv_handle_t *timer) {
+    free(timer);
+}
+
+static void release_events(struct agent *agent, uint64_t now_ms) {
+    struct custom_events *events = &agent->custom_events;
+    struct held_event *held;
+    while ((held = events->first) != NULL && (held->due_ms <= now_ms || has_sender_name(agent, &held->event))) {
+        events->first = held->next;
+        deliver(agent, &held->event);
+        free(held);
+    }
+    if (events->first == NULL && events->timer != NULL) {
+        uv_close((uv_handle_t *)events->timer, free_timer);
+        events->timer = NULL;
+    }
+}
+
+static void on_tick(uv_timer_t *timer) {
+    release_events(timer->data, uv_now(timer->loop));
+}
+
+static void hold_event(struct agent *agent, const struct selkie_node_event *event) {
+    struct custom_events *events = &agent->custom_events;
+    size_t name_size = strlen(event->name) + 1;
+    struct held_event *held = memory_zeroed(1, sizeof *held + name_size + event->payload_size + 1);
+    held->due_ms = uv_now(&agent->loop) + HOLD_MS;
+    held->event = *event;
+    held->event.name = memcpy(held->bytes, event->name, name_size);
+    held->event.payload = memcpy(held->bytes + name_size, event->payload, event->payload_size);
+    *(events->first != NULL ? &events->last->next : &events->first) = held;
+    events->last = held;
+    if (events->timer == NULL) {
+        events->timer = memory_zeroed(1, sizeof *events->timer);
+        (void)uv_timer_init(&agent->loop, events->timer);
+        events->timer->data = agent;
+        (void)uv_timer_start(events->timer, on_tick, TICK_MS, TICK_MS);
+    }
+}
+
+void custom_events_receive(struct agent *agent, const struct selkie_node_event *event) {
+    struct custom_events *events = &agent->custom_events;
+    uint64_t now_ms = uv_now(&agent->loop);
+    bool is_own = agent_event_from_custom(agent->member.node, event).member.is_self;
+    if (events->replay_ends_ms == 0 && !is_own) {
+        events->replay_ends_ms = now_ms + REPLAY_MS;
+    }
+    if (now_ms >= events->replay_ends_ms || !agent->options.replay) {
+        custom_events_flush(agent);
+        deliver(agent, event);
+    } else if (events->first == NULL && has_sender_name(agent, event)) {
+        deliver(agent, event);
+    } else {
+        hold_event(agent, event);
+    }
+}
+
+void custom_events_flush(struct agent *agent) {
+    release_events(agent, UINT64_MAX);
 }

@@ -2,7 +2,10 @@
 #ifndef SELKIE_AGENT_EVENTS_NOTIFY_H
 #define SELKIE_AGENT_EVENTS_NOTIFY_H
 
-#include "agent/agent_state.h"
+#include "agent/events/event.h"
+#include "selkie/uv.h"
+
+struct agent;
 
 /* Returns the number of handlers that match the event. */
 unsigned notify_event(struct agent *agent, const struct agent_event *event);
@@ -12,5 +15,22 @@ void notify_change(struct agent *agent, enum selkie_node_change change, const st
 
 /* The tags or services of this member may have changed. The first call, at startup, delivers nothing. */
 void notify_own_data(struct agent *agent);
+
+/* ---- Custom events ----
+ *
+ * With --replay, old events arrive right after the join, often before the names and tags of their senders. Such an event
+ * is held for a moment, and so are those after it, to keep their order. */
+
+/* Starts zeroed. */
+struct custom_events {
+    struct held_event *first, *last;
+    uv_timer_t *timer;       /* NULL while no event is held */
+    uint64_t replay_ends_ms; /* in loop time; 0: no event of another member has arrived yet */
+};
+
+void custom_events_receive(struct agent *agent, const struct selkie_node_event *event);
+
+/* Delivers all held events, because the agent is about to stop. */
+void custom_events_flush(struct agent *agent);
 
 #endif

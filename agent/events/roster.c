@@ -1,6 +1,6 @@
 #include "agent/events/roster.h"
 
-#include "agent/base/tag_text.h"
+#include "agent/base/text_list.h"
 #include "agent/events/describe.h"
 #include "agent/services/instance.h"
 #include "cli/memory.h"

@@ -2,8 +2,8 @@
 
 #include "agent/agent_state.h"
 #include "agent/base/redact.h"
+#include "agent/events/event.h"
 #include "agent/handlers/kv_handlers.h"
-#include "agent/handlers/order.h"
 #include "agent/handlers/run.h"
 #include "agent/own_member.h"
 #include "cli/memory.h"
@@ -17,6 +17,217 @@
 enum { WARNING_INTERVAL_MS = 1000 };
 
 static void on_time_to_start(uv_timer_t *timer);
+
+/* ---- Duties ----
+ *
+ * The duties of a handler: the elections in which the leader's work that it started may be running. A duty begins when
+ * the handler is run with SELKIE_IS_LEADER=yes, and ends when its next run for that election has exited. */
+
+struct duty {
+    struct duty *next;
+    char election[ELECTION_NAME_SIZE];
+};
+
+static bool duties_have(const struct duty *duties, const char *election) {
+    while (duties != NULL && strcmp(duties->election, election) != 0) {
+        duties = duties->next;
+    }
+    return duties != NULL;
+}
+
+/* Both are idempotent. */
+static void duties_add(struct duty **duties, const char *election) {
+    if (!duties_have(*duties, election)) {
+        struct duty *duty = memory_zeroed(1, sizeof *duty);
+        snprintf(duty->election, sizeof duty->election, "%s", election);
+        duty->next = *duties;
+        *duties = duty;
+    }
+}
+
+static void duties_remove(struct duty **duties, const char *election) {
+    while (*duties != NULL && strcmp((*duties)->election, election) != 0) {
+        duties = &(*duties)->next;
+    }
+    struct duty *duty = *duties;
+    if (duty != NULL) {
+        *duties = duty->next;
+        free(duty);
+    }
+}
+
+static void duties_free(struct duty *duties) {
+    for (struct duty *next; duties != NULL; duties = next) {
+        next = duties->next;
+        free(duties);
+    }
+}
+
+/* ---- Scheduling ----
+ *
+ * Each handler receives one event at a time, but several queries at once; queries wait while 16 programs are running.
+ * The event that ends a duty waits only for the run that began the duty, so it can run beside another event.
+ * With --serf-handlers, only one program runs at a time, and all handlers receive events in their global order. */
+
+struct handler {
+    struct handler *next;
+    char *text;            /* the value of --on */
+    struct queue queue;    /* delivered one at a time */
+    struct queue queries;  /* delivered concurrently */
+    const struct run *run; /* the run that is handling the head of `queue` */
+    unsigned runs;         /* including the runs for queries */
+    unsigned stops;        /* the runs that end a duty */
+    bool is_active;        /* false: removed from the settings, or not yet given the members */
+    struct duty *duties;
+    uint64_t dropped;   /* since the last warning */
+    uint64_t warned_ms; /* the time of that warning */
+};
+
+enum { RUNNING_MAX = 16 }; /* running programs, above which queries wait */
+
+/* ---- Scheduling: ordering ---- */
+
+/* Returns 1 if the event says that the member is present or its service is usable, and -1 for the opposite. */
+static int presence(const struct agent_event *event) {
+    static const char *const ends[] = {"member-left", "member-failed", "member-forgotten"};
+    if (event->instance.service != NULL) {
+        return strcmp(event->kind, "service-passing") == 0 ? 1 : -1;
+    }
+    for (size_t i = 0; i < sizeof ends / sizeof *ends; i++) {
+        if (strcmp(event->kind, ends[i]) == 0) {
+            return -1;
+        }
+    }
+    return strcmp(event->kind, "member-join") == 0;
+}
+
+static bool must_follow(const struct handler *handler, const struct waiting *waiting, const struct waiting *other) {
+    return other->number < waiting->number && strcmp(other->event.member.name, waiting->event.member.name) == 0 &&
+           agent_event_same_service(&other->event, &waiting->event) &&
+           presence(&other->event) * presence(&waiting->event) == -1 &&
+           handler_match(handler->text, &other->event) == NULL;
+}
+
+/* What a removed handler started as the leader has to stop before another handler starts it. */
+static bool waits_for_removed_handler(const struct handlers *handlers, const struct handler *handler,
+                                      const char *election) {
+    for (const struct handler *other = handlers->first; other != NULL && handler->is_active; other = other->next) {
+        if (!other->is_active && duties_have(other->duties, election)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* If one handler adds members somewhere and another removes them, they have to run in event order: for a member that
+ * joined and left, the removal must not run first. A handler that receives both types waits for no other. */
+static bool waits_for_others(const struct handlers *handlers, const struct handler *handler,
+                             const struct waiting *waiting) {
+    const char *name = waiting->event.member.name;
+    if (waiting->event.is_about_leader) {
+        return waits_for_removed_handler(handlers, handler, waiting->event.election);
+    }
+    if (waiting->event.name != NULL || presence(&waiting->event) == 0 || name[0] == '\0') {
+        return false;
+    }
+    for (const struct handler *other = handlers->first; other != NULL; other = other->next) {
+        if (other == handler || handler_match(other->text, &waiting->event) != NULL) {
+            continue;
+        }
+        if (other->run != NULL && must_follow(handler, waiting, other->run->events)) {
+            return true;
+        }
+        for (const struct waiting *at = NULL; (at = queue_next_of(&other->queue, name, at)) != NULL;) {
+            if (must_follow(handler, waiting, at)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* ---- Scheduling: selection ---- */
+
+static bool is_running_for(const struct handlers *handlers, const struct handler *handler, const char *election) {
+    const struct run *run = handlers->runs;
+    while (run != NULL && !(run->handler == handler && waiting_is_about_election(run->events, election))) {
+        run = run->next;
+    }
+    return run != NULL;
+}
+
+/* Removes an event that ends a duty of this handler and can be delivered now. Returns NULL if there is none. */
+static struct waiting *order_take_stop(const struct agent *agent, struct handler *handler) {
+    for (struct waiting *waiting = handler->queue.first; waiting != NULL && handler->duties != NULL;
+         waiting = waiting->next) {
+        const struct agent_event *event = &waiting->event;
+        if (event->is_about_leader && !event->member.is_self && duties_have(handler->duties, event->election) &&
+            !is_running_for(&agent->handlers, handler, event->election)) {
+            return queue_remove(&handler->queue, waiting);
+        }
+    }
+    return NULL;
+}
+
+/* Queries can be slow and numerous. They must not delay events. */
+static bool may_start(const struct agent *agent, const struct handler *handler, const struct queue *queue) {
+    const struct handlers *handlers = &agent->handlers;
+    if (queue->first == NULL) {
+        return false;
+    }
+    if (agent->options.serf_handlers) {
+        return handlers->running == 0;
+    }
+    if (queue == &handler->queries) {
+        return handlers->running < RUNNING_MAX;
+    }
+    return handler->run == NULL && handler->stops == 0 && !waits_for_others(handlers, handler, queue->first);
+}
+
+/* Returns the queue with the oldest event that can be delivered now, and its handler. Returns NULL if there is none. */
+static struct queue *order_next(struct agent *agent, struct handler **its_handler) {
+    struct queue *next = NULL;
+    for (struct handler *handler = agent->handlers.first; handler != NULL; handler = handler->next) {
+        struct queue *const queues[] = {&handler->queue, &handler->queries};
+        for (size_t i = 0; i < 2; i++) {
+            if (may_start(agent, handler, queues[i]) &&
+                (next == NULL || queues[i]->first->number < next->first->number)) {
+                next = queues[i];
+                *its_handler = handler;
+            }
+        }
+    }
+    return next;
+}
+
+/* Returns the number of the first event of another type that is queued for any handler. */
+static uint64_t next_of_other_kind(const struct handlers *handlers, const char *kind) {
+    uint64_t next = UINT64_MAX;
+    for (const struct handler *handler = handlers->first; handler != NULL; handler = handler->next) {
+        const struct waiting *waiting = handler->queue.first;
+        while (waiting != NULL && strcmp(waiting->event.kind, kind) == 0) {
+            waiting = waiting->next;
+        }
+        next = waiting != NULL && waiting->number < next ? waiting->number : next;
+    }
+    return next;
+}
+
+/* Removes the events for the next run from a queue that order_next returned. For Serf, these are all member events of
+ * the same type, up to the next event of another type. */
+static struct waiting *order_take(const struct agent *agent, struct queue *queue) {
+    struct waiting *first = queue_take(queue), *last = first;
+    const char *kind = first->event.kind;
+    if (agent->options.serf_handlers && first->event.name == NULL) {
+        uint64_t end = next_of_other_kind(&agent->handlers, kind);
+        while (queue->first != NULL && queue->first->number < end && strcmp(queue->first->event.kind, kind) == 0) {
+            last = last->next = queue_take(queue);
+        }
+    }
+    return first;
+}
+
+/* ---- Timing ---- */
 
 /* Waits until all simultaneous events are queued. */
 static void start_soon(struct agent *agent) {

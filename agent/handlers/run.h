@@ -16,7 +16,7 @@ struct run {
     struct handler *handler;
     struct waiting *events; /* linked by their `next` */
     uint64_t started_ms;
-    bool is_stop;          /* it ends a duty of its handler (duties.h) */
+    bool is_stop;          /* it ends a duty of its handler (handlers.c) */
     bool is_aborted;       /* it was starting the leader's work when the lease ended */
     bool is_known_as_slow; /* the warning has been logged */
     struct invocation invocation;

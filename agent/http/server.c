@@ -1,6 +1,586 @@
 #include "agent/http/server.h"
 
-#include "agent/http/connection.h"
+#include "agent/http/body.h"
+#include "agent/http/head.h"
+#include "agent/http/parser.h"
+#include "agent/http/target.h"
+
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+enum {
+    BODY_MAX = 65536,
+    UNREAD_MAX = 1 << 20, /* bytes of a stream that may be queued for a client */
+    READ_SIZE = 16384,
+    REQUEST_MS = 4000,   /* the timeout for a complete request */
+    RESPONSE_MS = 10000, /* the timeout for reading the response, or any more of a stream */
+    LINGER_MS = 1000,    /* how long to wait for the client to close its end */
+    POLL_MS = 500,       /* the interval for checking that a half-closed client is still there, and a stream is read */
+
+    /* How long a connection must be idle before it may be evicted. A TCP client sends its request right after the
+     * handshake, and silent connections must not delay a load balancer's health check. A local command may first have to
+     * wait for the CPU, and a reader for the network. */
+    TCP_GRACE_MS = 50,
+    GRACE_MS = 1000
+};
+
+/* What a connection waits for. */
+enum phase {
+    PHASE_REQUEST,
+    PHASE_HANDLER, /* the handler has the request, or is streaming */
+    PHASE_WRITTEN, /* the whole response is queued */
+    PHASE_OVER     /* the response is sent, and the client should close the connection */
+};
+
+struct http_connection {
+    struct http_request request; /* must be first: a request pointer is cast to its connection */
+    struct http_server *server;
+    struct http_connection *next;
+    struct http_message *message;
+    char *target; /* of the request, in parts */
+    union {
+        uv_stream_t stream;
+        uv_pipe_t pipe;
+        uv_tcp_t tcp;
+    } client;
+    uv_timer_t timer;
+    uv_write_t write;
+    uv_shutdown_t shutdown;
+    char head[HTTP_HEAD_SIZE];
+    char *body;
+    struct http_body blocks; /* instead of `body`: what is left to send, from the block that is being written */
+    struct http_turn turn;   /* waits to call the handler, or `drained` */
+    enum phase phase;
+    unsigned open_handles;
+    bool is_closing;
+    bool is_half_closed;            /* the client sends no more, and may still read */
+    bool holds_slot;                /* counts towards the server's limit */
+    void (*ended)(void *context);   /* set while the response is a stream; otherwise NULL */
+    void (*drained)(void *context); /* set if the client paces the stream */
+    void *ended_context;
+    size_t unread_max;
+    unsigned lines; /* writes in progress */
+    bool has_last_line;
+    uint64_t written, sent; /* bytes that were given to libuv, and that it had sent at the last look */
+    uint64_t idle_since_ms; /* the start of the phase, or when the client was last seen to read */
+    char bytes[READ_SIZE];
+};
+
+static void resume_accepting(struct http_server *server);
+
+/* ---- Idle clients ---- */
+
+static void mark_active(struct http_connection *connection) {
+    connection->idle_since_ms = uv_now(connection->server->loop);
+}
+
+/* libuv reports only complete writes, so the progress of a large write has to be sampled. */
+static uint64_t measure_idle_ms(struct http_connection *connection) {
+    uint64_t sent = connection->written - uv_stream_get_write_queue_size(&connection->client.stream);
+    if (sent != connection->sent) {
+        connection->sent = sent;
+        mark_active(connection);
+    }
+    return uv_now(connection->server->loop) - connection->idle_since_ms;
+}
+
+/* Returns how long the connection has held a slot and waited for its client, or 0 if it may not be evicted. */
+static uint64_t evictable_idle_ms(struct http_connection *connection) {
+    if (!connection->holds_slot || connection->is_closing || connection->phase == PHASE_HANDLER) {
+        return 0;
+    }
+    uint64_t idle_ms = measure_idle_ms(connection);
+    bool is_urgent = connection->server->is_tcp && connection->phase != PHASE_WRITTEN;
+    return idle_ms >= (is_urgent ? TCP_GRACE_MS : GRACE_MS) ? idle_ms : 0;
+}
+
+/* Returns true if nobody reads the response. Over TCP only writing shows that. */
+static bool is_gone(const struct http_connection *connection) {
+    struct pollfd client = {.fd = -1};
+    return uv_fileno((const uv_handle_t *)&connection->client.stream, &client.fd) != 0 ||
+           (poll(&client, 1, 0) > 0 && (client.revents & (POLLHUP | POLLERR)) != 0);
+}
+
+/* The kernel buffers megabytes for a TCP client that has stalled or vanished, and only the kernel can tell. */
+static void limit_unacknowledged_time(int client) {
+#ifdef TCP_USER_TIMEOUT
+    static const unsigned timeout_ms = RESPONSE_MS;
+    (void)setsockopt(client, IPPROTO_TCP, TCP_USER_TIMEOUT, &timeout_ms, sizeof timeout_ms);
+#else
+    (void)client;
+#endif
+}
+
+/* ---- Closing ---- */
+
+static void release_slot(struct http_connection *connection) {
+    if (connection->holds_slot) {
+        connection->holds_slot = false;
+        connection->server->count--;
+        resume_accepting(connection->server);
+    }
+}
+
+static void free_if_done(struct http_connection *connection) {
+    if (connection->open_handles > 0 || connection->phase == PHASE_HANDLER) {
+        return;
+    }
+    struct http_connection **at = &connection->server->connections;
+    while (*at != connection) {
+        at = &(*at)->next;
+    }
+    *at = connection->next;
+    release_slot(connection);
+    http_message_free(connection->message);
+    free(connection->target);
+    free(connection->body);
+    http_body_free(&connection->blocks);
+    free(connection);
+}
+
+static void on_closed(uv_handle_t *handle) {
+    struct http_connection *connection = handle->data;
+    connection->open_handles--;
+    free_if_done(connection);
+}
+
+/* No more lines will be sent. */
+static void leave_lines(struct http_connection *connection) {
+    void (*ended)(void *context) = connection->ended;
+    if (ended != NULL) {
+        (void)http_turns_cancel(&connection->server->turns, &connection->turn);
+        connection->ended = NULL;
+        connection->phase = PHASE_WRITTEN;
+        ended(connection->ended_context);
+    }
+}
+
+static void close_connection(struct http_connection *connection) {
+    leave_lines(connection);
+    if (!connection->is_closing) {
+        connection->is_closing = true;
+        uv_close((uv_handle_t *)&connection->client.stream, on_closed);
+        uv_close((uv_handle_t *)&connection->timer, on_closed);
+    } else {
+        free_if_done(connection); /* the client had gone before its response began */
+    }
+}
+
+static void on_timeout(uv_timer_t *timer) {
+    close_connection(timer->data);
+}
+
+/* Runs while a half-closed client waits for its response, and while lines of a stream are unsent. */
+static void on_poll(uv_timer_t *timer) {
+    struct http_connection *connection = timer->data;
+    bool may_pause = connection->drained != NULL && !connection->server->is_tcp;
+    bool is_stalled = connection->lines > 0 && !may_pause && measure_idle_ms(connection) >= RESPONSE_MS;
+    if (is_stalled || is_gone(connection)) {
+        close_connection(connection);
+    } else if (connection->lines == 0 && !connection->is_half_closed) {
+        (void)uv_timer_stop(timer);
+    }
+}
+
+static void start_polling(struct http_connection *connection) {
+    if (!uv_is_active((uv_handle_t *)&connection->timer)) {
+        (void)uv_timer_start(&connection->timer, on_poll, POLL_MS, POLL_MS);
+    }
+}
+
+static void on_shut_down(uv_shutdown_t *shutdown, int status) {
+    (void)shutdown, (void)status;
+}
+
+/* The response is sent. Closing while the client still sends would reset the connection and discard the response. */
+static void finish(struct http_connection *connection, int status) {
+    bool is_over = status != 0 || connection->is_half_closed || connection->server->has_stopped;
+    connection->phase = PHASE_OVER;
+    mark_active(connection);
+    if (is_over || connection->is_closing ||
+        uv_shutdown(&connection->shutdown, &connection->client.stream, on_shut_down) != 0) {
+        close_connection(connection);
+        return;
+    }
+    (void)uv_timer_start(&connection->timer, on_timeout, LINGER_MS, 0);
+}
+
+/* ---- Responses ---- */
+
+static void on_written(uv_write_t *write, int status);
+
+static void write_parts(struct http_connection *connection, const uv_buf_t *parts, unsigned count) {
+    connection->write.data = connection;
+    for (unsigned i = 0; i < count; i++) {
+        connection->written += parts[i].len;
+    }
+    if (uv_write(&connection->write, &connection->client.stream, parts, count, on_written) != 0) {
+        close_connection(connection);
+    }
+}
+
+static uv_buf_t first_block(const struct http_connection *connection) {
+    struct http_block *block = connection->blocks.first;
+    return block != NULL ? uv_buf_init(block->bytes, (unsigned)block->size) : uv_buf_init(NULL, 0);
+}
+
+static void on_written(uv_write_t *write, int status) {
+    struct http_connection *connection = write->data;
+    if (connection->blocks.first != NULL) {
+        http_body_drop_block(&connection->blocks);
+    }
+    if (status != 0 || connection->is_closing || connection->blocks.first == NULL) {
+        finish(connection, status);
+        return;
+    }
+    const uv_buf_t block = first_block(connection);
+    write_parts(connection, &block, 1);
+}
+
+/* Sends the head, and `start`: the body of `size` bytes, or its first block. */
+static void send_response(struct http_connection *connection, unsigned status, const char *type, size_t size,
+                          uv_buf_t start) {
+    const struct http_request *request = &connection->request;
+    const char *allow = request->allow != NULL && status == 405 ? request->allow : NULL;
+    bool has_body = request->method == NULL || strcmp(request->method, "HEAD") != 0;
+    connection->phase = PHASE_WRITTEN;
+    if (connection->is_closing) {
+        free_if_done(connection);
+        return;
+    }
+    if (!has_body) {
+        http_body_free(&connection->blocks);
+    }
+    size_t length = http_head_begin(connection->head, status);
+    length += (size_t)snprintf(connection->head + length, HTTP_HEAD_SIZE - length,
+                               "%s%s%s%sContent-Type: %s\r\nContent-Length: %zu\r\n\r\n",
+                               allow != NULL ? "Allow: " : "", allow != NULL ? allow : "", allow != NULL ? "\r\n" : "",
+                               request->fields != NULL ? request->fields : "", type, size);
+    const uv_buf_t parts[] = {uv_buf_init(connection->head, (unsigned)length), start};
+    mark_active(connection);
+    (void)uv_timer_start(&connection->timer, on_timeout, RESPONSE_MS, 0);
+    write_parts(connection, parts, has_body ? 2 : 1);
+}
+
+void http_respond(struct http_request *request, unsigned status, const char *type, char *body, size_t size) {
+    struct http_connection *connection = (struct http_connection *)(void *)request;
+    connection->body = body;
+    send_response(connection, status, type, size, uv_buf_init(body, (unsigned)size));
+}
+
+void http_respond_with_body(struct http_request *request, const char *type, struct http_body body) {
+    struct http_connection *connection = (struct http_connection *)(void *)request;
+    connection->blocks = body;
+    send_response(connection, 200, type, body.size, first_block(connection));
+}
+
+void http_refuse(struct http_request *request, unsigned status, const char *reason) {
+    char body[200];
+    snprintf(body, sizeof body, "{\"error\": \"%s\"}\n", reason);
+    char *copy = strdup(body);
+    http_respond(request, status, "application/json", copy, copy != NULL ? strlen(copy) : 0);
+}
+
+void http_defer(struct http_request *request) {
+    release_slot((struct http_connection *)(void *)request);
+}
+
+/* ---- Streaming responses ---- */
+
+struct line {
+    uv_write_t write;
+    struct http_connection *connection;
+    char text[];
+};
+
+/* If more lines were sent while the turn waited, their end takes another turn. */
+static void call_drained(void *context) {
+    struct http_connection *connection = context;
+    if (connection->lines == 0 && !connection->has_last_line) {
+        connection->drained(connection->ended_context);
+    }
+}
+
+static void on_line_written(uv_write_t *write, int status) {
+    struct line *line = write->data;
+    struct http_connection *connection = line->connection;
+    free(line);
+    connection->lines--;
+    if (status != 0) {
+        close_connection(connection);
+    } else if (connection->lines == 0 && connection->has_last_line) {
+        leave_lines(connection);
+        finish(connection, 0);
+    } else if (connection->lines == 0 && connection->ended != NULL && connection->drained != NULL) {
+        http_turns_take(&connection->server->turns, &connection->turn, call_drained, connection);
+    }
+}
+
+static void write_line(struct http_connection *connection, const char *text, const char *end) {
+    size_t size = strlen(text), end_size = strlen(end);
+    struct line *line = malloc(sizeof *line + size + end_size);
+    if (connection->is_closing || line == NULL) {
+        free(line);
+        close_connection(connection);
+        return;
+    }
+    memcpy(line->text, text, size);
+    memcpy(line->text + size, end, end_size);
+    line->write.data = line;
+    line->connection = connection;
+    uv_buf_t bytes = uv_buf_init(line->text, (unsigned)(size + end_size));
+    if (connection->lines++ == 0) {
+        mark_active(connection);
+        start_polling(connection);
+    }
+    connection->written += bytes.len;
+    if (uv_write(&line->write, &connection->client.stream, &bytes, 1, on_line_written) != 0) {
+        connection->lines--;
+        free(line);
+        close_connection(connection);
+    }
+}
+
+void http_begin_lines(struct http_request *request, const char *type, const char *text, void (*ended)(void *context),
+                      void *context) {
+    struct http_connection *connection = (struct http_connection *)(void *)request;
+    char head[HTTP_HEAD_SIZE];
+    size_t length = http_head_begin(head, 200);
+    /* Without X-Accel-Buffering, nginx holds lines back until its buffer is full. */
+    snprintf(head + length, sizeof head - length, "%sX-Accel-Buffering: no\r\nContent-Type: %s\r\n\r\n",
+             request->fields != NULL ? request->fields : "", type);
+    connection->ended = ended;
+    connection->ended_context = context;
+    connection->unread_max = UNREAD_MAX + strlen(text);
+    release_slot(connection);
+    write_line(connection, head, text);
+}
+
+void http_pace_lines(struct http_request *request, void (*drained)(void *context)) {
+    ((struct http_connection *)(void *)request)->drained = drained;
+}
+
+bool http_send_line(struct http_request *request, const char *line) {
+    struct http_connection *connection = (struct http_connection *)(void *)request;
+    if (uv_stream_get_write_queue_size(&connection->client.stream) > connection->unread_max) {
+        return false;
+    }
+    write_line(connection, line, "\n");
+    return true;
+}
+
+void http_send_last_line(struct http_request *request, const char *line) {
+    struct http_connection *connection = (struct http_connection *)(void *)request;
+    connection->has_last_line = true;
+    if (line != NULL) {
+        write_line(connection, line, "\n");
+    } else if (connection->lines == 0) {
+        leave_lines(connection);
+        finish(connection, 0);
+    }
+}
+
+void http_end_lines(struct http_request *request) {
+    struct http_connection *connection = (struct http_connection *)(void *)request;
+    (void)http_turns_cancel(&connection->server->turns, &connection->turn);
+    connection->ended = NULL;
+    connection->phase = PHASE_WRITTEN;
+    connection->has_last_line = true;
+    if (connection->lines == 0) {
+        finish(connection, 0);
+    } else {
+        (void)uv_timer_start(&connection->timer, on_timeout, RESPONSE_MS, 0);
+    }
+}
+
+/* ---- Requests ---- */
+
+const char *http_request_field(const struct http_request *request, enum http_field field) {
+    return http_message_field(((const struct http_connection *)(const void *)request)->message, field);
+}
+
+bool http_request_local_address(const struct http_request *request, struct selkie_inet *address) {
+    const struct http_connection *connection = (const void *)request;
+    struct sockaddr_storage at;
+    int size = sizeof at;
+    if (!selkie_inet_is_unspecified(&connection->server->address)) {
+        *address = connection->server->address;
+        return true;
+    }
+    return uv_tcp_getsockname(&connection->client.tcp, (struct sockaddr *)&at, &size) == 0 &&
+           selkie_inet_from_sockaddr(address, (const struct sockaddr *)&at, (socklen_t)size);
+}
+
+struct http_server *http_request_server(const struct http_request *request) {
+    return ((const struct http_connection *)(const void *)request)->server;
+}
+
+bool http_request_is_abandoned(const struct http_request *request) {
+    return ((const struct http_connection *)(const void *)request)->is_closing;
+}
+
+/* Also if the client has gone meanwhile: it may not need the response. */
+static void call_handler(void *context) {
+    struct http_connection *connection = context;
+    connection->server->handler(connection->server->context, &connection->request);
+}
+
+static void handle(struct http_connection *connection) {
+    const struct http_message *message = connection->message;
+    struct http_server *server = connection->server;
+    struct http_request *request = &connection->request;
+    request->method = http_message_method(message);
+    if (!http_message_has_valid_host(message, !server->is_tcp)) {
+        http_refuse(request, 400, "exactly one Host header is expected");
+        return;
+    }
+    connection->target = strdup(http_message_target(message));
+    if (connection->target == NULL) {
+        close_connection(connection);
+        return;
+    }
+    http_target_split(connection->target, &request->path, &request->query);
+    request->body = http_message_body(message, &request->body_size);
+    request->is_tcp = server->is_tcp;
+    connection->phase = PHASE_HANDLER;
+    (void)uv_timer_stop(&connection->timer);
+    http_turns_take(&server->turns, &connection->turn, call_handler, connection);
+}
+
+static void read_request(struct http_connection *connection, const char *bytes, size_t size) {
+    static const char proceed[] = "HTTP/1.1 100 Continue\r\n\r\n";
+    const char *reason;
+    switch (http_message_read(connection->message, bytes, size)) {
+    case HTTP_COMPLETE:
+        handle(connection);
+        break;
+    case HTTP_REFUSED: {
+        unsigned status = http_message_refusal(connection->message, &reason);
+        http_refuse(&connection->request, status, reason);
+        break;
+    }
+    case HTTP_INCOMPLETE:
+    default:
+        if (http_message_wants_continue(connection->message)) {
+            uv_buf_t answer = uv_buf_init((char *)proceed, sizeof proceed - 1);
+            (void)uv_try_write(&connection->client.stream, &answer, 1);
+        }
+        break;
+    }
+}
+
+/* A half-closed client may still wait for the response. */
+static void on_end_of_requests(struct http_connection *connection, ssize_t why) {
+    bool is_due = connection->phase == PHASE_HANDLER || connection->phase == PHASE_WRITTEN;
+    if (why != UV_EOF || !is_due || is_gone(connection)) {
+        close_connection(connection);
+        return;
+    }
+    connection->is_half_closed = true;
+    if (connection->phase == PHASE_HANDLER) {
+        start_polling(connection);
+    }
+}
+
+static void on_bytes(uv_stream_t *stream, ssize_t size, const uv_buf_t *buffer) {
+    struct http_connection *connection = stream->data;
+    if (size < 0) {
+        on_end_of_requests(connection, size);
+    } else if (size > 0 && connection->phase == PHASE_REQUEST) {
+        read_request(connection, buffer->base, (size_t)size);
+    }
+}
+
+static void provide_buffer(uv_handle_t *handle, size_t size, uv_buf_t *buffer) {
+    struct http_connection *connection = handle->data;
+    (void)size;
+    *buffer = uv_buf_init(connection->bytes, sizeof connection->bytes);
+}
+
+/* ---- Opening ---- */
+
+static struct http_connection *new_connection(struct http_server *server) {
+    struct http_connection *connection = calloc(1, sizeof *connection);
+    struct http_message *message = http_message_new(HTTP_IS_REQUEST, BODY_MAX);
+    if (connection == NULL || message == NULL) {
+        free(connection);
+        http_message_free(message);
+        return NULL;
+    }
+    connection->server = server;
+    connection->message = message;
+    connection->next = server->connections;
+    server->connections = connection;
+    connection->holds_slot = true;
+    server->count++;
+    mark_active(connection);
+    uv_loop_t *loop = server->loop;
+    if (server->is_tcp) {
+        (void)uv_tcp_init(loop, &connection->client.tcp);
+    } else {
+        (void)uv_pipe_init(loop, &connection->client.pipe, 0);
+    }
+    (void)uv_timer_init(loop, &connection->timer);
+    connection->client.stream.data = connection->timer.data = connection;
+    connection->open_handles = 2;
+    return connection;
+}
+
+/* Serves an accepted client. The connection is closed when its request is done, or if memory runs out. */
+static void open_connection(struct http_server *server, int client) {
+    struct http_connection *connection = new_connection(server);
+    if (connection == NULL) {
+        close(client);
+        return;
+    }
+    if (server->is_tcp) {
+        limit_unacknowledged_time(client);
+    }
+    int failed =
+        server->is_tcp ? uv_tcp_open(&connection->client.tcp, client) : uv_pipe_open(&connection->client.pipe, client);
+    if (failed != 0) {
+        close(client);
+        close_connection(connection);
+    } else if (uv_read_start(&connection->client.stream, provide_buffer, on_bytes) != 0) {
+        close_connection(connection);
+    } else {
+        (void)uv_timer_start(&connection->timer, on_timeout, REQUEST_MS, 0);
+    }
+}
+
+/* The server is stopping: closes the connection, unless a response is due. */
+static void stop_connection(struct http_connection *connection) {
+    bool is_due = connection->phase == PHASE_HANDLER || connection->phase == PHASE_WRITTEN;
+    if (!is_due || connection->ended != NULL) {
+        close_connection(connection);
+    } else if (http_turns_cancel(&connection->server->turns, &connection->turn)) {
+        http_refuse(&connection->request, 503, "the agent is stopping");
+    }
+}
+
+/* Close the connection if its response is a stream, or has not begun. */
+static void abort_if_pending(struct http_connection *connection) {
+    if (connection->phase == PHASE_HANDLER) {
+        close_connection(connection);
+    }
+}
+
+/* Closes an idle connection, and frees its slot at once. */
+static void evict_connection(struct http_connection *connection) {
+    release_slot(connection);
+    close_connection(connection);
+}
+
+static struct http_connection *http_connection_next(const struct http_connection *connection) {
+    return connection->next;
+}
+
+/* ---- The server ---- */
 
 enum {
     CONNECTIONS_MAX = 64, /* a further client takes the slot of an idle connection, or waits */
@@ -12,7 +592,7 @@ static struct http_connection *find_longest_idle(const struct http_server *serve
     struct http_connection *found = NULL;
     uint64_t longest_ms = 0;
     for (struct http_connection *other = server->connections; other != NULL; other = http_connection_next(other)) {
-        uint64_t idle_ms = http_connection_idle_ms(other);
+        uint64_t idle_ms = evictable_idle_ms(other);
         if (idle_ms > 0 && idle_ms >= longest_ms) {
             found = other;
             longest_ms = idle_ms;
@@ -25,10 +605,10 @@ static void on_client(void *context, int client) {
     struct http_server *server = context;
     struct http_connection *idle = server->count >= CONNECTIONS_MAX ? find_longest_idle(server) : NULL;
     if (idle != NULL) {
-        http_connection_evict(idle);
+        evict_connection(idle);
     }
-    http_connection_open(server, client);
-    http_server_accept(server);
+    open_connection(server, client);
+    resume_accepting(server);
 }
 
 static void on_accept_error(void *context, int error) {
@@ -37,10 +617,11 @@ static void on_accept_error(void *context, int error) {
 }
 
 static void on_retry(uv_timer_t *timer) {
-    http_server_accept(timer->data);
+    resume_accepting(timer->data);
 }
 
-void http_server_accept(struct http_server *server) {
+/* Resumes accepting if the server is below its connection limit, or a connection is idle. */
+static void resume_accepting(struct http_server *server) {
     bool has_slot = server->count < CONNECTIONS_MAX || find_longest_idle(server) != NULL;
     acceptor_open(&server->clients, has_slot);
     if (!has_slot && !server->has_stopped) {
@@ -71,7 +652,7 @@ static void for_each_connection(struct http_server *server, void (*action)(struc
 }
 
 void http_server_abort_pending(struct http_server *server) {
-    for_each_connection(server, http_connection_abort_pending);
+    for_each_connection(server, abort_if_pending);
 }
 
 void http_server_stop(struct http_server *server) {
@@ -81,6 +662,6 @@ void http_server_stop(struct http_server *server) {
     if (server->productions == NULL) { /* otherwise slices.c closes it, when it has refused them all */
         uv_close((uv_handle_t *)&server->next_slice, NULL);
     }
-    for_each_connection(server, http_connection_stop);
+    for_each_connection(server, stop_connection);
     http_turns_stop(&server->turns);
 }

@@ -4,6 +4,7 @@
 #define SELKIE_AGENT_HTTP_SERVER_H
 
 #include "agent/http/acceptor.h"
+#include "agent/http/body.h"
 #include "agent/http/parser.h"
 #include "agent/http/turns.h"
 #include "selkie/inet.h"
@@ -99,5 +100,15 @@ void http_send_last_line(struct http_request *request, const char *line);
 
 /* Ends the stream, and releases the request. */
 void http_end_lines(struct http_request *request);
+
+/* ---- For slices.c ---- */
+
+struct http_server *http_request_server(const struct http_request *request);
+
+/* Returns true if the connection is closed, so that the response would be discarded. */
+bool http_request_is_abandoned(const struct http_request *request);
+
+/* Like http_respond with status 200. Takes ownership of the body. */
+void http_respond_with_body(struct http_request *request, const char *type, struct http_body body);
 
 #endif

@@ -1,7 +1,5 @@
 #include "agent/http/slices.h"
 
-#include "agent/http/connection.h"
-
 #include <stdlib.h>
 
 #define SLICE_NS UINT64_C(1000000)

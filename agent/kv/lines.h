@@ -3,8 +3,8 @@
 #ifndef SELKIE_AGENT_KV_LINES_H
 #define SELKIE_AGENT_KV_LINES_H
 
-#include "agent/kv/change_set.h"
 #include "agent/kv/entry.h"
+#include "agent/kv/feed.h"
 #include "selkie/node.h"
 
 struct agent;

@@ -3,8 +3,10 @@
 #ifndef SELKIE_AGENT_SERVICES_SERVICES_H
 #define SELKIE_AGENT_SERVICES_SERVICES_H
 
-#include "agent/services/own_instance.h"
+#include "agent/checks/checks.h"
 #include "agent/settings/options.h"
+
+struct agent;
 
 struct services {
     struct own_instance *first;

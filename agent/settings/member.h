@@ -1,4 +1,4 @@
-/* Settings of the member that can change while it runs: tags and seeds. */
+/* Settings of the member that can change while it runs: tags, seeds and keys. */
 #ifndef SELKIE_AGENT_SETTINGS_MEMBER_H
 #define SELKIE_AGENT_SETTINGS_MEMBER_H
 
@@ -17,5 +17,16 @@ bool member_publish_tags(struct agent *agent, struct error *error);
 
 /* Replaces the seeds with this comma-separated list. */
 bool member_set_seeds(struct agent *agent, const char *seeds, struct error *error);
+
+/* ---- Encryption keys ---- */
+
+/* Reads the key file, if one is configured. */
+bool member_read_keys(const struct agent_options *options, struct cluster_keys *keys, struct error *error);
+
+/* Replaces the node's keys. There must be at least one key. */
+bool member_set_keys(struct agent *agent, const struct cluster_keys *keys, struct error *error);
+
+/* Implements host.store_keys: writes the key file, and updates the agent's copy of the keys. */
+const char *member_store_keys(void *ctx, const struct selkie_node_key_change *change);
 
 #endif

@@ -1,13 +1,13 @@
 #include "agent/settings/options.h"
 
 #include "agent/base/systemd.h"
+#include "agent/checks/target.h"
+#include "agent/programs/invocation.h"
 #include "agent/settings/address_text.h"
-#include "agent/settings/profile.h"
 #include "agent/settings/seed_list.h"
 #include "agent/settings/sources.h"
-#include "agent/settings/warnings.h"
 #include "base/panic.h"
-#include "cli/config_value.h"
+#include "cli/config_file.h"
 #include "cli/memory.h"
 #include "cli/plain_text.h"
 #include "selkie/uv.h"
@@ -360,6 +360,75 @@ static const struct setting_group groups[] = {
 
 const struct setting_groups agent_settings = {"agent", groups, sizeof groups / sizeof *groups};
 
+/* ---- Warnings ---- */
+
+static void warn_of_shell_syntax(const char *setting, const char *noun, const char *program, struct origins *origins) {
+    struct invocation invocation = invocation_make(program, false);
+    struct error message;
+    if (invocation.has_shell_syntax) {
+        error_set(&message, "the %s %s: " SHELL_SYNTAX_ADVICE, noun, invocation.name);
+        origins_locate_value(origins, setting, program, &message);
+        origins_add_notice(origins, SELKIE_LOG_ERROR, &message);
+    }
+    invocation_free(&invocation);
+}
+
+/* host= and status= are left out: they mean nothing to a program's check, and programs such as psql take them. */
+static void warn_of_late_options(const char *check, struct origins *origins) {
+    static const char *const options[] = {"every=", "timeout=", "failures=", "grace=", NULL};
+    struct target target;
+    struct error message;
+    if (!target_read(&target, check_target(check), &message) || target.kind != TARGET_PROGRAM) {
+        return;
+    }
+    struct invocation invocation = invocation_make(target.program, false);
+    for (size_t i = 0; invocation.words[i] != NULL; i++) {
+        for (const char *const *option = options; *option != NULL; option++) {
+            if (strncmp(invocation.words[i], *option, strlen(*option)) == 0) {
+                error_set(&message, "the check %s gets %s as an argument: options of a check go before the program",
+                          invocation.name, *option);
+                origins_locate_value(origins, "check", target.program, &message);
+                origins_add_notice(origins, SELKIE_LOG_WARNING, &message);
+            }
+        }
+    }
+    invocation_free(&invocation);
+}
+
+static void warn_of_hidden_tags(const struct agent_options *options, struct origins *origins) {
+    const char *service = tag_list_find(&options->tags, "service", strlen("service"));
+    const char *port = tag_list_find(&options->tags, "port", strlen("port"));
+    char text[INSTANCE_ID_SIZE];
+    struct instance_id by_name, with_port;
+    struct error message;
+    if (service == NULL || port == NULL || !service_name_is_valid(service)) {
+        return;
+    }
+    snprintf(text, sizeof text, "%s:%s", service, port);
+    if (instance_id_read(&by_name, service, &message) && instance_id_read(&with_port, text, &message) &&
+        !service_settings_have(options, &by_name) && !service_settings_have(options, &with_port)) {
+        error_set(&message, "the tag port has no effect, because the service %s has another port: add --service %s",
+                  service, text);
+        origins_add_notice(origins, SELKIE_LOG_WARNING, &message);
+    }
+}
+
+/* Adds a notice for each of them. */
+static void settings_warn(const struct agent_options *options, struct origins *origins) {
+    for (const char *text = options->handlers.texts; *text != '\0' && !options->serf_handlers;
+         text += strlen(text) + 1) {
+        warn_of_shell_syntax("on", "handler", handler_program(text), origins);
+    }
+    for (const char *text = options->seed_commands.texts; *text != '\0'; text += strlen(text) + 1) {
+        warn_of_shell_syntax("join", "seed program", text, origins);
+    }
+    for (const char *text = options->checks.texts; *text != '\0'; text += strlen(text) + 1) {
+        warn_of_late_options(text, origins);
+    }
+    warn_of_hidden_tags(options, origins);
+    election_settings_warn(options, origins);
+}
+
 /* ---- Settings that depend on each other ---- */
 
 /* An empty SELKIE_KEY is usually a mistake, and would leave this member's packets in plaintext. */
@@ -456,4 +525,30 @@ void agent_options_keep(struct agent_options *options, const struct agent_option
     for (; setting != NULL; setting = next_restart_setting(setting->name)) {
         memcpy((char *)options + setting->offset, (const char *)running + setting->offset, setting->size);
     }
+}
+
+/* ---- Timing profiles ---- */
+
+void profile_fill(enum agent_profile profile, struct selkie_config *config) {
+    if (profile == PROFILE_WAN) {
+        selkie_config_wan(config, 1); /* the size-dependent values adapt at run time */
+        return;
+    }
+    selkie_config_lan(config, 1);
+    if (profile == PROFILE_LOCAL) {
+        config->probe_period_us = PROFILE_MIN_PROBE_PERIOD;
+        config->probe_rtt_us = SELKIE_MS(100);
+    }
+}
+
+/* A healthy member can be silent for a probe period. */
+bool profile_check(const struct agent_options *options, struct error *error) {
+    char min[VALUE_TEXT_SIZE], given[VALUE_TEXT_SIZE];
+    struct selkie_config config;
+    uint64_t us = options->failed_after_us;
+    SELKIE_INIT(&config);
+    profile_fill(options->profile, &config);
+    return us == 0 || us >= config.probe_period_us ||
+           error_set(error, "--failed-after %s is too short: at least %s is expected with this profile",
+                     format_duration(given, us), format_duration(min, config.probe_period_us));
 }

@@ -74,4 +74,13 @@ const char *agent_options_difference(const struct agent_options *a, const struct
 /* Copies the settings that need a restart from `running`, so that `options` describes what is in effect. */
 void agent_options_keep(struct agent_options *options, const struct agent_options *running);
 
+/* ---- Timing profiles ---- */
+
+void profile_fill(enum agent_profile profile, struct selkie_config *config);
+
+#define PROFILE_MIN_PROBE_PERIOD SELKIE_MS(250) /* of all profiles */
+
+/* Checks --failed-after, whose lower limit follows from the profile. */
+bool profile_check(const struct agent_options *options, struct error *error);
+
 #endif

@@ -1,7 +1,6 @@
 #include "agent/supervisor/wrapper.h"
 
 #include "agent/supervisor/executable.h"
-#include "agent/supervisor/shell_syntax.h"
 #include "cli/memory.h"
 #include "selkie/schedule.h"
 
