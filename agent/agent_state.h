@@ -15,21 +15,17 @@
 #include "agent/settings/key_file.h"
 #include "agent/settings/options.h"
 #include "agent/settings/token.h"
+#include "base/list.h"
 #include "selkie/uv.h"
 
 enum { SIGNAL_COUNT = 3, LEAVE_REQUESTS_MAX = 64 };
 
-struct join_wait;
 struct reachability;
 struct registry;
 struct job_runs;
 struct job_quorum;
 struct reachability_matrix;
-struct query_request;
-struct survey;
-struct monitor;
 struct dns;
-struct seed_search;
 struct watchdog;
 
 /* An address of --http. It has no server if a wildcard address with the same port covers it. */
@@ -56,7 +52,7 @@ struct agent {
     size_t http_listener_count;
     struct http_tokens http_tokens;
     struct dns *dns;               /* NULL: off */
-    struct seed_search *searches;  /* the programs that list hosts to join */
+    struct list searches;          /* the programs that list hosts to join */
     struct registry *registry;     /* NULL: not used yet */
     struct job_runs *job_runs;     /* NULL: not used yet */
     struct watchdog *watchdog;     /* NULL: systemd does not watch the agent */
@@ -70,13 +66,13 @@ struct agent {
     bool remembers_members;               /* the snapshot had other members */
     bool has_joined;                      /* at any time since the start */
     uint64_t joined_ms, member_joined_ms; /* in loop time: when it first joined, and the latest other member */
-    struct join_wait *join_waits;
+    struct list join_waits;               /* requests that wait until the agent has joined */
     struct http_request *leave_requests[LEAVE_REQUESTS_MAX]; /* answered when the agent has left */
     size_t leave_request_count;
     struct reachability *reachability;               /* the test in progress; NULL: none */
-    struct query_request *queries;                   /* queries in progress */
+    struct list queries;                             /* queries in progress */
     struct reachability_matrix *reachability_matrix; /* NULL: none in progress */
-    struct survey *surveys;                          /* queries to all members, and their cached answers */
+    struct list surveys;                             /* queries to all members, and their cached answers */
     struct accused_list accused;
     struct custom_events custom_events;
     struct handlers handlers;
@@ -84,9 +80,9 @@ struct agent {
     struct services services;
     struct lost_instances lost;
     struct kv_readers kv;
-    struct monitor *monitors; /* clients that stream events */
-    uv_timer_t *heartbeat;    /* for server-sent event streams; NULL: there are none */
-    struct history history;   /* recent events and log lines */
+    struct list monitors;   /* clients that stream events */
+    uv_timer_t *heartbeat;  /* for server-sent event streams; NULL: there are none */
+    struct history history; /* recent events and log lines */
 };
 
 /* The callbacks through which the node notifies the agent. Their context is the agent's `member`. */

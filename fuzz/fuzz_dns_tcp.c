@@ -48,7 +48,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size) {
     }
     (void)shutdown(client, SHUT_WR);
     (void)uv_run(&loop, UV_RUN_DEFAULT);
-    FUZZ_MUST(tcp.connections == NULL && uv_loop_close(&loop) == 0);
+    FUZZ_MUST(list_is_empty(&tcp.connections) && uv_loop_close(&loop) == 0);
     FUZZ_MUST(next_message(&expected, &size) == NULL);
     loopback_close(client);
     return 0;

@@ -16,7 +16,7 @@ enum {
 };
 
 struct join_wait {
-    struct join_wait *next;
+    struct list_link link;
     struct agent *agent;
     struct http_request *request;
     join_wait_ready *ready;
@@ -49,11 +49,7 @@ static void free_wait(uv_handle_t *timer) {
 
 /* The wait stays readable until the next iteration of the loop. */
 static void remove_wait(struct join_wait *wait) {
-    struct join_wait **at = &wait->agent->join_waits;
-    while (*at != wait) {
-        at = &(*at)->next;
-    }
-    *at = wait->next;
+    list_remove(&wait->agent->join_waits, &wait->link);
     uv_close((uv_handle_t *)&wait->timer, free_wait);
 }
 
@@ -73,30 +69,21 @@ static void on_tick(uv_timer_t *timer) {
     }
 }
 
-static size_t count_waits(const struct agent *agent) {
-    size_t count = 0;
-    for (const struct join_wait *wait = agent->join_waits; wait != NULL; wait = wait->next) {
-        count++;
-    }
-    return count;
-}
-
 void join_wait(struct agent *agent, struct http_request *request, join_wait_ready *ready) {
     if (knows_cluster(agent)) {
         ready(agent, request);
         return;
     }
-    if (count_waits(agent) == WAITS_MAX) {
+    if (list_length(&agent->join_waits) == WAITS_MAX) {
         respond_error(request, 503, "too many requests are waiting for the agent to join: try again later");
         return;
     }
     struct join_wait *wait = memory_zeroed(1, sizeof *wait);
-    *wait = (struct join_wait){.next = agent->join_waits,
-                               .agent = agent,
+    *wait = (struct join_wait){.agent = agent,
                                .request = request,
                                .ready = ready,
                                .deadline_ms = uv_now(&agent->loop) + TIMEOUT_S * UINT64_C(1000)};
-    agent->join_waits = wait;
+    list_prepend(&agent->join_waits, &wait->link);
     (void)uv_timer_init(&agent->loop, &wait->timer);
     wait->timer.data = wait;
     (void)uv_timer_start(&wait->timer, on_tick, TICK_MS, TICK_MS);
@@ -104,8 +91,7 @@ void join_wait(struct agent *agent, struct http_request *request, join_wait_read
 }
 
 void join_waits_stop(struct agent *agent) {
-    while (agent->join_waits != NULL) {
-        struct join_wait *wait = agent->join_waits;
+    for (struct join_wait *wait; (wait = LIST_FRONT(&agent->join_waits, struct join_wait, link)) != NULL;) {
         remove_wait(wait);
         respond_error(wait->request, 503, "the agent has stopped");
     }

@@ -192,7 +192,7 @@ struct kv_watch {
 static bool is_synced_due(const struct kv_watch *watch) {
     return !watch->has_sent_synced && watch->walk.position == KV_WALK_AT_END &&
            (watch->began_synced ||
-            (watch->feed.changes.first == NULL && selkie_node_kv_is_synced(watch->agent->member.node)));
+            (list_is_empty(&watch->feed.changes.queue) && selkie_node_kv_is_synced(watch->agent->member.node)));
 }
 
 static void fill_watch_chunk(struct kv_watch *watch, struct kv_chunk *chunk) {
@@ -202,8 +202,8 @@ static void fill_watch_chunk(struct kv_watch *watch, struct kv_chunk *chunk) {
         if (is_synced_due(watch)) {
             watch->has_sent_synced = true;
             kv_chunk_append(chunk, "{\"kind\":\"synced\"}\n");
-        } else if (changes->first != NULL) {
-            kv_chunk_add_line(chunk, kv_describe_change(watch->agent, changes->first));
+        } else if (!list_is_empty(&changes->queue)) {
+            kv_chunk_add_line(chunk, kv_describe_change(watch->agent, kv_change_set_first(changes)));
             kv_change_set_remove_first(changes);
         } else {
             break;

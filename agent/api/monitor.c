@@ -41,7 +41,7 @@ struct backlog {
 
 /* A streaming client. */
 struct monitor {
-    struct monitor *next;
+    struct list_link link;
     struct agent *agent;
     struct http_request *request;
     struct handler_list events; /* its event filter: `event:deploy=-` */
@@ -53,7 +53,7 @@ struct monitor {
 
 static unsigned count_monitors(const struct agent *agent, bool are_streams) {
     unsigned count = 0;
-    for (const struct monitor *monitor = agent->monitors; monitor != NULL; monitor = monitor->next) {
+    LIST_EACH (monitor, &agent->monitors, const struct monitor, link) {
         count += monitor->is_stream == are_streams;
     }
     return count;
@@ -88,12 +88,9 @@ static void free_timer(uv_handle_t *timer) {
 }
 
 static void on_client_left(void *context) {
-    struct monitor *monitor = context, **at = &monitor->agent->monitors;
+    struct monitor *monitor = context;
     struct agent *agent = monitor->agent;
-    while (*at != monitor) {
-        at = &(*at)->next;
-    }
-    *at = monitor->next;
+    list_remove(&agent->monitors, &monitor->link);
     free_backlog(monitor);
     free(monitor);
     if (agent->heartbeat != NULL && count_monitors(agent, true) == 0) {
@@ -170,9 +167,8 @@ static void publish(struct monitor *monitor, uint64_t number, const char *json) 
 void api_publish_event(struct agent *agent, const struct agent_event *event) {
     char time[LOG_TIME_SIZE];
     uint64_t number = history_add_event(&agent->history, log_time(time), event);
-    char *line = agent->monitors != NULL ? json_line(agent_event_describe(event)) : NULL;
-    for (struct monitor *monitor = agent->monitors, *next; monitor != NULL; monitor = next) {
-        next = monitor->next;
+    char *line = !list_is_empty(&agent->monitors) ? json_line(agent_event_describe(event)) : NULL;
+    LIST_EACH_SAFE (monitor, &agent->monitors, struct monitor, link) {
         if (wants_event(monitor, event)) {
             publish(monitor, number, line);
         }
@@ -183,9 +179,9 @@ void api_publish_event(struct agent *agent, const struct agent_event *event) {
 void api_publish_log_line(void *context, enum selkie_log_level level, const char *time, const char *message) {
     struct agent *agent = context;
     uint64_t number = history_add_line(&agent->history, time, level, message);
-    char *line = agent->monitors != NULL ? json_line(describe_line(time, log_level_names[level], message)) : NULL;
-    for (struct monitor *monitor = agent->monitors, *next; monitor != NULL; monitor = next) {
-        next = monitor->next;
+    char *line =
+        !list_is_empty(&agent->monitors) ? json_line(describe_line(time, log_level_names[level], message)) : NULL;
+    LIST_EACH_SAFE (monitor, &agent->monitors, struct monitor, link) {
         if (wants_line(monitor, level)) {
             publish(monitor, number, line);
         }
@@ -196,8 +192,7 @@ void api_publish_log_line(void *context, enum selkie_log_level level, const char
 /* Heartbeats let both the client and the agent detect a dead connection. */
 static void on_heartbeat(uv_timer_t *timer) {
     struct agent *agent = timer->data;
-    for (struct monitor *monitor = agent->monitors, *next; monitor != NULL; monitor = next) {
-        next = monitor->next;
+    LIST_EACH_SAFE (monitor, &agent->monitors, struct monitor, link) {
         if (monitor->is_stream) {
             send_text(monitor, "event: heartbeat\ndata: {}\n");
         }
@@ -322,12 +317,14 @@ static struct monitor *new_monitor(struct agent *agent, struct http_request *req
     return monitor;
 }
 
+/* The monitor may have been freed, so only its address is used. */
 static bool is_connected(const struct agent *agent, const struct monitor *monitor) {
-    const struct monitor *other = agent->monitors;
-    while (other != NULL && other != monitor) {
-        other = other->next;
+    LIST_EACH (other, &agent->monitors, const struct monitor, link) {
+        if (other == monitor) {
+            return true;
+        }
     }
-    return other != NULL;
+    return false;
 }
 
 /* The client may disconnect at any time, which frees the monitor. */
@@ -349,8 +346,7 @@ static void start_monitor(struct monitor *monitor, const struct history_range *h
     struct agent *agent = monitor->agent;
     monitor->backlog = memory_zeroed(1, sizeof *monitor->backlog);
     *monitor->backlog = (struct backlog){.range = *history_range, .before = agent->history.count};
-    monitor->next = agent->monitors;
-    agent->monitors = monitor;
+    list_prepend(&agent->monitors, &monitor->link);
     monitor->is_over = !history_range->follows;
     if (monitor->is_stream) {
         start_heartbeat(agent);

@@ -11,7 +11,7 @@ enum { TEXTS_SIZE = 1024 }; /* more than an event can have */
 
 /* A query in progress. */
 struct query_request {
-    struct query_request *next;
+    struct list_link link;
     struct agent *agent;
     uint64_t number;              /* assigned by the node */
     struct http_request *request; /* NULL: nobody waits for the answers any more */
@@ -23,11 +23,7 @@ struct query_request {
 /* ---- The response ---- */
 
 static void forget(struct query_request *query) {
-    struct query_request **at = &query->agent->queries;
-    while (*at != query) {
-        at = &(*at)->next;
-    }
-    *at = query->next;
+    list_remove(&query->agent->queries, &query->link);
     free(query);
 }
 
@@ -68,12 +64,18 @@ static json_t *describe_reply(const struct agent *agent, const struct selkie_nod
     return object;
 }
 
+static struct query_request *find_query(const struct agent *agent, uint64_t number) {
+    LIST_EACH (query, &agent->queries, struct query_request, link) {
+        if (query->number == number) {
+            return query;
+        }
+    }
+    return NULL;
+}
+
 void api_replied(struct agent *agent, const struct selkie_node_reply *reply) {
     bool is_known = survey_replied(agent, reply) || reachability_matrix_replied(agent, reply);
-    struct query_request *query = is_known ? NULL : agent->queries;
-    while (query != NULL && query->number != reply->query) {
-        query = query->next;
-    }
+    struct query_request *query = is_known ? NULL : find_query(agent, reply->query);
     if (query == NULL) {
         return;
     }
@@ -162,8 +164,8 @@ void post_query(struct agent *agent, struct http_request *request) {
         return;
     }
     struct query_request *query = memory_zeroed(1, sizeof *query);
-    *query = (struct query_request){.next = agent->queries, .agent = agent, .request = request, .is_starting = true};
-    agent->queries = query;
+    *query = (struct query_request){.agent = agent, .request = request, .is_starting = true};
+    list_prepend(&agent->queries, &query->link);
     if (send_query(query, body, &status, &error)) { /* this agent may answer at once */
         begin_lines(query);
         query->is_starting = false;

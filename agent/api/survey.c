@@ -26,7 +26,7 @@ struct survey_kind {
 };
 
 struct survey {
-    struct survey *next;
+    struct list_link link;
     struct agent *agent;
     const struct survey_kind *kind;
     uv_timer_t timer;
@@ -47,11 +47,7 @@ static void free_survey(uv_handle_t *timer) {
 }
 
 static void end_survey(struct survey *survey) {
-    struct survey **at = &survey->agent->surveys;
-    while (*at != survey) {
-        at = &(*at)->next;
-    }
-    *at = survey->next;
+    list_remove(&survey->agent->surveys, &survey->link);
     uv_close((uv_handle_t *)&survey->timer, free_survey);
 }
 
@@ -81,8 +77,9 @@ static int start_survey(struct agent *agent, const struct survey_kind *kind, str
     struct selkie_node_query query = {
         .struct_size = sizeof query, .name = kind->query, .timeout_us = SELKIE_MS(ANSWER_MS)};
     struct survey *survey = memory_zeroed(1, sizeof *survey);
-    *survey = (struct survey){.next = agent->surveys, .agent = agent, .kind = kind, .members = member_table_new()};
-    *started = agent->surveys = survey;
+    *survey = (struct survey){.agent = agent, .kind = kind, .members = member_table_new()};
+    list_prepend(&agent->surveys, &survey->link);
+    *started = survey;
     (void)uv_timer_init(&agent->loop, &survey->timer);
     survey->timer.data = survey;
     (void)uv_timer_start(&survey->timer, on_tick, TICK_MS, TICK_MS);
@@ -94,9 +91,9 @@ static int start_survey(struct agent *agent, const struct survey_kind *kind, str
 }
 
 bool survey_replied(struct agent *agent, const struct selkie_node_reply *reply) {
-    struct survey *survey = agent->surveys;
+    struct survey *survey = LIST_FRONT(&agent->surveys, struct survey, link);
     while (survey != NULL && (survey->is_complete || survey->query != reply->query)) {
-        survey = survey->next;
+        survey = LIST_AFTER(survey, struct survey, link);
     }
     if (survey == NULL) {
         return false;
@@ -113,9 +110,9 @@ bool survey_replied(struct agent *agent, const struct selkie_node_reply *reply) 
 }
 
 static void serve_survey(struct agent *agent, const struct survey_kind *kind, struct http_request *request) {
-    struct survey *survey = agent->surveys;
+    struct survey *survey = LIST_FRONT(&agent->surveys, struct survey, link);
     while (survey != NULL && survey->kind != kind) {
-        survey = survey->next;
+        survey = LIST_AFTER(survey, struct survey, link);
     }
     int failed = survey == NULL ? start_survey(agent, kind, &survey) : 0;
     if (failed != 0) {

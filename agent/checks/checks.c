@@ -25,7 +25,7 @@ enum check_phase {
 };
 
 struct check {
-    struct check *next;
+    struct list_link link;
     struct checks *checks;  /* NULL: the check was removed, and is closing */
     char *text;             /* the target */
     struct target target;   /* points into the text. Its options include the defaults */
@@ -43,24 +43,25 @@ struct check {
 
 /* ---- Results ---- */
 
-/* Returns the first check that has this state, or NULL. */
-static const struct check *find_check(const struct checks *checks, enum health_state state) {
-    const struct check *check = checks->first;
-    while (check != NULL && check->health.state != state) {
-        check = check->next;
+static bool has_check_in(const struct checks *checks, enum health_state state) {
+    LIST_EACH (check, &checks->list, const struct check, link) {
+        if (check->health.state == state) {
+            return true;
+        }
     }
-    return check;
+    return false;
 }
 
 enum health_state checks_state(const struct checks *checks) {
-    return find_check(checks, HEALTH_FAILING) != NULL   ? HEALTH_FAILING
-           : find_check(checks, HEALTH_UNKNOWN) != NULL ? HEALTH_UNKNOWN
-                                                        : HEALTH_PASSING;
+    if (has_check_in(checks, HEALTH_FAILING)) {
+        return HEALTH_FAILING;
+    }
+    return has_check_in(checks, HEALTH_UNKNOWN) ? HEALTH_UNKNOWN : HEALTH_PASSING;
 }
 
 const char *checks_reason(const struct checks *checks) {
     enum health_state state = checks_state(checks);
-    for (const struct check *check = checks->first; check != NULL; check = check->next) {
+    LIST_EACH (check, &checks->list, const struct check, link) {
         if (check->health.state == state && state != HEALTH_PASSING && check->reason[0] != '\0') {
             return check->reason;
         }
@@ -227,7 +228,7 @@ static void abort_run(const struct check *check) {
 }
 
 void checks_restart(struct checks *checks) {
-    for (struct check *check = checks->first; check != NULL; check = check->next) {
+    LIST_EACH (check, &checks->list, struct check, link) {
         check->health = (struct health){.state = HEALTH_UNKNOWN};
         check->reason[0] = '\0';
         check->starting_ms = uv_now(checks->host->loop);
@@ -286,17 +287,13 @@ static void update_check(struct check *check, const struct check_options *defaul
     }
 }
 
-/* Removes the check with this text from a list. NULL: there is none. */
-static struct check *unlink_check(struct check **list, const char *text) {
-    while (*list != NULL && strcmp((*list)->text, text) != 0) {
-        list = &(*list)->next;
+static struct check *find_check(const struct list *list, const char *text) {
+    LIST_EACH (check, list, struct check, link) {
+        if (strcmp(check->text, text) == 0) {
+            return check;
+        }
     }
-    struct check *check = *list;
-    if (check != NULL) {
-        *list = check->next;
-        check->next = NULL;
-    }
-    return check;
+    return NULL;
 }
 
 static void on_closed(uv_handle_t *timer) {
@@ -305,8 +302,8 @@ static void on_closed(uv_handle_t *timer) {
     free_if_done(check);
 }
 
-static void close_checks(struct check *first) {
-    for (struct check *check = first; check != NULL; check = check->next) {
+static void close_checks(struct list *list) {
+    for (struct check *check; (check = LIST_POP(list, struct check, link)) != NULL;) {
         check->checks = NULL;
         abort_run(check);
         uv_close((uv_handle_t *)&check->timer, on_closed);
@@ -315,21 +312,22 @@ static void close_checks(struct check *first) {
 
 void checks_use(struct checks *checks, const char *const *targets, const struct check_options *defaults,
                 uint64_t delay_ms) {
-    struct check *before = checks->first, **last = &checks->first;
+    struct list before = checks->list;
     SELKIE_ASSERT(defaults->every_ms > 0);
-    checks->first = NULL;
-    for (; *targets != NULL; targets++, last = &(*last)->next) {
-        *last = unlink_check(&before, *targets);
-        if (*last != NULL) {
-            update_check(*last, defaults);
+    checks->list = (struct list){0};
+    for (; *targets != NULL; targets++) {
+        struct check *check = find_check(&before, *targets);
+        if (check != NULL) {
+            list_remove(&before, &check->link);
+            update_check(check, defaults);
         } else {
-            *last = new_check(checks, *targets, defaults, delay_ms);
+            check = new_check(checks, *targets, defaults, delay_ms);
         }
+        list_append(&checks->list, &check->link);
     }
-    close_checks(before);
+    close_checks(&before);
 }
 
 void checks_stop(struct checks *checks) {
-    close_checks(checks->first);
-    checks->first = NULL;
+    close_checks(&checks->list);
 }

@@ -6,6 +6,7 @@
 #include "agent/checks/health.h"
 #include "agent/programs/environment.h"
 #include "agent/services/instance.h"
+#include "base/list.h"
 
 #include <uv.h>
 
@@ -22,12 +23,10 @@ struct check_host {
     uint64_t failed_runs;                                       /* for metrics */
 };
 
-struct check;
-
 struct checks {
     struct check_host *host;
     void *context;
-    struct check *first; /* private; in the order of the settings */
+    struct list list; /* in the order of the settings */
 };
 
 /* Replaces the set of checks. `targets` are valid for target_read, and end with NULL. Checks that already existed keep

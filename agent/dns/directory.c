@@ -212,29 +212,15 @@ const struct listing *directory_find_listing(const struct directory *directory, 
 
 /* ---- Suspect and failed members ---- */
 
-static void append_failed(struct directory *directory, struct directory_member *member) {
-    struct directory_member *last = directory->last_failed;
-    member->failed_at_ms = directory->now_ms;
-    member->previous_failed = last;
-    member->next_failed = NULL;
-    *(last != NULL ? &last->next_failed : &directory->first_failed) = member;
-    directory->last_failed = member;
-}
-
-static void unlink_failed(struct directory *directory, const struct directory_member *member) {
-    struct directory_member *previous = member->previous_failed, *next = member->next_failed;
-    *(previous != NULL ? &previous->next_failed : &directory->first_failed) = next;
-    *(next != NULL ? &next->previous_failed : &directory->last_failed) = previous;
-}
-
 static void set_status(struct directory *directory, struct directory_member *member, enum selkie_member_status status) {
     if (status == member->status) {
         return;
     }
     if (member->status == SELKIE_MEMBER_FAILED) {
-        unlink_failed(directory, member);
+        list_remove(&directory->failed, &member->failed_link);
     } else if (status == SELKIE_MEMBER_FAILED) {
-        append_failed(directory, member);
+        member->failed_at_ms = directory->now_ms;
+        list_append(&directory->failed, &member->failed_link);
     }
     directory->silent_count -= member->status != SELKIE_MEMBER_ALIVE;
     directory->silent_count += status != SELKIE_MEMBER_ALIVE;
@@ -324,21 +310,19 @@ bool directory_follow(struct directory *directory, const struct selkie_inet *add
 }
 
 void directory_follow_failed(struct directory *directory) {
-    struct directory_member *next;
-    for (struct directory_member *member = directory->first_failed; member != NULL; member = next) {
+    LIST_EACH_SAFE (member, &directory->failed, struct directory_member, failed_link) {
         const struct selkie_inet address = member->address;
-        next = member->next_failed;
         (void)directory_follow(directory, &address);
     }
 }
 
 void directory_expire(struct directory *directory, uint64_t now_ms, uint64_t keep_ms) {
-    struct directory_member *member = directory->first_failed;
     directory->now_ms = now_ms;
-    while (member != NULL && now_ms - member->failed_at_ms >= keep_ms) {
-        struct directory_member *next = member->next_failed;
+    LIST_EACH_SAFE (member, &directory->failed, struct directory_member, failed_link) {
+        if (now_ms - member->failed_at_ms < keep_ms) {
+            break;
+        }
         remove_member(directory, member);
-        member = next;
     }
 }
 

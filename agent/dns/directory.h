@@ -5,6 +5,7 @@
 #ifndef SELKIE_AGENT_DNS_DIRECTORY_H
 #define SELKIE_AGENT_DNS_DIRECTORY_H
 
+#include "base/list.h"
 #include "selkie/node.h"
 
 /* Finds the member at an address, as selkie_node_find does. */
@@ -19,8 +20,8 @@ struct directory {
     uint64_t version;      /* rises whenever a listing is added or removed, or the status of a member changes */
     size_t routable_count; /* of the members whose address is not a loopback address */
     size_t silent_count;   /* of the members that are suspect or failed */
-    struct directory_member *first_failed, *last_failed; /* a list, in the order of their failures */
-    uint64_t now_ms;                                     /* as of the last directory_expire */
+    struct list failed;    /* members, in the order of their failures */
+    uint64_t now_ms;       /* as of the last directory_expire */
 };
 
 /* From best to worst. */
@@ -46,7 +47,7 @@ struct directory_member {
     struct selkie_inet address;
     enum selkie_member_status status; /* never LEFT */
     uint64_t failed_at_ms;
-    struct directory_member *previous_failed, *next_failed;
+    struct list_link failed_link;
     bool is_self;
     struct directory_entry *host; /* the entry of its own name; NULL: that is not a valid host name */
     struct listing *listings;     /* the first is that of the member under the key of its address */

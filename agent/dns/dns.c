@@ -33,7 +33,7 @@ struct dns {
     uint64_t interfaces_read_at_ms, failed_read_at_ms;
     uint64_t member_added_at_ms;  /* 0: no other member has appeared yet */
     uint64_t warned_of_cap_at_ms; /* see is_warning_due */
-    struct dns_listener *listeners;
+    struct list listeners;
     struct dns_tcp tcp;
     uint64_t queries[DNS_RESULTS];
 };
@@ -201,10 +201,9 @@ struct dns_counts dns_counts(const struct dns *dns) {
 /* ---- Listeners ---- */
 
 struct dns_listener {
-    struct dns_listener *next; /* for the caller's list */
+    struct list_link link;
     struct selkie_inet wanted; /* the configured address */
     struct selkie_inet bound;  /* the same, with the port that the system chose for port 0 */
-    /* The remaining fields are private. */
     struct dns_udp udp;
     struct acceptor clients;
     uv_timer_t end;
@@ -299,12 +298,12 @@ static void on_accept_error(void *context, int error) {
 }
 
 const struct selkie_inet *dns_next_address(const struct dns *dns, const struct selkie_inet *last) {
-    const struct dns_listener *listener = dns != NULL ? dns->listeners : NULL;
-    bool is_behind = last == NULL;
-    while (listener != NULL && !is_behind) {
-        is_behind = &listener->bound == last;
-        listener = listener->next;
+    if (dns == NULL) {
+        return NULL;
     }
+    const struct dns_listener *previous = CONTAINER_OF(last, struct dns_listener, bound);
+    const struct dns_listener *listener = previous != NULL ? LIST_AFTER(previous, struct dns_listener, link)
+                                                           : LIST_FRONT(&dns->listeners, struct dns_listener, link);
     return listener != NULL ? &listener->bound : NULL;
 }
 
@@ -328,22 +327,23 @@ static bool is_wanted(const char *addresses, const struct dns_listener *listener
 }
 
 static bool is_open(const struct dns *dns, const struct selkie_inet *wanted) {
-    const struct dns_listener *listener = dns->listeners;
-    while (listener != NULL && !selkie_inet_same_address(&listener->wanted, wanted)) {
-        listener = listener->next;
+    LIST_EACH (listener, &dns->listeners, const struct dns_listener, link) {
+        if (selkie_inet_same_address(&listener->wanted, wanted)) {
+            return true;
+        }
     }
-    return listener != NULL;
+    return false;
 }
 
 /* The wildcard address and a specific address cannot share a port. Returns the conflicting listener, or NULL. */
 static const struct dns_listener *find_overlap(const struct dns *dns, const struct selkie_inet *wanted) {
-    const struct dns_listener *listener = dns->listeners;
-    while (listener != NULL &&
-           (selkie_inet_port(&listener->bound) != selkie_inet_port(wanted) ||
-            (!selkie_inet_is_unspecified(&listener->bound) && !selkie_inet_is_unspecified(wanted)))) {
-        listener = listener->next;
+    LIST_EACH (listener, &dns->listeners, const struct dns_listener, link) {
+        if (selkie_inet_port(&listener->bound) == selkie_inet_port(wanted) &&
+            (selkie_inet_is_unspecified(&listener->bound) || selkie_inet_is_unspecified(wanted))) {
+            return listener;
+        }
     }
-    return listener;
+    return NULL;
 }
 
 static bool addresses_overlap(const struct selkie_inet *a, const struct selkie_inet *b) {
@@ -365,7 +365,7 @@ static const char *find_other_use(const struct agent *agent, const struct selkie
 static bool open_one(struct dns *dns, const char *domain, const char *address, const struct selkie_inet *wanted,
                      struct error *error) {
     char text[SELKIE_INET_TEXT_SIZE];
-    struct dns_listener **end = &dns->listeners, *listener = dns_listener_open(&dns->tcp, address, error);
+    struct dns_listener *listener = dns_listener_open(&dns->tcp, address, error);
     const struct dns_listener *overlap = listener == NULL ? find_overlap(dns, wanted) : NULL;
     const char *setting = listener == NULL ? find_other_use(dns->agent, wanted) : NULL;
     if (setting != NULL) {
@@ -378,10 +378,7 @@ static bool open_one(struct dns *dns, const char *domain, const char *address, c
         error_prefix(error, "--dns %s: ", address);
         return false;
     }
-    while (*end != NULL) {
-        end = &(*end)->next;
-    }
-    *end = listener;
+    list_append(&dns->listeners, &listener->link);
     log_write(&dns->agent->options.log, SELKIE_LOG_INFO, "serving DNS for the domain %s at %s", domain,
               selkie_inet_format(&listener->bound, text));
     return true;
@@ -429,11 +426,9 @@ bool dns_open(struct agent *agent, const struct agent_options *options, struct e
 }
 
 static void close_all_but(struct dns *dns, const char *addresses) {
-    for (struct dns_listener **at = &dns->listeners, *listener; (listener = *at) != NULL;) {
-        if (is_wanted(addresses, listener)) {
-            at = &listener->next;
-        } else {
-            *at = listener->next;
+    LIST_EACH_SAFE (listener, &dns->listeners, struct dns_listener, link) {
+        if (!is_wanted(addresses, listener)) {
+            list_remove(&dns->listeners, &listener->link);
             dns_listener_close(listener);
         }
     }

@@ -15,7 +15,7 @@ enum {
 
 struct dns_connection {
     struct dns_tcp *tcp;
-    struct dns_connection *next;
+    struct list_link link;
     uv_tcp_t stream;
     uv_timer_t silence;
     uv_write_t write;
@@ -25,29 +25,12 @@ struct dns_connection {
     uint8_t bytes[PREFIX_SIZE + DNS_QUESTION_MAX];
 };
 
-/* ---- The list of connections ---- */
+/* ---- Closing ---- */
 
 /* A closing connection is not on the list. */
 static bool is_closing(const struct dns_connection *connection) {
     return uv_is_closing((const uv_handle_t *)&connection->stream) != 0;
 }
-
-static void take_out(struct dns_connection *connection) {
-    struct dns_connection **at = &connection->tcp->connections;
-    while (*at != NULL && *at != connection) {
-        at = &(*at)->next;
-    }
-    if (*at != NULL) {
-        *at = connection->next;
-    }
-}
-
-static void put_first(struct dns_connection *connection) {
-    connection->next = connection->tcp->connections;
-    connection->tcp->connections = connection;
-}
-
-/* ---- Closing ---- */
 
 static void on_timer_closed(uv_handle_t *timer) {
     struct dns_connection *connection = timer->data;
@@ -62,7 +45,7 @@ static void on_stream_closed(uv_handle_t *stream) {
 
 static void disconnect(struct dns_connection *connection) {
     if (!is_closing(connection)) {
-        take_out(connection);
+        list_remove(&connection->tcp->connections, &connection->link);
         uv_close((uv_handle_t *)&connection->stream, on_stream_closed);
     }
 }
@@ -71,11 +54,12 @@ static void on_silence(uv_timer_t *timer) {
     disconnect(timer->data);
 }
 
-/* Evicts the longest-idle connection if this client, or the server as a whole, has too many. */
+/* Evicts the longest-idle connection if this client, or the server as a whole, has too many. The newcomer is first
+ * on the list. */
 static void make_room(struct dns_tcp *tcp, const struct dns_connection *newcomer) {
     struct dns_connection *last = NULL, *last_of_client = NULL;
     unsigned count = 0, count_of_client = 0;
-    for (struct dns_connection *connection = tcp->connections; connection != NULL; connection = connection->next) {
+    LIST_EACH (connection, &tcp->connections, struct dns_connection, link) {
         last = connection;
         count++;
         if (memcmp(connection->client.from.ip, newcomer->client.from.ip, sizeof newcomer->client.from.ip) == 0) {
@@ -83,10 +67,10 @@ static void make_room(struct dns_tcp *tcp, const struct dns_connection *newcomer
             count_of_client++;
         }
     }
-    if (count_of_client >= PER_CLIENT_MAX && !newcomer->client.is_local) {
+    if (count_of_client > PER_CLIENT_MAX && !newcomer->client.is_local) {
         tcp->dropped++;
         disconnect(last_of_client);
-    } else if (count >= CONNECTIONS_MAX) {
+    } else if (count > CONNECTIONS_MAX) {
         tcp->dropped++;
         disconnect(last);
     }
@@ -149,8 +133,8 @@ static void proceed(struct dns_connection *connection) {
         tcp->asked(tcp->context, &connection->client, connection->bytes + PREFIX_SIZE, size - PREFIX_SIZE);
     connection->size -= size;
     memmove(connection->bytes, connection->bytes + size, connection->size);
-    take_out(connection);
-    put_first(connection);
+    list_remove(&connection->tcp->connections, &connection->link);
+    list_prepend(&connection->tcp->connections, &connection->link);
     (void)uv_timer_again(&connection->silence);
     if (reply->size == 0 || !write_answer(connection, reply)) {
         disconnect(connection);
@@ -205,6 +189,7 @@ void dns_tcp_serve(struct dns_tcp *tcp, int socket) {
     (void)uv_tcp_init(tcp->loop, &connection->stream);
     (void)uv_timer_init(tcp->loop, &connection->silence);
     connection->stream.data = connection->silence.data = connection;
+    list_prepend(&tcp->connections, &connection->link);
     if (uv_tcp_open(&connection->stream, socket) != 0) {
         close(socket);
         disconnect(connection);
@@ -218,13 +203,12 @@ void dns_tcp_serve(struct dns_tcp *tcp, int socket) {
     connection->client.uses_tcp = true;
     connection->client.is_local = dns_is_local(&connection->client.from, &connection->client.at);
     make_room(tcp, connection);
-    put_first(connection);
     (void)uv_timer_start(&connection->silence, on_silence, SILENCE_MS, SILENCE_MS);
     proceed(connection);
 }
 
 void dns_tcp_stop(struct dns_tcp *tcp) {
-    while (tcp->connections != NULL) {
-        disconnect(tcp->connections);
+    LIST_EACH_SAFE (connection, &tcp->connections, struct dns_connection, link) {
+        disconnect(connection);
     }
 }

@@ -15,7 +15,7 @@ enum { HELD_MAX = 256, HELD_MS = 500, RETRY_MS = 20 };
 /* A datagram with its addresses. The response must come from the address that the query was sent to, which the system
  * does not know if the socket is bound to the wildcard address. */
 struct datagram {
-    struct datagram *next; /* among the held queries */
+    struct list_link link; /* among the held queries */
     uint64_t held_until_ms;
     struct dns_client client;
     uint8_t bytes[DNS_QUESTION_MAX];
@@ -117,17 +117,15 @@ static bool respond(struct dns_udp *udp, struct datagram *datagram) {
 
 static void on_retry(uv_timer_t *timer) {
     struct dns_udp *udp = timer->data;
-    for (struct datagram **at = &udp->held, *datagram; (datagram = *at) != NULL;) {
+    LIST_EACH_SAFE (datagram, &udp->held, struct datagram, link) {
         datagram->client.can_wait = uv_now(timer->loop) < datagram->held_until_ms;
         if (respond(udp, datagram)) {
-            *at = datagram->next;
+            list_remove(&udp->held, &datagram->link);
             udp->held_count--;
             free(datagram);
-        } else {
-            at = &datagram->next;
         }
     }
-    if (udp->held == NULL) {
+    if (udp->held_count == 0) {
         (void)uv_timer_stop(timer);
     }
 }
@@ -136,8 +134,7 @@ static void hold_query(struct dns_udp *udp, const struct datagram *datagram) {
     struct datagram *copy = memory_resize(NULL, 1, sizeof *copy);
     *copy = *datagram;
     copy->held_until_ms = uv_now(udp->retry.loop) + HELD_MS;
-    copy->next = udp->held;
-    udp->held = copy;
+    list_prepend(&udp->held, &copy->link);
     if (udp->held_count++ == 0) {
         (void)uv_timer_start(&udp->retry, on_retry, RETRY_MS, RETRY_MS);
     }
@@ -180,10 +177,8 @@ int dns_udp_start(struct dns_udp *udp, uv_loop_t *loop, const struct selkie_inet
 }
 
 void dns_udp_stop(struct dns_udp *udp) {
-    while (udp->held != NULL) {
-        struct datagram *datagram = udp->held;
-        udp->held = datagram->next;
-        free(datagram);
+    while (!list_is_empty(&udp->held)) {
+        free(LIST_POP(&udp->held, struct datagram, link));
     }
     uv_close((uv_handle_t *)&udp->retry, NULL);
     uv_close((uv_handle_t *)&udp->poll, NULL);

@@ -3,10 +3,9 @@
 #define SELKIE_AGENT_DNS_UDP_H
 
 #include "agent/dns/answer.h"
+#include "base/list.h"
 
 #include <uv.h>
-
-struct datagram;
 
 struct dns_udp {
     dns_asked *asked;
@@ -14,7 +13,7 @@ struct dns_udp {
     uv_poll_t poll; /* private, like the following fields */
     int socket;
     struct selkie_inet at;
-    struct datagram *held; /* queries that wait for their answer */
+    struct list held; /* queries that wait for their answer */
     size_t held_count;
     uv_timer_t retry;
 };

@@ -69,35 +69,34 @@ static void on_tick(uv_timer_t *timer);
 /* ---- Entries ---- */
 
 struct election *elections_find(const struct elections *elections, const char *name) {
-    struct election *election = elections->first;
-    while (election != NULL && strcasecmp(election->name, name) != 0) {
-        election = election->next;
+    LIST_EACH (election, &elections->list, struct election, link) {
+        if (strcasecmp(election->name, name) == 0) {
+            return election;
+        }
     }
-    return election;
+    return NULL;
 }
 
 static struct election *find_or_add(struct elections *elections, const char *name) {
-    struct election **at = &elections->first;
-    while (*at != NULL && strcmp((*at)->name, name) != 0) {
-        at = &(*at)->next;
+    LIST_EACH (election, &elections->list, struct election, link) {
+        if (strcmp(election->name, name) == 0) {
+            return election;
+        }
     }
-    if (*at == NULL) {
-        *at = memory_zeroed(1, sizeof **at);
-        snprintf((*at)->name, sizeof(*at)->name, "%s", name);
-        (*at)->notified = nobody;
-    }
-    return *at;
+    struct election *election = memory_zeroed(1, sizeof *election);
+    snprintf(election->name, sizeof election->name, "%s", name);
+    election->notified = nobody;
+    list_append(&elections->list, &election->link);
+    return election;
 }
 
 /* Only the timer frees entries, since the node calls back while other functions hold one. */
 static void free_unused(struct elections *elections) {
-    for (struct election **at = &elections->first; *at != NULL;) {
-        struct election *election = *at;
-        if (election->name[0] == '\0' || election->is_voter || election->notified.term != 0 ||
-            election->stopping_term != 0 || election->is_resigning) {
-            at = &election->next;
-        } else {
-            *at = election->next;
+    LIST_EACH_SAFE (election, &elections->list, struct election, link) {
+        bool is_used = election->name[0] == '\0' || election->is_voter || election->notified.term != 0 ||
+                       election->stopping_term != 0 || election->is_resigning;
+        if (!is_used) {
+            list_remove(&elections->list, &election->link);
             free(election);
         }
     }
@@ -330,7 +329,7 @@ static void confirm_stop(struct agent *agent, struct election *election) {
 }
 
 void elections_review(struct agent *agent) {
-    for (struct election *election = agent->elections.first; election != NULL; election = election->next) {
+    LIST_EACH (election, &agent->elections.list, struct election, link) {
         review_candidacy(agent, election);
         confirm_stop(agent, election);
     }
@@ -338,11 +337,12 @@ void elections_review(struct agent *agent) {
 
 /* Returns an election in which this member's work may be running although it should stop, or NULL. */
 static const struct election *find_stopping(const struct agent *agent) {
-    const struct election *election = agent->elections.first;
-    while (election != NULL && election->stopping_term == 0 && !(agent->is_leaving && election->notified.is_self)) {
-        election = election->next;
+    LIST_EACH (election, &agent->elections.list, const struct election, link) {
+        if (election->stopping_term != 0 || (agent->is_leaving && election->notified.is_self)) {
+            return election;
+        }
     }
-    return election;
+    return NULL;
 }
 
 /* ---- Leaving ---- */
@@ -374,9 +374,8 @@ void elections_end(struct agent *agent, void (*ended)(struct agent *agent)) {
 }
 
 void elections_stop(struct elections *elections) {
-    for (struct election *next; elections->first != NULL; elections->first = next) {
-        next = elections->first->next;
-        free(elections->first);
+    while (!list_is_empty(&elections->list)) {
+        free(LIST_POP(&elections->list, struct election, link));
     }
     if (elections->has_timer) {
         uv_close((uv_handle_t *)&elections->timer, NULL);
@@ -391,7 +390,7 @@ static void on_tick(uv_timer_t *timer) {
     bool is_voter = false;
     elections_review(agent);
     free_unused(elections);
-    for (struct election *election = elections->first; election != NULL; election = election->next) {
+    LIST_EACH (election, &elections->list, struct election, link) {
         warn_of_instances(agent, election);
         is_voter = is_voter || election->is_voter;
     }
@@ -422,7 +421,7 @@ static int join_election(struct agent *agent, const struct election_setting *set
 }
 
 static void leave_removed_elections(struct agent *agent, const struct agent_options *options) {
-    for (struct election *election = agent->elections.first; election != NULL; election = election->next) {
+    LIST_EACH (election, &agent->elections.list, struct election, link) {
         bool stays = election->name[0] == '\0' ? options->lead
                                                : election_settings_find(&options->elections, election->name) != NULL;
         if (election->is_voter && !stays && selkie_node_leave_election(agent->member.node, election->name) == 0) {

@@ -7,6 +7,7 @@
 #define SELKIE_AGENT_ELECTIONS_ELECTIONS_H
 
 #include "agent/events/event.h"
+#include "base/list.h"
 #include "cli/error.h"
 #include "selkie/node.h"
 
@@ -52,7 +53,7 @@ struct agent_options;
 
 /* An election that has a leader, or in which this member has a part. The unnamed election always has an entry. */
 struct election {
-    struct election *next;
+    struct list_link link;
     char name[ELECTION_NAME_SIZE];
     struct agent_leader notified; /* the last leader that was delivered; term 0: none */
     bool is_voter, is_supervised;
@@ -67,7 +68,7 @@ struct election {
 };
 
 struct elections {
-    struct election *first;
+    struct list list;
     uv_timer_t timer;
     bool has_timer;
     void (*ended)(struct agent *agent); /* set while the agent waits to leave */

@@ -74,7 +74,7 @@ enum {
 };
 
 struct held_event {
-    struct held_event *next;
+    struct list_link link;
     uint64_t due_ms;
     struct selkie_node_event event;
     char bytes[]; /* the name and the payload, each followed by a NUL */
@@ -98,13 +98,15 @@ static void free_timer(uv_handle_t *timer) {
 
 static void release_events(struct agent *agent, uint64_t now_ms) {
     struct custom_events *events = &agent->custom_events;
-    struct held_event *held;
-    while ((held = events->first) != NULL && (held->due_ms <= now_ms || has_sender_name(agent, &held->event))) {
-        events->first = held->next;
+    for (struct held_event *held; (held = LIST_FRONT(&events->held, struct held_event, link)) != NULL;) {
+        if (held->due_ms > now_ms && !has_sender_name(agent, &held->event)) {
+            return;
+        }
+        list_remove(&events->held, &held->link);
         deliver(agent, &held->event);
         free(held);
     }
-    if (events->first == NULL && events->timer != NULL) {
+    if (events->timer != NULL) {
         uv_close((uv_handle_t *)events->timer, free_timer);
         events->timer = NULL;
     }
@@ -122,8 +124,7 @@ static void hold_event(struct agent *agent, const struct selkie_node_event *even
     held->event = *event;
     held->event.name = memcpy(held->bytes, event->name, name_size);
     held->event.payload = memcpy(held->bytes + name_size, event->payload, event->payload_size);
-    *(events->first != NULL ? &events->last->next : &events->first) = held;
-    events->last = held;
+    list_append(&events->held, &held->link);
     if (events->timer == NULL) {
         events->timer = memory_zeroed(1, sizeof *events->timer);
         (void)uv_timer_init(&agent->loop, events->timer);
@@ -142,7 +143,7 @@ void custom_events_receive(struct agent *agent, const struct selkie_node_event *
     if (now_ms >= events->replay_ends_ms || !agent->options.replay) {
         custom_events_flush(agent);
         deliver(agent, event);
-    } else if (events->first == NULL && has_sender_name(agent, event)) {
+    } else if (list_is_empty(&events->held) && has_sender_name(agent, event)) {
         deliver(agent, event);
     } else {
         hold_event(agent, event);

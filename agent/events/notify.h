@@ -3,6 +3,7 @@
 #define SELKIE_AGENT_EVENTS_NOTIFY_H
 
 #include "agent/events/event.h"
+#include "base/list.h"
 #include "selkie/uv.h"
 
 struct agent;
@@ -23,7 +24,7 @@ void notify_own_data(struct agent *agent);
 
 /* Starts zeroed. */
 struct custom_events {
-    struct held_event *first, *last;
+    struct list held;
     uv_timer_t *timer;       /* NULL while no event is held */
     uint64_t replay_ends_ms; /* in loop time; 0: no event of another member has arrived yet */
 };

@@ -24,42 +24,32 @@ static void on_time_to_start(uv_timer_t *timer);
  * the handler is run with SELKIE_IS_LEADER=yes, and ends when its next run for that election has exited. */
 
 struct duty {
-    struct duty *next;
+    struct list_link link;
     char election[ELECTION_NAME_SIZE];
 };
 
-static bool duties_have(const struct duty *duties, const char *election) {
-    while (duties != NULL && strcmp(duties->election, election) != 0) {
-        duties = duties->next;
+static struct duty *find_duty(const struct list *duties, const char *election) {
+    LIST_EACH (duty, duties, struct duty, link) {
+        if (strcmp(duty->election, election) == 0) {
+            return duty;
+        }
     }
-    return duties != NULL;
+    return NULL;
 }
 
-/* Both are idempotent. */
-static void duties_add(struct duty **duties, const char *election) {
-    if (!duties_have(*duties, election)) {
+static void begin_duty(struct list *duties, const char *election) {
+    if (find_duty(duties, election) == NULL) {
         struct duty *duty = memory_zeroed(1, sizeof *duty);
         snprintf(duty->election, sizeof duty->election, "%s", election);
-        duty->next = *duties;
-        *duties = duty;
+        list_prepend(duties, &duty->link);
     }
 }
 
-static void duties_remove(struct duty **duties, const char *election) {
-    while (*duties != NULL && strcmp((*duties)->election, election) != 0) {
-        duties = &(*duties)->next;
-    }
-    struct duty *duty = *duties;
+static void end_duty(struct list *duties, const char *election) {
+    struct duty *duty = find_duty(duties, election);
     if (duty != NULL) {
-        *duties = duty->next;
+        list_remove(duties, &duty->link);
         free(duty);
-    }
-}
-
-static void duties_free(struct duty *duties) {
-    for (struct duty *next; duties != NULL; duties = next) {
-        next = duties->next;
-        free(duties);
     }
 }
 
@@ -70,7 +60,7 @@ static void duties_free(struct duty *duties) {
  * With --serf-handlers, only one program runs at a time, and all handlers receive events in their global order. */
 
 struct handler {
-    struct handler *next;
+    struct list_link link;
     char *text;            /* the value of --on */
     struct queue queue;    /* delivered one at a time */
     struct queue queries;  /* delivered concurrently */
@@ -78,7 +68,7 @@ struct handler {
     unsigned runs;         /* including the runs for queries */
     unsigned stops;        /* the runs that end a duty */
     bool is_active;        /* false: removed from the settings, or not yet given the members */
-    struct duty *duties;
+    struct list duties;
     uint64_t dropped;   /* since the last warning */
     uint64_t warned_ms; /* the time of that warning */
 };
@@ -111,8 +101,8 @@ static bool must_follow(const struct handler *handler, const struct waiting *wai
 /* What a removed handler started as the leader has to stop before another handler starts it. */
 static bool waits_for_removed_handler(const struct handlers *handlers, const struct handler *handler,
                                       const char *election) {
-    for (const struct handler *other = handlers->first; other != NULL && handler->is_active; other = other->next) {
-        if (!other->is_active && duties_have(other->duties, election)) {
+    LIST_EACH (other, &handlers->list, const struct handler, link) {
+        if (handler->is_active && !other->is_active && find_duty(&other->duties, election) != NULL) {
             return true;
         }
     }
@@ -130,7 +120,7 @@ static bool waits_for_others(const struct handlers *handlers, const struct handl
     if (waiting->event.name != NULL || presence(&waiting->event) == 0 || name[0] == '\0') {
         return false;
     }
-    for (const struct handler *other = handlers->first; other != NULL; other = other->next) {
+    LIST_EACH (other, &handlers->list, const struct handler, link) {
         if (other == handler || handler_match(other->text, &waiting->event) != NULL) {
             continue;
         }
@@ -149,19 +139,22 @@ static bool waits_for_others(const struct handlers *handlers, const struct handl
 /* ---- Scheduling: selection ---- */
 
 static bool is_running_for(const struct handlers *handlers, const struct handler *handler, const char *election) {
-    const struct run *run = handlers->runs;
-    while (run != NULL && !(run->handler == handler && waiting_is_about_election(run->events, election))) {
-        run = run->next;
+    LIST_EACH (run, &handlers->runs, const struct run, link) {
+        if (run->handler == handler && waiting_is_about_election(run->events, election)) {
+            return true;
+        }
     }
-    return run != NULL;
+    return false;
 }
 
 /* Removes an event that ends a duty of this handler and can be delivered now. Returns NULL if there is none. */
-static struct waiting *order_take_stop(const struct agent *agent, struct handler *handler) {
-    for (struct waiting *waiting = handler->queue.first; waiting != NULL && handler->duties != NULL;
-         waiting = waiting->next) {
+static struct waiting *take_stop_event(const struct agent *agent, struct handler *handler) {
+    if (list_is_empty(&handler->duties)) {
+        return NULL; /* the queue can be long */
+    }
+    LIST_EACH (waiting, &handler->queue.events, struct waiting, link) {
         const struct agent_event *event = &waiting->event;
-        if (event->is_about_leader && !event->member.is_self && duties_have(handler->duties, event->election) &&
+        if (event->is_about_leader && !event->member.is_self && find_duty(&handler->duties, event->election) != NULL &&
             !is_running_for(&agent->handlers, handler, event->election)) {
             return queue_remove(&handler->queue, waiting);
         }
@@ -172,7 +165,7 @@ static struct waiting *order_take_stop(const struct agent *agent, struct handler
 /* Queries can be slow and numerous. They must not delay events. */
 static bool may_start(const struct agent *agent, const struct handler *handler, const struct queue *queue) {
     const struct handlers *handlers = &agent->handlers;
-    if (queue->first == NULL) {
+    if (queue_first(queue) == NULL) {
         return false;
     }
     if (agent->options.serf_handlers) {
@@ -181,17 +174,17 @@ static bool may_start(const struct agent *agent, const struct handler *handler, 
     if (queue == &handler->queries) {
         return handlers->running < RUNNING_MAX;
     }
-    return handler->run == NULL && handler->stops == 0 && !waits_for_others(handlers, handler, queue->first);
+    return handler->run == NULL && handler->stops == 0 && !waits_for_others(handlers, handler, queue_first(queue));
 }
 
 /* Returns the queue with the oldest event that can be delivered now, and its handler. Returns NULL if there is none. */
-static struct queue *order_next(struct agent *agent, struct handler **its_handler) {
+static struct queue *choose_next_queue(struct agent *agent, struct handler **its_handler) {
     struct queue *next = NULL;
-    for (struct handler *handler = agent->handlers.first; handler != NULL; handler = handler->next) {
+    LIST_EACH (handler, &agent->handlers.list, struct handler, link) {
         struct queue *const queues[] = {&handler->queue, &handler->queries};
         for (size_t i = 0; i < 2; i++) {
             if (may_start(agent, handler, queues[i]) &&
-                (next == NULL || queues[i]->first->number < next->first->number)) {
+                (next == NULL || queue_first(queues[i])->number < queue_first(next)->number)) {
                 next = queues[i];
                 *its_handler = handler;
             }
@@ -203,28 +196,26 @@ static struct queue *order_next(struct agent *agent, struct handler **its_handle
 /* Returns the number of the first event of another type that is queued for any handler. */
 static uint64_t next_of_other_kind(const struct handlers *handlers, const char *kind) {
     uint64_t next = UINT64_MAX;
-    for (const struct handler *handler = handlers->first; handler != NULL; handler = handler->next) {
-        const struct waiting *waiting = handler->queue.first;
+    LIST_EACH (handler, &handlers->list, const struct handler, link) {
+        const struct waiting *waiting = queue_first(&handler->queue);
         while (waiting != NULL && strcmp(waiting->event.kind, kind) == 0) {
-            waiting = waiting->next;
+            waiting = LIST_AFTER(waiting, struct waiting, link);
         }
         next = waiting != NULL && waiting->number < next ? waiting->number : next;
     }
     return next;
 }
 
-/* Removes the events for the next run from a queue that order_next returned. For Serf, these are all member events of
- * the same type, up to the next event of another type. */
-static struct waiting *order_take(const struct agent *agent, struct queue *queue) {
-    struct waiting *first = queue_take(queue), *last = first;
-    const char *kind = first->event.kind;
-    if (agent->options.serf_handlers && first->event.name == NULL) {
-        uint64_t end = next_of_other_kind(&agent->handlers, kind);
-        while (queue->first != NULL && queue->first->number < end && strcmp(queue->first->event.kind, kind) == 0) {
-            last = last->next = queue_take(queue);
+/* A Serf handler gets all member events of the same type in one run, up to the next event of another type. */
+static void take_more_events(struct run *run, struct queue *queue) {
+    const char *kind = run->events->event.kind;
+    uint64_t end = next_of_other_kind(&run->agent->handlers, kind);
+    LIST_EACH_SAFE (waiting, &queue->events, struct waiting, link) {
+        if (waiting->number >= end || strcmp(waiting->event.kind, kind) != 0) {
+            break;
         }
+        list_append(&run->more_events, &queue_remove(queue, waiting)->link);
     }
-    return first;
 }
 
 /* ---- Timing ---- */
@@ -237,21 +228,22 @@ static void start_soon(struct agent *agent) {
 /* ---- Queries ---- */
 
 static bool is_in_queue(const struct queue *queue, uint64_t query) {
-    const struct waiting *waiting = queue->first;
-    while (waiting != NULL && waiting->event.query != query) {
-        waiting = waiting->next;
+    LIST_EACH (waiting, &queue->events, const struct waiting, link) {
+        if (waiting->event.query == query) {
+            return true;
+        }
     }
-    return waiting != NULL;
+    return false;
 }
 
 /* Returns true if another program is handling the query, or will handle it. */
 static bool is_open(const struct handlers *handlers, uint64_t query) {
-    for (const struct run *run = handlers->runs; run != NULL; run = run->next) {
+    LIST_EACH (run, &handlers->runs, const struct run, link) {
         if (run->events->event.query == query) {
             return true;
         }
     }
-    for (const struct handler *handler = handlers->first; handler != NULL; handler = handler->next) {
+    LIST_EACH (handler, &handlers->list, const struct handler, link) {
         if (is_in_queue(&handler->queue, query) || is_in_queue(&handler->queries, query)) {
             return true;
         }
@@ -300,7 +292,7 @@ static void drop(struct agent *agent, struct handler *handler) {
 
 /* Without a timeout, a program that hangs blocks all others. */
 static void warn_slow_handler(const struct agent *agent) {
-    for (struct run *run = agent->handlers.runs; run != NULL; run = run->next) {
+    LIST_EACH (run, &agent->handlers.runs, struct run, link) {
         if (!run->is_known_as_slow && uv_now(&agent->loop) - run->started_ms > TIMEOUT_MS) {
             run->is_known_as_slow = true;
             log_write(&agent->options.log, SELKIE_LOG_WARNING,
@@ -310,7 +302,7 @@ static void warn_slow_handler(const struct agent *agent) {
 }
 
 static void clear(struct agent *agent, struct queue *queue) {
-    while (queue->first != NULL) {
+    while (queue_first(queue) != NULL) {
         struct waiting *waiting = queue_take(queue);
         uint64_t query = waiting->event.query;
         free(waiting);
@@ -318,21 +310,21 @@ static void clear(struct agent *agent, struct queue *queue) {
             (void)selkie_node_answer(agent->member.node, query, NULL, 0);
         }
     }
-    free(queue->buckets);
-    queue->buckets = NULL;
+    hash_table_free(&queue->by_name, NULL);
 }
 
 /* ---- Running ---- */
 
 static void free_unused(struct handlers *handlers) {
-    for (struct handler **at = &handlers->first; *at != NULL;) {
-        struct handler *handler = *at;
-        if (handler->is_active || handler->runs > 0 || handler->queue.first != NULL) {
-            at = &handler->next;
+    LIST_EACH_SAFE (handler, &handlers->list, struct handler, link) {
+        if (handler->is_active || handler->runs > 0 || queue_first(&handler->queue) != NULL) {
             continue;
         }
-        *at = handler->next;
-        duties_free(handler->duties);
+        list_remove(&handlers->list, &handler->link);
+        LIST_EACH_SAFE (duty, &handler->duties, struct duty, link) {
+            free(duty);
+        }
+        hash_table_free(&handler->queue.by_name, NULL);
         free(handler->text);
         free(handler);
     }
@@ -356,12 +348,8 @@ static void report_failure(const struct run *run, const struct program_end *end)
 static void on_ended(struct run *run, const struct program_end *end) {
     struct agent *agent = run->agent;
     struct handlers *handlers = &agent->handlers;
-    struct run **at = &handlers->runs;
     bool is_good = end->error == 0 && end->exit_code == 0 && end->signal == 0;
-    while (*at != run) {
-        at = &(*at)->next;
-    }
-    *at = run->next;
+    list_remove(&handlers->runs, &run->link);
     handlers->running--;
     run->handler->runs--;
     if (run->handler->run == run) {
@@ -369,7 +357,7 @@ static void on_ended(struct run *run, const struct program_end *end) {
     }
     if (run->is_stop) {
         run->handler->stops--;
-        duties_remove(&run->handler->duties, run->events->event.election);
+        end_duty(&run->handler->duties, run->events->event.election);
     }
     if (!handlers->has_stopped) {
         if (!is_good || (run->is_stop && end->was_stopped)) {
@@ -402,20 +390,23 @@ static uint64_t timeout_ms(const struct agent *agent, const struct waiting *even
 static struct run *start(struct agent *agent, struct handler *handler, struct waiting *events) {
     struct handlers *handlers = &agent->handlers;
     struct run *run = memory_zeroed(1, sizeof *run);
-    *run = (struct run){.next = handlers->runs, .agent = agent, .handler = handler, .events = events};
-    handlers->runs = run;
+    *run = (struct run){.agent = agent, .handler = handler, .events = events};
+    list_prepend(&handlers->runs, &run->link);
     handlers->running++;
     handler->runs++;
     if (events->event.is_about_leader && events->event.member.is_self) {
-        duties_add(&handler->duties, events->event.election);
+        begin_duty(&handler->duties, events->event.election);
+    }
+    if (agent->options.serf_handlers && events->event.name == NULL && !events->event.is_about_leader) {
+        take_more_events(run, &handler->queue);
     }
     run_start(run, handler->text, timeout_ms(agent, events), on_ended);
     return run;
 }
 
 static void start_stops(struct agent *agent) {
-    for (struct handler *handler = agent->handlers.first; handler != NULL; handler = handler->next) {
-        for (struct waiting *stop; (stop = order_take_stop(agent, handler)) != NULL;) {
+    LIST_EACH (handler, &agent->handlers.list, struct handler, link) {
+        for (struct waiting *stop; (stop = take_stop_event(agent, handler)) != NULL;) {
             start(agent, handler, stop)->is_stop = true;
             handler->stops++;
         }
@@ -427,8 +418,8 @@ static void on_time_to_start(uv_timer_t *timer) {
     struct handler *handler;
     struct queue *queue;
     start_stops(agent);
-    while ((queue = order_next(agent, &handler)) != NULL) {
-        struct waiting *events = order_take(agent, queue);
+    while ((queue = choose_next_queue(agent, &handler)) != NULL) {
+        struct waiting *events = queue_take(queue);
         if (is_late(agent, events)) {
             agent->handlers.counts.dropped++;
             free(events);
@@ -437,7 +428,7 @@ static void on_time_to_start(uv_timer_t *timer) {
         } else {
             (void)start(agent, handler, events);
         }
-        if (queue->first == NULL) {
+        if (queue_first(queue) == NULL) {
             warn_dropped(agent, handler);
         }
     }
@@ -466,9 +457,9 @@ static bool is_for(const struct agent *agent, const struct handler *handler, con
 unsigned handlers_run(struct agent *agent, const struct agent_event *event) {
     unsigned count = 0;
     agent->handlers.event_count++;
-    for (struct handler *handler = agent->handlers.first; handler != NULL && !agent->handlers.has_stopped;
-         handler = handler->next) {
-        if (handler->is_active && is_for(agent, handler, event) && add(agent, handler, event)) {
+    LIST_EACH (handler, &agent->handlers.list, struct handler, link) {
+        if (!agent->handlers.has_stopped && handler->is_active && is_for(agent, handler, event) &&
+            add(agent, handler, event)) {
             count++;
         }
     }
@@ -476,15 +467,16 @@ unsigned handlers_run(struct agent *agent, const struct agent_event *event) {
 }
 
 bool handlers_have_duty(const struct handlers *handlers, const char *election) {
-    const struct handler *handler = handlers->first;
-    while (handler != NULL && !duties_have(handler->duties, election)) {
-        handler = handler->next;
+    LIST_EACH (handler, &handlers->list, const struct handler, link) {
+        if (find_duty(&handler->duties, election) != NULL) {
+            return true;
+        }
     }
-    return handler != NULL;
+    return false;
 }
 
 void handlers_abort_start(const struct handlers *handlers, const char *election) {
-    for (struct run *run = handlers->runs; run != NULL; run = run->next) {
+    LIST_EACH (run, &handlers->runs, struct run, link) {
         if (waiting_is_about_election(run->events, election) && run->events->event.member.is_self && !run->is_aborted) {
             run->is_aborted = true;
             program_abort(run->program);
@@ -495,16 +487,14 @@ void handlers_abort_start(const struct handlers *handlers, const char *election)
 /* ---- Settings ---- */
 
 /* Removes the handler with this text from a list, or creates it. */
-static struct handler *claim_handler(struct handler **list, const char *text) {
-    while (*list != NULL && strcmp((*list)->text, text) != 0) {
-        list = &(*list)->next;
+static struct handler *claim_handler(struct list *list, const char *text) {
+    LIST_EACH (handler, list, struct handler, link) {
+        if (strcmp(handler->text, text) == 0) {
+            list_remove(list, &handler->link);
+            return handler;
+        }
     }
-    struct handler *handler = *list;
-    if (handler != NULL) {
-        *list = handler->next;
-        return handler;
-    }
-    handler = memory_zeroed(1, sizeof *handler);
+    struct handler *handler = memory_zeroed(1, sizeof *handler);
     handler->text = memory_copy(text);
     return handler;
 }
@@ -567,7 +557,7 @@ static void deliver_current_state(struct agent *agent, struct handler *handler) 
         }
         roster_deliver_services(&member, deliver_to_new_handler, &new_handler);
     }
-    for (const struct election *election = agent->elections.first; election != NULL; election = election->next) {
+    LIST_EACH (election, &agent->elections.list, const struct election, link) {
         deliver_leader(agent, handler, election->name, &election->notified);
     }
 }
@@ -578,16 +568,16 @@ static void retire_handler(struct agent *agent, struct handler *handler) {
     handler->is_active = false;
     clear(agent, &handler->queue);
     clear(agent, &handler->queries);
-    for (const struct duty *duty = handler->duties; duty != NULL; duty = duty->next) {
+    LIST_EACH (duty, &handler->duties, const struct duty, link) {
         deliver_leader(agent, handler, duty->election, &none);
     }
 }
 
 /* Returns whether an earlier handler runs the same program, for other events. */
 static bool repeats_program(const struct agent *agent, const struct handler *handler) {
-    const struct handler *other = agent->handlers.first;
+    const struct handler *other = LIST_FRONT(&agent->handlers.list, struct handler, link);
     while (other != handler && strcmp(handler_program(other->text), handler_program(handler->text)) != 0) {
-        other = other->next;
+        other = LIST_AFTER(other, struct handler, link);
     }
     return other != handler;
 }
@@ -614,20 +604,25 @@ static void begin(struct agent *agent) {
 
 void handlers_use_settings(struct agent *agent) {
     struct handlers *handlers = &agent->handlers;
-    struct handler *before = handlers->first, **end = &handlers->first;
+    struct list removed = {0};
     if (!handlers->has_begun) {
         begin(agent);
     }
     know_self(agent);
+    list_append_all(&removed, &handlers->list);
     for (const char *text = agent->options.handlers.texts; *text != '\0'; text += strlen(text) + 1) {
-        *end = claim_handler(&before, text);
-        end = &(*end)->next;
+        list_append(&handlers->list, &claim_handler(&removed, text)->link);
     }
-    *end = before;
-    for (struct handler *handler = before; handler != NULL; handler = handler->next) {
+    struct handler *first_removed = LIST_FRONT(&removed, struct handler, link);
+    list_append_all(&handlers->list, &removed);
+    for (struct handler *handler = first_removed; handler != NULL;
+         handler = LIST_AFTER(handler, struct handler, link)) {
         retire_handler(agent, handler);
     }
-    for (struct handler *handler = handlers->first; handler != before; handler = handler->next) {
+    LIST_EACH (handler, &handlers->list, struct handler, link) {
+        if (handler == first_removed) {
+            break;
+        }
         warn_missing_programs(agent, handler);
         if (!handler->is_active) {
             handler->is_active = true;
@@ -642,12 +637,12 @@ void handlers_stop(struct agent *agent) {
     struct handlers *handlers = &agent->handlers;
     handlers->has_stopped = true;
     kv_handlers_stop(agent);
-    for (struct handler *handler = handlers->first; handler != NULL; handler = handler->next) {
+    LIST_EACH (handler, &handlers->list, struct handler, link) {
         handler->is_active = false;
         clear(agent, &handler->queue);
         clear(agent, &handler->queries);
     }
-    for (const struct run *run = handlers->runs; run != NULL; run = run->next) {
+    LIST_EACH (run, &handlers->runs, const struct run, link) {
         program_stop(run->program);
     }
     if (handlers->has_begun) {

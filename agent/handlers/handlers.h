@@ -7,12 +7,11 @@
 
 #include "agent/events/event.h"
 #include "agent/events/roster.h"
+#include "base/list.h"
 
 #include <uv.h>
 
 struct agent;
-struct handler;
-struct run;
 
 /* For metrics. */
 struct handler_counts {
@@ -22,9 +21,9 @@ struct handler_counts {
 
 struct handlers {
     struct handler_counts counts;
-    struct roster roster;  /* the membership as delivered */
-    struct handler *first; /* in the order of the settings */
-    struct run *runs;
+    struct roster roster; /* the membership as delivered */
+    struct list list;     /* in the order of the settings */
+    struct list runs;
     unsigned running;
     uint64_t event_count; /* the number of events so far */
     uv_timer_t starter;   /* defers starting programs until simultaneous events are queued */

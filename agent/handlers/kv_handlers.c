@@ -33,7 +33,7 @@ struct kv_run {
 };
 
 struct kv_handler {
-    struct kv_handler *next;
+    struct list_link link;
     struct agent *agent;
     char *text; /* the value of --on */
     enum kv_handler_state state;
@@ -51,7 +51,7 @@ static void add_changes(struct kv_handler *handler) {
     struct kv_run *run = &handler->run;
     while (run->changes_left > 0 && handler->feed.state == KV_FEED_RECORDING && !kv_chunk_is_full(&run->chunk)) {
         kv_chunk_add_line(&run->chunk, kv_describe_change(handler->agent, run->next_change));
-        run->next_change = run->next_change->next;
+        run->next_change = LIST_AFTER(run->next_change, struct kv_change, link);
         run->changes_left--;
     }
 }
@@ -91,17 +91,18 @@ static bool needs_full_run(const struct kv_handler *handler) {
 
 /* A reload may have changed only the arguments of a handler, and its old and new runs must not overlap. */
 static bool waits_for_predecessor(const struct kv_handler *handler) {
-    const struct kv_handler *other = handler->agent->kv.handlers;
-    while (other != NULL && other->state != KV_HANDLER_RETIRED) {
-        other = other->next;
+    LIST_EACH (other, &handler->agent->kv.handlers, const struct kv_handler, link) {
+        if (other->state == KV_HANDLER_RETIRED) {
+            return handler->feed.state == KV_FEED_WAITING;
+        }
     }
-    return other != NULL && handler->feed.state == KV_FEED_WAITING;
+    return false;
 }
 
 /* Even without a delay the run starts later, so that it gets all changes that arrive together. */
 static void schedule_run(void *context) {
     struct kv_handler *handler = context;
-    bool has_work = needs_full_run(handler) || handler->feed.changes.first != NULL;
+    bool has_work = needs_full_run(handler) || !list_is_empty(&handler->feed.changes.queue);
     if (handler->state == KV_HANDLER_IDLE && has_work && selkie_node_kv_is_synced(handler->agent->member.node) &&
         !waits_for_predecessor(handler)) {
         handler->state = KV_HANDLER_SCHEDULED;
@@ -110,7 +111,7 @@ static void schedule_run(void *context) {
 }
 
 static void schedule_runs(const struct agent *agent) {
-    for (struct kv_handler *handler = agent->kv.handlers; handler != NULL; handler = handler->next) {
+    LIST_EACH (handler, &agent->kv.handlers, struct kv_handler, link) {
         schedule_run(handler);
     }
 }
@@ -136,19 +137,15 @@ static void free_kv_handler(uv_handle_t *timer) {
 }
 
 static void remove_kv_handler(struct kv_handler *handler) {
-    struct kv_handler **at = &handler->agent->kv.handlers;
-    while (*at != handler) {
-        at = &(*at)->next;
-    }
-    *at = handler->next;
+    list_remove(&handler->agent->kv.handlers, &handler->link);
     kv_feed_close(handler->agent, &handler->feed);
     uv_close((uv_handle_t *)&handler->timer, free_kv_handler);
 }
 
-/* Retires this handler and those after it. */
-static void retire_kv_handlers(struct kv_handler *handler) {
-    for (struct kv_handler *next; handler != NULL; handler = next) {
-        next = handler->next;
+/* Empties `list`. Handlers that are running go back to the agent's list until their run ends. */
+static void retire_kv_handlers(struct list *list) {
+    for (struct kv_handler *handler; (handler = LIST_POP(list, struct kv_handler, link)) != NULL;) {
+        list_append(&handler->agent->kv.handlers, &handler->link);
         if (handler->state != KV_HANDLER_RUNNING && handler->state != KV_HANDLER_RETIRED) {
             remove_kv_handler(handler);
         } else {
@@ -181,7 +178,7 @@ static void settle_changes(uv_timer_t *timer) {
     SELKIE_ASSERT(handler->state == KV_HANDLER_SETTLING);
     run->unsettled = handler->feed.state == KV_FEED_RECORDING ? run->unsettled : 0;
     for (unsigned i = 0; i < KV_CHANGES_PER_STEP && run->unsettled > 0; i++, run->unsettled--) {
-        if (changes->first->number <= run->last_number) {
+        if (kv_change_set_first(changes)->number <= run->last_number) {
             kv_change_set_remove_first(changes);
         } else {
             kv_change_set_rotate(changes);
@@ -238,8 +235,9 @@ static void on_time_to_run(uv_timer_t *timer) {
     }
     run->environment = make_kv_environment(handler);
     run->last_number = handler->feed.changes.number;
-    run->next_change = handler->feed.changes.first;
-    run->changes_left = run->unsettled = handler->feed.changes.count;
+    run->next_change = kv_change_set_first(&handler->feed.changes);
+    run->changes_left = handler->feed.changes.table.count;
+    run->unsettled = run->changes_left;
     const struct program program = {.arguments = run->invocation.words,
                                     .environment = run->environment.variables,
                                     .input = "",
@@ -254,35 +252,34 @@ static void on_time_to_run(uv_timer_t *timer) {
 /* ---- Settings ---- */
 
 /* Removes the handler with this text from a list, or creates it. */
-static struct kv_handler *claim_kv_handler(struct agent *agent, struct kv_handler **list, const char *text) {
-    while (*list != NULL && ((*list)->state == KV_HANDLER_RETIRED || strcmp((*list)->text, text) != 0)) {
-        list = &(*list)->next;
+static struct kv_handler *claim_kv_handler(struct agent *agent, struct list *list, const char *text) {
+    LIST_EACH (handler, list, struct kv_handler, link) {
+        if (handler->state != KV_HANDLER_RETIRED && strcmp(handler->text, text) == 0) {
+            list_remove(list, &handler->link);
+            return handler;
+        }
     }
-    struct kv_handler *handler = *list;
-    if (handler == NULL) {
-        return new_kv_handler(agent, text);
-    }
-    *list = handler->next;
-    return handler;
+    return new_kv_handler(agent, text);
 }
 
 void kv_handlers_use_settings(struct agent *agent) {
-    struct kv_handler *unclaimed = agent->kv.handlers, **end = &agent->kv.handlers;
+    struct list unclaimed = {0};
     char prefix[KV_KEY_SIZE];
+    list_append_all(&unclaimed, &agent->kv.handlers);
     for (const char *text = agent->options.handlers.texts; *text != '\0'; text += strlen(text) + 1) {
         if (handler_kv_prefix(text, prefix)) {
-            *end = claim_kv_handler(agent, &unclaimed, text);
-            end = &(*end)->next;
+            list_append(&agent->kv.handlers, &claim_kv_handler(agent, &unclaimed, text)->link);
         }
     }
-    *end = unclaimed;
-    retire_kv_handlers(unclaimed);
+    retire_kv_handlers(&unclaimed);
     schedule_runs(agent);
 }
 
 void kv_handlers_stop(struct agent *agent) {
-    retire_kv_handlers(agent->kv.handlers);
-    for (const struct kv_handler *handler = agent->kv.handlers; handler != NULL; handler = handler->next) {
+    struct list all = {0};
+    list_append_all(&all, &agent->kv.handlers);
+    retire_kv_handlers(&all);
+    LIST_EACH (handler, &agent->kv.handlers, const struct kv_handler, link) {
         program_stop(handler->run.program);
     }
 }

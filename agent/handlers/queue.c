@@ -22,65 +22,49 @@ bool waiting_is_about_election(const struct waiting *waiting, const char *electi
 
 /* ---- Index by name ---- */
 
-static struct waiting **bucket_of(const struct queue *queue, const char *name) {
-    return &queue->buckets[fnv64_add(FNV64_INIT, name, strlen(name)) % QUEUE_BUCKETS];
+static uint64_t hash_name(const char *name) {
+    return fnv64_add(FNV64_INIT, name, strlen(name));
 }
 
 struct waiting *queue_next_of(const struct queue *queue, const char *name, const struct waiting *last) {
-    struct waiting *waiting = last != NULL ? last->next_in_bucket : NULL;
-    if (last == NULL && queue->buckets != NULL) {
-        waiting = *bucket_of(queue, name);
+    struct hash_link *link =
+        last != NULL ? hash_table_find_next(&last->name_link) : hash_table_find(&queue->by_name, hash_name(name));
+    for (; link != NULL; link = hash_table_find_next(link)) {
+        struct waiting *waiting = CONTAINER_OF(link, struct waiting, name_link);
+        if (strcmp(waiting->event.member.name, name) == 0) {
+            return waiting;
+        }
     }
-    while (waiting != NULL && strcmp(waiting->event.member.name, name) != 0) {
-        waiting = waiting->next_in_bucket;
-    }
-    return waiting;
-}
-
-static void add_to_bucket(struct queue *queue, struct waiting *waiting) {
-    if (queue->buckets == NULL) {
-        queue->buckets = memory_zeroed(QUEUE_BUCKETS, sizeof *queue->buckets);
-    }
-    struct waiting **bucket = bucket_of(queue, waiting->event.member.name);
-    waiting->next_in_bucket = *bucket;
-    *bucket = waiting;
-}
-
-static void remove_from_bucket(const struct queue *queue, const struct waiting *waiting) {
-    struct waiting **at = bucket_of(queue, waiting->event.member.name);
-    while (*at != waiting) {
-        at = &(*at)->next_in_bucket;
-    }
-    *at = waiting->next_in_bucket;
+    return NULL;
 }
 
 /* ---- The queue ---- */
 
-static void remove_from(struct queue *queue, const struct waiting *waiting) {
-    *(waiting->previous != NULL ? &waiting->previous->next : &queue->first) = waiting->next;
-    *(waiting->next != NULL ? &waiting->next->previous : &queue->last) = waiting->previous;
+struct waiting *queue_remove(struct queue *queue, struct waiting *waiting) {
+    list_remove(&queue->events, &waiting->link);
     if (waiting->event.name == NULL) {
-        remove_from_bucket(queue, waiting);
+        hash_table_remove(&queue->by_name, &waiting->name_link, NULL);
     } else {
         queue->event_bytes -= waiting->size;
     }
+    return waiting;
 }
 
 /* Finds the entry of the same type for the member with this name and address, or for the same service of that member.
  * Another name at that address is another member, whose departure must still be delivered. */
 static struct waiting *find_same(const struct queue *queue, const struct agent_event *event) {
-    struct waiting *old = NULL;
-    while ((old = queue_next_of(queue, event->member.name, old)) != NULL &&
-           !(strcmp(old->event.kind, event->kind) == 0 && agent_event_same_service(&old->event, event) &&
-             selkie_inet_same_address(&old->event.member.address, &event->member.address))) {
+    for (struct waiting *old = NULL; (old = queue_next_of(queue, event->member.name, old)) != NULL;) {
+        if (strcmp(old->event.kind, event->kind) == 0 && agent_event_same_service(&old->event, event) &&
+            selkie_inet_same_address(&old->event.member.address, &event->member.address)) {
+            return old;
+        }
     }
-    return old;
+    return NULL;
 }
 
 static void discard(struct queue *queue, struct waiting *old) {
     if (old != NULL) {
-        remove_from(queue, old);
-        free(old);
+        free(queue_remove(queue, old));
     }
 }
 
@@ -88,8 +72,7 @@ static void discard(struct queue *queue, struct waiting *old) {
  * term as its fencing token. */
 static void discard_earlier_leaders(struct queue *queue, const struct agent_event *event) {
     bool keeps_stop = event->member.is_self;
-    for (struct waiting *old = queue->first, *next; old != NULL; old = next) {
-        next = old->next;
+    LIST_EACH_SAFE (old, &queue->events, struct waiting, link) {
         if (waiting_is_about_election(old, event->election) && (!keeps_stop || old->event.member.is_self)) {
             discard(queue, old);
         }
@@ -108,25 +91,17 @@ struct waiting *queue_add(struct queue *queue, const struct agent_event *event, 
     struct waiting *waiting = copy(event, number);
     if (event->name == NULL) {
         replace(queue, event);
-        add_to_bucket(queue, waiting);
+        hash_table_add(&queue->by_name, &waiting->name_link, hash_name(event->member.name), NULL);
     } else if (queue->event_bytes + waiting->size > QUEUE_MAX) {
         free(waiting);
         return NULL;
     } else {
         queue->event_bytes += waiting->size;
     }
-    waiting->previous = queue->last;
-    *(queue->last != NULL ? &queue->last->next : &queue->first) = waiting;
-    queue->last = waiting;
-    return waiting;
-}
-
-struct waiting *queue_remove(struct queue *queue, struct waiting *waiting) {
-    remove_from(queue, waiting);
-    waiting->next = waiting->previous = NULL;
+    list_append(&queue->events, &waiting->link);
     return waiting;
 }
 
 struct waiting *queue_take(struct queue *queue) {
-    return queue_remove(queue, queue->first);
+    return queue_remove(queue, queue_first(queue));
 }

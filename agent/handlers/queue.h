@@ -4,13 +4,15 @@
 #define SELKIE_AGENT_HANDLERS_QUEUE_H
 
 #include "agent/events/event.h"
+#include "base/hash_table.h"
+#include "base/list.h"
 
-enum { QUEUE_MAX = 1 << 20, QUEUE_BUCKETS = 1024 };
+enum { QUEUE_MAX = 1 << 20 };
 
 /* A queued event, with copies of all that it points to. */
 struct waiting {
-    struct waiting *next, *previous;
-    struct waiting *next_in_bucket;
+    struct list_link link;
+    struct hash_link name_link;
     uint64_t number;  /* the sequence number of the event */
     uint64_t ends_ms; /* the deadline of a query */
     struct agent_event event;
@@ -20,10 +22,15 @@ struct waiting {
 bool waiting_is_about_election(const struct waiting *waiting, const char *election);
 
 struct queue {
-    struct waiting *first, *last;
-    struct waiting **buckets; /* member events, hashed by member name */
+    struct list events;
+    struct hash_table by_name; /* member events, by the name of the member */
     size_t event_bytes;
 };
+
+/* Returns NULL if the queue is empty. */
+static inline struct waiting *queue_first(const struct queue *queue) {
+    return LIST_FRONT(&queue->events, struct waiting, link);
+}
 
 /* Adds an event. Returns NULL if the queue is full. */
 struct waiting *queue_add(struct queue *queue, const struct agent_event *event, uint64_t number);

@@ -87,7 +87,7 @@ void run_start(struct run *run, const char *text, uint64_t timeout_ms,
     run->started_ms = uv_now(&run->agent->loop);
     run->invocation = invocation_make(handler_program(text), for_serf);
     run->input = handler_input_make(run->agent, &first, for_serf);
-    for (const struct waiting *next = run->events->next; next != NULL; next = next->next) {
+    LIST_EACH (next, &run->more_events, const struct waiting, link) {
         struct agent_event event = with_latest_data(run, text, next);
         handler_input_add_member(&run->input, &event.member);
     }
@@ -104,8 +104,8 @@ void run_start(struct run *run, const char *text, uint64_t timeout_ms,
 }
 
 void run_free(struct run *run) {
-    for (struct waiting *waiting = run->events, *next; waiting != NULL; waiting = next) {
-        next = waiting->next;
+    free(run->events);
+    LIST_EACH_SAFE (waiting, &run->more_events, struct waiting, link) {
         free(waiting);
     }
     handler_input_free(&run->input);

@@ -11,10 +11,11 @@
 struct handler;
 
 struct run {
-    struct run *next;
+    struct list_link link;
     struct agent *agent;
     struct handler *handler;
-    struct waiting *events; /* linked by their `next` */
+    struct waiting *events; /* the first */
+    struct list more_events;
     uint64_t started_ms;
     bool is_stop;          /* it ends a duty of its handler (handlers.c) */
     bool is_aborted;       /* it was starting the leader's work when the lease ended */
@@ -25,7 +26,7 @@ struct run {
     void (*ended)(struct run *run, const struct program_end *end);
 };
 
-/* Starts the program of `text`, a value of --on. The caller fills in `run` up to `events`, and frees it after `ended`
+/* Starts the program of `text`, a value of --on. The caller fills in `run` up to `more_events`, and frees it after `ended`
  * was called. */
 void run_start(struct run *run, const char *text, uint64_t timeout_ms,
                void (*ended)(struct run *run, const struct program_end *end));

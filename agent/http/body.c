@@ -1,6 +1,8 @@
 #define _DEFAULT_SOURCE /* MAP_ANONYMOUS */
 #include "agent/http/body.h"
 
+#include "base/minmax.h"
+
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -15,27 +17,25 @@ static struct http_block *map_block(void) {
  * Blocks after the first are mapped, so that each returns to the system when it has been sent. glibc would collect the
  * blocks of many large responses, and return hundreds of megabytes in one call of `free`, which holds the loop. */
 static bool add_block(struct http_body *body) {
-    const bool is_mapped = body->first != NULL;
+    const bool is_mapped = body->size > 0;
     struct http_block *block = is_mapped ? map_block() : malloc(sizeof *block);
     if (block == NULL) {
         return false;
     }
     block->is_mapped = is_mapped;
-    block->next = NULL;
     block->size = 0;
-    *(body->last != NULL ? &body->last->next : &body->first) = block;
-    body->last = block;
+    list_append(&body->blocks, &block->link);
     return true;
 }
 
 void http_body_append(struct http_body *body, const void *bytes, size_t size) {
     for (const char *from = bytes; size > 0;) {
-        if ((body->last == NULL || body->last->size == HTTP_BLOCK_SIZE) && !add_block(body)) {
+        if (body->size % HTTP_BLOCK_SIZE == 0 && !add_block(body)) {
             body->is_out_of_memory = true;
             return;
         }
-        struct http_block *block = body->last;
-        size_t count = size < HTTP_BLOCK_SIZE - block->size ? size : HTTP_BLOCK_SIZE - block->size;
+        struct http_block *block = LIST_BACK(&body->blocks, struct http_block, link);
+        size_t count = min_size(size, HTTP_BLOCK_SIZE - block->size);
         memcpy(block->bytes + block->size, from, count);
         block->size += count;
         body->size += count;
@@ -45,9 +45,7 @@ void http_body_append(struct http_body *body, const void *bytes, size_t size) {
 }
 
 void http_body_drop_block(struct http_body *body) {
-    struct http_block *block = body->first;
-    body->first = block->next;
-    body->last = body->first != NULL ? body->last : NULL;
+    struct http_block *block = LIST_POP(&body->blocks, struct http_block, link);
     body->size -= block->size;
     if (block->is_mapped) {
         (void)munmap(block, sizeof *block);
@@ -57,7 +55,7 @@ void http_body_drop_block(struct http_body *body) {
 }
 
 void http_body_free(struct http_body *body) {
-    while (body->first != NULL) {
+    while (!list_is_empty(&body->blocks)) {
         http_body_drop_block(body);
     }
 }

@@ -2,13 +2,15 @@
 #ifndef SELKIE_AGENT_HTTP_BODY_H
 #define SELKIE_AGENT_HTTP_BODY_H
 
+#include "base/list.h"
+
 #include <stdbool.h>
 #include <stddef.h>
 
 enum { HTTP_BLOCK_SIZE = 64000 };
 
 struct http_block {
-    struct http_block *next;
+    struct list_link link;
     size_t size;
     bool is_mapped;
     char bytes[HTTP_BLOCK_SIZE];
@@ -16,10 +18,15 @@ struct http_block {
 
 /* Start with all fields zero. */
 struct http_body {
-    struct http_block *first, *last;
+    struct list blocks; /* none is empty */
     size_t size;
     bool is_out_of_memory; /* bytes are missing */
 };
+
+/* Returns NULL if the body is empty. */
+static inline struct http_block *http_body_first_block(const struct http_body *body) {
+    return LIST_FRONT(&body->blocks, struct http_block, link);
+}
 
 void http_body_append(struct http_body *body, const void *bytes, size_t size);
 

@@ -40,7 +40,7 @@ enum phase {
 struct http_connection {
     struct http_request request; /* must be first: a request pointer is cast to its connection */
     struct http_server *server;
-    struct http_connection *next;
+    struct list_link link;
     struct http_message *message;
     char *target; /* of the request, in parts */
     union {
@@ -130,11 +130,7 @@ static void free_if_done(struct http_connection *connection) {
     if (connection->open_handles > 0 || connection->phase == PHASE_HANDLER) {
         return;
     }
-    struct http_connection **at = &connection->server->connections;
-    while (*at != connection) {
-        at = &(*at)->next;
-    }
-    *at = connection->next;
+    list_remove(&connection->server->connections, &connection->link);
     release_slot(connection);
     http_message_free(connection->message);
     free(connection->target);
@@ -225,16 +221,16 @@ static void write_parts(struct http_connection *connection, const uv_buf_t *part
 }
 
 static uv_buf_t first_block(const struct http_connection *connection) {
-    struct http_block *block = connection->blocks.first;
+    struct http_block *block = http_body_first_block(&connection->blocks);
     return block != NULL ? uv_buf_init(block->bytes, (unsigned)block->size) : uv_buf_init(NULL, 0);
 }
 
 static void on_written(uv_write_t *write, int status) {
     struct http_connection *connection = write->data;
-    if (connection->blocks.first != NULL) {
+    if (connection->blocks.size > 0) {
         http_body_drop_block(&connection->blocks);
     }
-    if (status != 0 || connection->is_closing || connection->blocks.first == NULL) {
+    if (status != 0 || connection->is_closing || connection->blocks.size == 0) {
         finish(connection, status);
         return;
     }
@@ -514,8 +510,7 @@ static struct http_connection *new_connection(struct http_server *server) {
     }
     connection->server = server;
     connection->message = message;
-    connection->next = server->connections;
-    server->connections = connection;
+    list_prepend(&server->connections, &connection->link);
     connection->holds_slot = true;
     server->count++;
     mark_active(connection);
@@ -576,10 +571,6 @@ static void evict_connection(struct http_connection *connection) {
     close_connection(connection);
 }
 
-static struct http_connection *http_connection_next(const struct http_connection *connection) {
-    return connection->next;
-}
-
 /* ---- The server ---- */
 
 enum {
@@ -591,7 +582,7 @@ enum {
 static struct http_connection *find_longest_idle(const struct http_server *server) {
     struct http_connection *found = NULL;
     uint64_t longest_ms = 0;
-    for (struct http_connection *other = server->connections; other != NULL; other = http_connection_next(other)) {
+    LIST_EACH (other, &server->connections, struct http_connection, link) {
         uint64_t idle_ms = evictable_idle_ms(other);
         if (idle_ms > 0 && idle_ms >= longest_ms) {
             found = other;
@@ -644,9 +635,7 @@ int http_server_start(struct http_server *server, uv_loop_t *loop, int socket) {
 
 /* `action` may free the connection. */
 static void for_each_connection(struct http_server *server, void (*action)(struct http_connection *connection)) {
-    struct http_connection *next;
-    for (struct http_connection *connection = server->connections; connection != NULL; connection = next) {
-        next = http_connection_next(connection);
+    LIST_EACH_SAFE (connection, &server->connections, struct http_connection, link) {
         action(connection);
     }
 }
@@ -659,7 +648,7 @@ void http_server_stop(struct http_server *server) {
     server->has_stopped = true;
     acceptor_stop(&server->clients);
     uv_close((uv_handle_t *)&server->retry, NULL);
-    if (server->productions == NULL) { /* otherwise slices.c closes it, when it has refused them all */
+    if (list_is_empty(&server->productions)) { /* otherwise slices.c closes it, when it has refused them all */
         uv_close((uv_handle_t *)&server->next_slice, NULL);
     }
     for_each_connection(server, stop_connection);

@@ -35,9 +35,6 @@ typedef void http_handler(void *context, struct http_request *request);
 /* Called at most once per second if a connection cannot be accepted, with a libuv error such as UV_EMFILE. */
 typedef void http_accept_error_cb(void *context, int error);
 
-struct http_connection;
-struct http_production;
-
 struct http_server {
     http_handler *handler;
     http_accept_error_cb *on_error;
@@ -47,11 +44,11 @@ struct http_server {
     /* The remaining fields are private. */
     uv_loop_t *loop;
     struct acceptor clients;
-    struct http_connection *connections;
-    unsigned count;                      /* connections that count towards the limit; streaming responses do not */
-    uv_timer_t retry;                    /* runs while the limit is reached and no connection is idle */
-    struct http_production *productions; /* the queue of slices.h */
-    uv_idle_t next_slice;                /* runs while that queue is not empty */
+    struct list connections;
+    unsigned count;          /* connections that count towards the limit; streaming responses do not */
+    uv_timer_t retry;        /* runs while the limit is reached and no connection is idle */
+    struct list productions; /* the queue of slices.h */
+    uv_idle_t next_slice;    /* runs while that queue is not empty */
     struct http_turns turns;
     bool has_stopped;
 };

@@ -6,7 +6,7 @@
 
 /* A response that is being produced. */
 struct http_production {
-    struct http_production *next; /* in the server's queue */
+    struct list_link link; /* in the server's queue */
     struct http_request *request;
     const char *type;
     struct http_producer producer;
@@ -36,21 +36,15 @@ static void finish_production(struct http_production *production, const char *re
 static void on_idle(uv_idle_t *idle);
 
 static void enqueue(struct http_server *server, struct http_production *production) {
-    struct http_production **end = &server->productions;
-    while (*end != NULL) {
-        end = &(*end)->next;
-    }
-    *end = production;
-    production->next = NULL;
+    list_append(&server->productions, &production->link);
     (void)uv_idle_start(&server->next_slice, on_idle);
 }
 
 static struct http_production *dequeue(struct http_server *server) {
-    struct http_production *production = server->productions;
-    server->productions = production->next;
-    if (server->productions == NULL && server->has_stopped) {
+    struct http_production *production = LIST_POP(&server->productions, struct http_production, link);
+    if (list_is_empty(&server->productions) && server->has_stopped) {
         uv_close((uv_handle_t *)&server->next_slice, NULL);
-    } else if (server->productions == NULL) {
+    } else if (list_is_empty(&server->productions)) {
         (void)uv_idle_stop(&server->next_slice);
     }
     return production;
@@ -90,7 +84,7 @@ void http_respond_in_slices(struct http_request *request, const char *type, stru
     }
     *production = (struct http_production){.request = request, .type = type, .producer = producer};
     /* Many requests can arrive in one iteration of the loop, and their first slices must not add up. */
-    if (server->productions != NULL) {
+    if (!list_is_empty(&server->productions)) {
         enqueue(server, production);
     } else {
         run_slice(production);

@@ -11,38 +11,30 @@ static void run_work(struct http_turns *turns, void (*work)(void *context), void
 static void on_next_iteration(uv_idle_t *idle) {
     struct http_turns *turns = idle->data;
     turns->spent_ns = 0;
-    if (turns->first == NULL) {
+    if (list_is_empty(&turns->queue)) {
         (void)uv_idle_stop(idle);
     }
-    while (turns->first != NULL && turns->spent_ns < BUDGET_NS) {
-        const struct http_turn turn = *turns->first;
-        (void)http_turns_cancel(turns, turns->first);
-        run_work(turns, turn.work, turn.context);
+    while (!list_is_empty(&turns->queue) && turns->spent_ns < BUDGET_NS) {
+        struct http_turn *turn = LIST_POP(&turns->queue, struct http_turn, link);
+        void (*work)(void *context) = turn->work;
+        turn->work = NULL;
+        run_work(turns, work, turn->context);
     }
 }
 
 void http_turns_init(struct http_turns *turns, uv_loop_t *loop) {
-    *turns = (struct http_turns){.first = NULL};
+    *turns = (struct http_turns){.spent_ns = 0};
     (void)uv_idle_init(loop, &turns->next_iteration);
     turns->next_iteration.data = turns;
 }
 
-/* Returns the link to the turn, or else the end of the queue. */
-static struct http_turn **find_link(struct http_turns *turns, const struct http_turn *turn) {
-    struct http_turn **at = &turns->first;
-    while (*at != NULL && *at != turn) {
-        at = &(*at)->next;
-    }
-    return at;
-}
-
 void http_turns_take(struct http_turns *turns, struct http_turn *turn, void (*work)(void *context), void *context) {
     (void)uv_idle_start(&turns->next_iteration, on_next_iteration);
-    if (turns->first == NULL && turns->spent_ns < BUDGET_NS) {
+    if (list_is_empty(&turns->queue) && turns->spent_ns < BUDGET_NS) {
         run_work(turns, work, context);
     } else if (turn->work == NULL) {
         *turn = (struct http_turn){.work = work, .context = context};
-        *find_link(turns, turn) = turn;
+        list_append(&turns->queue, &turn->link);
     }
 }
 
@@ -50,7 +42,7 @@ bool http_turns_cancel(struct http_turns *turns, struct http_turn *turn) {
     if (turn->work == NULL) {
         return false;
     }
-    *find_link(turns, turn) = turn->next;
+    list_remove(&turns->queue, &turn->link);
     turn->work = NULL;
     return true;
 }

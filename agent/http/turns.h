@@ -6,17 +6,19 @@
 #ifndef SELKIE_AGENT_HTTP_TURNS_H
 #define SELKIE_AGENT_HTTP_TURNS_H
 
+#include "base/list.h"
+
 #include <stdbool.h>
 #include <uv.h>
 
 struct http_turn {
-    struct http_turn *next;
+    struct list_link link;
     void (*work)(void *context); /* NULL: it is not waiting */
     void *context;
 };
 
 struct http_turns {
-    struct http_turn *first;
+    struct list queue;
     uint64_t spent_ns;        /* in this iteration */
     uv_idle_t next_iteration; /* runs while time was spent, or work waits */
 };

@@ -18,7 +18,7 @@ enum {
 };
 
 struct quorum_check {
-    struct quorum_check *next;
+    struct list_link link;
     const char *among;
     size_t quorum, answering;
     uint64_t began_us;
@@ -29,7 +29,7 @@ struct quorum_check {
 
 /* It exists while there are checks. */
 struct job_quorum {
-    struct quorum_check *first; /* oldest first */
+    struct list list; /* oldest first */
     size_t count;
     uv_timer_t timer;
     struct selkie_cursor cursor; /* the next member of the round */
@@ -62,7 +62,7 @@ void job_quorum_answered(struct agent *agent, const struct selkie_inet *address,
         return;
     }
     const uint64_t now_us = selkie_clock_us();
-    for (struct quorum_check *check = agent->job_quorum->first; check != NULL; check = check->next) {
+    LIST_EACH (check, &agent->job_quorum->list, struct quorum_check, link) {
         const bool is_fresh = round_trip_us <= now_us - check->began_us;
         if (is_fresh && lacks_answer(check, node, &member, slot)) {
             check->counted[slot / CHAR_BIT] |= (unsigned char)(1U << slot % CHAR_BIT);
@@ -78,11 +78,12 @@ static bool needs_ping(const struct agent *agent, const struct selkie_node_membe
     if (!find_slot(agent->member.node, member, &slot)) {
         return false;
     }
-    const struct quorum_check *check = agent->job_quorum->first;
-    while (check != NULL && !lacks_answer(check, agent->member.node, member, slot)) {
-        check = check->next;
+    LIST_EACH (check, &agent->job_quorum->list, const struct quorum_check, link) {
+        if (lacks_answer(check, agent->member.node, member, slot)) {
+            return true;
+        }
     }
-    return check != NULL;
+    return false;
 }
 
 static void continue_round(struct agent *agent) {
@@ -106,9 +107,8 @@ static void continue_round(struct agent *agent) {
 
 /* ---- The list of checks ---- */
 
-static void finish_check(struct job_quorum *checks, struct quorum_check **at) {
-    struct quorum_check *check = *at;
-    *at = check->next;
+static void finish_check(struct job_quorum *checks, struct quorum_check *check) {
+    list_remove(&checks->list, &check->link);
     checks->count--;
     check->done(check->context, check->answering);
     free(check);
@@ -123,8 +123,8 @@ void job_quorum_stop(struct agent *agent) {
     if (checks == NULL) {
         return;
     }
-    while (checks->first != NULL) {
-        finish_check(checks, &checks->first);
+    while (!list_is_empty(&checks->list)) {
+        finish_check(checks, LIST_FRONT(&checks->list, struct quorum_check, link));
     }
     agent->job_quorum = NULL;
     checks->timer.data = checks;
@@ -136,15 +136,14 @@ static void on_tick(uv_timer_t *timer) {
     struct job_quorum *checks = agent->job_quorum;
     const uint64_t now_us = selkie_clock_us();
     unsigned results = 0;
-    for (struct quorum_check **at = &checks->first; *at != NULL && results < RESULTS_PER_TICK;) {
-        if ((*at)->answering >= (*at)->quorum || now_us - (*at)->began_us >= SELKIE_MS(JOB_QUORUM_MS)) {
-            finish_check(checks, at);
+    LIST_EACH_SAFE (check, &checks->list, struct quorum_check, link) {
+        bool is_over = check->answering >= check->quorum || now_us - check->began_us >= SELKIE_MS(JOB_QUORUM_MS);
+        if (is_over && results < RESULTS_PER_TICK) {
+            finish_check(checks, check);
             results++;
-        } else {
-            at = &(*at)->next;
         }
     }
-    if (checks->first == NULL) {
+    if (list_is_empty(&checks->list)) {
         job_quorum_stop(agent);
     } else {
         continue_round(agent);
@@ -166,18 +165,15 @@ bool job_quorum_check(struct agent *agent, const char *among, size_t quorum, job
     if (checks->count == JOB_QUORUM_CHECKS_MAX) {
         return false;
     }
-    struct quorum_check **end = &checks->first;
-    while (*end != NULL) {
-        end = &(*end)->next;
-    }
     const struct selkie_node_member self = own_member(agent->member.node);
-    *end = memory_zeroed(1, sizeof **end);
-    **end = (struct quorum_check){.among = among,
-                                  .quorum = quorum,
-                                  .answering = selkie_node_can_own_jobs(agent->member.node, &self, among),
-                                  .began_us = selkie_clock_us(),
-                                  .done = done,
-                                  .context = context};
+    struct quorum_check *check = memory_zeroed(1, sizeof *check);
+    *check = (struct quorum_check){.among = among,
+                                   .quorum = quorum,
+                                   .answering = selkie_node_can_own_jobs(agent->member.node, &self, among),
+                                   .began_us = selkie_clock_us(),
+                                   .done = done,
+                                   .context = context};
+    list_append(&checks->list, &check->link);
     checks->count++;
     return true;
 }

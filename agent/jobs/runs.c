@@ -21,7 +21,7 @@ enum {
 enum run_phase { RUN_WAITING, RUN_CLAIMING, RUN_RUNNING };
 
 struct local_run {
-    struct local_run *next;
+    struct list_link link;
     struct agent *agent;
     struct http_request *request;
     char *name;
@@ -35,8 +35,7 @@ struct local_run {
 };
 
 struct job_runs {
-    struct local_run *first; /* oldest first */
-    size_t count;
+    struct list list; /* oldest first */
     uv_timer_t timer;
 };
 
@@ -53,31 +52,29 @@ static struct job_runs *runs_of(struct agent *agent) {
     return agent->job_runs;
 }
 
-/* Returns the link to the run, or else the end of the list. */
-static struct local_run **find_link(struct job_runs *runs, const char *id) {
-    struct local_run **at = &runs->first;
-    while (*at != NULL && strcmp((*at)->run.id, id) != 0) {
-        at = &(*at)->next;
+static struct local_run *find_run(const struct job_runs *runs, const char *id) {
+    LIST_EACH (each, &runs->list, struct local_run, link) {
+        if (strcmp(each->run.id, id) == 0) {
+            return each;
+        }
     }
-    return at;
+    return NULL;
 }
 
 static void schedule(struct job_runs *runs) {
     bool is_admitting = false;
-    for (const struct local_run *each = runs->first; each != NULL; each = each->next) {
+    LIST_EACH (each, &runs->list, const struct local_run, link) {
         is_admitting = is_admitting || each->phase != RUN_RUNNING;
     }
     if (is_admitting) {
         (void)uv_timer_start(&runs->timer, on_timer, POLL_MS, 0);
-    } else if (runs->first != NULL && !uv_is_active((uv_handle_t *)&runs->timer)) {
+    } else if (!list_is_empty(&runs->list) && !uv_is_active((uv_handle_t *)&runs->timer)) {
         (void)uv_timer_start(&runs->timer, on_timer, RENEW_MS, 0);
     }
 }
 
 static void remove_run(struct local_run *local) {
-    struct job_runs *runs = local->agent->job_runs;
-    *find_link(runs, local->run.id) = local->next;
-    runs->count--;
+    list_remove(&local->agent->job_runs->list, &local->link);
     free(local->name);
     free(local);
 }
@@ -152,7 +149,7 @@ bool job_runs_finish(struct agent *agent, const struct job_report *report, struc
     bool has_succeeded = report->run.exit_status == 0 && report->run.signal == 0;
     const struct job_run run = complete_run(agent, &report->run, has_succeeded ? JOB_SUCCEEDED : JOB_FAILED);
     bool is_recorded = record(agent, report->job.name, report->job.interval_s, &run, error);
-    struct local_run *local = *find_link(runs_of(agent), run.id);
+    struct local_run *local = find_run(runs_of(agent), run.id);
     if (local != NULL) {
         http_end_lines(local->request);
         release_and_remove(local);
@@ -170,8 +167,7 @@ void job_runs_stop(struct agent *agent) {
     if (agent->job_runs == NULL) {
         return;
     }
-    for (struct local_run *each = agent->job_runs->first, *next; each != NULL; each = next) {
-        next = each->next;
+    LIST_EACH_SAFE (each, &agent->job_runs->list, struct local_run, link) {
         http_end_lines(each->request);
         remove_run(each);
     }
@@ -202,10 +198,10 @@ static void skip(struct local_run *local, const struct job_run *other) {
     log_write(&local->agent->options.log, SELKIE_LOG_WARNING, "the job %s does not start: it is still running on %s",
               local->name, other->member);
     struct job_runs *runs = local->agent->job_runs;
-    size_t count = runs->count;
+    size_t count = list_length(&runs->list);
     (void)http_send_line(local->request, text);
     free(text);
-    if (runs->count == count) { /* otherwise the client has gone, and on_detached has removed the run */
+    if (list_length(&runs->list) == count) { /* otherwise the client has gone, and on_detached has removed the run */
         http_end_lines(local->request);
         release_and_remove(local);
     }
@@ -217,7 +213,7 @@ enum rival { RIVAL_NONE, RIVAL_YIELDS /* unless it has just been admitted */, RI
 static enum rival find_rival(const struct local_run *local, struct job_run *other) {
     enum rival rival = RIVAL_NONE;
     bool is_older = true;
-    for (const struct local_run *each = local->agent->job_runs->first; each != NULL; each = each->next) {
+    LIST_EACH (each, &local->agent->job_runs->list, const struct local_run, link) {
         is_older = is_older && each != local;
         if (strcmp(each->name, local->name) == 0 && (is_older || each->phase == RUN_RUNNING)) {
             *other = each->run;
@@ -281,8 +277,7 @@ static void advance(struct local_run *local) {
 /* Renewing also retries a claim that the store has refused. */
 static void on_timer(uv_timer_t *timer) {
     struct agent *agent = timer->data;
-    for (struct local_run *each = agent->job_runs->first, *next; each != NULL; each = next) {
-        next = each->next;
+    LIST_EACH_SAFE (each, &agent->job_runs->list, struct local_run, link) {
         if (each->phase != RUN_RUNNING) {
             advance(each);
         } else if (uv_now(&agent->loop) - each->claimed_ms >= RENEW_MS / 2) {
@@ -293,8 +288,10 @@ static void on_timer(uv_timer_t *timer) {
 }
 
 void job_runs_waited(struct agent *agent, const struct selkie_kv_wait_result *result) {
-    for (struct local_run *each = agent->job_runs != NULL ? agent->job_runs->first : NULL; each != NULL;
-         each = each->next) {
+    if (agent->job_runs == NULL) {
+        return;
+    }
+    LIST_EACH (each, &agent->job_runs->list, struct local_run, link) {
         each->is_confirmed = each->is_confirmed || (each->wait == result->wait && result->error == 0);
     }
 }
@@ -312,12 +309,11 @@ static void refuse_beyond_limit(struct agent *agent, const struct job_report *re
 
 void job_runs_start(struct agent *agent, const struct job_report *report, struct http_request *request) {
     struct job_runs *runs = runs_of(agent);
-    struct local_run **at = find_link(runs, report->run.id);
-    if (*at != NULL) {
+    if (find_run(runs, report->run.id) != NULL) {
         respond_error(request, 503, "this run is attached already");
         return;
     }
-    if (runs->count == JOB_RUNS_MAX) {
+    if (list_length(&runs->list) == JOB_RUNS_MAX) {
         refuse_beyond_limit(agent, report, request);
         return;
     }
@@ -328,12 +324,12 @@ void job_runs_start(struct agent *agent, const struct job_report *report, struct
                                 .interval_s = report->job.interval_s,
                                 .run = complete_run(agent, &report->run, JOB_STARTING),
                                 .asked_ms = uv_now(&agent->loop)};
-    *at = local;
-    runs->count++;
+    list_append(&runs->list, &local->link);
     http_begin_lines(request, "application/x-ndjson", "", on_detached, local); /* may call on_detached */
-    if (*at != NULL && report->no_overlap && !report->is_resumed) {
+    local = find_run(runs, report->run.id);
+    if (local != NULL && report->no_overlap && !report->is_resumed) {
         advance(local);
-    } else if (*at != NULL) {
+    } else if (local != NULL) {
         admit(local);
     }
     schedule(runs);

@@ -19,7 +19,7 @@ enum { PAUSE_FIRST_MS = 1000, PAUSE_MAX_MS = 60000 };
 /* One per command. It lives until the agent stops, to remember when the command last ran. */
 struct seed_search {
     struct agent *agent;
-    struct seed_search *next;
+    struct list_link link;
     char name[SEED_COMMAND_NAME_SIZE];
     uint32_t lookup;  /* the lookup that the node waits for */
     uint64_t next_ms; /* when it may run again */
@@ -105,19 +105,19 @@ static void on_due(uv_timer_t *timer) {
 }
 
 static struct seed_search *find(struct agent *agent, const char *name) {
-    struct seed_search *search = agent->searches;
-    while (search != NULL && strcmp(search->name, name) != 0) {
-        search = search->next;
+    LIST_EACH (search, &agent->searches, struct seed_search, link) {
+        if (strcmp(search->name, name) == 0) {
+            return search;
+        }
     }
-    return search;
+    return NULL;
 }
 
 static struct seed_search *add(struct agent *agent, const char *name) {
     struct seed_search *search = memory_zeroed(1, sizeof *search);
     search->agent = agent;
     snprintf(search->name, sizeof search->name, "%s", name);
-    search->next = agent->searches;
-    agent->searches = search;
+    list_prepend(&agent->searches, &search->link);
     (void)uv_timer_init(&agent->loop, &search->timer);
     search->timer.data = search;
     return search;
@@ -148,13 +148,11 @@ static void on_closed(uv_handle_t *timer) {
 }
 
 void seed_search_stop(struct agent *agent) {
-    for (struct seed_search *search = agent->searches, *next; search != NULL; search = next) {
-        next = search->next;
+    for (struct seed_search *search; (search = LIST_POP(&agent->searches, struct seed_search, link)) != NULL;) {
         search->is_stopped = true;
         if (search->run != NULL) {
             program_stop(search->run);
         }
         uv_close((uv_handle_t *)&search->timer, on_closed);
     }
-    agent->searches = NULL;
 }

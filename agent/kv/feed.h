@@ -5,6 +5,8 @@
 #ifndef SELKIE_AGENT_KV_FEED_H
 #define SELKIE_AGENT_KV_FEED_H
 
+#include "base/hash_table.h"
+#include "base/list.h"
 #include "selkie/inet.h"
 #include "selkie/node.h"
 
@@ -23,10 +25,9 @@
 enum { KV_CHANGES_PER_STEP = 4096 }; /* freeing this many takes about a millisecond */
 
 struct kv_change {
-    struct kv_change *next; /* in the order of arrival */
-    struct kv_change *next_in_bucket;
+    struct list_link link;
+    struct hash_link hash_link;
     uint64_t number; /* of the latest change of this entry */
-    uint32_t hash;
     bool is_ephemeral;
     struct selkie_inet member; /* of an ephemeral entry */
     char key[];
@@ -34,23 +35,19 @@ struct kv_change {
 
 /* All zeros is an empty set. */
 struct kv_change_set {
-    struct kv_change *first, *last;
-    struct kv_change **buckets;
-    size_t count, bucket_count;
+    struct list queue; /* in the order of arrival */
+    struct hash_table table;
     size_t size;     /* the bytes that the changes take */
     uint64_t number; /* of the latest change */
 };
 
-/* `member` is NULL for the shared entry. Returns false if there is no memory. */
-bool kv_change_set_add(struct kv_change_set *set, const char *key, const struct selkie_inet *member);
+/* Returns NULL if the set is empty. */
+struct kv_change *kv_change_set_first(const struct kv_change_set *set);
 
 void kv_change_set_remove_first(struct kv_change_set *set);
 
 /* Moves the first change to the end. */
 void kv_change_set_rotate(struct kv_change_set *set);
-
-/* Empties the set at once. A large set is freed over several iterations of the loop. */
-void kv_change_set_clear(struct kv_change_set *set, uv_loop_t *loop);
 
 /* ---- Feeds ---- */
 
@@ -71,7 +68,7 @@ struct kv_feed {
     enum kv_feed_state state;
     struct kv_change_set changes;
     bool needs_notification;
-    struct kv_feed *next;
+    struct list_link link;
 };
 
 /* The feed must not move until it is closed. */

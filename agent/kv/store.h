@@ -2,22 +2,20 @@
 #ifndef SELKIE_AGENT_KV_STORE_H
 #define SELKIE_AGENT_KV_STORE_H
 
+#include "base/list.h"
 #include "cli/json.h"
 #include "selkie/kv.h"
 #include "selkie/node.h"
 
 struct agent;
-struct kv_feed;
-struct kv_handler;
-struct kv_wait;
 
 /* All zeros at the start. */
 struct kv_readers {
-    struct kv_feed *feeds;       /* feed.h */
-    struct kv_wait *waits;       /* waits.h */
-    struct kv_handler *handlers; /* handlers/kv_handlers.h */
-    json_t *owner_names;         /* lines.c: what readers were told, by the address of the member */
-    unsigned wait_count, watch_count, listing_count;
+    struct list feeds;    /* feed.h */
+    struct list waits;    /* waits.h */
+    struct list handlers; /* handlers/kv_handlers.h */
+    json_t *owner_names;  /* lines.c: what readers were told, by the address of the member */
+    unsigned watch_count, listing_count;
 };
 
 bool kv_is_on(const struct agent *agent);

@@ -10,7 +10,7 @@
 #include <strings.h>
 
 struct registration {
-    struct registration *next;
+    struct list_link link;
     struct agent *agent;
     struct definition definition;
     bool is_offered;             /* false: it could not be restored, but stays in the file for the next start */
@@ -20,7 +20,7 @@ struct registration {
 };
 
 struct registry {
-    struct registration *first; /* oldest first */
+    struct list registrations; /* oldest first */
     uv_timer_t expiry;
     struct writer *writer;  /* NULL: nothing is stored */
     struct error no_writer; /* why */
@@ -38,36 +38,36 @@ static struct registry *registry_of(struct agent *agent) {
 
 /* ---- The list ---- */
 
-/* Returns the link to the registration, or else the end of the list. */
-static struct registration **find_link(struct registry *registry, const struct instance_id *id) {
-    struct registration **at = &registry->first;
-    while (*at != NULL && !instance_id_equal(&(*at)->definition.spec.id, id)) {
-        at = &(*at)->next;
+static struct registration *find_registration(const struct registry *registry, const struct instance_id *id) {
+    LIST_EACH (each, &registry->registrations, struct registration, link) {
+        if (instance_id_equal(&each->definition.spec.id, id)) {
+            return each;
+        }
     }
-    return at;
+    return NULL;
 }
 
 /* Adds or replaces a registration in the list, and starts its TTL. */
 static struct registration *put_registration(struct agent *agent, const struct definition *definition,
                                              bool is_offered) {
-    struct registration **at = find_link(agent->registry, &definition->spec.id);
-    if (*at == NULL) {
-        *at = memory_zeroed(1, sizeof **at);
+    struct registration *registration = find_registration(agent->registry, &definition->spec.id);
+    if (registration == NULL) {
+        registration = memory_zeroed(1, sizeof *registration);
+        list_append(&agent->registry->registrations, &registration->link);
     }
-    (*at)->agent = agent;
-    (*at)->definition = *definition;
-    (*at)->is_offered = is_offered;
-    (*at)->expires_ms = uv_now(&agent->loop) + definition->ttl_us / 1000;
-    return *at;
+    registration->agent = agent;
+    registration->definition = *definition;
+    registration->is_offered = is_offered;
+    registration->expires_ms = uv_now(&agent->loop) + definition->ttl_us / 1000;
+    return registration;
 }
 
-static void remove_registration(struct registration **at, const char *why) {
-    struct registration *registration = *at;
+static void remove_registration(struct registration *registration, const char *why) {
     struct agent *agent = registration->agent;
     const struct instance_id *id = &registration->definition.spec.id;
     char text[INSTANCE_ID_SIZE];
     struct error error;
-    *at = registration->next;
+    list_remove(&agent->registry->registrations, &registration->link);
     log_write(&agent->options.log, SELKIE_LOG_INFO, "deregistered %s%s", instance_id_format(id, text), why);
     if (registration->is_offered && !services_deregister(agent, id, &error) && !agent->is_leaving) {
         log_write(&agent->options.log, SELKIE_LOG_ERROR, "cannot remove %s: %s", text, error.text);
@@ -80,7 +80,7 @@ static void save(const struct registry *registry) {
         return;
     }
     json_t *entries = json_array();
-    for (const struct registration *each = registry->first; each != NULL; each = each->next) {
+    LIST_EACH (each, &registry->registrations, const struct registration, link) {
         if (!each->definition.is_attached) {
             json_append(entries, registry_file_entry(&each->definition));
         }
@@ -94,7 +94,7 @@ static void on_expiry(uv_timer_t *timer);
 
 static void schedule_expiry(struct registry *registry) {
     uint64_t now_ms = uv_now(registry->expiry.loop), next_ms = UINT64_MAX;
-    for (const struct registration *each = registry->first; each != NULL; each = each->next) {
+    LIST_EACH (each, &registry->registrations, const struct registration, link) {
         if (each->definition.ttl_us != 0 && each->expires_ms < next_ms) {
             next_ms = each->expires_ms;
         }
@@ -111,15 +111,13 @@ static void on_expiry(uv_timer_t *timer) {
     if (agent->is_leaving) {
         return;
     }
-    for (struct registration **at = &agent->registry->first; *at != NULL;) {
-        if ((*at)->definition.ttl_us != 0 && (*at)->expires_ms <= uv_now(&agent->loop)) {
-            if ((*at)->is_offered) {
-                lost_announce(agent, &(*at)->definition.spec.id, "ttl-expired");
+    LIST_EACH_SAFE (each, &agent->registry->registrations, struct registration, link) {
+        if (each->definition.ttl_us != 0 && each->expires_ms <= uv_now(&agent->loop)) {
+            if (each->is_offered) {
+                lost_announce(agent, &each->definition.spec.id, "ttl-expired");
             }
-            remove_registration(at, ": its TTL has expired");
+            remove_registration(each, ": its TTL has expired");
             has_removed = true;
-        } else {
-            at = &(*at)->next;
         }
     }
     if (has_removed) {
@@ -132,13 +130,12 @@ static void on_expiry(uv_timer_t *timer) {
 
 static void on_stream_ended(void *context) {
     struct registration *registration = context;
-    struct registry *registry = registration->agent->registry;
     registration->stream = NULL;
     if (!registration->is_dismissed) {
         if (registration->definition.reports_loss && !registration->agent->is_leaving) {
             lost_announce(registration->agent, &registration->definition.spec.id, "command-failed");
         }
-        remove_registration(find_link(registry, &registration->definition.spec.id), ": its client has disconnected");
+        remove_registration(registration, ": its client has disconnected");
     }
 }
 
@@ -182,7 +179,7 @@ static void forget_earlier_drain(struct agent *agent, const char *id) {
 enum registry_result registry_add(struct agent *agent, const struct definition *definition,
                                   struct http_request *request, struct error *error) {
     struct registry *registry = registry_of(agent);
-    const struct registration *old = *find_link(registry, &definition->spec.id);
+    const struct registration *old = find_registration(registry, &definition->spec.id);
     char id[INSTANCE_ID_SIZE];
     instance_id_format(&definition->spec.id, id);
     if (old != NULL && (old->definition.is_attached || definition->is_attached)) {
@@ -219,10 +216,9 @@ json_t *registry_remove(struct agent *agent, const struct instance_id *id, bool 
     struct registry *registry = registry_of(agent);
     json_t *removed = json_array();
     *was_stored = false;
-    for (struct registration **at = &registry->first, *each; (each = *at) != NULL;) {
+    LIST_EACH_SAFE (each, &registry->registrations, struct registration, link) {
         char text[INSTANCE_ID_SIZE];
         if (!is_selected(&each->definition.spec.id, id)) {
-            at = &each->next;
             continue;
         }
         json_append(removed, json_text(instance_id_format(&each->definition.spec.id, text)));
@@ -231,7 +227,7 @@ json_t *registry_remove(struct agent *agent, const struct instance_id *id, bool 
         } else {
             *was_stored = registry->writer != NULL;
         }
-        remove_registration(at, "");
+        remove_registration(each, "");
     }
     if (*was_stored) {
         save(registry);
@@ -310,11 +306,11 @@ void registry_stop(struct agent *agent) {
     if (registry == NULL) {
         return;
     }
-    for (struct registration *each; (each = registry->first) != NULL; free(each)) {
-        registry->first = each->next;
+    LIST_EACH_SAFE (each, &registry->registrations, struct registration, link) {
         if (each->stream != NULL) {
             http_end_lines(each->stream);
         }
+        free(each);
     }
     if (registry->writer != NULL) {
         writer_close(registry->writer);

@@ -1,5 +1,6 @@
 #include "agent/registry/writer.h"
 
+#include "base/list.h"
 #include "cli/error.h"
 #include "cli/memory.h"
 #include "selkie/file.h"
@@ -15,7 +16,7 @@ enum {
 enum writer_state { WRITER_CURRENT, WRITER_WRITING, WRITER_FAILED };
 
 struct waiter {
-    struct waiter *next;
+    struct list_link link;
     uint64_t version;
     writer_done *done;
     void *context;
@@ -29,7 +30,7 @@ struct writer {
     char *text;           /* the latest contents */
     uint64_t version;     /* counts the changes of the contents */
     struct error problem; /* of the last write; "": it succeeded */
-    struct waiter *waiters;
+    struct list waiters;
     uv_timer_t timer; /* while writing: releases the waiters. After a failure: retries */
     struct {
         uv_work_t work;
@@ -44,14 +45,12 @@ static void start_write(struct writer *writer);
 
 /* Notifies those who wait for this version or an earlier version. */
 static void release_waiters(struct writer *writer, uint64_t version, const char *problem) {
-    for (struct waiter **at = &writer->waiters, *waiter; (waiter = *at) != NULL;) {
-        if (waiter->version > version) {
-            at = &waiter->next;
-            continue;
+    LIST_EACH_SAFE (waiter, &writer->waiters, struct waiter, link) {
+        if (waiter->version <= version) {
+            list_remove(&writer->waiters, &waiter->link);
+            waiter->done(waiter->context, problem);
+            free(waiter);
         }
-        *at = waiter->next;
-        waiter->done(waiter->context, problem);
-        free(waiter);
     }
 }
 
@@ -146,8 +145,8 @@ void writer_wait(struct writer *writer, writer_done *done, void *context) {
         return;
     }
     struct waiter *waiter = memory_zeroed(1, sizeof *waiter);
-    *waiter = (struct waiter){.next = writer->waiters, .version = writer->version, .done = done, .context = context};
-    writer->waiters = waiter;
+    *waiter = (struct waiter){.version = writer->version, .done = done, .context = context};
+    list_prepend(&writer->waiters, &waiter->link);
 }
 
 void writer_close(struct writer *writer) {

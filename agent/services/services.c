@@ -9,6 +9,7 @@
 #include "agent/own_member.h"
 #include "agent/services/filter.h"
 #include "agent/settings/address_text.h"
+#include "base/minmax.h"
 #include "base/panic.h"
 #include "cli/memory.h"
 #include "cli/suggestion.h"
@@ -30,7 +31,7 @@ enum { FIRST_CHECKS_WITHIN_MS = 1000, FIRST_CHECKS_STEP_MAX_MS = 20 };
 enum instance_origin { ORIGIN_SETTINGS, ORIGIN_REGISTRATION };
 
 struct own_instance {
-    struct own_instance *next;
+    struct list_link link;
     struct agent *agent;
     struct instance_spec spec; /* port 0: the service in the tags */
     enum instance_origin origin;
@@ -40,17 +41,19 @@ struct own_instance {
     struct checks checks;
 };
 
-/* Returns an instance that is not offered yet, and runs no checks. With `has_checks`, it will be offered as starting. */
+/* Adds an instance that is not offered yet, and runs no checks. With `has_checks`, it will be offered as starting. */
 static struct own_instance *own_instance_new(struct agent *agent, enum instance_origin origin, bool has_checks) {
     struct own_instance *instance = memory_zeroed(1, sizeof *instance);
     instance->agent = agent;
     instance->origin = origin;
     instance->health = has_checks ? SELKIE_HEALTH_UNCHECKED : SELKIE_HEALTH_PASSING;
     instance->checks = (struct checks){.host = &agent->services.check_host, .context = instance};
+    list_append(&agent->services.instances, &instance->link);
     return instance;
 }
 
 static void own_instance_free(struct own_instance *instance) {
+    list_remove(&instance->agent->services.instances, &instance->link);
     checks_stop(&instance->checks);
     free(instance);
 }
@@ -277,7 +280,7 @@ static void own_instance_use_checks(struct own_instance *instance, uint64_t dela
 
 /* Makes an instance with checks start again: it passes only after checks that begin from now on. */
 static bool own_instance_recheck(struct own_instance *instance, struct error *error) {
-    if (instance->checks.first == NULL) {
+    if (list_is_empty(&instance->checks.list)) {
         return true;
     }
     if (!publish_health(instance, SELKIE_HEALTH_UNCHECKED, error)) {
@@ -290,11 +293,12 @@ static bool own_instance_recheck(struct own_instance *instance, struct error *er
 /* ---- The list ---- */
 
 static struct own_instance *find_by_id(const struct agent *agent, const struct instance_id *id) {
-    struct own_instance *instance = agent->services.first;
-    while (instance != NULL && !instance_id_equal(&instance->spec.id, id)) {
-        instance = instance->next;
+    LIST_EACH (instance, &agent->services.instances, struct own_instance, link) {
+        if (instance_id_equal(&instance->spec.id, id)) {
+            return instance;
+        }
     }
-    return instance;
+    return NULL;
 }
 
 /* Returns NULL for a service that `selkie tags` has added. */
@@ -305,21 +309,9 @@ static struct own_instance *find_by_view(const struct agent *agent, const struct
     return instance != NULL ? instance : find_by_id(agent, &id);
 }
 
-static struct own_instance *add_instance(struct agent *agent, enum instance_origin origin, bool has_checks) {
-    struct own_instance **end = &agent->services.first;
-    while (*end != NULL) {
-        end = &(*end)->next;
-    }
-    *end = own_instance_new(agent, origin, has_checks);
-    return *end;
-}
-
 static void free_withdrawn(struct agent *agent) {
-    for (struct own_instance **at = &agent->services.first, *instance; (instance = *at) != NULL;) {
-        if (instance->is_offered) {
-            at = &instance->next;
-        } else {
-            *at = instance->next;
+    LIST_EACH_SAFE (instance, &agent->services.instances, struct own_instance, link) {
+        if (!instance->is_offered) {
             own_instance_free(instance);
         }
     }
@@ -359,11 +351,12 @@ static bool hides_tags(const struct instance_id *id, const char *service_tag) {
 
 /* Returns an instance that hides the service of this name in the tags, or NULL. */
 static const struct own_instance *find_hiding(const struct agent *agent, const char *service_tag) {
-    const struct own_instance *instance = agent->services.first;
-    while (instance != NULL && !(instance->is_offered && hides_tags(&instance->spec.id, service_tag))) {
-        instance = instance->next;
+    LIST_EACH (instance, &agent->services.instances, const struct own_instance, link) {
+        if (instance->is_offered && hides_tags(&instance->spec.id, service_tag)) {
+            return instance;
+        }
     }
-    return instance;
+    return NULL;
 }
 
 static const char *tag_value(const struct tag_list *tags, const char *key) {
@@ -382,7 +375,7 @@ bool services_check_tags(const struct agent *agent, const struct tag_list *befor
         (strcmp(service, tag_value(before, "service")) == 0 && strcmp(port, tag_value(before, "port")) == 0)) {
         return true;
     }
-    for (const struct own_instance *instance = agent->services.first; instance != NULL; instance = instance->next) {
+    LIST_EACH (instance, &agent->services.instances, const struct own_instance, link) {
         if (hides_tags(&instance->spec.id, service)) {
             if (selkie_inet_port(&instance->spec.id.address) == number) {
                 return true;
@@ -400,7 +393,7 @@ bool services_check_tags(const struct agent *agent, const struct tag_list *befor
 /* ---- The settings ---- */
 
 static bool withdraw_removed(struct agent *agent, const struct agent_options *options, struct error *error) {
-    for (struct own_instance *instance = agent->services.first; instance != NULL; instance = instance->next) {
+    LIST_EACH (instance, &agent->services.instances, struct own_instance, link) {
         if (instance->origin == ORIGIN_SETTINGS && instance->is_offered &&
             !service_settings_have(options, &instance->spec.id) && !own_instance_withdraw(instance, error)) {
             return false;
@@ -413,7 +406,7 @@ static bool withdraw_removed(struct agent *agent, const struct agent_options *op
  * the service, and all of them were drained. */
 static bool replaces_drained(const struct agent *agent, const char *service) {
     unsigned removed = 0, drained = 0;
-    for (const struct own_instance *instance = agent->services.first; instance != NULL; instance = instance->next) {
+    LIST_EACH (instance, &agent->services.instances, const struct own_instance, link) {
         if (!instance->is_offered && strcasecmp(instance->spec.id.service, service) == 0) {
             removed++;
             drained += instance->is_drained;
@@ -441,7 +434,7 @@ static bool offer_setting(struct agent *agent, const struct agent_options *optio
     if (good && instance == NULL) {
         bool has_checks = instance_spec_has_check(spec) || check_list_next(&options->checks, &spec->id, NULL) != NULL;
         bool is_drained = replaces_drained(agent, spec->id.service);
-        instance = add_instance(agent, ORIGIN_SETTINGS, has_checks);
+        instance = own_instance_new(agent, ORIGIN_SETTINGS, has_checks);
         instance->is_drained = is_drained;
     }
     good = good && own_instance_offer(instance, spec, error);
@@ -462,29 +455,25 @@ bool services_change(struct agent *agent, const struct agent_options *options, s
 
 void services_use_settings(struct agent *agent) {
     struct services *services = &agent->services;
-    uint64_t count = 1, delay_ms = 0;
+    uint64_t delay_ms = 0;
     if (!services->is_running) {
         own_instance_init_host(&services->check_host, agent);
         services->is_running = true;
     }
     free_withdrawn(agent);
-    for (const struct own_instance *instance = services->first; instance != NULL; instance = instance->next) {
-        count++;
-    }
-    uint64_t step_ms = FIRST_CHECKS_WITHIN_MS / count;
-    for (struct own_instance *instance = services->first; instance != NULL; instance = instance->next) {
+    uint64_t step_ms =
+        min_u64(FIRST_CHECKS_WITHIN_MS / (list_length(&services->instances) + 1), FIRST_CHECKS_STEP_MAX_MS);
+    LIST_EACH (instance, &services->instances, struct own_instance, link) {
         own_instance_use_checks(instance, delay_ms);
-        delay_ms += step_ms < FIRST_CHECKS_STEP_MAX_MS ? step_ms : FIRST_CHECKS_STEP_MAX_MS;
+        delay_ms += step_ms;
     }
     notify_own_data(agent);
 }
 
 void services_stop(struct agent *agent) {
-    for (struct own_instance *instance = agent->services.first, *next; instance != NULL; instance = next) {
-        next = instance->next;
+    LIST_EACH_SAFE (instance, &agent->services.instances, struct own_instance, link) {
         own_instance_free(instance);
     }
-    agent->services.first = NULL;
 }
 
 /* ---- Registrations ---- */
@@ -517,7 +506,7 @@ bool services_register(struct agent *agent, const struct instance_spec *spec, st
         if (!check_no_alias(agent, &spec->id, error)) {
             return false;
         }
-        instance = add_instance(agent, ORIGIN_REGISTRATION, instance_spec_has_check(spec));
+        instance = own_instance_new(agent, ORIGIN_REGISTRATION, instance_spec_has_check(spec));
     }
     if (!own_instance_offer(instance, spec, error)) {
         free_withdrawn(agent);
@@ -613,7 +602,7 @@ bool services_drain(struct agent *agent, const char *instances, bool is_draining
 
 void services_recheck_all(struct agent *agent) {
     struct error error;
-    for (struct own_instance *instance = agent->services.first; instance != NULL; instance = instance->next) {
+    LIST_EACH (instance, &agent->services.instances, struct own_instance, link) {
         if (!own_instance_recheck(instance, &error)) {
             log_write(&agent->options.log, SELKIE_LOG_ERROR, "%s", error.text);
         }

@@ -9,7 +9,7 @@
 struct agent;
 
 struct services {
-    struct own_instance *first;
+    struct list instances;
     struct check_host check_host;
     bool is_running; /* the agent has started, so checks run and changes are delivered */
 };

@@ -20,7 +20,7 @@ enum {
 };
 
 /* Exit statuses arrive for the whole process, so one list finds their owners. */
-static struct supervisor *active_supervisors;
+static struct list active_supervisors;
 
 bool supervisor_is_active(const struct supervisor *supervisor) {
     return supervisor->state != SUPERVISOR_IDLE && supervisor->state != SUPERVISOR_EXITED;
@@ -176,14 +176,6 @@ static void begin_lingering(struct supervisor *supervisor) {
     limit_grace_period(supervisor, LINGER_MS);
 }
 
-static void remove_from_list(const struct supervisor *supervisor) {
-    struct supervisor **link = &active_supervisors;
-    while (*link != supervisor) {
-        link = &(*link)->next;
-    }
-    *link = supervisor->next;
-}
-
 static void finish(struct supervisor *supervisor) {
     SELKIE_ASSERT(!supervisor->is_command_alive);
     if (supervisor->policy.leftovers != LEFTOVERS_STAY) {
@@ -194,7 +186,7 @@ static void finish(struct supervisor *supervisor) {
     guard_stop(&supervisor->guard);
     lifeline_close(&supervisor->lifeline);
     free(supervisor->strangers.pids);
-    remove_from_list(supervisor);
+    list_remove(&active_supervisors, &supervisor->link);
     supervisor->state = SUPERVISOR_EXITED;
 }
 
@@ -254,7 +246,7 @@ static void record_status(struct supervisor *supervisor, int status) {
 void supervisor_reap(void) {
     int status;
     for (pid_t child; (child = waitpid(-1, &status, WNOHANG | WUNTRACED | WCONTINUED)) > 0;) {
-        for (struct supervisor *supervisor = active_supervisors; supervisor != NULL; supervisor = supervisor->next) {
+        LIST_EACH (supervisor, &active_supervisors, struct supervisor, link) {
             if (child == supervisor->pid && supervisor->is_command_alive) {
                 record_status(supervisor, status);
             } else if (child == supervisor->guard.pid && is_exit(status)) {
@@ -271,8 +263,7 @@ static void begin_running(struct supervisor *supervisor, pid_t pid) {
     supervisor->pid = pid;
     supervisor->is_command_alive = true;
     supervisor->kill_at_us = NEVER;
-    supervisor->next = active_supervisors;
-    active_supervisors = supervisor;
+    list_prepend(&active_supervisors, &supervisor->link);
 }
 
 /* The guard is forked after the command, so it never has a signal that the command has missed. */

@@ -17,6 +17,7 @@
 
 #include "agent/supervisor/guard.h"
 #include "agent/supervisor/process_tree.h"
+#include "base/list.h"
 
 #include <stdint.h>
 
@@ -58,7 +59,7 @@ struct supervisor {
     int status; /* as of waitpid, once the command has exited */
 
     /* Private. */
-    struct supervisor *next; /* in the list of active supervisors */
+    struct list_link link; /* in the list of active supervisors */
     struct lifeline lifeline;
     struct process_list strangers; /* earlier children of this process, as after `helper & exec selkie run` */
     bool is_group_empty;           /* so its ID may be reused */

@@ -16,7 +16,7 @@ void inner_log(const struct selkie_uv_inner *inner, enum selkie_log_level level,
 }
 
 void inner_finish_close(struct selkie_uv_inner *inner) {
-    if (!inner->closing || inner->open_handles > 0 || inner->snapshot.busy || inner->kv.first != NULL) {
+    if (!inner->closing || inner->open_handles > 0 || inner->snapshot.busy || !list_is_empty(&inner->kv.jobs)) {
         return;
     }
     selkie_uv *handle = inner->handle;

@@ -8,7 +8,7 @@
 
 /* A write with a copy of its bytes, because the node may be freed before the write has finished. */
 struct kv_job {
-    struct kv_job *next;
+    struct list_link link;
     struct kv_disk *disk;
     struct selkie_kv_write write;
     int error;
@@ -16,14 +16,8 @@ struct kv_job {
 };
 
 static void run_job(struct selkie_uv_inner *inner) {
-    struct kv_job *job = inner->kv.first;
+    struct kv_job *job = LIST_FRONT(&inner->kv.jobs, struct kv_job, link);
     job->error = kv_disk_write(job->disk, &job->write);
-}
-
-static void remove_job(struct kv_storage *file) {
-    struct kv_job *job = file->first;
-    file->first = job->next;
-    free(job);
 }
 
 static void report_failure(struct selkie_uv_inner *inner, int error) {
@@ -45,11 +39,11 @@ static void start_job(struct selkie_uv_inner *inner) {
 
 static void on_job_done(struct selkie_uv_inner *inner) {
     struct kv_storage *file = &inner->kv;
-    int error = file->first->error;
+    int error = LIST_FRONT(&file->jobs, struct kv_job, link)->error;
     do {
-        remove_job(file);
-    } while (error != 0 && file->first != NULL);
-    if (file->first != NULL) {
+        free(LIST_POP(&file->jobs, struct kv_job, link));
+    } while (error != 0 && !list_is_empty(&file->jobs));
+    if (!list_is_empty(&file->jobs)) {
         start_job(inner);
     } else if (error != 0) {
         report_failure(inner, error);
@@ -69,23 +63,22 @@ void kv_storage_write(void *ctx, const struct selkie_kv_write *write) {
     }
     *job = (struct kv_job){.disk = &file->disk, .write = *write};
     job->write.bytes = write->size > 0 ? memcpy(job->bytes, write->bytes, write->size) : job->bytes;
-    *(file->first != NULL ? &file->last->next : &file->first) = job;
-    file->last = job;
-    if (file->is_running && file->first == job) {
+    list_append(&file->jobs, &job->link);
+    if (file->is_running && file->jobs.first == &job->link) {
         start_job(inner);
     }
 }
 
 void kv_storage_run(struct selkie_uv_inner *inner) {
     inner->kv.is_running = true;
-    if (inner->kv.first != NULL) {
+    if (!list_is_empty(&inner->kv.jobs)) {
         start_job(inner);
     }
 }
 
 void kv_storage_abandon(struct selkie_uv_inner *inner) {
-    while (inner->kv.first != NULL) {
-        remove_job(&inner->kv);
+    while (!list_is_empty(&inner->kv.jobs)) {
+        free(LIST_POP(&inner->kv.jobs, struct kv_job, link));
     }
     kv_disk_close(&inner->kv.disk);
 }

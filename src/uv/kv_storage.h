@@ -3,6 +3,7 @@
 #ifndef SELKIE_UV_KV_STORAGE_H
 #define SELKIE_UV_KV_STORAGE_H
 
+#include "base/list.h"
 #include "uv/background.h"
 #include "uv/kv_disk.h"
 
@@ -11,9 +12,9 @@ struct selkie_uv_inner;
 struct kv_storage {
     struct kv_disk disk; /* the writer's thread changes disk.current while there is a job */
     struct file_writer writer;
-    struct kv_job *first, *last; /* the first is being written. There are others only while the handle closes */
-    bool is_running;             /* false: jobs wait, because selkie_uv_start may still fail */
-    bool is_incomplete;          /* while closing: a write is missing, so later writes would leave a gap */
+    struct list jobs;   /* the first is being written. There are others only while the handle closes */
+    bool is_running;    /* false: jobs wait, because selkie_uv_start may still fail */
+    bool is_incomplete; /* while closing: a write is missing, so later writes would leave a gap */
 };
 
 /* Call one of them at the end of selkie_uv_start: after success, or after failure. */

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/list.h"
 #include "uv/address.h"
 #include "uv/background.h"
 #include "uv/inner.h"
@@ -19,7 +20,7 @@ enum { ADDRESSES_MAX = 128 /* more than a node contacts */, REASON_SIZE = 400 };
 
 struct lookup {
     struct lookups *lookups;
-    struct lookup *next; /* in the list of finished lookups */
+    struct list_link link; /* in the list of finished lookups */
     uint32_t number;
     int family;
     struct selkie_inet addresses[ADDRESSES_MAX];
@@ -35,7 +36,7 @@ struct lookups {
     pthread_mutex_t lock;
     unsigned references;
     struct selkie_uv_inner *inner; /* NULL once the handle is closing */
-    struct lookup *done;
+    struct list done;
 };
 
 /* Drops a reference. The caller holds the lock, and this function releases it. */
@@ -113,8 +114,7 @@ static void *run_resolver(void *argument) {
     resolve_all(lookup);
     pthread_mutex_lock(&lookups->lock);
     if (lookups->inner != NULL) {
-        lookup->next = lookups->done;
-        lookups->done = lookup;
+        list_append(&lookups->done, &lookup->link);
         (void)uv_async_send(&lookups->inner->found);
     } else {
         free(lookup);
@@ -125,33 +125,20 @@ static void *run_resolver(void *argument) {
 
 /* ---- On the loop thread ---- */
 
-static struct lookup *take_done(struct lookups *lookups) {
-    pthread_mutex_lock(&lookups->lock);
-    struct lookup *done = lookups->done;
-    lookups->done = NULL;
-    pthread_mutex_unlock(&lookups->lock);
-    return done;
-}
-
-static void free_all(struct lookup *lookup) {
-    while (lookup != NULL) {
-        struct lookup *next = lookup->next;
-        free(lookup);
-        lookup = next;
-    }
-}
-
 static void on_found(uv_async_t *async) {
     struct selkie_uv_inner *inner = async->data;
-    struct lookup *done = take_done(inner->lookups);
-    for (const struct lookup *lookup = done; lookup != NULL && !inner->closing; lookup = lookup->next) {
-        if (lookup->count > 0) {
+    struct list done = {0};
+    pthread_mutex_lock(&inner->lookups->lock);
+    list_append_all(&done, &inner->lookups->done);
+    pthread_mutex_unlock(&inner->lookups->lock);
+    LIST_EACH_SAFE (lookup, &done, struct lookup, link) {
+        if (!inner->closing && lookup->count > 0) {
             selkie_node_resolved(inner->handle->node, lookup->number, lookup->addresses, lookup->count);
-        } else {
+        } else if (!inner->closing) {
             selkie_node_resolve_failed(inner->handle->node, lookup->number, lookup->error);
         }
+        free(lookup);
     }
-    free_all(done);
     if (!inner->closing) {
         advertise_check(inner);
     }
@@ -179,10 +166,11 @@ int lookups_open(struct selkie_uv_inner *inner) {
 void lookups_close(struct selkie_uv_inner *inner) {
     struct lookups *lookups = inner->lookups;
     pthread_mutex_lock(&lookups->lock);
-    struct lookup *done = lookups->done;
+    LIST_EACH_SAFE (lookup, &lookups->done, struct lookup, link) {
+        free(lookup);
+    }
     lookups->inner = NULL; /* from now on, threads free their own results */
     unref_and_unlock(lookups);
-    free_all(done);
 }
 
 void lookup_start(struct selkie_uv_inner *inner, uint32_t number, const char *hosts, bool is_list) {

@@ -107,7 +107,8 @@ void served_init_with_store(struct served *served, uint64_t kv_size) {
 static void run_loop(struct served *served) {
     for (unsigned i = 0; i < IDLE_ROUNDS; i++) {
         (void)uv_run(&served->agent.loop, UV_RUN_NOWAIT);
-        i = served->agent.server.productions != NULL || served->agent.server.turns.first != NULL ? 0 : i;
+        i = !list_is_empty(&served->agent.server.productions) || !list_is_empty(&served->agent.server.turns.queue) ? 0
+                                                                                                                   : i;
     }
 }
 
@@ -130,7 +131,8 @@ void served_free(struct served *served) {
     pass_time(served, SELKIE_S(10));
     (void)uv_run(&agent->loop, UV_RUN_DEFAULT);
     demand(uv_loop_close(&agent->loop) == 0, "a handle is still open");
-    demand(agent->queries == NULL && agent->monitors == NULL && agent->leave_request_count == 0, "a request is left");
+    demand(list_is_empty(&agent->queries) && list_is_empty(&agent->monitors) && agent->leave_request_count == 0,
+           "a request is left");
     json_decref(agent->kv.owner_names); /* as the agent does when its loop has ended */
     (void)unlink(served->path);
 }

@@ -235,7 +235,7 @@ static void a_stopping_agent_refuses_the_rest_of_a_burst(void **state) {
 static unsigned slices;
 
 static void count_slice(void) {
-    slices += served.agent.server.productions != NULL;
+    slices += !list_is_empty(&served.agent.server.productions);
 }
 
 static void all_jobs_are_listed_in_slices(void **state) {
@@ -273,7 +273,7 @@ static void a_stream_has_no_gap_between_its_history_and_live_lines(void **state)
     }
     int slow = send_request("GET", "/slow", "");
     int client = send_request("POST", "/v1/monitor", "{\"last\": 2000, \"follow\": true}");
-    while (served.agent.monitors == NULL || served.agent.server.productions != NULL) {
+    while (list_is_empty(&served.agent.monitors) || !list_is_empty(&served.agent.server.productions)) {
         run_once();
         log_line();
     }
@@ -329,7 +329,7 @@ static void check_elections(void) {
 static unsigned forced;
 
 static void force_one_to_leave(void) {
-    if (served.agent.server.productions != NULL && forced < 10) {
+    if (!list_is_empty(&served.agent.server.productions) && forced < 10) {
         assert_int_equal(selkie_node_force_leave(crowd.hub, &crowd.members[29 * forced++].address), 0);
     }
 }
@@ -372,7 +372,7 @@ static void a_sent_block_returns_to_the_system_at_once(void **state) {
     static const char bytes[3 * HTTP_BLOCK_SIZE];
     struct http_body body = {0};
     http_body_append(&body, bytes, sizeof bytes);
-    char *second = (char *)body.first->next;
+    char *second = (char *)body.blocks.first->next;
     char *page = second - (uintptr_t)second % (uintptr_t)sysconf(_SC_PAGESIZE);
     http_body_drop_block(&body);
     assert_int_equal(msync(page, 1, MS_ASYNC), 0);

@@ -250,7 +250,7 @@ static void start(struct world *world, unsigned address) {
 static void step(struct world *world) {
     unsigned address = choose(world, ADDRESSES);
     struct selkie_node_member *running = &world->running[address];
-    if (choose(world, 3) == 0 && world->queue.first != NULL) {
+    if (choose(world, 3) == 0 && queue_first(&world->queue) != NULL) {
         handle(world);
     } else if (running->name == NULL && choose(world, 2) == 0) {
         start(world, address);
@@ -293,12 +293,12 @@ static void lists_end_with_the_members_that_are_there(void **state) {
         for (unsigned i = 0; i < ADDRESSES; i++) {
             notice(&world, i);
         }
-        while (world.queue.first != NULL) {
+        while (queue_first(&world.queue) != NULL) {
             handle(&world);
         }
         check(&world, seed);
         roster_clear(&world.roster);
-        free(world.queue.buckets);
+        hash_table_free(&world.queue.by_name, NULL);
     }
 }
 
@@ -314,13 +314,13 @@ static void what_waits_is_bounded_by_the_members(void **state) {
         assert_true(agent_event_from_change(&event, i / 10 % 2 ? SELKIE_NODE_FAILED : SELKIE_NODE_JOINED, &member));
         assert_non_null(queue_add(&queue, &event, i));
     }
-    for (; queue.first != NULL; count++) {
+    for (; queue_first(&queue) != NULL; count++) {
         struct waiting *waiting = queue_take(&queue);
         assert_int_equal(waiting->number, 980 + count); /* the latest ones, in order */
         free(waiting);
     }
     assert_int_equal(count, 20);
-    free(queue.buckets);
+    hash_table_free(&queue.by_name, NULL);
 }
 
 static void events_wait_up_to_a_limit(void **state) {
@@ -336,7 +336,7 @@ static void events_wait_up_to_a_limit(void **state) {
     assert_in_range(number, 600, 1023);
     free(queue_take(&queue));
     assert_non_null(queue_add(&queue, &event, number));
-    while (queue.first != NULL) {
+    while (queue_first(&queue) != NULL) {
         free(queue_take(&queue));
     }
     assert_int_equal(queue.event_bytes, 0);
