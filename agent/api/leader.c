@@ -153,14 +153,6 @@ static unsigned raise_term(struct change *change) {
     }
     log_write(&change->agent->options.log, SELKIE_LOG_INFO, "asked to raise the term%s%s above %" PRIu64,
               name[0] != '\0' ? " of " : "", name, term);
-    /* The node hides a leader with a lower term at once, unless that leader cannot be told to step down. */
-    const struct selkie_node_election *state = &change->state;
-    if (name[0] == '\0' && selkie_node_election(node, "", &change->state) && !state->is_self && state->term != 0 &&
-        state->term <= term) {
-        error_set(&change->error, "the term was raised on this agent, but the leader has version 0.2 and keeps its "
-                                  "term: upgrade or stop the leader");
-        return 409;
-    }
     return 200;
 }
 
@@ -199,8 +191,6 @@ static unsigned refuse_transfer(struct change *change, int failed, const struct 
         error_set(error, "there is no other candidate to hand over to");
     } else if (failed == SELKIE_NODE_E_NO_LEADER || failed == SELKIE_NODE_E_UNKNOWN_ELECTION) {
         error_set(error, "there is no leader that could hand over");
-    } else if (failed == SELKIE_NODE_E_INVALID) {
-        error_set(error, "the leader has version 0.2, which cannot hand over");
     } else {
         error_set(error, "%s", selkie_node_strerror(failed));
         return status_of(failed);

@@ -111,7 +111,7 @@ static void add_sync_problems(struct table *table, const json_t *store) {
     add_outdated_members(table, json_object_get(store, "outdated_members"));
 }
 
-/* "synced, 12 entries, 1,400 of 33,554,432 bytes". An agent of version 0.2 has no such field. */
+/* "synced, 12 entries, 1,400 of 33,554,432 bytes" */
 static void add_store(struct table *table, const json_t *store) {
     char text[200], entries[HUMAN_TEXT_SIZE], size[HUMAN_TEXT_SIZE], limit[HUMAN_TEXT_SIZE];
     const json_t *file = json_object_get(store, "file");

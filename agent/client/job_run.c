@@ -88,7 +88,7 @@ void job_announce(const struct client_options *options, const struct job_options
 enum admission {
     ADMITTED,
     SKIPPED,
-    UNSUPPORTED /* by an agent of version 0.2 */
+    UNRECORDED /* the agent refused the request, so the job runs without a record */
 };
 
 static void draw_id(struct job_wrapper *wrapper) {
@@ -140,7 +140,7 @@ static enum admission ask_to_start(struct job_wrapper *wrapper, struct error *er
     }
     warn_of_overlap(wrapper, problem.text);
     if (code != EXIT_NO_AGENT) {
-        return UNSUPPORTED;
+        return UNRECORDED;
     }
     warn(wrapper, "it may be missing from `selkie jobs` while it runs", problem.text);
     return ADMITTED;
@@ -269,7 +269,7 @@ int job_run(const struct client_options *options, const struct job_options *job,
         return EXIT_FAILURE;
     }
     wrapper_init(&wrapper.command, WRAPPER_JOB, arguments, 0);
-    if (admission == UNSUPPORTED) {
+    if (admission == UNRECORDED) {
         wrapper_exec(&wrapper.command, error);
     } else {
         run_and_report(&wrapper, error);

@@ -61,9 +61,6 @@ static struct progress read_progress(const json_t *agent, const struct arguments
     struct progress progress = {.is_joined = false};
     const json_t *seeds = json_object_get(agent, "seeds"), *seed;
     size_t i;
-    if (seeds == NULL) { /* the agent is older than this command, and does not report seeds */
-        return (struct progress){.is_joined = count_alive(agent) > 1, .is_awaited = true};
-    }
     json_array_foreach(seeds, i, seed) {
         const char *text = json_string_value(json_object_get(seed, "seed"));
         if (text != NULL && is_among(arguments, text)) {

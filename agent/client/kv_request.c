@@ -80,16 +80,12 @@ bool kv_confirm(const struct kv_options *options, int *code, struct error *error
 
 json_t *kv_request_status(const struct kv_options *options, int *code, struct error *error) {
     json_t *agent = client_request(&options->common, "GET", "/v1/agent", NULL, code, error);
-    if (agent == NULL) {
-        return NULL;
-    }
-    json_t *status = json_object_get(agent, "kv");
-    status = status != NULL ? json_incref(status) : json_null();
+    json_t *status = json_incref(json_object_get(agent, "kv"));
     json_decref(agent);
     return status;
 }
 
-/* An older agent lacks some of the fields. */
+/* An agent of version 0.3 lacks some of the fields. */
 const char *kv_why_behind(const json_t *status) {
     if (json_is_false(json_object_get(status, "synced"))) {
         return "the agent is not synced";

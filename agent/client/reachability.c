@@ -146,7 +146,7 @@ static bool add_failed(const struct client_options *options, json_t *answer, int
     return true;
 }
 
-/* An agent of an earlier version may not say. */
+/* An agent of version 0.3 does not say. */
 static bool is_isolated(const struct client_options *options) {
     struct error ignored;
     int code;

@@ -43,12 +43,6 @@ json_t *rotation_list(const struct client_options *options, int *code, struct er
     return list != NULL ? list : get_list(options, "/v1/services", code, error);
 }
 
-/* Polling must not describe a large cluster each time. An agent of version 0.2 refuses the filter. */
-static json_t *list_for_polling(const struct client_options *options, int *code, struct error *error) {
-    json_t *list = get_list(options, "/v1/services?self=true", code, error);
-    return list != NULL ? list : rotation_list(options, code, error);
-}
-
 static json_t *get_agent_info(const struct client_options *options, int *code, struct error *error) {
     return client_request(options, "GET", "/v1/agent", NULL, code, error);
 }
@@ -153,7 +147,7 @@ int rotation_wait_until_healthy(const struct client_options *options, const char
     }
     do {
         int code;
-        json_t *list = list_for_polling(options, &code, error);
+        json_t *list = get_list(options, "/v1/services?self=true", &code, error);
         if (list == NULL) {
             return code;
         }

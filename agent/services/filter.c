@@ -43,7 +43,7 @@ const char *service_shown_state(const json_t *service) {
 }
 
 const char *service_id(const json_t *service) {
-    return text_of(service, json_object_get(service, "id") != NULL ? "id" : "name");
+    return text_of(service, "id");
 }
 
 static bool has_state(const struct service_filter *filter, const json_t *service) {

@@ -1,5 +1,4 @@
-/* Filters and selects instances in the JSON format of docs/api.md, for the agent and its clients. The clients may talk
- * to an agent of version 0.2, whose instances lack some fields. */
+/* Filters and selects instances in the JSON format of docs/api.md, for the agent and its clients. */
 #ifndef SELKIE_AGENT_SERVICES_FILTER_H
 #define SELKIE_AGENT_SERVICES_FILTER_H
 

@@ -12,7 +12,7 @@ bool member_set_tags(struct agent *agent, const struct tag_list *before, const s
                      struct error *error);
 
 /* Publishes the tags again. During maintenance, the published weight is 0, which keeps jobs and keys away from this
- * member even on agents of version 0.2. On error, nothing changes. */
+ * member. On error, nothing changes. */
 bool member_publish_tags(struct agent *agent, struct error *error);
 
 /* Replaces the seeds with this comma-separated list. */
