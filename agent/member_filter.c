@@ -1,5 +1,6 @@
 #include "agent/member_filter.h"
 
+#include "cli/json.h"
 #include "cli/memory.h"
 #include "cli/suggestion.h"
 
@@ -29,11 +30,6 @@ bool member_filter_add_tag(struct member_filter *filter, const char *tag, struct
     return true;
 }
 
-static const char *text_of(const json_t *member, const char *field) {
-    const char *text = json_string_value(json_object_get(member, field));
-    return text != NULL ? text : "";
-}
-
 static bool has_tag(const json_t *member, const char *tag) {
     size_t length = strcspn(tag, "=");
     char *key = memory_copy_part(tag, length);
@@ -44,7 +40,7 @@ static bool has_tag(const json_t *member, const char *tag) {
 
 static bool has_status(const struct member_filter *filter, const json_t *member) {
     for (size_t i = 0; i < FILTER_STATUS_COUNT; i++) {
-        if (filter->has_status[i] && strcmp(text_of(member, "status"), status_names[i]) == 0) {
+        if (filter->has_status[i] && strcmp(json_text_of(member, "status"), status_names[i]) == 0) {
             return true;
         }
     }
@@ -58,5 +54,5 @@ bool member_filter_matches(const struct member_filter *filter, const json_t *mem
         }
     }
     return has_status(filter, member) &&
-           (filter->name == NULL || fnmatch(filter->name, text_of(member, "name"), 0) == 0);
+           (filter->name == NULL || fnmatch(filter->name, json_text_of(member, "name"), 0) == 0);
 }

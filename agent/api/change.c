@@ -1,8 +1,9 @@
-/* Routes that change state: join, leave, tags and reload. */
+/* Routes that change the member or send something: join, leave, tags, reload, maintenance and events. */
 #include "agent/api/api.h"
 #include "agent/api/requests.h"
 #include "agent/events/describe.h"
 #include "agent/leave.h"
+#include "agent/maintenance.h"
 #include "agent/own_member.h"
 #include "agent/reload.h"
 #include "agent/services/lost.h"
@@ -36,10 +37,13 @@ static bool read_seeds(char text[SEEDS_SIZE], const json_t *seeds, struct error 
     return true;
 }
 
-static bool add_seeds(struct agent *agent, const char *added, struct error *error) {
-    char seeds[SEEDS_SIZE];
+static bool add_seeds(struct change_request *change) {
+    struct agent *agent = change->agent;
+    struct error *error = &change->error;
+    char seeds[SEEDS_SIZE], added[SEEDS_SIZE];
     memcpy(seeds, agent->seeds, sizeof seeds);
-    if (!seed_list_add(agent, seeds, added, error)) {
+    if (!read_seeds(added, json_object_get(change->body, "seeds"), error) || !seed_commands_refuse(added, error) ||
+        !seed_list_add(agent, seeds, added, error)) {
         return false;
     }
     bool good = member_set_seeds(agent, seeds, error);
@@ -51,19 +55,7 @@ static bool add_seeds(struct agent *agent, const char *added, struct error *erro
 
 void post_join(struct agent *agent, struct http_request *request) {
     static const char *const fields[] = {"seeds", NULL};
-    struct error error;
-    char added[SEEDS_SIZE];
-    json_t *body = read_object(request, fields);
-    if (body == NULL) {
-        return;
-    }
-    if (read_seeds(added, json_object_get(body, "seeds"), &error) && seed_commands_refuse(added, &error) &&
-        add_seeds(agent, added, &error)) {
-        respond(request, 200, json_object());
-    } else {
-        respond_error(request, 400, error.text);
-    }
-    json_decref(body);
+    respond_to_change(agent, request, fields, add_seeds);
 }
 
 /* ---- Leaving ---- */
@@ -92,11 +84,13 @@ void api_notify_left(struct agent *agent, bool heard) {
 /* ---- Force-leave ---- */
 
 /* A live member is refused, because it would rejoin at once. */
-static bool force_leave(struct agent *agent, const json_t *address, struct error *error) {
-    const char *text = json_string_value(address);
+static bool force_leave(struct change_request *change) {
+    struct agent *agent = change->agent;
+    struct error *error = &change->error;
+    const char *text = json_text_of(change->body, "address");
     struct selkie_inet wanted;
     struct selkie_node_member member;
-    if (text == NULL || !selkie_inet_parse(&wanted, text)) {
+    if (!selkie_inet_parse(&wanted, text)) {
         return error_set(error, "\"address\" is expected: the address of a member, such as \"10.0.0.5:7946\"");
     }
     if (!selkie_node_find(agent->member.node, &wanted, &member)) {
@@ -117,17 +111,7 @@ static bool force_leave(struct agent *agent, const json_t *address, struct error
 
 void post_force_leave(struct agent *agent, struct http_request *request) {
     static const char *const fields[] = {"address", NULL};
-    struct error error;
-    json_t *body = read_object(request, fields);
-    if (body == NULL) {
-        return;
-    }
-    if (force_leave(agent, json_object_get(body, "address"), &error)) {
-        respond(request, 200, json_object());
-    } else {
-        respond_error(request, 400, error.text);
-    }
-    json_decref(body);
+    respond_to_change(agent, request, fields, force_leave);
 }
 
 /* ---- Tags ---- */
@@ -152,35 +136,27 @@ static bool change_tag(struct tag_list *list, const char *key, const json_t *val
 }
 
 /* Applies all changes or none. */
-static bool change_tags(struct agent *agent, json_t *changes, struct error *error) {
+static bool change_tags(struct change_request *change) {
     struct tag_list before, after;
     const char *key;
     json_t *value;
-    member_get_tags(agent, &before);
+    member_get_tags(change->agent, &before);
     after = before;
-    json_object_foreach(changes, key, value) {
-        if (!change_tag(&after, key, value, error)) {
+    json_object_foreach(change->body, key, value) {
+        if (!change_tag(&after, key, value, &change->error)) {
             return false;
         }
     }
-    return services_check_tags(agent, &before, &after, error) && member_set_tags(agent, &before, &after, error);
+    if (!services_check_tags(change->agent, &before, &after, &change->error) ||
+        !member_set_tags(change->agent, &before, &after, &change->error)) {
+        return false;
+    }
+    json_put(change->result, "tags", describe_tags(own_member(change->agent->member.node).tags));
+    return true;
 }
 
 void patch_tags(struct agent *agent, struct http_request *request) {
-    struct error error;
-    json_t *changes = read_object(request, NULL);
-    if (changes == NULL) {
-        return;
-    }
-    if (change_tags(agent, changes, &error)) {
-        struct selkie_node_member self = own_member(agent->member.node);
-        json_t *object = json_object();
-        json_put(object, "tags", describe_tags(self.tags));
-        respond(request, 200, object);
-    } else {
-        respond_error(request, 400, error.text);
-    }
-    json_decref(changes);
+    respond_to_change(agent, request, NULL, change_tags);
 }
 
 void post_reload(struct agent *agent, struct http_request *request) {
@@ -191,4 +167,66 @@ void post_reload(struct agent *agent, struct http_request *request) {
         return;
     }
     respond(request, 200, result);
+}
+
+/* ---- Maintenance ---- */
+
+/* Without a reason, maintenance that is on keeps its reason. */
+static bool change_maintenance(struct agent *agent, const json_t *body, struct error *error) {
+    const json_t *enabled = json_object_get(body, "enabled"), *reason = json_object_get(body, "reason");
+    bool has_reason = reason != NULL && !json_is_null(reason);
+    if (!json_is_boolean(enabled)) {
+        return error_set(error, "\"enabled\" is expected: true or false");
+    }
+    if (has_reason && (!json_is_string(reason) || json_is_false(enabled))) {
+        return error_set(error, "\"reason\" must be a string, and needs \"enabled\": true");
+    }
+    if (json_is_false(enabled)) {
+        return maintenance_set(agent, NULL, error);
+    }
+    return has_reason ? maintenance_set(agent, json_string_value(reason), error)
+                      : maintenance_is_on(agent) || maintenance_set(agent, "", error);
+}
+
+static bool apply_maintenance(struct change_request *change) {
+    struct agent *agent = change->agent;
+    if (!change_maintenance(agent, change->body, &change->error)) {
+        change->status = agent->is_leaving ? 503 : 400;
+        return false;
+    }
+    const char *reason = maintenance_reason(agent);
+    bool is_volatile = reason != NULL && agent->options.snapshot[0] == '\0';
+    json_put(change->result, "maintenance", json_text_or_null(reason));
+    json_put(change->result, "warning",
+             is_volatile ? json_string("the agent has no --snapshot, so a restart ends the maintenance") : json_null());
+    return true;
+}
+
+void post_maintenance(struct agent *agent, struct http_request *request) {
+    static const char *const fields[] = {"enabled", "reason", NULL};
+    respond_to_change(agent, request, fields, apply_maintenance);
+}
+
+/* ---- Events ---- */
+
+static bool send_event(struct change_request *change) {
+    const json_t *name = json_object_get(change->body, "name"), *payload = json_object_get(change->body, "payload");
+    if (json_string_length(name) == 0) {
+        return error_set(&change->error, "\"name\" is expected: the name of the event");
+    }
+    if (payload != NULL && !json_is_string(payload)) {
+        return error_set(&change->error, "\"payload\" is not a string");
+    }
+    int failed = selkie_node_send_event(change->agent->member.node, json_string_value(name), json_string_value(payload),
+                                        json_string_length(payload));
+    if (failed == SELKIE_NODE_E_INVALID) {
+        return error_set(&change->error, "an event name is at most 255 bytes of text without control characters");
+    }
+    change->status = status_of(failed);
+    return failed == 0 || error_set(&change->error, "%s", selkie_node_strerror(failed));
+}
+
+void post_event(struct agent *agent, struct http_request *request) {
+    static const char *const fields[] = {"name", "payload", NULL};
+    respond_to_change(agent, request, fields, send_event);
 }

@@ -110,8 +110,7 @@ static json_t *describe_propagation(const struct agent *agent) {
     json_t *object = json_object(), *buckets = json_array();
     for (unsigned i = 0; i < SELKIE_PROPAGATION_BUCKETS; i++) {
         json_t *bucket = json_object();
-        uint64_t limit_us = histogram.up_to_us[i];
-        json_put(bucket, "up_to_s", limit_us != UINT64_MAX ? json_seconds(limit_us) : json_null());
+        json_put(bucket, "up_to_s", json_seconds(histogram.up_to_us[i]));
         json_put(bucket, "count", json_count(histogram.counts[i]));
         json_append(buckets, bucket);
     }
@@ -161,7 +160,7 @@ static json_t *describe_snapshot(const struct agent *agent) {
     }
     json_t *object = json_object();
     json_put(object, "writing", json_boolean(status > 0));
-    json_put(object, "error", why != NULL ? json_string(why) : json_null());
+    json_put(object, "error", json_text_or_null(why));
     return object;
 }
 

@@ -125,8 +125,8 @@ static json_t *read_report(const struct agent *agent, struct http_request *reque
         json_decref(body);
         return NULL;
     }
-    report->no_overlap = json_is_true(json_object_get(body, "no_overlap"));
-    report->is_resumed = json_is_true(json_object_get(body, "resumed"));
+    report->no_overlap = json_flag_of(body, "no_overlap");
+    report->is_resumed = json_flag_of(body, "resumed");
     return body;
 }
 
@@ -205,18 +205,5 @@ static void forget(struct agent *agent, struct http_request *request) {
 }
 
 void post_jobs_forget(struct agent *agent, struct http_request *request) {
-    struct error error;
-    bool allows_stale;
-    json_t *body = kv_require_store(agent, request) ? read_object(request, forget_fields) : NULL;
-    if (body == NULL) {
-        return;
-    }
-    if (!kv_switch_read(&allows_stale, body, "stale", &error)) {
-        respond_error(request, 400, error.text);
-    } else if (allows_stale) {
-        forget(agent, request);
-    } else {
-        kv_when_synced(agent, request, forget);
-    }
-    json_decref(body);
+    kv_when_synced_or_stale(agent, request, forget_fields, forget);
 }

@@ -45,7 +45,7 @@ static json_t *describe_election(const struct agent *agent, const struct selkie_
     json_put(object, "quorum", has_quorum ? json_count(state->quorum) : json_null());
     json_put(object, "state", json_string(elections_state_name(agent, state)));
     json_put(object, "backoff_s", json_seconds(state->backoff_us));
-    json_put(object, "stop_error", stop_error != NULL ? json_text(stop_error) : json_null());
+    json_put(object, "stop_error", json_text_or_null(stop_error));
     return object;
 }
 

@@ -185,17 +185,12 @@ static bool election_metrics_read_next(struct election_metrics *elections, const
 
 static void election_metrics_print(FILE *out, const struct agent *agent, const struct election_metrics *elections) {
     for (unsigned metric = 0; metric < ELECTION_METRIC_COUNT; metric++) {
-        const char *name = election_descriptions[metric].name;
-        fprintf(out, "# HELP selkie_%s %s\n# TYPE selkie_%s %s\n", name, election_descriptions[metric].help, name,
-                election_descriptions[metric].type);
+        print_header(out, election_descriptions[metric].name, election_descriptions[metric].type,
+                     election_descriptions[metric].help);
         for (size_t i = 0; i < elections->count; i++) {
             print_election_series(out, agent, (enum election_metric)metric, &elections->states[i]);
         }
     }
-}
-
-static void election_metrics_free(struct election_metrics *elections) {
-    free(elections->states);
 }
 
 /* ---- Jobs ----
@@ -231,18 +226,9 @@ static void print_job_series(FILE *out, enum job_metric metric, const struct job
         [FIRST_SEEN] = job->first_seen_ms / 1000,      [LAST_START] = job->latest_start_ms / 1000,
         [LAST_SUCCESS] = job->success_end_ms / 1000,   [INTERVAL] = job->interval_s,
         [RUNNING] = job_get_state(job) == JOB_RUNNING, [FAILING] = job_is_failing(job)};
-    char *shown = printable_copy(job->name);
-    fprintf(out, "selkie_%s{name=\"", job_descriptions[metric].name);
-    for (const char *rest = shown; *rest != '\0';) {
-        const size_t length = strcspn(rest, "\\\"");
-        (void)fwrite(rest, 1, length, out);
-        rest += length;
-        if (*rest != '\0') {
-            fprintf(out, "\\%c", *rest++);
-        }
-    }
-    fprintf(out, "\"} %" PRIu64 "\n", values[metric]);
-    free(shown);
+    fprintf(out, "selkie_%s", job_descriptions[metric].name);
+    print_label(out, "{name", job->name);
+    fprintf(out, "} %" PRIu64 "\n", values[metric]);
 }
 
 /* Both do little work, and return true if there is more. Read all before printing.
@@ -259,9 +245,8 @@ static bool jobs_metrics_read_next(struct jobs_metrics *progress, struct agent *
 /* The metrics of an unrecorded job would raise false alerts. */
 static bool jobs_metrics_print_next(FILE *out, struct jobs_metrics *progress) {
     const enum job_metric metric = (enum job_metric)progress->metric;
-    const char *name = job_descriptions[metric].name;
     if (progress->next == 0) {
-        fprintf(out, "# HELP selkie_%s %s\n# TYPE selkie_%s gauge\n", name, job_descriptions[metric].help, name);
+        print_header(out, job_descriptions[metric].name, "gauge", job_descriptions[metric].help);
     }
     for (unsigned i = 0; i < SERIES_PER_STEP && progress->next < progress->list.count; i++) {
         const struct job *job = &progress->list.jobs[progress->next++];
@@ -487,7 +472,7 @@ static bool continue_scrape(void *context, struct http_body *body) {
 static void free_scrape(void *context) {
     struct scrape *scrape = context;
     cluster_metrics_free(&scrape->cluster);
-    election_metrics_free(&scrape->elections);
+    free(scrape->elections.states);
     job_list_free(&scrape->jobs.list);
     free(scrape);
 }

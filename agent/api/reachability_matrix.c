@@ -30,7 +30,7 @@ static json_t *list_misses(const struct member_table *members, const struct memb
     json_t *misses = json_array(), *is_heard;
     selkie_inet_format(&row->address, self);
     json_object_foreach(row->result, address, is_heard) {
-        if (!json_is_true(json_object_get(json_object_get(members->index, address), self))) {
+        if (!json_flag_of(json_object_get(members->index, address), self)) {
             json_append(misses, json_text(address));
         }
     }

@@ -15,7 +15,7 @@ struct pending_response {
 /* The change is in effect either way: a full disk must not keep a dead instance in DNS, or a new instance out. */
 static void on_stored(void *context, const char *problem) {
     struct pending_response *pending = context;
-    json_put(pending->object, "warning", problem != NULL ? json_text(problem) : json_null());
+    json_put(pending->object, "warning", json_text_or_null(problem));
     respond(pending->request, 200, pending->object);
     free(pending);
 }
@@ -67,7 +67,7 @@ static void explain_unregistered(const struct agent *agent, const struct instanc
         error_set(error,
                   "%s is a lost instance of %s: deregister %s on that member, or forget all lost instances of the "
                   "service with `selkie deregister %s`",
-                  text, member, service_id(instance), id->service);
+                  text, member, json_text_of(instance, "id"), id->service);
     } else {
         error_set(error,
                   "%s is not registered with this agent: `selkie services` lists the instances, and only a reload "

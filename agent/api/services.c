@@ -41,7 +41,7 @@ static json_t *describe(const struct agent *agent, const struct selkie_node_memb
                         const struct selkie_node_instance *instance) {
     json_t *object = describe_instance(instance);
     const char *reason = member->is_self ? services_reason(agent, instance) : NULL;
-    json_put(object, "reason", reason != NULL ? json_text(reason) : json_null());
+    json_put(object, "reason", json_text_or_null(reason));
     json_put(object, "member", json_text(member->name));
     json_put(object, "member_address", describe_address(&member->address));
     json_put(object, "self", json_boolean(member->is_self));

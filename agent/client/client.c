@@ -4,6 +4,7 @@
 #include "cli/help.h"
 #include "cli/memory.h"
 #include "selkie/basics.h"
+#include "selkie/schedule.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -14,6 +15,7 @@
 #include <sys/socket.h>
 #include <sys/time.h>
 #include <unistd.h>
+#include <uv.h>
 
 enum { RESPONSE_MAX = 1 << 28, WAIT_SECONDS = 15, LONG_WAIT_SECONDS = 60 };
 
@@ -91,6 +93,20 @@ int client_main(const struct command *command, int argc, char **argv) {
         fprintf(stderr, "selkie %s: %s\n", command->name, error.text);
     }
     return code;
+}
+
+bool client_pause_before(uint64_t deadline_us, unsigned pause_ms) {
+    if (selkie_clock_us() >= deadline_us) {
+        return false;
+    }
+    uv_sleep(pause_ms);
+    return true;
+}
+
+void client_print_line(const json_t *object) {
+    char *line = json_line(json_incref((json_t *)object));
+    printf("%s\n", line);
+    free(line);
 }
 
 /* ---- The connection ---- */
@@ -271,6 +287,38 @@ json_t *client_request(const struct client_options *options, const char *method,
     json_t *answer = parse_response(message, error);
     explain_older_agent(options, target, status, error);
     return answer;
+}
+
+int client_post(const struct client_options *options, const char *target, json_t *body, struct error *error) {
+    int code;
+    json_t *answer = client_request(options, "POST", target, body, &code, error);
+    if (answer == NULL) {
+        return code;
+    }
+    json_decref(answer);
+    return EXIT_SUCCESS;
+}
+
+int client_show(const struct client_options *options, const char *method, const char *target,
+                void (*print)(const json_t *response), struct error *error) {
+    int code;
+    json_t *answer = client_request(options, method, target, NULL, &code, error);
+    if (answer == NULL) {
+        return code;
+    }
+    if (options->json) {
+        json_print(stdout, answer);
+    } else {
+        print(answer);
+        json_decref(answer);
+    }
+    return EXIT_SUCCESS;
+}
+
+json_t *client_try_agent_info(const struct client_options *options) {
+    struct error ignored;
+    int code;
+    return client_request(options, "GET", "/v1/agent", NULL, &code, &ignored);
 }
 
 int client_request_send(const struct client_options *options, const char *method, const char *target, json_t *body,

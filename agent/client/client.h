@@ -25,7 +25,18 @@ int client_main(const struct command *command, int argc, char **argv);
 json_t *client_request(const struct client_options *options, const char *method, const char *target, json_t *body,
                        int *code, struct error *error);
 
-/* The same in two steps, for a caller that must not block. The first returns a file, or -1 after an error. Call the
+/* The same for a caller that needs no response. Returns the exit status. */
+int client_post(const struct client_options *options, const char *target, json_t *body, struct error *error);
+
+/* Sends a request without a body, and prints the response with `print`, or as it is for --json. Returns the exit
+ * status. */
+int client_show(const struct client_options *options, const char *method, const char *target,
+                void (*print)(const json_t *response), struct error *error);
+
+/* Returns the response to GET /v1/agent, or NULL. It is for hints, so it reports no error. */
+json_t *client_try_agent_info(const struct client_options *options);
+
+/* client_request in two steps, for a caller that must not block. The first returns a file, or -1 after an error. Call the
  * second when that file is readable: it closes the file. */
 int client_request_send(const struct client_options *options, const char *method, const char *target, json_t *body,
                         int *code, struct error *error);
@@ -47,5 +58,12 @@ json_t *client_stream_read(int file);
 
 /* GETs a response that is not JSON. The caller frees the text. */
 char *client_get_text(const struct client_options *options, const char *target, int *code, struct error *error);
+
+/* Sleeps between two polls, and returns true. Returns false at once if `deadline_us`, a time of selkie_clock_us, has
+ * passed. */
+bool client_pause_before(uint64_t deadline_us, unsigned pause_ms);
+
+/* Prints the object as one line of JSON. */
+void client_print_line(const json_t *object);
 
 #endif

@@ -39,7 +39,7 @@ static const struct setting undrain_settings[] = {
  * `selkie drain --all` and `selkie undrain --all`. Both return the exit status, and wait until `deadline_us`, a time of
  * selkie_clock_us, for the change to take effect. */
 
-#define PAUSE_US 100000
+enum { POLL_MS = 100 };
 
 static int request_change(const struct client_options *options, bool is_enabled, const char *reason,
                           struct error *error) {
@@ -51,8 +51,8 @@ static int request_change(const struct client_options *options, bool is_enabled,
     if (answer == NULL) {
         return code;
     }
-    if (*member_text(answer, "warning") != '\0') {
-        fprintf(stderr, "selkie drain: warning: %s\n", member_text(answer, "warning"));
+    if (*json_text_of(answer, "warning") != '\0') {
+        fprintf(stderr, "selkie drain: warning: %s\n", json_text_of(answer, "warning"));
     }
     json_decref(answer);
     return EXIT_SUCCESS;
@@ -62,7 +62,7 @@ static bool check_not_leading(const json_t *elections, struct error *error) {
     const json_t *election;
     size_t i;
     json_array_foreach(elections, i, election) {
-        const char *state = member_text(election, "state"), *name = member_text(election, "name");
+        const char *state = json_text_of(election, "state"), *name = json_text_of(election, "name");
         if (strcmp(state, "leader") == 0 || strcmp(state, "stopping") == 0) {
             return error_set(error, "done, but this machine is still stopping its work as the leader%s%s",
                              *name != '\0' ? " of " : "", name);
@@ -72,8 +72,7 @@ static bool check_not_leading(const json_t *elections, struct error *error) {
 }
 
 static int wait_until_stepped_down(const struct client_options *options, uint64_t deadline_us, struct error *error) {
-    static const struct timespec pause = {.tv_nsec = PAUSE_US * 1000L};
-    for (;;) {
+    do {
         int code;
         json_t *answer = client_request(options, "GET", "/v1/elections", NULL, &code, error);
         if (answer == NULL) {
@@ -85,11 +84,8 @@ static int wait_until_stepped_down(const struct client_options *options, uint64_
             error->text[0] = '\0'; /* from an earlier poll */
             return EXIT_SUCCESS;
         }
-        if (selkie_clock_us() >= deadline_us) {
-            return EXIT_FAILURE;
-        }
-        (void)nanosleep(&pause, NULL);
-    }
+    } while (client_pause_before(deadline_us, POLL_MS));
+    return EXIT_FAILURE;
 }
 
 /* `reason`: "" keeps the reason of a maintenance that is on already. */
@@ -146,17 +142,13 @@ static bool check_selection(const struct drain_options *options, const struct ar
 
 static int post_each(const struct drain_options *options, const struct arguments *arguments, const char *target,
                      struct error *error) {
-    int code;
-    for (size_t i = 0; i < arguments->word_count; i++) {
+    int code = EXIT_SUCCESS;
+    for (size_t i = 0; i < arguments->word_count && code == EXIT_SUCCESS; i++) {
         json_t *body = json_object();
         json_put(body, "service", json_text(arguments->words[i].text));
-        json_t *answer = client_request(&options->common, "POST", target, body, &code, error);
-        if (answer == NULL) {
-            return code;
-        }
-        json_decref(answer);
+        code = client_post(&options->common, target, body, error);
     }
-    return EXIT_SUCCESS;
+    return code;
 }
 
 static int drain(void *values, const struct arguments *arguments, struct error *error) {

@@ -15,19 +15,13 @@ static bool put_text(json_t *body, const char *field, const char *text, struct e
 }
 
 static int send_event(void *options, const struct arguments *arguments, struct error *error) {
-    int code = EXIT_SUCCESS;
     json_t *body = json_object();
     if (!put_text(body, "name", arguments->words[0].text, error) ||
         (arguments->word_count > 1 && !put_text(body, "payload", arguments->words[1].text, error))) {
         json_decref(body);
         return EXIT_USAGE;
     }
-    json_t *answer = client_request(options, "POST", "/v1/event", body, &code, error);
-    if (answer == NULL) {
-        return code;
-    }
-    json_decref(answer);
-    return EXIT_SUCCESS;
+    return client_post(options, "/v1/event", body, error);
 }
 
 /* ---- The command ---- */

@@ -6,7 +6,7 @@
 #include <string.h>
 
 static bool has_status(const json_t *member, const char *status) {
-    return strcmp(member_text(member, "status"), status) == 0;
+    return strcmp(json_text_of(member, "status"), status) == 0;
 }
 
 /* After a restart at another address, two members can have one name: one failed, and one is alive. */
@@ -22,20 +22,14 @@ static bool check_name(const json_t *members, const char *name, struct error *er
         }
     }
     return alive != NULL ? error_set(error, "%s is alive: run `selkie leave` on its machine instead",
-                                     member_text(alive, "address"))
+                                     json_text_of(alive, "address"))
                          : error_set(error, "there is no member \"%s\": `selkie members` lists them", name);
 }
 
 static int force_one(const struct client_options *options, const json_t *member, struct error *error) {
-    int code = EXIT_SUCCESS;
     json_t *body = json_object();
     json_put(body, "address", json_incref(json_object_get(member, "address")));
-    json_t *answer = client_request(options, "POST", "/v1/force-leave", body, &code, error);
-    if (answer == NULL) {
-        return code;
-    }
-    json_decref(answer);
-    return EXIT_SUCCESS;
+    return client_post(options, "/v1/force-leave", body, error);
 }
 
 static int force_all(const struct client_options *options, const json_t *members, const struct arguments *arguments,

@@ -31,14 +31,14 @@ static void format_counts(char *text, size_t size, json_t *counts) {
 static const char *describe_seed(const json_t *seed, char text[100]) {
     const json_t *silent = json_object_get(seed, "silent_s");
     char time[HUMAN_TEXT_SIZE];
-    if (json_is_true(json_object_get(seed, "self"))) {
+    if (json_flag_of(seed, "self")) {
         return "this agent";
     }
-    if (json_is_true(json_object_get(seed, "member"))) {
+    if (json_flag_of(seed, "member")) {
         return "member";
     }
     if (json_is_string(json_object_get(seed, "error"))) {
-        return member_text(seed, "error");
+        return json_text_of(seed, "error");
     }
     if (!json_is_number(silent)) {
         return "joining";
@@ -49,7 +49,7 @@ static const char *describe_seed(const json_t *seed, char text[100]) {
 
 /* " (10.0.0.5:7946 and 2 more)"; "" if the seed is that address, or none is known. */
 static const char *describe_found(const json_t *seed, char text[100]) {
-    const char *address = member_text(seed, "address"), *name = member_text(seed, "seed");
+    const char *address = json_text_of(seed, "address"), *name = json_text_of(seed, "seed");
     json_int_t count = json_integer_value(json_object_get(seed, "addresses"));
     text[0] = '\0';
     if (*address != '\0' && strncmp(address, name, strlen(name)) != 0) {
@@ -74,10 +74,10 @@ static void add_lists(struct table *table, const json_t *agent) {
         add(table, i == 0 ? "handlers" : "", json_string_value(handler));
     }
     json_array_foreach(json_object_get(agent, "seeds"), i, seed) {
-        const char *name = member_text(seed, "seed"), *state = describe_seed(seed, text);
-        size_t size = strlen(name) + strlen(state) + strlen(describe_found(seed, found)) + 3;
-        char *row = memory_resize(NULL, size, 1);
-        snprintf(row, size, "%s: %s%s", name, state, found);
+        const char *name = json_text_of(seed, "seed"), *state = describe_seed(seed, text);
+        char *row = memory_copy(name);
+        memory_append(&row, ": ", state);
+        memory_append(&row, "", describe_found(seed, found));
         add(table, i == 0 ? "seeds" : "", row);
         free(row);
     }
@@ -99,11 +99,11 @@ static void add_outdated_members(struct table *table, const json_t *names) {
 
 /* An agent of version 0.3 has none of these fields. */
 static void add_sync_problems(struct table *table, const json_t *store) {
-    const bool is_synced = json_is_true(json_object_get(store, "synced"));
+    const bool is_synced = json_flag_of(store, "synced");
     if (json_is_string(json_object_get(store, "unsynced_reason"))) {
-        add(table, "", member_text(store, "unsynced_reason"));
+        add(table, "", json_text_of(store, "unsynced_reason"));
     }
-    if (json_is_true(json_object_get(store, "incomplete"))) {
+    if (json_flag_of(store, "incomplete")) {
         add(table, "", "incomplete: its catch-up was cut short or partial, so entries may be missing");
     } else if (is_synced && json_is_false(json_object_get(store, "has_met_member"))) {
         add(table, "", "not compared with another member's store since the start");
@@ -120,18 +120,16 @@ static void add_store(struct table *table, const json_t *store) {
         add(table, "store", "off");
         return;
     }
-    snprintf(text, sizeof text, "%s, %s %s, %s of %s bytes",
-             json_is_true(json_object_get(store, "synced")) ? "synced" : "not synced",
+    snprintf(text, sizeof text, "%s, %s %s, %s of %s bytes", json_flag_of(store, "synced") ? "synced" : "not synced",
              human_count(entries, (uint64_t)count), count == 1 ? "entry" : "entries",
-             human_count(size, (uint64_t)json_integer_value(json_object_get(store, "size"))),
-             human_count(limit, (uint64_t)json_integer_value(json_object_get(store, "limit"))));
+             human_count(size, json_count_of(store, "size")), human_count(limit, json_count_of(store, "limit")));
     add(table, "store", text);
-    if (json_is_true(json_object_get(store, "stalled"))) {
+    if (json_flag_of(store, "stalled")) {
         add(table, "", "stalled: it is too full for the writes of other members");
     }
     if (!json_is_object(file)) {
         add(table, "", "in memory only: there is no --kv-file");
-    } else if (json_is_true(json_object_get(file, "failing"))) {
+    } else if (json_flag_of(file, "failing")) {
         add(table, "", "its file cannot be written: see the log");
     }
     add_sync_problems(table, store);
@@ -142,22 +140,22 @@ static void print_table(const json_t *agent) {
     char counts[200], time[HUMAN_TEXT_SIZE];
     table_begin(&table, 2, 2);
     format_counts(counts, sizeof counts, json_object_get(agent, "members"));
-    add(&table, "name", member_text(agent, "name"));
-    add(&table, "address", member_text(agent, "address"));
-    add(&table, "listens on", member_text(agent, "bound"));
-    add(&table, "cluster", member_text(agent, "cluster"));
-    add(&table, "encrypted", json_is_true(json_object_get(agent, "encrypted")) ? "yes" : "no");
+    add(&table, "name", json_text_of(agent, "name"));
+    add(&table, "address", json_text_of(agent, "address"));
+    add(&table, "listens on", json_text_of(agent, "bound"));
+    add(&table, "cluster", json_text_of(agent, "cluster"));
+    add(&table, "encrypted", json_flag_of(agent, "encrypted") ? "yes" : "no");
     add(&table, "members", counts);
-    add(&table, "view", member_text(agent, "view"));
+    add(&table, "view", json_text_of(agent, "view"));
     add(&table, "impaired", json_integer_value(json_object_get(agent, "impairment")) > 0 ? "yes" : "no");
     if (json_is_number(json_object_get(agent, "failed_after_s"))) {
         double failed_after_s = json_number_value(json_object_get(agent, "failed_after_s"));
         add(&table, "failed-after", human_duration(time, failed_after_s * 1e6));
     }
     add(&table, "uptime", human_duration(time, json_number_value(json_object_get(agent, "uptime_s")) * 1e6));
-    add(&table, "version", member_text(agent, "version"));
+    add(&table, "version", json_text_of(agent, "version"));
     if (json_is_string(json_object_get(agent, "http"))) {
-        add(&table, "metrics at", member_text(agent, "http"));
+        add(&table, "metrics at", json_text_of(agent, "http"));
     }
     const json_t *addresses = json_object_get(agent, "http_addresses");
     for (size_t i = 1; json_is_string(json_array_get(addresses, i)); i++) {
@@ -169,19 +167,8 @@ static void print_table(const json_t *agent) {
 }
 
 static int show_info(void *options, const struct arguments *arguments, struct error *error) {
-    int code;
     (void)arguments;
-    json_t *answer = client_request(options, "GET", "/v1/agent", NULL, &code, error);
-    if (answer == NULL) {
-        return code;
-    }
-    if (((struct client_options *)options)->json) {
-        json_print(stdout, answer);
-    } else {
-        print_table(answer);
-        json_decref(answer);
-    }
-    return EXIT_SUCCESS;
+    return client_show(options, "GET", "/v1/agent", print_table, error);
 }
 
 /* ---- The command ---- */

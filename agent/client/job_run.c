@@ -112,13 +112,13 @@ static void warn_of_overlap(const struct job_wrapper *wrapper, const char *why) 
 
 static enum admission read_admission(struct job_wrapper *wrapper, struct error *error) {
     json_t *line = client_stream_read(wrapper->stream);
-    bool is_skipped = strcmp(member_text(line, "event"), "skipped") == 0;
+    bool is_skipped = strcmp(json_text_of(line, "event"), "skipped") == 0;
     if (is_skipped) {
         const json_t *other = json_object_get(line, "other");
         error_set(error, "%s does not start: %s %s has been running it since %s", wrapper->job->name,
-                  member_text(other, "member"), member_text(other, "address"), member_text(other, "started"));
+                  json_text_of(other, "member"), json_text_of(other, "address"), json_text_of(other, "started"));
     } else {
-        warn_of_overlap(wrapper, line != NULL ? member_text(line, "warning") : "the agent does not respond");
+        warn_of_overlap(wrapper, line != NULL ? json_text_of(line, "warning") : "the agent does not respond");
     }
     if (is_skipped || line == NULL) {
         detach(wrapper);
@@ -234,7 +234,7 @@ static void report_result(struct job_wrapper *wrapper) {
            selkie_clock_us() - end_us < SELKIE_MS(FINISH_MS)) {
         (void)wait_for_file(wrapper, -1, RETRY_MS, &is_interrupted);
     }
-    const char *why = answer != NULL ? member_text(answer, "warning") : problem.text;
+    const char *why = answer != NULL ? json_text_of(answer, "warning") : problem.text;
     if (*why != '\0') {
         warn(wrapper, "its result may be missing from `selkie jobs`", why);
     }

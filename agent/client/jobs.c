@@ -62,7 +62,7 @@ static const char *format_interval(const json_t *job, char text[HUMAN_TEXT_SIZE]
 /* Without the age, which time_since counts in minutes. */
 static const char *format_start(const json_t *run, char text[SINCE_TEXT_SIZE]) {
     char with_age[SINCE_TEXT_SIZE];
-    snprintf(text, SINCE_TEXT_SIZE, "%s", time_since(member_text(run, "started"), with_age));
+    snprintf(text, SINCE_TEXT_SIZE, "%s", time_since(json_text_of(run, "started"), with_age));
     char *comma = strchr(text, ',');
     if (comma != NULL) {
         *comma = '\0';
@@ -71,14 +71,14 @@ static const char *format_start(const json_t *run, char text[SINCE_TEXT_SIZE]) {
 }
 
 static const char *format_member(const json_t *run) {
-    const char *name = member_text(run, "member"), *address = member_text(run, "address");
+    const char *name = json_text_of(run, "member"), *address = json_text_of(run, "address");
     return *name != '\0' ? name : *address != '\0' ? address : "-";
 }
 
 /* "failed, overdue". That the last run succeeded would be misleading beside "overdue". */
 static const char *format_state(const json_t *job, char text[RESULT_TEXT_SIZE]) {
-    const char *state = member_text(job, "state");
-    if (!json_is_true(json_object_get(job, "overdue"))) {
+    const char *state = json_text_of(job, "state");
+    if (!json_flag_of(job, "overdue")) {
         return state;
     }
     snprintf(text, RESULT_TEXT_SIZE, "%s, overdue", state);
@@ -87,7 +87,7 @@ static const char *format_state(const json_t *job, char text[RESULT_TEXT_SIZE]) 
 
 static void add_row(struct table *table, const json_t *job, const json_t *run) {
     char result[RESULT_TEXT_SIZE], since[SINCE_TEXT_SIZE], duration[HUMAN_TEXT_SIZE];
-    table_add(table, member_text(job, "name"));
+    table_add(table, json_text_of(job, "name"));
     table_add(table, format_state(job, result));
     table_add(table, json_array_size(json_object_get(job, "running")) > 0 ? "-" : format_result(job, result));
     table_add(table, format_member(run));

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
+#include <uv.h>
 
 #define POLL_US UINT64_C(100000)
 #define NAMES_US UINT64_C(3000000) /* members of other programs may have no name */
@@ -42,9 +43,9 @@ static bool is_among(const struct arguments *arguments, const char *seed) {
 
 static void note_seed(struct progress *progress, const json_t *seed, const char *text) {
     bool may_have_address = json_is_string(json_object_get(seed, "address")) || strcmp(text, "lan") == 0;
-    if (json_is_true(json_object_get(seed, "member"))) {
+    if (json_flag_of(seed, "member")) {
         progress->is_joined = true;
-    } else if (json_is_true(json_object_get(seed, "self"))) {
+    } else if (json_flag_of(seed, "self")) {
         progress->self = text;
     } else if (!may_have_address && json_is_number(json_object_get(seed, "silent_s"))) {
         progress->not_found = text;
@@ -72,8 +73,6 @@ static struct progress read_progress(const json_t *agent, const struct arguments
 
 /* ---- Waiting ---- */
 
-static const struct timespec poll_pause = {.tv_nsec = POLL_US * 1000};
-
 static void print_joined(const struct join_options *options, const json_t *agent) {
     uint64_t alive = (uint64_t)count_alive(agent);
     if (options->common.json) {
@@ -96,8 +95,8 @@ static void set_join_error(const struct progress *progress, struct error *error)
 }
 
 static bool is_nameless(const json_t *member) {
-    const char *status = member_text(member, "status");
-    return *member_text(member, "name") == '\0' && (strcmp(status, "alive") == 0 || strcmp(status, "suspect") == 0);
+    const char *status = json_text_of(member, "status");
+    return *json_text_of(member, "name") == '\0' && (strcmp(status, "alive") == 0 || strcmp(status, "suspect") == 0);
 }
 
 static bool knows_names(const struct join_options *options) {
@@ -116,7 +115,7 @@ static bool knows_names(const struct join_options *options) {
 /* Names and tags arrive shortly after their members. Scripts that continue with `selkie query --tag` need them. */
 static void wait_for_names(const struct join_options *options) {
     for (uint64_t waited_us = 0; waited_us < NAMES_US && !knows_names(options); waited_us += POLL_US) {
-        (void)nanosleep(&poll_pause, NULL);
+        uv_sleep(POLL_US / 1000);
     }
 }
 
@@ -140,7 +139,7 @@ static int wait_for(const struct join_options *options, const struct arguments *
         if (progress.is_joined || is_over) {
             return progress.is_joined ? EXIT_SUCCESS : EXIT_FAILURE;
         }
-        (void)nanosleep(&poll_pause, NULL);
+        uv_sleep(POLL_US / 1000);
     }
 }
 
@@ -148,18 +147,13 @@ static int wait_for(const struct join_options *options, const struct arguments *
 
 static int join(void *values, const struct arguments *arguments, struct error *error) {
     const struct join_options *options = values;
-    int code;
     json_t *body = json_object(), *seeds = json_array();
     for (size_t i = 0; i < arguments->word_count; i++) {
         json_append(seeds, json_text(arguments->words[i].text));
     }
     json_put(body, "seeds", seeds);
-    json_t *answer = client_request(&options->common, "POST", "/v1/join", body, &code, error);
-    if (answer == NULL) {
-        return code;
-    }
-    json_decref(answer);
-    return options->wait_us > 0 ? wait_for(options, arguments, error) : EXIT_SUCCESS;
+    int code = client_post(&options->common, "/v1/join", body, error);
+    return code == EXIT_SUCCESS && options->wait_us > 0 ? wait_for(options, arguments, error) : code;
 }
 
 const struct command join_command = {

@@ -26,8 +26,8 @@ struct keys_options {
 
 /* Returns the name of a member, or its address if it has none. */
 static const char *key_member_name(const json_t *member) {
-    const char *name = member_text(member, "name");
-    return *name != '\0' ? name : member_text(member, "address");
+    const char *name = json_text_of(member, "name");
+    return *name != '\0' ? name : json_text_of(member, "address");
 }
 
 /* Returns the index of a key at a member: 0 if the member encrypts with it, -1 if the member does not have it. */
@@ -52,15 +52,15 @@ static bool key_member_is_away(const json_t *member) {
 static bool on_reply(void *context, const json_t *line) {
     json_error_t invalid;
     json_t *members = context, *answer, *member;
-    const char *reply = member_text(line, "reply");
+    const char *reply = json_text_of(line, "reply");
     if (strcmp(reply, "end") == 0) {
         return true;
     }
     member = json_object();
-    json_put(member, "name", json_string(member_text(line, "name")));
-    json_put(member, "address", json_string(member_text(line, "address")));
+    json_put(member, "name", json_string(json_text_of(line, "name")));
+    json_put(member, "address", json_string(json_text_of(line, "address")));
     if (strcmp(reply, "answer") == 0) {
-        answer = json_loads(member_text(line, "answer"), 0, &invalid);
+        answer = json_loads(json_text_of(line, "answer"), 0, &invalid);
         (void)json_object_update(member, answer);
         json_decref(answer);
     }
@@ -78,7 +78,7 @@ static json_t *find(const json_t *members, const char *address) {
     size_t i;
     json_t *member;
     json_array_foreach(members, i, member) {
-        if (strcmp(member_text(member, "address"), address) == 0) {
+        if (strcmp(json_text_of(member, "address"), address) == 0) {
             return member;
         }
     }
@@ -117,18 +117,18 @@ static void keep_common(json_t *known, json_t *keys) {
 }
 
 static void add_away(json_t *members, const json_t *away, const json_t *witness) {
-    json_t *known = find(members, member_text(away, "address")), *keys = keys_of(away, witness);
+    json_t *known = find(members, json_text_of(away, "address")), *keys = keys_of(away, witness);
     if (known != NULL && key_member_is_away(known)) {
-        if (*member_text(known, "name") == '\0') { /* it left before that witness had its name */
-            json_put(known, "name", json_string(member_text(away, "name")));
+        if (*json_text_of(known, "name") == '\0') { /* it left before that witness had its name */
+            json_put(known, "name", json_string(json_text_of(away, "name")));
         }
         keep_common(known, keys);
     } else if (known != NULL) {
         json_decref(keys); /* it is back */
     } else {
         json_t *member = json_object();
-        json_put(member, "name", json_string(member_text(away, "name")));
-        json_put(member, "address", json_string(member_text(away, "address")));
+        json_put(member, "name", json_string(json_text_of(away, "name")));
+        json_put(member, "address", json_string(json_text_of(away, "address")));
         json_put(member, "away_s", json_integer(json_integer_value(json_object_get(away, "for_s"))));
         json_put(member, "keys", keys);
         json_append(members, member);
@@ -195,14 +195,6 @@ static const char *mark_of(const json_t *member) {
     return key_member_is_away(member) ? " (away)" : is_unknown ? " (unknown)" : "";
 }
 
-/* Add a name to a list. */
-static void add_name(char **names, const json_t *member) {
-    const char *name = key_member_name(member), *mark = mark_of(member);
-    size_t size = strlen(*names), more = strlen(name) + strlen(mark) + 3;
-    *names = memory_resize(*names, size + more, 1);
-    snprintf(*names + size, more, "%s%s%s", size > 0 ? ", " : "", name, mark);
-}
-
 static void add_row(struct table *table, const json_t *members, const char *fingerprint) {
     size_t i, all = 0, having = 0, encrypting = 0;
     const json_t *member;
@@ -214,7 +206,8 @@ static void add_row(struct table *table, const json_t *members, const char *fing
         having += is_there && index >= 0;
         encrypting += is_there && index == 0;
         if (index < 0) {
-            add_name(&missing, member);
+            memory_append(&missing, ", ", key_member_name(member));
+            memory_append(&missing, "", mark_of(member));
         }
     }
     table_add(table, fingerprint);
@@ -252,7 +245,7 @@ static void print_failed(const struct keys_options *options) {
     const json_t *member;
     json_t *members = member_list_get(&options->common, &code, &ignored);
     json_array_foreach(members, i, member) {
-        if (strcmp(member_text(member, "status"), "failed") == 0) {
+        if (strcmp(json_text_of(member, "status"), "failed") == 0) {
             char *name = printable_copy(key_member_name(member));
             printf("%s failed, and may rejoin with the keys that it had then\n", name);
             free(name);
@@ -295,7 +288,7 @@ static bool all_answered(const json_t *members, struct error *error) {
     if (failed > 1) {
         snprintf(more, sizeof more, " (and %zu more)", failed - 1);
     }
-    return error_set(error, "%s: %s%s", key_member_name(first), member_text(first, "error"), more);
+    return error_set(error, "%s: %s%s", key_member_name(first), json_text_of(first, "error"), more);
 }
 
 static int finish(const struct keys_options *options, json_t *members, struct error *error) {
@@ -354,7 +347,7 @@ static bool none_failed(const struct keys_options *options, int *code, struct er
     json_t *members = member_list_get(&options->common, code, error);
     bool good = members != NULL;
     json_array_foreach(members, i, member) {
-        if (good && strcmp(member_text(member, "status"), "failed") == 0) {
+        if (good && strcmp(json_text_of(member, "status"), "failed") == 0) {
             good = error_set(error,
                              "%s failed, and could be locked out when it rejoins: wait for it, or run `selkie "
                              "force-leave %s` if it is gone for good",

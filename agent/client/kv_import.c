@@ -88,8 +88,8 @@ static json_t *take_batch(const json_t *entries, size_t *next) {
 
 static void add_to_totals(struct import_totals *totals, const json_t *answer) {
     const json_t *skips = json_object_get(answer, "skipped_entries");
-    totals->imported += kv_count_in(answer, "imported");
-    totals->growth += kv_count_in(answer, "growth");
+    totals->imported += json_count_of(answer, "imported");
+    totals->growth += json_count_of(answer, "growth");
     for (size_t i = 0; i < json_array_size(skips); i++) {
         json_append(totals->skips, json_incref(json_array_get(skips, i)));
     }
@@ -125,8 +125,8 @@ static bool check_capacity(const struct kv_options *options, uint64_t freed, uin
     if (status == NULL) {
         return false;
     }
-    const uint64_t limit = kv_count_in(status, "limit");
-    const uint64_t size = kv_count_in(status, "size");
+    const uint64_t limit = json_count_of(status, "limit");
+    const uint64_t size = json_count_of(status, "size");
     const uint64_t available = limit + freed > size ? limit + freed - size : 0;
     json_decref(status);
     *code = EXIT_FAILURE;
@@ -145,8 +145,8 @@ static void print_skips(const struct kv_options *options, const json_t *skips) {
     const size_t total = json_array_size(skips);
     printf("%s %s %s\n", options->dry_run ? "would skip" : "skipped", human_count(count, total), kv_noun(total));
     for (size_t i = 0; i < total && i < KV_KEYS_SHOWN; i++) {
-        char *key = printable_copy(member_text(json_array_get(skips, i), "key"));
-        printf("  %s: %s\n", key, member_text(json_array_get(skips, i), "reason"));
+        char *key = printable_copy(json_text_of(json_array_get(skips, i), "key"));
+        printf("  %s: %s\n", key, json_text_of(json_array_get(skips, i), "reason"));
         free(key);
     }
     if (total > KV_KEYS_SHOWN) {
@@ -275,7 +275,7 @@ static void plan_replacement(struct replacement *replacement, const json_t *entr
         json_t *entry = json_array_get(entries, i);
         const struct kv_write *write = read_checked(entry);
         const bool exists = json_object_get(replacement->deleted, write->key) != NULL;
-        const uint64_t before = exists ? kv_entry_cost(write->key, kv_count_in(replacement->deleted, write->key)) : 0;
+        const uint64_t before = exists ? kv_entry_cost(write->key, json_count_of(replacement->deleted, write->key)) : 0;
         const uint64_t after = kv_entry_cost(write->key, write->value.size);
         if (after > before) {
             replacement->growth += after - before;

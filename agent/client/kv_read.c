@@ -71,7 +71,7 @@ static char *escape_value(const json_t *entry, enum text_form form) {
 /* Returns the name or else the address of an ephemeral entry's member, and "" for a shared entry. */
 static const char *owner_of(const json_t *entry) {
     const json_t *member = json_object_get(entry, "member");
-    return member_text(member, *member_text(member, "name") != '\0' ? "name" : "address");
+    return json_text_of(member, *json_text_of(member, "name") != '\0' ? "name" : "address");
 }
 
 /* ---- get ---- */
@@ -128,7 +128,7 @@ struct listing {
 static void add_entry_row(struct listing *listing, const json_t *entry) {
     static const char *const titles[] = {"KEY", "MEMBER", "TTL", "VALUE"};
     const json_t *ttl = json_object_get(entry, "ttl_s");
-    char time[HUMAN_TEXT_SIZE], *key = escape_word(member_text(entry, "key")),
+    char time[HUMAN_TEXT_SIZE], *key = escape_word(json_text_of(entry, "key")),
                                 *value = escape_value(entry, AS_LAST_FIELD);
     for (size_t i = 0; listing->count == 0 && i < sizeof titles / sizeof *titles; i++) {
         table_add(&listing->table, titles[i]);
@@ -145,7 +145,7 @@ static void add_entry_row(struct listing *listing, const json_t *entry) {
 static void list_entry(void *context, json_t *entry) {
     struct listing *listing = context;
     if (listing->format == AS_EXPORT) {
-        if (json_is_true(json_object_get(entry, "ephemeral"))) {
+        if (json_flag_of(entry, "ephemeral")) {
             return;
         }
         (void)json_object_del(entry, "ephemeral");
@@ -234,17 +234,17 @@ static void print_word(const char *before, const char *text) {
 /* "set ban/203.0.113.9 ssh", "delete@web-1 room/lobby/alice" or "synced" */
 static void print_change(const json_t *change) {
     char *value = escape_value(change, AS_LAST_FIELD);
-    print_word("", member_text(change, "kind"));
+    print_word("", json_text_of(change, "kind"));
     print_word("@", owner_of(change));
-    print_word(" ", member_text(change, "key"));
+    print_word(" ", json_text_of(change, "key"));
     printf("%s%s\n", *value != '\0' ? " " : "", value);
     free(value);
 }
 
 static bool on_change(void *context, const json_t *change) {
     struct watching *watching = context;
-    watching->is_lost = strcmp(member_text(change, "kind"), "lost") == 0;
-    if (!watching->has_line && strcmp(member_text(change, "kind"), "synced") == 0) {
+    watching->is_lost = strcmp(json_text_of(change, "kind"), "lost") == 0;
+    if (!watching->has_line && strcmp(json_text_of(change, "kind"), "synced") == 0) {
         (void)kv_warn_of_wildcard(watching->prefix);
     }
     watching->has_line = true;

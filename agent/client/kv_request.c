@@ -43,10 +43,6 @@ const char *kv_noun(uint64_t count) {
 
 /* ---- Requests ---- */
 
-uint64_t kv_count_in(const json_t *object, const char *field) {
-    return (uint64_t)json_integer_value(json_object_get(object, field));
-}
-
 void kv_put_wait(json_t *body, const struct kv_options *options) {
     json_put(body, "wait", json_boolean(options->wait));
     if (options->disks > 0) { /* version 0.3 refuses the field */
@@ -90,10 +86,10 @@ const char *kv_why_behind(const json_t *status) {
     if (json_is_false(json_object_get(status, "synced"))) {
         return "the agent is not synced";
     }
-    if (json_is_true(json_object_get(status, "incomplete"))) {
+    if (json_flag_of(status, "incomplete")) {
         return "the agent's catch-up was cut short, or came from a partial store";
     }
-    if (json_is_true(json_object_get(status, "stalled"))) {
+    if (json_flag_of(status, "stalled")) {
         return "the agent's store is too full for the writes of other members";
     }
     return NULL;
@@ -171,10 +167,10 @@ static void select_entry(void *context, json_t *entry) {
     static struct kv_value value;
     struct selection *selection = context;
     struct error ignored;
-    const char *key = member_text(entry, "key");
+    const char *key = json_text_of(entry, "key");
     if (kv_key_is_reserved(key)) {
         selection->reserved_count++;
-    } else if (json_is_true(json_object_get(entry, "ephemeral"))) {
+    } else if (json_flag_of(entry, "ephemeral")) {
         selection->ephemeral_count++;
     } else {
         json_put(selection->sizes, key, json_count(kv_value_read(&value, entry, &ignored) ? value.size : 0));

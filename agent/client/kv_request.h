@@ -19,9 +19,6 @@ bool kv_warn_of_wildcard(const char *prefix);
 /* Returns "entry" or "entries". */
 const char *kv_noun(uint64_t count);
 
-/* Returns 0 if the object lacks the field. */
-uint64_t kv_count_in(const json_t *object, const char *field);
-
 /* Makes the request wait for the confirmation, if the options say so. */
 void kv_put_wait(json_t *body, const struct kv_options *options);
 

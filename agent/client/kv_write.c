@@ -130,7 +130,7 @@ int kv_action_merge(const struct kv_options *options, const char *const *words, 
     if (answer == NULL) {
         return code;
     }
-    const uint64_t entries = kv_count_in(answer, "entries");
+    const uint64_t entries = json_count_of(answer, "entries");
     if (options->common.json) {
         json_print(stdout, json_incref(answer));
     } else {

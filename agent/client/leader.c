@@ -13,7 +13,7 @@
 #include <string.h>
 #include <time.h>
 
-enum { WAIT_S = 45 /* 30 for the old leader's work to stop, and then an election */, POLL_NS = 50000000 };
+enum { WAIT_S = 45 /* 30 for the old leader's work to stop, and then an election */, POLL_MS = 50 };
 
 struct leader_options {
     struct client_options common;
@@ -38,10 +38,6 @@ static const struct setting leader_settings[] = {
      SETTING_FIELD(struct leader_options, raise_term, SETTING_COUNT, 1, SELKIE_NODE_RAISED_TERM_MAX)},
     SETTING_END};
 
-static uint64_t count_of(const json_t *object, const char *field) {
-    return (uint64_t)json_integer_value(json_object_get(object, field));
-}
-
 static const json_t *leader_of(const json_t *election) {
     const json_t *leader = json_object_get(election, "leader");
     return json_is_object(leader) ? leader : NULL;
@@ -54,7 +50,7 @@ static uint64_t backoff_seconds(const json_t *election) {
 
 /* Only the old leader's own agent knows how its work ended. */
 static bool check_stopped(const json_t *before, const json_t *after, struct error *error) {
-    const char *state = member_text(before, "state"), *name = member_text(before, "name");
+    const char *state = json_text_of(before, "state"), *name = json_text_of(before, "name");
     const char *why = json_string_value(json_object_get(after, "stop_error"));
     return (strcmp(state, "leader") != 0 && strcmp(state, "stopping") != 0) || why == NULL ||
            error_set(error, "this member no longer leads%s%s, but its service may still run: %s",
@@ -69,7 +65,7 @@ bool leader_check_all_stopped(const struct client_options *options, const json_t
     bool good = after != NULL;
     json_array_foreach(json_object_get(before, "elections"), i, earlier) {
         json_array_foreach(json_object_get(after, "elections"), k, later) {
-            if (good && strcmp(member_text(earlier, "name"), member_text(later, "name")) == 0) {
+            if (good && strcmp(json_text_of(earlier, "name"), json_text_of(later, "name")) == 0) {
                 good = check_stopped(earlier, later, error);
             }
         }
@@ -83,19 +79,19 @@ bool leader_check_all_stopped(const struct client_options *options, const json_t
 /* Adds "-" for a missing number. */
 static void add_count(struct table *table, const json_t *object, const char *field) {
     char text[24];
-    snprintf(text, sizeof text, "%" PRIu64, count_of(object, field));
+    snprintf(text, sizeof text, "%" PRIu64, json_count_of(object, field));
     table_add(table, json_is_integer(json_object_get(object, field)) ? text : "-");
 }
 
 static void add_leader(struct table *table, const json_t *leader) {
-    table_add(table, leader != NULL ? member_text(leader, "name") : "-");
-    table_add(table, leader != NULL ? member_text(leader, "address") : "-");
+    table_add(table, leader != NULL ? json_text_of(leader, "name") : "-");
+    table_add(table, leader != NULL ? json_text_of(leader, "address") : "-");
     add_count(table, leader, "term");
 }
 
 static void add_state(struct table *table, const json_t *election) {
     char text[64];
-    const char *state = member_text(election, "state");
+    const char *state = json_text_of(election, "state");
     snprintf(text, sizeof text, "%s (%s%" PRIu64 " s)", state, strcmp(state, "backoff") != 0 ? "backoff " : "",
              backoff_seconds(election));
     table_add(table, backoff_seconds(election) > 0 ? text : state);
@@ -108,7 +104,7 @@ static void print_leader(const json_t *leader) {
     table_end(&table, stdout);
 }
 
-static void print_elections(const json_t *elections) {
+static void print_elections(const json_t *response) {
     static const char *const titles[] = {"ELECTION",   "LEADER", "ADDRESS", "TERM",
                                          "CANDIDATES", "VOTERS", "QUORUM",  "THIS MEMBER"};
     enum { COLUMNS = sizeof titles / sizeof *titles };
@@ -119,8 +115,8 @@ static void print_elections(const json_t *elections) {
     for (i = 0; i < COLUMNS; i++) {
         table_add(&table, titles[i]);
     }
-    json_array_foreach(elections, i, election) {
-        const char *name = member_text(election, "name");
+    json_array_foreach(json_object_get(response, "elections"), i, election) {
+        const char *name = json_text_of(election, "name");
         table_add(&table, name[0] != '\0' ? name : "(unnamed)");
         add_leader(&table, leader_of(election));
         add_count(&table, election, "can_lead");
@@ -133,8 +129,8 @@ static void print_elections(const json_t *elections) {
 
 /* Only voters report a quorum. */
 static void explain(const json_t *election, struct error *error) {
-    uint64_t candidates = count_of(election, "can_lead"), quorum = count_of(election, "quorum");
-    uint64_t voters = count_of(election, "voters");
+    uint64_t candidates = json_count_of(election, "can_lead"), quorum = json_count_of(election, "quorum");
+    uint64_t voters = json_count_of(election, "voters");
     const char *are = candidates == 1 ? "candidate is" : "candidates are";
     if (backoff_seconds(election) > 0) {
         error_set(error,
@@ -170,17 +166,16 @@ static json_t *get_election(const struct leader_options *options, int *code, str
 /* `advice` completes the error after a timeout. */
 static json_t *wait_for_higher_term(const struct leader_options *options, uint64_t term, const char *advice, int *code,
                                     struct error *error) {
-    static const struct timespec pause = {.tv_nsec = POLL_NS};
     uint64_t deadline = selkie_clock_us() + SELKIE_S(WAIT_S);
     json_t *election;
-    while ((election = get_election(options, code, error)) != NULL && count_of(leader_of(election), "term") <= term) {
+    while ((election = get_election(options, code, error)) != NULL &&
+           json_count_of(leader_of(election), "term") <= term) {
         json_decref(election);
-        if (selkie_clock_us() >= deadline) {
+        if (!client_pause_before(deadline, POLL_MS)) {
             *code = EXIT_FAILURE;
             error_set(error, "there is no leader with a higher term after %d s: %s", WAIT_S, advice);
             return NULL;
         }
-        (void)nanosleep(&pause, NULL);
     }
     return election;
 }
@@ -223,7 +218,7 @@ static bool add_successor(const struct leader_options *options, json_t *body, in
         return false;
     }
     json_array_foreach(members, i, member) {
-        if (member_is(member, options->successor) && strcmp(member_text(member, "status"), "alive") == 0) {
+        if (member_is(member, options->successor) && strcmp(json_text_of(member, "status"), "alive") == 0) {
             json_put(body, "address", json_incref(json_object_get(member, "address")));
             count++;
         }
@@ -254,7 +249,7 @@ static json_t *request_transfer(const struct leader_options *options, int *code,
     if (answer == NULL) {
         return NULL;
     }
-    uint64_t term = count_of(answer, "term");
+    uint64_t term = json_count_of(answer, "term");
     json_decref(answer);
     json_t *election = get_election(options, code, error);
     if (election == NULL || (options->successor[0] != '\0' && has_successor(options, election))) {
@@ -270,13 +265,13 @@ static json_t *transfer(const struct leader_options *options, int *code, struct 
     json_t *before = get_election(options, code, error);
     json_t *after = before != NULL ? request_transfer(options, code, error) : NULL;
     const json_t *leader = leader_of(after);
-    bool has_failed =
-        after != NULL && (options->successor[0] != '\0' ? !has_successor(options, after)
-                                                        : member_is(leader, member_text(leader_of(before), "address")));
-    bool has_new_term = count_of(leader, "term") != count_of(leader_of(before), "term");
+    bool has_failed = after != NULL &&
+                      (options->successor[0] != '\0' ? !has_successor(options, after)
+                                                     : member_is(leader, json_text_of(leader_of(before), "address")));
+    bool has_new_term = json_count_of(leader, "term") != json_count_of(leader_of(before), "term");
     if (has_failed) {
-        error_set(error, "the handover failed: %s %s leads", member_text(leader, "name"),
-                  member_text(leader, "address"));
+        error_set(error, "the handover failed: %s %s leads", json_text_of(leader, "name"),
+                  json_text_of(leader, "address"));
     }
     if ((has_new_term && !check_stopped(before, after, error)) || has_failed) {
         *code = EXIT_FAILURE;
@@ -288,21 +283,6 @@ static json_t *transfer(const struct leader_options *options, int *code, struct 
 }
 
 /* ---- The command ---- */
-
-static int list_elections(const struct client_options *options, struct error *error) {
-    int code;
-    json_t *answer = client_request(options, "GET", "/v1/elections", NULL, &code, error);
-    if (answer == NULL) {
-        return code;
-    }
-    if (options->json) {
-        json_print(stdout, answer);
-    } else {
-        print_elections(json_object_get(answer, "elections"));
-        json_decref(answer);
-    }
-    return EXIT_SUCCESS;
-}
 
 static int show_leader(const struct leader_options *options, struct error *error) {
     int code;
@@ -337,7 +317,8 @@ static int run(void *values, const struct arguments *arguments, struct error *er
     if (has_name && !election_name_check(options->election, strlen(options->election), error)) {
         return EXIT_USAGE;
     }
-    return options->all ? list_elections(&options->common, error) : show_leader(options, error);
+    return options->all ? client_show(&options->common, "GET", "/v1/elections", print_elections, error)
+                        : show_leader(options, error);
 }
 
 const struct command leader_command = {

@@ -221,8 +221,8 @@ static json_t *receive_answer(struct leader *leader, struct error *error) {
 
 /* The lease counts from when the request was sent, so an answer that was delayed grants less. */
 static void apply_answer(struct leader *leader, const json_t *answer, struct error *error) {
-    uint64_t term = (uint64_t)json_integer_value(json_object_get(answer, "term"));
-    uint64_t lease_ends = leader->asked_at + (uint64_t)json_integer_value(json_object_get(answer, "lease_us"));
+    uint64_t term = json_count_of(answer, "term");
+    uint64_t lease_ends = leader->asked_at + json_count_of(answer, "lease_us");
     bool must_stop = !json_is_false(json_object_get(answer, "stop"));
     if (leader->asked_term != leader->term) {
         return; /* the command has exited since, and the next request reports that */
@@ -244,7 +244,7 @@ static void apply_answer(struct leader *leader, const json_t *answer, struct err
 /* Frees the answer. */
 static void use_answer(struct leader *leader, json_t *answer, struct error *error) {
     struct error problem = {""};
-    if (json_is_true(json_object_get(answer, "standby"))) {
+    if (json_flag_of(answer, "standby")) {
         error_set(&problem, "another supervisor of %s is connected to this agent", leader->election);
     }
     apply_answer(leader, answer, error);

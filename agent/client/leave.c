@@ -13,7 +13,7 @@ static int leave(void *options, const struct arguments *arguments, struct error 
     }
     const char *stop_error = json_string_value(json_object_get(answer, "stop_error"));
     bool good =
-        json_is_true(json_object_get(answer, "heard")) ||
+        json_flag_of(answer, "heard") ||
         error_set(error, "the agent left and exited, but no other member confirmed it: they may report a failure");
     if (stop_error != NULL) {
         good = error_set(error, "the agent left and exited, but its service may still run: %s", stop_error);

@@ -1,7 +1,10 @@
 #define _DEFAULT_SOURCE /* timegm */
 #include "agent/client/member_list.h"
 
+#include "cli/memory.h"
+
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
@@ -15,16 +18,32 @@ json_t *member_list_get(const struct client_options *options, int *code, struct 
     return members;
 }
 
-const char *member_text(const json_t *member, const char *field) {
-    const char *text = json_string_value(json_object_get(member, field));
-    return text != NULL ? text : "";
+bool member_is(const json_t *member, const char *name) {
+    const char *address = json_text_of(member, "address"), *port = strrchr(address, ':');
+    size_t length = port != NULL ? (size_t)(port - address) : 0;
+    return strcmp(json_text_of(member, "name"), name) == 0 || strcmp(address, name) == 0 ||
+           (length > 0 && strlen(name) == length && memcmp(address, name, length) == 0);
 }
 
-bool member_is(const json_t *member, const char *name) {
-    const char *address = member_text(member, "address"), *port = strrchr(address, ':');
-    size_t length = port != NULL ? (size_t)(port - address) : 0;
-    return strcmp(member_text(member, "name"), name) == 0 || strcmp(address, name) == 0 ||
-           (length > 0 && strlen(name) == length && memcmp(address, name, length) == 0);
+const char *member_name_at(const json_t *members, const char *address) {
+    size_t i;
+    const json_t *member;
+    json_array_foreach(members, i, member) {
+        if (strcmp(json_text_of(member, "address"), address) == 0 && *json_text_of(member, "name") != '\0') {
+            return json_text_of(member, "name");
+        }
+    }
+    return address;
+}
+
+json_t **member_list_sort(const json_t *list, int (*compare)(const void *a, const void *b)) {
+    size_t count = json_array_size(list);
+    json_t **sorted = memory_zeroed(count + 1, sizeof *sorted);
+    for (size_t i = 0; i < count; i++) {
+        sorted[i] = json_array_get(list, i);
+    }
+    qsort(sorted, count, sizeof *sorted, compare);
+    return sorted;
 }
 
 const char *member_rtt(const json_t *member, char text[HUMAN_TEXT_SIZE]) {
@@ -50,7 +69,7 @@ const char *time_since(const char *time_text, char text[SINCE_TEXT_SIZE]) {
 }
 
 const char *member_since(const json_t *member, char text[SINCE_TEXT_SIZE]) {
-    return time_since(member_text(member, "since"), text);
+    return time_since(json_text_of(member, "since"), text);
 }
 
 /* ---- Queries ---- */
@@ -58,9 +77,9 @@ const char *member_since(const json_t *member, char text[SINCE_TEXT_SIZE]) {
 #define ANSWER_US 1000000 /* how long members can answer */
 
 static bool on_reply(void *answers, const json_t *line) {
-    const char *reply = member_text(line, "reply");
+    const char *reply = json_text_of(line, "reply");
     if (strcmp(reply, "answer") == 0 || strcmp(reply, "silent") == 0) {
-        json_put(answers, member_text(line, "address"), json_text(member_text(line, "answer")));
+        json_put(answers, json_text_of(line, "address"), json_text(json_text_of(line, "answer")));
     }
     return true;
 }

@@ -11,8 +11,11 @@ json_t *member_list_get(const struct client_options *options, int *code, struct 
 /* Returns true if the member has this name or address. The port may be omitted. */
 bool member_is(const json_t *member, const char *name);
 
-/* Returns a string field, or "" if it is missing. */
-const char *member_text(const json_t *member, const char *field);
+/* Returns the name of the member with this address, or else the address. */
+const char *member_name_at(const json_t *members, const char *address);
+
+/* Returns the items of a list as a sorted array, which the caller frees. */
+json_t **member_list_sort(const json_t *list, int (*compare)(const void *a, const void *b));
 
 /* Formats the RTT: "0.12 ms", or "-" if it is not known yet. */
 const char *member_rtt(const json_t *member, char text[HUMAN_TEXT_SIZE]);

@@ -11,6 +11,7 @@
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
+#include <uv.h>
 
 enum { PATTERN_SIZE = 256, FIXED_COLUMNS = 6 };
 
@@ -59,10 +60,10 @@ static bool add_versions(const struct client_options *options, json_t *members, 
     size_t i;
     json_t *member, *by_address = json_object();
     json_array_foreach(json_object_get(response, "members"), i, member) {
-        (void)json_object_set(by_address, member_text(member, "address"), json_object_get(member, "version"));
+        (void)json_object_set(by_address, json_text_of(member, "address"), json_object_get(member, "version"));
     }
     json_array_foreach(members, i, member) {
-        json_t *version = json_object_get(by_address, member_text(member, "address"));
+        json_t *version = json_object_get(by_address, json_text_of(member, "address"));
         json_put(member, "version", version != NULL ? json_incref(version) : json_null());
     }
     json_decref(by_address);
@@ -96,14 +97,13 @@ static char *format_tags(const json_t *member) {
     json_t *value, *tags = json_object_get(member, "tags");
     char *text = memory_copy("");
     json_object_foreach(tags, key, value) {
-        const char *tag = json_string_value(value);
-        if (strcmp(key, "weight") == 0 && strcmp(member_text(tags, key), "0") == 0 &&
+        if (strcmp(key, "weight") == 0 && strcmp(json_text_of(tags, key), "0") == 0 &&
             json_is_string(json_object_get(member, "maintenance"))) {
             continue;
         }
-        size_t length = strlen(text), more = strlen(key) + (tag != NULL ? strlen(tag) : 0) + 3;
-        text = memory_resize(text, length + more, 1);
-        snprintf(text + length, more, "%s%s=%s", length > 0 ? " " : "", key, tag != NULL ? tag : "");
+        memory_append(&text, " ", key);
+        memory_append(&text, "", "=");
+        memory_append(&text, "", json_text_of(tags, key));
     }
     return text;
 }
@@ -114,13 +114,11 @@ static char *format_services(const json_t *member) {
     const json_t *service;
     char *text = memory_copy("");
     json_array_foreach(json_object_get(member, "services"), i, service) {
-        const char *name = service_id(service), *state = service_shown_state(service);
-        const char *port = strchr(name, ':') == NULL ? strrchr(member_text(service, "address"), ':') : NULL;
-        bool is_passing = strcmp(state, "passing") == 0;
-        size_t length = strlen(text), more = strlen(name) + strlen(state) + sizeof ", :65535 ";
-        text = memory_resize(text, length + more, 1);
-        snprintf(text + length, more, "%s%s%s%s%s", length > 0 ? ", " : "", name, port != NULL ? port : "",
-                 is_passing ? "" : " ", is_passing ? "" : state);
+        const char *name = json_text_of(service, "id"), *state = service_shown_state(service);
+        const char *port = strchr(name, ':') == NULL ? strrchr(json_text_of(service, "address"), ':') : NULL;
+        memory_append(&text, ", ", name);
+        memory_append(&text, "", port != NULL ? port : "");
+        memory_append(&text, " ", strcmp(state, "passing") != 0 ? state : "");
     }
     return text;
 }
@@ -152,7 +150,7 @@ static struct optional_columns choose_columns(const json_t *members) {
 static int rank(const json_t *member) {
     static const char *const order[] = {"failed", "suspect", "alive", "left", NULL};
     int i = 0;
-    while (order[i] != NULL && strcmp(order[i], member_text(member, "status")) != 0) {
+    while (order[i] != NULL && strcmp(order[i], json_text_of(member, "status")) != 0) {
         i++;
     }
     return i;
@@ -160,22 +158,22 @@ static int rank(const json_t *member) {
 
 static int compare(const void *a, const void *b) {
     const json_t *first = *(json_t *const *)a, *second = *(json_t *const *)b;
-    int status = rank(first) - rank(second), name = strcmp(member_text(first, "name"), member_text(second, "name"));
+    int status = rank(first) - rank(second), name = strcmp(json_text_of(first, "name"), json_text_of(second, "name"));
     return status != 0 ? status
            : name != 0 ? name
-                       : strcmp(member_text(first, "address"), member_text(second, "address"));
+                       : strcmp(json_text_of(first, "address"), json_text_of(second, "address"));
 }
 
 static void add_member(struct table *table, const json_t *member, struct optional_columns optional) {
     char rtt[HUMAN_TEXT_SIZE], since[SINCE_TEXT_SIZE], *tags = format_tags(member), *services = format_services(member);
-    table_add(table, member_text(member, "name"));
-    table_add(table, member_text(member, "address"));
-    table_add(table, member_text(member, "status"));
+    table_add(table, json_text_of(member, "name"));
+    table_add(table, json_text_of(member, "address"));
+    table_add(table, json_text_of(member, "status"));
     table_add(table, member_since(member, since));
-    table_add(table, json_is_true(json_object_get(member, "self")) ? "self" : member_rtt(member, rtt));
+    table_add(table, json_flag_of(member, "self") ? "self" : member_rtt(member, rtt));
     table_add(table, tags);
     if (optional.version) {
-        const char *version = member_text(member, "version");
+        const char *version = json_text_of(member, "version");
         table_add(table, *version != '\0' ? version : "-");
     }
     if (optional.services) {
@@ -194,11 +192,7 @@ static void print_table(const json_t *members) {
     struct optional_columns optional = choose_columns(members);
     unsigned columns = (unsigned)(FIXED_COLUMNS + optional.version + optional.services + optional.maintenance);
     size_t count = json_array_size(members);
-    json_t **sorted = memory_zeroed(count + 1, sizeof *sorted);
-    for (size_t i = 0; i < count; i++) {
-        sorted[i] = json_array_get(members, i);
-    }
-    qsort(sorted, count, sizeof *sorted, compare);
+    json_t **sorted = member_list_sort(members, compare);
     table_begin(&table, columns, columns);
     for (size_t i = 0; i < FIXED_COLUMNS; i++) {
         table_add(&table, titles[i]);
@@ -247,7 +241,6 @@ static char *describe(const json_t *members) {
 }
 
 static int watch(const struct members_options *options, struct error *error) {
-    static const struct timespec pause = {.tv_nsec = WATCH_PAUSE_MS * 1000000L};
     bool is_screen = isatty(STDOUT_FILENO) == 1 && !options->common.json;
     char *before = memory_copy("");
     json_t *members;
@@ -266,7 +259,7 @@ static int watch(const struct members_options *options, struct error *error) {
         }
         free(before);
         before = now;
-        (void)nanosleep(&pause, NULL);
+        uv_sleep(WATCH_PAUSE_MS);
     }
     free(before);
     return code;

@@ -27,42 +27,33 @@ static const struct setting monitor_settings[] = {
      SETTING_FIELD(struct monitor_options, follow, SETTING_SWITCH, 0, 1)},
     SETTING_END};
 
-/* Prints a space and an untrusted text, escaped for a terminal. Prints nothing if the text is empty. */
-static void print_text(const char *before, const char *text) {
-    char *shown = printable_copy(text);
-    printf("%s%s", *shown != '\0' ? before : "", shown);
-    free(shown);
-}
-
 /* "2026-01-31T12:00:00.123Z event deploy: v42, from web-1 10.0.0.5:7946", or "... service-failing http, of web-1 ..." */
 static void print_line(const json_t *line) {
     const json_t *member = json_object_get(line, "member"), *service = json_object_get(line, "service");
     bool has_name = json_object_get(line, "name") != NULL;
-    printf("%s %s", member_text(line, "time"), member_text(line, "kind"));
-    print_text(":", member_text(line, "election"));
+    printf("%s %s", json_text_of(line, "time"), json_text_of(line, "kind"));
+    printable_print(":", json_text_of(line, "election"));
     if (json_is_null(member)) {
         printf(" none");
     } else if (member == NULL) {
-        print_text(" ", member_text(line, "level"));
-        print_text(": ", member_text(line, "message"));
+        printable_print(" ", json_text_of(line, "level"));
+        printable_print(": ", json_text_of(line, "message"));
     } else {
-        print_text(" ", member_text(line, "name"));
-        print_text(": ", member_text(line, "payload"));
-        print_text(" ", service_id(service));
+        printable_print(" ", json_text_of(line, "name"));
+        printable_print(": ", json_text_of(line, "payload"));
+        printable_print(" ", json_text_of(service, "id"));
         printf("%s", has_name ? ", from" : service != NULL ? ", of" : "");
-        print_text(" ", member_text(member, "name"));
-        print_text(" ", member_text(member, "address"));
+        printable_print(" ", json_text_of(member, "name"));
+        printable_print(" ", json_text_of(member, "address"));
     }
     printf("\n");
 }
 
 static bool on_line(void *context, const json_t *line) {
     struct monitor_options *options = context;
-    options->has_lost = strcmp(member_text(line, "kind"), "lost") == 0;
+    options->has_lost = strcmp(json_text_of(line, "kind"), "lost") == 0;
     if (options->common.json) {
-        char *text = json_line(json_deep_copy(line));
-        printf("%s\n", text);
-        free(text);
+        client_print_line(line);
     } else if (!options->has_lost) {
         print_line(line);
     }
@@ -109,9 +100,7 @@ static int print_history(struct monitor_options *options, json_t *body, struct e
 
 /* A stream also ends without a last line if this command did not read it for a while. */
 static bool is_agent_running(const struct client_options *options) {
-    struct error ignored;
-    int code;
-    json_t *answer = client_request(options, "GET", "/v1/agent", NULL, &code, &ignored);
+    json_t *answer = client_try_agent_info(options);
     json_decref(answer);
     return answer != NULL;
 }

@@ -29,8 +29,8 @@ static void print_owners(const json_t *owners) {
     const json_t *member;
     table_begin(&table, 2, 2);
     json_array_foreach(owners, i, member) {
-        table_add(&table, member_text(member, "name"));
-        table_add(&table, member_text(member, "address"));
+        table_add(&table, json_text_of(member, "name"));
+        table_add(&table, json_text_of(member, "address"));
     }
     table_end(&table, stdout);
 }

@@ -63,20 +63,17 @@ static void print_answer(const char *name, const char *answer) {
 
 static bool on_reply(void *context, const json_t *line) {
     struct output *output = context;
-    const char *reply = member_text(line, "reply"), *name = member_text(line, "name");
+    const char *reply = json_text_of(line, "reply"), *name = json_text_of(line, "name");
     bool is_answer = strcmp(reply, "answer") == 0;
-    bool is_cut = json_is_true(json_object_get(line, "cut"));
+    bool is_cut = json_flag_of(line, "cut");
     output->answers += is_answer;
     output->cut += is_cut;
     output->is_complete = strcmp(reply, "end") == 0;
     if (output->json) {
-        json_t *copy = json_deep_copy(line);
-        char *text = json_line(copy);
-        printf("%s\n", text);
-        free(text);
+        client_print_line(line);
     } else if (is_answer) {
-        char *shown = printable_copy(*name != '\0' ? name : member_text(line, "address"));
-        print_answer(shown, member_text(line, "answer"));
+        char *shown = printable_copy(*name != '\0' ? name : json_text_of(line, "address"));
+        print_answer(shown, json_text_of(line, "answer"));
         if (is_cut) {
             printf("  (truncated: the answer is too long)\n");
         }
@@ -96,9 +93,9 @@ static void print_missing(const json_t *missing) {
         printf("no answer from:\n");
     }
     json_array_foreach(missing, i, member) {
-        bool is_silent = strcmp(member_text(member, "reply"), "silent") == 0;
-        char *name = printable_copy(member_text(member, "name"));
-        printf("  %s%s%s: %s\n", name, *name != '\0' ? " " : "", member_text(member, "address"),
+        bool is_silent = strcmp(json_text_of(member, "reply"), "silent") == 0;
+        char *name = printable_copy(json_text_of(member, "name"));
+        printf("  %s%s%s: %s\n", name, *name != '\0' ? " " : "", json_text_of(member, "address"),
                is_silent ? "silent" : "it has none");
         free(name);
     }

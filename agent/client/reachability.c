@@ -27,10 +27,10 @@ static void print_silent(const json_t *members) {
     const json_t *member;
     table_begin(&table, 3, 3);
     json_array_foreach(members, i, member) {
-        if (!json_is_true(json_object_get(member, "reachable"))) {
-            table_add(&table, member_text(member, "name"));
-            table_add(&table, member_text(member, "address"));
-            table_add(&table, member_text(member, "status"));
+        if (!json_flag_of(member, "reachable")) {
+            table_add(&table, json_text_of(member, "name"));
+            table_add(&table, json_text_of(member, "address"));
+            table_add(&table, json_text_of(member, "status"));
         }
     }
     table_end(&table, stdout);
@@ -44,32 +44,13 @@ static void print_reachable(const json_t *members, size_t reachable) {
 
 /* ---- From all members ---- */
 
-static void print_text(const char *text) {
-    char *shown = printable_copy(text);
-    printf("%s", shown);
-    free(shown);
-}
-
-/* Prints the name of a member, or its address if it has none. */
-static void print_name(const json_t *members, const char *address) {
-    size_t i;
-    const json_t *member;
-    const char *name = address;
-    json_array_foreach(members, i, member) {
-        if (strcmp(member_text(member, "address"), address) == 0 && *member_text(member, "name") != '\0') {
-            name = member_text(member, "name");
-        }
-    }
-    print_text(name);
-}
-
 /* "does not reach web-1, web-2 and 7 others" */
 static void print_misses(const json_t *members, const json_t *misses) {
     size_t count = json_array_size(misses), named = count > NAMES_MAX ? NAMES_MAX - 1 : count;
     printf("does not reach ");
     for (size_t i = 0; i < named; i++) {
         printf("%s", i == 0 ? "" : i + 1 == count ? " and " : ", ");
-        print_name(members, json_string_value(json_array_get(misses, i)));
+        printable_print("", member_name_at(members, json_string_value(json_array_get(misses, i))));
     }
     if (named < count) {
         printf(" and %zu others", count - named);
@@ -86,11 +67,11 @@ static void print_paths(const json_t *members, const json_t *failed) {
             reaching++;
             continue;
         }
-        print_text(member_text(member, "name"));
-        printf("%s%s ", *member_text(member, "name") != '\0' ? " " : "", member_text(member, "address"));
+        printable_print("", json_text_of(member, "name"));
+        printf("%s%s ", *json_text_of(member, "name") != '\0' ? " " : "", json_text_of(member, "address"));
         if (json_is_array(misses)) {
             print_misses(members, misses);
-        } else if (json_is_true(json_object_get(member, "answered"))) {
+        } else if (json_flag_of(member, "answered")) {
             printf("is unknown: it did not report which members it reaches");
         } else {
             printf("did not answer");
@@ -98,8 +79,8 @@ static void print_paths(const json_t *members, const json_t *failed) {
         printf("\n");
     }
     json_array_foreach(failed, i, member) {
-        print_text(member_text(member, "name"));
-        printf("%s%s has failed\n", *member_text(member, "name") != '\0' ? " " : "", member_text(member, "address"));
+        printable_print("", json_text_of(member, "name"));
+        printf("%s%s has failed\n", *json_text_of(member, "name") != '\0' ? " " : "", json_text_of(member, "address"));
     }
     if (json_array_size(failed) == 0) {
         printf("%zu of %zu members reach all others\n", reaching, json_array_size(members));
@@ -114,8 +95,7 @@ static void print_paths(const json_t *members, const json_t *failed) {
 
 /* Returns false if the member did not answer, or does not reach another. */
 static bool is_fine(const json_t *member) {
-    bool has_answered =
-        json_is_true(json_object_get(member, "reachable")) || json_is_true(json_object_get(member, "answered"));
+    bool has_answered = json_flag_of(member, "reachable") || json_flag_of(member, "answered");
     return has_answered && json_array_size(json_object_get(member, "misses")) == 0;
 }
 
@@ -137,7 +117,7 @@ static bool add_failed(const struct client_options *options, json_t *answer, int
     }
     json_t *failed = json_array();
     json_array_foreach(members, i, member) {
-        if (strcmp(member_text(member, "status"), "failed") == 0) {
+        if (strcmp(json_text_of(member, "status"), "failed") == 0) {
             json_append(failed, json_incref(member));
         }
     }
@@ -148,10 +128,8 @@ static bool add_failed(const struct client_options *options, json_t *answer, int
 
 /* An agent of version 0.3 does not say. */
 static bool is_isolated(const struct client_options *options) {
-    struct error ignored;
-    int code;
-    json_t *agent = client_request(options, "GET", "/v1/agent", NULL, &code, &ignored);
-    const bool result = json_is_true(json_object_get(agent, "isolated"));
+    json_t *agent = client_try_agent_info(options);
+    const bool result = json_flag_of(agent, "isolated");
     json_decref(agent);
     return result;
 }

@@ -103,7 +103,7 @@ static void read_stream(struct service_wrapper *wrapper) {
         close(wrapper->stream);
         wrapper->stream = -1;
     }
-    wrapper->was_deregistered |= strcmp(member_text(line, "event"), "deregistered") == 0;
+    wrapper->was_deregistered |= strcmp(json_text_of(line, "event"), "deregistered") == 0;
     if (wrapper->state == STATE_REGISTERED && line == NULL) {
         wrapper->state = STATE_RETRYING;
         wrapper->due_us = selkie_clock_us() + RETRY_US;
@@ -305,9 +305,9 @@ static int register_once(const struct register_options *options, struct error *e
     if (answer == NULL) {
         return code;
     }
-    if (*member_text(answer, "warning") != '\0' && !json_is_true(json_object_get(answer, "renewed"))) {
+    if (*json_text_of(answer, "warning") != '\0' && !json_flag_of(answer, "renewed")) {
         fprintf(stderr, "selkie register: warning: %s is registered, but may not survive a restart of the agent: %s\n",
-                member_text(answer, "id"), member_text(answer, "warning"));
+                json_text_of(answer, "id"), json_text_of(answer, "warning"));
     }
     if (options->common.json) {
         json_print(stdout, json_incref(answer));
@@ -338,10 +338,10 @@ static int deregister_one(const struct client_options *options, const char *inst
     if (answer == NULL) {
         return code;
     }
-    if (*member_text(answer, "warning") != '\0') {
+    if (*json_text_of(answer, "warning") != '\0') {
         fprintf(stderr,
                 "selkie deregister: warning: %s is deregistered, but may return after a restart of the agent: %s\n",
-                instances, member_text(answer, "warning"));
+                instances, json_text_of(answer, "warning"));
     }
     (void)json_array_extend(removed, json_object_get(answer, "removed"));
     json_decref(answer);

@@ -4,37 +4,20 @@
 
 #include <stdlib.h>
 
-static void print_waiting(const json_t *names) {
+static void print_result(const json_t *result) {
     size_t i;
-    const json_t *name;
-    json_array_foreach(names, i, name) {
-        printf("%s changed: restart the agent to apply it\n", json_string_value(name));
+    const json_t *text;
+    json_array_foreach(json_object_get(result, "warnings"), i, text) {
+        fprintf(stderr, "selkie reload: warning: %s\n", json_string_value(text));
     }
-}
-
-static void print_warnings(const json_t *warnings) {
-    size_t i;
-    const json_t *warning;
-    json_array_foreach(warnings, i, warning) {
-        fprintf(stderr, "selkie reload: warning: %s\n", json_string_value(warning));
+    json_array_foreach(json_object_get(result, "waiting_for_restart"), i, text) {
+        printf("%s changed: restart the agent to apply it\n", json_string_value(text));
     }
 }
 
 static int reload(void *options, const struct arguments *arguments, struct error *error) {
-    int code;
     (void)arguments;
-    json_t *answer = client_request(options, "POST", "/v1/reload", NULL, &code, error);
-    if (answer == NULL) {
-        return code;
-    }
-    if (((struct client_options *)options)->json) {
-        json_print(stdout, answer);
-    } else {
-        print_warnings(json_object_get(answer, "warnings"));
-        print_waiting(json_object_get(answer, "waiting_for_restart"));
-        json_decref(answer);
-    }
-    return EXIT_SUCCESS;
+    return client_show(options, "POST", "/v1/reload", print_result, error);
 }
 
 const struct command reload_command = {

@@ -9,17 +9,7 @@
 #include <strings.h>
 #include <time.h>
 
-#define PAUSE_US 100000
-
-/* Returns false if the deadline has passed. */
-static bool pause_before(uint64_t deadline_us) {
-    static const struct timespec pause = {.tv_nsec = PAUSE_US * 1000L};
-    if (selkie_clock_us() >= deadline_us) {
-        return false;
-    }
-    (void)nanosleep(&pause, NULL);
-    return true;
-}
+enum { POLL_MS = 100 };
 
 static json_t *get_list(const struct client_options *options, const char *target, int *code, struct error *error) {
     json_t *answer = client_request(options, "GET", target, NULL, code, error);
@@ -43,29 +33,19 @@ json_t *rotation_list(const struct client_options *options, int *code, struct er
     return list != NULL ? list : get_list(options, "/v1/services", code, error);
 }
 
-static json_t *get_agent_info(const struct client_options *options, int *code, struct error *error) {
-    return client_request(options, "GET", "/v1/agent", NULL, code, error);
-}
-
-static bool is_isolated(const json_t *agent) {
-    return json_is_true(json_object_get(agent, "isolated"));
-}
-
 /* ---- The snapshot ---- */
 
 void rotation_warn_if_not_stored(const struct client_options *options, uint64_t deadline_us) {
-    struct error ignored;
-    int code;
     json_t *agent = NULL;
     const json_t *snapshot;
     bool is_writing;
     do {
         json_decref(agent);
-        agent = get_agent_info(options, &code, &ignored);
+        agent = client_try_agent_info(options);
         snapshot = json_object_get(agent, "snapshot");
-        is_writing = json_is_true(json_object_get(snapshot, "writing"));
-    } while (is_writing && pause_before(deadline_us));
-    const char *why = is_writing ? "the write has not finished" : member_text(snapshot, "error");
+        is_writing = json_flag_of(snapshot, "writing");
+    } while (is_writing && client_pause_before(deadline_us, POLL_MS));
+    const char *why = is_writing ? "the write has not finished" : json_text_of(snapshot, "error");
     if (*why != '\0') {
         fprintf(stderr, "selkie: warning: a restart of the agent may undo this: it cannot write its snapshot: %s\n",
                 why);
@@ -76,7 +56,7 @@ void rotation_warn_if_not_stored(const struct client_options *options, uint64_t 
 /* ---- The last instance ---- */
 
 static bool is_own(const json_t *service) {
-    return json_is_true(json_object_get(service, "self"));
+    return json_flag_of(service, "self");
 }
 
 /* Returns the first passing instance of a service, or NULL. */
@@ -84,8 +64,8 @@ static const json_t *find_passing(const json_t *list, const char *name) {
     const json_t *service;
     size_t i;
     json_array_foreach(list, i, service) {
-        if (strcmp(member_text(service, "state"), "passing") == 0 &&
-            strcasecmp(member_text(service, "name"), name) == 0) {
+        if (strcmp(json_text_of(service, "state"), "passing") == 0 &&
+            strcasecmp(json_text_of(service, "name"), name) == 0) {
             return service;
         }
     }
@@ -98,11 +78,11 @@ void rotation_warn_of_last(const struct client_options *options, const json_t *b
     const json_t *service;
     size_t i;
     int code;
-    json_t *agent = get_agent_info(options, &code, &ignored);
-    json_t *after = is_isolated(agent) ? NULL : rotation_list(options, &code, &ignored);
+    json_t *agent = client_try_agent_info(options);
+    json_t *after = json_flag_of(agent, "isolated") ? NULL : rotation_list(options, &code, &ignored);
     json_decref(agent);
     json_array_foreach(before, i, service) {
-        const char *name = member_text(service, "name");
+        const char *name = json_text_of(service, "name");
         if (after != NULL && is_own(service) && find_passing(before, name) == service &&
             find_passing(after, name) == NULL) {
             fprintf(stderr, "selkie: warning: %s has no passing instance left in the cluster\n", name);
@@ -118,7 +98,7 @@ static json_t *select_own(const json_t *list, const struct instance_id *selector
     json_t *own = json_array(), *service;
     size_t i;
     json_array_foreach(list, i, service) {
-        if (is_own(service) && (selector != NULL || !json_is_true(json_object_get(service, "drained")))) {
+        if (is_own(service) && (selector != NULL || !json_flag_of(service, "drained"))) {
             json_append(own, json_incref(service));
         }
     }
@@ -131,9 +111,9 @@ static bool are_healthy(const json_t *instances, struct error *error) {
     const json_t *service;
     size_t i;
     json_array_foreach(instances, i, service) {
-        if (!json_is_true(json_object_get(service, "passing"))) {
-            return error_set(error, "done, but %s does not pass its health checks yet: %s", service_id(service),
-                             member_text(service, "reason"));
+        if (!json_flag_of(service, "passing")) {
+            return error_set(error, "done, but %s does not pass its health checks yet: %s", json_text_of(service, "id"),
+                             json_text_of(service, "reason"));
         }
     }
     return true;
@@ -159,7 +139,7 @@ int rotation_wait_until_healthy(const struct client_options *options, const char
             error->text[0] = '\0'; /* from an earlier poll */
             return EXIT_SUCCESS;
         }
-    } while (pause_before(deadline_us));
+    } while (client_pause_before(deadline_us, POLL_MS));
     return EXIT_FAILURE;
 }
 
@@ -167,7 +147,7 @@ int rotation_wait_until_healthy(const struct client_options *options, const char
 
 /* Members that have the latest data of this member give the same answer as its own agent. */
 static bool all_know(json_t *answers, const char *own_address, struct error *error) {
-    const char *own = member_text(answers, own_address), *address;
+    const char *own = json_text_of(answers, own_address), *address;
     json_t *answer;
     json_object_foreach(answers, address, answer) {
         if (strcmp(json_string_value(answer), own) != 0 || *own == '\0') {
@@ -180,8 +160,8 @@ static bool all_know(json_t *answers, const char *own_address, struct error *err
 /* Returns the agent's description, or NULL with an error and *code if it fails to answer or has no cluster. */
 static json_t *get_connected_agent(const struct client_options *options, int *code, bool *may_retry,
                                    struct error *error) {
-    json_t *agent = get_agent_info(options, code, error);
-    *may_retry = is_isolated(agent);
+    json_t *agent = client_request(options, "GET", "/v1/agent", NULL, code, error);
+    *may_retry = json_flag_of(agent, "isolated");
     if (*may_retry) {
         json_decref(agent);
         *code = EXIT_FAILURE;
@@ -212,7 +192,7 @@ static int check_known(const struct client_options *options, bool *may_retry, st
     if (agent == NULL) {
         return code;
     }
-    code = compare_views(options, member_text(agent, "address"), may_retry, error);
+    code = compare_views(options, json_text_of(agent, "address"), may_retry, error);
     json_decref(agent);
     if (code != EXIT_SUCCESS || (agent = get_connected_agent(options, &code, may_retry, error)) == NULL) {
         return code;
@@ -227,6 +207,6 @@ int rotation_wait_until_known(const struct client_options *options, uint64_t dea
     int code;
     do {
         code = check_known(options, &may_retry, error);
-    } while (code != EXIT_SUCCESS && may_retry && pause_before(deadline_us));
+    } while (code != EXIT_SUCCESS && may_retry && client_pause_before(deadline_us, POLL_MS));
     return code;
 }

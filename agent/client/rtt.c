@@ -37,7 +37,7 @@ struct answer {
 /* Several members can have one name. */
 static bool on_reply(void *context, const json_t *line) {
     struct answer *answer = context;
-    if (answer->line == NULL && strcmp(member_text(line, "address"), member_text(answer->origin, "address")) == 0) {
+    if (answer->line == NULL && strcmp(json_text_of(line, "address"), json_text_of(answer->origin, "address")) == 0) {
         answer->line = json_deep_copy(line);
     }
     return answer->line == NULL;
@@ -49,9 +49,9 @@ static json_t *describe_query(const json_t *origin, json_t **members, size_t cou
     for (size_t i = 0; i < count; i++) {
         size_t length = strlen(payload);
         snprintf(payload + length, sizeof payload - length, "%s%s", i > 0 ? " " : "",
-                 member_text(members[i], "address"));
+                 json_text_of(members[i], "address"));
     }
-    if (*member_text(origin, "name") != '\0') {
+    if (*json_text_of(origin, "name") != '\0') {
         json_append(names, json_incref(json_object_get(origin, "name")));
     }
     json_put(body, "name", json_string("selkie:rtt"));
@@ -83,10 +83,10 @@ static bool query_batch(const struct client_options *options, const json_t *orig
     if (!client_request_lines(options, "POST", "/v1/query", body, on_reply, &answer, code, error)) {
         return false;
     }
-    const char *name = member_text(origin, "name"), *reply = member_text(answer.line, "reply");
-    name = *name != '\0' ? name : member_text(origin, "address");
+    const char *name = json_text_of(origin, "name"), *reply = json_text_of(answer.line, "reply");
+    name = *name != '\0' ? name : json_text_of(origin, "address");
     bool is_silent = answer.line == NULL || strcmp(reply, "silent") == 0;
-    bool good = !is_silent && parse_times(member_text(answer.line, "answer"), members, count);
+    bool good = !is_silent && parse_times(json_text_of(answer.line, "answer"), members, count);
     if (!good) {
         error_set(error,
                   is_silent ? "%s does not answer"
@@ -130,7 +130,7 @@ static bool is_wanted(const json_t *member, const struct arguments *arguments) {
             return true;
         }
     }
-    const char *status = member_text(member, "status");
+    const char *status = json_text_of(member, "status");
     bool is_there = strcmp(status, "alive") == 0 || strcmp(status, "suspect") == 0;
     return arguments->word_count == 0 && is_there;
 }
@@ -140,8 +140,8 @@ static json_t *find_origin(const json_t *members, const char *from) {
     size_t i;
     json_t *member, *found = NULL;
     json_array_foreach(members, i, member) {
-        bool is_it = *from != '\0' ? member_is(member, from) : json_is_true(json_object_get(member, "self"));
-        bool is_better = found == NULL || strcmp(member_text(member, "status"), "alive") == 0;
+        bool is_it = *from != '\0' ? member_is(member, from) : json_flag_of(member, "self");
+        bool is_better = found == NULL || strcmp(json_text_of(member, "status"), "alive") == 0;
         found = is_it && is_better ? member : found;
     }
     return found;
@@ -168,8 +168,8 @@ static void print_table(json_t **members, size_t count) {
     table_begin(&table, 3, 3);
     for (size_t i = 0; i < count; i++) {
         table_add(&table, member_rtt(members[i], rtt));
-        table_add(&table, member_text(members[i], "name"));
-        table_add(&table, member_text(members[i], "address"));
+        table_add(&table, json_text_of(members[i], "name"));
+        table_add(&table, json_text_of(members[i], "address"));
     }
     table_end(&table, stdout);
 }

@@ -13,9 +13,9 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <time.h>
+#include <uv.h>
 
-enum { POLL_NS = 50000000 };
-enum { ELECTION_SIZE = 1024 };
+enum { POLL_MS = 50, ELECTION_SIZE = 1024 };
 
 struct run_options {
     struct client_options common;
@@ -61,7 +61,7 @@ static bool owns_job(const json_t *answer) {
 /* An agent of version 0.3 pings nobody, so only its member list counts. */
 static bool check_quorum(const struct run_options *options, const json_t *answer, struct error *error) {
     const json_t *pinged = json_object_get(answer, "answering");
-    const uint64_t alive = (uint64_t)json_integer_value(json_object_get(answer, "alive"));
+    const uint64_t alive = json_count_of(answer, "alive");
     const uint64_t answering = json_is_integer(pinged) ? (uint64_t)json_integer_value(pinged) : alive;
     if (answering >= options->quorum) {
         return true;
@@ -80,14 +80,13 @@ static bool check_quorum(const struct run_options *options, const json_t *answer
 
 /* A member that is still joining knows no other, and so would own every job. */
 static json_t *find_owner(const struct run_options *options, int *code, struct error *error) {
-    static const struct timespec pause = {.tv_nsec = POLL_NS};
     for (;;) {
         json_t *answer = owner_request_send(&options->request, options->job.name, &options->common, code, error);
-        if (!json_is_true(json_object_get(answer, "joining"))) {
+        if (!json_flag_of(answer, "joining")) {
             return answer;
         }
         json_decref(answer);
-        (void)nanosleep(&pause, NULL);
+        uv_sleep(POLL_MS);
     }
 }
 
@@ -105,7 +104,7 @@ static json_t *find_owner_with_quorum(const struct run_options *options, int *co
 }
 
 static void warn_if_isolated(const struct run_options *options, const json_t *answer) {
-    if (options->quorum == 0 && json_is_true(json_object_get(answer, "isolated"))) {
+    if (options->quorum == 0 && json_flag_of(answer, "isolated")) {
         fprintf(
             stderr,
             "selkie run: warning: no seed answers this agent, so it runs %s although another machine may run it too: "
@@ -124,8 +123,8 @@ static bool runs_here(const struct run_options *options, const json_t *answer, i
         is_possible = check_quorum(options, answer, error);
         warn_if_isolated(options, answer);
     } else if (is_possible && options->verbose) {
-        error_set(error, "%s runs on %s %s", options->job.name, member_text(owner, "name"),
-                  member_text(owner, "address"));
+        error_set(error, "%s runs on %s %s", options->job.name, json_text_of(owner, "name"),
+                  json_text_of(owner, "address"));
     }
     *code = is_possible ? EXIT_SUCCESS : EXIT_FAILURE;
     return is_self && is_possible;
@@ -142,7 +141,7 @@ static int run_job(const struct run_options *options, const struct arguments *ar
     bool is_here = runs_here(options, answer, &code, error);
     if (!is_here) {
         const json_t *owner = json_array_get(json_object_get(answer, "owners"), 0);
-        job_announce(&options->common, &options->job, member_text(owner, "address"));
+        job_announce(&options->common, &options->job, json_text_of(owner, "address"));
     }
     json_decref(answer);
     if (is_here) {

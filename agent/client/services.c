@@ -65,7 +65,7 @@ static json_t *choose_members(const json_t *services) {
     const json_t *service;
     json_t *names = json_array();
     json_array_foreach(services, i, service) {
-        const char *member = member_text(service, "member");
+        const char *member = json_text_of(service, "member");
         if (lacks_reason(service)) {
             size += *member != '\0' ? strlen(member) + 1 : QUERY_NAMES_MAX + 1;
             json_append(names, json_text(member));
@@ -93,9 +93,9 @@ static void ask_for_reasons(const struct client_options *options, json_t *servic
     const struct member_query query = {.name = "selkie:services", .names = names};
     json_t *answers = member_query_send(options, &query, &code, &ignored);
     json_array_foreach(services, i, service) {
-        const char *answer = member_text(answers, member_text(service, "member_address"));
-        json_t *reason = find_reason(answer, service_id(service));
-        reason = reason != NULL ? reason : find_reason(answer, member_text(service, "name"));
+        const char *answer = json_text_of(answers, json_text_of(service, "member_address"));
+        json_t *reason = find_reason(answer, json_text_of(service, "id"));
+        reason = reason != NULL ? reason : find_reason(answer, json_text_of(service, "name"));
         if (reason != NULL && lacks_reason(service)) {
             json_put(service, "reason", reason);
         } else {
@@ -109,13 +109,11 @@ static void ask_for_reasons(const struct client_options *options, json_t *servic
 
 /* The agent knows its own instances before it has joined. */
 static bool wants_only_own(const struct services_options *options) {
-    struct error ignored;
-    int code;
     if (options->filter.member == NULL || strpbrk(options->filter.member, "*?[") != NULL) {
         return false;
     }
-    json_t *agent = client_request(&options->common, "GET", "/v1/agent", NULL, &code, &ignored);
-    const bool is_own = strcmp(member_text(agent, "name"), options->filter.member) == 0;
+    json_t *agent = client_try_agent_info(&options->common);
+    const bool is_own = strcmp(json_text_of(agent, "name"), options->filter.member) == 0;
     json_decref(agent);
     return is_own;
 }
@@ -159,20 +157,11 @@ static json_t *get_services(const struct services_options *options, int *code, s
 
 static int compare(const void *a, const void *b) {
     const json_t *first = *(json_t *const *)a, *second = *(json_t *const *)b;
-    int name = strcasecmp(member_text(first, "name"), member_text(second, "name")),
-        member = strcmp(member_text(first, "member"), member_text(second, "member"));
+    int name = strcasecmp(json_text_of(first, "name"), json_text_of(second, "name")),
+        member = strcmp(json_text_of(first, "member"), json_text_of(second, "member"));
     return name != 0     ? name
            : member != 0 ? member
-                         : strcmp(member_text(first, "address"), member_text(second, "address"));
-}
-
-/* Appends a part that is not empty to an allocated text. */
-static void append(char **text, const char *separator, const char *part) {
-    size_t length = strlen(*text), more = strlen(separator) + strlen(part) + 1;
-    if (*part != '\0') {
-        *text = memory_resize(*text, length + more, 1);
-        snprintf(*text + length, more, "%s%s", length > 0 ? separator : "", part);
-    }
+                         : strcmp(json_text_of(first, "address"), json_text_of(second, "address"));
 }
 
 /* "canary, v2, weight=5, strict". The caller frees the text. */
@@ -182,31 +171,31 @@ static char *format_options(const json_t *service) {
     const json_t *tag;
     size_t i;
     json_array_foreach(json_object_get(service, "tags"), i, tag) {
-        append(&text, ", ", json_is_string(tag) ? json_string_value(tag) : "");
+        memory_append(&text, ", ", json_is_string(tag) ? json_string_value(tag) : "");
     }
     snprintf(weight, sizeof weight, "weight=%" JSON_INTEGER_FORMAT, number);
-    append(&text, ", ", number > 1 ? weight : "");
-    append(&text, ", ", json_is_true(json_object_get(service, "strict")) ? "strict" : "");
+    memory_append(&text, ", ", number > 1 ? weight : "");
+    memory_append(&text, ", ", json_flag_of(service, "strict") ? "strict" : "");
     return text;
 }
 
 /* "its command failed at 02:41:07, 18.0 min" */
 static void append_loss(char **text, const json_t *service) {
-    const char *cause = member_text(service, "cause");
+    const char *cause = json_text_of(service, "cause");
     char since[SINCE_TEXT_SIZE];
-    append(text, "; ",
-           strcmp(cause, "member-failed") == 0    ? "its member failed"
-           : strcmp(cause, "command-failed") == 0 ? "its command failed"
-           : strcmp(cause, "ttl-expired") == 0    ? "its TTL expired"
-                                                  : cause);
-    append(text, " at ", member_since(service, since));
+    memory_append(text, "; ",
+                  strcmp(cause, "member-failed") == 0    ? "its member failed"
+                  : strcmp(cause, "command-failed") == 0 ? "its command failed"
+                  : strcmp(cause, "ttl-expired") == 0    ? "its TTL expired"
+                                                         : cause);
+    memory_append(text, " at ", member_since(service, since));
 }
 
 /* "maintenance: kernel update; tcp:10.0.0.5:80: connection refused". The caller frees the text. */
 static char *format_reason(const json_t *service) {
     char *text = memory_copy(json_is_string(json_object_get(service, "maintenance")) ? "maintenance" : "");
-    append(&text, ": ", member_text(service, "maintenance"));
-    append(&text, "; ", member_text(service, "reason"));
+    memory_append(&text, ": ", json_text_of(service, "maintenance"));
+    memory_append(&text, "; ", json_text_of(service, "reason"));
     if (json_object_get(service, "cause") != NULL) {
         append_loss(&text, service);
     }
@@ -227,10 +216,10 @@ static bool have_options(const json_t *services) {
 
 static void add_row(struct table *table, const json_t *service, bool with_options) {
     char *options = format_options(service), *reason = format_reason(service);
-    table_add(table, member_text(service, "name"));
+    table_add(table, json_text_of(service, "name"));
     table_add(table, service_shown_state(service));
-    table_add(table, member_text(service, "member"));
-    table_add(table, member_text(service, "address"));
+    table_add(table, json_text_of(service, "member"));
+    table_add(table, json_text_of(service, "address"));
     if (with_options) {
         table_add(table, options);
     }
@@ -246,11 +235,7 @@ static void print_table(const json_t *services) {
     unsigned columns = with_options ? COLUMNS : COLUMNS - 1;
     struct table table;
     size_t count = json_array_size(services);
-    json_t **sorted = memory_zeroed(count + 1, sizeof *sorted);
-    for (size_t i = 0; i < count; i++) {
-        sorted[i] = json_array_get(services, i);
-    }
-    qsort(sorted, count, sizeof *sorted, compare);
+    json_t **sorted = member_list_sort(services, compare);
     table_begin(&table, columns, columns);
     for (size_t i = 0; i < COLUMNS; i++) {
         if (i != OPTIONS_COLUMN || with_options) {

@@ -103,12 +103,11 @@ static void format_seeds(const struct demo_agents *demo, char *seeds, size_t siz
 
 /* Ask the agent for its address until it answers. */
 static bool wait_for_address(struct demo_agent *agent, struct error *error) {
-    static const struct timespec pause = {.tv_nsec = START_POLL_MS * 1000000L};
     for (unsigned i = 0; i < START_SECONDS * 1000 / START_POLL_MS; i++) {
         int code;
         json_t *answer = client_request(&agent->client, "GET", "/v1/agent", NULL, &code, error);
         if (answer != NULL) {
-            snprintf(agent->address, sizeof agent->address, "%s", member_text(answer, "address"));
+            snprintf(agent->address, sizeof agent->address, "%s", json_text_of(answer, "address"));
             json_decref(answer);
             return true;
         }
@@ -116,7 +115,7 @@ static bool wait_for_address(struct demo_agent *agent, struct error *error) {
             agent->process = 0;
             return error_set(error, "%s failed to start", agent->name);
         }
-        (void)nanosleep(&pause, NULL);
+        uv_sleep(START_POLL_MS);
     }
     return error_set(error, "%s does not answer", agent->name);
 }
@@ -164,8 +163,8 @@ static void poll_agent(struct demo_agents *demo, struct demo_agent *agent) {
     memset(agent->sees, 0, sizeof agent->sees);
     json_array_foreach(members, i, member) {
         for (size_t other = 0; other < DEMO_AGENT_COUNT; other++) {
-            if (strcmp(member_text(member, "address"), demo->agents[other].address) == 0) {
-                snprintf(agent->sees[other], DEMO_STATUS_SIZE, "%s", member_text(member, "status"));
+            if (strcmp(json_text_of(member, "address"), demo->agents[other].address) == 0) {
+                snprintf(agent->sees[other], DEMO_STATUS_SIZE, "%s", json_text_of(member, "status"));
             }
         }
     }
@@ -327,11 +326,6 @@ static void on_interrupt(int number) {
 
 /* ---- Steps ---- */
 
-static void wait_a_moment(void) {
-    static const struct timespec pause = {.tv_nsec = POLL_MS * 1000000L};
-    (void)nanosleep(&pause, NULL);
-}
-
 /* Returns true if all agents that can observe this agent see it with this status. */
 static bool all_see(const struct demo_agents *cluster, size_t member, const char *status) {
     for (size_t i = 0; i < DEMO_AGENT_COUNT; i++) {
@@ -362,7 +356,7 @@ static bool wait_until(struct demo *demo, size_t member, const char *status, con
         now = selkie_clock_us();
         done = status != NULL ? all_see(&demo->cluster, member, status) : all_see_all(&demo->cluster);
         demo_screen_draw(&demo->screen, &demo->cluster, step);
-        wait_a_moment();
+        uv_sleep(POLL_MS);
     }
     if (interrupted) {
         return error_set(error, "interrupted");
@@ -375,7 +369,7 @@ static bool wait_until(struct demo *demo, size_t member, const char *status, con
     for (now = begin = selkie_clock_us(); now - begin < demo->pause_us && !interrupted; now = selkie_clock_us()) {
         demo_agents_poll(&demo->cluster);
         demo_screen_draw(&demo->screen, &demo->cluster, "");
-        wait_a_moment();
+        uv_sleep(POLL_MS);
     }
     return true;
 }

@@ -71,7 +71,7 @@ json_t *describe_services(const struct selkie_node_member *member) {
 
 json_t *describe_maintenance(const struct selkie_node_member *member) {
     const char *reason = selkie_node_maintenance(member);
-    return reason != NULL ? json_text(reason) : json_null();
+    return json_text_or_null(reason);
 }
 
 json_t *describe_member(const struct selkie_node_member *member) {

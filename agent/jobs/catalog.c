@@ -198,7 +198,7 @@ static uint64_t correct_time(struct agent *agent, uint64_t time_ms) {
     if (json_object_get(agent->job_future_times, key) == NULL) {
         json_put(agent->job_future_times, key, json_count(job_clock_ms()));
     }
-    return (uint64_t)json_integer_value(json_object_get(agent->job_future_times, key));
+    return json_count_of(agent->job_future_times, key);
 }
 
 static void correct_times(struct agent *agent, struct job *job) {

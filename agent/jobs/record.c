@@ -58,8 +58,8 @@ bool job_definition_read(struct job_definition *definition, const json_t *object
     if (definition->name[0] == '\0' || strlen(definition->name) > JOB_ESCAPED_NAME_MAX) {
         return error_set(error, "\"name\" is expected: the name of a job, of 1 to %d bytes", JOB_NAME_SIZE - 1);
     }
-    definition->is_unrecorded = json_is_true(json_object_get(object, "owner_has_no_store"));
-    definition->may_be_unrecorded = !definition->is_unrecorded && json_is_true(json_object_get(object, "unrecorded"));
+    definition->is_unrecorded = json_flag_of(object, "owner_has_no_store");
+    definition->may_be_unrecorded = !definition->is_unrecorded && json_flag_of(object, "unrecorded");
     definition->interval_s = JOB_INTERVAL_ABSENT;
     return read_number(object, "first_seen_ms", TIME_MAX_MS, &definition->first_seen_ms, error) &&
            (json_object_get(object, "interval_s") == NULL ||
@@ -103,7 +103,7 @@ static bool read_member(struct job_run *run, const json_t *object) {
 bool job_run_parse(struct job_run *run, const void *value, size_t size) {
     struct error ignored;
     json_t *object = json_loadb(value, size, 0, NULL);
-    *run = (struct job_run){.follows_failure = json_is_true(json_object_get(object, "follows_failure"))};
+    *run = (struct job_run){.follows_failure = json_flag_of(object, "follows_failure")};
     bool is_valid = job_run_read_report(run, object, &ignored) && read_state(run, read_text(object, "state")) &&
                     read_member(run, object) &&
                     read_number(object, "latest_start_ms", TIME_MAX_MS, &run->latest_start_ms, &ignored);

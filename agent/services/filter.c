@@ -32,23 +32,15 @@ bool service_filter_wants_only_lost(const struct service_filter *filter) {
     return filter->has_any_state;
 }
 
-static const char *text_of(const json_t *service, const char *field) {
-    const char *text = json_string_value(json_object_get(service, field));
-    return text != NULL ? text : "";
-}
-
 const char *service_shown_state(const json_t *service) {
-    const char *state = text_of(service, "state");
-    return strcmp(state, "failing") == 0 && strcmp(text_of(service, "health"), "starting") == 0 ? "starting" : state;
-}
-
-const char *service_id(const json_t *service) {
-    return text_of(service, "id");
+    const char *state = json_text_of(service, "state");
+    return strcmp(state, "failing") == 0 && strcmp(json_text_of(service, "health"), "starting") == 0 ? "starting"
+                                                                                                     : state;
 }
 
 static bool has_state(const struct service_filter *filter, const json_t *service) {
     for (size_t i = 0; i < FILTER_STATE_COUNT; i++) {
-        if (filter->has_state[i] && (strcmp(text_of(service, "state"), state_names[i]) == 0 ||
+        if (filter->has_state[i] && (strcmp(json_text_of(service, "state"), state_names[i]) == 0 ||
                                      strcmp(service_shown_state(service), state_names[i]) == 0)) {
             return true;
         }
@@ -58,8 +50,8 @@ static bool has_state(const struct service_filter *filter, const json_t *service
 
 bool service_filter_matches(const struct service_filter *filter, const json_t *service) {
     return has_state(filter, service) &&
-           (filter->name == NULL || fnmatch(filter->name, text_of(service, "name"), FNM_CASEFOLD) == 0) &&
-           (filter->member == NULL || fnmatch(filter->member, text_of(service, "member"), 0) == 0);
+           (filter->name == NULL || fnmatch(filter->name, json_text_of(service, "name"), FNM_CASEFOLD) == 0) &&
+           (filter->member == NULL || fnmatch(filter->member, json_text_of(service, "member"), 0) == 0);
 }
 
 /* ---- Selecting ---- */
@@ -67,15 +59,15 @@ bool service_filter_matches(const struct service_filter *filter, const json_t *s
 static bool has_id(const json_t *service, const struct instance_id *selector) {
     struct instance_id id;
     struct error ignored;
-    return selkie_inet_port(&selector->address) != 0 && instance_id_read(&id, service_id(service), &ignored) &&
+    return selkie_inet_port(&selector->address) != 0 && instance_id_read(&id, json_text_of(service, "id"), &ignored) &&
            instance_id_equal(&id, selector);
 }
 
 /* Compares with the address that clients use, so that NAME:ADDRESS:PORT also works with the member's address. */
 static bool has_name_and_address(const json_t *service, const struct instance_id *selector) {
     struct instance_id id = {.service = ""};
-    snprintf(id.service, sizeof id.service, "%s", text_of(service, "name"));
-    bool has_port = selkie_inet_parse(&id.address, text_of(service, "address"));
+    snprintf(id.service, sizeof id.service, "%s", json_text_of(service, "name"));
+    bool has_port = selkie_inet_parse(&id.address, json_text_of(service, "address"));
     return (has_port || selkie_inet_port(&selector->address) == 0) && instance_id_selects(selector, &id);
 }
 

@@ -26,9 +26,6 @@ bool service_filter_matches(const struct service_filter *filter, const json_t *s
 /* Returns the state as people see it: "passing", "starting", "failing" or "draining". */
 const char *service_shown_state(const json_t *service);
 
-/* Returns the text that identifies an instance within its member. */
-const char *service_id(const json_t *service);
-
 /* Returns those instances of one member that the selector chooses, as a list that the caller frees. A name chooses all
  * instances of a service. NAME:PORT chooses the instance at the member's address, or if there is none, all instances
  * with that port. */

@@ -478,11 +478,6 @@ void services_stop(struct agent *agent) {
 
 /* ---- Registrations ---- */
 
-bool services_is_registered(const struct agent *agent, const struct instance_id *id) {
-    const struct own_instance *instance = find_by_id(agent, id);
-    return instance != NULL && instance->origin == ORIGIN_REGISTRATION;
-}
-
 static bool would_hide_tags(const struct agent *agent, const struct instance_id *id) {
     const struct selkie_node_member self = own_member(agent->member.node);
     const char *service_tag = selkie_node_tag(&self, "service");
@@ -589,7 +584,7 @@ bool services_drain(struct agent *agent, const char *instances, bool is_draining
     bool good = json_array_size(selected) > 0 || refuse_unknown(own, instances, error);
     size_t i;
     json_array_foreach(selected, i, service) {
-        good = good && instance_id_read(&id, service_id(service), error);
+        good = good && instance_id_read(&id, json_text_of(service, "id"), error);
         good = good && (is_draining || recheck_if_drained(agent, &id, error));
         good = good && (is_name || drain_in_node(agent, id.service, &id.address, is_draining, error));
     }

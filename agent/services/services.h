@@ -34,8 +34,6 @@ bool services_register(struct agent *agent, const struct instance_spec *spec, st
 /* Removes the registered instance that has exactly this identity. */
 bool services_deregister(struct agent *agent, const struct instance_id *id, struct error *error);
 
-bool services_is_registered(const struct agent *agent, const struct instance_id *id);
-
 /* ---- Any instance ---- */
 
 /* Drains or undrains the instances that NAME[:[ADDRESS:]PORT] selects (services/filter.h). An instance with checks

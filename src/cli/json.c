@@ -62,6 +62,23 @@ json_t *json_seconds(uint64_t us) {
     return us == UINT64_MAX ? json_null() : json_real((double)us / 1e6);
 }
 
+json_t *json_text_or_null(const char *text) {
+    return text != NULL ? json_text(text) : json_null();
+}
+
+const char *json_text_of(const json_t *object, const char *field) {
+    const char *text = json_string_value(json_object_get(object, field));
+    return text != NULL ? text : "";
+}
+
+uint64_t json_count_of(const json_t *object, const char *field) {
+    return (uint64_t)json_integer_value(json_object_get(object, field));
+}
+
+bool json_flag_of(const json_t *object, const char *field) {
+    return json_is_true(json_object_get(object, field));
+}
+
 /* DEL is the only control character that jansson does not escape. It can occur only within strings. Frees `text`. */
 static char *escape_del(char *text) {
     static const char escape[] = "\\u007f";

@@ -4,6 +4,7 @@
 #define SELKIE_CLI_JSON_H
 
 #include <jansson.h>
+#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 
@@ -14,12 +15,20 @@ void json_append(json_t *list, json_t *value);
 /* Bytes that are not UTF-8 are escaped: `\xff`. */
 json_t *json_text(const char *text);
 
+/* The same, but NULL becomes null. */
+json_t *json_text_or_null(const char *text);
+
 /* Like json_text, for bytes that may include NULs. */
 json_t *json_bytes(const void *bytes, size_t size);
 
 json_t *json_count(uint64_t count);
 json_t *json_number(double number); /* null if the number is not finite */
 json_t *json_seconds(uint64_t us);  /* null for UINT64_MAX, which stands for "never" */
+
+/* These read a field. They return "", 0 or false if the field is missing or has another type. */
+const char *json_text_of(const json_t *object, const char *field);
+uint64_t json_count_of(const json_t *object, const char *field);
+bool json_flag_of(const json_t *object, const char *field);
 
 /* Serialises the object as one line, without a newline. Frees the object; the caller frees the result. */
 char *json_line(json_t *object);

@@ -101,3 +101,11 @@ char *memory_copy_part(const char *text, size_t length) {
 char *memory_copy(const char *text) {
     return memory_copy_part(text, strlen(text));
 }
+
+void memory_append(char **text, const char *separator, const char *part) {
+    size_t length = strlen(*text), more = strlen(separator) + strlen(part) + 1;
+    if (*part != '\0') {
+        *text = memory_resize(*text, length + more, 1);
+        snprintf(*text + length, more, "%s%s", length > 0 ? separator : "", part);
+    }
+}

@@ -38,4 +38,7 @@ void *memory_for_one_more(void *old, size_t count, size_t *capacity, size_t size
 char *memory_copy(const char *text);
 char *memory_copy_part(const char *text, size_t length);
 
+/* Appends a part to an allocated text, with the separator between them unless either is empty. */
+void memory_append(char **text, const char *separator, const char *part);
+
 #endif

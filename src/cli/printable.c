@@ -6,6 +6,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 enum { ESCAPE_MAX = 10 }; /* "\u{10ffff}" */
@@ -45,4 +46,10 @@ char *printable_copy(const char *text) {
     }
     *end = '\0';
     return copy;
+}
+
+void printable_print(const char *before, const char *text) {
+    char *shown = printable_copy(text);
+    printf("%s%s", *shown != '\0' ? before : "", shown);
+    free(shown);
 }

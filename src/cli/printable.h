@@ -9,4 +9,7 @@
  * UTF-8 with escapes such as \xff. The caller frees the copy. */
 char *printable_copy(const char *text);
 
+/* Prints `before` and the escaped text to standard output, or nothing if the text is empty. */
+void printable_print(const char *before, const char *text);
+
 #endif
