@@ -154,9 +154,11 @@ static json_t *describe_snapshot(const struct agent *agent) {
         return json_null();
     }
     int status = selkie_uv_snapshot_status(&agent->member);
-    const char *why = status == UV_EEXIST ? "the file is not a snapshot" : status < 0 ? uv_strerror(status) : NULL;
+    const char *why = status < 0 ? uv_strerror(status) : NULL;
     if (agent->snapshot_conflict != NULL) {
         why = agent->snapshot_conflict;
+    } else if (status == UV_EEXIST) {
+        why = "the file is not a snapshot";
     }
     json_t *object = json_object();
     json_put(object, "writing", json_boolean(status > 0));

@@ -490,9 +490,12 @@ void get_metrics(struct agent *agent, struct http_request *request) {
 /* An agent that knows no other member is healthy: otherwise the first agent of a cluster never would be. */
 void get_health(struct agent *agent, struct http_request *request) {
     struct selkie_node_member self = own_member(agent->member.node);
-    const char *text = agent->is_leaving || self.status == SELKIE_MEMBER_LEFT ? "the agent is leaving the cluster\n"
-                       : self.status == SELKIE_MEMBER_FAILED ? "the other members consider this member failed\n"
-                                                             : "ok\n";
+    const char *text = "ok\n";
+    if (agent->is_leaving || self.status == SELKIE_MEMBER_LEFT) {
+        text = "the agent is leaving the cluster\n";
+    } else if (self.status == SELKIE_MEMBER_FAILED) {
+        text = "the other members consider this member failed\n";
+    }
     bool is_healthy = strcmp(text, "ok\n") == 0;
     http_respond(request, is_healthy ? 200 : 503, "text/plain; charset=utf-8", memory_copy(text), strlen(text));
 }

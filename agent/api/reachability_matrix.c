@@ -3,6 +3,7 @@
 #include "agent/api/api.h"
 #include "agent/api/member_table.h"
 #include "agent/api/requests.h"
+#include "base/minmax.h"
 #include "cli/memory.h"
 
 #include <stdlib.h>
@@ -125,7 +126,7 @@ bool reachability_matrix_replied(struct agent *agent, const struct selkie_node_r
  * members answer. */
 static uint64_t choose_timeout(const struct agent *agent) {
     uint64_t others = selkie_active_count(selkie_node_engine(agent->member.node));
-    return SELKIE_S(5) + SELKIE_MS(10) * (others < 1000 ? others : 1000);
+    return SELKIE_S(5) + SELKIE_MS(10) * min_u64(others, 1000);
 }
 
 void get_reachability_matrix(struct agent *agent, struct http_request *request) {

@@ -1,6 +1,8 @@
 #define _DEFAULT_SOURCE /* madvise */
 #include "agent/api/ring.h"
 
+#include "base/minmax.h"
+
 #include <stdalign.h>
 #include <stdbool.h>
 #include <stdint.h>
@@ -26,7 +28,7 @@ static void release_pages(const struct ring *ring, size_t before) {
     size_t page = (size_t)sysconf(_SC_PAGESIZE), oldest = record_at(ring, 0)->offset;
     size_t skew = (uintptr_t)ring->memory % page, free_from = ring->end <= oldest ? ring->end : 0;
     size_t first_free = (skew + free_from + page - 1) / page, first_left = (skew + before) / page;
-    size_t first = first_free > first_left ? first_free : first_left, end = (skew + oldest) / page;
+    size_t first = max_size(first_free, first_left), end = (skew + oldest) / page;
     if (first < end) {
         (void)madvise(ring->memory + (first * page - skew), (end - first) * page, MADV_DONTNEED);
     }

@@ -3,6 +3,7 @@
 #include "agent/base/background.h"
 #include "agent/base/redact.h"
 #include "agent/http/parser.h"
+#include "base/minmax.h"
 #include "cli/memory.h"
 #include "selkie/selkie.h"
 
@@ -99,7 +100,7 @@ static void fail_with_error(struct connection *connection, int error) {
  * its query is masked. The caller frees the line. */
 static char *reason_in_body(const struct target *target, const char *body) {
     size_t length = body[0] == '<' ? 0 : strcspn(body, "\r\n"), query_at = target_query_offset(target);
-    char *line = memory_copy_part(body, length < LINE_SIZE_MAX ? length : LINE_SIZE_MAX);
+    char *line = memory_copy_part(body, min_size(length, LINE_SIZE_MAX));
     char *query[] = {memory_copy_part(target->path + query_at, target->path_length - query_at), NULL};
     char *reason = redact_output(line, query);
     free(query[0]);

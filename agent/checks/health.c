@@ -1,5 +1,7 @@
 #include "agent/checks/health.h"
 
+#include "base/minmax.h"
+
 enum { FAILURES_DEFAULT = 2, PAUSE_AFTER_FAILURE_MS = 2000, TIMEOUT_MIN_MS = 1000, TIMEOUT_MAX_MS = 5000 };
 
 /* The first result after a pause is ignored. If all results are late, the machine is too slow to wait for a better
@@ -24,10 +26,10 @@ bool health_add(struct health *health, enum health_result result, unsigned failu
 
 uint64_t health_pause_ms(const struct health *health, uint64_t every_ms) {
     uint64_t half_ms = every_ms / 2;
-    uint64_t soon_ms = half_ms < PAUSE_AFTER_FAILURE_MS ? half_ms : PAUSE_AFTER_FAILURE_MS;
+    uint64_t soon_ms = min_u64(half_ms, PAUSE_AFTER_FAILURE_MS);
     return health->is_urgent ? soon_ms : every_ms;
 }
 
 uint64_t health_timeout_ms(uint64_t every_ms) {
-    return every_ms < TIMEOUT_MIN_MS ? TIMEOUT_MIN_MS : every_ms > TIMEOUT_MAX_MS ? TIMEOUT_MAX_MS : every_ms;
+    return clamp_u64(every_ms, TIMEOUT_MIN_MS, TIMEOUT_MAX_MS);
 }

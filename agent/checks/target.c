@@ -4,6 +4,7 @@
 #include "agent/programs/invocation.h"
 #include "agent/settings/address_text.h"
 #include "agent/supervisor/executable.h"
+#include "base/minmax.h"
 #include "cli/memory.h"
 
 #include <stdio.h>
@@ -144,9 +145,9 @@ static bool read_http(struct target *target, const char *authority, struct error
         return false;
     }
     size_t path_at = strcspn(authority, "/?#"), fragment_at = strcspn(authority, "#");
-    size_t length = path_at < url_length ? path_at : url_length;
+    size_t length = min_size(path_at, url_length);
     target->path = authority + length;
-    target->path_length = (fragment_at < url_length ? fragment_at : url_length) - length;
+    target->path_length = min_size(fragment_at, url_length) - length;
     for (size_t i = 0; i < target->path_length; i++) {
         unsigned char c = (unsigned char)target->path[i];
         if (c <= ' ' || c > '~') {

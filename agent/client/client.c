@@ -33,7 +33,10 @@ static const struct setting common_settings[] = {
 
 /* A command that runs a program has no --json. A command that needs no agent has only --help. */
 static const struct setting *settings_of(const struct command *command) {
-    return &common_settings[command->options == NULL ? 2 : command->runs_program ? 1 : 0];
+    if (command->options == NULL) {
+        return &common_settings[2];
+    }
+    return &common_settings[command->runs_program ? 1 : 0];
 }
 
 /* ---- The command ---- */
@@ -138,10 +141,8 @@ static bool send_request(int file, const char *method, const char *target, const
 
 /* `why` is an errno, or 0 if the connection was closed. */
 static bool set_no_response_error(int why, struct error *error) {
-    return error_set(error, "the agent does not respond: %s",
-                     why == 0                              ? "it has exited"
-                     : why == EAGAIN || why == EWOULDBLOCK ? "is it stopped?"
-                                                           : strerror(why));
+    const char *reason = why == EAGAIN || why == EWOULDBLOCK ? "is it stopped?" : strerror(why);
+    return error_set(error, "the agent does not respond: %s", why == 0 ? "it has exited" : reason);
 }
 
 static bool read_response(int file, struct http_message *message, struct error *error) {

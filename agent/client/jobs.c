@@ -72,7 +72,10 @@ static const char *format_start(const json_t *run, char text[SINCE_TEXT_SIZE]) {
 
 static const char *format_member(const json_t *run) {
     const char *name = json_text_of(run, "member"), *address = json_text_of(run, "address");
-    return *name != '\0' ? name : *address != '\0' ? address : "-";
+    if (*name != '\0') {
+        return name;
+    }
+    return *address != '\0' ? address : "-";
 }
 
 /* "failed, overdue". That the last run succeeded would be misleading beside "overdue". */

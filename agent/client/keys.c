@@ -192,7 +192,10 @@ static json_t *all_keys(const json_t *members) {
 /* Returns what the list says about a member besides its name. */
 static const char *mark_of(const json_t *member) {
     bool is_unknown = json_object_get(member, "keys") == NULL;
-    return key_member_is_away(member) ? " (away)" : is_unknown ? " (unknown)" : "";
+    if (key_member_is_away(member)) {
+        return " (away)";
+    }
+    return is_unknown ? " (unknown)" : "";
 }
 
 static void add_row(struct table *table, const json_t *members, const char *fingerprint) {

@@ -286,9 +286,14 @@ static json_t *transfer(const struct leader_options *options, int *code, struct 
 
 static int show_leader(const struct leader_options *options, struct error *error) {
     int code;
-    json_t *election = options->raise_term != 0     ? raise_term(options, &code, error)
-                       : options->successor != NULL ? transfer(options, &code, error)
-                                                    : get_election(options, &code, error);
+    json_t *election;
+    if (options->raise_term != 0) {
+        election = raise_term(options, &code, error);
+    } else if (options->successor != NULL) {
+        election = transfer(options, &code, error);
+    } else {
+        election = get_election(options, &code, error);
+    }
     if (election == NULL) {
         return code;
     }

@@ -2,6 +2,7 @@
 
 #include "agent/settings/elections.h"
 #include "agent/supervisor/wrapper.h"
+#include "base/minmax.h"
 #include "base/panic.h"
 #include "cli/error.h"
 #include "selkie/schedule.h"
@@ -181,9 +182,10 @@ static void on_stop_request(struct leader *leader) {
 
 /* Returns when the command has to get its next signal. */
 static uint64_t next_deadline(const struct leader *leader) {
-    return leader->state == STATE_RUNNING    ? leader->lease_ends - TERM_MARGIN_US
-           : leader->state == STATE_STOPPING ? leader->lease_ends - KILL_MARGIN_US
-                                             : UINT64_MAX;
+    if (leader->state == STATE_RUNNING) {
+        return leader->lease_ends - TERM_MARGIN_US;
+    }
+    return leader->state == STATE_STOPPING ? leader->lease_ends - KILL_MARGIN_US : UINT64_MAX;
 }
 
 static void enforce_deadlines(struct leader *leader) {
@@ -286,7 +288,7 @@ static void say_goodbye(struct leader *leader) {
 static int timeout_ms(const struct leader *leader) {
     uint64_t now = now_us(), deadline = next_deadline(leader);
     uint64_t ask_at = (leader->request < 0 ? leader->asked_at : now) + ASK_EVERY_US;
-    uint64_t wake_at = deadline < ask_at ? deadline : ask_at;
+    uint64_t wake_at = min_u64(deadline, ask_at);
     return wake_at > now ? (int)((wake_at - now + 999) / 1000) : 0;
 }
 

@@ -126,7 +126,10 @@ static char *format_services(const json_t *member) {
 /* The reason; "yes" if there is none, and "" outside maintenance. */
 static const char *format_maintenance(const json_t *member) {
     const char *reason = json_string_value(json_object_get(member, "maintenance"));
-    return reason == NULL ? "" : *reason != '\0' ? reason : "yes";
+    if (reason == NULL) {
+        return "";
+    }
+    return *reason != '\0' ? reason : "yes";
 }
 
 /* The columns that appear only if a member has something to show there. */
@@ -159,9 +162,10 @@ static int rank(const json_t *member) {
 static int compare(const void *a, const void *b) {
     const json_t *first = *(json_t *const *)a, *second = *(json_t *const *)b;
     int status = rank(first) - rank(second), name = strcmp(json_text_of(first, "name"), json_text_of(second, "name"));
-    return status != 0 ? status
-           : name != 0 ? name
-                       : strcmp(json_text_of(first, "address"), json_text_of(second, "address"));
+    if (status != 0) {
+        return status;
+    }
+    return name != 0 ? name : strcmp(json_text_of(first, "address"), json_text_of(second, "address"));
 }
 
 static void add_member(struct table *table, const json_t *member, struct optional_columns optional) {

@@ -42,7 +42,9 @@ static void print_line(const json_t *line) {
         printable_print(" ", json_text_of(line, "name"));
         printable_print(": ", json_text_of(line, "payload"));
         printable_print(" ", json_text_of(service, "id"));
-        printf("%s", has_name ? ", from" : service != NULL ? ", of" : "");
+        if (has_name || service != NULL) {
+            printf("%s", has_name ? ", from" : ", of");
+        }
         printable_print(" ", json_text_of(member, "name"));
         printable_print(" ", json_text_of(member, "address"));
     }

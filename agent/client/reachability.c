@@ -49,8 +49,8 @@ static void print_misses(const json_t *members, const json_t *misses) {
     size_t count = json_array_size(misses), named = count > NAMES_MAX ? NAMES_MAX - 1 : count;
     printf("does not reach ");
     for (size_t i = 0; i < named; i++) {
-        printf("%s", i == 0 ? "" : i + 1 == count ? " and " : ", ");
-        printable_print("", member_name_at(members, json_string_value(json_array_get(misses, i))));
+        const char *separator = i + 1 == count ? " and " : ", ";
+        printable_print(i > 0 ? separator : "", member_name_at(members, json_string_value(json_array_get(misses, i))));
     }
     if (named < count) {
         printf(" and %zu others", count - named);

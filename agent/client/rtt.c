@@ -2,6 +2,7 @@
 #include "agent/client/client.h"
 #include "agent/client/member_list.h"
 #include "agent/commands.h"
+#include "base/minmax.h"
 #include "cli/memory.h"
 #include "cli/table.h"
 
@@ -103,7 +104,7 @@ static bool query_batch(const struct client_options *options, const json_t *orig
 static bool remote_rtt_get(const struct client_options *options, const json_t *origin, json_t **members, size_t count,
                            int *code, struct error *error) {
     for (size_t i = 0; i < count; i += MEMBERS_ASKED) {
-        size_t some = count - i < MEMBERS_ASKED ? count - i : MEMBERS_ASKED;
+        size_t some = min_size(count - i, MEMBERS_ASKED);
         if (!query_batch(options, origin, members + i, some, code, error)) {
             return false;
         }

@@ -159,9 +159,10 @@ static int compare(const void *a, const void *b) {
     const json_t *first = *(json_t *const *)a, *second = *(json_t *const *)b;
     int name = strcasecmp(json_text_of(first, "name"), json_text_of(second, "name")),
         member = strcmp(json_text_of(first, "member"), json_text_of(second, "member"));
-    return name != 0     ? name
-           : member != 0 ? member
-                         : strcmp(json_text_of(first, "address"), json_text_of(second, "address"));
+    if (name != 0) {
+        return name;
+    }
+    return member != 0 ? member : strcmp(json_text_of(first, "address"), json_text_of(second, "address"));
 }
 
 /* "canary, v2, weight=5, strict". The caller frees the text. */
@@ -179,15 +180,20 @@ static char *format_options(const json_t *service) {
     return text;
 }
 
+static const char *explain_cause(const char *cause) {
+    if (strcmp(cause, "member-failed") == 0) {
+        return "its member failed";
+    }
+    if (strcmp(cause, "command-failed") == 0) {
+        return "its command failed";
+    }
+    return strcmp(cause, "ttl-expired") == 0 ? "its TTL expired" : cause;
+}
+
 /* "its command failed at 02:41:07, 18.0 min" */
 static void append_loss(char **text, const json_t *service) {
-    const char *cause = json_text_of(service, "cause");
     char since[SINCE_TEXT_SIZE];
-    memory_append(text, "; ",
-                  strcmp(cause, "member-failed") == 0    ? "its member failed"
-                  : strcmp(cause, "command-failed") == 0 ? "its command failed"
-                  : strcmp(cause, "ttl-expired") == 0    ? "its TTL expired"
-                                                         : cause);
+    memory_append(text, "; ", explain_cause(json_text_of(service, "cause")));
     memory_append(text, " at ", member_since(service, since));
 }
 

@@ -256,10 +256,13 @@ static void erase(struct demo_screen *screen) {
 }
 
 static const char *colour_of(const char *status) {
-    return strcmp(status, "alive") == 0     ? "32"
-           : strcmp(status, "suspect") == 0 ? "33"
-           : strcmp(status, "failed") == 0  ? "31"
-                                            : "2";
+    if (strcmp(status, "alive") == 0) {
+        return "32";
+    }
+    if (strcmp(status, "suspect") == 0) {
+        return "33";
+    }
+    return strcmp(status, "failed") == 0 ? "31" : "2";
 }
 
 static void print_cell(const struct demo_screen *screen, const char *status) {

@@ -3,6 +3,7 @@
 #include "agent/dns/hosts.h"
 #include "agent/dns/names.h"
 #include "base/fnv.h"
+#include "base/minmax.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -331,7 +332,10 @@ static enum dns_result answer_instances(struct task *task, struct dns_reply *rep
     bool has_instances = answer_selected_hosts(task, entry);
     reply->failing = responder->hosts.all_fail ? entry : NULL;
     reply->kept = responder->hosts.has_kept ? entry : NULL;
-    return has_instances ? DNS_WAS_EMPTY : responder->hosts.has_unchecked ? DNS_WAS_NOT_READY : DNS_WAS_MISSING;
+    if (has_instances) {
+        return DNS_WAS_EMPTY;
+    }
+    return responder->hosts.has_unchecked ? DNS_WAS_NOT_READY : DNS_WAS_MISSING;
 }
 
 static enum dns_result answer_leader(struct task *task) {
@@ -391,10 +395,6 @@ static enum dns_code add_records(struct task *task, struct dns_reply *reply) {
     return codes[reply->result];
 }
 
-static size_t smaller(size_t a, size_t b) {
-    return a < b ? a : b;
-}
-
 bool dns_is_local(const struct selkie_inet *from, const struct selkie_inet *at) {
     return selkie_inet_is_loopback(from) || memcmp(from->ip, at->ip, sizeof from->ip) == 0;
 }
@@ -412,12 +412,13 @@ void dns_answer(struct dns_responder *responder, const struct dns_client *client
         return;
     }
     bool is_public = !client->uses_tcp && !client->is_local && !networks_is_near(&responder->networks, &client->from);
-    size_t wanted = client->uses_tcp ? DNS_ANSWER_MAX : smaller(question.udp_size, UDP_NEAR_MAX);
+    size_t wanted = client->uses_tcp ? DNS_ANSWER_MAX : min_size(question.udp_size, UDP_NEAR_MAX);
     task.responder = responder;
     task.client = client;
     task.question = &question;
     task.bytes = reply->bytes;
-    task.capacity = is_public ? smaller(wanted, smaller(UDP_PUBLIC_MAX, UDP_TIMES * size)) : wanted;
+    size_t public_max = min_size(UDP_PUBLIC_MAX, UDP_TIMES * size);
+    task.capacity = is_public ? min_size(wanted, public_max) : wanted;
     task.is_partial = false;
     responder->hosts.is_client_local = client->is_local;
     names_read(&task.name, code == DNS_NO_ERROR ? question.name : "", responder->settings->domain);

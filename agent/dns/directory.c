@@ -120,10 +120,13 @@ static void list_names(struct directory *directory, struct directory_member *mem
 }
 
 static enum listing_state state_of(const struct selkie_node_instance *instance) {
-    return instance->state == SELKIE_SERVICE_DRAINING    ? LISTING_DRAINING
-           : instance->state == SELKIE_SERVICE_PASSING   ? LISTING_PASSING
-           : instance->health == SELKIE_HEALTH_UNCHECKED ? LISTING_UNCHECKED
-                                                         : LISTING_FAILING;
+    if (instance->state == SELKIE_SERVICE_DRAINING) {
+        return LISTING_DRAINING;
+    }
+    if (instance->state == SELKIE_SERVICE_PASSING) {
+        return LISTING_PASSING;
+    }
+    return instance->health == SELKIE_HEALTH_UNCHECKED ? LISTING_UNCHECKED : LISTING_FAILING;
 }
 
 /* Compares the member's last listing with those before it. */

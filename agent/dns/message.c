@@ -1,5 +1,7 @@
 #include "agent/dns/message.h"
 
+#include "base/minmax.h"
+
 #include <string.h>
 
 enum {
@@ -72,9 +74,12 @@ static enum dns_code read_edns(struct dns_question *question, const uint8_t *nam
     bool is_valid = !question->has_edns && name[0] == 0;
     unsigned udp_size = get_u16(record + 2), version = record[5];
     question->has_edns = true;
-    question->udp_size = (uint16_t)(udp_size > UDP_SIZE_MIN ? udp_size : UDP_SIZE_MIN);
+    question->udp_size = (uint16_t)max_u32(udp_size, UDP_SIZE_MIN);
     question->wants_dnssec = (record[6] & DNSSEC_OK) != 0;
-    return !is_valid ? DNS_FORMAT_ERROR : version == 0 ? DNS_NO_ERROR : DNS_BAD_VERSION;
+    if (!is_valid) {
+        return DNS_FORMAT_ERROR;
+    }
+    return version == 0 ? DNS_NO_ERROR : DNS_BAD_VERSION;
 }
 
 /* Of the records after the questions, only the OPT record matters. */
@@ -121,7 +126,10 @@ enum dns_code dns_read(struct dns_question *question, const uint8_t *bytes, size
     }
     bool has_question = read_question(question);
     enum dns_code code = read_records(question);
-    return (bytes[2] & OPCODE) != 0 ? DNS_NOT_IMPLEMENTED : has_question ? code : DNS_FORMAT_ERROR;
+    if ((bytes[2] & OPCODE) != 0) {
+        return DNS_NOT_IMPLEMENTED;
+    }
+    return has_question ? code : DNS_FORMAT_ERROR;
 }
 
 size_t dns_suffix_at(const struct dns_question *question, const char *suffix) {

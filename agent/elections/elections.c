@@ -4,6 +4,7 @@
 #include "agent/base/systemd.h"
 #include "agent/events/notify.h"
 #include "agent/own_member.h"
+#include "base/minmax.h"
 #include "base/panic.h"
 #include "cli/memory.h"
 
@@ -45,7 +46,7 @@ bool supervision_grant(struct supervision *supervision, const struct supervisor_
     }
     SELKIE_ASSERT(report->supervisor == supervision->supervisor);
     uint64_t until = now + election->lease_us;
-    supervision->granted_until = until > supervision->granted_until ? until : supervision->granted_until;
+    supervision->granted_until = max_u64(until, supervision->granted_until);
     return true;
 }
 

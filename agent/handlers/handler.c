@@ -232,7 +232,10 @@ static bool has_kind(const struct item *item, const struct agent_event *event) {
     if (strcmp(event->kind, "service-starting") == 0) {
         return is_text(item->kind, item->kind_length, event->kind);
     }
-    const char *all = event->instance.service != NULL ? "service" : event->is_about_leader ? "leader" : "*";
+    const char *all = event->is_about_leader ? "leader" : "*";
+    if (event->instance.service != NULL) {
+        all = "service";
+    }
     return is_text(item->kind, item->kind_length, event->kind) ||
            is_text(item->kind, item->kind_length, event->serf_kind) || is_text(item->kind, item->kind_length, all);
 }

@@ -6,6 +6,7 @@
 #include "agent/handlers/kv_handlers.h"
 #include "agent/handlers/run.h"
 #include "agent/own_member.h"
+#include "base/minmax.h"
 #include "cli/memory.h"
 
 #include <inttypes.h>
@@ -201,7 +202,9 @@ static uint64_t next_of_other_kind(const struct handlers *handlers, const char *
         while (waiting != NULL && strcmp(waiting->event.kind, kind) == 0) {
             waiting = LIST_AFTER(waiting, struct waiting, link);
         }
-        next = waiting != NULL && waiting->number < next ? waiting->number : next;
+        if (waiting != NULL) {
+            next = min_u64(next, waiting->number);
+        }
     }
     return next;
 }

@@ -4,6 +4,7 @@
 #include "agent/handlers/run.h"
 #include "agent/kv/feed.h"
 #include "agent/kv/lines.h"
+#include "base/minmax.h"
 #include "base/panic.h"
 #include "cli/memory.h"
 
@@ -165,7 +166,7 @@ static void record_result(struct kv_handler *handler, const struct program_end *
     }
     handler->run.unsettled = 0; /* the next run gets them again */
     uint64_t retry_ms = handler->retry_ms > 0 ? 2 * handler->retry_ms : RETRY_MIN_MS;
-    handler->retry_ms = retry_ms < RETRY_MAX_MS ? retry_ms : RETRY_MAX_MS;
+    handler->retry_ms = min_u64(retry_ms, RETRY_MAX_MS);
     handler->agent->handlers.counts.failed++;
     run_log_end(&handler->agent->options.log, &handler->run.invocation, end);
 }

@@ -1,6 +1,8 @@
 /* Wraps llhttp or its predecessor http-parser, which have the same callbacks. */
 #include "agent/http/parser.h"
 
+#include "base/minmax.h"
+
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
@@ -90,8 +92,9 @@ static int on_body(http_library_parser *parser, const char *bytes, size_t size) 
 /* What does not fit is truncated: it cannot be one of the values that matter. */
 static void extend(char *text, size_t text_size, const char *bytes, size_t size) {
     size_t length = strlen(text), capacity = text_size - 1 - length;
-    memcpy(text + length, bytes, size < capacity ? size : capacity);
-    text[length + (size < capacity ? size : capacity)] = '\0';
+    size_t kept = min_size(size, capacity);
+    memcpy(text + length, bytes, kept);
+    text[length + kept] = '\0';
 }
 
 /* White space around a value is not part of it (RFC 9110, section 5.5). The parsers only remove what precedes it. */
@@ -246,9 +249,11 @@ enum http_progress http_message_read(struct http_message *message, const char *b
     if (good && message->head_size <= HEAD_MAX) {
         return HTTP_INCOMPLETE;
     }
-    if (message->refusal == 0) {
+    if (message->refusal == 0 && good) {
+        message->refusal = 431;
+    } else if (message->refusal == 0) {
         bool is_method = is_method_unknown(&message->parser) && begins_with_method(bytes, size);
-        message->refusal = good ? 431 : is_method ? 501 : 400;
+        message->refusal = is_method ? 501 : 400;
     }
     return HTTP_REFUSED;
 }

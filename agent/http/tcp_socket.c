@@ -55,10 +55,13 @@ bool tcp_socket_covers(const struct selkie_inet *outer, const struct selkie_inet
 }
 
 const char *tcp_socket_advice(int number) {
-    return number == EADDRINUSE      ? ": does another program use this port?"
-           : number == EACCES        ? ": only root, and programs with CAP_NET_BIND_SERVICE, may use ports below 1024"
-           : number == EADDRNOTAVAIL ? ": this machine has no such address"
-                                     : "";
+    if (number == EADDRINUSE) {
+        return ": does another program use this port?";
+    }
+    if (number == EACCES) {
+        return ": only root, and programs with CAP_NET_BIND_SERVICE, may use ports below 1024";
+    }
+    return number == EADDRNOTAVAIL ? ": this machine has no such address" : "";
 }
 
 int tcp_socket_open(const char *text, unsigned port, struct selkie_inet *bound, struct error *error) {

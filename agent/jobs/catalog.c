@@ -2,6 +2,7 @@
 
 #include "agent/agent_state.h"
 #include "agent/kv/store.h"
+#include "base/minmax.h"
 #include "cli/memory.h"
 
 #include <inttypes.h>
@@ -119,20 +120,16 @@ static bool is_recorder_active(const struct agent *agent, const struct job_run *
            (member.status == SELKIE_MEMBER_ALIVE || member.status == SELKIE_MEMBER_SUSPECT);
 }
 
-static uint64_t later(uint64_t one_ms, uint64_t other_ms) {
-    return one_ms > other_ms ? one_ms : other_ms;
-}
-
 static void read_runs(const struct agent *agent, const char *name, struct job *job) {
     struct job_run claim;
     bool is_last_claimed = false;
     job->last = get_run(agent, name, "last");
     job->success = job->last.state == JOB_SUCCEEDED ? job->last : get_run(agent, name, "success");
     job->success_end_ms = job->success.started_ms + job->success.duration_ms;
-    job->latest_start_ms = later(job->last.started_ms, job->last.latest_start_ms);
+    job->latest_start_ms = max_u64(job->last.started_ms, job->last.latest_start_ms);
     for (struct selkie_kv_entry cursor = {0}; catalog_next_claim(agent, name, &cursor, &claim);) {
         job->claim_count += claim.state == JOB_RUNNING;
-        job->latest_start_ms = later(job->latest_start_ms, claim.state == JOB_RUNNING ? claim.started_ms : 0);
+        job->latest_start_ms = max_u64(job->latest_start_ms, claim.state == JOB_RUNNING ? claim.started_ms : 0);
         is_last_claimed = is_last_claimed || strcmp(claim.id, job->last.id) == 0;
     }
     if (job->last.state == JOB_RUNNING && !is_last_claimed && !is_recorder_active(agent, &job->last)) {
@@ -157,7 +154,10 @@ bool catalog_find(const struct agent *agent, const char *name, struct job *job) 
 }
 
 enum job_state job_get_state(const struct job *job) {
-    return job->claim_count > 0 ? JOB_RUNNING : job->is_unrecorded ? JOB_UNRECORDED : job->last.state;
+    if (job->claim_count > 0) {
+        return JOB_RUNNING;
+    }
+    return job->is_unrecorded ? JOB_UNRECORDED : job->last.state;
 }
 
 bool job_is_failing(const struct job *job) {
@@ -173,7 +173,7 @@ bool job_is_overdue(const struct job *job, uint64_t now_ms) {
     if (job->latest_start_ms == 0 || interval_ms == 0) {
         return job->latest_start_ms == 0;
     }
-    const uint64_t since_ms = later(job->success_end_ms, job->first_seen_ms);
+    const uint64_t since_ms = max_u64(job->success_end_ms, job->first_seen_ms);
     return now_ms > job->latest_start_ms + interval_ms + grace_ms || now_ms > since_ms + 2 * interval_ms + grace_ms;
 }
 
@@ -306,7 +306,7 @@ static uint64_t last_write_time(const struct agent *agent, const struct selkie_k
     char key[JOB_KEY_SIZE];
     struct selkie_kv_entry last;
     snprintf(key, sizeof key, "%.*slast", JOB_KEY_STEM_LENGTH, definition->key);
-    return later(definition->time, selkie_node_kv_get(agent->member.node, key, &last) ? last.time : 0);
+    return max_u64(definition->time, selkie_node_kv_get(agent->member.node, key, &last) ? last.time : 0);
 }
 
 /* Returns the name of the job that has been idle for the longest time, which the caller frees, or NULL. A job with an
@@ -394,7 +394,7 @@ bool catalog_record(struct agent *agent, const char *name, const struct job_run 
     }
     recorded.follows_failure = is_same ? job.last.follows_failure : job_is_failing(&job);
     uint64_t now_ms = job_clock_ms(); /* a start in the future, from a wrong clock, would silence the alert for good */
-    recorded.latest_start_ms = job.latest_start_ms < now_ms ? job.latest_start_ms : now_ms;
+    recorded.latest_start_ms = min_u64(job.latest_start_ms, now_ms);
     if (!set_entry(agent, job_key(key, name, "last"), job_run_format(&recorded), false, error)) {
         return false;
     }

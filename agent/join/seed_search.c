@@ -4,6 +4,7 @@
 #include "agent/programs/environment.h"
 #include "agent/programs/invocation.h"
 #include "agent/programs/program.h"
+#include "base/minmax.h"
 #include "cli/memory.h"
 
 #include <inttypes.h>
@@ -68,7 +69,7 @@ static void on_ended(void *context, const struct program_end *end) {
     struct seed_search *search = context;
     search->run = NULL;
     search->next_ms = uv_now(&search->agent->loop) + search->pause_ms;
-    search->pause_ms = 2 * search->pause_ms < PAUSE_MAX_MS ? 2 * search->pause_ms : PAUSE_MAX_MS;
+    search->pause_ms = min_u64(2 * search->pause_ms, PAUSE_MAX_MS);
     if (!search->is_stopped) {
         report_to_node(search, end);
     }

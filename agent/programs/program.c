@@ -1,6 +1,7 @@
 #include "agent/programs/program.h"
 
 #include "agent/supervisor/supervisor.h"
+#include "base/minmax.h"
 #include "cli/memory.h"
 
 #include <signal.h>
@@ -55,7 +56,7 @@ static void keep_error(struct output *output, const char *bytes, size_t size) {
 static void keep(struct program_run *run, const uv_pipe_t *pipe, size_t size) {
     struct output *output = &run->output;
     if (pipe == &run->pipes[OUTPUT]) {
-        size_t capacity = run->program.answer_max - output->first_size, more = size < capacity ? size : capacity;
+        size_t capacity = run->program.answer_max - output->first_size, more = min_size(size, capacity);
         memcpy(output->first + output->first_size, run->bytes, more);
         output->first_size += more;
         output->size += size;

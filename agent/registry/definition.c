@@ -55,7 +55,10 @@ static const char *format_value(char text[VALUE_TEXT_SIZE], enum field_type type
     case FIELD_SECONDS:
         return read_seconds(value, &us) ? format_duration(text, us) : NULL;
     case FIELD_SWITCH:
-        return json_is_true(value) ? "yes" : json_is_false(value) ? "no" : NULL;
+        if (json_is_true(value)) {
+            return "yes";
+        }
+        return json_is_false(value) ? "no" : NULL;
     case FIELD_TEXT:
     case FIELD_TEXTS:
     default:

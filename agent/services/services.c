@@ -623,5 +623,8 @@ const char *services_explain(const struct agent *agent, const char *instance) {
 
 const char *services_origin(const struct agent *agent, const struct selkie_node_instance *instance) {
     const struct own_instance *own = find_by_view(agent, instance);
-    return own == NULL ? "tags" : own->origin == ORIGIN_SETTINGS ? "settings" : "registration";
+    if (own == NULL) {
+        return "tags";
+    }
+    return own->origin == ORIGIN_SETTINGS ? "settings" : "registration";
 }

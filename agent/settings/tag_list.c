@@ -46,10 +46,9 @@ static bool check(const char *tag, struct error *error) {
     for (size_t length, at = 0; tag[at] != '\0'; at += length) {
         uint32_t character = utf8_decode(tag + at, &length);
         if (character < 0x20 || (character >= 0x7f && character < 0xa0)) {
+            const char *what = character == '\t' ? "a tab" : "a control character";
             return error_set(error, "the tag %.*s has %s: text without control characters is expected", key_length, tag,
-                             character == '\t'   ? "a tab"
-                             : character == '\n' ? "a line break"
-                                                 : "a control character");
+                             character == '\n' ? "a line break" : what);
         }
         if (character == UTF8_INVALID && length == 1) {
             return error_set(error, "the tag %.*s is not UTF-8", key_length, tag);

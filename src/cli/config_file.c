@@ -72,7 +72,11 @@ static size_t length_of_value(const char *text, char before, bool is_text) {
         size_t quoted = strchr(" =:,", before) != NULL ? find_quoted(text + at).next : 0;
         length = quoted > 0 ? quoted : length;
         end = plain != ' ' && plain != '\0' ? at + length : end;
-        before = quoted > 0 ? ' ' : plain != '\0' ? plain : before;
+        if (quoted > 0) {
+            before = ' ';
+        } else if (plain != '\0') {
+            before = plain;
+        }
     }
     return end;
 }
@@ -139,11 +143,18 @@ static bool take_command(const char *text, char **value, struct error *error) {
 
 typedef bool take(const char *text, char **value, struct error *error);
 
+static take *parser_of(enum setting_kind kind) {
+    if (kind == SETTING_COMMAND_FUNCTION) {
+        return take_command;
+    }
+    if (kind == SETTING_PAIR_FUNCTION) {
+        return take_pair;
+    }
+    return kind == SETTING_TEXT || kind == SETTING_TEXT_FUNCTION ? take_text : take_plain;
+}
+
 bool config_value_take(const char *after_name, enum setting_kind kind, char **value, struct error *error) {
-    take *takes = kind == SETTING_COMMAND_FUNCTION                        ? take_command
-                  : kind == SETTING_PAIR_FUNCTION                         ? take_pair
-                  : kind == SETTING_TEXT || kind == SETTING_TEXT_FUNCTION ? take_text
-                                                                          : take_plain;
+    take *takes = parser_of(kind);
     const char *text = skip_sign(after_name);
     size_t length = length_of_value(text, text == after_name ? ' ' : '=', takes != take_plain);
     char *written = plain_trimmed(text, length);

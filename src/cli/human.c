@@ -22,7 +22,10 @@ const char *human_count(char text[HUMAN_TEXT_SIZE], uint64_t count) {
 /* Returns the number of decimal places that gives three significant digits. */
 static int decimals(double number) {
     double size = fabs(number);
-    return size >= 99.95 ? 0 : size >= 9.995 ? 1 : 2;
+    if (size >= 99.95) {
+        return 0;
+    }
+    return size >= 9.995 ? 1 : 2;
 }
 
 const char *human_number(char text[HUMAN_TEXT_SIZE], double number) {
@@ -49,18 +52,24 @@ const char *human_duration(char text[HUMAN_TEXT_SIZE], double us) {
         return "never";
     }
     double s = us / 1e6;
-    return s < 0.9995    ? with_unit(text, us / 1e3, "ms")
-           : s < 999.5   ? with_unit(text, s, "s")
-           : s < 99.95e3 ? with_unit(text, s / 60, "min")
-                         : with_unit(text, s / 3600, "h");
+    if (s < 0.9995) {
+        return with_unit(text, us / 1e3, "ms");
+    }
+    if (s < 999.5) {
+        return with_unit(text, s, "s");
+    }
+    return s < 99.95e3 ? with_unit(text, s / 60, "min") : with_unit(text, s / 3600, "h");
 }
 
 const char *human_bytes(char text[HUMAN_TEXT_SIZE], double bytes) {
     if (isnan(bytes)) {
         return "-";
     }
-    return bytes < 999.5     ? with_unit(text, bytes, "B")
-           : bytes < 999.5e3 ? with_unit(text, bytes / 1e3, "kB")
-           : bytes < 999.5e6 ? with_unit(text, bytes / 1e6, "MB")
-                             : with_unit(text, bytes / 1e9, "GB");
+    if (bytes < 999.5) {
+        return with_unit(text, bytes, "B");
+    }
+    if (bytes < 999.5e3) {
+        return with_unit(text, bytes / 1e3, "kB");
+    }
+    return bytes < 999.5e6 ? with_unit(text, bytes / 1e6, "MB") : with_unit(text, bytes / 1e9, "GB");
 }

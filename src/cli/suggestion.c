@@ -1,14 +1,12 @@
 /* Finds the closest name by edit distance. A prefix of a name also counts as close. */
 #include "cli/suggestion.h"
 
+#include "base/minmax.h"
+
 #include <stdio.h>
 #include <string.h>
 
 #define NAME_LENGTH_MAX 48u
-
-static unsigned minimum(unsigned a, unsigned b) {
-    return a < b ? a : b;
-}
 
 /* Returns the Levenshtein distance. Both names must be at most NAME_LENGTH_MAX bytes long. */
 static unsigned edit_distance(const char *a, const char *b) {
@@ -22,7 +20,9 @@ static unsigned edit_distance(const char *a, const char *b) {
         row[0] = i;
         for (unsigned j = 1; j <= width; j++) {
             unsigned above = row[j];
-            row[j] = minimum(minimum(row[j - 1], above) + 1, diagonal + (a[i - 1] != b[j - 1]));
+            unsigned substitution = diagonal + (a[i - 1] != b[j - 1]);
+            unsigned insertion_or_deletion = min_u32(row[j - 1], above) + 1;
+            row[j] = min_u32(substitution, insertion_or_deletion);
             diagonal = above;
         }
     }

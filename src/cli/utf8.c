@@ -14,7 +14,10 @@ size_t utf8_write(char bytes[UTF8_MOST], uint32_t character) {
         bytes[0] = (char)character;
         return 1;
     }
-    size_t length = character < 0x800 ? 2 : character < 0x10000 ? 3 : 4;
+    size_t length = character < 0x800 ? 2 : 3;
+    if (character >= 0x10000) {
+        length = 4;
+    }
     for (size_t i = length - 1; i > 0; i--) {
         bytes[i] = (char)(0x80 | (character & 0x3f));
         character >>= 6;

@@ -55,7 +55,10 @@ unsigned address_rating(const struct selkie_inet *address) {
         return 0;
     }
     if (!selkie_inet_is_v4(address)) {
-        return (ip[0] & 0xe0) == 0x20 ? 3 : (ip[0] & 0xfe) == 0xfc ? 2 : 0;
+        if ((ip[0] & 0xe0) == 0x20) {
+            return 3;
+        }
+        return (ip[0] & 0xfe) == 0xfc ? 2 : 0;
     }
     if (address_is_self_assigned(address)) {
         return 1;

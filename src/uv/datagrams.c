@@ -6,6 +6,7 @@
 #include <sys/socket.h>
 #include <sys/uio.h>
 
+#include "base/minmax.h"
 #include "base/panic.h"
 
 /* From linux/udp.h. Older C libraries lack the names, but their programs also run on newer kernels. */
@@ -15,10 +16,6 @@ union offload_control {
     struct cmsghdr header;
     unsigned char bytes[CMSG_SPACE(sizeof(int))];
 };
-
-static size_t shorter_size(size_t one, size_t other) {
-    return one < other ? one : other;
-}
 
 void datagrams_init(struct send_batch *batch, int socket, int family) {
     batch->socket = socket;
@@ -56,7 +53,7 @@ static bool send_with_offload(struct send_batch *batch) {
 static void flush_batch(struct send_batch *batch) {
     bool is_sent = batch->size > batch->datagram_size && send_with_offload(batch), has_failed = false;
     for (size_t at = 0; !is_sent && at < batch->size; at += batch->datagram_size) {
-        size_t size = shorter_size(batch->size - at, batch->datagram_size);
+        size_t size = min_size(batch->size - at, batch->datagram_size);
         has_failed |= !selkie_inet_send(batch->socket, &batch->to, batch->bytes + at, size);
     }
     batch->size = 0;
@@ -135,6 +132,6 @@ bool datagrams_receive(int socket, struct receive_batch *batch) {
 
 const unsigned char *datagrams_at(const struct receive_batch *batch, size_t index, size_t *size) {
     SELKIE_ASSERT(index < batch->count);
-    *size = shorter_size(batch->size - index * batch->datagram_size, batch->datagram_size);
+    *size = min_size(batch->size - index * batch->datagram_size, batch->datagram_size);
     return batch->bytes + index * batch->datagram_size;
 }

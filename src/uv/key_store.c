@@ -35,7 +35,10 @@ static ssize_t read_text(const char *path, char text[TEXT_MAX]) {
     }
     int error = errno;
     close(file);
-    return count < 0 ? -error : size < TEXT_MAX ? size : UV_EFBIG;
+    if (count < 0) {
+        return -error;
+    }
+    return size < TEXT_MAX ? size : UV_EFBIG;
 }
 
 int key_store_read(const char *path, struct selkie_keys *keys, char *error_text, size_t size) {
