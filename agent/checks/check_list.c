@@ -38,7 +38,7 @@ bool check_list_add(struct check_list *list, const char *text, struct error *err
     struct instance_id selector;
     struct target target;
     if (!read_selector(&selector, text)) {
-        return error_set(error, "\"%.*s\" is not a check: SERVICE=CHECK is expected, as in web=tcp:8080",
+        return error_set(error, "\"%.*s\" is not a check: SERVICE=CHECK is expected, as in web=./check-web",
                          redact_length(text), text);
     }
     return target_read(&target, check_target(text), error) &&

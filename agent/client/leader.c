@@ -332,9 +332,8 @@ const struct command leader_command = {
     .main = client_main,
     .words = "[ELECTION]",
     .description =
-        "Prints the name, the address and the term of the leader of a named election or, without a name, of the\n"
-        "election among the agents with --lead. With a quorum, each new leader has a higher term, which serves as a\n"
-        "fencing token.\n",
+        "Prints the name, the address and the term of the leader of an election. Each new leader has a higher term,\n"
+        "which serves as a fencing token. Without ELECTION, the command means the unnamed election, an older form.\n",
     .flags = {.title = "Actions", .settings = leader_settings},
     .most_words = 1,
     .options = &(struct leader_options){.raise_term = 0},

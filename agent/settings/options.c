@@ -289,8 +289,8 @@ static const struct setting service_settings[] = {
      "repeated, or separated by commas; after the ? of a path, only a comma and a space separate",
      SETTING_READ(SETTING_FUNCTION, read_services, ON_RELOAD)},
     {"check", "NAME=CHECK",
-     "a health check for the instances of a service: tcp, http:/PATH, tcp:[HOST:]PORT, http://HOST:PORT/PATH, or a "
-     "program that exits with status 0 if the instance is healthy. Options can precede it: every=TIME, timeout=TIME, "
+     "a further health check for the instances of a service: a program that exits with status 0 if the instance is "
+     "healthy, tcp:HOST:PORT or http://HOST:PORT/PATH. Options can precede it: every=TIME, timeout=TIME, "
      "failures=N, grace=TIME, host=HOST and status=200-299,404. Can be repeated",
      SETTING_READ(SETTING_COMMAND_FUNCTION, read_check, ON_RELOAD)},
     {"check-every", "TIME", "the default interval between health checks (10s)",
@@ -298,16 +298,18 @@ static const struct setting service_settings[] = {
     SETTING_END};
 
 static const struct setting leader_settings[] = {
-    {"lead", NULL, "make this member a candidate and a voter in the unnamed election", SWITCH(lead, ON_RELOAD)},
-    {"quorum", "N",
-     "the votes that a leader needs, including its own; use more than half of the members with --lead, and the same "
-     "number on all of them",
-     NUMBER(quorum, SETTING_COUNT, 1, ELECTION_QUORUM_MAX, ON_RELOAD)},
     {"election", "ELECTION",
-     "vote and be a candidate in a named election: 'NAME quorum=N priority=N service=NAME supervised', where all words "
-     "after the name are optional. The highest priority wins a vacancy. With service=, this member is a candidate only "
-     "while that service is healthy; with supervised, only while `selkie run --leader NAME` runs. Can be repeated",
+     "vote and be a candidate in an election: 'NAME quorum=N', optionally followed by priority=N, service=NAME and "
+     "supervised. The quorum is the votes that a leader needs: use more than half of the voters, and the same number "
+     "on all of them. The highest priority wins a vacancy. With service=, this member is a candidate only while that "
+     "service is healthy; with supervised, only while `selkie run --leader NAME` runs. Can be repeated",
      SETTING_READ(SETTING_TEXT_FUNCTION, read_election, ON_RELOAD)},
+    SETTING_END};
+
+static const struct setting older_settings[] = {
+    {"lead", NULL, "vote and be a candidate in the unnamed election; use --election instead", SWITCH(lead, ON_RELOAD)},
+    {"quorum", "N", "the quorum of the unnamed election; use --election with quorum=N instead",
+     NUMBER(quorum, SETTING_COUNT, 1, ELECTION_QUORUM_MAX, ON_RELOAD)},
     SETTING_END};
 
 static const struct setting store_settings[] = {
@@ -323,8 +325,8 @@ static const struct setting handler_settings[] = {
     {"on", "EVENT=PROGRAM",
      "run a handler on an event. Event types: member-join, member-update, member-left, member-failed, member-suspect, "
      "member-recover, member-forgotten, event and query, or * for all of these; service-passing, service-failing, "
-     "service-draining and service-removed, or service for all four; service-starting; and leader. Filter by name with "
-     "event:NAME, query:NAME, leader:NAME or service-failing:NAME, and by tag with member-join:KEY=VALUE. "
+     "service-draining and service-removed, or service for all four; service-starting; and leader:ELECTION. Filter by "
+     "name with event:NAME, query:NAME or service-failing:NAME, and by tag with member-join:KEY=VALUE. "
      "kv:PREFIX runs it on changes of the key-value store. Can be repeated",
      SETTING_READ(SETTING_COMMAND_FUNCTION, read_handler, ON_RELOAD)},
     {"handler-timeout", "TIME", "stop a handler that runs for longer than this (1m; no limit with --serf-handlers)",
@@ -355,6 +357,7 @@ static const struct setting_group groups[] = {
     {"Key-value store", store_settings, 0, false, NULL},
     {"Event handlers", handler_settings, 0, false, NULL},
     {"Logging, to standard error", log_settings, 0, false, NULL},
+    {"Older forms", older_settings, 0, false, NULL},
     {"Other", other_settings, 0, true, NULL},
 };
 

@@ -173,7 +173,7 @@ class Checks(unittest.TestCase):
         for flags, complaint in (
             (("--check", "web=true"), "--check web: this member has no such service: add --service web:PORT"),
             (("--service", "web:80", "--check", "web=8080"), "did you mean tcp:8080?"),
-            (("--service", "web:80", "--check", "tcp:8080"), "SERVICE=CHECK is expected, as in web=tcp:8080"),
+            (("--service", "web:80", "--check", "tcp:8080"), "SERVICE=CHECK is expected, as in web=./check-web"),
             (("--check-every", "10ms"), "100ms to"),
         ):
             code, out, err = _selkie.run("agent", *flags)
