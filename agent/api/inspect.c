@@ -4,7 +4,6 @@
 #include "agent/events/describe.h"
 #include "agent/kv/diagnosis.h"
 #include "agent/own_member.h"
-#include "cli/memory.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -4,7 +4,6 @@
 #include "agent/jobs/catalog.h"
 #include "agent/jobs/runs.h"
 #include "agent/kv/diagnosis.h"
-#include "agent/kv/entry.h"
 #include "agent/kv/waits.h"
 #include "cli/memory.h"
 

@@ -1,6 +1,5 @@
 /* The reachability matrix: which member reaches which. Each member runs a test when it receives the query
  * `selkie:reach`; see src/node/queries/builtin/reach_query.h. */
-#include "agent/api/api.h"
 #include "agent/api/member_table.h"
 #include "agent/api/requests.h"
 #include "base/minmax.h"

@@ -1,7 +1,6 @@
 /* Routes that ask all members the same built-in query: for their views of the membership, their versions, and the
  * reasons why their instances fail. The answers are cached for a few seconds, so that many clients cause no more
  * traffic than one. */
-#include "agent/api/api.h"
 #include "agent/api/member_table.h"
 #include "agent/api/requests.h"
 #include "cli/memory.h"

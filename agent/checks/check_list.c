@@ -6,7 +6,6 @@
 
 #include <stdio.h>
 #include <string.h>
-#include <strings.h>
 
 /* Parses what stands before the =. */
 static bool read_selector(struct instance_id *selector, const char *text) {

@@ -1,6 +1,5 @@
 #include "agent/client/job_run.h"
 
-#include "agent/client/member_list.h"
 #include "agent/jobs/runs.h"
 #include "agent/supervisor/wrapper.h"
 #include "cli/memory.h"

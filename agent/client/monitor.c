@@ -1,8 +1,6 @@
 /* `selkie monitor`: prints live and past events. */
 #include "agent/client/client.h"
-#include "agent/client/member_list.h"
 #include "agent/commands.h"
-#include "agent/services/filter.h"
 #include "cli/printable.h"
 #include "cli/standard_streams.h"
 

@@ -1,5 +1,4 @@
 /* `selkie owner`: the member that owns a key. */
-#include "agent/client/member_list.h"
 #include "agent/client/owner_request.h"
 #include "agent/commands.h"
 #include "cli/table.h"

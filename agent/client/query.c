@@ -1,6 +1,5 @@
 /* `selkie query`: sends a query to members, and prints their answers. */
 #include "agent/client/client.h"
-#include "agent/client/member_list.h"
 #include "agent/commands.h"
 #include "cli/memory.h"
 #include "cli/printable.h"

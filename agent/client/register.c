@@ -1,6 +1,5 @@
 /* `selkie register` and `selkie deregister`: add and remove instances of this machine at run time. */
 #include "agent/client/client.h"
-#include "agent/client/member_list.h"
 #include "agent/client/rotation.h"
 #include "agent/commands.h"
 #include "agent/registry/definition.h"

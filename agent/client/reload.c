@@ -2,8 +2,6 @@
 #include "agent/client/client.h"
 #include "agent/commands.h"
 
-#include <stdlib.h>
-
 static void print_result(const json_t *result) {
     size_t i;
     const json_t *text;

@@ -1,7 +1,6 @@
 /* `selkie run`: with --one, a job in the crontab of all machines runs on one of them. leader_command.h has --leader. */
 #include "agent/client/job_run.h"
 #include "agent/client/leader_command.h"
-#include "agent/client/member_list.h"
 #include "agent/client/owner_request.h"
 #include "agent/commands.h"
 #include "agent/jobs/quorum.h"
@@ -12,7 +11,6 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
-#include <time.h>
 #include <uv.h>
 
 enum { POLL_MS = 50, ELECTION_SIZE = 1024 };

@@ -1,5 +1,5 @@
 /* `selkie tags`: show or change the tags of the agent. */
-#include "agent/client/member_list.h"
+#include "agent/client/client.h"
 #include "agent/commands.h"
 #include "agent/settings/tag_list.h"
 #include "cli/memory.h"

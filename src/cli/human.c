@@ -4,7 +4,6 @@
 #include <inttypes.h>
 #include <math.h>
 #include <stdio.h>
-#include <string.h>
 
 const char *human_count(char text[HUMAN_TEXT_SIZE], uint64_t count) {
     char digits[24];
