@@ -109,7 +109,6 @@ PARTLY = {
     "agent/api/owners.c": "read_job",
     "agent/api/query.c": "read_texts send_query",
     "agent/api/reachability.c": "",
-    "agent/api/reachability_matrix.c": "",
     "agent/api/services.c": "",
     "agent/api/survey.c": "",
     "agent/checks/attempt.c": "",

@@ -23,9 +23,8 @@ void get_versions(struct agent *agent, struct http_request *request);
 void get_reasons(struct agent *agent, struct http_request *request);
 void get_events(struct agent *agent, struct http_request *request);
 void get_reachability(struct agent *agent, struct http_request *request);
-void get_reachability_matrix(struct agent *agent, struct http_request *request);
 
-/* Handle a reply to the query of get_views, get_versions, get_reasons or get_reachability_matrix. They return false
+/* Handle a reply to the query of get_views, get_versions, get_reasons or get_reachability. They return false
  * for any other query. */
 bool survey_replied(struct agent *agent, const struct selkie_node_reply *reply);
 bool reachability_matrix_replied(struct agent *agent, const struct selkie_node_reply *reply);
