@@ -50,7 +50,7 @@
     X(requests_sent, "requests that this node made")                                                                   \
     X(requests_failed, "requests of this node that ended with an error")                                               \
     X(requests_received, "requests delivered to the program")                                                          \
-    X(owner_id_warnings, "checks that found a member of version 0.2, which ignores this node's tag owner-id")          \
+    X(owner_id_warnings, "deprecated: always 0")                                                                       \
     X(kv_writes, "sets and deletes of this node in the key-value store")                                               \
     X(kv_writes_refused, "sets that this node refused because the store was full")                                     \
     X(kv_writes_received, "sets and deletes of other members that this node applied")                                  \
