@@ -11,9 +11,9 @@ int main(int argc, char **argv) {
     if (argc != 3)
         errx(2, "expected the addresses of this member and of another, as in 127.0.0.1:7001 127.0.0.1:7000");
     for (int i = 1; i < argc; i++) {
-        const char *complaint = selkie_inet_parse_member(i == 1 ? &self : &seed, argv[i]);
-        if (complaint != NULL)
-            errx(2, "%s: %s", argv[i], complaint);
+        const char *errmsg = selkie_inet_parse_member(i == 1 ? &self : &seed, argv[i]);
+        if (errmsg != NULL)
+            errx(2, "%s: %s", argv[i], errmsg);
     }
     struct pollfd udp = {selkie_inet_open(&self), POLLIN, 0};
     if (udp.fd < 0)

@@ -129,11 +129,11 @@ static void make_host(void *ctx, uint32_t n, void *identity) {
 }
 
 static bool conforms(const struct selkie_codec *codec) {
-    char complaint[300];
+    char errmsg[300];
     struct selkie_sim_conformance what = {.struct_size = sizeof what, .type = &host_type, .codec = codec};
     what.make_identity = make_host;
-    bool good = selkie_sim_conforms(&what, complaint, sizeof complaint);
-    printf("identity type and codec: %s\n", good ? "conform" : complaint);
+    bool good = selkie_sim_conforms(&what, errmsg, sizeof errmsg);
+    printf("identity type and codec: %s\n", good ? "conform" : errmsg);
     return good;
 }
 /* end: conforms */

@@ -191,11 +191,11 @@ static void run(struct app *app) {
 }
 
 static bool read_address(struct selkie_inet *inet, const char *text) {
-    const char *complaint = selkie_inet_parse_member(inet, text);
-    if (complaint) {
-        fprintf(stderr, "%s: %s\n", text, complaint);
+    const char *errmsg = selkie_inet_parse_member(inet, text);
+    if (errmsg) {
+        fprintf(stderr, "%s: %s\n", text, errmsg);
     }
-    return !complaint;
+    return !errmsg;
 }
 
 int main(int argc, char **argv) {

@@ -44,8 +44,8 @@ static void on_signal(int signal_number) {
     ending = signal_number;
 }
 
-static _Noreturn void quit(int status, const char *subject, const char *complaint) {
-    fprintf(stderr, "udp_agent: %s: %s\n%s", subject, complaint, status == 2 ? usage : "");
+static _Noreturn void quit(int status, const char *subject, const char *errmsg) {
+    fprintf(stderr, "udp_agent: %s: %s\n%s", subject, errmsg, status == 2 ? usage : "");
     exit(status);
 }
 
@@ -235,10 +235,9 @@ static void read_arguments(struct agent *agent, char **argv) {
             quit(2, option, option[0] == '-' ? "no such option" : "there is a BIND already");
         else if ((*text = *argv++) == NULL || (text == &join && agent->joins_count == JOINS_MAX))
             quit(2, option, *text == NULL ? "needs a value" : "too many of it");
-        const char *complaint =
-            join == NULL ? NULL : selkie_inet_parse_member(&agent->joins[agent->joins_count++], join);
-        if (complaint != NULL)
-            quit(2, join, complaint);
+        const char *errmsg = join == NULL ? NULL : selkie_inet_parse_member(&agent->joins[agent->joins_count++], join);
+        if (errmsg != NULL)
+            quit(2, join, errmsg);
     }
     if (agent->bind == NULL)
         quit(2, "BIND", "is missing");

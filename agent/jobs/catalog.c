@@ -37,9 +37,9 @@ static bool set_entry(struct agent *agent, const char *key, char *value, bool is
                                           .may_be_reserved = true};
     char text[SELKIE_ERRMSG_SIZE];
     int failed = kv_is_on(agent) ? selkie_node_kv_set(agent->member.node, &entry) : 0;
-    const char *complaint = failed != 0 ? selkie_node_kv_validate(agent->member.node, &entry, text) : NULL;
+    const char *errmsg = failed != 0 ? selkie_node_kv_validate(agent->member.node, &entry, text) : NULL;
     free(value);
-    return failed == 0 || error_set(error, "%s", complaint != NULL ? complaint : selkie_node_strerror(failed));
+    return failed == 0 || error_set(error, "%s", errmsg != NULL ? errmsg : selkie_node_strerror(failed));
 }
 
 /* ---- Reading a job ---- */

@@ -146,7 +146,7 @@ int mosquitto_plugin_version(int count, const int *versions) {
 
 int mosquitto_plugin_init(mosquitto_plugin_id_t *identifier, void **userdata, struct mosquitto_opt *options,
                           int option_count) {
-    char complaint[SELKIE_ERRMSG_SIZE];
+    char errmsg[SELKIE_ERRMSG_SIZE];
     struct selkie_thread_options member = {.struct_size = sizeof member};
     if (!read_settings(&member, options, option_count)) {
         return MOSQ_ERR_INVAL;
@@ -155,8 +155,8 @@ int mosquitto_plugin_init(mosquitto_plugin_id_t *identifier, void **userdata, st
     if (plugin == NULL) {
         return MOSQ_ERR_NOMEM;
     }
-    if (selkie_thread_new(&plugin->cluster, &member, complaint) != 0) {
-        mosquitto_log_printf(MOSQ_LOG_ERR, "selkie: %s", complaint);
+    if (selkie_thread_new(&plugin->cluster, &member, errmsg) != 0) {
+        mosquitto_log_printf(MOSQ_LOG_ERR, "selkie: %s", errmsg);
         free(plugin);
         return MOSQ_ERR_INVAL;
     }

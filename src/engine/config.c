@@ -109,7 +109,7 @@ static bool bad_periodic(const struct selkie_periodic *periodic) {
     return periodic->every_us != 0 && periodic->members == 0;
 }
 
-static const char *config_complaint(const struct selkie_config *config) {
+static const char *config_validate(const struct selkie_config *config) {
     if (config->probe_period_us == 0) {
         return "probe_period_us is 0";
     }
@@ -159,7 +159,7 @@ const char *config_take(struct selkie_config *to, const struct selkie_config *fr
     if (!versioned_take(to, sizeof *to, from, CONFIG_OLDEST)) {
         return "config.struct_size is too small, or a field that this library does not know is set";
     }
-    return config_complaint(to);
+    return config_validate(to);
 }
 
 const char *selkie_config_validate(const struct selkie_config *config) {
@@ -171,7 +171,7 @@ static bool turned_on(const struct selkie_periodic *from, const struct selkie_pe
     return from->every_us == 0 && to->every_us != 0;
 }
 
-const char *config_change_complaint(const struct selkie_config *from, const struct selkie_config *to) {
+const char *config_validate_change(const struct selkie_config *from, const struct selkie_config *to) {
     if (to->probe_period_us != from->probe_period_us) {
         return "probe_period_us cannot change while running";
     }
@@ -325,25 +325,25 @@ const char *settings_take(struct settings *settings, const struct selkie_options
     if (!user || !versioned_take(&options, sizeof options, user, OPTIONS_OLDEST)) {
         return "options are missing, or their struct_size is wrong";
     }
-    const char *complaint = take_type(settings, options.type);
-    complaint = complaint ? complaint : take_runtime(settings, options.runtime);
-    complaint = complaint ? complaint : take_codec(settings, options.codec);
-    complaint = complaint ? complaint : take_broadcasts(settings, options.broadcasts);
-    complaint = complaint ? complaint : take_config(settings, options.config);
-    complaint = complaint ? complaint : take_bounds(settings, &options);
-    if (!complaint && !options.identity) {
-        complaint = "identity is missing";
+    const char *errmsg = take_type(settings, options.type);
+    errmsg = errmsg ? errmsg : take_runtime(settings, options.runtime);
+    errmsg = errmsg ? errmsg : take_codec(settings, options.codec);
+    errmsg = errmsg ? errmsg : take_broadcasts(settings, options.broadcasts);
+    errmsg = errmsg ? errmsg : take_config(settings, options.config);
+    errmsg = errmsg ? errmsg : take_bounds(settings, &options);
+    if (!errmsg && !options.identity) {
+        errmsg = "identity is missing";
     }
-    if (!complaint && !identity_is_valid(&settings->type, options.identity)) {
-        complaint = "identity has an address that no member can have: type.is_valid_address refuses it";
+    if (!errmsg && !identity_is_valid(&settings->type, options.identity)) {
+        errmsg = "identity has an address that no member can have: type.is_valid_address refuses it";
     }
     settings->identity = options.identity;
     settings->cluster = cluster_named(options.cluster);
-    if (!complaint &&
+    if (!errmsg &&
         !config_fits(&settings->config, &settings->codec, &settings->cluster, &settings->type, settings->identity)) {
-        complaint = "config.max_packet_size is too small for this identity";
+        errmsg = "config.max_packet_size is too small for this identity";
     }
-    return complaint;
+    return errmsg;
 }
 
 bool settings_bounded(const struct settings *settings) {

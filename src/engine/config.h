@@ -50,6 +50,6 @@ bool config_fits(const struct selkie_config *config, const struct selkie_codec *
                  const struct selkie_identity_type *type, const void *ours);
 
 /* Returns what prevents a running engine from changing to this configuration, or NULL. */
-const char *config_change_complaint(const struct selkie_config *from, const struct selkie_config *to);
+const char *config_validate_change(const struct selkie_config *from, const struct selkie_config *to);
 
 #endif

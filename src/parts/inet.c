@@ -241,11 +241,11 @@ static const char *parse_v6(struct selkie_inet *inet, const char *text) {
     if (end[1] != ':') {
         return "after the bracket a colon and a port have to follow, as in [::1]:7946";
     }
-    const char *complaint = parse_port(end + 2, &port);
-    if (complaint == NULL) {
+    const char *errmsg = parse_port(end + 2, &port);
+    if (errmsg == NULL) {
         *inet = from_v6(&ip, port);
     }
-    return complaint;
+    return errmsg;
 }
 
 static const char *parse_v4(struct selkie_inet *inet, const char *text) {
@@ -262,11 +262,11 @@ static const char *parse_v4(struct selkie_inet *inet, const char *text) {
     if (!cut(host, text, end) || inet_pton(AF_INET, host, &ip) != 1) {
         return "no IPv4 address before the colon";
     }
-    const char *complaint = parse_port(end + 1, &port);
-    if (complaint == NULL) {
+    const char *errmsg = parse_port(end + 1, &port);
+    if (errmsg == NULL) {
         *inet = from_v4(&ip, port);
     }
-    return complaint;
+    return errmsg;
 }
 
 /* Returns NULL, or what is wrong; *inet is then unchanged. */
@@ -280,14 +280,14 @@ bool selkie_inet_parse(struct selkie_inet *inet, const char *text) {
 
 const char *selkie_inet_parse_member(struct selkie_inet *inet, const char *text) {
     struct selkie_inet parsed;
-    const char *complaint = parse(&parsed, text);
-    if (complaint == NULL) {
-        complaint = selkie_inet_member_validate(&parsed);
+    const char *errmsg = parse(&parsed, text);
+    if (errmsg == NULL) {
+        errmsg = selkie_inet_member_validate(&parsed);
     }
-    if (complaint == NULL) {
+    if (errmsg == NULL) {
         *inet = parsed;
     }
-    return complaint;
+    return errmsg;
 }
 
 const char *selkie_inet_validate(const char *text) {

@@ -185,8 +185,8 @@ static void start(struct host *host) {
     host->max_suspicions = options.max_suspicions;
     host->handed_out = host->called = false;
     if (selkie_new(&host->engine, &options) != SELKIE_OK) {
-        const char *complaint = selkie_options_validate(&options);
-        selkie_panic(complaint != NULL ? complaint : "selkie_sim_start: no engine");
+        const char *errmsg = selkie_options_validate(&options);
+        selkie_panic(errmsg != NULL ? errmsg : "selkie_sim_start: no engine");
     }
     OBSERVE(sim, started, host, &options);
     if (host->data != NULL) {

@@ -11,7 +11,7 @@
 
 #include <string.h>
 
-const char *foreign_complaint(const struct selkie_sim_program *program) {
+const char *foreign_validate(const struct selkie_sim_program *program) {
     struct selkie_sim_program known;
     if (!versioned_take(&known, sizeof known, program, VERSIONED_ANY)) {
         return "selkie_sim: struct_size of the program is not set, or it is of a newer version than the library";

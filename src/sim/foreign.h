@@ -7,6 +7,6 @@
 extern const struct program foreign_program;
 
 /* Returns a static text if a program lacks a function, otherwise NULL. */
-const char *foreign_complaint(const struct selkie_sim_program *program);
+const char *foreign_validate(const struct selkie_sim_program *program);
 
 #endif

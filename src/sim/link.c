@@ -10,7 +10,7 @@
 
 /* ---- One link ---- */
 
-static const char *latency_complaint(const struct selkie_sim_link *link) {
+static const char *validate_latency(const struct selkie_sim_link *link) {
     switch (link->latency) {
     case SELKIE_SIM_CONSTANT:
         return link->latency_high_us == 0 ? NULL : "selkie_sim_link: a constant latency has no latency_high_us";
@@ -27,7 +27,7 @@ static const char *latency_complaint(const struct selkie_sim_link *link) {
     return "selkie_sim_link: latency is none of enum selkie_sim_latency";
 }
 
-static const char *chances_complaint(const struct selkie_sim_link *link) {
+static const char *validate_chances(const struct selkie_sim_link *link) {
     if (link->loss_ppm > CHANCE_CERTAIN || link->duplicate_ppm > CHANCE_CERTAIN || link->reorder_ppm > CHANCE_CERTAIN) {
         return "selkie_sim_link: chances are parts per million, 0 to 1,000,000";
     }
@@ -37,7 +37,7 @@ static const char *chances_complaint(const struct selkie_sim_link *link) {
     return NULL;
 }
 
-const char *link_complaint(const struct selkie_sim_link *link) {
+const char *link_validate(const struct selkie_sim_link *link) {
     struct selkie_sim_link known;
     if (!versioned_take(&known, sizeof known, link, VERSIONED_ANY)) {
         return "selkie_sim_link: struct_size is not set, or the link is of a newer version than the library";
@@ -45,14 +45,14 @@ const char *link_complaint(const struct selkie_sim_link *link) {
     if (known.latency_us > LATENCY_MOST || known.latency_high_us > LATENCY_MOST || known.reorder_by_us > LATENCY_MOST) {
         return "selkie_sim_link: no packet takes more than an hour";
     }
-    const char *complaint = latency_complaint(&known);
-    return complaint != NULL ? complaint : chances_complaint(&known);
+    const char *errmsg = validate_latency(&known);
+    return errmsg != NULL ? errmsg : validate_chances(&known);
 }
 
 static struct link made_from(const struct selkie_sim_link *is) {
-    const char *complaint = link_complaint(is);
-    if (complaint != NULL) {
-        selkie_panic(complaint);
+    const char *errmsg = link_validate(is);
+    if (errmsg != NULL) {
+        selkie_panic(errmsg);
     }
     struct link link = {0};
     versioned_take(&link.is, sizeof link.is, is, VERSIONED_ANY);

@@ -20,7 +20,7 @@ struct links {
     struct link ***rows; /* by sender, then by receiver; the last one of each stands for all. NULL: none is set */
 };
 
-const char *link_complaint(const struct selkie_sim_link *link); /* a static text, or NULL if the link is valid */
+const char *link_validate(const struct selkie_sim_link *link); /* a static text, or NULL if the link is valid */
 
 void links_make(struct links *links, uint32_t members, const struct selkie_sim_link *made);
 void links_free(struct links *links);

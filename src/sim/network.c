@@ -14,7 +14,7 @@
 /* ---- Links and limits ---- */
 
 const char *selkie_sim_link_validate(const struct selkie_sim_link *link) {
-    return link_complaint(link);
+    return link_validate(link);
 }
 
 void selkie_sim_set_link(selkie_sim *sim, uint32_t from, uint32_t to, const struct selkie_sim_link *link) {

@@ -7,7 +7,7 @@
 
 struct program {
     void (*start)(struct host *host);                                /* with host->identity */
-    void (*stop)(struct host *host);                                 /* without a farewell */
+    void (*stop)(struct host *host);                                 /* without a leave update */
     int (*packet)(struct host *host, const struct packet *packet);   /* returns 0, or an error */
     void (*refusal)(struct host *host, const struct packet *packet); /* packet->from refused it */
     void (*timer)(struct host *host, const struct event *event); /* EVENT_TIMER or EVENT_JOIN, which it has pushed */

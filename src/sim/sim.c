@@ -39,7 +39,7 @@ static void free_observers(selkie_sim *sim) {
 
 /* ---- Options ---- */
 
-static const char *complaint_about(const struct selkie_sim_options *options) {
+static const char *explain_invalid(const struct selkie_sim_options *options) {
     bool custom = options->make_identity != NULL;
     if (options->members == 0 || options->members > UINT32_MAX / 4) {
         return "selkie_sim: members must be 1 to 1,073,741,823";
@@ -50,8 +50,8 @@ static const char *complaint_about(const struct selkie_sim_options *options) {
     if (!custom && options->members > UINT16_MAX) {
         return "selkie_sim: members must be at most 65,535 without an identity type of your own";
     }
-    const char *complaint = options->program != NULL ? foreign_complaint(options->program) : NULL;
-    return complaint == NULL && options->link != NULL ? link_complaint(options->link) : complaint;
+    const char *errmsg = options->program != NULL ? foreign_validate(options->program) : NULL;
+    return errmsg == NULL && options->link != NULL ? link_validate(options->link) : errmsg;
 }
 
 const char *selkie_sim_options_validate(const struct selkie_sim_options *options) {
@@ -59,7 +59,7 @@ const char *selkie_sim_options_validate(const struct selkie_sim_options *options
     if (!versioned_take(&known, sizeof known, options, VERSIONED_ANY)) {
         return "selkie_sim: struct_size is not set, or the options are of a newer version than the library";
     }
-    return complaint_about(&known);
+    return explain_invalid(&known);
 }
 
 static void default_type(struct selkie_identity_type *type) {
@@ -111,9 +111,9 @@ static void copy_options(selkie_sim *sim, const struct selkie_sim_options *optio
 /* ---- Making ---- */
 
 selkie_sim *selkie_sim_new(const struct selkie_sim_options *options) {
-    const char *complaint = selkie_sim_options_validate(options);
-    if (complaint != NULL) {
-        selkie_panic(complaint);
+    const char *errmsg = selkie_sim_options_validate(options);
+    if (errmsg != NULL) {
+        selkie_panic(errmsg);
     }
     selkie_sim *sim = sim_realloc(NULL, 1, sizeof *sim);
     *sim = (selkie_sim){.random = options->seed, .rejoin = true, .program = &engine_program};

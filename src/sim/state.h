@@ -127,7 +127,8 @@ struct selkie_sim {
     struct parsed_packet sent; /* the packet that an engine sends */
 
     struct observing *observers; /* ends with an entry without an observer */
-    uint64_t disturbed_us; /* until when the scenario disturbs the cluster; crashes and farewells do not disturb it */
+    uint64_t
+        disturbed_us; /* until when the scenario disturbs the cluster; crashes and leave updates do not disturb it */
     uint64_t disturbances; /* how often it disturbed the cluster */
     bool excused;          /* all members are excused (selkie_sim_excuse), and identities of no member */
 

@@ -6,7 +6,7 @@
 
 #include <stdlib.h>
 
-#define FAREWELL_US SELKIE_S(5)
+#define LEAVE_US SELKIE_S(5)
 
 /* The scenario is valid, so memory is exhausted. */
 static void demand(int error) {
@@ -70,7 +70,7 @@ static void join(void *program, uint32_t via) {
 }
 
 static void leave(void *program) {
-    (void)selkie_node_leave(((selkie_sim_machine *)program)->node, FAREWELL_US); /* it may be leaving already */
+    (void)selkie_node_leave(((selkie_sim_machine *)program)->node, LEAVE_US); /* it may be leaving already */
 }
 
 static void refused(void *program, uint32_t by) {

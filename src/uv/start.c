@@ -118,9 +118,9 @@ static int choose_address(struct selkie_uv_inner *inner, const struct selkie_uv_
         return set_error(inner, UV_EAFNOSUPPORT, "advertise: %s is IPv6, and the node listens on IPv4 only",
                          selkie_inet_format(address, text));
     }
-    const char *complaint = selkie_inet_member_validate(address);
-    if (complaint != NULL) {
-        return set_error(inner, UV_EINVAL, "advertise: %s: %s", selkie_inet_format(address, text), complaint);
+    const char *errmsg = selkie_inet_member_validate(address);
+    if (errmsg != NULL) {
+        return set_error(inner, UV_EINVAL, "advertise: %s: %s", selkie_inet_format(address, text), errmsg);
     }
     selkie_inet_set_generation(address, selkie_inet_generation_now());
     return 0;
@@ -157,8 +157,8 @@ static int make_node(struct selkie_uv_inner *inner, struct selkie_node_options *
     if (error == SELKIE_NODE_E_INSECURE) {
         inner->start_cause = SELKIE_UV_CAUSE_INSECURE;
     }
-    const char *complaint = selkie_node_options_validate(options);
-    return set_error(inner, uv_error_of(error), "%s", complaint != NULL ? complaint : selkie_node_strerror(error));
+    const char *errmsg = selkie_node_options_validate(options);
+    return set_error(inner, uv_error_of(error), "%s", errmsg != NULL ? errmsg : selkie_node_strerror(error));
 }
 
 static int copy_path(struct selkie_uv_inner *inner, char **copy, const char *path) {

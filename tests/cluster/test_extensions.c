@@ -179,21 +179,21 @@ static void an_urgent_broadcast_overtakes_a_hundred(void **state) {
 
 /* ---- Done ---- */
 
-static bool farewell_is_done(const selkie_sim *sim, void *ctx) {
+static bool leave_update_is_done(const selkie_sim *sim, void *ctx) {
     const struct radio *radio = ctx;
     (void)sim;
     return radio->of[3].sent == 1;
 }
 
 /* Rules: P14.12 */
-static void a_member_that_waits_until_its_farewell_is_sent_was_heard(void **state) {
+static void a_member_that_waits_until_its_leave_update_is_sent_was_heard(void **state) {
     (void)state;
     static struct radio radio;
     struct selkie_config config = talkative(10);
     selkie_sim *sim = on_air(&radio, 10, &config);
     say(sim, 3, 1, 20, 3);
-    check(sim, !farewell_is_done(sim, &radio));
-    check(sim, selkie_sim_until(sim, farewell_is_done, &radio, SELKIE_S(10)) != SELKIE_SIM_NEVER);
+    check(sim, !leave_update_is_done(sim, &radio));
+    check(sim, selkie_sim_until(sim, leave_update_is_done, &radio, SELKIE_S(10)) != SELKIE_SIM_NEVER);
     check(sim, selkie_broadcasts_backlog(selkie_sim_engine(sim, 3)) == 0);
     selkie_sim_leave(sim, 3);
     for (unsigned times = 0; selkie_leave_pending(selkie_sim_engine(sim, 3)); times++) {
@@ -213,4 +213,4 @@ static void a_member_that_waits_until_its_farewell_is_sent_was_heard(void **stat
 SCENARIOS(cmocka_unit_test(a_half_of_one_member_finds_the_other_half),
           cmocka_unit_test(broadcasts_arrive_in_time_while_a_thousand_members_change),
           cmocka_unit_test(an_urgent_broadcast_overtakes_a_hundred),
-          cmocka_unit_test(a_member_that_waits_until_its_farewell_is_sent_was_heard))
+          cmocka_unit_test(a_member_that_waits_until_its_leave_update_is_sent_was_heard))

@@ -31,7 +31,7 @@ static void a_leave_reaches_all_although_a_fifth_of_the_packets_is_lost(void **s
 
 /* The engine of the member continues to run, and does not refute that it is suspected. */
 /* Rules: P8.8 */
-static void a_member_whose_farewell_is_lost_is_detected_like_a_crash(void **state) {
+static void a_member_whose_leave_update_is_lost_is_detected_like_a_crash(void **state) {
     (void)state;
     for (uint64_t turn = 0; turn < 60; turn++) {
         struct watch watch;
@@ -47,6 +47,6 @@ static void a_member_whose_farewell_is_lost_is_detected_like_a_crash(void **stat
     }
 }
 
-SCENARIOS(cmocka_unit_test(a_member_whose_farewell_is_lost_is_detected_like_a_crash),
+SCENARIOS(cmocka_unit_test(a_member_whose_leave_update_is_lost_is_detected_like_a_crash),
           cmocka_unit_test(a_leave_is_seen_as_such_by_all_long_before_a_suspicion_could_run_out),
           cmocka_unit_test(a_leave_reaches_all_although_a_fifth_of_the_packets_is_lost))

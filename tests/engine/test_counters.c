@@ -576,7 +576,7 @@ static void the_longest_that_queues_ever_were_is_remembered(void **state) {
     learn_and_tell(f, "E1@0 alive, F1@0 alive");
     assert_int_equal(counted(f, updates_backlog_most), 2);
     assert_int_equal(selkie_leave(f->engine), SELKIE_OK);
-    assert_int_equal(counted(f, updates_backlog_most), 3); /* with our farewell */
+    assert_int_equal(counted(f, updates_backlog_most), 3); /* with our leave update */
 }
 
 /* Rules: P23.7, P14.12 */

@@ -76,7 +76,7 @@ static void a_suspicion_is_refuted_even_while_no_member_is_known(void **state) {
 }
 
 /* Rules: P8.8, P5.9 */
-static void a_defunct_member_refutes_nothing_and_repeats_its_farewell(void **state) {
+static void a_defunct_member_refutes_nothing_and_repeats_its_leave_update(void **state) {
     struct fixture *f = *state;
     f->config.max_transmissions = 2;
     restart(f);
@@ -86,7 +86,7 @@ static void a_defunct_member_refutes_nothing_and_repeats_its_farewell(void **sta
     learn(f, "A1@3 suspect");
     expect(f, "> gossip from A1@0 to B1 (A1@0 down left)");
     learn(f, "A1@3 suspect, A1@65535 suspect");
-    expect_nothing(f); /* the farewell was sent its times */
+    expect_nothing(f); /* the leave update was sent its times */
     assert_int_equal(selkie_incarnation(f->engine), 0);
     assert_int_equal(selkie_connection(f->engine), SELKIE_UNDEAD);
     assert_int_equal(counted(f, refutations), 0);
@@ -296,7 +296,7 @@ int main(void) {
         test_of_one(the_last_incarnation_can_be_used_and_not_refuted),
         test_of_one(suspicion_at_the_last_incarnation_is_as_good_as_down),
         test_of_one(a_suspicion_is_refuted_even_while_no_member_is_known),
-        test_of_one(a_defunct_member_refutes_nothing_and_repeats_its_farewell),
+        test_of_one(a_defunct_member_refutes_nothing_and_repeats_its_leave_update),
         test_of_one(a_member_that_is_declared_down_takes_a_renewed_identity),
         test_of_one(a_member_without_a_better_identity_does_not_rejoin),
         test_of_one(a_defunct_member_can_rejoin_too),

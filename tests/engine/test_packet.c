@@ -338,7 +338,7 @@ static void an_update_is_sent_as_the_table_holds_the_member_by_then(void **state
 }
 
 /* Rules: P13.9 */
-static void a_farewell_is_sent_as_it_was_queued(void **state) {
+static void a_leave_update_is_sent_as_it_was_queued(void **state) {
     struct fixture *f = *state;
     know(f, "B1@0 alive");
     assert_int_equal(selkie_leave(f->engine), SELKIE_OK);
@@ -515,7 +515,7 @@ int main(void) {
         test_of_one(members_of_one_size_need_not_be_encoded_to_be_queued),
         test_of_one(an_update_of_the_receiver_is_not_left_out),
         test_of_one(an_update_is_sent_as_the_table_holds_the_member_by_then),
-        test_of_one(a_farewell_is_sent_as_it_was_queued),
+        test_of_one(a_leave_update_is_sent_as_it_was_queued),
         test_of_one(a_flag_that_the_codec_cannot_carry_is_left_out),
         test_of_one(a_ping_that_cannot_be_written_does_not_stop_the_probing),
         test_of_one(a_packet_that_cannot_be_written_is_skipped_and_the_rest_is_done),

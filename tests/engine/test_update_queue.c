@@ -1,4 +1,4 @@
-/* Tests of the queue queue: one piece an address, farewells kept whole, and that none is lost or doubled against a
+/* Tests of the queue queue: one piece an address, leave updates kept whole, and that none is lost or doubled against a
  * plain list. */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -24,8 +24,8 @@ struct world {
     struct random random;
     struct members members;
     struct update_queue queue;
-    unsigned left[ADDRESSES]; /* transmissions of what is queued of this address */
-    bool farewell[ADDRESSES]; /* it is one */
+    unsigned left[ADDRESSES];     /* transmissions of what is queued of this address */
+    bool leave_update[ADDRESSES]; /* it is one */
 };
 
 static void begin(struct world *world, uint32_t max_members) {
@@ -71,18 +71,18 @@ static void tell(struct world *world, uint32_t address, unsigned transmissions) 
     assert_true(update_queue_reserve(&world->queue, 1, world->members.records.capacity, 255));
     update_queue_put(&world->queue, slot, identity, transmissions, SIZE);
     world->left[address] = transmissions;
-    world->farewell[address] = false;
+    world->leave_update[address] = false;
 }
 
-static void queue_farewell(struct world *world, uint32_t address, unsigned transmissions) {
+static void queue_leave_update(struct world *world, uint32_t address, unsigned transmissions) {
     unsigned char identity[2] = {(unsigned char)address, '9'};
-    struct selkie_member farewell;
-    member_init(&farewell, identity, 7, SELKIE_DOWN);
-    farewell.flags = SELKIE_LEFT;
+    struct selkie_member leave_update;
+    member_init(&leave_update, identity, 7, SELKIE_DOWN);
+    leave_update.flags = SELKIE_LEFT;
     assert_true(update_queue_reserve(&world->queue, 1, world->members.records.capacity, 255));
-    update_queue_put_farewell(&world->queue, &farewell, slot_of(world, address), transmissions, SIZE);
+    update_queue_put_leave_update(&world->queue, &leave_update, slot_of(world, address), transmissions, SIZE);
     world->left[address] = transmissions;
-    world->farewell[address] = true;
+    world->leave_update[address] = true;
 }
 
 static void forget(struct world *world, uint32_t address) {
@@ -90,12 +90,12 @@ static void forget(struct world *world, uint32_t address) {
     if (slot != SELKIE_NO_SLOT) {
         update_queue_remove(&world->queue, slot);
         members_forget(&world->members, slot);
-        world->left[address] = world->farewell[address] ? world->left[address] : NEVER;
+        world->left[address] = world->leave_update[address] ? world->left[address] : NEVER;
     }
 }
 
 static void describe(const struct world *world, uint32_t item, struct selkie_member *member) {
-    if (!update_queue_farewell(&world->queue, item, member)) {
+    if (!update_queue_leave_update(&world->queue, item, member)) {
         members_describe(&world->members, item, member);
     }
 }
@@ -105,9 +105,9 @@ static void expect_described(const struct world *world, uint32_t item) {
     describe(world, item, &member);
     const unsigned char *identity = member.identity;
     assert_true(identity[0] < ADDRESSES && world->left[identity[0]] > 0);
-    assert_int_equal(identity[1], world->farewell[identity[0]] ? '9' : '1');
-    assert_int_equal(member.flags, world->farewell[identity[0]] ? SELKIE_LEFT : 0);
-    assert_int_equal(member.incarnation, world->farewell[identity[0]] ? 7 : 0);
+    assert_int_equal(identity[1], world->leave_update[identity[0]] ? '9' : '1');
+    assert_int_equal(member.flags, world->leave_update[identity[0]] ? SELKIE_LEFT : 0);
+    assert_int_equal(member.incarnation, world->leave_update[identity[0]] ? 7 : 0);
     assert_int_equal(member.state, SELKIE_DOWN);
 }
 
@@ -148,7 +148,7 @@ static void the_queue_is_what_a_list_would_be(void **state) {
         if (what < 3) {
             tell(&world, address, 1 + seed_below(&seed, 4));
         } else if (what == 3) {
-            queue_farewell(&world, address, 1 + seed_below(&seed, 4));
+            queue_leave_update(&world, address, 1 + seed_below(&seed, 4));
         } else if (what == 4) {
             forget(&world, address);
         } else {
@@ -160,16 +160,16 @@ static void the_queue_is_what_a_list_would_be(void **state) {
 }
 
 /* Rules: P13.9 */
-static void the_oldest_farewell_in_a_bounded_queue_makes_room(void **state) {
+static void the_oldest_leave_update_in_a_bounded_queue_makes_room(void **state) {
     (void)state;
     struct world world;
     begin(&world, 4);
-    for (uint32_t address = 0; address < UPDATE_QUEUE_FAREWELLS; address++) {
-        queue_farewell(&world, address, 9);
+    for (uint32_t address = 0; address < UPDATE_QUEUE_LEAVE_UPDATES; address++) {
+        queue_leave_update(&world, address, 9);
     }
     expect_count(&world);
-    queue_farewell(&world, 0, 9); /* again: now 1 is the oldest */
-    queue_farewell(&world, 10, 9);
+    queue_leave_update(&world, 0, 9); /* again: now 1 is the oldest */
+    queue_leave_update(&world, 10, 9);
     world.left[1] = 0;
     expect_count(&world);
     send(&world, 10);
@@ -179,12 +179,12 @@ static void the_oldest_farewell_in_a_bounded_queue_makes_room(void **state) {
     end(&world);
 }
 
-static void a_farewell_and_an_update_of_the_same_address_replace_each_other(void **state) {
+static void a_leave_update_and_an_update_of_the_same_address_replace_each_other(void **state) {
     (void)state;
     struct world world;
     begin(&world, MEMBERS_NO_LIMIT);
     tell(&world, 3, 5);
-    queue_farewell(&world, 3, 5);
+    queue_leave_update(&world, 3, 5);
     expect_count(&world);
     send(&world, 9);
     tell(&world, 3, 5);
@@ -198,8 +198,8 @@ int main(int argc, char **argv) {
     seed = seed_take(argc, argv);
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_queue_is_what_a_list_would_be),
-        cmocka_unit_test(the_oldest_farewell_in_a_bounded_queue_makes_room),
-        cmocka_unit_test(a_farewell_and_an_update_of_the_same_address_replace_each_other),
+        cmocka_unit_test(the_oldest_leave_update_in_a_bounded_queue_makes_room),
+        cmocka_unit_test(a_leave_update_and_an_update_of_the_same_address_replace_each_other),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -313,7 +313,7 @@ struct snapshot snapshot_take(const selkie *engine) {
                                 .broadcasts = selkie_broadcasts_backlog(engine),
                                 .limit = selkie_broadcast_limit(engine),
                                 .awareness = selkie_awareness(engine),
-                                .farewell = selkie_leave_pending(engine),
+                                .leave_update = selkie_leave_pending(engine),
                                 .members = hash_of_members(engine)};
     memcpy(snapshot.identity, selkie_identity(engine), IDENTITY_SIZE);
     selkie_get_stats(engine, &snapshot.stats);
@@ -332,7 +332,7 @@ void snapshot_check_equal(const struct snapshot *a, const struct snapshot *b) {
     assert_int_equal(a->broadcasts, b->broadcasts);
     assert_int_equal(a->limit, b->limit);
     assert_int_equal(a->awareness, b->awareness);
-    assert_int_equal(a->farewell, b->farewell);
+    assert_int_equal(a->leave_update, b->leave_update);
     assert_true(a->members == b->members);
     assert_memory_equal(&a->stats, &b->stats, sizeof a->stats);
     assert_int_equal(a->config.max_packet_size, b->config.max_packet_size);

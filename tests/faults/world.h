@@ -97,7 +97,7 @@ struct snapshot {
     uint32_t incarnation, connection, active, count, updates, broadcasts;
     size_t limit;
     unsigned awareness;
-    bool farewell;
+    bool leave_update;
     uint64_t members;          /* hash */
     struct selkie_stats stats; /* but for errors */
     struct selkie_config config;

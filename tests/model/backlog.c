@@ -97,7 +97,7 @@ static void triple_transmissions(struct queued_update *entry) {
     entry->left = entry->left < 85 ? 3 * entry->left : UINT8_MAX;
 }
 
-void queue_farewell(struct model *model, const struct id *id, uint8_t flags) {
+void queue_leave_update(struct model *model, const struct id *id, uint8_t flags) {
     struct update update = {.id = *id, .state = SELKIE_DOWN, .flags = flags};
     if (refutes(model)) {
         update.incarnation = UINT16_MAX;

@@ -104,7 +104,7 @@ static void compare_ourselves(struct fixture *fixture) {
     compare_number(fixture, "broadcast limit", selkie_broadcast_limit(engine), model->broadcast_limit);
     compare_number(fixture, "digest", selkie_view_digest(engine), model_digest(model));
     compare_number(fixture, "awareness", selkie_awareness(engine), model->score);
-    compare_number(fixture, "farewell pending", selkie_leave_pending(engine), model_farewell_pending(model));
+    compare_number(fixture, "farewell pending", selkie_leave_pending(engine), model_leave_update_pending(model));
 }
 
 static void compare_stats(struct fixture *fixture) {

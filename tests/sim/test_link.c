@@ -66,13 +66,13 @@ static void a_link_that_makes_no_sense_is_refused(void **state) {
         SELKIE_SIM_LINK(.reorder_ppm = 1),
     };
     for (size_t i = 0; i < sizeof senseless / sizeof *senseless; i++) {
-        assert_non_null(link_complaint(senseless[i]));
+        assert_non_null(link_validate(senseless[i]));
     }
-    assert_null(link_complaint(SELKIE_SIM_LINK(0)));
+    assert_null(link_validate(SELKIE_SIM_LINK(0)));
     assert_null(
-        link_complaint(SELKIE_SIM_LINK(.latency = SELKIE_SIM_LOG_NORMAL, .latency_us = 1,
-                                       .latency_high_us = SELKIE_S(3600), .loss_ppm = 1000000, .duplicate_ppm = 1000000,
-                                       .reorder_ppm = 1000000, .reorder_by_us = SELKIE_S(3600))));
+        link_validate(SELKIE_SIM_LINK(.latency = SELKIE_SIM_LOG_NORMAL, .latency_us = 1,
+                                      .latency_high_us = SELKIE_S(3600), .loss_ppm = 1000000, .duplicate_ppm = 1000000,
+                                      .reorder_ppm = 1000000, .reorder_by_us = SELKIE_S(3600))));
 }
 
 int main(void) {

@@ -125,8 +125,8 @@ static inline bool node_is_leaving(const selkie_node *node) {
 }
 
 /* Returns true once a leaving node has stopped finishing its work. */
-static inline bool node_has_said_farewell(const selkie_node *node) {
-    return node->life_cycle == NODE_LEFT || (node->life_cycle == NODE_LEAVING && !node->leave.delays_farewell);
+static inline bool node_has_announced_leave(const selkie_node *node) {
+    return node->life_cycle == NODE_LEFT || (node->life_cycle == NODE_LEAVING && !node->leave.delays_announcement);
 }
 
 /* Returns true while the member list is too incomplete to choose receivers. A leaving node may still be joining. */
@@ -141,7 +141,7 @@ static inline bool node_awaits_members(const selkie_node *node) {
 
 /* A node that leaves while it is joining may still have to deliver its messages. */
 static inline bool node_has_stopped_joining(const selkie_node *node) {
-    return node_has_said_farewell(node) || (node_is_leaving(node) && !node_is_joining(node));
+    return node_has_announced_leave(node) || (node_is_leaving(node) && !node_is_joining(node));
 }
 
 /* Requests travel in the channels of messages. */

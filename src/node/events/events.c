@@ -230,7 +230,7 @@ static bool waits_for_clock(const selkie_node *node, const struct event_draft *d
 
 /* Returns true if an event may be published now. Otherwise starts what it has to wait for. */
 static bool clear_to_publish(selkie_node *node, const struct event_draft *draft) {
-    bool is_last_chance = node_is_leaving(node) && !node->leave.delays_farewell;
+    bool is_last_chance = node_is_leaving(node) && !node->leave.delays_announcement;
     if (events_await_clock(&node->events) && !is_last_chance) {
         return false;
     }

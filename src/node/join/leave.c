@@ -39,7 +39,7 @@ static void finish_leaving(selkie_node *node, bool confirmed) {
     node->deadlines[DEADLINE_LEAVE] = node->deadlines[DEADLINE_LEFT] = NEVER;
 }
 
-static void repeat_farewell(selkie_node *node) {
+static void repeat_announcement(selkie_node *node) {
     if (is_confirmed(node)) {
         finish_leaving(node, true);
     } else {
@@ -50,28 +50,28 @@ static void repeat_farewell(selkie_node *node) {
 }
 
 /* Returns false if there is no memory, and retries later. */
-static bool say_farewell(selkie_node *node) {
+static bool announce_leave(selkie_node *node) {
     int error = selkie_leave(node->engine);
     node_check(node, error);
     if (error == SELKIE_E_NO_MEMORY) {
         node_lower_deadline(node, DEADLINE_LEAVE, node->now + REPEAT_US);
         return false;
     }
-    node->leave.delays_farewell = false;
-    repeat_farewell(node);
+    node->leave.delays_announcement = false;
+    repeat_announcement(node);
     return true;
 }
 
 void leave_repeat(selkie_node *node) {
-    if (!node->leave.delays_farewell) {
-        repeat_farewell(node);
+    if (!node->leave.delays_announcement) {
+        repeat_announcement(node);
     } else {
-        (void)say_farewell(node);
+        (void)announce_leave(node);
     }
 }
 
 void leave_give_up(selkie_node *node) {
-    finish_leaving(node, !node->leave.delays_farewell && is_confirmed(node));
+    finish_leaving(node, !node->leave.delays_announcement && is_confirmed(node));
 }
 
 static void add_witness(selkie_node *node, const struct selkie_inet *witness) {
@@ -91,7 +91,7 @@ static void add_witness(selkie_node *node, const struct selkie_inet *witness) {
 }
 
 void leave_receive(selkie_node *node, const struct notice *notice) {
-    if (node->leave.delays_farewell) {
+    if (node->leave.delays_announcement) {
         return;
     }
     node->leave.answered_at = node->now;
@@ -117,8 +117,8 @@ uint64_t selkie_node_undelivered(const selkie_node *node) {
 }
 
 bool leave_deliver(selkie_node *node) {
-    if (node->leave.delays_farewell && node->life_cycle == NODE_LEAVING && !has_work_in_flight(node) &&
-        say_farewell(node)) {
+    if (node->leave.delays_announcement && node->life_cycle == NODE_LEAVING && !has_work_in_flight(node) &&
+        announce_leave(node)) {
         return true; /* that may have queued more for the host */
     }
     if (node->life_cycle != NODE_LEFT || node->leave.is_delivered) {
@@ -138,12 +138,12 @@ int leave_start(selkie_node *node, uint64_t timeout_us) {
     node->life_cycle = NODE_LEAVING;
     inbox_ack_all(node, true);
     node_set_deadline(node, DEADLINE_LEFT, timeout_us);
-    node->leave.delays_farewell = true;
+    node->leave.delays_announcement = true;
     node->leave.lost_before = node->messages.lost_count;
     messages_hand_over(node);
     kv_hand_over(node);
     if (has_work_in_flight(node)) {           /* P37.5 */
-        if (!node->messages.is_unavailable) { /* if this fails, the others learn it from the farewell */
+        if (!node->messages.is_unavailable) { /* if this fails, the others learn it from the leave update */
             (void)availability_publish(node, AVAILABILITY_LEAVING);
         }
         node_set_deadline(node, DEADLINE_LEAVE, min_u64(timeout_us / 2, HANDOVER_MAX));
@@ -157,8 +157,8 @@ int leave_start(selkie_node *node, uint64_t timeout_us) {
 /* ---- Declaring that another member left ---- */
 
 int leave_declare(selkie_node *node, const struct selkie_inet *identity, bool spread) {
-    const struct selkie_member farewell = notice_left_update(identity);
-    return selkie_apply_many(node->engine, &farewell, 1, spread);
+    const struct selkie_member leave_update = notice_left_update(identity);
+    return selkie_apply_many(node->engine, &leave_update, 1, spread);
 }
 
 struct forced_leave {
@@ -172,8 +172,8 @@ static void remove_forced(selkie_node *node) {
     node_release(node, forced, sizeof *forced);
 }
 
-/* Gossip occasionally misses a member, and anti-entropy covers only active members. So each member gets a notice. They are
- * paced, because thousands at once would hold the host's loop. */
+/* Gossip occasionally misses a member, and anti-entropy covers only active members. So each member gets a notice. They
+ * are paced, because thousands at once would hold the host's loop. */
 void leave_notify_next(selkie_node *node) {
     struct selkie_member member;
     for (unsigned sent = 0; !list_is_empty(&node->leave.forced) && sent < NOTICES_PER_MS;) {

@@ -1,5 +1,5 @@
 /* Graceful leave. The node first gives up its keys and its leadership, and finishes what is in flight. Then it repeats
- * the engine's leave announcement, the *farewell*, until other members, the *witnesses*, confirm it. */
+ * the engine's leave update, until other members, the *witnesses*, confirm it. */
 #ifndef SELKIE_NODE_JOIN_LEAVE_H
 #define SELKIE_NODE_JOIN_LEAVE_H
 
@@ -9,8 +9,8 @@
 enum { LEAVE_WITNESSES = 3 };
 
 struct leave {
-    bool delays_farewell; /* for lack of memory, or to finish work that only a member can do */
-    bool is_delivered;    /* host.left has been called */
+    bool delays_announcement; /* for lack of memory, or to finish work that only a member can do */
+    bool is_delivered;        /* host.left has been called */
     bool confirmed;
     bool others_leave;    /* other members have announced their own leave */
     uint64_t answered_at; /* when gossip last arrived */

@@ -82,7 +82,7 @@ bool life_cycle_deliver(selkie_node *node) {
         joining->awaits_seeds = still_awaits_seeds(node);
     }
     const enum selkie_node_state before = joining->state;
-    joining->state = node_has_said_farewell(node) ? before : next_state(node);
+    joining->state = node_has_announced_leave(node) ? before : next_state(node);
     if (before == SELKIE_NODE_STATE_JOINING && joining->state != before) {
         node->deadlines[DEADLINE_JOINING] = NEVER;
         messages_joined(node);

@@ -396,7 +396,7 @@ void kv_links_receive(selkie_node *node, const struct selkie_inet *sender, uint3
                       size_t size) {
     struct selkie_reader in = {bytes, size, false};
     const uint64_t number = kv_get_number(&in);
-    if (in.failed || in.left == 0 || node_has_said_farewell(node)) {
+    if (in.failed || in.left == 0 || node_has_announced_leave(node)) {
         return;
     }
     struct kv_link *link = link_of_frame(node, &(struct kv_frame_head){sender, session, number, in.next[0]});

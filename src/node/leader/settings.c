@@ -94,8 +94,8 @@ static bool has_unpublished_changes(selkie_node *node) {
 
 void publish_changes(selkie_node *node) {
     struct publisher *publisher = &node->leader.publisher;
-    bool delays_farewell = node_is_leaving(node) && !node_has_said_farewell(node);
-    if (has_unpublished_changes(node) && (voters_is_member(node) || delays_farewell)) {
+    bool delays_announcement = node_is_leaving(node) && !node_has_announced_leave(node);
+    if (has_unpublished_changes(node) && (voters_is_member(node) || delays_announcement)) {
         if (node->now >= publisher->retry_at && publish_entries(node) != 0) {
             problem_report(node, PROBLEM_MEMORY, NULL, "the other members learn late who leads");
             publisher->retry_at = node->now + PUBLISH_RETRY_US;

@@ -368,7 +368,7 @@ bool requester_deliver(selkie_node *node) {
         end_with_error(node, request, request->state == REQUEST_FAILED ? request->error : SELKIE_NODE_E_DEADLINE);
         return true;
     }
-    if (request != NULL && node_has_said_farewell(node)) { /* P38.10 */
+    if (request != NULL && node_has_announced_leave(node)) { /* P38.10 */
         node->messages.lost_count++;
         end_with_error(node, request, SELKIE_NODE_E_LEAVING);
         return true;

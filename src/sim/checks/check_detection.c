@@ -1,7 +1,7 @@
-/* DETECTION: all members learn of a crash or a farewell within selkie_sim_detection_bound_us, in a calm cluster.
+/* DETECTION: all members learn of a crash or a leave update within selkie_sim_detection_bound_us, in a calm cluster.
  *
  * The cluster is calm after the last call of the scenario, if no fault is in force that can make a probe of a live
- * member fail (calm.h). Crashes and farewells do not disturb it. Nothing is checked about members that may forget
+ * member fail (calm.h). Crashes and leave updates do not disturb it. Nothing is checked about members that may forget
  * others, and about those that the scenario excused. */
 #include "sim/checks/calm.h"
 #include "sim/checks/checks.h"
@@ -16,7 +16,7 @@ struct detection {
     uint64_t checked_us;   /* everything due until then was checked */
     struct life {
         uint64_t active_us; /* its latest ACTIVE */
-        uint64_t ended_us;  /* its latest crash, farewell or DEFUNCT */
+        uint64_t ended_us;  /* its latest crash, leave update or DEFUNCT */
         bool ended_settled; /* the cluster had settled by then */
         uint64_t pauses;    /* pauses that its engine was told of */
         bool prolonged;     /* its program told it of a pause, so its suspicions last for an unknown time */
@@ -129,7 +129,7 @@ static void check_known(const struct detection *detection, selkie_sim *sim, cons
     }
 }
 
-/* Checks what is due. Returns the next time at which a crash or farewell has to be known. */
+/* Checks what is due. Returns the next time at which a crash or leave update has to be known. */
 static uint64_t check_all(const struct detection *detection, selkie_sim *sim) {
     uint64_t bound_us = selkie_sim_detection_bound_us(sim), next_us = SELKIE_SIM_NEVER;
     for (uint32_t member = 0; bound_us != SELKIE_SIM_NEVER && member < sim->options.members; member++) {

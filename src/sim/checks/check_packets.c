@@ -2,7 +2,7 @@
  * sender and its destination. */
 #include "sim/checks/checks.h"
 
-static const char *complaint_about(const struct host *host, const void *identity, const struct parsed_packet *packet) {
+static const char *explain_invalid(const struct host *host, const void *identity, const struct parsed_packet *packet) {
     if (packet->header.message == SELKIE_MESSAGE_COUNT) {
         return "sent a packet that does not decode";
     }
@@ -23,10 +23,10 @@ static void packet_sent(void *own, struct host *host, const void *identity, cons
         check_failed(host->sim, SELKIE_SIM_CHECK_PACKET, host->number, SELKIE_SIM_NOBODY,
                      "sent %zu bytes where at most %u may be", packet->size, (unsigned)config.max_packet_size);
     }
-    const char *complaint = complaint_about(host, identity, packet);
-    if (complaint != NULL) {
+    const char *errmsg = explain_invalid(host, identity, packet);
+    if (errmsg != NULL) {
         check_failed(host->sim, SELKIE_SIM_CHECK_PACKET, host->number, selkie_sim_member_at(host->sim, identity), "%s",
-                     complaint);
+                     errmsg);
     }
 }
 

@@ -143,15 +143,15 @@ static void give_memory_back(struct conform *conform) {
     }
 }
 
-bool selkie_sim_conforms(const struct selkie_sim_conformance *what, char *complaint, size_t size) {
-    struct conform conform = {.complaint = complaint, .complaint_size = complaint == NULL ? 0 : size};
+bool selkie_sim_conforms(const struct selkie_sim_conformance *what, char *errmsg, size_t size) {
+    struct conform conform = {.errmsg = errmsg, .errmsg_size = errmsg == NULL ? 0 : size};
     if (!versioned_take(&conform.order, sizeof conform.order, what, VERSIONED_ANY)) {
         selkie_panic("selkie_sim_conforms: struct_size is not set, or is that of a newer version than the library");
     }
     conform.order.rounds = conform.order.rounds == 0 ? ROUNDS : conform.order.rounds;
     conform.random = conform.order.seed;
-    if (complaint != NULL && size > 0) {
-        complaint[0] = 0;
+    if (errmsg != NULL && size > 0) {
+        errmsg[0] = 0;
     }
     if (!take_type(&conform) || !take_codec(&conform)) {
         return false;

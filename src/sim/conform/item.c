@@ -41,7 +41,7 @@ static bool is_same_identity(const struct conform *conform, const char *name, co
     while (at < size && expected[at] == got[at]) {
         at++;
     }
-    if (at < size) { /* if the identities would fill the complaint, they are left out */
+    if (at < size) { /* if the identities would fill the error message, they are left out */
         size_t from = size > CONFORM_HEX_BYTES ? at : 0;
         (void)snprintf(difference, ITEM_DIFFERENCE_SIZE, "%s from byte %zu on is %s, expected %s", name, from,
                        conform_hex(got + from, size - from, left), conform_hex(expected + from, size - from, right));

@@ -1,4 +1,4 @@
-/* Shared by the files of the conformance test: complaints, sample identities, and guards around memory. */
+/* Shared by the files of the conformance test: error messages, sample identities, and guards around memory. */
 #include "sim/conform/shared.h"
 
 #include "sim/chance.h"
@@ -8,10 +8,10 @@
 #include <string.h>
 
 bool conform_wrong(struct conform *conform, const char *format, ...) {
-    if (!conform->wrong && conform->complaint_size > 0) {
+    if (!conform->wrong && conform->errmsg_size > 0) {
         va_list arguments;
         va_start(arguments, format);
-        (void)vsnprintf(conform->complaint, conform->complaint_size, format, arguments);
+        (void)vsnprintf(conform->errmsg, conform->errmsg_size, format, arguments);
         va_end(arguments);
     }
     conform->wrong = true;

@@ -18,7 +18,7 @@ enum {
     CONFORM_SAMPLES_MAX = CONFORM_SAMPLES * (1 + CONFORM_RENEWALS),
     CONFORM_GUARD = 512,    /* bytes after memory that may be written, which must not change */
     CONFORM_IDENTITIES = 3, /* the most identities of a header or a member */
-    CONFORM_HEX_BYTES = 24, /* of an identity, in a complaint */
+    CONFORM_HEX_BYTES = 24, /* of an identity, in an error message */
     CONFORM_HEX_SIZE = 2 * CONFORM_HEX_BYTES + 3
 };
 
@@ -27,9 +27,9 @@ struct conform {
     struct selkie_codec codec;
     struct selkie_sim_conformance order;
     uint64_t random;
-    char *complaint;
-    size_t complaint_size;
-    bool wrong; /* there is a complaint */
+    char *errmsg;
+    size_t errmsg_size;
+    bool wrong; /* there is an error message */
 
     unsigned char *samples; /* different valid identities, type.size bytes each */
     uint32_t sample_count;
@@ -37,7 +37,7 @@ struct conform {
     unsigned char *guarded[CONFORM_IDENTITIES]; /* memory of type.size bytes and a guard */
 };
 
-/* Writes a complaint, unless there is one already. Returns false. */
+/* Writes an error message, unless there is one already. Returns false. */
 #if defined(__GNUC__)
 __attribute__((format(printf, 2, 3)))
 #endif

@@ -53,8 +53,8 @@ static bool is_not_for_member_1(struct network *net, struct datagram *datagram) 
     return !selkie_inet_same_address(&datagram->to, &net->members[1].address);
 }
 
-/* While nothing reaches the node, its engine uses up all transmissions of the farewell. */
-static void a_leave_is_confirmed_even_after_the_last_farewell(void **state) {
+/* While nothing reaches the node, its engine uses up all transmissions of the leave update. */
+static void a_leave_is_confirmed_even_after_the_last_leave_update(void **state) {
     (void)state;
     form(3, 7);
     network.on_datagram = is_not_for_member_1;
@@ -243,7 +243,7 @@ static void only_other_members_can_be_declared_left(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(others_know_when_leaving_is_done),
-        cmocka_unit_test(a_leave_is_confirmed_even_after_the_last_farewell),
+        cmocka_unit_test(a_leave_is_confirmed_even_after_the_last_leave_update),
         cmocka_unit_test(most_of_a_cluster_leaves_at_once),
         cmocka_unit_test(a_whole_cluster_leaves_at_once),
         cmocka_unit_test(an_unconfirmed_leave_times_out),

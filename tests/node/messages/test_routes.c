@@ -326,7 +326,7 @@ static bool drop_member_data(struct network *network, struct datagram *datagram)
     return datagram->bytes[SELKIE_CLUSTER_PREFIX] != SELKIE_MEMBER_DATA;
 }
 
-/* Each hands over to the other, and neither has said farewell yet. Only their acks tell that they are leaving. */
+/* Each hands over to the other, and neither has announced its leave yet. Only their acks tell that they are leaving. */
 /* Rules: P34.18, P34.26 */
 static void two_members_that_leave_together_hand_over_to_a_third(void **state) {
     (void)state;
