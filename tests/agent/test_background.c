@@ -2,15 +2,11 @@
 /* Work that blocks, beside the loop. */
 #include "agent/base/background.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 /* A loop with other work runs until the result is there. */
 struct outcome {

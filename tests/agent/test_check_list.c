@@ -2,15 +2,11 @@
 #include "agent/checks/check_list.h"
 #include "agent/checks/target.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 static void hosts_and_ports_are_parsed(void **state) {
     static const struct {

@@ -3,16 +3,12 @@
 #include "agent/checks/connection.h"
 
 #include <netinet/in.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 struct service {
     uv_loop_t loop;

@@ -1,13 +1,10 @@
 /* What the results of checks mean, without clocks. */
 #include "agent/checks/health.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 /* Add results: p passed, f failed, l late, n none. Returns the states after each: u unknown, P passing, F failing. */
 static const char *states_after(const char *results, unsigned failures, char states[20]) {

@@ -2,14 +2,10 @@
 #include "agent/http/target.h"
 #include "cli/memory.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 static void targets_have_a_path_and_a_query(void **state) {
     static const struct {

@@ -1,13 +1,10 @@
 /* What remains of commands, URLs and output when secrets are removed. */
 #include "agent/base/redact.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 static void only_the_program_or_the_bare_url_is_shown(void **state) {
     static const char *const cases[][2] = {

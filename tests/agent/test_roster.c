@@ -3,15 +3,11 @@
 #include "agent/events/roster.h"
 #include "agent/handlers/queue.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 enum { ADDRESSES = 6, NAMES = 4, STEPS = 60, SEEDS = 3000 };
 

@@ -1,12 +1,8 @@
 /* Tests of the arena: what it hands out is aligned and apart, what it spends is what arena_bytes says, and when it is
  * used up it says no. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 #include "base/arena.h"
 

@@ -1,12 +1,8 @@
 /* Tests of the bounded writer and reader (selkie/bytes.h): byte order, bounds on both sides, and that one failure is
  * final. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 #include "selkie/bytes.h"
 

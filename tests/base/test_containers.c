@@ -1,10 +1,6 @@
 /* Tests of the list, the hash table and the heap. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 #include "base/hash_table.h"
 #include "base/heap.h"

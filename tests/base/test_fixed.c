@@ -1,11 +1,7 @@
 /* Tests of the fixed-point logarithm and the product that goes with it. The expected logarithms were computed with 60
  * decimal digits. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 #include "base/fixed.h"
 

@@ -1,12 +1,8 @@
 /* Tests of the keyed hashes: known answers of SipHash-1-3 and of multiply-shift, which other implementations gave, that
  * numbers meet as seldom as chance has it whatever they are, and that keys of different purposes are unrelated. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 #include "base/hash.h"
 

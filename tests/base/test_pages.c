@@ -1,13 +1,9 @@
 /* Tests of the paged array: items stay where they are, new ones are zero, the limit holds, and an allocator that says
  * no costs nothing that was there. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 #include "base/arena.h"
 #include "base/pages.h"

@@ -1,11 +1,7 @@
 /* Tests of the random choices: the series is the published one, the same everywhere; numbers below a bound are within
  * it, uniform, and never in want of one. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 #include "base/random.h"
 

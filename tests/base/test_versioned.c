@@ -1,11 +1,7 @@
 /* Tests of structs that start with their size, across versions of program and library. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 #include "base/versioned.h"
 

@@ -1,14 +1,10 @@
 /* Files with one setting a line, for a program that has nothing to do with simulations. */
 #include "cli/config_file.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 /* ---- The settings of a web server ---- */
 

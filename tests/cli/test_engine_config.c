@@ -1,13 +1,9 @@
 /* Presets and settings of the engine by name. */
 #include "cli/engine_config.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 static struct error error;
 

@@ -3,14 +3,10 @@
 
 #include "cli/utf8.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 static void must_be_text(const char *text) {
     for (size_t length; *text != '\0'; text += length) {

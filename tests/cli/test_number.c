@@ -1,14 +1,10 @@
 /* Numbers as people write them. */
 #include "cli/number.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 static void expect(const char *text, bool is_whole, const char *plain, const char *rest) {
     struct number number;

@@ -1,12 +1,7 @@
 /* The nearest known name is suggested for a misspelt one. */
 #include "cli/suggestion.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
+#include "common/test.h"
 
 static struct suggestion suggest(const char *written) {
     static const char *const names[] = {"members", "duration", "crash", "restart", "probe_period", "loss"};

@@ -3,13 +3,9 @@
 
 #include "cli/table.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 static void expect(struct table *table, const char *const *cells, const char *expected) {
     char *text = NULL;

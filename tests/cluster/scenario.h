@@ -6,13 +6,9 @@
 
 #include "selkie/sim.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 #define WATCHED_MEMBERS 128u
 

@@ -1,12 +1,8 @@
 /* The `wins` that docs/interop.md recommends for clusters with members of foca before 0.17, which start with a random
  * number: a member that restarts is taken in after a renewal or two, whatever number it drew. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 #include "selkie/sim.h"
 

@@ -1,11 +1,7 @@
 /* The four codecs that foca speaks, by number. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 #include "codec/format.h"
 #include "formats.h"

@@ -1,12 +1,8 @@
 /* Tests of records that a table of fields describes: what they look like, what is refused, and what is no table. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 #include "codec/fields.h"
 #include "formats.h"

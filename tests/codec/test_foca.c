@@ -2,15 +2,11 @@
  * and demands that each decodes to what its name says and is encoded to the same bytes. Run from the root of the source
  * tree, or with SELKIE_SOURCE_DIR pointing there. */
 #include <errno.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 #include "formats.h"
 

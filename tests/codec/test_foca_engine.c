@@ -1,15 +1,11 @@
 /* Gives the packets that foca's members sent to engines, which must make of them what foca would; and holds the custom
  * broadcast and the identity of foca's example agent to captured bytes. */
 #include <errno.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 #include "formats.h"
 

@@ -1,11 +1,7 @@
 /* Tests of numbers in the serde formats: the bytes of each, and which other bytes are taken for them. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 #include "codec/format.h"
 #include "formats.h"

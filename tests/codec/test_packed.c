@@ -1,13 +1,9 @@
 /* Tests of the packed codec: its sizes, and what it refuses. test_vectors.c checks its bytes, and tests/sim/conform
  * that it reads what it writes and stays within its buffers. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 #include "selkie/codec.h"
 

@@ -1,13 +1,9 @@
 /* Tests of the codecs that foca speaks: that each reads what it writes and nothing else, at every size and every byte.
  * The bytes themselves are held by test_foca.c. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 #include "formats.h"
 

@@ -2,12 +2,7 @@
 #ifndef SKIP_H
 #define SKIP_H
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
+#include "test.h"
 
 /* Ends the running test as skipped. scripts/test lists it with the reason. */
 static inline void skip_because(const char *why) {

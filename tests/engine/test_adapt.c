@@ -1,11 +1,7 @@
 /* Tests of transmissions and suspicion that follow the number of active members. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 #include "engine/state.h"
 #include "fixture.h"

@@ -1,12 +1,8 @@
 /* Tests of suspicions that other members confirm: how long they last, which members count as accusers and which one is
  * named, and what happens when there is no place, when the timer epoch is raised, and after a pause. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 #include "engine/state.h"
 #include "fixture.h"

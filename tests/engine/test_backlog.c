@@ -1,12 +1,8 @@
 /* Tests of the backlog against a plain sorted list: which entry comes next, how often, and what is passed over. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 #include "base/arena.h"
 #include "common/memory.h"

@@ -1,12 +1,8 @@
 /* Tests of the queue of broadcasts: bytes come out as they went in, keys replace each other, bounds hold. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 #include "base/arena.h"
 #include "common/memory.h"

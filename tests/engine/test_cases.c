@@ -1,12 +1,8 @@
 /* Cases that went wrong for others: floods, forgotten refutations, garbage behind a Feed's last member. Each has a test
  * here, with one engine and a test that speaks for the rest of the cluster. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 #include "fixture.h"
 #include "text.h"

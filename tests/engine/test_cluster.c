@@ -1,11 +1,7 @@
 /* Tests of the cluster's name: what it puts before packets, and what it keeps out. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 #include "fixture.h"
 #include "text.h"

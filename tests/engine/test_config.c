@@ -1,11 +1,7 @@
 /* Tests of presets and of every check of what a caller configures. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 #include "engine/config.h"
 #include "fixture.h"

@@ -1,11 +1,7 @@
 /* Tests of the connection: Disconnected, Connected, Undead, and when it changes. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 #include "fixture.h"
 

@@ -1,12 +1,8 @@
 /* Tests of the counters: each of them moves, and by the right amount. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 #include "engine/state.h"
 #include "fixture.h"

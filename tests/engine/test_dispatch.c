@@ -1,12 +1,8 @@
 /* Tests of timers that are due: what handles them, what they do in each state of the connection, and which ones are
  * stale. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 #include "fixture.h"
 

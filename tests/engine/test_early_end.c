@@ -1,11 +1,7 @@
 /* Tests of suspicions that end early, because the suspect plainly crashed. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 #include "fixture.h"
 

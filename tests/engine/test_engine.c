@@ -1,11 +1,7 @@
 /* Tests of the calls of engine.c: life, announcing, broadcasts of one's own, batches of the caller's. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 #include "fixture.h"
 #include "text.h"

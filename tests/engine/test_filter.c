@@ -1,11 +1,7 @@
 /* Tests of the Bloom filter with which members tell each other which members they know. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 #include "engine/filter.h"
 

@@ -1,12 +1,8 @@
 /* Tests of our own health: what raises and lowers the score, what takes longer because of it, and the nacks that we ask
  * for. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 #include "engine/health.h"
 #include "fixture.h"

@@ -1,11 +1,7 @@
 /* Tests of identities: bytes, addresses, conflicts, renewal. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 #include "engine/identity.h"
 #include "fixture.h"

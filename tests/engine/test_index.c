@@ -1,12 +1,8 @@
 /* Tests of the hash index against a plain list, with few buckets and with many, and with keys that collide. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 #include "base/arena.h"
 #include "common/memory.h"

@@ -1,11 +1,7 @@
 /* Tests of the calls that only look, at any time and from inside any function of the user's. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 #include "fixture.h"
 

@@ -1,11 +1,7 @@
 /* Tests of joining through seeds: which seeds we announce to, when we repeat it, and when we stop. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 #include "engine/state.h"
 #include "fixture.h"

@@ -1,13 +1,9 @@
 /* Where the fields of public structs are. A program and a library of different versions meet in memory, so that no
  * field may ever move: a new one takes the place of a reserved one, or goes to the end of a struct that nothing else
  * holds. Add a line for it then, and change none. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 #include "selkie/deprecated.h"
 #include "selkie/queue.h"

@@ -1,12 +1,8 @@
 /* Tests of an engine that knows 70,000 members, and of packets with many updates. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 #include "selkie/codec.h"
 

@@ -1,13 +1,9 @@
 /* Tests of the member table against a plain array: find, apply, forget, slots; and that rounds are complete and picks
  * uniform. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 #include "common/memory.h"
 #include "engine/members.h"

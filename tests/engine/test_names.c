@@ -1,13 +1,9 @@
 /* Tests of names: every error, message and notification has one of its own, and numbers that are none have a text
  * too. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 #include "selkie/codec.h"
 

@@ -1,11 +1,7 @@
 /* Tests of news about ourselves: refuting suspicion, rejoining, leaving, changing identity. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 #include "fixture.h"
 #include "text.h"

@@ -1,11 +1,7 @@
 /* Tests of notifications: what is in them, which come unasked, and that they may be missed. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 #include "engine/state.h"
 #include "fixture.h"

@@ -1,11 +1,7 @@
 /* Tests of the periodic tasks: again first, then the sends, and only as long as they are configured. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 #include "fixture.h"
 

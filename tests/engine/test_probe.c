@@ -1,11 +1,7 @@
 /* Tests of the probe cycle: a Ping, helpers, suspicion, and what counts as an answer. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 #include "engine/state.h"
 #include "fixture.h"

@@ -1,12 +1,8 @@
 /* Tests of receiving: what is refused, in which order it is looked at, and what a packet that is taken does, step by
  * step. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 #include "fixture.h"
 #include "seed.h"

@@ -1,11 +1,7 @@
 /* Tests of the nacks that we owe: when one is sent, to which member, and how many at a time. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 #include "engine/relay.h"
 #include "fixture.h"

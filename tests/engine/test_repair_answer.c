@@ -1,11 +1,7 @@
 /* Tests of an engine that knows thousands of members when another one asks what it lacks. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 #include "selkie/codec.h"
 

@@ -1,11 +1,7 @@
 /* Tests of the four timers that repeat while we are connected, and their bound. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 #include "engine/state.h"
 #include "engine/suspicion.h"

@@ -1,13 +1,9 @@
 /* Tests of the contents of packets that plain SWIM does not have: the share for broadcasts, and the suspicion in a Ping
  * to a suspect. Also of the notice that a broadcast is no longer queued. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 #include "engine/state.h"
 #include "fixture.h"

@@ -1,11 +1,7 @@
 /* Tests of suspicions: the table of those whose time runs, and what happens when it is over. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 #include "engine/state.h"
 #include "engine/suspicion.h"

@@ -1,11 +1,7 @@
 /* Tests of the table of suspicions alone: which suspicion is found, which one a timer belongs to, and what is stale. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 #include "common/memory.h"
 #include "engine/suspicion_table.h"

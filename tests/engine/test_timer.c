@@ -1,12 +1,8 @@
 /* Tests of what a timer is and of the order of timers that are due at once. What each leads to is tested with the files
  * that deal with it. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 #include "engine/state.h"
 #include "fixture.h"

@@ -1,12 +1,8 @@
 /* Tests of updates about members: precedence, conflicts, former identities, and the effects of a change in their order.
  * */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 #include "fixture.h"
 #include "text.h"

@@ -1,13 +1,9 @@
 /* Tests of the queue queue: one piece an address, leave updates kept whole, and that none is lost or doubled against a
  * plain list. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 #include "common/memory.h"
 #include "engine/update_queue.h"

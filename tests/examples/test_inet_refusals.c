@@ -1,10 +1,6 @@
 /* Refused packets, on loopback. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 #include <poll.h>
 #include <string.h>
 #include <unistd.h>

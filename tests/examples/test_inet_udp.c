@@ -1,10 +1,6 @@
 /* The UDP half of selkie/inet.h, on loopback: it is here because it needs sockets, which the tests of parts do not. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cmocka_all.h"
+#include "common/test.h"
 
 enum { FRIENDS = 6, CROWD = 1000, STRANGER = 900, LATE_CROWD = 50000 };
 

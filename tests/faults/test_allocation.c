@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cmocka_all.h"
+#include "common/test.h"
 #include "scenario.h"
 
 /* A call returned NO_MEMORY: it must not have changed anything. */

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cmocka_all.h"
+#include "common/test.h"
 #include "world.h"
 
 enum { CANARY_BYTES = 64, CANARY = 0xc5, PACKET_MAX = 3200 };

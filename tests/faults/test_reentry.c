@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cmocka_all.h"
+#include "common/test.h"
 #include "scenario.h"
 
 /* ---- the calls that change something ---- */

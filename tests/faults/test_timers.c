@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cmocka_all.h"
+#include "common/test.h"
 #include "scenario.h"
 
 /* A run in which every timer is kept: how things stood after each step. */

@@ -4,15 +4,11 @@
 #include "cli/memory.h"
 #include "lab/run/run.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 enum { WORDS_MAX = 100 };
 

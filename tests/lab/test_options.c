@@ -3,15 +3,11 @@
 
 #include "lab/flags.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 static void expect_error(const char *flags, const char *message) {
     struct sim_options options;

@@ -1,14 +1,10 @@
 /* Failed allocations, and hosts that call the node from its callbacks. */
 #include "common/network.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 static struct network network;
 static unsigned char key[SELKIE_KEY_SIZE] = {1};

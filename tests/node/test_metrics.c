@@ -1,14 +1,10 @@
 /* The metrics of a node, as text for Prometheus. The tests of the agent check them with promtool. */
 #include "common/network.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 static struct network network;
 

@@ -1,14 +1,10 @@
 /* The options of a node, also from programs that were built with older or newer headers. */
 #include "selkie/node.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 static uint64_t now(void *ctx) {
     (void)ctx;

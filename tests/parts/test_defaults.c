@@ -1,10 +1,6 @@
 /* Entropy, the clock, and the panic of the hosted library. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 #include <string.h>
 
 #include "selkie/schedule.h"

@@ -1,11 +1,7 @@
 /* The identity selkie_inet: fields, renewal, socket addresses, text. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 
 #include <arpa/inet.h>
-#include <cmocka.h>
+#include "common/test.h"
 #include <netinet/in.h>
 #include <stdio.h>
 #include <string.h>

@@ -1,10 +1,6 @@
 /* The accumulating runtime: order, deep copies, memory, limits, losses, and timers until they are due. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>

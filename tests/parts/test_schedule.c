@@ -1,10 +1,6 @@
 /* The schedule: order, growth, fixed memory, sleep; a long random run against a sorted list; a million timers. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 #include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>

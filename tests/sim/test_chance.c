@@ -1,14 +1,10 @@
 /* The simulator's random draws. */
 #include "sim/chance.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 #define DRAWS 2000000u /* of fewer, one in a thousand would be too few to tell */
 

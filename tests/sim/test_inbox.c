@@ -1,13 +1,9 @@
 /* What waits for a member. */
 #include "sim/inbox.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 static void put(struct inbox *inbox, enum event_kind kind, uint32_t number) {
     struct event event = {.kind = kind, .member = number};

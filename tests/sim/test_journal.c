@@ -1,13 +1,9 @@
 /* The simulator's journal: a ring of entries. */
 #include "sim/journal.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 static void write_numbered(struct journal *journal, uint64_t number, size_t size) {
     unsigned char bytes[5000];

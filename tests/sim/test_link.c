@@ -1,12 +1,7 @@
 /* The links of a network. */
 #include "sim/link.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
+#include "common/test.h"
 
 static void each_kind_of_latency_stays_in_its_bounds(void **state) {
     (void)state;

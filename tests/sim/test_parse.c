@@ -1,13 +1,9 @@
 /* Reading packets: whole ones, and ones that are cut off or damaged. */
 #include "sim/parse.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 enum { UPDATES = 2, ROOM = 200 };
 

@@ -2,12 +2,7 @@
 #include "selkie/basics.h"
 #include "sim/refusals.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
+#include "common/test.h"
 
 enum { SENDERS = 2000 };
 

@@ -1,12 +1,7 @@
 /* A member's way into the network. */
 #include "sim/uplink.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
+#include "common/test.h"
 
 static uint64_t takes_us(struct uplink *uplink, uint64_t now_us, size_t size) {
     uint64_t us = 0;

@@ -2,14 +2,10 @@
 #include "selkie/deprecated_node.h"
 #include "selkie/sim_node.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 enum { MEMBERS = 1000 };
 

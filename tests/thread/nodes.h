@@ -4,12 +4,7 @@
 
 #include "selkie/thread.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
+#include "common/test.h"
 
 #define DEADLINE SELKIE_S(60)
 #define ENOUGH SELKIE_S(10) /* to leave */

@@ -1,12 +1,7 @@
 /* Addresses as users write them. */
 #include "uv/address.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
+#include "common/test.h"
 
 /* Read `text` where 10.1.1.1:7000 is the default. */
 static const char *read_text(const char *text) {

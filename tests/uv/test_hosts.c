@@ -1,14 +1,10 @@
 /* Hosts that a name server or a program names. */
 #include "uv/hosts.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 static void expect(const struct hosts *hosts, uint32_t number, const char *name, uint16_t port) {
     assert_true(number < hosts->count);

@@ -1,13 +1,9 @@
 /* Which addresses of a machine are good for others. */
 #include "uv/interfaces.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 static bool is_last_resort(const char *interface, const char *address) {
     struct local_address local;

@@ -1,14 +1,10 @@
 /* Answers of name servers with SRV records. */
 #include "uv/srv.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 /* The question `a. SRV`, and as answers a CNAME, the hosts `b.a:7000` and `c:7001`, and the dot that stands for none. */
 static const unsigned char ANSWER[] = "\0\1\x81\x80\0\1\0\4\0\0\0\0"

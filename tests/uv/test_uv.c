@@ -6,16 +6,12 @@
 #include "uv/inner.h"
 
 #include <pthread.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 #define DEADLINE SELKIE_S(30)
 

@@ -2,16 +2,12 @@
 #define _DEFAULT_SOURCE /* mincore */
 #include "agent/api/ring.h"
 
-#include <setjmp.h>
 #include <stdalign.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 enum { MEMORY = 4096 };
 

@@ -5,12 +5,7 @@
 #include "agent/dns/answer.h"
 #include "dig.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
+#include "common/test.h"
 
 enum { MEMBERS_MAX = 1500, A = 1, NS = 2, SOA = 6, PTR = 12, TXT = 16, AAAA = 28, SRV = 33, AXFR = 252, ANY = 255 };
 

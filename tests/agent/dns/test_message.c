@@ -2,14 +2,10 @@
 #include "agent/dns/message.h"
 #include "dig.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 enum { A = 1 };
 

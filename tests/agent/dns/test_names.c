@@ -1,14 +1,10 @@
 /* What the names in questions mean, and which names of members are those of hosts. */
 #include "agent/dns/names.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 static void each_name_has_its_meaning(void **state) {
     static const struct {

@@ -1,13 +1,10 @@
 /* The words that describe an instance. */
 #include "agent/services/instance.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 static void assert_canonical(const char *words, const char *expected) {
     struct instance_spec spec;

@@ -5,14 +5,10 @@
 #include "lab/flags.h"
 #include "lab/page/page.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 static void expect_refused(const char *flags, const char *message) {
     struct sim_options *options = memory_zeroed(1, sizeof *options);

@@ -4,14 +4,10 @@
 #include "cli/memory.h"
 #include "lab/page/sweep_lines.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 /* A result without any runs, whose points have their values. */
 struct varied {

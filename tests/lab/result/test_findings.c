@@ -7,14 +7,10 @@
 #include "lab/run/run_sweep.h"
 
 #include <math.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 /* Expect a sentence, which may be only the beginning of one. */
 static void expect_finding(const struct findings *findings, bool is_good, const char *sentence) {

@@ -2,13 +2,9 @@
 #include "lab/result/sample.h"
 
 #include <math.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 static void a_percentile_is_the_least_value_that_is_not_below_so_many(void **state) {
     struct sample sample = {.count = 0};

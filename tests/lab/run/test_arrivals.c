@@ -1,12 +1,7 @@
 /* Members that join a running cluster or restart, and how long they take to know all others. */
 #include "lab/flags.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
+#include "common/test.h"
 
 static void new_members_run_only_from_their_start(void **state) {
     struct result *result = result_of(

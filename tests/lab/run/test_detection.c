@@ -1,14 +1,10 @@
 /* How news of what happened to a member spreads. */
 #include "lab/run/detection.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 static bool all_but_nine(void *ctx, uint32_t observer, uint32_t member) {
     (void)ctx, (void)member;

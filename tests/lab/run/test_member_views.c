@@ -3,13 +3,9 @@
 
 #include "lab/run/bitset.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 #define MEMBERS 9u
 

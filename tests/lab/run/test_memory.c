@@ -6,16 +6,12 @@
 #include "lab/flags.h"
 
 #include <ftw.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 #define MIB (UINT64_C(1) << 20)
 

@@ -1,13 +1,9 @@
 /* Nodes as members, instead of engines. */
 #include "lab/flags.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 static void nodes_go_through_the_same_events(void **state) {
     struct result *result =

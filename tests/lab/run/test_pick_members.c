@@ -3,15 +3,11 @@
 
 #include "lab/flags.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 static void expect_all_different(const uint32_t *members, uint32_t count) {
     for (uint32_t i = 0; i < count; i++) {

@@ -1,12 +1,7 @@
 /* Regions: members that are far from others. */
 #include "lab/flags.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
+#include "common/test.h"
 
 static void members_of_other_regions_are_far(void **state) {
     static const char near[] = "--members 40 --duration 30s", far[] = "--members 40 --duration 30s --region us=m20-39";

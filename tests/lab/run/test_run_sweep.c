@@ -9,16 +9,12 @@
 #include "lab/flags.h"
 
 #include <math.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 static struct sim_options *options_from(const char *flags) {
     struct sim_options *options = memory_zeroed(1, sizeof *options);

@@ -4,14 +4,10 @@
 #include "lab/page/event_marks.h"
 #include "lab/scenario/description.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 /* Numbers and units stay in one line in a browser; here that is an ordinary space. */
 static const char *plain(char *text) {

@@ -1,14 +1,10 @@
 /* Which members an event is about, as text. */
 #include "lab/scenario/member_selector.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 static struct error error;
 

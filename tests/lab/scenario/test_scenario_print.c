@@ -6,15 +6,11 @@
 #include "cli/config_file.h"
 #include "lab/flags.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 static char *text_of(const struct sim_options *options) {
     char *text = NULL;

@@ -3,13 +3,9 @@
 #include "selkie/inet.h"
 #include "selkie/sim.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 static struct selkie_inet identity(const char *text, uint64_t generation) {
     struct selkie_inet inet;

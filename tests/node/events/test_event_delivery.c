@@ -5,14 +5,10 @@
 #include "node/core/state.h"
 #include "node/transport/envelope.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 enum { MEMBERS_MAX = 20, ACCEPTED_MAX = 32768, LARGEST = 1023 };
 

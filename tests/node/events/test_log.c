@@ -4,14 +4,10 @@
 #include "node/core/state.h"
 #include "node/transport/envelope.h"
 
-#include <setjmp.h>
 #include <sodium.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 enum { UNKNOWN_KIND = 9 };
 

@@ -5,13 +5,9 @@
 #include "node/core/state.h"
 #include "node/transport/envelope.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 #define MINUTE SELKIE_S(60)
 #define HOUR_MS UINT64_C(3600000)

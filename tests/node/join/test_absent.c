@@ -2,14 +2,10 @@
 #include "common/memory.h"
 #include "common/network.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 enum { MEMBERS = 6, ABSENT = 4, SPARE = 5 /* it does not run at first */ };
 

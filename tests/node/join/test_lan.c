@@ -1,13 +1,9 @@
 /* LAN discovery, with the seed `lan`. */
 #include "common/network.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 enum { QUESTION = 3 }; /* the first byte of a discovery request */
 

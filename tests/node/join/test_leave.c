@@ -5,12 +5,7 @@
 #include "node/core/codec.h"
 #include "node/core/state.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
+#include "common/test.h"
 
 static struct network network;
 

@@ -1,14 +1,10 @@
 /* The states of a node, what waits while it joins, and what it finishes when it leaves. */
 #include "node/ledger.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 static char states[200]; /* that member 0 has reported */
 static uint64_t undelivered_when_left;

@@ -1,12 +1,7 @@
 /* Going on at another address. */
 #include "common/network.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
+#include "common/test.h"
 
 enum { MEMBERS = 10, MOVED = 4 };
 

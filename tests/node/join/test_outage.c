@@ -1,12 +1,7 @@
 /* A network outage of one host: it returns, perhaps at another address, and soon sees all other members alive. */
 #include "common/network.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
+#include "common/test.h"
 
 enum { MEMBERS = 10 };
 

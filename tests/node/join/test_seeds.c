@@ -1,13 +1,9 @@
 /* Joining through seeds that start late, have other names and addresses, or are the node itself. */
 #include "common/network.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 static struct network network;
 

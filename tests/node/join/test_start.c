@@ -1,14 +1,10 @@
 /* Many nodes start together: the time and traffic until all know every member with its name and tags. */
 #include "common/network.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 static struct network network;
 

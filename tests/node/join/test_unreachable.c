@@ -1,12 +1,7 @@
 /* The host reports ICMP errors for datagrams. */
 #include "common/network.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
+#include "common/test.h"
 
 static struct network network;
 

@@ -3,14 +3,10 @@
 
 #include "node/core/state.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 static struct network network;
 static unsigned char keys[3][SELKIE_KEY_SIZE];

@@ -2,12 +2,10 @@
 #ifndef STORES_H
 #define STORES_H
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 #include "common/memory.h"
 #include "common/network.h"

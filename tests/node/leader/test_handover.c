@@ -1,13 +1,9 @@
 /* The voluntary end of a term in two steps, and handovers. */
 #include "node/election.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 enum { LEADER = 2, OBSERVER = 3 };
 

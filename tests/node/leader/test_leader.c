@@ -1,13 +1,9 @@
 /* Leader election in whole clusters: who leads, when that changes, and in which term. */
 #include "node/election.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 #define FAR_TERM UINT64_C(4000000000000000)
 

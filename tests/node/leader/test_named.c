@@ -1,14 +1,10 @@
 /* Named elections: their independence, their limits, and which candidate wins. */
 #include "node/election.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 #include "node/leader/wire.h"
 

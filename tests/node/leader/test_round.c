@@ -1,13 +1,9 @@
 /* The candidate and the leader: which replies count, and for how long. The test drops, holds and forges them. */
 #include "node/election.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 #include "node/core/state.h"
 #include "node/earlier.h"

@@ -1,13 +1,9 @@
 /* The voter: one node, to which the test sends the requests of made-up campaigns. */
 #include "node/election.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 #include "node/core/state.h"
 

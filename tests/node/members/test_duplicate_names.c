@@ -3,14 +3,10 @@
 
 #include "node/core/state.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 /* Members 0 to 4 have names of their own, and watch. The others are called "web". */
 enum { MEMBERS = 12, OTHERS = 5, LAST = MEMBERS - 1 };

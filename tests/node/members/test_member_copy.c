@@ -1,13 +1,9 @@
 /* A copy of a member is unaffected by later changes of the member. */
 #include "common/network.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 static struct network network;
 

@@ -5,13 +5,9 @@
 #include "node/messages/outbox.h"
 #include "node/transport/envelope.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 #define UNTIL_FAILED SELKIE_S(15)
 

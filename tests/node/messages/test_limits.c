@@ -3,13 +3,9 @@
 
 #include "common/memory.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 enum { LIMIT = 1 << 20, SLACK = 64 << 10, HEAP_OVERHEAD = 8 /* of each block, at least */ };
 

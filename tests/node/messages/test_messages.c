@@ -6,14 +6,10 @@
 #include "node/newcomer.h"
 #include "node/transport/envelope.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 enum { MEMBERS_MOST = 20, NUMBERS_MOST = 2000, SIZE_MOST = SELKIE_NODE_MESSAGE_MAX };
 

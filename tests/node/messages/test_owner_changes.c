@@ -1,14 +1,10 @@
 /* 100 members, of which some crash and return: they disagree about the owner of a key no longer than about members. */
 #include "common/network.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 enum {
     MEMBERS = 100,

@@ -1,14 +1,10 @@
 /* Owners of keys: members with the same member list compute the same owner. */
 #include "common/network.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 #include <sodium.h>
 
 #include "selkie/codec.h"

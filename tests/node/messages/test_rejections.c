@@ -3,14 +3,10 @@
 
 #include "node/core/state.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 /* Member 1 is slow. */
 static void form(unsigned members) {

@@ -5,12 +5,7 @@
 #include "node/messages/congestion.h"
 #include "node/messages/wire.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
+#include "common/test.h"
 
 static const struct line_load one_stream = {.senders = 1, .size = 1024};
 

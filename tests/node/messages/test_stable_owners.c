@@ -1,14 +1,10 @@
 /* The tag `owner-id`, notifications about owners, messages to some members, and finding a member by name. */
 #include "node/ledger.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 enum { KEYS = 400 };
 

@@ -7,15 +7,11 @@
 #include "node/core/state.h"
 #include "node/messages/outbox.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 enum { MEMBERS = 20, MESSAGES = 10000, SIZE = 10000, CRASHES = 5, PAUSES = 6, RESTARTS = 7 };
 

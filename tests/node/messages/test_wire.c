@@ -2,13 +2,9 @@
 #include "node/messages/wire.h"
 #include "node/transport/envelope.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 static const struct selkie_inet sender = {
     .ip = {[10] = 0xff, 0xff, 10, 0, 0, 1}, .port = {0x1f, 0x0a}, .generation = {[6] = 3, 0xe8}};

@@ -9,13 +9,9 @@
 #include "node/queries/answers.h"
 #include "node/transport/envelope.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 enum { MEMBERS_MOST = 101, MOST = SELKIE_NODE_MESSAGE_MAX };
 

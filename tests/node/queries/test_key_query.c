@@ -6,14 +6,10 @@
 #include "node/queries/builtin/key_query.h"
 #include "node/queries/builtin/key_request.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 enum { MEMBERS_MOST = 40 };
 

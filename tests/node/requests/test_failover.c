@@ -1,14 +1,10 @@
 /* Requests for the owners of keys while members join, leave, fail, restart and stall. */
 #include "node/exchange.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 static uint32_t key;
 

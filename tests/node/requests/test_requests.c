@@ -4,14 +4,10 @@
 #include "node/exchange.h"
 #include "node/newcomer.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 static char large[SELKIE_NODE_MESSAGE_MAX + 1];
 

@@ -3,13 +3,9 @@
 
 #include "node/earlier.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 enum { MEMBERS = 6, EVENTS = 500, DEAF = MEMBERS - 1 };
 

@@ -6,13 +6,9 @@
 #include "node/core/state.h"
 #include "node/transport/envelope.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 enum { CHALLENGE = 1, ANSWER = 2, COUNTERS_SEEN = 8 }; /* flags of a handshake payload */
 enum { NOTHING = -1, FIRST_COUNTER = 100 };

@@ -5,16 +5,12 @@
 
 #include "node/keys/keys.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 enum { NONCE_AT = 2, NONCE_SIZE = 24, SNAPSHOTS = 24, LOGGED_MAX = 200 };
 

@@ -4,13 +4,9 @@
 
 #include "node/core/state.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "common/test.h"
 
 enum { MEMBERS = 6, LATE = 5, LEAVER = 4, COPIES_MOST = 1000000, ANSWER = 900 };
 

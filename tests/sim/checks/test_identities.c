@@ -1,12 +1,7 @@
 /* The table of all identities that there ever were. */
 #include "sim/checks/identities.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
+#include "common/test.h"
 
 enum { MANY = 1000 };
 
