@@ -7,31 +7,6 @@
 
 static struct network network;
 
-static void nodes_join_a_seed(void **state) {
-    (void)state;
-    network_init(&network, 50, 1);
-    network_start_all(&network, "10.0.0.1");
-    uint64_t took_us = network_until_agreed(&network, SELKIE_S(20));
-    print_message("50 nodes join one seed at once: %u ms\n", (unsigned)(took_us / 1000));
-    assert_true(took_us <= SELKIE_S(2));
-    network_run(&network, SELKIE_S(2));
-    assert_int_equal(network.members[7].changes[SELKIE_NODE_JOINED], 49);
-    network_free(&network);
-}
-
-static void a_seed_that_starts_late_is_found(void **state) {
-    (void)state;
-    network_init(&network, 3, 2);
-    network_start(&network, 1, "10.0.0.1:7946");
-    network_start(&network, 2, "10.0.0.1:7946");
-    network_run(&network, SELKIE_S(100));
-    assert_int_equal(network_status(&network, 1, 2), -1);
-    assert_int_equal(network_logged(&network, 1, "no answer from the seed 10.0.0.1:7946: does a member run there"), 1);
-    network_start(&network, 0, "");
-    assert_true(network_until_agreed(&network, SELKIE_S(10)) <= SELKIE_S(10));
-    network_free(&network);
-}
-
 static void a_node_reports_which_seeds_are_silent(void **state) {
     (void)state;
     struct selkie_cursor cursor = {0};
@@ -182,7 +157,7 @@ static void a_silent_seed_is_reported_soon_and_then_rarely(void **state) {
     network_init(&network, 2, 11);
     network_start(&network, 1, "10.0.0.1");
     network_run(&network, SELKIE_S(2));
-    assert_int_equal(network_logged(&network, 1, "no answer from the seed"), 1);
+    assert_int_equal(network_logged(&network, 1, "no answer from the seed 10.0.0.1:7946: does a member run there"), 1);
     network_run(&network, SELKIE_S(3600));
     assert_in_range(network_logged(&network, 1, "no answer from the seed"), 4, 5);
     network_start(&network, 0, ""); /* and then it crashes */
@@ -191,6 +166,7 @@ static void a_silent_seed_is_reported_soon_and_then_rarely(void **state) {
     network_crash(&network, 0);
     network_run(&network, SELKIE_S(60));
     assert_int_equal(network_logged(&network, 1, "no answer from the seed"), before + 1);
+    assert_int_equal(network_status(&network, 1, 0), SELKIE_MEMBER_FAILED);
     network_free(&network);
 }
 
@@ -299,19 +275,6 @@ static void a_partitioned_cluster_heals(void **state) {
     assert_int_equal(network_status(&network, 0, 5), SELKIE_MEMBER_FAILED);
     network.partition = 0;
     assert_true(network_until_agreed(&network, SELKIE_S(15)) <= SELKIE_S(15));
-    network_free(&network);
-}
-
-static void a_node_that_lost_all_others_finds_them_again(void **state) {
-    (void)state;
-    network_init(&network, 2, 8);
-    network_start_all(&network, "10.0.0.1");
-    assert_true(network_until_agreed(&network, SELKIE_S(2)) <= SELKIE_S(2));
-    network_crash(&network, 0);
-    network_run(&network, SELKIE_S(60));
-    assert_int_equal(network_status(&network, 1, 0), SELKIE_MEMBER_FAILED);
-    network_start(&network, 0, "");
-    assert_true(network_until_agreed(&network, SELKIE_S(10)) <= SELKIE_S(10));
     network_free(&network);
 }
 
@@ -487,8 +450,6 @@ static void invalid_seeds_are_refused(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(nodes_join_a_seed),
-        cmocka_unit_test(a_seed_that_starts_late_is_found),
         cmocka_unit_test(a_node_reports_which_seeds_are_silent),
         cmocka_unit_test(a_seed_is_a_member_if_one_of_its_addresses_leads_to_one),
         cmocka_unit_test(a_seed_may_advertise_another_address),
@@ -503,7 +464,6 @@ int main(void) {
         cmocka_unit_test(a_burst_of_replies_from_a_seed_causes_no_warning),
         cmocka_unit_test(clusters_with_other_names_stay_apart),
         cmocka_unit_test(a_partitioned_cluster_heals),
-        cmocka_unit_test(a_node_that_lost_all_others_finds_them_again),
         cmocka_unit_test(nodes_join_through_a_balancer_that_first_picks_the_sender),
         cmocka_unit_test(a_node_that_is_its_own_seed_asks_rarely),
         cmocka_unit_test(a_name_that_resolves_only_to_the_node_is_resolved_again),

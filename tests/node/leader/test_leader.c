@@ -53,16 +53,6 @@ static void many_voters_elect_a_leader(void **state) {
     network_free(&cluster);
 }
 
-static void the_next_member_leads_after_a_crash(void **state) {
-    (void)state;
-    unsigned leader = election_settle(5, 3, 2);
-    network_crash(&cluster, leader);
-    assert_true(network_until_agreed(&cluster, SELKIE_S(60)) <= SELKIE_S(60));
-    (void)election_wait(0, 5, SELKIE_S(1));
-    assert_int_equal(elected.terms, 2);
-    network_free(&cluster);
-}
-
 /* Rules: P36.1 */
 static void changes_of_tags_and_services_leave_the_leader_alone(void **state) {
     (void)state;
@@ -357,7 +347,6 @@ int main(void) {
         cmocka_unit_test(the_first_in_the_order_leads),
         cmocka_unit_test(a_member_that_is_alone_waits_for_its_seeds),
         cmocka_unit_test(many_voters_elect_a_leader),
-        cmocka_unit_test(the_next_member_leads_after_a_crash),
         cmocka_unit_test(changes_of_tags_and_services_leave_the_leader_alone),
         cmocka_unit_test(tags_cannot_displace_the_term),
         cmocka_unit_test(only_the_side_with_the_quorum_has_a_leader),

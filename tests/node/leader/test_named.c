@@ -403,17 +403,6 @@ static void the_backoff_grows_with_each_failure(void **state) {
     network_free(&cluster);
 }
 
-static void the_warning_about_a_quorum_names_the_election(void **state) {
-    (void)state;
-    named_form(2, 11);
-    cluster.on_election = NULL; /* both may lead */
-    assert_int_equal(NAMED_JOIN(0, .name = "db", .quorum = 1), 0);
-    assert_int_equal(NAMED_JOIN(1, .name = "db", .quorum = 1), 0);
-    network_run(&cluster, SELKIE_S(20));
-    assert_int_equal(network_logged(&cluster, 0, "in the election db, the quorum is 1 and there are 2 voters"), 1);
-    network_free(&cluster);
-}
-
 /* Rules: P36.26 */
 static void each_quorum_that_is_lowered_too_far_is_reported_at_once(void **state) {
     (void)state;
@@ -427,7 +416,7 @@ static void each_quorum_that_is_lowered_too_far_is_reported_at_once(void **state
     assert_int_equal(NAMED_JOIN(0, .name = "db", .quorum = 1), 0);
     assert_int_equal(NAMED_JOIN(0, .name = "jobs", .quorum = 1), 0);
     network_run(&cluster, SELKIE_S(2));
-    assert_int_equal(network_logged(&cluster, 0, "in the election db, the quorum is 1"), 1);
+    assert_int_equal(network_logged(&cluster, 0, "in the election db, the quorum is 1 and there are 2 voters"), 1);
     assert_int_equal(network_logged(&cluster, 0, "in the election jobs, the quorum is 1"), 1);
     network_free(&cluster);
 }
@@ -447,7 +436,6 @@ int main(void) {
         cmocka_unit_test(a_suspended_candidate_still_votes),
         cmocka_unit_test(a_candidate_needs_exactly_one_healthy_instance),
         cmocka_unit_test(the_backoff_grows_with_each_failure),
-        cmocka_unit_test(the_warning_about_a_quorum_names_the_election),
         cmocka_unit_test(each_quorum_that_is_lowered_too_far_is_reported_at_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

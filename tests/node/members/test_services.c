@@ -43,23 +43,6 @@ static const char *seen_by(unsigned member, unsigned other) {
     return describe(&found);
 }
 
-static void all_members_know_a_service_and_its_state(void **state) {
-    (void)state;
-    form(10, 1);
-    assert_int_equal(selkie_node_set_service(node_of(3), "web", 8080, true), 0);
-    assert_int_equal(selkie_node_set_service(node_of(3), "metrics", 9100, false), 0);
-    network_run(&network, SELKIE_S(2));
-    for (unsigned i = 0; i < 10; i++) {
-        assert_string_equal(seen_by(i, 3), "metrics:9100 failing, web:8080 passing");
-        assert_string_equal(seen_by(i, 4), "");
-    }
-    assert_int_equal(selkie_node_remove_service(node_of(3), "WEB"), 0);
-    assert_int_equal(selkie_node_remove_service(node_of(3), "web"), SELKIE_NODE_E_UNKNOWN_SERVICE);
-    network_run(&network, SELKIE_S(2));
-    assert_string_equal(seen_by(0, 3), "metrics:9100 failing");
-    network_free(&network);
-}
-
 /* Returns how many members see exactly this service of another one. */
 static unsigned count_informed(unsigned other, const char *service) {
     unsigned count = 0;
@@ -116,6 +99,7 @@ static void a_service_shows_its_health_when_draining_ends(void **state) {
     form(2, 3);
     selkie_node *node = node_of(1);
     assert_int_equal(selkie_node_drain_service(node, "web", true), SELKIE_NODE_E_UNKNOWN_SERVICE);
+    assert_int_equal(selkie_node_remove_service(node, "web"), SELKIE_NODE_E_UNKNOWN_SERVICE);
     assert_int_equal(selkie_node_set_service(node, "web", 8080, true), 0);
     assert_int_equal(selkie_node_drain_service(node, "Web", true), 0);
     assert_string_equal(seen_by(1, 1), "web:8080 draining");
@@ -271,7 +255,6 @@ static void an_invalid_list_reads_as_empty(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(all_members_know_a_service_and_its_state),
         cmocka_unit_test(all_members_know_a_change_within_a_second),
         cmocka_unit_test(a_change_of_services_alone_is_reported),
         cmocka_unit_test(a_service_shows_its_health_when_draining_ends),

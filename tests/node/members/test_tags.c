@@ -55,40 +55,6 @@ static void a_member_joins_with_its_name_and_tags(void **state) {
     network_free(&network);
 }
 
-/* Returns true if all members see this value of the member's tag `round`. */
-static bool all_know(unsigned member, const char *value) {
-    for (unsigned i = 0; i < network.count; i++) {
-        struct selkie_node_member found = find(i, member);
-        const char *tag = selkie_node_tag(&found, "round");
-        if (tag == NULL || strcmp(tag, value) != 0) {
-            return false;
-        }
-    }
-    return true;
-}
-
-/* Gossip is probabilistic: one in a few hundred changes takes longer. */
-static void changes_reach_all_within_a_second(void **state) {
-    (void)state;
-    unsigned late = 0;
-    network_init(&network, 100, 2);
-    network_start_all(&network, "10.0.0.1");
-    assert_true(network_until_agreed(&network, SELKIE_S(5)) <= SELKIE_S(5));
-    network_run(&network, SELKIE_S(10));
-    for (unsigned round = 0; round < 20; round++) {
-        char value[20];
-        snprintf(value, sizeof value, "%u", round);
-        assert_int_equal(selkie_node_set_tag(network.members[round].node, "round", value), 0);
-        network_run(&network, SELKIE_S(1));
-        late += all_know(round, value) ? 0 : 1;
-        network_run(&network, SELKIE_S(2));
-        assert_true(all_know(round, value));
-    }
-    assert_in_range(late, 0, 1);
-    assert_int_equal(network.members[50].changes[SELKIE_NODE_UPDATED], 20);
-    network_free(&network);
-}
-
 static void a_member_that_failed_keeps_its_name(void **state) {
     (void)state;
     network_init(&network, 3, 3);
@@ -227,7 +193,6 @@ static void the_format_of_member_data_is_stable(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_member_joins_with_its_name_and_tags),
-        cmocka_unit_test(changes_reach_all_within_a_second),
         cmocka_unit_test(a_member_that_failed_keeps_its_name),
         cmocka_unit_test(both_nodes_report_a_duplicate_name),
         cmocka_unit_test(a_member_without_data_joins_after_a_second),

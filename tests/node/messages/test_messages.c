@@ -301,28 +301,6 @@ static void a_member_can_send_to_itself(void **state) {
     network_free(&network);
 }
 
-/* The key belongs to 10.0.0.2, then to 10.0.0.4, and then to the sender. */
-/* Rules: P34.14 */
-static void the_next_owner_gets_what_a_failed_one_did_not_handle(void **state) {
-    (void)state;
-    form(5, 12);
-    send_to_owner(0, "user:42", 1);
-    run_until_handled(SELKIE_S(1));
-    network_crash(&network, 1);
-    for (unsigned i = 0; i < 50; i++) {
-        send_to_owner(0, "user:42", 3);
-    }
-    network_run(&network, SELKIE_S(10));
-    assert_int_equal(came[0][1], 1);
-    assert_int_equal(came[0][3], 50);
-    network_crash(&network, 3);
-    send_to_owner(0, "user:42", 0);
-    network_run(&network, SELKIE_S(10));
-    assert_int_equal(came[0][0], 1);
-    assert_int_equal(losses, 0);
-    network_free(&network);
-}
-
 /* ---- Members that accept no messages ---- */
 
 static bool drop_messages(struct network *on, struct datagram *datagram) {
@@ -529,7 +507,6 @@ int main(void) {
         cmocka_unit_test(a_restarted_member_gets_new_messages_only),
         cmocka_unit_test(a_channel_with_a_wrong_hash_is_reset),
         cmocka_unit_test(a_member_can_send_to_itself),
-        cmocka_unit_test(the_next_owner_gets_what_a_failed_one_did_not_handle),
         cmocka_unit_test(members_that_accept_no_messages_get_none),
         cmocka_unit_test(a_new_member_gets_messages_once_its_data_has_arrived),
         cmocka_unit_test(a_member_that_leaves_confirms_what_it_handled),

@@ -145,7 +145,6 @@ static void only_members_that_run_jobs_own_them(void **state) {
     network_free(&network);
 }
 
-/* Rules: P35.4 */
 static bool drop_member_data(struct network *from, struct datagram *datagram) {
     (void)from;
     return datagram->bytes[SELKIE_CLUSTER_PREFIX] != SELKIE_MEMBER_DATA;
@@ -164,6 +163,7 @@ static void a_program_that_returns_owns_no_job_while_its_data_is_missing(void **
     network_free(&network);
 }
 
+/* Rules: P35.4 */
 static void a_suspect_member_keeps_its_keys_until_it_fails(void **state) {
     bool was_suspect = false;
     (void)state;

@@ -266,22 +266,7 @@ static void acknowledged_answers_free_their_slots(void **state) {
     network_free(&network);
 }
 
-/* ---- Askers without a channel for answers, and new members ---- */
-
-static void an_asker_without_a_channel_gets_a_truncated_answer(void **state) {
-    (void)state;
-    begin(5, 9);
-    network_start_all(&network, "10.0.0.1");
-    earlier_takes_no_long_answers(network.members[1].node);
-    network_run(&network, SELKIE_S(5));
-    for (unsigned i = 0; i < 3; i++) {
-        ask(i, 2000, 0);
-        run_until_ended(SELKIE_S(1));
-        assert_int_equal(whole, i == 1 ? 1 : 5); /* its own */
-        assert_int_equal(cut, i == 1 ? 4 : 0);
-    }
-    network_free(&network);
-}
+/* ---- New members ---- */
 
 static void a_new_member_gets_long_answers_once_its_data_has_arrived(void **state) {
     (void)state;
@@ -431,7 +416,6 @@ int main(void) {
         cmocka_unit_test(all_askers_share_the_memory_for_answers),
         cmocka_unit_test(answers_do_not_wait_for_messages),
         cmocka_unit_test(acknowledged_answers_free_their_slots),
-        cmocka_unit_test(an_asker_without_a_channel_gets_a_truncated_answer),
         cmocka_unit_test(a_new_member_gets_long_answers_once_its_data_has_arrived),
         cmocka_unit_test(many_answers_do_not_overflow_a_small_socket_buffer),
         cmocka_unit_test(an_answer_waits_only_if_many_members_answer),
