@@ -303,6 +303,7 @@ void network_free(struct network *network) {
     }
     free(network->queue);
     free(network->members);
+    *network = (struct network){0};
 }
 
 void network_date(struct network *network, unsigned member) {

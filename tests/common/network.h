@@ -93,7 +93,7 @@ struct network {
 extern bool network_refuses_timers;
 
 void network_init(struct network *network, unsigned count, uint64_t seed);
-void network_free(struct network *network);
+void network_free(struct network *network); /* which may be repeated */
 
 /* Gives the member's next start the current time as its generation, as on a real machine. */
 void network_date(struct network *network, unsigned member);

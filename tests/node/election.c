@@ -10,6 +10,12 @@
 struct network cluster;
 struct election_record elected;
 
+int election_free(void **state) {
+    (void)state;
+    network_free(&cluster);
+    return 0;
+}
+
 selkie_node *election_node(unsigned member) {
     return cluster.members[member].node;
 }

@@ -5,6 +5,8 @@
 
 #include "common/network.h"
 
+#define ELECTION_TEST(function) cmocka_unit_test_teardown(function, election_free)
+
 enum { ELECTION_MEMBERS_MAX = 60, NOBODY = -1 };
 
 struct election_record {
@@ -22,6 +24,7 @@ extern struct election_record elected;
  * not rise. */
 void election_form(unsigned members, uint32_t quorum, uint64_t seed);
 void election_start(unsigned member);
+int election_free(void **state);
 
 /* The same, and waits until all know the leader and its first lease has been renewed. Returns the leader. */
 unsigned election_settle(unsigned members, uint32_t quorum, uint64_t seed);

@@ -92,6 +92,12 @@ void ledger_free(void) {
     network_free(&ledger.network);
 }
 
+int ledger_tear_down(void **state) {
+    (void)state;
+    ledger_free();
+    return 0;
+}
+
 selkie_node *ledger_node(unsigned member) {
     return ledger.network.members[member].node;
 }

@@ -5,6 +5,8 @@
 
 #include "common/network.h"
 
+#define LEDGER_TEST(function) cmocka_unit_test_teardown(function, ledger_tear_down)
+
 enum { LEDGER_MEMBERS = 8, LEDGER_MESSAGES = 1000 };
 
 extern struct ledger {
@@ -34,6 +36,7 @@ void ledger_run(uint64_t duration_us);
 void ledger_pause(unsigned member, uint64_t duration_us);
 void ledger_move(unsigned member, const char *address);
 void ledger_free(void);
+int ledger_tear_down(void **state);
 
 selkie_node *ledger_node(unsigned member);
 struct selkie_node_stats ledger_stats(unsigned member);

@@ -1,12 +1,11 @@
 /* Failed allocations, and hosts that call the node from its callbacks. */
-#include "common/network.h"
+#include "node/fixture.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/test.h"
 
-static struct network network;
 static unsigned char key[SELKIE_KEY_SIZE] = {1};
 
 /* ---- Memory ---- */
@@ -78,9 +77,7 @@ static void several_allocations_may_fail(void **state) {
 
 static void a_node_recovers_from_lost_timers(void **state) {
     (void)state;
-    network_init(&network, 2, 6);
-    network_start_all(&network, "10.0.0.1");
-    assert_true(network_until_agreed(&network, SELKIE_S(5)) <= SELKIE_S(5));
+    form_cluster(2, 6);
     network_refuses_timers = true;
     network_run(&network, SELKIE_S(10));
     network_refuses_timers = false;
@@ -89,7 +86,6 @@ static void a_node_recovers_from_lost_timers(void **state) {
     network_crash(&network, 1);
     network_run(&network, SELKIE_S(60));
     assert_int_equal(network_status(&network, 0, 1), SELKIE_MEMBER_FAILED);
-    network_free(&network);
 }
 
 static void a_failed_member_is_remembered_for_as_long_as_configured(void **state) {
@@ -104,7 +100,6 @@ static void a_failed_member_is_remembered_for_as_long_as_configured(void **state
     network_crash(&network, 1);
     network_run(&network, SELKIE_S(60));
     assert_int_equal(network_status(&network, 0, 1), SELKIE_MEMBER_FAILED);
-    network_free(&network);
 }
 
 /* ---- Calls from callbacks ---- */
@@ -123,7 +118,6 @@ static void a_node_can_be_freed_in_a_callback(void **state) {
     network_run(&network, SELKIE_S(10));
     assert_null(network.members[0].node);
     assert_int_equal(network.members[0].changes[SELKIE_NODE_JOINED], 1); /* and no callback came after that */
-    network_free(&network);
 }
 
 static void a_lone_node_can_be_freed_when_it_left(void **state) {
@@ -133,7 +127,6 @@ static void a_lone_node_can_be_freed_when_it_left(void **state) {
     network.on_change = free_node;
     assert_int_equal(selkie_node_leave(network.members[0].node, SELKIE_S(1)), 0);
     assert_null(network.members[0].node);
-    network_free(&network);
 }
 
 static void a_node_can_be_freed_while_it_resolves_names(void **state) {
@@ -145,7 +138,6 @@ static void a_node_can_be_freed_while_it_resolves_names(void **state) {
     network_run(&network, SELKIE_S(10));
     assert_null(network.members[0].node);
     assert_int_equal(network.lookups, lookups + 1);
-    network_free(&network);
 }
 
 /* Makes every possible call on each change. */
@@ -177,19 +169,18 @@ static void everything_can_be_called_in_a_callback(void **state) {
     network_crash(&network, 3);
     network_run(&network, SELKIE_S(60));
     assert_true(network.members[0].left || network.members[1].left || network.members[2].left);
-    network_free(&network);
 }
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_allocation_may_fail),
-        cmocka_unit_test(several_allocations_may_fail),
-        cmocka_unit_test(a_node_recovers_from_lost_timers),
-        cmocka_unit_test(a_failed_member_is_remembered_for_as_long_as_configured),
-        cmocka_unit_test(a_node_can_be_freed_in_a_callback),
-        cmocka_unit_test(a_lone_node_can_be_freed_when_it_left),
-        cmocka_unit_test(a_node_can_be_freed_while_it_resolves_names),
-        cmocka_unit_test(everything_can_be_called_in_a_callback),
+        NETWORK_TEST(each_allocation_may_fail),
+        NETWORK_TEST(several_allocations_may_fail),
+        NETWORK_TEST(a_node_recovers_from_lost_timers),
+        NETWORK_TEST(a_failed_member_is_remembered_for_as_long_as_configured),
+        NETWORK_TEST(a_node_can_be_freed_in_a_callback),
+        NETWORK_TEST(a_lone_node_can_be_freed_when_it_left),
+        NETWORK_TEST(a_node_can_be_freed_while_it_resolves_names),
+        NETWORK_TEST(everything_can_be_called_in_a_callback),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

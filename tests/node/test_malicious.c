@@ -1,7 +1,7 @@
 /* What a malicious member with the key can do, as docs/security.md describes it. Encryption makes no difference to such
  * a member, so these clusters have no key. */
 #include "common/memory.h"
-#include "common/network.h"
+#include "node/fixture.h"
 
 #include "node/core/codec.h"
 #include "node/core/state.h"
@@ -13,8 +13,6 @@
 #include "common/test.h"
 
 enum { MEMBERS = 5, VICTIM = 2 };
-
-static struct network network;
 
 /* ---- The liar ---- */
 
@@ -89,7 +87,6 @@ static void a_member_that_is_declared_left_returns(void **state) {
     network_run(&network, SELKIE_S(1));
     assert_int_equal(network.members[0].changes[SELKIE_NODE_LEFT], 1);
     assert_int_equal(network_until_agreed(&network, 0), 0);
-    network_free(&network);
 }
 
 /* Other members consider it restarted, until it takes a higher generation. */
@@ -109,7 +106,6 @@ static void a_member_takes_its_address_back(void **state) {
         assert_true(selkie_inet_generation(&seen.address) > selkie_inet_generation(&claimed));
         assert_int_equal(seen.status, SELKIE_MEMBER_ALIVE);
     }
-    network_free(&network);
 }
 
 /* It says so in its log, and returns at another address. */
@@ -130,7 +126,6 @@ static void the_highest_generation_keeps_a_member_out(void **state) {
     assert_int_equal(selkie_node_move(network.members[VICTIM].node, &other), 0);
     network.members[VICTIM].address = other;
     assert_true(network_until_agreed(&network, SELKIE_S(20)) <= SELKIE_S(20));
-    network_free(&network);
 }
 
 /* Sends a member forged data of another member. */
@@ -162,7 +157,6 @@ static void a_member_takes_its_tags_back(void **state) {
         assert_true(selkie_node_find(network.members[i].node, &network.members[VICTIM].address, &seen));
         assert_string_equal(selkie_node_tag(&seen, "role"), "web");
     }
-    network_free(&network);
 }
 
 /* Everything that one member can make another store: members with data, and events. */
@@ -229,7 +223,6 @@ static void an_event_can_name_another_sender(void **state) {
     tell(&lie, 0);
     network_run(&network, SELKIE_S(5));
     assert_int_equal(told, MEMBERS);
-    network_free(&network);
 }
 
 static void answer(struct member *member, const struct selkie_node_incoming_query *question) {
@@ -266,7 +259,6 @@ static void an_answer_can_name_another_member(void **state) {
     tell(&lie, 0);
     network_run(&network, SELKIE_S(6));
     assert_int_equal(lies_believed, 1);
-    network_free(&network);
 }
 
 static void tell_clock(unsigned to, uint64_t clock) {
@@ -294,7 +286,6 @@ static void a_clock_that_was_moved_forward_stops_no_events(void **state) {
     for (unsigned i = 0; i < MEMBERS; i++) {
         assert_int_equal(network.members[i].events, 1);
     }
-    network_free(&network);
 }
 
 /* Events end with the clock. */
@@ -308,7 +299,6 @@ static void nobody_can_move_a_clock_to_its_end(void **state) {
     }
     network_run(&network, SELKIE_S(1));
     assert_true(network.members[0].node->events.clock < (UINT64_C(1) << 49));
-    network_free(&network);
 }
 
 static unsigned drawn;
@@ -336,21 +326,20 @@ static void a_query_draws_one_answer_from_each_member_to_a_stranger(void **state
     tell(&lie, 0);
     network_run(&network, SELKIE_S(600));
     assert_int_equal(drawn, MEMBERS);
-    network_free(&network);
 }
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_member_that_is_declared_left_returns),
-        cmocka_unit_test(a_member_takes_its_address_back),
-        cmocka_unit_test(the_highest_generation_keeps_a_member_out),
-        cmocka_unit_test(a_member_takes_its_tags_back),
-        cmocka_unit_test(lies_do_not_fill_the_memory),
-        cmocka_unit_test(an_event_can_name_another_sender),
-        cmocka_unit_test(an_answer_can_name_another_member),
-        cmocka_unit_test(a_clock_that_was_moved_forward_stops_no_events),
-        cmocka_unit_test(nobody_can_move_a_clock_to_its_end),
-        cmocka_unit_test(a_query_draws_one_answer_from_each_member_to_a_stranger),
+        NETWORK_TEST(a_member_that_is_declared_left_returns),
+        NETWORK_TEST(a_member_takes_its_address_back),
+        NETWORK_TEST(the_highest_generation_keeps_a_member_out),
+        NETWORK_TEST(a_member_takes_its_tags_back),
+        NETWORK_TEST(lies_do_not_fill_the_memory),
+        NETWORK_TEST(an_event_can_name_another_sender),
+        NETWORK_TEST(an_answer_can_name_another_member),
+        NETWORK_TEST(a_clock_that_was_moved_forward_stops_no_events),
+        NETWORK_TEST(nobody_can_move_a_clock_to_its_end),
+        NETWORK_TEST(a_query_draws_one_answer_from_each_member_to_a_stranger),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,7 +1,7 @@
 /* Each allocation of a node fails in turn, while its program uses the whole API. A call either succeeds or returns
  * NO_MEMORY, and then succeeds when it is retried. Nothing is lost for good. */
 #include "common/memory.h"
-#include "common/network.h"
+#include "node/fixture.h"
 
 #include "node/core/state.h"
 
@@ -11,7 +11,6 @@
 
 enum { MEMBERS = 3, TESTED = 2, GONE = 3 /* it fails */ };
 
-static struct network network;
 static struct memory memory;
 static const unsigned char keys[2][SELKIE_KEY_SIZE] = {{1}, {2}};
 

@@ -1,18 +1,10 @@
 /* The metrics of a node, as text for Prometheus. The tests of the agent check them with promtool. */
-#include "common/network.h"
+#include "node/fixture.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #include "common/test.h"
-
-static struct network network;
-
-static void form(unsigned count, uint64_t seed) {
-    network_init(&network, count, seed);
-    network_start_all(&network, "10.0.0.1");
-    assert_true(network_until_agreed(&network, SELKIE_S(5)) <= SELKIE_S(5));
-}
 
 /* Returns the value of the metric with this name. */
 static long value_of(const char *text, const char *name) {
@@ -29,7 +21,7 @@ static long value_of(const char *text, const char *name) {
 static void metrics_have_all_counters(void **state) {
     (void)state;
     static char text[65536], part[1000];
-    form(4, 3);
+    form_cluster(4, 3);
     network_run(&network, SELKIE_S(10));
     selkie_node *node = network.members[0].node;
     size_t size = selkie_node_metrics(node, text, sizeof text);
@@ -49,14 +41,13 @@ static void metrics_have_all_counters(void **state) {
     assert_int_equal(selkie_node_metrics(node, part, sizeof part), size);
     assert_int_equal(strlen(part), sizeof part - 1);
     assert_memory_equal(part, text, sizeof part - 1);
-    network_free(&network);
 }
 
 /* Prometheus refuses the whole text otherwise. */
 static void no_metric_appears_twice(void **state) {
     (void)state;
     static char text[65536];
-    form(2, 1);
+    form_cluster(2, 1);
     selkie_node_metrics(network.members[0].node, text, sizeof text);
     unsigned metrics = 0;
     for (const char *head = strstr(text, "# HELP "); head != NULL; head = strstr(head + 1, "# HELP ")) {
@@ -66,13 +57,12 @@ static void no_metric_appears_twice(void **state) {
         metrics++;
     }
     assert_true(metrics > 100);
-    network_free(&network);
 }
 
 static void times_are_in_seconds(void **state) {
     (void)state;
     static char text[65536];
-    form(3, 2);
+    form_cluster(3, 2);
     network.delay_us = SELKIE_MS(20); /* 20 to 40 ms each way */
     network_run(&network, SELKIE_S(60));
     selkie_node_metrics(network.members[0].node, text, sizeof text);
@@ -81,14 +71,13 @@ static void times_are_in_seconds(void **state) {
     assert_non_null(line);
     assert_int_equal(sscanf(line, " selkie_probes_time_seconds_total %lf", &seconds), 1);
     assert_true(seconds > 60 * 0.04 && seconds < 60 * 0.08);
-    network_free(&network);
 }
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(metrics_have_all_counters),
-        cmocka_unit_test(no_metric_appears_twice),
-        cmocka_unit_test(times_are_in_seconds),
+        NETWORK_TEST(metrics_have_all_counters),
+        NETWORK_TEST(no_metric_appears_twice),
+        NETWORK_TEST(times_are_in_seconds),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

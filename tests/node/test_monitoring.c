@@ -1,5 +1,5 @@
 /* What operators see: round-trip times, counters, the log. */
-#include "common/network.h"
+#include "node/fixture.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -7,17 +7,9 @@
 
 #include "common/test.h"
 
-static struct network network;
-
-static void form(unsigned count, uint64_t seed) {
-    network_init(&network, count, seed);
-    network_start_all(&network, "10.0.0.1");
-    assert_true(network_until_agreed(&network, SELKIE_S(5)) <= SELKIE_S(5));
-}
-
 static void round_trips_are_timed(void **state) {
     (void)state;
-    form(3, 1);
+    form_cluster(3, 1);
     network.delay_us = SELKIE_MS(20); /* 20 to 40 ms each way */
     network_run(&network, SELKIE_S(60));
     struct selkie_node_member member;
@@ -27,7 +19,6 @@ static void round_trips_are_timed(void **state) {
     selkie_node_get_stats(network.members[0].node, &stats);
     assert_in_range(stats.probes_timed, 58, 62);
     assert_in_range(stats.probes_time_us / stats.probes_timed, SELKIE_MS(40), SELKIE_MS(80));
-    network_free(&network);
 }
 
 /* Returns how long a member has had its current status. */
@@ -40,7 +31,7 @@ static uint64_t age_of(unsigned other, enum selkie_member_status status) {
 
 static void members_have_their_status_since_a_known_time(void **state) {
     (void)state;
-    form(3, 5);
+    form_cluster(3, 5);
     network_run(&network, SELKIE_S(60));
     assert_in_range(age_of(0, SELKIE_MEMBER_ALIVE), SELKIE_S(60), SELKIE_S(65));
     assert_in_range(age_of(1, SELKIE_MEMBER_ALIVE), SELKIE_S(60), SELKIE_S(65));
@@ -56,7 +47,6 @@ static void members_have_their_status_since_a_known_time(void **state) {
     assert_int_equal(selkie_node_leave(network.members[0].node, SELKIE_S(5)), 0);
     network_run(&network, SELKIE_S(4));
     assert_int_equal(age_of(0, SELKIE_MEMBER_LEFT), SELKIE_S(4));
-    network_free(&network);
 }
 
 static void send_junk(unsigned from, unsigned count, uint64_t pause_us) {
@@ -70,7 +60,7 @@ static void send_junk(unsigned from, unsigned count, uint64_t pause_us) {
 static void a_bad_datagram_is_counted_and_logged_with_backoff(void **state) {
     (void)state;
     struct selkie_node_stats stats;
-    form(2, 2);
+    form_cluster(2, 2);
     struct member *member = &network.members[0];
     member->log_count = 0;
     send_junk(0, 20000, SELKIE_MS(1));
@@ -92,12 +82,11 @@ static void a_bad_datagram_is_counted_and_logged_with_backoff(void **state) {
     member->log_count = 0;
     send_junk(0, 2, SELKIE_S(1)); /* and the backoff has been reset */
     assert_int_equal(member->log_count, 2);
-    network_free(&network);
 }
 
 static void a_pause_is_not_blamed_on_others(void **state) {
     (void)state;
-    form(10, 4);
+    form_cluster(10, 4);
     network_run(&network, SELKIE_S(30));
     network.members[4].paused_until = network.now + SELKIE_S(60);
     network_run(&network, SELKIE_S(60));
@@ -109,7 +98,6 @@ static void a_pause_is_not_blamed_on_others(void **state) {
     }
     assert_int_equal(network_logged(&network, 4, "this process did not run for a while: "), 1);
     assert_int_equal(network_logged(&network, 3, "this process did not run for a while"), 0);
-    network_free(&network);
 }
 
 /* A node without a key runs at 127.0.0.1. The system does not send from there to other machines. */
@@ -155,11 +143,11 @@ static void a_node_on_loopback_says_why_it_does_not_reach_others(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(round_trips_are_timed),
-        cmocka_unit_test(members_have_their_status_since_a_known_time),
-        cmocka_unit_test(a_bad_datagram_is_counted_and_logged_with_backoff),
-        cmocka_unit_test(a_pause_is_not_blamed_on_others),
-        cmocka_unit_test(a_node_on_loopback_says_why_it_does_not_reach_others),
+        NETWORK_TEST(round_trips_are_timed),
+        NETWORK_TEST(members_have_their_status_since_a_known_time),
+        NETWORK_TEST(a_bad_datagram_is_counted_and_logged_with_backoff),
+        NETWORK_TEST(a_pause_is_not_blamed_on_others),
+        NETWORK_TEST(a_node_on_loopback_says_why_it_does_not_reach_others),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,6 +1,6 @@
 /* Every accepted event reaches each connected member exactly once: under load, with faults, and from a sender whose
  * clock is behind. SELKIE_EVENT_SEEDS=100 tries more faults; SELKIE_EVENT_RATES=1 measures the rate for each size. */
-#include "common/network.h"
+#include "node/fixture.h"
 
 #include "node/core/state.h"
 #include "node/transport/envelope.h"
@@ -12,7 +12,6 @@
 
 enum { MEMBERS_MAX = 20, ACCEPTED_MAX = 32768, LARGEST = 1023 };
 
-static struct network network;
 static unsigned char deliveries[MEMBERS_MAX][ACCEPTED_MAX];
 static uint32_t accepted, refused;
 static unsigned failure_percent; /* of allocations */
@@ -262,7 +261,6 @@ static void a_joining_sender_refuses_what_it_cannot_send(void **state) {
     start_until_joined(1, "10.0.0.1");
     assert_int_equal(selkie_node_send_event(network.members[1].node, "e", payload, sizeof payload),
                      SELKIE_NODE_E_EVENT_TOO_LARGE);
-    network_free(&network);
 }
 
 /* Rules: P32.8 */
@@ -458,27 +456,27 @@ static void measure_rates(void **state) {
 }
 
 int main(void) {
-    const struct CMUnitTest measurements[] = {cmocka_unit_test(measure_rates)};
+    const struct CMUnitTest measurements[] = {NETWORK_TEST(measure_rates)};
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(large_events_at_a_high_rate_all_arrive),
-        cmocka_unit_test(a_few_large_events_arrive_by_gossip),
-        cmocka_unit_test(simultaneous_bursts_of_all_members_arrive),
-        cmocka_unit_test(the_documented_rates_are_never_refused),
-        cmocka_unit_test(a_host_clock_that_starts_at_zero_does_not_lift_the_limit),
-        cmocka_unit_test(gossip_stops_when_the_other_members_are_gone),
-        cmocka_unit_test(events_survive_loss_duplicates_and_failing_allocations),
-        cmocka_unit_test(a_member_catches_up_on_a_full_log_after_an_outage),
-        cmocka_unit_test(a_joining_sender_refuses_what_it_cannot_send),
-        cmocka_unit_test(a_queued_event_outlasts_a_lack_of_memory),
-        cmocka_unit_test(a_sender_that_joins_a_busy_cluster_loses_nothing),
-        cmocka_unit_test(a_burst_sent_just_before_leaving_arrives),
-        cmocka_unit_test(an_event_sent_just_before_leaving_arrives),
-        cmocka_unit_test(events_of_a_first_member_that_restarts_without_seeds_arrive),
-        cmocka_unit_test(members_of_merged_clusters_exchange_events),
-        cmocka_unit_test(a_sender_waits_for_the_clock_however_long_it_takes),
-        cmocka_unit_test(events_of_a_paused_sender_reach_members_that_joined_meanwhile),
-        cmocka_unit_test(a_member_whose_snapshot_is_ahead_of_the_cluster_gets_events),
-        cmocka_unit_test(a_joining_member_does_not_take_the_base_of_a_later_one),
+        NETWORK_TEST(large_events_at_a_high_rate_all_arrive),
+        NETWORK_TEST(a_few_large_events_arrive_by_gossip),
+        NETWORK_TEST(simultaneous_bursts_of_all_members_arrive),
+        NETWORK_TEST(the_documented_rates_are_never_refused),
+        NETWORK_TEST(a_host_clock_that_starts_at_zero_does_not_lift_the_limit),
+        NETWORK_TEST(gossip_stops_when_the_other_members_are_gone),
+        NETWORK_TEST(events_survive_loss_duplicates_and_failing_allocations),
+        NETWORK_TEST(a_member_catches_up_on_a_full_log_after_an_outage),
+        NETWORK_TEST(a_joining_sender_refuses_what_it_cannot_send),
+        NETWORK_TEST(a_queued_event_outlasts_a_lack_of_memory),
+        NETWORK_TEST(a_sender_that_joins_a_busy_cluster_loses_nothing),
+        NETWORK_TEST(a_burst_sent_just_before_leaving_arrives),
+        NETWORK_TEST(an_event_sent_just_before_leaving_arrives),
+        NETWORK_TEST(events_of_a_first_member_that_restarts_without_seeds_arrive),
+        NETWORK_TEST(members_of_merged_clusters_exchange_events),
+        NETWORK_TEST(a_sender_waits_for_the_clock_however_long_it_takes),
+        NETWORK_TEST(events_of_a_paused_sender_reach_members_that_joined_meanwhile),
+        NETWORK_TEST(a_member_whose_snapshot_is_ahead_of_the_cluster_gets_events),
+        NETWORK_TEST(a_joining_member_does_not_take_the_base_of_a_later_one),
     };
     return getenv("SELKIE_EVENT_RATES") != NULL ? cmocka_run_group_tests(measurements, NULL, NULL)
                                                 : cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,6 +1,6 @@
 /* Events: every member gets each one once. SELKIE_EVENTS=100000, SELKIE_EVENTS_MEMBERS=1000 and
  * SELKIE_EVENTS_A_SECOND=100 measure others. */
-#include "common/network.h"
+#include "node/fixture.h"
 
 #include "node/core/state.h"
 #include "node/transport/envelope.h"
@@ -10,8 +10,6 @@
 #include <string.h>
 
 #include "common/test.h"
-
-static struct network network;
 
 static int send_number(unsigned member, uint32_t number) {
     return selkie_node_send_event(network.members[member].node, "number", &number, sizeof number);
@@ -132,7 +130,6 @@ static void a_new_member_gets_old_events_only_if_it_asks(void **state) {
     assert_int_equal(network.members[3].events, 10);
     assert_int_equal(network.members[4].events, 110);
     assert_int_equal(network.members[5].events, 0);
-    network_free(&network);
 }
 
 /* Most members that a new member can ask are just as new. */
@@ -175,7 +172,6 @@ static void events_of_a_lone_member_do_not_reach_a_later_member(void **state) {
     network_run(&network, SELKIE_MS(100));
     assert_int_equal(network.members[0].events, 11);
     assert_int_equal(network.members[1].events, 1);
-    network_free(&network);
 }
 
 /* Rules: P32.24, P33.7 */
@@ -191,7 +187,6 @@ static void a_restarted_member_gets_what_it_missed_if_it_asks(void **state) {
     network_start(&network, 3, "");
     network_run(&network, SELKIE_S(20));
     assert_int_equal(network.members[3].events, 30);
-    network_free(&network);
 }
 
 /* After thousands of events, a clock that starts at zero would make all events of the new member look old. */
@@ -216,7 +211,6 @@ static void events_of_a_new_member_are_delivered_at_once(void **state) {
         assert_int_equal(network.members[i].events, 2 * EVENTS_MAX + 1);
     }
     assert_int_equal(network.members[3].events, 1);
-    network_free(&network);
 }
 
 /* Rules: P32.22 */
@@ -235,7 +229,6 @@ static void both_sides_exchange_events_after_a_partition_heals(void **state) {
     for (unsigned i = 0; i < 10; i++) {
         assert_int_equal(network.members[i].events, 70);
     }
-    network_free(&network);
 }
 
 /* ---- Order ---- */
@@ -269,7 +262,6 @@ static void an_event_comes_after_those_that_its_sender_knew(void **state) {
     for (unsigned i = 0; i < 3; i++) {
         assert_int_equal(network.members[i].events, 301);
     }
-    network_free(&network);
 }
 
 /* ---- Bounds ---- */
@@ -329,7 +321,6 @@ static void name_and_payload_are_checked(void **state) {
     assert_int_equal(network.members[1].events, 2);
     assert_int_equal(selkie_node_leave(node, SELKIE_S(1)), 0);
     assert_int_equal(selkie_node_send_event(node, "a", "", 0), SELKIE_NODE_E_LEAVING);
-    network_free(&network);
 }
 
 /* ---- Malformed packets ---- */
@@ -358,22 +349,21 @@ static void corrupt_packets_do_no_harm(void **state) {
     for (unsigned i = 0; i < 5; i++) {
         assert_true(network.members[i].events >= 2000);
     }
-    network_free(&network);
 }
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_member_gets_each_event_once),
-        cmocka_unit_test(a_new_member_gets_old_events_only_if_it_asks),
-        cmocka_unit_test(many_new_members_get_no_old_events),
-        cmocka_unit_test(events_of_a_lone_member_do_not_reach_a_later_member),
-        cmocka_unit_test(a_restarted_member_gets_what_it_missed_if_it_asks),
-        cmocka_unit_test(events_of_a_new_member_are_delivered_at_once),
-        cmocka_unit_test(both_sides_exchange_events_after_a_partition_heals),
-        cmocka_unit_test(an_event_comes_after_those_that_its_sender_knew),
-        cmocka_unit_test(a_flood_is_refused_and_takes_bounded_memory),
-        cmocka_unit_test(name_and_payload_are_checked),
-        cmocka_unit_test(corrupt_packets_do_no_harm),
+        NETWORK_TEST(every_member_gets_each_event_once),
+        NETWORK_TEST(a_new_member_gets_old_events_only_if_it_asks),
+        NETWORK_TEST(many_new_members_get_no_old_events),
+        NETWORK_TEST(events_of_a_lone_member_do_not_reach_a_later_member),
+        NETWORK_TEST(a_restarted_member_gets_what_it_missed_if_it_asks),
+        NETWORK_TEST(events_of_a_new_member_are_delivered_at_once),
+        NETWORK_TEST(both_sides_exchange_events_after_a_partition_heals),
+        NETWORK_TEST(an_event_comes_after_those_that_its_sender_knew),
+        NETWORK_TEST(a_flood_is_refused_and_takes_bounded_memory),
+        NETWORK_TEST(name_and_payload_are_checked),
+        NETWORK_TEST(corrupt_packets_do_no_harm),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

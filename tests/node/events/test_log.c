@@ -1,5 +1,5 @@
 /* One node and the events that the test hands it: order, deduplication, retention, and the payloads of repair. */
-#include "common/network.h"
+#include "node/fixture.h"
 
 #include "node/core/state.h"
 #include "node/transport/envelope.h"
@@ -11,7 +11,6 @@
 
 enum { UNKNOWN_KIND = 9 };
 
-static struct network network;
 static selkie_node *node;
 static uint64_t times[16];   /* of the first events that member 0 delivered */
 static unsigned sent[256];   /* payloads of member 0, by kind */

@@ -1,5 +1,5 @@
 /* Markers: one member measures the propagation latency, and all members learn the result. */
-#include "common/network.h"
+#include "node/fixture.h"
 
 #include "node/core/codec.h"
 #include "node/core/state.h"
@@ -11,8 +11,6 @@
 
 #define MINUTE SELKIE_S(60)
 #define HOUR_MS UINT64_C(3600000)
-
-static struct network network;
 
 static void begin(unsigned count, uint64_t seed) {
     network_init(&network, count, seed);
@@ -99,7 +97,6 @@ static void all_members_have_the_same_delays_and_no_program_gets_an_event(void *
         assert_in_range(network.now - other.latest_at_us, 0, MINUTE);
         assert_int_equal(network.members[i].events, 0);
     }
-    network_free(&network);
 }
 
 /* Rules: P32.36 */
@@ -116,7 +113,6 @@ static void a_delay_is_a_round_trip(void **state) {
     assert_in_range(count, 7, 9);
     assert_in_range(histogram.sum_us, count * SELKIE_MS(120), count * SELKIE_MS(240));
     assert_in_range(histogram.latest_slowest_us, SELKIE_MS(120), SELKIE_MS(240));
-    network_free(&network);
 }
 
 static uint64_t event_sent_at, events_took_us;
@@ -148,7 +144,6 @@ static void a_sample_of_members_predicts_the_latency_of_real_events(void **state
     assert_in_range(delays_of(0), 3 * MINUTES, 7 * MINUTES);
     uint64_t real_us = events_took_us / MINUTES / (MEMBERS - 1), back_us = SELKIE_MS(15);
     assert_in_range(histogram_of(0).sum_us / delays_of(0) - back_us, real_us * 3 / 4, real_us * 5 / 4);
-    network_free(&network);
 }
 
 static void a_member_that_is_paused_shows_as_slow(void **state) {
@@ -160,7 +155,6 @@ static void a_member_that_is_paused_shows_as_slow(void **state) {
     network_run(&network, MINUTE + SELKIE_S(1));
     assert_in_range(histogram_of(0).latest_slowest_us, SELKIE_MS(1990), SELKIE_MS(2050));
     assert_int_equal(histogram_of(0).counts[8], 1);
-    network_free(&network);
 }
 
 static void prometheus_gets_a_histogram(void **state) {
@@ -183,7 +177,6 @@ static void prometheus_gets_a_histogram(void **state) {
                                  "selkie_propagation_seconds_bucket{le=\"+Inf\"} 7\n"
                                  "selkie_propagation_seconds_sum 41.005000\n"
                                  "selkie_propagation_seconds_count 7\n"));
-    network_free(&network);
 }
 
 /* ---- Choosing the sender ---- */
@@ -200,7 +193,6 @@ static void only_nodes_that_are_told_to_measure_send_markers(void **state) {
     network_run(&network, 3 * MINUTE);
     assert_int_equal(the_sender(), 3);
     assert_int_equal(learned_in(0, 5), 5 * 3);
-    network_free(&network);
 }
 
 /* Members that started later have clocks that are hours behind. */
@@ -222,7 +214,6 @@ static void another_member_takes_over_whatever_its_clock_says(void **state) {
         }
         assert_int_equal(learned_in(other, 2), 2 * (running - 1));
     }
-    network_free(&network);
 }
 
 static void members_that_only_take_part_follow_a_sender_whose_clock_is_behind(void **state) {
@@ -240,7 +231,6 @@ static void members_that_only_take_part_follow_a_sender_whose_clock_is_behind(vo
     network_start(&network, 2, "10.0.0.1");
     network_run(&network, 2 * MINUTE);
     assert_int_equal(learned_in(0, 2), 2 * 2);
-    network_free(&network);
 }
 
 /* Rules: P32.38 */
@@ -254,7 +244,6 @@ static void a_member_that_misses_one_marker_does_not_take_over(void **state) {
     network.loss_percent = 0;
     network_run(&network, 3 * MINUTE);
     assert_int_equal(the_sender(), sender);
-    network_free(&network);
 }
 
 static void each_part_of_a_partition_measures_and_afterwards_one_sender_remains(void **state) {
@@ -269,7 +258,6 @@ static void each_part_of_a_partition_measures_and_afterwards_one_sender_remains(
     network_run(&network, 3 * MINUTE);
     assert_int_equal(count_senders(), 1);
     assert_int_equal(learned_in(0, 2), 2 * 5);
-    network_free(&network);
 }
 
 /* Rules: P32.37 */
@@ -287,7 +275,6 @@ static void of_members_that_send_at_once_one_remains(void **state) {
     for (unsigned i = 0; i < network.count; i++) {
         assert_int_equal(selkie_broadcasts_backlog(network.members[i].node->engine), 0);
     }
-    network_free(&network);
 }
 
 static void the_period_is_checked(void **state) {
@@ -297,7 +284,6 @@ static void the_period_is_checked(void **state) {
     assert_int_equal(network_try(&network, 0, NULL), SELKIE_NODE_E_INVALID);
     network.options.propagation_every_us = UINT64_MAX;
     assert_int_equal(network_try(&network, 0, NULL), SELKIE_NODE_E_INVALID);
-    network_free(&network);
 }
 
 /* ---- What it costs ---- */
@@ -337,7 +323,6 @@ static void events_do_not_wait_for_markers_that_a_member_missed(void **state) {
     for (unsigned i = 0; i < network.count; i++) {
         assert_int_equal(network.members[i].events, 1);
     }
-    network_free(&network);
 }
 
 /* ---- Input from other members ---- */
@@ -366,7 +351,6 @@ static void only_confirmations_of_the_latest_marker_count_and_not_too_many(void 
         confirm(sender, propagation->latest.id, 9);
     }
     assert_int_equal(learned_in(0, 1), DELAYS_MAX);
-    network_free(&network);
 }
 
 /* A marker is valid only in gossip. */
@@ -381,7 +365,6 @@ static void a_marker_that_repair_brings_is_ignored(void **state) {
     send_payload(0, payload, sizeof payload);
     assert_int_equal(node->events.log.count, 1);
     assert_int_not_equal(node->propagation.latest.id, id);
-    network_free(&network);
 }
 
 /* Later versions understand these bytes, too. */
@@ -399,7 +382,6 @@ static void a_marker_of_this_version_is_understood(void **state) {
     network_run(&network, SELKIE_S(2));
     assert_int_equal(delays_of(0), 2);
     assert_int_equal(histogram_of(0).sum_us, SELKIE_MS(307));
-    network_free(&network);
 }
 
 static bool expect_member(struct network *where, struct datagram *datagram) {
@@ -421,29 +403,28 @@ static void a_forged_marker_reaches_no_stranger_and_does_not_end_the_measuring(v
     network_run(&network, 4 * MINUTE);
     assert_int_equal(histogram_of(0).counts[SELKIE_PROPAGATION_BUCKETS - 1], DELAYS_MAX);
     assert_int_equal(learned_in(0, 2), 2 * 2);
-    network_free(&network);
 }
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(all_members_have_the_same_delays_and_no_program_gets_an_event),
-        cmocka_unit_test(a_delay_is_a_round_trip),
-        cmocka_unit_test(a_sample_of_members_predicts_the_latency_of_real_events),
-        cmocka_unit_test(a_member_that_is_paused_shows_as_slow),
-        cmocka_unit_test(prometheus_gets_a_histogram),
-        cmocka_unit_test(only_nodes_that_are_told_to_measure_send_markers),
-        cmocka_unit_test(another_member_takes_over_whatever_its_clock_says),
-        cmocka_unit_test(members_that_only_take_part_follow_a_sender_whose_clock_is_behind),
-        cmocka_unit_test(a_member_that_misses_one_marker_does_not_take_over),
-        cmocka_unit_test(each_part_of_a_partition_measures_and_afterwards_one_sender_remains),
-        cmocka_unit_test(of_members_that_send_at_once_one_remains),
-        cmocka_unit_test(the_period_is_checked),
-        cmocka_unit_test(markers_cost_few_bytes_and_neither_memory_nor_snapshots),
-        cmocka_unit_test(events_do_not_wait_for_markers_that_a_member_missed),
-        cmocka_unit_test(only_confirmations_of_the_latest_marker_count_and_not_too_many),
-        cmocka_unit_test(a_marker_that_repair_brings_is_ignored),
-        cmocka_unit_test(a_marker_of_this_version_is_understood),
-        cmocka_unit_test(a_forged_marker_reaches_no_stranger_and_does_not_end_the_measuring),
+        NETWORK_TEST(all_members_have_the_same_delays_and_no_program_gets_an_event),
+        NETWORK_TEST(a_delay_is_a_round_trip),
+        NETWORK_TEST(a_sample_of_members_predicts_the_latency_of_real_events),
+        NETWORK_TEST(a_member_that_is_paused_shows_as_slow),
+        NETWORK_TEST(prometheus_gets_a_histogram),
+        NETWORK_TEST(only_nodes_that_are_told_to_measure_send_markers),
+        NETWORK_TEST(another_member_takes_over_whatever_its_clock_says),
+        NETWORK_TEST(members_that_only_take_part_follow_a_sender_whose_clock_is_behind),
+        NETWORK_TEST(a_member_that_misses_one_marker_does_not_take_over),
+        NETWORK_TEST(each_part_of_a_partition_measures_and_afterwards_one_sender_remains),
+        NETWORK_TEST(of_members_that_send_at_once_one_remains),
+        NETWORK_TEST(the_period_is_checked),
+        NETWORK_TEST(markers_cost_few_bytes_and_neither_memory_nor_snapshots),
+        NETWORK_TEST(events_do_not_wait_for_markers_that_a_member_missed),
+        NETWORK_TEST(only_confirmations_of_the_latest_marker_count_and_not_too_many),
+        NETWORK_TEST(a_marker_that_repair_brings_is_ignored),
+        NETWORK_TEST(a_marker_of_this_version_is_understood),
+        NETWORK_TEST(a_forged_marker_reaches_no_stranger_and_does_not_end_the_measuring),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

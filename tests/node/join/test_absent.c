@@ -1,6 +1,6 @@
 /* Members that do not come back after a restart of the whole cluster. */
 #include "common/memory.h"
-#include "common/network.h"
+#include "node/fixture.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -8,8 +8,6 @@
 #include "common/test.h"
 
 enum { MEMBERS = 6, ABSENT = 4, SPARE = 5 /* it does not run at first */ };
-
-static struct network network;
 
 static void start(unsigned member, unsigned name, const char *seeds) {
     char text[20];
@@ -72,7 +70,6 @@ static void a_member_that_does_not_come_back_has_failed(void **state) {
     for (unsigned i = 0; i < ABSENT; i++) {
         assert_int_equal(network_status(&network, i, ABSENT), SELKIE_MEMBER_ALIVE);
     }
-    network_free(&network);
 }
 
 static void a_member_that_left_is_not_listed(void **state) {
@@ -91,7 +88,6 @@ static void a_member_that_left_is_not_listed(void **state) {
     network_run(&network, SELKIE_S(300));
     assert_int_equal(network_status(&network, 0, ABSENT), -1);
     assert_int_equal(network.members[0].changes[SELKIE_NODE_FAILED], 0);
-    network_free(&network);
 }
 
 /* Rules: P31.8, P33.9 */
@@ -115,7 +111,6 @@ static void a_member_that_left_while_the_node_was_down_is_not_marked_failed(void
     assert_int_equal(member.status, SELKIE_MEMBER_LEFT);
     assert_string_equal(member.name, "node 4");
     assert_int_equal(network.members[0].answers, 0);
-    network_free(&network);
 }
 
 /* Rules: P33.9 */
@@ -131,7 +126,6 @@ static void a_node_that_stays_alone_lists_all_others(void **state) {
         assert_int_equal(network_status(&network, 0, i), SELKIE_MEMBER_FAILED);
     }
     assert_int_equal(network.members[0].changes[SELKIE_NODE_FAILED], ABSENT);
-    network_free(&network);
 }
 
 static void a_member_that_returns_at_another_address_is_replaced(void **state) {
@@ -146,7 +140,6 @@ static void a_member_that_returns_at_another_address_is_replaced(void **state) {
         assert_int_equal(network.members[i].changes[SELKIE_NODE_FORGOTTEN], 1);
         assert_int_equal(network.members[i].changes[SELKIE_NODE_UPDATED], 1);
     }
-    network_free(&network);
 }
 
 /* Each allocation of one of the nodes fails in turn. */
@@ -175,12 +168,12 @@ static void an_absent_member_is_listed_despite_a_failed_allocation(void **state)
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_member_that_does_not_come_back_has_failed),
-        cmocka_unit_test(a_member_that_left_is_not_listed),
-        cmocka_unit_test(a_member_that_left_while_the_node_was_down_is_not_marked_failed),
-        cmocka_unit_test(a_node_that_stays_alone_lists_all_others),
-        cmocka_unit_test(a_member_that_returns_at_another_address_is_replaced),
-        cmocka_unit_test(an_absent_member_is_listed_despite_a_failed_allocation),
+        NETWORK_TEST(a_member_that_does_not_come_back_has_failed),
+        NETWORK_TEST(a_member_that_left_is_not_listed),
+        NETWORK_TEST(a_member_that_left_while_the_node_was_down_is_not_marked_failed),
+        NETWORK_TEST(a_node_that_stays_alone_lists_all_others),
+        NETWORK_TEST(a_member_that_returns_at_another_address_is_replaced),
+        NETWORK_TEST(an_absent_member_is_listed_despite_a_failed_allocation),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

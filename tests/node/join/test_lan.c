@@ -1,5 +1,5 @@
 /* LAN discovery, with the seed `lan`. */
-#include "common/network.h"
+#include "node/fixture.h"
 
 #include <string.h>
 
@@ -8,7 +8,6 @@
 enum { QUESTION = 3 }; /* the first byte of a discovery request */
 
 static const unsigned char keys[2][SELKIE_KEY_SIZE] = {{1, 2, 3}, {4, 5, 6}};
-static struct network network;
 
 static void begin(unsigned count, uint64_t seed) {
     network_init(&network, count, seed);
@@ -37,7 +36,6 @@ static void a_newcomer_finds_the_cluster(void **state) {
     network_run(&network, SELKIE_S(60));
     network_start(&network, 19, "lan");
     assert_true(network_until_agreed(&network, SELKIE_S(2)) <= SELKIE_S(2));
-    network_free(&network);
 }
 
 /* No node knows another. They must not form several clusters. */
@@ -78,7 +76,6 @@ static void clusters_merge_when_their_networks_are_connected(void **state) {
     assert_int_equal(active(9), 4);
     network.partition = 0;
     assert_true(network_until_agreed(&network, SELKIE_S(60)) <= SELKIE_S(60));
-    network_free(&network);
 }
 
 /* The last members have addresses 10.0.1.x, and only they receive the requests on that network. */
@@ -105,7 +102,6 @@ static void a_newcomer_finds_the_few_members_on_its_network(void **state) {
     network.on_datagram = is_heard;
     network_start(&network, NEWCOMER, "lan");
     assert_true(network_until_agreed(&network, SELKIE_S(2)) <= SELKIE_S(2));
-    network_free(&network);
 }
 
 /* ---- When nodes ask, and who answers ---- */
@@ -130,7 +126,6 @@ static void a_node_asks_often_while_alone_and_rarely_afterwards(void **state) {
         network_run(&network, SELKIE_MS(100));
         assert_int_equal(network.searches, i + 1);
     }
-    network_free(&network);
 }
 
 static uint64_t greetings_sent(void) {
@@ -154,7 +149,6 @@ static void members_do_not_answer_each_other(void **state) {
     network_run(&network, SELKIE_S(600));
     assert_true(network.searches > 0);
     assert_int_equal(greetings_sent(), greetings);
-    network_free(&network);
 }
 
 /* ---- Others on the network ---- */
@@ -171,7 +165,6 @@ static void clusters_with_other_keys_ignore_each_other(void **state) {
         assert_int_equal(active(i), 2);
         assert_int_equal(network_logged(&network, i, "ignored"), 0);
     }
-    network_free(&network);
 }
 
 /* Rules: P31.29 */
@@ -179,7 +172,6 @@ static void without_a_key_lan_is_refused(void **state) {
     (void)state;
     network_init(&network, 1, 1);
     assert_int_equal(network_try(&network, 0, "lan"), SELKIE_NODE_E_NO_KEY);
-    network_free(&network);
 }
 
 /* Rules: P31.29 */
@@ -194,7 +186,6 @@ static void nodes_without_this_seed_neither_ask_nor_answer(void **state) {
     assert_true(network.searches > 5);
     assert_int_equal(active(2), 0);
     assert_int_equal(network_logged(&network, 2, "no answer from the seed: lan"), 1);
-    network_free(&network);
 }
 
 /* ---- Recorded packets ---- */
@@ -250,7 +241,6 @@ static void a_replayed_request_is_not_amplified(void **state) {
     print_message("%.1f of 100 members answer a question\n", (double)answers / 50);
     assert_true(answers >= 50);
     assert_int_equal(active(0), 99);
-    network_free(&network);
 }
 
 /* The only reply of member 1 is captured, and replayed at once from other addresses. */
@@ -274,22 +264,21 @@ static void a_replayed_reply_is_not_amplified(void **state) {
     network_run(&network, SELKIE_S(30));
     assert_in_range(bytes_to_victims, 1, 10 * recorded.size);
     assert_int_equal(active(0), 1);
-    network_free(&network);
 }
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_newcomer_finds_the_cluster),
-        cmocka_unit_test(nodes_that_start_at_once_form_one_cluster),
-        cmocka_unit_test(clusters_merge_when_their_networks_are_connected),
-        cmocka_unit_test(a_newcomer_finds_the_few_members_on_its_network),
-        cmocka_unit_test(clusters_with_other_keys_ignore_each_other),
-        cmocka_unit_test(without_a_key_lan_is_refused),
-        cmocka_unit_test(nodes_without_this_seed_neither_ask_nor_answer),
-        cmocka_unit_test(a_replayed_request_is_not_amplified),
-        cmocka_unit_test(a_replayed_reply_is_not_amplified),
-        cmocka_unit_test(a_node_asks_often_while_alone_and_rarely_afterwards),
-        cmocka_unit_test(members_do_not_answer_each_other),
+        NETWORK_TEST(a_newcomer_finds_the_cluster),
+        NETWORK_TEST(nodes_that_start_at_once_form_one_cluster),
+        NETWORK_TEST(clusters_merge_when_their_networks_are_connected),
+        NETWORK_TEST(a_newcomer_finds_the_few_members_on_its_network),
+        NETWORK_TEST(clusters_with_other_keys_ignore_each_other),
+        NETWORK_TEST(without_a_key_lan_is_refused),
+        NETWORK_TEST(nodes_without_this_seed_neither_ask_nor_answer),
+        NETWORK_TEST(a_replayed_request_is_not_amplified),
+        NETWORK_TEST(a_replayed_reply_is_not_amplified),
+        NETWORK_TEST(a_node_asks_often_while_alone_and_rarely_afterwards),
+        NETWORK_TEST(members_do_not_answer_each_other),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

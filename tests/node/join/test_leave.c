@@ -1,19 +1,11 @@
 /* Graceful leave: other members confirm it, and report the member as left. */
-#include "common/network.h"
+#include "node/fixture.h"
 #include "node/incast.h"
 
 #include "node/core/codec.h"
 #include "node/core/state.h"
 
 #include "common/test.h"
-
-static struct network network;
-
-static void form(unsigned count, uint64_t seed) {
-    network_init(&network, count, seed);
-    network_start_all(&network, "10.0.0.1");
-    assert_true(network_until_agreed(&network, SELKIE_S(5)) <= SELKIE_S(5));
-}
 
 static void end_when_left(unsigned member) {
     assert_true(network.members[member].left);
@@ -22,7 +14,7 @@ static void end_when_left(unsigned member) {
 
 static void others_know_when_leaving_is_done(void **state) {
     (void)state;
-    form(10, 1);
+    form_cluster(10, 1);
     uint64_t begin = network.now;
     assert_int_equal(selkie_node_leave(network.members[3].node, SELKIE_S(5)), 0);
     assert_int_equal(selkie_node_leave(network.members[3].node, SELKIE_S(5)), SELKIE_NODE_E_LEAVING);
@@ -41,7 +33,6 @@ static void others_know_when_leaving_is_done(void **state) {
     }
     assert_int_equal(network.members[0].changes[SELKIE_NODE_LEFT], 1);
     assert_int_equal(network.members[0].changes[SELKIE_NODE_FAILED], 0);
-    network_free(&network);
 }
 
 static bool is_not_for_member_1(struct network *net, struct datagram *datagram) {
@@ -51,7 +42,7 @@ static bool is_not_for_member_1(struct network *net, struct datagram *datagram) 
 /* While nothing reaches the node, its engine uses up all transmissions of the leave update. */
 static void a_leave_is_confirmed_even_after_the_last_leave_update(void **state) {
     (void)state;
-    form(3, 7);
+    form_cluster(3, 7);
     network.on_datagram = is_not_for_member_1;
     assert_int_equal(selkie_node_leave(network.members[1].node, SELKIE_S(10)), 0);
     while (selkie_leave_pending(network.members[1].node->engine)) {
@@ -62,7 +53,6 @@ static void a_leave_is_confirmed_even_after_the_last_leave_update(void **state) 
     network.on_datagram = NULL;
     network_run(&network, SELKIE_S(1));
     assert_true(network.members[1].left && network.members[1].heard);
-    network_free(&network);
 }
 
 static void end_when_it_left(struct member *member, enum selkie_node_change change) {
@@ -76,7 +66,7 @@ static void end_when_it_left(struct member *member, enum selkie_node_change chan
 
 /* The first `leaving` members leave at once, and each stops as soon as it may. Returns how long that took. */
 static uint64_t leave_together(unsigned count, unsigned leaving, uint64_t seed) {
-    form(count, seed);
+    form_cluster(count, seed);
     network_run(&network, SELKIE_S(2));
     network.on_change = end_when_it_left;
     uint64_t begin = network.now;
@@ -99,7 +89,6 @@ static void most_of_a_cluster_leaves_at_once(void **state) {
         assert_int_equal(network.members[i].changes[SELKIE_NODE_LEFT], 68);
         assert_int_equal(network.members[i].changes[SELKIE_NODE_FAILED], 0);
     }
-    network_free(&network);
 }
 
 static void a_whole_cluster_leaves_at_once(void **state) {
@@ -112,7 +101,7 @@ static void a_whole_cluster_leaves_at_once(void **state) {
 
 static void an_unconfirmed_leave_times_out(void **state) {
     (void)state;
-    form(3, 3);
+    form_cluster(3, 3);
     network.loss_percent = 100;
     assert_int_equal(selkie_node_leave(network.members[1].node, SELKIE_S(2)), 0);
     network_run(&network, SELKIE_S(2) - 1);
@@ -120,13 +109,12 @@ static void an_unconfirmed_leave_times_out(void **state) {
     network_run(&network, 1);
     assert_true(network.members[1].left);
     assert_false(network.members[1].heard);
-    network_free(&network);
 }
 
 static void a_leave_without_a_timeout_waits_for_confirmation(void **state) {
     (void)state;
     for (unsigned below = 0; below < 2; below++) {
-        form(3, 3);
+        form_cluster(3, 3);
         network.loss_percent = 100;
         assert_int_equal(selkie_node_leave(network.members[1].node, UINT64_MAX - below), 0);
         network_run(&network, SELKIE_S(60));
@@ -150,7 +138,6 @@ static void a_node_that_was_evicted_reports_it(void **state) {
     network_run(&network, SELKIE_S(10));
     assert_int_equal(network_status(&network, 1, 1), SELKIE_MEMBER_FAILED);
     assert_int_equal(network_logged(&network, 1, "the other members consider this node failed"), 1);
-    network_free(&network);
 }
 
 static void a_lone_node_leaves_at_once(void **state) {
@@ -159,7 +146,6 @@ static void a_lone_node_leaves_at_once(void **state) {
     network_start(&network, 0, "");
     assert_int_equal(selkie_node_leave(network.members[0].node, SELKIE_S(2)), 0);
     assert_true(network.members[0].left && network.members[0].heard);
-    network_free(&network);
 }
 
 /* ---- Other members ---- */
@@ -219,7 +205,6 @@ static void a_member_that_still_runs_comes_back(void **state) {
     assert_int_equal(network_status(&network, 7, 4), SELKIE_MEMBER_LEFT);
     network_run(&network, SELKIE_S(10));
     assert_true(all_see(4, SELKIE_MEMBER_ALIVE));
-    network_free(&network);
 }
 
 static void only_other_members_can_be_declared_left(void **state) {
@@ -232,23 +217,22 @@ static void only_other_members_can_be_declared_left(void **state) {
     assert_int_equal(force(0, 2), SELKIE_NODE_E_UNKNOWN_MEMBER);
     assert_int_equal(selkie_node_leave(network.members[0].node, SELKIE_S(1)), 0);
     assert_int_equal(force(0, 1), SELKIE_NODE_E_LEAVING);
-    network_free(&network);
 }
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(others_know_when_leaving_is_done),
-        cmocka_unit_test(a_leave_is_confirmed_even_after_the_last_leave_update),
-        cmocka_unit_test(most_of_a_cluster_leaves_at_once),
-        cmocka_unit_test(a_whole_cluster_leaves_at_once),
-        cmocka_unit_test(an_unconfirmed_leave_times_out),
-        cmocka_unit_test(a_leave_without_a_timeout_waits_for_confirmation),
-        cmocka_unit_test(a_node_that_was_evicted_reports_it),
-        cmocka_unit_test(a_lone_node_leaves_at_once),
-        cmocka_unit_test(a_failed_member_can_be_declared_left),
-        cmocka_unit_test(the_members_of_a_large_cluster_are_notified_in_batches),
-        cmocka_unit_test(a_member_that_still_runs_comes_back),
-        cmocka_unit_test(only_other_members_can_be_declared_left),
+        NETWORK_TEST(others_know_when_leaving_is_done),
+        NETWORK_TEST(a_leave_is_confirmed_even_after_the_last_leave_update),
+        NETWORK_TEST(most_of_a_cluster_leaves_at_once),
+        NETWORK_TEST(a_whole_cluster_leaves_at_once),
+        NETWORK_TEST(an_unconfirmed_leave_times_out),
+        NETWORK_TEST(a_leave_without_a_timeout_waits_for_confirmation),
+        NETWORK_TEST(a_node_that_was_evicted_reports_it),
+        NETWORK_TEST(a_lone_node_leaves_at_once),
+        NETWORK_TEST(a_failed_member_can_be_declared_left),
+        NETWORK_TEST(the_members_of_a_large_cluster_are_notified_in_batches),
+        NETWORK_TEST(a_member_that_still_runs_comes_back),
+        NETWORK_TEST(only_other_members_can_be_declared_left),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -73,7 +73,6 @@ static void a_node_reports_each_state(void **state) {
     leave();
     assert_string_equal(states, "joining joined alone joined leaving left");
     assert_string_equal(selkie_node_state_name((enum selkie_node_state)5), "unknown");
-    ledger_free();
 }
 
 /* Rules: P37.1 */
@@ -97,7 +96,6 @@ static void a_name_that_leads_to_the_node_itself_ends_the_wait(void **state) {
     start("seed");
     ledger_run(SELKIE_MS(100));
     assert_int_equal(selkie_node_get_state(ledger_node(0)), SELKIE_NODE_STATE_ALONE);
-    ledger_free();
 }
 
 /* Rules: P37.2 */
@@ -114,7 +112,6 @@ static void a_node_is_alone_if_no_seed_answers_in_time(void **state) {
     assert_int_equal(selkie_node_join(ledger_node(0), "10.0.0.2"), 0);
     ledger_run(SELKIE_S(1));
     assert_string_equal(states, "joining alone joining joined");
-    ledger_free();
 }
 
 static void the_join_timeout_is_limited(void **state) {
@@ -122,7 +119,6 @@ static void the_join_timeout_is_limited(void **state) {
     form_others(1);
     ledger.network.options.join_timeout_us = SELKIE_NODE_JOIN_TIMEOUT_MAX + 1;
     assert_int_equal(network_try(&ledger.network, 0, NULL), SELKIE_NODE_E_INVALID);
-    ledger_free();
 }
 
 /* Rules: P37.2 */
@@ -166,7 +162,6 @@ static void messages_wait_for_the_join_and_keep_their_order(void **state) {
     ledger_run(SELKIE_S(1));
     assert_string_equal(ledger_received(1), "1 2 3");
     assert_int_equal(selkie_node_undelivered(ledger_node(0)), 0);
-    ledger_free();
 }
 
 static void greet(struct member *member, enum selkie_node_change change) {
@@ -184,7 +179,6 @@ static void a_message_to_a_new_member_does_not_overtake_one_to_all(void **state)
     assert_int_equal(ledger_send_to_all(0), 0);
     ledger_run(SELKIE_S(1));
     assert_string_equal(ledger_received(1), "1 2");
-    ledger_free();
 }
 
 static void waiting_messages_are_limited(void **state) {
@@ -195,7 +189,6 @@ static void waiting_messages_are_limited(void **state) {
     assert_int_equal(ledger_send_to_owner(1, 60000), 0);
     assert_int_equal(ledger_send_to_all(60000), 0);
     assert_int_equal(ledger_send_to_owner(1, 60000), SELKIE_NODE_E_BUSY);
-    ledger_free();
 }
 
 /* ---- Leaving ---- */
@@ -215,7 +208,6 @@ static void a_script_that_starts_sends_and_leaves_delivers_everything(void **sta
     assert_int_equal(events_at_others, 1);
     assert_int_equal(undelivered_when_left, 0);
     assert_int_equal(network_status(&ledger.network, 1, 0), SELKIE_MEMBER_LEFT);
-    ledger_free();
 }
 
 /* Rules: P37.5 */
@@ -226,7 +218,6 @@ static void a_script_that_only_sends_an_event_delivers_it(void **state) {
     assert_int_equal(selkie_node_send_event(ledger_node(0), "done", NULL, 0), 0);
     leave();
     assert_int_equal(events_at_others, 2);
-    ledger_free();
 }
 
 static void a_joining_node_with_nothing_to_send_leaves_at_once(void **state) {
@@ -237,7 +228,6 @@ static void a_joining_node_with_nothing_to_send_leaves_at_once(void **state) {
     assert_string_equal(states, "joining left");
     ledger_run(SELKIE_S(5));
     assert_int_equal(network_status(&ledger.network, 1, 0), -1);
-    ledger_free();
 }
 
 /* Rules: P37.5 */
@@ -254,7 +244,6 @@ static void a_leaving_node_waits_for_its_messages_to_an_address(void **state) {
     ledger_confirm(1, 1);
     ledger_run(SELKIE_MS(200));
     assert_int_equal(undelivered_when_left, 0);
-    ledger_free();
 }
 
 static void the_host_learns_what_was_not_delivered(void **state) {
@@ -276,7 +265,6 @@ static void the_host_learns_what_was_not_delivered(void **state) {
     assert_int_equal(ledger_send_to_owner(1, 0), 0);
     leave();
     assert_int_equal(undelivered_when_left, 1);
-    ledger_free();
 }
 
 /* ---- Leadership ---- */
@@ -333,22 +321,22 @@ static void a_leader_that_finishes_its_messages_is_replaced_meanwhile(void **sta
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_node_reports_each_state),
-        cmocka_unit_test(a_node_without_other_seeds_does_not_wait),
-        cmocka_unit_test(a_name_that_leads_to_the_node_itself_ends_the_wait),
-        cmocka_unit_test(a_node_is_alone_if_no_seed_answers_in_time),
-        cmocka_unit_test(the_join_timeout_is_limited),
-        cmocka_unit_test(a_joined_node_knows_all_members_of_a_large_cluster),
-        cmocka_unit_test(messages_wait_for_the_join_and_keep_their_order),
-        cmocka_unit_test(a_message_to_a_new_member_does_not_overtake_one_to_all),
-        cmocka_unit_test(waiting_messages_are_limited),
-        cmocka_unit_test(a_script_that_starts_sends_and_leaves_delivers_everything),
-        cmocka_unit_test(a_script_that_only_sends_an_event_delivers_it),
-        cmocka_unit_test(a_joining_node_with_nothing_to_send_leaves_at_once),
-        cmocka_unit_test(a_leaving_node_waits_for_its_messages_to_an_address),
-        cmocka_unit_test(the_host_learns_what_was_not_delivered),
-        cmocka_unit_test(a_stalled_leader_steps_down),
-        cmocka_unit_test(a_leader_that_finishes_its_messages_is_replaced_meanwhile),
+        LEDGER_TEST(a_node_reports_each_state),
+        LEDGER_TEST(a_node_without_other_seeds_does_not_wait),
+        LEDGER_TEST(a_name_that_leads_to_the_node_itself_ends_the_wait),
+        LEDGER_TEST(a_node_is_alone_if_no_seed_answers_in_time),
+        LEDGER_TEST(the_join_timeout_is_limited),
+        LEDGER_TEST(a_joined_node_knows_all_members_of_a_large_cluster),
+        LEDGER_TEST(messages_wait_for_the_join_and_keep_their_order),
+        LEDGER_TEST(a_message_to_a_new_member_does_not_overtake_one_to_all),
+        LEDGER_TEST(waiting_messages_are_limited),
+        LEDGER_TEST(a_script_that_starts_sends_and_leaves_delivers_everything),
+        LEDGER_TEST(a_script_that_only_sends_an_event_delivers_it),
+        LEDGER_TEST(a_joining_node_with_nothing_to_send_leaves_at_once),
+        LEDGER_TEST(a_leaving_node_waits_for_its_messages_to_an_address),
+        LEDGER_TEST(the_host_learns_what_was_not_delivered),
+        LEDGER_TEST(a_stalled_leader_steps_down),
+        LEDGER_TEST(a_leader_that_finishes_its_messages_is_replaced_meanwhile),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

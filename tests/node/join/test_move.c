@@ -1,11 +1,9 @@
 /* Going on at another address. */
-#include "common/network.h"
+#include "node/fixture.h"
 
 #include "common/test.h"
 
 enum { MEMBERS = 10, MOVED = 4 };
-
-static struct network network;
 
 /* Moves the member to an address, in the node and in the network. Returns the node's result. */
 static int move(const char *text, uint64_t generation) {
@@ -67,7 +65,6 @@ static void a_member_whose_move_is_lost_in_the_network_reconnects(void **state) 
     network_run(&network, SELKIE_S(1));
     network.partition = 0;
     assert_true(network_until_agreed(&network, SELKIE_S(30)) <= SELKIE_S(30));
-    network_free(&network);
 }
 
 static void two_nodes_swap_their_addresses(void **state) {
@@ -103,7 +100,6 @@ static void unusable_addresses_are_refused(void **state) {
     assert_int_equal(move("10.0.0.5:7946", 1), 0); /* where it is */
     assert_int_equal(selkie_node_leave(network.members[MOVED].node, SELKIE_S(5)), 0);
     assert_int_equal(move("10.0.0.77:7946", 1), SELKIE_NODE_E_LEAVING);
-    network_free(&network);
 }
 
 static void a_node_without_a_key_stays_on_its_machine(void **state) {
@@ -114,7 +110,6 @@ static void a_node_without_a_key_stays_on_its_machine(void **state) {
     network_start(&network, MOVED, "");
     assert_int_equal(move("10.0.0.77:7946", 1), SELKIE_NODE_E_INSECURE);
     assert_int_equal(move("127.0.0.2:7946", 1), 0);
-    network_free(&network);
 }
 
 static void a_node_that_moved_off_loopback_sends_no_plaintext(void **state) {
@@ -135,7 +130,6 @@ static void a_node_that_moved_off_loopback_sends_no_plaintext(void **state) {
     assert_int_equal(selkie_node_set_plaintext(node, SELKIE_PLAINTEXT_SEND), SELKIE_NODE_E_INSECURE);
     assert_int_equal(move("127.0.0.1:7946", 1), 0);
     assert_int_equal(selkie_node_set_plaintext(node, SELKIE_PLAINTEXT_SEND), 0);
-    network_free(&network);
 }
 
 static void a_node_on_a_trusted_network_moves_without_a_key(void **state) {
@@ -145,7 +139,6 @@ static void a_node_on_a_trusted_network_moves_without_a_key(void **state) {
     network_start(&network, MOVED, "");
     assert_int_equal(move("10.0.0.77:7946", 1), 0);
     assert_int_equal(selkie_node_set_plaintext(network.members[MOVED].node, SELKIE_PLAINTEXT_SEND), 0);
-    network_free(&network);
 }
 
 static void a_node_without_an_address_waits_for_one(void **state) {
@@ -171,19 +164,18 @@ static void a_node_without_an_address_waits_for_one(void **state) {
         assert_int_equal(count, MEMBERS);
         assert_int_equal(network.members[i].changes[SELKIE_NODE_LEFT], 0);
     }
-    network_free(&network);
 }
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(all_members_follow_a_move_without_reporting_a_failure),
-        cmocka_unit_test(a_member_whose_move_is_lost_in_the_network_reconnects),
-        cmocka_unit_test(two_nodes_swap_their_addresses),
-        cmocka_unit_test(unusable_addresses_are_refused),
-        cmocka_unit_test(a_node_without_a_key_stays_on_its_machine),
-        cmocka_unit_test(a_node_that_moved_off_loopback_sends_no_plaintext),
-        cmocka_unit_test(a_node_on_a_trusted_network_moves_without_a_key),
-        cmocka_unit_test(a_node_without_an_address_waits_for_one),
+        NETWORK_TEST(all_members_follow_a_move_without_reporting_a_failure),
+        NETWORK_TEST(a_member_whose_move_is_lost_in_the_network_reconnects),
+        NETWORK_TEST(two_nodes_swap_their_addresses),
+        NETWORK_TEST(unusable_addresses_are_refused),
+        NETWORK_TEST(a_node_without_a_key_stays_on_its_machine),
+        NETWORK_TEST(a_node_that_moved_off_loopback_sends_no_plaintext),
+        NETWORK_TEST(a_node_on_a_trusted_network_moves_without_a_key),
+        NETWORK_TEST(a_node_without_an_address_waits_for_one),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,11 +1,9 @@
 /* A network outage of one host: it returns, perhaps at another address, and soon sees all other members alive. */
-#include "common/network.h"
+#include "node/fixture.h"
 
 #include "common/test.h"
 
 enum { MEMBERS = 10 };
-
-static struct network network;
 
 static bool sees_all_alive(unsigned member) {
     for (unsigned other = 0; other < network.count; other++) {

@@ -1,11 +1,9 @@
 /* Joining through seeds that start late, have other names and addresses, or are the node itself. */
-#include "common/network.h"
+#include "node/fixture.h"
 
 #include <string.h>
 
 #include "common/test.h"
-
-static struct network network;
 
 static void a_node_reports_which_seeds_are_silent(void **state) {
     (void)state;
@@ -24,7 +22,6 @@ static void a_node_reports_which_seeds_are_silent(void **state) {
     assert_false(seed.is_member);
     assert_in_range(seed.silent_for_us, SELKIE_S(29), SELKIE_S(30));
     assert_false(selkie_node_next_seed(network.members[1].node, &cursor, &seed));
-    network_free(&network);
 }
 
 /* Like a name that also has an unreachable IPv6 address. */
@@ -44,7 +41,6 @@ static void a_seed_is_a_member_if_one_of_its_addresses_leads_to_one(void **state
     assert_true(selkie_inet_same_address(&seed.address, &network.members[0].address));
     assert_true(selkie_node_next_seed(network.members[1].node, &cursor, &seed));
     assert_true(!seed.is_member && seed.silent_for_us > 0 && selkie_inet_port(&seed.address) == 0);
-    network_free(&network);
 }
 
 static void a_seed_may_advertise_another_address(void **state) {
@@ -55,7 +51,6 @@ static void a_seed_may_advertise_another_address(void **state) {
     network_start(&network, 0, "");
     network_start(&network, 1, "192.0.2.1:9000");
     assert_true(network_until_agreed(&network, SELKIE_S(2)) <= SELKIE_S(2));
-    network_free(&network);
 }
 
 static void all_addresses_of_a_name_are_seeds(void **state) {
@@ -70,7 +65,6 @@ static void all_addresses_of_a_name_are_seeds(void **state) {
     unsigned lookups = network.lookups;
     network_run(&network, SELKIE_S(60));
     assert_int_equal(network.lookups, lookups); /* all are members: nothing to resolve */
-    network_free(&network);
 }
 
 static void a_name_is_resolved_again_until_it_has_an_address(void **state) {
@@ -84,7 +78,6 @@ static void a_name_is_resolved_again_until_it_has_an_address(void **state) {
     network.names[0] = (struct name){.name = "seed.example", .count = 1};
     network.names[0].addresses[0] = network.members[0].address;
     assert_true(network_until_agreed(&network, SELKIE_S(10)) <= SELKIE_S(10));
-    network_free(&network);
 }
 
 static struct selkie_node_seed first_seed(unsigned member) {
@@ -117,7 +110,6 @@ static void a_node_reports_what_a_seed_resolved_to(void **state) {
     assert_null(first_seed(2).error);
     assert_int_equal(first_seed(2).address_count, 2);
     assert_int_equal(network_logged(&network, 2, "srv:_a.example: found 10.0.0.1:7946 and 1 more"), 1);
-    network_free(&network);
 }
 
 /* Like srv:_selkie._udp.example.com. Two records share an IP address. */
@@ -138,7 +130,6 @@ static void an_srv_seed_resolves_to_addresses_with_ports(void **state) {
     network_start(&network, 1, "");
     assert_true(network_until_agreed(&network, SELKIE_S(30)) <= SELKIE_S(30));
     assert_true(network.lookups > lookups);
-    network_free(&network);
 }
 
 static void seeds_without_a_port_use_the_default_port(void **state) {
@@ -149,7 +140,6 @@ static void seeds_without_a_port_use_the_default_port(void **state) {
     network.options.seed_port = 7946;
     network_start(&network, 1, "10.0.0.1");
     assert_true(network_until_agreed(&network, SELKIE_S(5)) <= SELKIE_S(5));
-    network_free(&network);
 }
 
 static void a_silent_seed_is_reported_soon_and_then_rarely(void **state) {
@@ -167,7 +157,6 @@ static void a_silent_seed_is_reported_soon_and_then_rarely(void **state) {
     network_run(&network, SELKIE_S(60));
     assert_int_equal(network_logged(&network, 1, "no answer from the seed"), before + 1);
     assert_int_equal(network_status(&network, 1, 0), SELKIE_MEMBER_FAILED);
-    network_free(&network);
 }
 
 static void nodes_with_keys_join_quickly_despite_packet_loss(void **state) {
@@ -221,7 +210,6 @@ static void a_node_that_others_cannot_reach_learns_why_it_is_alone(void **state)
         network_run(&network, SELKIE_S(10));
     }
     assert_int_equal(network_logged(&network, 1, complaint), before);
-    network_free(&network);
 }
 
 /* Packets are lost until the network heals. The last ones to the seed are queued, as in routers and kernels. */
@@ -238,16 +226,13 @@ static bool hold(struct network *where, struct datagram *datagram) {
 
 static void a_burst_of_replies_from_a_seed_causes_no_warning(void **state) {
     (void)state;
-    network_init(&network, 2, 21);
-    network_start_all(&network, "10.0.0.1");
-    assert_true(network_until_agreed(&network, SELKIE_S(5)) <= SELKIE_S(5));
+    form_cluster(2, 21);
     healed_at = network.now + SELKIE_S(30);
     network.on_datagram = hold;
     network_run(&network, SELKIE_S(30));
     assert_int_equal(network_status(&network, 1, 0), SELKIE_MEMBER_FAILED);
     assert_true(network_until_agreed(&network, SELKIE_S(20)) <= SELKIE_S(20));
     assert_int_equal(network_logged(&network, 1, "cannot reach this node"), 0);
-    network_free(&network);
 }
 
 /* Rules: P31.5 */
@@ -262,7 +247,6 @@ static void clusters_with_other_names_stay_apart(void **state) {
     assert_int_equal(network_status(&network, 0, 1), -1);
     assert_int_equal(network_status(&network, 1, 0), -1);
     assert_int_not_equal(network_logged(&network, 0, "ignored a packet of another cluster"), 0);
-    network_free(&network);
 }
 
 static void a_partitioned_cluster_heals(void **state) {
@@ -275,7 +259,6 @@ static void a_partitioned_cluster_heals(void **state) {
     assert_int_equal(network_status(&network, 0, 5), SELKIE_MEMBER_FAILED);
     network.partition = 0;
     assert_true(network_until_agreed(&network, SELKIE_S(15)) <= SELKIE_S(15));
-    network_free(&network);
 }
 
 /* ---- Seeds that lead to the node itself ---- */
@@ -319,7 +302,6 @@ static void nodes_join_through_a_balancer_that_first_picks_the_sender(void **sta
     assert_true(seed.is_self && !seed.is_member && seed.silent_for_us == 0);
     assert_true(selkie_inet_same_address(&seed.address, &service));
     assert_true(network_until_agreed(&network, SELKIE_S(300)) <= SELKIE_S(300));
-    network_free(&network);
 }
 
 static void a_node_that_is_its_own_seed_asks_rarely(void **state) {
@@ -353,7 +335,6 @@ static void a_name_that_resolves_only_to_the_node_is_resolved_again(void **state
     network.names[0].addresses[1] = network.members[1].address;
     network.names[0].count = 2;
     assert_true(network_until_agreed(&network, SELKIE_S(15)) <= SELKIE_S(15));
-    network_free(&network);
 }
 
 /* ---- Seeds that left ---- */
@@ -385,7 +366,6 @@ static void a_seed_that_left_causes_no_warning(void **state) {
     network_crash(&network, 0); /* which is a problem */
     network_run(&network, SELKIE_S(60));
     assert_int_equal(network_logged(&network, 1, "no answer from the seed"), 1);
-    network_free(&network);
 }
 
 /* ---- Formats ---- */
@@ -413,7 +393,6 @@ static void the_format_of_who_and_me_is_stable(void **state) {
     assert_int_equal(answer.size, sizeof me);
     assert_memory_equal(answer.bytes, me, sizeof me);
     assert_true(selkie_inet_same_address(&answer.to, &asker));
-    network_free(&network);
 }
 
 static int join(const char *seeds) {
@@ -445,31 +424,30 @@ static void invalid_seeds_are_refused(void **state) {
     }
     assert_int_equal(join(many), 0);
     assert_int_equal(join(strcat(many, "a")), SELKIE_NODE_E_TOO_MANY);
-    network_free(&network);
 }
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_node_reports_which_seeds_are_silent),
-        cmocka_unit_test(a_seed_is_a_member_if_one_of_its_addresses_leads_to_one),
-        cmocka_unit_test(a_seed_may_advertise_another_address),
-        cmocka_unit_test(all_addresses_of_a_name_are_seeds),
-        cmocka_unit_test(a_name_is_resolved_again_until_it_has_an_address),
-        cmocka_unit_test(a_node_reports_what_a_seed_resolved_to),
-        cmocka_unit_test(an_srv_seed_resolves_to_addresses_with_ports),
-        cmocka_unit_test(seeds_without_a_port_use_the_default_port),
-        cmocka_unit_test(a_silent_seed_is_reported_soon_and_then_rarely),
-        cmocka_unit_test(nodes_with_keys_join_quickly_despite_packet_loss),
-        cmocka_unit_test(a_node_that_others_cannot_reach_learns_why_it_is_alone),
-        cmocka_unit_test(a_burst_of_replies_from_a_seed_causes_no_warning),
-        cmocka_unit_test(clusters_with_other_names_stay_apart),
-        cmocka_unit_test(a_partitioned_cluster_heals),
-        cmocka_unit_test(nodes_join_through_a_balancer_that_first_picks_the_sender),
-        cmocka_unit_test(a_node_that_is_its_own_seed_asks_rarely),
-        cmocka_unit_test(a_name_that_resolves_only_to_the_node_is_resolved_again),
-        cmocka_unit_test(a_seed_that_left_causes_no_warning),
-        cmocka_unit_test(the_format_of_who_and_me_is_stable),
-        cmocka_unit_test(invalid_seeds_are_refused),
+        NETWORK_TEST(a_node_reports_which_seeds_are_silent),
+        NETWORK_TEST(a_seed_is_a_member_if_one_of_its_addresses_leads_to_one),
+        NETWORK_TEST(a_seed_may_advertise_another_address),
+        NETWORK_TEST(all_addresses_of_a_name_are_seeds),
+        NETWORK_TEST(a_name_is_resolved_again_until_it_has_an_address),
+        NETWORK_TEST(a_node_reports_what_a_seed_resolved_to),
+        NETWORK_TEST(an_srv_seed_resolves_to_addresses_with_ports),
+        NETWORK_TEST(seeds_without_a_port_use_the_default_port),
+        NETWORK_TEST(a_silent_seed_is_reported_soon_and_then_rarely),
+        NETWORK_TEST(nodes_with_keys_join_quickly_despite_packet_loss),
+        NETWORK_TEST(a_node_that_others_cannot_reach_learns_why_it_is_alone),
+        NETWORK_TEST(a_burst_of_replies_from_a_seed_causes_no_warning),
+        NETWORK_TEST(clusters_with_other_names_stay_apart),
+        NETWORK_TEST(a_partitioned_cluster_heals),
+        NETWORK_TEST(nodes_join_through_a_balancer_that_first_picks_the_sender),
+        NETWORK_TEST(a_node_that_is_its_own_seed_asks_rarely),
+        NETWORK_TEST(a_name_that_resolves_only_to_the_node_is_resolved_again),
+        NETWORK_TEST(a_seed_that_left_causes_no_warning),
+        NETWORK_TEST(the_format_of_who_and_me_is_stable),
+        NETWORK_TEST(invalid_seeds_are_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

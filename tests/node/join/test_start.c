@@ -1,12 +1,10 @@
 /* Many nodes start together: the time and traffic until all know every member with its name and tags. */
-#include "common/network.h"
+#include "node/fixture.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #include "common/test.h"
-
-static struct network network;
 
 static void write_role(char role[60], unsigned member) {
     snprintf(role, 60, "database %041u", member);

@@ -1,9 +1,7 @@
 /* The host reports ICMP errors for datagrams. */
-#include "common/network.h"
+#include "node/fixture.h"
 
 #include "common/test.h"
-
-static struct network network;
 
 static void begin(unsigned members) {
     network_init(&network, members, 1);
@@ -18,7 +16,6 @@ static void a_member_whose_machine_refuses_packets_is_suspect(void **state) {
     selkie_node_unreachable(network.members[0].node, &network.members[3].address);
     assert_int_equal(network_status(&network, 0, 3), SELKIE_MEMBER_SUSPECT);
     assert_int_equal(network.members[0].changes[SELKIE_NODE_SUSPECTED], 1);
-    network_free(&network);
 }
 
 /* Even if there is no third member to probe it indirectly. */
@@ -47,14 +44,13 @@ static void a_refusal_by_a_stranger_or_by_itself_changes_nothing(void **state) {
     selkie_node_unreachable(network.members[0].node, &network.members[0].address);
     assert_int_equal(network.members[0].changes[SELKIE_NODE_SUSPECTED], 0);
     assert_int_equal(network_status(&network, 0, 1), SELKIE_MEMBER_ALIVE);
-    network_free(&network);
 }
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_member_whose_machine_refuses_packets_is_suspect),
-        cmocka_unit_test(a_live_member_refutes_forged_refusals),
-        cmocka_unit_test(a_refusal_by_a_stranger_or_by_itself_changes_nothing),
+        NETWORK_TEST(a_member_whose_machine_refuses_packets_is_suspect),
+        NETWORK_TEST(a_live_member_refutes_forged_refusals),
+        NETWORK_TEST(a_refusal_by_a_stranger_or_by_itself_changes_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

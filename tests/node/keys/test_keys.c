@@ -1,5 +1,5 @@
 /* Encryption: datagrams without the key, key rotation in a running cluster, and replays. */
-#include "common/network.h"
+#include "node/fixture.h"
 
 #include "node/core/state.h"
 
@@ -8,7 +8,6 @@
 
 #include "common/test.h"
 
-static struct network network;
 static unsigned char keys[3][SELKIE_KEY_SIZE];
 
 static void use_keys(unsigned first, unsigned count) {
@@ -23,10 +22,6 @@ static void begin(unsigned count, uint64_t seed) {
     network_init(&network, count, seed);
     network.options.trusted_network = false;
     use_keys(0, 1);
-}
-
-static selkie_node *node(unsigned member) {
-    return network.members[member].node;
 }
 
 static void must_agree(uint64_t within_us) {
@@ -48,7 +43,6 @@ static void nodes_with_a_key_join_a_seed(void **state) {
     assert_true(took_us <= SELKIE_S(2));
     network_run(&network, SELKIE_S(60));
     must_fail_nobody();
-    network_free(&network);
 }
 
 static void a_bad_network_makes_no_member_fail(void **state) {
@@ -59,7 +53,6 @@ static void a_bad_network_makes_no_member_fail(void **state) {
     must_agree(SELKIE_S(10));
     network_run(&network, SELKIE_S(300));
     must_fail_nobody();
-    network_free(&network);
 }
 
 /* Member 2 does not have the key. */
@@ -90,14 +83,13 @@ static void packets_without_the_key_are_ignored(void **state) {
     network_start(&network, 2, "10.0.0.1");
     must_stay_alone("not encrypted, from 10.0.0.3:7946");
     assert_int_equal(network_status(&network, 0, 1), SELKIE_MEMBER_ALIVE);
-    network_free(&network);
 }
 
 /* ---- Changing keys ---- */
 
 static void for_all(int (*change)(selkie_node *node, const unsigned char *key), unsigned key) {
     for (unsigned i = 0; i < network.count; i++) {
-        assert_int_equal(change(node(i), keys[key]), 0);
+        assert_int_equal(change(node_of(i), keys[key]), 0);
         network_run(&network, SELKIE_S(1)); /* one after the other */
     }
 }
@@ -114,7 +106,6 @@ static void a_running_cluster_rotates_its_key(void **state) {
     network_run(&network, SELKIE_S(60));
     must_agree(0);
     must_fail_nobody();
-    network_free(&network);
 }
 
 /* The old key is compromised, so no member accepts it longer than it must: docs/security.md. */
@@ -127,9 +118,9 @@ static void a_stolen_key_is_replaced_member_by_member(void **state) {
         must_agree(SELKIE_S(5));
         for (unsigned i = 0; i < 20; i++) {
             network_run(&network, SELKIE_S(3));
-            assert_int_equal(selkie_node_add_key(node(i), keys[1]), 0);
-            assert_int_equal(selkie_node_use_key(node(i), keys[1]), 0);
-            assert_int_equal(selkie_node_remove_key(node(i), keys[0]), 0);
+            assert_int_equal(selkie_node_add_key(node_of(i), keys[1]), 0);
+            assert_int_equal(selkie_node_use_key(node_of(i), keys[1]), 0);
+            assert_int_equal(selkie_node_remove_key(node_of(i), keys[0]), 0);
         }
         uint64_t took_us = network_until_agreed(&network, SELKIE_S(60));
         longest_us = took_us > longest_us ? took_us : longest_us;
@@ -150,7 +141,6 @@ static void nodes_start_with_several_keys(void **state) {
     use_keys(1, 2);
     network_start(&network, 1, "10.0.0.1");
     must_agree(SELKIE_S(1));
-    network_free(&network);
 }
 
 /* The first half rotates as far as it can alone, and finishes after the partition heals. */
@@ -163,13 +153,12 @@ static void a_key_is_rotated_during_a_partition(void **state) {
     for_all(selkie_node_add_key, 1);
     network.partition = 3;
     for (unsigned i = 0; i < 3; i++) {
-        assert_int_equal(selkie_node_use_key(node(i), keys[1]), 0);
+        assert_int_equal(selkie_node_use_key(node_of(i), keys[1]), 0);
     }
     network_run(&network, SELKIE_S(120));
     assert_int_equal(network_status(&network, 0, 5), SELKIE_MEMBER_FAILED);
     network.partition = 0;
     must_agree(SELKIE_S(15));
-    network_free(&network);
 }
 
 /* Rules: P31.10, P31.11 */
@@ -177,22 +166,21 @@ static void keys_are_checked(void **state) {
     (void)state;
     begin(1, 6);
     network_start(&network, 0, "");
-    assert_int_equal(selkie_node_use_key(node(0), keys[1]), SELKIE_NODE_E_UNKNOWN_KEY);
-    assert_int_equal(selkie_node_remove_key(node(0), keys[1]), SELKIE_NODE_E_UNKNOWN_KEY);
-    assert_int_equal(selkie_node_remove_key(node(0), keys[0]), SELKIE_NODE_E_KEY_IN_USE);
-    assert_int_equal(selkie_node_add_key(node(0), keys[0]), 0);
-    assert_int_equal(node(0)->keys.count, 1);
+    assert_int_equal(selkie_node_use_key(node_of(0), keys[1]), SELKIE_NODE_E_UNKNOWN_KEY);
+    assert_int_equal(selkie_node_remove_key(node_of(0), keys[1]), SELKIE_NODE_E_UNKNOWN_KEY);
+    assert_int_equal(selkie_node_remove_key(node_of(0), keys[0]), SELKIE_NODE_E_KEY_IN_USE);
+    assert_int_equal(selkie_node_add_key(node_of(0), keys[0]), 0);
+    assert_int_equal(node_of(0)->keys.count, 1);
     unsigned char more[SELKIE_KEY_SIZE] = {0};
     for (more[0] = 1; more[0] < SELKIE_KEYS_MAX; more[0]++) {
-        assert_int_equal(selkie_node_add_key(node(0), more), 0);
+        assert_int_equal(selkie_node_add_key(node_of(0), more), 0);
     }
-    assert_int_equal(selkie_node_add_key(node(0), more), SELKIE_NODE_E_TOO_MANY);
+    assert_int_equal(selkie_node_add_key(node_of(0), more), SELKIE_NODE_E_TOO_MANY);
     more[0]--;
-    assert_int_equal(selkie_node_use_key(node(0), more), 0); /* the last key moves into the gap */
-    assert_int_equal(selkie_node_remove_key(node(0), keys[0]), 0);
-    assert_int_equal(selkie_node_remove_key(node(0), more), SELKIE_NODE_E_KEY_IN_USE);
-    assert_int_equal(selkie_node_set_plaintext(node(0), SELKIE_PLAINTEXT_SEND), SELKIE_NODE_E_INSECURE);
-    network_free(&network);
+    assert_int_equal(selkie_node_use_key(node_of(0), more), 0); /* the last key moves into the gap */
+    assert_int_equal(selkie_node_remove_key(node_of(0), keys[0]), 0);
+    assert_int_equal(selkie_node_remove_key(node_of(0), more), SELKIE_NODE_E_KEY_IN_USE);
+    assert_int_equal(selkie_node_set_plaintext(node_of(0), SELKIE_PLAINTEXT_SEND), SELKIE_NODE_E_INSECURE);
 }
 
 /* Rules: P31.6 */
@@ -207,14 +195,13 @@ static void a_plaintext_cluster_turns_encryption_on(void **state) {
                                                   SELKIE_PLAINTEXT_REFUSE};
     for (unsigned step = 0; step < 3; step++) {
         for (unsigned i = 0; i < network.count; i++) {
-            assert_int_equal(selkie_node_set_plaintext(node(i), steps[step]), 0);
-            assert_int_equal(selkie_node_add_key(node(i), keys[0]), 0);
+            assert_int_equal(selkie_node_set_plaintext(node_of(i), steps[step]), 0);
+            assert_int_equal(selkie_node_add_key(node_of(i), keys[0]), 0);
             network_run(&network, SELKIE_S(5));
         }
     }
     must_agree(0);
     must_fail_nobody();
-    network_free(&network);
 }
 
 /* ---- Replays ---- */
@@ -235,7 +222,7 @@ static bool keep(struct network *where, struct datagram *datagram) {
 static uint64_t packets_taken(unsigned member) {
     struct selkie_stats stats;
     uint64_t sum = 0;
-    selkie_get_stats(selkie_node_engine(node(member)), &stats);
+    selkie_get_stats(selkie_node_engine(node_of(member)), &stats);
 #define SELKIE_X(name, text)                                                                                           \
     sum += strstr(#name, "_received") != NULL && strstr(#name, "_bytes") == NULL ? stats.name : 0;
     SELKIE_COUNTERS_OF_MESSAGES(SELKIE_X)
@@ -248,8 +235,8 @@ static void replay(void) {
     network.on_datagram = NULL;
     for (unsigned i = 0; i < recorded; i++) {
         for (unsigned member = 0; member < network.count; member++) {
-            if (node(member) != NULL) {
-                selkie_node_receive(node(member), &record[i].from, record[i].bytes, record[i].size);
+            if (node_of(member) != NULL) {
+                selkie_node_receive(node_of(member), &record[i].from, record[i].bytes, record[i].size);
             }
         }
     }
@@ -283,7 +270,7 @@ static void replayed_packets_are_ignored(void **state) {
     replay();
     network_run(&network, SELKIE_S(10));
     assert_int_equal(packets_taken(0), 0);
-    assert_int_equal(selkie_member_count(selkie_node_engine(node(0))), 0);
+    assert_int_equal(selkie_member_count(selkie_node_engine(node_of(0))), 0);
     network_free(&network);
     free(record);
 }
@@ -305,12 +292,11 @@ static void duplicated_packets_draw_no_replies(void **state) {
     network.on_datagram = double_each;
     for (unsigned round = 0; round < 2; round++, network_run(&network, SELKIE_S(60))) {
         for (unsigned i = 0; i < network.count; i++) {
-            greetings[round] += node(i)->stats.greetings_sent;
+            greetings[round] += node_of(i)->stats.greetings_sent;
         }
     }
     assert_int_equal(greetings[0], greetings[1]);
-    assert_int_not_equal(node(0)->stats.ignored_replayed, 0);
-    network_free(&network);
+    assert_int_not_equal(node_of(0)->stats.ignored_replayed, 0);
 }
 
 /* The least recently used sessions are evicted first. */
@@ -323,14 +309,14 @@ static void a_replay_does_not_keep_its_session_alive(void **state) {
     network.on_datagram = keep;
     network_start_all(&network, "10.0.0.1");
     network_run(&network, SELKIE_S(20));
-    uint64_t session = node(1)->sent.session;
+    uint64_t session = node_of(1)->sent.session;
     network_crash(&network, 1);
     network_run(&network, SELKIE_S(20));
-    assert_non_null(sessions_add(node(0), session + 1, 1));
+    assert_non_null(sessions_add(node_of(0), session + 1, 1));
     replay();
-    assert_non_null(sessions_find(&node(0)->sessions, session));
-    assert_true(sessions_evict(node(0), 1));
-    assert_null(sessions_find(&node(0)->sessions, session));
+    assert_non_null(sessions_find(&node_of(0)->sessions, session));
+    assert_true(sessions_evict(node_of(0), 1));
+    assert_null(sessions_find(&node_of(0)->sessions, session));
     network_free(&network);
     free(record);
 }
@@ -343,14 +329,13 @@ static void a_node_whose_counter_was_rolled_back_does_not_fail(void **state) {
     network_start_all(&network, "10.0.0.1");
     network_run(&network, SELKIE_S(3600));
     must_agree(0);
-    uint64_t session = node(2)->sent.session;
-    node(2)->sent.counter = 1;
+    uint64_t session = node_of(2)->sent.session;
+    node_of(2)->sent.counter = 1;
     network_run(&network, SELKIE_S(2));
-    assert_int_not_equal(node(2)->sent.session, session);
+    assert_int_not_equal(node_of(2)->sent.session, session);
     network_run(&network, SELKIE_S(60));
     must_agree(0);
     must_fail_nobody();
-    network_free(&network);
 }
 
 /* ---- Formats ---- */
@@ -363,16 +348,16 @@ static void must_be_sealed_as(const unsigned char sample[SEALED_SIZE], const str
     const struct nonce nonce = {0x0102030405060708, 0x1112131415161718, 0x2122232425262728};
     unsigned char datagram[SEALED_SIZE], opened[sizeof payload];
     struct nonce read;
-    keys_seal(&node(0)->keys, datagram, &nonce, receiver, payload, sizeof payload);
+    keys_seal(&node_of(0)->keys, datagram, &nonce, receiver, payload, sizeof payload);
     assert_memory_equal(datagram, sample, SEALED_SIZE);
-    assert_true(keys_open(&node(0)->keys, sample, SEALED_SIZE, &network.members[0].address, &read, opened));
+    assert_true(keys_open(&node_of(0)->keys, sample, SEALED_SIZE, &network.members[0].address, &read, opened));
     assert_memory_equal(&read, &nonce, sizeof nonce);
     assert_memory_equal(opened, payload, sizeof payload);
-    assert_int_equal(keys_open(&node(0)->keys, sample, SEALED_SIZE, &network.members[1].address, &read, opened),
+    assert_int_equal(keys_open(&node_of(0)->keys, sample, SEALED_SIZE, &network.members[1].address, &read, opened),
                      receiver == NULL);
     for (unsigned i = 0; i < 8 * SEALED_SIZE; i++) { /* each bit is authenticated */
         datagram[i / 8] ^= (unsigned char)(1u << i % 8);
-        assert_false(keys_open(&node(0)->keys, datagram, SEALED_SIZE, &network.members[0].address, &read, opened));
+        assert_false(keys_open(&node_of(0)->keys, datagram, SEALED_SIZE, &network.members[0].address, &read, opened));
         datagram[i / 8] ^= (unsigned char)(1u << i % 8);
     }
 }
@@ -393,7 +378,6 @@ static void the_format_of_encrypted_datagrams_is_stable(void **state) {
     network_start(&network, 0, "");
     must_be_sealed_as(for_all, NULL);
     must_be_sealed_as(for_one, &network.members[0].address);
-    network_free(&network);
 }
 
 static struct datagram answered;
@@ -413,12 +397,12 @@ static void the_format_of_the_handshake_is_stable(void **state) {
     begin(2, 11);
     network.on_datagram = keep_answer;
     network_start(&network, 0, "10.0.0.2"); /* asks who is there, in its first packet */
-    selkie_put_u64(&(struct selkie_writer){challenge + 10, 8, false}, node(0)->sent.session);
+    selkie_put_u64(&(struct selkie_writer){challenge + 10, 8, false}, node_of(0)->sent.session);
     for (unsigned i = 0; i < 2; i++) {
         struct nonce nonce = {.session = 5, .counter = i + 1}, read;
-        keys_seal(&node(0)->keys, datagram, &nonce, NULL, challenge, sizeof challenge);
-        selkie_node_receive(node(0), &network.members[1].address, datagram, sizeof datagram);
-        assert_true(keys_open(&node(0)->keys, answered.bytes, answered.size, NULL, &read, answer));
+        keys_seal(&node_of(0)->keys, datagram, &nonce, NULL, challenge, sizeof challenge);
+        selkie_node_receive(node_of(0), &network.members[1].address, datagram, sizeof datagram);
+        assert_true(keys_open(&node_of(0)->keys, answered.bytes, answered.size, NULL, &read, answer));
         assert_int_equal(answer[0], 34);
         assert_int_equal(answer[1], 3); /* an answer and a challenge */
         assert_memory_equal(answer + 10, challenge + 2, 8);
@@ -426,26 +410,25 @@ static void the_format_of_the_handshake_is_stable(void **state) {
         assert_int_equal(answered.size - SEALED_OVERHEAD, i == 0 ? 26 + 34 : 26);
         assert_true(i == 1 || answer[26] == 32);
     }
-    network_free(&network);
 }
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(nodes_with_a_key_join_a_seed),
-        cmocka_unit_test(a_bad_network_makes_no_member_fail),
-        cmocka_unit_test(packets_without_the_key_are_ignored),
-        cmocka_unit_test(a_running_cluster_rotates_its_key),
-        cmocka_unit_test(a_stolen_key_is_replaced_member_by_member),
-        cmocka_unit_test(nodes_start_with_several_keys),
-        cmocka_unit_test(a_key_is_rotated_during_a_partition),
-        cmocka_unit_test(keys_are_checked),
-        cmocka_unit_test(a_plaintext_cluster_turns_encryption_on),
-        cmocka_unit_test(replayed_packets_are_ignored),
-        cmocka_unit_test(duplicated_packets_draw_no_replies),
-        cmocka_unit_test(a_replay_does_not_keep_its_session_alive),
-        cmocka_unit_test(a_node_whose_counter_was_rolled_back_does_not_fail),
-        cmocka_unit_test(the_format_of_encrypted_datagrams_is_stable),
-        cmocka_unit_test(the_format_of_the_handshake_is_stable),
+        NETWORK_TEST(nodes_with_a_key_join_a_seed),
+        NETWORK_TEST(a_bad_network_makes_no_member_fail),
+        NETWORK_TEST(packets_without_the_key_are_ignored),
+        NETWORK_TEST(a_running_cluster_rotates_its_key),
+        NETWORK_TEST(a_stolen_key_is_replaced_member_by_member),
+        NETWORK_TEST(nodes_start_with_several_keys),
+        NETWORK_TEST(a_key_is_rotated_during_a_partition),
+        NETWORK_TEST(keys_are_checked),
+        NETWORK_TEST(a_plaintext_cluster_turns_encryption_on),
+        NETWORK_TEST(replayed_packets_are_ignored),
+        NETWORK_TEST(duplicated_packets_draw_no_replies),
+        NETWORK_TEST(a_replay_does_not_keep_its_session_alive),
+        NETWORK_TEST(a_node_whose_counter_was_rolled_back_does_not_fail),
+        NETWORK_TEST(the_format_of_encrypted_datagrams_is_stable),
+        NETWORK_TEST(the_format_of_the_handshake_is_stable),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -79,7 +79,6 @@ static void a_term_that_is_ending_does_not_resume(void **state) {
     assert_true(named_at(LEADER, "").must_stop && election_leads(LEADER));
     selkie_node_confirm_stop(election_node(LEADER), NULL, first_term);
     assert_int_equal(named_wait("", first_term, SELKIE_MS(900)), LEADER);
-    network_free(&cluster);
 }
 
 static void confirm_at_once(struct member *member, const struct selkie_node_election *election) {
@@ -94,7 +93,6 @@ static void the_host_may_confirm_in_the_callback(void **state) {
     cluster.on_election = confirm_at_once;
     assert_int_equal(end_voluntarily(LEAVE_ELECTION), 0);
     assert_int_equal(named_wait("db", first_term, SELKIE_MS(900)), 1);
-    network_free(&cluster);
 }
 
 static void crash_at_once(struct member *member, const struct selkie_node_election *election) {
@@ -109,7 +107,6 @@ static void the_host_may_free_the_node_in_the_callback(void **state) {
     cluster.on_election = crash_at_once;
     assert_int_equal(end_voluntarily(SUSPEND), 0);
     assert_int_equal(named_wait("db", first_term, SELKIE_S(20)), 1);
-    network_free(&cluster);
 }
 
 enum loss { STOP_TIMEOUT, HIGHER_TERM, LEAVE_CLUSTER, MOVE, LOSS_COUNT };
@@ -171,7 +168,6 @@ static void the_host_learns_of_the_end_of_a_term_before_the_next_begins(void **s
     cluster.members[0].paused_until = cluster.now + SELKIE_S(10);
     network_run(&cluster, SELKIE_S(11));
     assert_int_equal(elected.terms, 2);
-    network_free(&cluster);
 }
 
 /* ---- Handovers ---- */
@@ -213,7 +209,6 @@ static void a_handover_needs_a_leader_and_another_candidate(void **state) {
     assert_int_equal(selkie_node_set_candidate(election_node(0), "db", true), 0);
     network_run(&cluster, SELKIE_S(2));
     assert_int_equal(named_at(LEADER, "db").term, first_term);
-    network_free(&cluster);
 }
 
 static struct datagram first_transfer;
@@ -241,7 +236,6 @@ static void lost_requests_are_repeated_and_late_ones_ignored(void **state) {
     network_run(&cluster, SELKIE_S(6));
     assert_int_equal(elected.terms, 3);
     assert_in_range(transfers, 4, 8);
-    network_free(&cluster);
 }
 
 /* Rules: P36.37 */
@@ -263,16 +257,16 @@ static void another_candidate_leads_if_the_successor_does_not(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_voluntary_end_waits_for_the_host),
-        cmocka_unit_test(a_term_that_is_ending_does_not_resume),
-        cmocka_unit_test(the_host_may_confirm_in_the_callback),
-        cmocka_unit_test(the_host_may_free_the_node_in_the_callback),
-        cmocka_unit_test(the_votes_of_a_lost_term_are_kept_until_the_host_has_stopped),
-        cmocka_unit_test(the_host_learns_of_the_end_of_a_term_before_the_next_begins),
-        cmocka_unit_test(any_member_can_hand_the_lead_to_any_candidate),
-        cmocka_unit_test(a_handover_needs_a_leader_and_another_candidate),
-        cmocka_unit_test(lost_requests_are_repeated_and_late_ones_ignored),
-        cmocka_unit_test(another_candidate_leads_if_the_successor_does_not),
+        ELECTION_TEST(every_voluntary_end_waits_for_the_host),
+        ELECTION_TEST(a_term_that_is_ending_does_not_resume),
+        ELECTION_TEST(the_host_may_confirm_in_the_callback),
+        ELECTION_TEST(the_host_may_free_the_node_in_the_callback),
+        ELECTION_TEST(the_votes_of_a_lost_term_are_kept_until_the_host_has_stopped),
+        ELECTION_TEST(the_host_learns_of_the_end_of_a_term_before_the_next_begins),
+        ELECTION_TEST(any_member_can_hand_the_lead_to_any_candidate),
+        ELECTION_TEST(a_handover_needs_a_leader_and_another_candidate),
+        ELECTION_TEST(lost_requests_are_repeated_and_late_ones_ignored),
+        ELECTION_TEST(another_candidate_leads_if_the_successor_does_not),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -44,13 +44,11 @@ static void a_member_that_is_alone_waits_for_its_seeds(void **state) {
     network_run(&cluster, SELKIE_S(15));
     assert_false(election_leads(0));
     (void)election_wait(0, 1, SELKIE_S(1));
-    network_free(&cluster);
 }
 
 static void many_voters_elect_a_leader(void **state) {
     (void)state;
     assert_stays(election_settle(ELECTION_MEMBERS_MAX, ELECTION_MEMBERS_MAX, 1), SELKIE_S(10));
-    network_free(&cluster);
 }
 
 /* Rules: P36.1 */
@@ -66,7 +64,6 @@ static void changes_of_tags_and_services_leave_the_leader_alone(void **state) {
     assert_int_equal(selkie_node_drain_service(node, "web", true), 0);
     network_run(&cluster, SELKIE_S(1));
     assert_memory_equal(elected.told, before.told, sizeof before.told);
-    network_free(&cluster);
 }
 
 /* Rules: P36.1 */
@@ -87,7 +84,6 @@ static void tags_cannot_displace_the_term(void **state) {
     assert_int_equal(selkie_node_set_tag(election_node(leader), "k", value), SELKIE_NODE_E_TOO_LARGE);
     assert_int_equal(selkie_node_set_tag(election_node(leader), "k", value + 1), 0);
     assert_stays(leader, SELKIE_S(5));
-    network_free(&cluster);
 }
 
 static void only_the_side_with_the_quorum_has_a_leader(void **state) {
@@ -119,7 +115,6 @@ static void a_leader_that_lost_its_quorum_steps_down(void **state) {
     }
     cluster.partition = 0;
     (void)election_wait(0, 3, SELKIE_S(60));
-    network_free(&cluster);
 }
 
 /* When it returns, it knows the members before it knows which of them leads. */
@@ -150,7 +145,6 @@ static void the_leader_stays_while_the_others_restart_in_turn(void **state) {
     }
     assert_int_equal(election_agreed(0, 3), leader);
     assert_int_equal(elected.terms, 1);
-    network_free(&cluster);
 }
 
 /* Rules: P36.23 */
@@ -165,7 +159,6 @@ static void a_leader_steps_down_when_it_moves_or_drops_its_quorum(void **state) 
     leader = election_wait(0, 3, SELKIE_S(6));
     assert_int_equal(selkie_node_set_can_lead(election_node(leader), true, 0), 0);
     assert_false(election_leads(leader));
-    network_free(&cluster);
 }
 
 /* Rules: P36.23 */
@@ -174,7 +167,6 @@ static void a_leader_without_votes_steps_down_when_it_gets_a_quorum(void **state
     unsigned leader = election_settle(3, 0, 8);
     assert_int_equal(selkie_node_set_can_lead(election_node(leader), true, 2), 0);
     assert_false(election_leads(leader));
-    network_free(&cluster);
 }
 
 /* Rules: P36.23, P36.25 */
@@ -190,7 +182,6 @@ static void without_a_quorum_each_side_has_a_leader(void **state) {
     unsigned leader = election_wait(0, 4, SELKIE_S(2));
     assert_int_equal(election_term_at(leader), elected.highest_term);
     assert_int_equal(elected.terms, 2);
-    network_free(&cluster);
 }
 
 /* Rules: P36.25 */
@@ -203,7 +194,6 @@ static void without_a_quorum_a_long_pause_ends_the_term(void **state) {
     network_run(&cluster, SELKIE_S(30) - 1);
     selkie_node_wake(election_node(leader));
     assert_false(election_leads(leader));
-    network_free(&cluster);
 }
 
 /* ---- Terms ---- */
@@ -301,7 +291,6 @@ static void members_that_can_lead_are_counted(void **state) {
         network_run(&cluster, SELKIE_S(2));
     }
     assert_int_equal(selkie_node_leader_candidates(election_node(0)), 0);
-    network_free(&cluster);
 }
 
 static unsigned warnings_within(uint64_t duration_us) {
@@ -329,7 +318,6 @@ static void a_quorum_that_is_no_majority_is_reported(void **state) {
     network_run(&cluster, SELKIE_S(1));
     assert_int_equal(selkie_node_leader_voters(election_node(0)), 3);
     assert_int_equal(warnings_within(SELKIE_S(60)), 0);
-    network_free(&cluster);
 }
 
 /* Rules: P36.26 */
@@ -339,30 +327,29 @@ static void a_voter_that_lacks_the_quorum_of_the_others_is_reported(void **state
     assert_int_equal(selkie_node_set_can_lead(election_node(follower), true, 0), 0);
     network_run(&cluster, SELKIE_S(3));
     assert_int_not_equal(network_logged(&cluster, follower, "this voter has none"), 0);
-    network_free(&cluster);
 }
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_first_in_the_order_leads),
-        cmocka_unit_test(a_member_that_is_alone_waits_for_its_seeds),
-        cmocka_unit_test(many_voters_elect_a_leader),
-        cmocka_unit_test(changes_of_tags_and_services_leave_the_leader_alone),
-        cmocka_unit_test(tags_cannot_displace_the_term),
-        cmocka_unit_test(only_the_side_with_the_quorum_has_a_leader),
-        cmocka_unit_test(a_leader_that_lost_its_quorum_steps_down),
-        cmocka_unit_test(a_member_that_was_cut_off_leaves_the_leader_alone),
-        cmocka_unit_test(the_leader_stays_while_the_others_restart_in_turn),
-        cmocka_unit_test(a_leader_steps_down_when_it_moves_or_drops_its_quorum),
-        cmocka_unit_test(a_leader_without_votes_steps_down_when_it_gets_a_quorum),
-        cmocka_unit_test(without_a_quorum_each_side_has_a_leader),
-        cmocka_unit_test(without_a_quorum_a_long_pause_ends_the_term),
-        cmocka_unit_test(a_leader_that_returns_does_not_keep_its_old_term),
-        cmocka_unit_test(terms_rise_with_snapshots_or_with_right_clocks),
-        cmocka_unit_test(any_member_can_raise_the_term),
-        cmocka_unit_test(members_that_can_lead_are_counted),
-        cmocka_unit_test(a_quorum_that_is_no_majority_is_reported),
-        cmocka_unit_test(a_voter_that_lacks_the_quorum_of_the_others_is_reported),
+        ELECTION_TEST(the_first_in_the_order_leads),
+        ELECTION_TEST(a_member_that_is_alone_waits_for_its_seeds),
+        ELECTION_TEST(many_voters_elect_a_leader),
+        ELECTION_TEST(changes_of_tags_and_services_leave_the_leader_alone),
+        ELECTION_TEST(tags_cannot_displace_the_term),
+        ELECTION_TEST(only_the_side_with_the_quorum_has_a_leader),
+        ELECTION_TEST(a_leader_that_lost_its_quorum_steps_down),
+        ELECTION_TEST(a_member_that_was_cut_off_leaves_the_leader_alone),
+        ELECTION_TEST(the_leader_stays_while_the_others_restart_in_turn),
+        ELECTION_TEST(a_leader_steps_down_when_it_moves_or_drops_its_quorum),
+        ELECTION_TEST(a_leader_without_votes_steps_down_when_it_gets_a_quorum),
+        ELECTION_TEST(without_a_quorum_each_side_has_a_leader),
+        ELECTION_TEST(without_a_quorum_a_long_pause_ends_the_term),
+        ELECTION_TEST(a_leader_that_returns_does_not_keep_its_old_term),
+        ELECTION_TEST(terms_rise_with_snapshots_or_with_right_clocks),
+        ELECTION_TEST(any_member_can_raise_the_term),
+        ELECTION_TEST(members_that_can_lead_are_counted),
+        ELECTION_TEST(a_quorum_that_is_no_majority_is_reported),
+        ELECTION_TEST(a_voter_that_lacks_the_quorum_of_the_others_is_reported),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -70,7 +70,6 @@ static void each_election_has_its_own_voters_leader_and_terms(void **state) {
     (void)named_wait("d", 0, SELKIE_S(2));
     assert_true(named_at(0, "d").term < FAR_TERM);
     assert_int_equal(elected.terms, 6);
-    network_free(&cluster);
 }
 
 /* Rules: P36.29 */
@@ -85,7 +84,6 @@ static void a_voter_of_one_election_is_no_voter_of_another(void **state) {
     network_run(&cluster, SELKIE_S(3)); /* it may have forgotten a vote in this election too */
     assert_int_equal(named_holder("db"), NOBODY);
     (void)named_wait("db", 0, SELKIE_S(2));
-    network_free(&cluster);
 }
 
 static void an_election_is_listed_while_it_has_voters(void **state) {
@@ -106,7 +104,6 @@ static void an_election_is_listed_while_it_has_voters(void **state) {
     network_run(&cluster, SELKIE_S(30));
     assert_true(selkie_node_election(election_node(1), "web", &election));
     assert_true(election.term == 0 && election.voters == 1 && election.candidates == 0);
-    network_free(&cluster);
 }
 
 static void invalid_calls_are_refused(void **state) {
@@ -136,7 +133,6 @@ static void invalid_calls_are_refused(void **state) {
     assert_int_equal(selkie_node_leave(node, SELKIE_S(1)), 0);
     assert_int_equal(NAMED_JOIN(0, .name = "b"), SELKIE_NODE_E_LEAVING);
     assert_int_equal(selkie_node_transfer_leader(node, "b", NULL), SELKIE_NODE_E_LEAVING);
-    network_free(&cluster);
 }
 
 static void fill_member_data(unsigned member) {
@@ -163,7 +159,6 @@ static void a_voter_with_full_member_data_leads_and_steps_down(void **state) {
     assert_int_equal(named_at(0, "").voters, 1);
     assert_int_equal(named_holder(""), NOBODY);
     assert_int_equal(network_logged(&cluster, 0, "out of memory"), 0);
-    network_free(&cluster);
 }
 
 /* Rules: P36.28 */
@@ -261,7 +256,6 @@ static void too_many_elections_are_logged_and_do_not_crowd_out_our_own(void **st
     network_run(&cluster, SELKIE_S(11));
     assert_true(named_at(0, "db").is_self);
     assert_int_equal(named_at(0, "e33-7").voters, 1);
-    network_free(&cluster);
 }
 
 static void a_leader_that_rejoins_is_not_told_to_start_again(void **state) {
@@ -276,7 +270,6 @@ static void a_leader_that_rejoins_is_not_told_to_start_again(void **state) {
     assert_true(selkie_inet_generation(&after.leader) > selkie_inet_generation(&before.leader));
     assert_true(after.is_self && after.term == before.term);
     assert_int_equal(elected.terms, 1);
-    network_free(&cluster);
 }
 
 /* ---- Priorities ---- */
@@ -374,7 +367,6 @@ static void a_candidate_needs_exactly_one_healthy_instance(void **state) {
     assert_int_equal(named_wait("db", 0, SELKIE_S(2)), 0);
     set_instance(0, 6380, SELKIE_HEALTH_PASSING);
     assert_candidacy(0, "several-instances");
-    network_free(&cluster);
 }
 
 static void assert_backoff_after_failure(uint64_t expected_us) {
@@ -400,7 +392,6 @@ static void the_backoff_grows_with_each_failure(void **state) {
     }
     network_run(&cluster, SELKIE_S(300));
     assert_backoff_after_failure(SELKIE_S(5));
-    network_free(&cluster);
 }
 
 /* Rules: P36.26 */
@@ -418,25 +409,24 @@ static void each_quorum_that_is_lowered_too_far_is_reported_at_once(void **state
     network_run(&cluster, SELKIE_S(2));
     assert_int_equal(network_logged(&cluster, 0, "in the election db, the quorum is 1 and there are 2 voters"), 1);
     assert_int_equal(network_logged(&cluster, 0, "in the election jobs, the quorum is 1"), 1);
-    network_free(&cluster);
 }
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_election_has_its_own_voters_leader_and_terms),
-        cmocka_unit_test(a_voter_of_one_election_is_no_voter_of_another),
-        cmocka_unit_test(an_election_is_listed_while_it_has_voters),
-        cmocka_unit_test(invalid_calls_are_refused),
-        cmocka_unit_test(a_voter_with_full_member_data_leads_and_steps_down),
-        cmocka_unit_test(an_invalid_entry_ends_the_section),
-        cmocka_unit_test(terms_rise_after_an_election_was_left_or_dropped),
-        cmocka_unit_test(too_many_elections_are_logged_and_do_not_crowd_out_our_own),
-        cmocka_unit_test(a_leader_that_rejoins_is_not_told_to_start_again),
-        cmocka_unit_test(priority_fills_a_vacancy_and_unseats_nobody),
-        cmocka_unit_test(a_suspended_candidate_still_votes),
-        cmocka_unit_test(a_candidate_needs_exactly_one_healthy_instance),
-        cmocka_unit_test(the_backoff_grows_with_each_failure),
-        cmocka_unit_test(each_quorum_that_is_lowered_too_far_is_reported_at_once),
+        ELECTION_TEST(each_election_has_its_own_voters_leader_and_terms),
+        ELECTION_TEST(a_voter_of_one_election_is_no_voter_of_another),
+        ELECTION_TEST(an_election_is_listed_while_it_has_voters),
+        ELECTION_TEST(invalid_calls_are_refused),
+        ELECTION_TEST(a_voter_with_full_member_data_leads_and_steps_down),
+        ELECTION_TEST(an_invalid_entry_ends_the_section),
+        ELECTION_TEST(terms_rise_after_an_election_was_left_or_dropped),
+        ELECTION_TEST(too_many_elections_are_logged_and_do_not_crowd_out_our_own),
+        ELECTION_TEST(a_leader_that_rejoins_is_not_told_to_start_again),
+        ELECTION_TEST(priority_fills_a_vacancy_and_unseats_nobody),
+        ELECTION_TEST(a_suspended_candidate_still_votes),
+        ELECTION_TEST(a_candidate_needs_exactly_one_healthy_instance),
+        ELECTION_TEST(the_backoff_grows_with_each_failure),
+        ELECTION_TEST(each_quorum_that_is_lowered_too_far_is_reported_at_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -78,7 +78,6 @@ static void the_lease_counts_from_the_request_and_not_from_the_reply(void **stat
     network_run(&cluster, SELKIE_MS(1500));
     deliver(leader, &held[held_count - 1]);
     assert_lease_was_renewed(leader, true);
-    network_free(&cluster);
 }
 
 /* Rules: P36.18, P36.21 */
@@ -104,7 +103,6 @@ static void a_reply_counts_only_for_the_address_that_was_asked(void **state) {
     memcpy(held[0].bytes + AT_VOTER, held[1].bytes + AT_VOTER, 12);
     deliver(leader, &held[0]);
     assert_lease_was_renewed(leader, false);
-    network_free(&cluster);
 }
 
 /* Rules: P36.18 */
@@ -117,7 +115,6 @@ static void a_reply_counts_only_in_its_round(void **state) {
     hold_next_renewal();
     deliver(leader, &earlier);
     assert_lease_was_renewed(leader, false);
-    network_free(&cluster);
 }
 
 /* Rules: P36.18 */
@@ -128,7 +125,6 @@ static void a_refusal_is_no_vote(void **state) {
     held[0].bytes[AT_TYPE] &= (unsigned char)~IS_GRANTED;
     deliver(leader, &held[0]);
     assert_lease_was_renewed(leader, false);
-    network_free(&cluster);
 }
 
 /* Rules: P36.18 */
@@ -142,7 +138,6 @@ static void a_voter_that_was_forgotten_no_longer_counts(void **state) {
     round_notify(&election_node(leader)->leader.unnamed.round, &removed);
     deliver(leader, &held[1]);
     assert_lease_was_renewed(leader, false);
-    network_free(&cluster);
 }
 
 /* Rules: P36.22 */
@@ -158,7 +153,6 @@ static void a_lease_that_expired_during_a_pause_does_not_resume(void **state) {
     network_run(&cluster, SELKIE_S(5));
     assert_int_not_equal(election_agreed(0, 3), NOBODY);
     assert_int_equal(elected.terms, 2);
-    network_free(&cluster);
 }
 
 /* Rules: P36.17 */
@@ -169,7 +163,6 @@ static void a_member_that_cannot_win_asks_for_no_votes(void **state) {
     network_run(&cluster, SELKIE_S(30));
     assert_true(requests[PRE_VOTE] > 0);
     assert_int_equal(requests[VOTE] + requests[RELEASE], 0);
-    network_free(&cluster);
 }
 
 /* Lets pre-votes pass, and holds the replies from the first request for a vote on. */
@@ -207,7 +200,6 @@ static void a_candidate_needs_a_quorum_of_votes(void **state) {
     assert_true(election_leads(0));
     assert_int_equal(election_term_at(0), selkie_inet_generation(&cluster.members[0].address) * 1000 + 1);
     assert_lease_was_renewed(0, true);
-    network_free(&cluster);
 }
 
 /* Rules: P36.19, P36.5 */
@@ -225,7 +217,6 @@ static void a_candidate_and_a_leader_are_bound_by_their_own_vote(void **state) {
         network_run(&cluster, SELKIE_S(10));
         assert_true(election_leads(0));
     }
-    network_free(&cluster);
 }
 
 /* Rules: P36.19 */
@@ -237,7 +228,6 @@ static void votes_that_come_after_a_pause_elect_nobody(void **state) {
     network_run(&cluster, SELKIE_S(4));
     deliver(0, &held[0]);
     assert_int_equal(elected.terms, 0);
-    network_free(&cluster);
 }
 
 /* Rules: P36.19, P36.20 */
@@ -272,7 +262,6 @@ static void voters_with_slow_disks_elect_a_leader(void **state) {
     }
     assert_int_not_equal(election_agreed(0, 3), NOBODY);
     assert_int_not_equal(network_logged(&cluster, (unsigned)election_agreed(0, 3), "an election timed out"), 0);
-    network_free(&cluster);
 }
 
 static bool note_release(struct network *network, struct datagram *datagram) {
@@ -291,7 +280,6 @@ static void votes_are_released_after_the_host_was_told(void **state) {
     assert_int_equal(requests[RELEASE], 2);
     assert_true(was_told_before_release);
     assert_int_not_equal(election_wait(0, 3, SELKIE_S(1)), leader);
-    network_free(&cluster);
 }
 
 /* Rules: P36.38 */
@@ -303,26 +291,25 @@ static void a_voter_of_version_0_2_is_named_in_a_warning(void **state) {
     network_run(&cluster, SELKIE_S(2));
     assert_int_equal(network_logged(&cluster, 0, "the voter of version 0.2 at 10.0.0.2:7946"), 1);
     assert_int_equal(selkie_node_leader_voters(election_node(0)), 3);
-    network_free(&cluster);
 }
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_lease_counts_from_the_request_and_not_from_the_reply),
-        cmocka_unit_test(a_voter_counts_once),
-        cmocka_unit_test(a_reply_counts_only_for_the_address_that_was_asked),
-        cmocka_unit_test(a_reply_counts_only_in_its_round),
-        cmocka_unit_test(a_refusal_is_no_vote),
-        cmocka_unit_test(a_voter_that_was_forgotten_no_longer_counts),
-        cmocka_unit_test(a_lease_that_expired_during_a_pause_does_not_resume),
-        cmocka_unit_test(a_member_that_cannot_win_asks_for_no_votes),
-        cmocka_unit_test(a_candidate_needs_a_quorum_of_votes),
-        cmocka_unit_test(a_candidate_and_a_leader_are_bound_by_their_own_vote),
-        cmocka_unit_test(votes_that_come_after_a_pause_elect_nobody),
-        cmocka_unit_test(a_candidate_with_a_stuck_disk_makes_way),
-        cmocka_unit_test(voters_with_slow_disks_elect_a_leader),
-        cmocka_unit_test(votes_are_released_after_the_host_was_told),
-        cmocka_unit_test(a_voter_of_version_0_2_is_named_in_a_warning),
+        ELECTION_TEST(the_lease_counts_from_the_request_and_not_from_the_reply),
+        ELECTION_TEST(a_voter_counts_once),
+        ELECTION_TEST(a_reply_counts_only_for_the_address_that_was_asked),
+        ELECTION_TEST(a_reply_counts_only_in_its_round),
+        ELECTION_TEST(a_refusal_is_no_vote),
+        ELECTION_TEST(a_voter_that_was_forgotten_no_longer_counts),
+        ELECTION_TEST(a_lease_that_expired_during_a_pause_does_not_resume),
+        ELECTION_TEST(a_member_that_cannot_win_asks_for_no_votes),
+        ELECTION_TEST(a_candidate_needs_a_quorum_of_votes),
+        ELECTION_TEST(a_candidate_and_a_leader_are_bound_by_their_own_vote),
+        ELECTION_TEST(votes_that_come_after_a_pause_elect_nobody),
+        ELECTION_TEST(a_candidate_with_a_stuck_disk_makes_way),
+        ELECTION_TEST(voters_with_slow_disks_elect_a_leader),
+        ELECTION_TEST(votes_are_released_after_the_host_was_told),
+        ELECTION_TEST(a_voter_of_version_0_2_is_named_in_a_warning),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

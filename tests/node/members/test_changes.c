@@ -1,5 +1,5 @@
 /* Membership changes: each is reported once, with the member's name and tags. */
-#include "common/network.h"
+#include "node/fixture.h"
 
 #include "node/core/state.h"
 
@@ -8,8 +8,6 @@
 #include <string.h>
 
 #include "common/test.h"
-
-static struct network network;
 
 static void form(unsigned count, unsigned tags, uint64_t seed) {
     network_init(&network, count, seed);
@@ -49,7 +47,6 @@ static void each_change_of_tags_is_reported_once(void **state) {
     set_round("1"); /* as it is */
     network_run(&network, SELKIE_S(10));
     expect_updates(0);
-    network_free(&network);
 }
 
 /* Rules: P31.47 */
@@ -65,7 +62,6 @@ static void a_partition_or_a_pause_changes_no_tags(void **state) {
     network_run(&network, SELKIE_S(120));
     expect_updates(0);
     assert_true(network.members[0].changes[SELKIE_NODE_FAILED] >= 7);
-    network_free(&network);
 }
 
 /* ---- Joining with a name ---- */
@@ -97,12 +93,6 @@ static void all_members_join_with_their_names(void **state) {
         assert_true(joined >= 99);
         assert_int_equal(nameless, 0);
     }
-    network_free(&network);
-}
-
-static bool drop_data(struct network *on, struct datagram *datagram) {
-    (void)on;
-    return datagram->bytes[SELKIE_CLUSTER_PREFIX] != SELKIE_MEMBER_DATA;
 }
 
 /* Injects gossip into the first node that the second one is suspect, or alive again. */
@@ -121,7 +111,7 @@ static void a_suspicion_waits_for_the_name_too(void **state) {
         network_init(&network, 2, 4);
         joined = nameless = 0;
         network.on_change = count_names;
-        network.on_datagram = drop_data;
+        network.on_datagram = drop_member_data;
         network.options.name = "first";
         network_start(&network, 0, "");
         network.options.name = "second";
@@ -254,7 +244,7 @@ static void a_member_that_is_back_before_its_absence_was_reported_has_restarted(
         start_ledger();
         force_leave_without_memory();
         network_run(&network, SELKIE_MS(delay_ms));
-        network.on_datagram = delay_ms > 0 ? drop_data : NULL; /* it is announced after the host has caught up */
+        network.on_datagram = delay_ms > 0 ? drop_member_data : NULL; /* it is announced after the host has caught up */
         network_start(&network, 1, "10.0.0.1");
         network_run(&network, SELKIE_S(5));
         assert_int_equal(network.members[0].changes[SELKIE_NODE_RESTARTED], 1);
@@ -282,7 +272,6 @@ static void a_member_of_the_snapshot_that_is_back_before_its_failure_was_reporte
     network_run(&network, SELKIE_S(5));
     assert_int_equal(network.members[0].changes[SELKIE_NODE_RESTARTED], 0);
     assert_int_equal(network.members[0].changes[SELKIE_NODE_JOINED], 2);
-    network_free(&network);
 }
 
 /* Rules: P31.49, P31.51 */
@@ -306,7 +295,6 @@ static void a_member_that_moved_is_not_updated_before_it_has_joined(void **state
     network_run(&network, SELKIE_S(15));
     assert_int_equal(network.members[0].changes[SELKIE_NODE_FORGOTTEN], 1);
     assert_int_equal(network.members[0].changes[SELKIE_NODE_UPDATED], 0);
-    network_free(&network);
 }
 
 /* Rules: P31.49, P31.51 */
@@ -328,20 +316,19 @@ static void a_suspect_that_restarts_and_is_suspected_again_is_reported_as_suspec
     assert_int_equal(network_status(&network, 0, 1), SELKIE_MEMBER_SUSPECT);
     assert_int_equal(network.members[0].changes[SELKIE_NODE_RESTARTED], 1);
     assert_int_equal(ledger[1], SELKIE_MEMBER_SUSPECT);
-    network_free(&network);
 }
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_change_of_tags_is_reported_once),
-        cmocka_unit_test(a_partition_or_a_pause_changes_no_tags),
-        cmocka_unit_test(all_members_join_with_their_names),
-        cmocka_unit_test(a_suspicion_waits_for_the_name_too),
-        cmocka_unit_test(the_changes_add_up_to_the_list_even_after_a_lack_of_memory),
-        cmocka_unit_test(a_member_that_is_back_before_its_absence_was_reported_has_restarted),
-        cmocka_unit_test(a_member_of_the_snapshot_that_is_back_before_its_failure_was_reported_has_joined),
-        cmocka_unit_test(a_member_that_moved_is_not_updated_before_it_has_joined),
-        cmocka_unit_test(a_suspect_that_restarts_and_is_suspected_again_is_reported_as_suspect),
+        NETWORK_TEST(each_change_of_tags_is_reported_once),
+        NETWORK_TEST(a_partition_or_a_pause_changes_no_tags),
+        NETWORK_TEST(all_members_join_with_their_names),
+        NETWORK_TEST(a_suspicion_waits_for_the_name_too),
+        NETWORK_TEST(the_changes_add_up_to_the_list_even_after_a_lack_of_memory),
+        NETWORK_TEST(a_member_that_is_back_before_its_absence_was_reported_has_restarted),
+        NETWORK_TEST(a_member_of_the_snapshot_that_is_back_before_its_failure_was_reported_has_joined),
+        NETWORK_TEST(a_member_that_moved_is_not_updated_before_it_has_joined),
+        NETWORK_TEST(a_suspect_that_restarts_and_is_suspected_again_is_reported_as_suspect),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

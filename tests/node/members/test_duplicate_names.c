@@ -1,5 +1,5 @@
 /* A program that restarts at another address replaces its old entry, instead of leaving a failed member behind. */
-#include "common/network.h"
+#include "node/fixture.h"
 
 #include "node/core/state.h"
 
@@ -10,8 +10,6 @@
 
 /* Members 0 to 4 have names of their own, and watch. The others are called "web". */
 enum { MEMBERS = 12, OTHERS = 5, LAST = MEMBERS - 1 };
-
-static struct network network;
 
 /* ---- The view of a host that only follows changes ---- */
 
@@ -141,7 +139,6 @@ static void replaced_members_are_forgotten_after_some_minutes(void **state) {
     network_run(&network, SELKIE_S(600));
     assert_int_equal(selkie_member_count(selkie_node_engine(network.members[0].node)), OTHERS);
     expect_webs(1, 0);
-    network_free(&network);
 }
 
 static void a_member_that_is_back_after_it_failed_joins(void **state) {
@@ -150,7 +147,6 @@ static void a_member_that_is_back_after_it_failed_joins(void **state) {
     crash_loop(SELKIE_S(60), SELKIE_S(60));
     assert_int_equal(failures, OTHERS * (LAST - OTHERS));
     assert_int_equal(moves, 0);
-    network_free(&network);
 }
 
 /* Rules: P31.50 */
@@ -188,7 +184,6 @@ static void a_member_that_was_only_partitioned_returns(void **state) {
     network.partition = 0;
     network_run(&network, SELKIE_S(30));
     expect_webs(2, 0);
-    network_free(&network);
 }
 
 static void a_node_reports_that_it_replaced_its_previous_identity(void **state) {
@@ -221,18 +216,17 @@ static void an_older_member_with_the_same_name_is_reported_after_a_while(void **
     network_run(&network, SELKIE_S(10));
     assert_int_equal(network.members[6].changes[SELKIE_NODE_NAME_TAKEN], 1);
     assert_int_equal(network_logged(&network, 6, "has the name of this node: 10.0.0.6:7946: web"), 1);
-    network_free(&network);
 }
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_member_that_is_back_before_it_failed_has_moved),
-        cmocka_unit_test(replaced_members_are_forgotten_after_some_minutes),
-        cmocka_unit_test(a_member_that_is_back_after_it_failed_joins),
-        cmocka_unit_test(of_two_live_members_with_one_name_either_can_fail),
-        cmocka_unit_test(a_member_that_was_only_partitioned_returns),
-        cmocka_unit_test(a_node_reports_that_it_replaced_its_previous_identity),
-        cmocka_unit_test(an_older_member_with_the_same_name_is_reported_after_a_while),
+        NETWORK_TEST(a_member_that_is_back_before_it_failed_has_moved),
+        NETWORK_TEST(replaced_members_are_forgotten_after_some_minutes),
+        NETWORK_TEST(a_member_that_is_back_after_it_failed_joins),
+        NETWORK_TEST(of_two_live_members_with_one_name_either_can_fail),
+        NETWORK_TEST(a_member_that_was_only_partitioned_returns),
+        NETWORK_TEST(a_node_reports_that_it_replaced_its_previous_identity),
+        NETWORK_TEST(an_older_member_with_the_same_name_is_reported_after_a_while),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

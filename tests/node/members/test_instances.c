@@ -1,5 +1,5 @@
 /* Instances of services and maintenance: what other members see, what version 0.2 sees, and what a restart keeps. */
-#include "common/network.h"
+#include "node/fixture.h"
 
 #include "node/members/instance_list.h"
 #include "node/members/tags.h"
@@ -9,16 +9,8 @@
 
 #include "common/test.h"
 
-static struct network network;
-
-static selkie_node *node_of(unsigned member) {
-    return network.members[member].node;
-}
-
 static void form(unsigned count, uint64_t seed) {
-    network_init(&network, count, seed);
-    network_start_all(&network, "10.0.0.1");
-    assert_true(network_until_agreed(&network, SELKIE_S(5)) <= SELKIE_S(5));
+    form_cluster(count, seed);
     network_run(&network, SELKIE_S(2));
 }
 
@@ -140,7 +132,6 @@ static void a_name_alone_means_all_instances(void **state) {
     assert_string_equal(seen_by(0, 0), "web 10.0.0.1:80 passing, WEB 172.17.0.2:80 draining");
     assert_int_equal(selkie_node_remove_instance(node, "web", NULL), 0);
     assert_string_equal(seen_by(0, 0), "");
-    network_free(&network);
 }
 
 static void the_service_in_the_tags_is_an_instance(void **state) {
@@ -153,7 +144,6 @@ static void the_service_in_the_tags_is_an_instance(void **state) {
     assert_string_equal(seen_by(0, 0), "web 10.0.0.1:80 failing, web 172.17.0.2:80 passing");
     assert_int_equal(selkie_node_drain_instance(node, "web", at("0.0.0.0:80"), true), 0);
     assert_string_equal(seen_by(0, 0), "web 10.0.0.1:80 draining, web 172.17.0.2:80 passing");
-    network_free(&network);
 }
 
 static void a_service_is_its_most_usable_instance_at_the_members_address(void **state) {
@@ -168,7 +158,6 @@ static void a_service_is_its_most_usable_instance_at_the_members_address(void **
     assert_string_equal(services_of(0), "web:81 passing");
     assert_int_equal(selkie_node_drain_instance(node_of(0), "web", at("0.0.0.0:81"), true), 0);
     assert_string_equal(services_of(0), "web:80 failing");
-    network_free(&network);
 }
 
 /* Rules: P31.45 */
@@ -195,7 +184,6 @@ static void maintenance_drains_every_instance(void **state) {
     assert_null(selkie_node_maintenance(&member));
     assert_int_equal(network.members[0].changes[SELKIE_NODE_SERVICES], changes + 1);
     assert_string_equal(seen_by(0, 1), "api 10.0.0.2:0 passing, db 172.17.0.3:5432 passing, web 10.0.0.2:80 passing");
-    network_free(&network);
 }
 
 /* Rules: P33.12 */
@@ -220,7 +208,6 @@ static void draining_and_maintenance_survive_a_restart(void **state) {
     restart(1);
     set(1, "web", "172.17.0.3:80", SELKIE_HEALTH_PASSING);
     assert_string_equal(seen_by(1, 1), "web 172.17.0.3:80 passing");
-    network_free(&network);
 }
 
 static void a_later_container_does_not_inherit_the_draining_of_its_address(void **state) {
@@ -235,7 +222,6 @@ static void a_later_container_does_not_inherit_the_draining_of_its_address(void 
     network_run(&network, SELKIE_S(3600));
     set(0, "web", "172.17.0.3:80", SELKIE_HEALTH_PASSING);
     assert_string_equal(seen_by(0, 0), "web 172.17.0.2:80 passing, web 172.17.0.3:80 passing");
-    network_free(&network);
 }
 
 /* Adds instances with their own addresses until the member is full. Returns how many fit. */
@@ -290,7 +276,6 @@ static void invalid_instances_are_refused(void **state) {
         assert_int_equal(selkie_node_set_instance(node_of(0), &others[i]), SELKIE_NODE_E_INVALID);
     }
     assert_string_equal(seen_by(0, 0), "");
-    network_free(&network);
 }
 
 /* Rules: P31.38 P31.43 P31.44 */
@@ -322,7 +307,6 @@ static void the_format_of_instances_is_stable(void **state) {
     sample[size - 2] = '.'; /* an invalid entry ends the list */
     const struct selkie_node_member member = {.tags = "", .services = tags_read(sample, size).services};
     assert_string_equal(describe(&member), "web [::]:80 draining");
-    network_free(&network);
 }
 
 /* Rules: P31.38 */
@@ -339,22 +323,21 @@ static void unknown_sections_are_skipped_and_known_ones_survive_changes(void **s
     assert_int_equal(selkie_node_set_tag(node_of(0), "role", "db"), 0);
     network_run(&network, SELKIE_S(10));
     assert_string_equal(seen_by(0, 0), "web 172.17.0.2:80 passing");
-    network_free(&network);
 }
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(all_members_see_each_instance_with_its_properties),
-        cmocka_unit_test(a_name_alone_means_all_instances),
-        cmocka_unit_test(the_service_in_the_tags_is_an_instance),
-        cmocka_unit_test(a_service_is_its_most_usable_instance_at_the_members_address),
-        cmocka_unit_test(maintenance_drains_every_instance),
-        cmocka_unit_test(draining_and_maintenance_survive_a_restart),
-        cmocka_unit_test(a_later_container_does_not_inherit_the_draining_of_its_address),
-        cmocka_unit_test(a_full_member_can_still_fail_drain_and_begin_maintenance),
-        cmocka_unit_test(invalid_instances_are_refused),
-        cmocka_unit_test(the_format_of_instances_is_stable),
-        cmocka_unit_test(unknown_sections_are_skipped_and_known_ones_survive_changes),
+        NETWORK_TEST(all_members_see_each_instance_with_its_properties),
+        NETWORK_TEST(a_name_alone_means_all_instances),
+        NETWORK_TEST(the_service_in_the_tags_is_an_instance),
+        NETWORK_TEST(a_service_is_its_most_usable_instance_at_the_members_address),
+        NETWORK_TEST(maintenance_drains_every_instance),
+        NETWORK_TEST(draining_and_maintenance_survive_a_restart),
+        NETWORK_TEST(a_later_container_does_not_inherit_the_draining_of_its_address),
+        NETWORK_TEST(a_full_member_can_still_fail_drain_and_begin_maintenance),
+        NETWORK_TEST(invalid_instances_are_refused),
+        NETWORK_TEST(the_format_of_instances_is_stable),
+        NETWORK_TEST(unknown_sections_are_skipped_and_known_ones_survive_changes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

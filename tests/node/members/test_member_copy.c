@@ -1,11 +1,9 @@
 /* A copy of a member is unaffected by later changes of the member. */
-#include "common/network.h"
+#include "node/fixture.h"
 
 #include <string.h>
 
 #include "common/test.h"
-
-static struct network network;
 
 static void a_copy_keeps_all_fields_of_the_member(void **state) {
     struct selkie_node_member member, copy = {0};

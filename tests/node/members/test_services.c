@@ -1,5 +1,5 @@
 /* Services and their states reach all members, including services that only tags describe. */
-#include "common/network.h"
+#include "node/fixture.h"
 
 #include "node/members/instance_list.h"
 #include "node/members/tags.h"
@@ -9,16 +9,8 @@
 
 #include "common/test.h"
 
-static struct network network;
-
-static selkie_node *node_of(unsigned member) {
-    return network.members[member].node;
-}
-
 static void form(unsigned count, uint64_t seed) {
-    network_init(&network, count, seed);
-    network_start_all(&network, "10.0.0.1");
-    assert_true(network_until_agreed(&network, SELKIE_S(5)) <= SELKIE_S(5));
+    form_cluster(count, seed);
     network_run(&network, SELKIE_S(2));
 }
 
@@ -91,7 +83,6 @@ static void a_change_of_services_alone_is_reported(void **state) {
     assert_int_equal(changes[SELKIE_NODE_SERVICES], 1);
     assert_int_equal(changes[SELKIE_NODE_UPDATED], 1);
     assert_string_equal(seen_by(0, 1), "web:8080 passing");
-    network_free(&network);
 }
 
 static void a_service_shows_its_health_when_draining_ends(void **state) {
@@ -108,7 +99,6 @@ static void a_service_shows_its_health_when_draining_ends(void **state) {
     assert_string_equal(seen_by(0, 1), "web:8080 draining and failing");
     assert_int_equal(selkie_node_drain_service(node, "web", false), 0);
     assert_string_equal(seen_by(1, 1), "web:8080 failing");
-    network_free(&network);
 }
 
 /* Rules: P31.42 */
@@ -133,7 +123,6 @@ static void tags_describe_a_service(void **state) {
     assert_string_equal(seen_by(0, 0), "WEB:80 draining");
     assert_int_equal(selkie_node_remove_service(node, "web"), 0);
     assert_string_equal(seen_by(0, 0), "web:8080 passing");
-    network_free(&network);
 }
 
 static bool is_stored(unsigned member, const void *bytes, size_t size) {
@@ -168,7 +157,6 @@ static void a_service_still_drains_after_a_restart(void **state) {
     network_start(&network, 1, "10.0.0.1");
     assert_int_equal(selkie_node_set_service(node_of(1), "web", 80, true), 0);
     assert_string_equal(seen_by(1, 1), "web:80 passing");
-    network_free(&network);
 }
 
 /* Rules: P31.40 */
@@ -187,7 +175,6 @@ static void service_names_are_dns_labels(void **state) {
     for (size_t i = 0; i < sizeof good / sizeof *good; i++) {
         assert_int_equal(selkie_node_set_service(node_of(0), good[i], 1, true), 0);
     }
-    network_free(&network);
 }
 
 static void a_change_that_does_not_fit_changes_nothing(void **state) {
@@ -210,7 +197,6 @@ static void a_change_that_does_not_fit_changes_nothing(void **state) {
     assert_int_equal(selkie_node_set_tag(node, "a", NULL), 0);
     assert_non_null(strstr(seen_by(0, 0), "ao:1 passing"));
     assert_null(strstr(seen_by(0, 0), "ap:1"));
-    network_free(&network);
 }
 
 /* Rules: P31.39 */
@@ -236,7 +222,6 @@ static void the_format_of_services_is_stable(void **state) {
         assert_string_equal(tags_read(sample, cut).services, "");
         assert_string_equal(tags_read(sample, cut).tags, "a=b");
     }
-    network_free(&network);
 }
 
 /* Rules: P31.41 */
@@ -255,15 +240,15 @@ static void an_invalid_list_reads_as_empty(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(all_members_know_a_change_within_a_second),
-        cmocka_unit_test(a_change_of_services_alone_is_reported),
-        cmocka_unit_test(a_service_shows_its_health_when_draining_ends),
-        cmocka_unit_test(tags_describe_a_service),
-        cmocka_unit_test(a_service_still_drains_after_a_restart),
-        cmocka_unit_test(service_names_are_dns_labels),
-        cmocka_unit_test(a_change_that_does_not_fit_changes_nothing),
-        cmocka_unit_test(the_format_of_services_is_stable),
-        cmocka_unit_test(an_invalid_list_reads_as_empty),
+        NETWORK_TEST(all_members_know_a_change_within_a_second),
+        NETWORK_TEST(a_change_of_services_alone_is_reported),
+        NETWORK_TEST(a_service_shows_its_health_when_draining_ends),
+        NETWORK_TEST(tags_describe_a_service),
+        NETWORK_TEST(a_service_still_drains_after_a_restart),
+        NETWORK_TEST(service_names_are_dns_labels),
+        NETWORK_TEST(a_change_that_does_not_fit_changes_nothing),
+        NETWORK_TEST(the_format_of_services_is_stable),
+        NETWORK_TEST(an_invalid_list_reads_as_empty),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,5 @@
 /* Names and tags: they reach all members, and invalid text is refused. */
-#include "common/network.h"
+#include "node/fixture.h"
 
 #include "node/core/state.h"
 
@@ -7,8 +7,6 @@
 #include <string.h>
 
 #include "common/test.h"
-
-static struct network network;
 
 static void start(unsigned member, const char *name, const char *role) {
     network.options.name = name;
@@ -52,7 +50,6 @@ static void a_member_joins_with_its_name_and_tags(void **state) {
     assert_string_equal(selkie_node_tag(&member, "role"), "database");
     assert_null(selkie_node_tag(&member, "rol"));
     assert_string_equal(self.name, "node 7");
-    network_free(&network);
 }
 
 static void a_member_that_failed_keeps_its_name(void **state) {
@@ -70,7 +67,6 @@ static void a_member_that_failed_keeps_its_name(void **state) {
     start(1, "renamed", "c");
     network_run(&network, SELKIE_S(5));
     assert_string_equal(find(0, 1).name, "renamed");
-    network_free(&network);
 }
 
 static void both_nodes_report_a_duplicate_name(void **state) {
@@ -84,19 +80,13 @@ static void both_nodes_report_a_duplicate_name(void **state) {
     assert_int_equal(network.members[1].changes[SELKIE_NODE_NAME_TAKEN], 1);
     assert_int_equal(network.members[2].changes[SELKIE_NODE_NAME_TAKEN], 0);
     assert_int_equal(network_logged(&network, 0, "has the name of this node: 10.0.0.2:7946: same"), 1);
-    network_free(&network);
-}
-
-static bool drop_data(struct network *where, struct datagram *datagram) {
-    (void)where;
-    return datagram->bytes[SELKIE_CLUSTER_PREFIX] != SELKIE_MEMBER_DATA;
 }
 
 /* Rules: P31.46 */
 static void a_member_without_data_joins_after_a_second(void **state) {
     (void)state;
     network_init(&network, 2, 5);
-    network.on_datagram = drop_data;
+    network.on_datagram = drop_member_data;
     network_start(&network, 0, "");
     network.options.name = "late";
     network_start(&network, 1, "10.0.0.1");
@@ -109,7 +99,6 @@ static void a_member_without_data_joins_after_a_second(void **state) {
     network_run(&network, SELKIE_S(60));
     assert_int_equal(network.members[0].changes[SELKIE_NODE_JOINED], 1);
     assert_int_equal(network.members[0].changes[SELKIE_NODE_UPDATED], 1);
-    network_free(&network);
 }
 
 /* ---- Text ---- */
@@ -139,7 +128,6 @@ static void names_and_tags_that_are_not_text_are_refused(void **state) {
     }
     assert_int_equal(set("", "value"), SELKIE_NODE_E_INVALID);
     assert_int_equal(set("a=b", "value"), SELKIE_NODE_E_INVALID);
-    network_free(&network);
 }
 
 /* Rules: P31.37 */
@@ -159,7 +147,6 @@ static void name_and_tags_take_up_to_1000_bytes(void **state) {
     assert_int_equal(set("key", NULL), 0);
     assert_int_equal(set("k", ""), 0);
     assert_string_equal(find(0, 0).tags, "k=");
-    network_free(&network);
 }
 
 /* Rules: P31.36 */
@@ -187,18 +174,17 @@ static void the_format_of_member_data_is_stable(void **state) {
     assert_string_equal(tags_read("\2name\0", 8).name, "");
     assert_string_equal(tags_read("\1na\nme\0", 9).name, "");
     assert_string_equal(tags_read("\1name\0key\0", 12).name, "");
-    network_free(&network);
 }
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_member_joins_with_its_name_and_tags),
-        cmocka_unit_test(a_member_that_failed_keeps_its_name),
-        cmocka_unit_test(both_nodes_report_a_duplicate_name),
-        cmocka_unit_test(a_member_without_data_joins_after_a_second),
-        cmocka_unit_test(names_and_tags_that_are_not_text_are_refused),
-        cmocka_unit_test(name_and_tags_take_up_to_1000_bytes),
-        cmocka_unit_test(the_format_of_member_data_is_stable),
+        NETWORK_TEST(a_member_joins_with_its_name_and_tags),
+        NETWORK_TEST(a_member_that_failed_keeps_its_name),
+        NETWORK_TEST(both_nodes_report_a_duplicate_name),
+        NETWORK_TEST(a_member_without_data_joins_after_a_second),
+        NETWORK_TEST(names_and_tags_that_are_not_text_are_refused),
+        NETWORK_TEST(name_and_tags_take_up_to_1000_bytes),
+        NETWORK_TEST(the_format_of_member_data_is_stable),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

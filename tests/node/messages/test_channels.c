@@ -88,7 +88,6 @@ static void each_message_to_all_that_a_failed_member_lacks_is_reported(void **st
     assert_string_equal(ledger_received(2), "1 2 3");
     assert_string_equal(ledger_lost(SELKIE_NODE_E_MEMBER_DOWN), "1 2 3");
     assert_int_equal(ledger.lost[0].receiver, 1);
-    ledger_free();
 }
 
 /* Two large messages fill the outbox for member 1, and it misses two more. */
@@ -119,7 +118,6 @@ static void missed_messages_to_all_are_reported_after_the_backlog(void **state) 
     assert_int_equal(ledger_send_to_all(10), 0);
     ledger_run(SELKIE_S(1));
     assert_string_equal(ledger_received(1), "1 2 5 6");
-    ledger_free();
 }
 
 /* Rules: P34.11 */
@@ -170,7 +168,6 @@ static void a_paused_sender_loses_nothing_at_a_full_queue(void **state) {
     pause_sender_at_full_queue(1 << 20, 40);
     assert_int_equal(ledger.processes[1].count, 40 + 1);
     assert_int_equal(ledger.lost_count, 0);
-    ledger_free();
 }
 
 /* Rules: P34.6, P34.9 */
@@ -188,7 +185,6 @@ static void a_sender_is_told_when_its_memory_was_reclaimed(void **state) {
     assert_null(memchr(is_settled, false, sizeof is_settled));
     assert_in_range(ledger.lost_count, 1, 5);              /* what was not sent yet goes on */
     assert_string_equal(ledger_received(2), "2 4 6 8 10"); /* and nothing to the next owner */
-    ledger_free();
 }
 
 /* Rules: P34.8 */
@@ -204,7 +200,6 @@ static void a_sender_that_moves_delivers_nothing_twice(void **state) {
     ledger_run(SELKIE_S(5));
     assert_string_equal(ledger_received(1), "1 2");
     assert_string_equal(ledger_lost(SELKIE_NODE_E_RESET), "1");
-    ledger_free();
 }
 
 /* Rules: P34.8 */
@@ -220,7 +215,6 @@ static void a_move_is_complete_although_the_engine_loses_a_timer(void **state) {
     send_one(1, 100);
     ledger_run(SELKIE_S(1));
     assert_string_equal(ledger_received(1), "1 2");
-    ledger_free();
 }
 
 /* Rules: P34.3 */
@@ -237,7 +231,6 @@ static void a_channel_ends_with_the_identity_of_its_receiver(void **state) {
     deliver_captured();
     assert_string_equal(ledger_received(1), "1");
     assert_string_equal(ledger_lost(SELKIE_NODE_E_MEMBER_DOWN), "2");
-    ledger_free();
 }
 
 /* Rules: P34.4 */
@@ -255,7 +248,6 @@ static void late_segments_of_an_earlier_channel_change_nothing(void **state) {
     ledger_run(SELKIE_S(1));
     assert_string_equal(ledger_received(1), "2 3");
     assert_int_equal(ledger.lost_count, 1);
-    ledger_free();
 }
 
 /* Rules: P34.4 */
@@ -271,7 +263,6 @@ static void a_restored_sender_skips_the_epochs_it_has_used(void **state) {
     }
     assert_string_equal(ledger_lost(SELKIE_NODE_E_RESET), "2");
     assert_string_equal(ledger_received(1), "1 3");
-    ledger_free();
 }
 
 /* Rules: P34.4 */
@@ -288,7 +279,6 @@ static void a_process_with_the_generation_of_its_predecessor_loses_nothing(void 
         ledger_run(SELKIE_S(10));
     }
     assert_string_equal(ledger_received(1), "1 2 3 4 5 6 7 8");
-    ledger_free();
 }
 
 static bool hide_who_resets(struct network *network, struct datagram *datagram) {
@@ -316,7 +306,6 @@ static void a_reset_by_an_unknown_process_loses_only_what_was_sent(void **state)
     ledger_run(SELKIE_S(2));
     assert_string_equal(ledger_lost(SELKIE_NODE_E_RESET), "2");
     assert_string_equal(ledger_received(1), "1 3");
-    ledger_free();
 }
 
 /* ---- Stalls ---- */
@@ -342,7 +331,6 @@ static void a_broken_direct_path_is_logged_and_times_out(void **state) {
     send_one(1, 100);
     ledger_run(SELKIE_S(1));
     assert_string_equal(ledger_received(1), "3");
-    ledger_free();
 }
 
 /* Rules: P34.19 */
@@ -358,7 +346,6 @@ static void a_small_mtu_is_logged_and_times_out_although_small_segments_arrive(v
     send_one(1, 10);
     ledger_run(SELKIE_S(10));
     assert_string_equal(ledger_lost(SELKIE_NODE_E_TIMEOUT), "1 2");
-    ledger_free();
 }
 
 /* Rules: P34.19 */
@@ -372,7 +359,6 @@ static void the_default_timeout_lets_a_crashed_owner_fail_first(void **state) {
     ledger_run(SELKIE_S(180));
     assert_int_equal(logged("probably paused or down"), 1);
     assert_string_equal(ledger_received(2), "1");
-    ledger_free();
 }
 
 static void options_for_messages_are_checked(void **state) {
@@ -385,7 +371,6 @@ static void options_for_messages_are_checked(void **state) {
     assert_int_equal(network_try(&ledger.network, 0, ""), SELKIE_NODE_E_INVALID);
     ledger.network.options.max_deliveries--;
     assert_int_equal(network_try(&ledger.network, 0, ""), 0);
-    ledger_free();
 }
 
 static void the_timeout_can_be_switched_off(void **state) {
@@ -399,7 +384,6 @@ static void the_timeout_can_be_switched_off(void **state) {
     ledger.network.on_datagram = NULL;
     ledger_run(SELKIE_S(2));
     assert_string_equal(ledger_received(1), "1");
-    ledger_free();
 }
 
 /* Rules: P34.20 */
@@ -424,7 +408,6 @@ static void a_slow_receiver_never_times_out(void **state) {
     assert_int_equal(ledger.processes[1].count, 6);
     assert_int_equal(ledger.lost_count, 0);
     assert_int_equal(ledger_stats(0).message_stalls + ledger_stats(2).message_stalls, 0);
-    ledger_free();
 }
 
 static unsigned gap_transmissions;
@@ -456,7 +439,6 @@ static void the_oldest_segment_is_retransmitted_although_later_ones_fill_the_win
     send_one(1, 60000);
     ledger_run(SELKIE_S(5));
     assert_string_equal(ledger_received(1), "1");
-    ledger_free();
 }
 
 /* Rules: P34.21 */
@@ -503,32 +485,31 @@ static void an_idle_channel_is_silent_and_ends_while_others_are_busy(void **stat
     }
     assert_int_equal(to_member_1, 0);
     assert_null(outbox()->link.next);
-    ledger_free();
 }
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_message_to_all_that_a_failed_member_lacks_is_reported),
-        cmocka_unit_test(missed_messages_to_all_are_reported_after_the_backlog),
-        cmocka_unit_test(missed_messages_to_all_are_reported_when_the_channel_ends),
-        cmocka_unit_test(a_paused_sender_loses_nothing_at_a_full_queue),
-        cmocka_unit_test(a_sender_is_told_when_its_memory_was_reclaimed),
-        cmocka_unit_test(a_sender_that_moves_delivers_nothing_twice),
-        cmocka_unit_test(a_move_is_complete_although_the_engine_loses_a_timer),
-        cmocka_unit_test(a_channel_ends_with_the_identity_of_its_receiver),
-        cmocka_unit_test(late_segments_of_an_earlier_channel_change_nothing),
-        cmocka_unit_test(a_restored_sender_skips_the_epochs_it_has_used),
-        cmocka_unit_test(a_process_with_the_generation_of_its_predecessor_loses_nothing),
-        cmocka_unit_test(a_reset_by_an_unknown_process_loses_only_what_was_sent),
-        cmocka_unit_test(a_broken_direct_path_is_logged_and_times_out),
-        cmocka_unit_test(a_small_mtu_is_logged_and_times_out_although_small_segments_arrive),
-        cmocka_unit_test(the_default_timeout_lets_a_crashed_owner_fail_first),
-        cmocka_unit_test(options_for_messages_are_checked),
-        cmocka_unit_test(the_timeout_can_be_switched_off),
-        cmocka_unit_test(a_slow_receiver_never_times_out),
-        cmocka_unit_test(the_oldest_segment_is_retransmitted_although_later_ones_fill_the_window),
-        cmocka_unit_test(a_pause_of_the_sender_counts_only_before_the_first_ack),
-        cmocka_unit_test(an_idle_channel_is_silent_and_ends_while_others_are_busy),
+        LEDGER_TEST(each_message_to_all_that_a_failed_member_lacks_is_reported),
+        LEDGER_TEST(missed_messages_to_all_are_reported_after_the_backlog),
+        LEDGER_TEST(missed_messages_to_all_are_reported_when_the_channel_ends),
+        LEDGER_TEST(a_paused_sender_loses_nothing_at_a_full_queue),
+        LEDGER_TEST(a_sender_is_told_when_its_memory_was_reclaimed),
+        LEDGER_TEST(a_sender_that_moves_delivers_nothing_twice),
+        LEDGER_TEST(a_move_is_complete_although_the_engine_loses_a_timer),
+        LEDGER_TEST(a_channel_ends_with_the_identity_of_its_receiver),
+        LEDGER_TEST(late_segments_of_an_earlier_channel_change_nothing),
+        LEDGER_TEST(a_restored_sender_skips_the_epochs_it_has_used),
+        LEDGER_TEST(a_process_with_the_generation_of_its_predecessor_loses_nothing),
+        LEDGER_TEST(a_reset_by_an_unknown_process_loses_only_what_was_sent),
+        LEDGER_TEST(a_broken_direct_path_is_logged_and_times_out),
+        LEDGER_TEST(a_small_mtu_is_logged_and_times_out_although_small_segments_arrive),
+        LEDGER_TEST(the_default_timeout_lets_a_crashed_owner_fail_first),
+        LEDGER_TEST(options_for_messages_are_checked),
+        LEDGER_TEST(the_timeout_can_be_switched_off),
+        LEDGER_TEST(a_slow_receiver_never_times_out),
+        LEDGER_TEST(the_oldest_segment_is_retransmitted_although_later_ones_fill_the_window),
+        LEDGER_TEST(a_pause_of_the_sender_counts_only_before_the_first_ack),
+        LEDGER_TEST(an_idle_channel_is_silent_and_ends_while_others_are_busy),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,9 +1,8 @@
 /* Messages from one member to another: each arrives once and in order, whatever the network does. */
-#include "common/network.h"
+#include "node/fixture.h"
 
 #include "node/core/state.h"
 #include "node/messages/outbox.h"
-#include "node/newcomer.h"
 #include "node/transport/envelope.h"
 
 #include <stdio.h>
@@ -13,7 +12,6 @@
 
 enum { MEMBERS_MOST = 20, NUMBERS_MOST = 2000, SIZE_MOST = SELKIE_NODE_MESSAGE_MAX };
 
-static struct network network;
 static const unsigned char key[SELKIE_KEY_SIZE] = {1, 2, 3};
 
 /* ---- Numbered messages, whose contents follow from their number ---- */
@@ -24,14 +22,6 @@ static unsigned losses;
 static enum fate { UNKNOWN, CAME, LOST } fates[MEMBERS_MOST][MEMBERS_MOST][NUMBERS_MOST];
 static int last_why;
 static char bytes[SIZE_MOST + 1];
-
-static unsigned number_of(const struct selkie_inet *address) {
-    unsigned i = 0;
-    while (!selkie_inet_same_address(&network.members[i].address, address)) {
-        i++;
-    }
-    return i;
-}
 
 static struct selkie_node_message make(unsigned number, size_t size) {
     for (size_t i = 0; i < size; i++) {
@@ -63,7 +53,7 @@ static void check(const struct selkie_node_message *message) {
 }
 
 static void receive(struct member *member, const struct selkie_node_message *message) {
-    unsigned from = number_of(&message->sender), to = (unsigned)(member - network.members);
+    unsigned from = member_number(&message->sender), to = (unsigned)(member - network.members);
     check(message);
     assert_in_range(message->number, next[from][to], sent[from][to]); /* once, and in order */
     next[from][to] = message->number + 1;
@@ -73,7 +63,7 @@ static void receive(struct member *member, const struct selkie_node_message *mes
 
 static void lose(struct member *member, const struct selkie_inet *receiver, int why,
                  const struct selkie_node_message *message) {
-    unsigned from = (unsigned)(member - network.members), to = number_of(receiver);
+    unsigned from = (unsigned)(member - network.members), to = member_number(receiver);
     check(message);
     if (fates[from][to][message->number] != CAME) {
         fates[from][to][message->number] = LOST;
@@ -147,7 +137,6 @@ static void messages_of_all_sizes_arrive(void **state) {
     assert_int_equal(stats(0)->messages_handled, came[0][1]);
     assert_int_equal(stats(0)->messages_received, came[1][0]);
     assert_int_equal(stats(0)->message_parts_repeated, 0);
-    network_free(&network);
 }
 
 /* Rules: P34.1, P34.23 */
@@ -213,7 +202,6 @@ static void a_sender_that_was_considered_failed_continues(void **state) {
     run_until_handled(SELKIE_S(5));
     assert_int_equal(came[0][1], 100);
     assert_int_equal(losses, 0);
-    network_free(&network);
 }
 
 /* Rules: P34.10 */
@@ -236,7 +224,6 @@ static void messages_to_a_failed_member_are_lost_and_later_ones_arrive(void **st
     assert_int_equal(next[0][1], 150);
     assert_int_equal(losses, 50);
     check_fates();
-    network_free(&network);
 }
 
 /* Rules: P34.3, P34.10 */
@@ -281,7 +268,6 @@ static void a_channel_with_a_wrong_hash_is_reset(void **state) {
     run_until_handled(SELKIE_S(1));
     assert_int_equal(came[0][1], 20);
     check_fates();
-    network_free(&network);
 }
 
 /* ---- Owners of keys ---- */
@@ -298,7 +284,6 @@ static void a_member_can_send_to_itself(void **state) {
     assert_int_equal(came[0][0], 1);
     send_to_owner(1, "user:42", 1); /* which belongs to it */
     assert_int_equal(came[1][1], 1);
-    network_free(&network);
 }
 
 /* ---- Members that accept no messages ---- */
@@ -326,7 +311,6 @@ static void members_that_accept_no_messages_get_none(void **state) {
     assert_int_equal(selkie_node_send_to_all(network.members[0].node, &message), 0);
     assert_int_equal(try_send(0, 2, 1), SELKIE_NODE_E_UNKNOWN_MEMBER);
     network_run(&network, SELKIE_S(2));
-    network_free(&network);
 }
 
 /* Rules: P34.2 */
@@ -350,7 +334,6 @@ static void a_new_member_gets_messages_once_its_data_has_arrived(void **state) {
     run_until_handled(SELKIE_S(90));
     assert_int_equal(came[0][1], 15);
     assert_int_equal(losses, 0);
-    network_free(&network);
 }
 
 /* ---- Members that leave ---- */
@@ -442,7 +425,6 @@ static void a_slow_receiver_applies_backpressure(void **state) {
     run_until_handled(SELKIE_S(5));
     assert_int_equal(losses, 0);
     check_fates();
-    network_free(&network);
 }
 
 static void confirm_and_receive(struct member *member, const struct selkie_node_message *message) {
@@ -464,7 +446,6 @@ static void a_message_that_is_confirmed_in_the_callback_stays_valid_during_it(vo
     }
     run_until_handled(SELKIE_S(5));
     assert_int_equal(came[0][1], 40);
-    network_free(&network);
 }
 
 /* ---- The socket's receive buffer ---- */
@@ -494,25 +475,24 @@ static void senders_share_the_socket_buffer_with_other_packets(void **state) {
     assert_in_range(for_first, 19, 90);
     network.on_datagram = NULL;
     run_until_handled(SELKIE_S(20));
-    network_free(&network);
 }
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(messages_of_all_sizes_arrive),
-        cmocka_unit_test(messages_arrive_in_order_despite_loss),
-        cmocka_unit_test(a_short_pause_loses_nothing),
-        cmocka_unit_test(a_sender_that_was_considered_failed_continues),
-        cmocka_unit_test(messages_to_a_failed_member_are_lost_and_later_ones_arrive),
-        cmocka_unit_test(a_restarted_member_gets_new_messages_only),
-        cmocka_unit_test(a_channel_with_a_wrong_hash_is_reset),
-        cmocka_unit_test(a_member_can_send_to_itself),
-        cmocka_unit_test(members_that_accept_no_messages_get_none),
-        cmocka_unit_test(a_new_member_gets_messages_once_its_data_has_arrived),
-        cmocka_unit_test(a_member_that_leaves_confirms_what_it_handled),
-        cmocka_unit_test(a_slow_receiver_applies_backpressure),
-        cmocka_unit_test(a_message_that_is_confirmed_in_the_callback_stays_valid_during_it),
-        cmocka_unit_test(senders_share_the_socket_buffer_with_other_packets),
+        NETWORK_TEST(messages_of_all_sizes_arrive),
+        NETWORK_TEST(messages_arrive_in_order_despite_loss),
+        NETWORK_TEST(a_short_pause_loses_nothing),
+        NETWORK_TEST(a_sender_that_was_considered_failed_continues),
+        NETWORK_TEST(messages_to_a_failed_member_are_lost_and_later_ones_arrive),
+        NETWORK_TEST(a_restarted_member_gets_new_messages_only),
+        NETWORK_TEST(a_channel_with_a_wrong_hash_is_reset),
+        NETWORK_TEST(a_member_can_send_to_itself),
+        NETWORK_TEST(members_that_accept_no_messages_get_none),
+        NETWORK_TEST(a_new_member_gets_messages_once_its_data_has_arrived),
+        NETWORK_TEST(a_member_that_leaves_confirms_what_it_handled),
+        NETWORK_TEST(a_slow_receiver_applies_backpressure),
+        NETWORK_TEST(a_message_that_is_confirmed_in_the_callback_stays_valid_during_it),
+        NETWORK_TEST(senders_share_the_socket_buffer_with_other_packets),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,5 @@
 /* 100 members, of which some crash and return: they disagree about the owner of a key no longer than about members. */
-#include "common/network.h"
+#include "node/fixture.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -15,13 +15,7 @@ enum {
     CRASHES = STEPS / CRASH_EVERY
 };
 
-static struct network network;
 static uint32_t keys[CRASHES]; /* each belongs to a member that crashes */
-
-static void ignore(struct member *member, const struct selkie_node_message *message) {
-    (void)member;
-    (void)message;
-}
 
 /* Returns true if all running members see the same members as live. */
 static bool agree_about_members(void) {
@@ -90,7 +84,7 @@ static void members_disagree_about_owners_no_longer_than_about_members(void **st
     unsigned about_members = 0, about_owners = 0, only_about_owners = 0;
     (void)state;
     network_init(&network, MEMBERS, 5);
-    network.on_message = ignore;
+    network.on_message = ignore_message;
     network_start_all(&network, "10.0.0.1");
     assert_true(network_until_agreed(&network, SELKIE_S(5)) <= SELKIE_S(5));
     network_run(&network, SELKIE_S(5));
@@ -108,12 +102,11 @@ static void members_disagree_about_owners_no_longer_than_about_members(void **st
            about_members * STEP_MS / 1000.0, about_owners * STEP_MS / 1000.0, only_about_owners * STEP_MS / 1000.0);
     assert_true(about_owners > 0);
     assert_int_equal(only_about_owners, 0);
-    network_free(&network);
 }
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(members_disagree_about_owners_no_longer_than_about_members),
+        NETWORK_TEST(members_disagree_about_owners_no_longer_than_about_members),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,5 @@
 /* Owners of keys: members with the same member list compute the same owner. */
-#include "common/network.h"
+#include "node/fixture.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -9,16 +9,9 @@
 
 #include "selkie/codec.h"
 
-static struct network network;
-
-static void ignore(struct member *member, const struct selkie_node_message *message) {
-    (void)member;
-    (void)message;
-}
-
 static void form(unsigned members, uint64_t seed) {
     network_init(&network, members, seed);
-    network.on_message = ignore;
+    network.on_message = ignore_message;
     network_start_all(&network, "10.0.0.1");
     assert_true(network_until_agreed(&network, SELKIE_S(5)) <= SELKIE_S(5));
     network_run(&network, SELKIE_S(2));
@@ -63,7 +56,6 @@ static void keys_have_the_owners_of_the_protocol(void **state) {
     check("gr\xc3\xbcn", NULL, "1354");
     set_tag(1, "weight", "heavy"); /* as without one */
     check("gr\xc3\xbcn", NULL, "12354");
-    network_free(&network);
 }
 
 /* Rules: P35.6 */
@@ -85,7 +77,6 @@ static void owners_are_among_those_with_a_tag_or_service(void **state) {
     assert_int_equal(selkie_node_drain_service(network.members[3].node, "web", true), 0);
     network_run(&network, SELKIE_S(2));
     check("user:42", "service=web", "1");
-    network_free(&network);
 }
 
 /* Rules: P35.5 */
@@ -97,7 +88,6 @@ static void members_that_accept_no_messages_rank_last(void **state) {
     network_start(&network, 1, "10.0.0.1");
     network_run(&network, SELKIE_S(3));
     check("user:42", NULL, "41352");
-    network_free(&network);
 }
 
 /* Checks the result on all running members; `expected` is as in check_at. */
@@ -133,7 +123,7 @@ static void only_members_that_run_jobs_own_them(void **state) {
     restart_without_messages(false);
     check_job(NULL, "", 0);
     network.options.runs_jobs = true;
-    network.on_message = ignore;
+    network.on_message = ignore_message;
     network_crash(&network, 1);
     assert_int_equal(network_try(&network, 1, NULL), SELKIE_NODE_E_INVALID);
     restart_without_messages(true);
@@ -142,12 +132,6 @@ static void only_members_that_run_jobs_own_them(void **state) {
     set_tag(2, "role", "db");
     check_job(NULL, "43", 2);
     check_job("role=db", "3", 1);
-    network_free(&network);
-}
-
-static bool drop_member_data(struct network *from, struct datagram *datagram) {
-    (void)from;
-    return datagram->bytes[SELKIE_CLUSTER_PREFIX] != SELKIE_MEMBER_DATA;
 }
 
 /* Rules: P35.8 */
@@ -160,7 +144,6 @@ static void a_program_that_returns_owns_no_job_while_its_data_is_missing(void **
     network.partition = 0;
     assert_true(network_until_agreed(&network, SELKIE_S(60)) <= SELKIE_S(60));
     check_job(NULL, "", 0);
-    network_free(&network);
 }
 
 /* Rules: P35.4 */
@@ -176,7 +159,6 @@ static void a_suspect_member_keeps_its_keys_until_it_fails(void **state) {
     }
     assert_true(was_suspect);
     check_at(0, "user:42", NULL, "4135");
-    network_free(&network);
 }
 
 /* The score as the protocol defines it, with libsodium's SipHash. */
@@ -217,7 +199,6 @@ static void ids_of_any_length_have_the_scores_of_the_protocol(void **state) {
             check_at(0, key, NULL, reference_score(key, id, 3) > reference_score(key, "other", 3) ? "12" : "21");
         }
     }
-    network_free(&network);
 }
 
 /* Rules: P35.8 */
@@ -235,7 +216,6 @@ static void lookups_with_many_filters_follow_each_change(void **state) {
             check("user:42", tag, i % 12 > changed ? "" : i % 2 == 0 ? "1" : "2");
         }
     }
-    network_free(&network);
 }
 
 /* A suspicion does not change the digest of the view. */
@@ -253,20 +233,19 @@ static void a_suspect_agent_stops_counting_as_alive_at_once(void **state) {
     } while (network_status(&network, 0, 1) == SELKIE_MEMBER_ALIVE);
     assert_int_equal(selkie_node_job_owners(network.members[0].node, "job", 3, NULL, &owner, 1, &alive), 1);
     assert_int_equal(alive, 2);
-    network_free(&network);
 }
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(keys_have_the_owners_of_the_protocol),
-        cmocka_unit_test(owners_are_among_those_with_a_tag_or_service),
-        cmocka_unit_test(members_that_accept_no_messages_rank_last),
-        cmocka_unit_test(only_members_that_run_jobs_own_them),
-        cmocka_unit_test(a_program_that_returns_owns_no_job_while_its_data_is_missing),
-        cmocka_unit_test(a_suspect_member_keeps_its_keys_until_it_fails),
-        cmocka_unit_test(ids_of_any_length_have_the_scores_of_the_protocol),
-        cmocka_unit_test(lookups_with_many_filters_follow_each_change),
-        cmocka_unit_test(a_suspect_agent_stops_counting_as_alive_at_once),
+        NETWORK_TEST(keys_have_the_owners_of_the_protocol),
+        NETWORK_TEST(owners_are_among_those_with_a_tag_or_service),
+        NETWORK_TEST(members_that_accept_no_messages_rank_last),
+        NETWORK_TEST(only_members_that_run_jobs_own_them),
+        NETWORK_TEST(a_program_that_returns_owns_no_job_while_its_data_is_missing),
+        NETWORK_TEST(a_suspect_member_keeps_its_keys_until_it_fails),
+        NETWORK_TEST(ids_of_any_length_have_the_scores_of_the_protocol),
+        NETWORK_TEST(lookups_with_many_filters_follow_each_change),
+        NETWORK_TEST(a_suspect_agent_stops_counting_as_alive_at_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -87,7 +87,6 @@ static void a_receipt_clears_only_the_rejections_that_the_sender_has_seen(void *
     reject(1, 0);
     ledger_run(SELKIE_S(1));
     assert_string_equal(ledger_lost(SELKIE_NODE_E_REJECTED), "1 2");
-    ledger_free();
 }
 
 /* Rules: P34.28 */
@@ -109,7 +108,6 @@ static void a_sender_that_sends_no_receipt_does_not_keep_the_receivers_memory(vo
     ledger_run(SELKIE_S(4));
     assert_true(ledger_node(1)->messages.intakes[CHANNEL_MESSAGES].bytes <= 16 << 10);
     assert_int_equal(selkie_node_send(ledger_node(1), &ledger.network.members[1].address, &own), 0);
-    ledger_free();
 }
 
 static void reject_odd(struct member *member, const struct selkie_node_message *message) {
@@ -133,16 +131,15 @@ static void a_host_that_does_not_confirm_can_reject_in_its_callback(void **state
     }
     ledger_run(SELKIE_S(1));
     assert_string_equal(ledger_lost(SELKIE_NODE_E_REJECTED), "1 3");
-    ledger_free();
 }
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_sender_is_told_and_the_next_owner_gets_nothing),
-        cmocka_unit_test(each_outcome_of_a_burst_arrives_despite_loss),
-        cmocka_unit_test(a_receipt_clears_only_the_rejections_that_the_sender_has_seen),
-        cmocka_unit_test(a_sender_that_sends_no_receipt_does_not_keep_the_receivers_memory),
-        cmocka_unit_test(a_host_that_does_not_confirm_can_reject_in_its_callback),
+        LEDGER_TEST(the_sender_is_told_and_the_next_owner_gets_nothing),
+        LEDGER_TEST(each_outcome_of_a_burst_arrives_despite_loss),
+        LEDGER_TEST(a_receipt_clears_only_the_rejections_that_the_sender_has_seen),
+        LEDGER_TEST(a_sender_that_sends_no_receipt_does_not_keep_the_receivers_memory),
+        LEDGER_TEST(a_host_that_does_not_confirm_can_reject_in_its_callback),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -50,7 +50,6 @@ static void a_key_keeps_its_order_when_its_owner_leaves(void **state) {
     put(1);
     ledger_run(SELKIE_S(1));
     assert_string_equal(ledger_received(2), "1 2 3");
-    ledger_free();
 }
 
 static void put_on_failure(struct member *member, enum selkie_node_change change) {
@@ -70,7 +69,6 @@ static void a_message_sent_in_response_to_the_failure_comes_last(void **state) {
     network_crash(&ledger.network, 1);
     ledger_run(UNTIL_FAILED);
     assert_string_equal(ledger_received(2), "1 2 3 4");
-    ledger_free();
 }
 
 /* Rules: P34.17 */
@@ -109,7 +107,6 @@ static void a_key_that_moves_back_does_not_overtake_what_is_held(void **state) {
     ledger_confirm(1, 3);
     ledger_run(SELKIE_S(1));
     assert_string_equal(ledger_received(1), "1 2 3");
-    ledger_free();
 }
 
 static void declare_left_and_put(struct member *member, enum selkie_node_change change) {
@@ -128,7 +125,6 @@ static void calls_inside_a_callback_keep_the_order(void **state) {
     ledger.network.on_change = declare_left_and_put;
     set_weight(2, "1");
     assert_string_equal(ledger_received(2), "1 2 3");
-    ledger_free();
 }
 
 /* ---- Redelivery ---- */
@@ -187,7 +183,6 @@ static void a_message_that_was_never_sent_is_no_redelivery(void **state) {
     assert_string_equal(ledger_received(2), "1 2");
     assert_int_equal(ledger.processes[2].received[0].redeliveries, 1);
     assert_int_equal(ledger.processes[2].received[1].redeliveries, 0);
-    ledger_free();
 }
 
 /* Rules: P34.15 */
@@ -207,7 +202,6 @@ static void an_owner_that_returns_does_not_get_its_messages_again(void **state) 
     ledger_run(UNTIL_FAILED);
     assert_string_equal(ledger_received(1), "1 2 3 4");
     assert_string_equal(ledger_lost(SELKIE_NODE_E_MEMBER_DOWN), "1 2");
-    ledger_free();
 }
 
 /* Rules: P34.15 */
@@ -248,7 +242,6 @@ static void a_member_that_moved_earlier_takes_redeliveries(void **state) {
     network_crash(&ledger.network, 1);
     ledger_run(UNTIL_FAILED);
     assert_string_equal(ledger_received(2), "1 2");
-    ledger_free();
 }
 
 static bool pass_only_messages_to_the_sender(struct network *network, struct datagram *datagram) {
@@ -268,7 +261,6 @@ static void a_restarted_owner_that_resets_the_channel_gets_the_messages(void **s
     ledger_run(SELKIE_S(5));
     assert_string_equal(ledger_received(1), "1 2");
     assert_int_equal(ledger.lost_count, 0);
-    ledger_free();
 }
 
 /* ---- A sender that owns keys, and leaves ---- */
@@ -299,7 +291,6 @@ static void a_member_hands_its_own_messages_over_before_it_leaves(void **state) 
     ledger_run(SELKIE_MS(300));
     assert_true(ledger.network.members[0].left && ledger.network.members[0].heard);
     assert_int_equal(ledger.lost_count, 0);
-    ledger_free();
 }
 
 /* Rules: P34.18 */
@@ -314,7 +305,6 @@ static void a_handover_goes_on_when_the_next_owner_leaves_too(void **state) {
     ledger_run(SELKIE_S(1));
     assert_string_equal(ledger_received(2), "1 2");
     assert_true(ledger.network.members[0].left);
-    ledger_free();
 }
 
 static bool drop_member_data(struct network *network, struct datagram *datagram) {
@@ -340,7 +330,6 @@ static void two_members_that_leave_together_hand_over_to_a_third(void **state) {
     assert_int_equal(ledger.lost_count, 0);
     ledger_run(SELKIE_S(2));
     assert_true(ledger.network.members[0].left && ledger.network.members[1].left);
-    ledger_free();
 }
 
 /* Rules: P34.18 */
@@ -354,7 +343,6 @@ static void a_member_that_leaves_waits_for_its_messages_to_other_owners(void **s
     ledger_confirm(1, 1);
     ledger_run(SELKIE_MS(300));
     assert_true(ledger.network.members[0].left);
-    ledger_free();
 }
 
 /* Rules: P34.18 */
@@ -369,7 +357,6 @@ static void a_handover_takes_at_most_half_of_the_timeout(void **state) {
     ledger_run(SELKIE_MS(300));
     assert_int_equal(network_status(&ledger.network, 1, 0), SELKIE_MEMBER_LEFT);
     assert_true(ledger.network.members[0].left && ledger.network.members[0].heard);
-    ledger_free();
 }
 
 /* Rules: P34.18, P34.22 */
@@ -389,7 +376,6 @@ static void inherited_messages_wait_for_a_full_queue_and_are_handed_over_too(voi
     leave(0);
     ledger_run(SELKIE_S(1));
     assert_string_equal(ledger_received(2), "2 3 4 5 6");
-    ledger_free();
 }
 
 static void the_last_member_is_told_that_nobody_takes_over(void **state) {
@@ -401,29 +387,28 @@ static void the_last_member_is_told_that_nobody_takes_over(void **state) {
     leave(0);
     assert_string_equal(ledger_lost(SELKIE_NODE_E_NO_OWNER), "1 2");
     assert_true(ledger.network.members[0].left);
-    ledger_free();
 }
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_key_keeps_its_order_when_its_owner_leaves),
-        cmocka_unit_test(a_message_sent_in_response_to_the_failure_comes_last),
-        cmocka_unit_test(a_key_that_moves_waits_for_its_former_owner),
-        cmocka_unit_test(a_key_that_moves_back_does_not_overtake_what_is_held),
-        cmocka_unit_test(calls_inside_a_callback_keep_the_order),
-        cmocka_unit_test(a_message_that_crashes_its_owners_is_given_up),
-        cmocka_unit_test(a_message_that_was_never_sent_is_no_redelivery),
-        cmocka_unit_test(an_owner_that_returns_does_not_get_its_messages_again),
-        cmocka_unit_test(an_owner_with_a_new_identity_does_not_get_its_messages_again),
-        cmocka_unit_test(a_member_that_moved_earlier_takes_redeliveries),
-        cmocka_unit_test(a_restarted_owner_that_resets_the_channel_gets_the_messages),
-        cmocka_unit_test(a_member_hands_its_own_messages_over_before_it_leaves),
-        cmocka_unit_test(a_handover_goes_on_when_the_next_owner_leaves_too),
-        cmocka_unit_test(two_members_that_leave_together_hand_over_to_a_third),
-        cmocka_unit_test(a_member_that_leaves_waits_for_its_messages_to_other_owners),
-        cmocka_unit_test(a_handover_takes_at_most_half_of_the_timeout),
-        cmocka_unit_test(inherited_messages_wait_for_a_full_queue_and_are_handed_over_too),
-        cmocka_unit_test(the_last_member_is_told_that_nobody_takes_over),
+        LEDGER_TEST(a_key_keeps_its_order_when_its_owner_leaves),
+        LEDGER_TEST(a_message_sent_in_response_to_the_failure_comes_last),
+        LEDGER_TEST(a_key_that_moves_waits_for_its_former_owner),
+        LEDGER_TEST(a_key_that_moves_back_does_not_overtake_what_is_held),
+        LEDGER_TEST(calls_inside_a_callback_keep_the_order),
+        LEDGER_TEST(a_message_that_crashes_its_owners_is_given_up),
+        LEDGER_TEST(a_message_that_was_never_sent_is_no_redelivery),
+        LEDGER_TEST(an_owner_that_returns_does_not_get_its_messages_again),
+        LEDGER_TEST(an_owner_with_a_new_identity_does_not_get_its_messages_again),
+        LEDGER_TEST(a_member_that_moved_earlier_takes_redeliveries),
+        LEDGER_TEST(a_restarted_owner_that_resets_the_channel_gets_the_messages),
+        LEDGER_TEST(a_member_hands_its_own_messages_over_before_it_leaves),
+        LEDGER_TEST(a_handover_goes_on_when_the_next_owner_leaves_too),
+        LEDGER_TEST(two_members_that_leave_together_hand_over_to_a_third),
+        LEDGER_TEST(a_member_that_leaves_waits_for_its_messages_to_other_owners),
+        LEDGER_TEST(a_handover_takes_at_most_half_of_the_timeout),
+        LEDGER_TEST(inherited_messages_wait_for_a_full_queue_and_are_handed_over_too),
+        LEDGER_TEST(the_last_member_is_told_that_nobody_takes_over),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -76,7 +76,6 @@ static void a_member_that_returns_at_another_address_gets_exactly_its_keys(void 
     network_crash(&ledger.network, 2);
     ledger_run(SELKIE_S(15));
     assert_string_equal(list_owners(0, found), expected);
-    ledger_free();
 }
 
 /* Rules: P35.10 */
@@ -88,7 +87,6 @@ static void only_a_candidate_supersedes_another(void **state) {
     set_tag(2, "app", "shop");
     start_later("0");
     assert_int_equal(selkie_node_owners(ledger_node(0), "k", 1, "app=shop", &owner, 1), 1);
-    ledger_free();
 }
 
 /* Rules: P35.9 */
@@ -106,7 +104,6 @@ static void the_hash_of_an_id_is_stable_and_an_empty_id_is_none(void **state) {
     assert_int_equal(selkie_node_owners(ledger_node(0), "user:42", 7, NULL, owners, 3), 3);
     assert_int_equal(owners[0].ip[15] - 1, 2);
     assert_int_equal(owners[1].ip[15] - 1, 1);
-    ledger_free();
 }
 
 /* ---- Notifications ---- */
@@ -142,7 +139,6 @@ static void the_host_is_notified_when_keys_may_have_moved(void **state) {
     expect_notifications(1, 1);
     assert_int_equal(selkie_node_leave(ledger_node(0), SELKIE_S(1)), 0);
     expect_notifications(1, 1);
-    ledger_free();
 }
 
 /* ---- Some of the members ---- */
@@ -157,7 +153,6 @@ static void a_message_to_all_can_be_limited(void **state) {
     ledger_run(SELKIE_S(2));
     assert_string_equal(ledger_received(1), "");
     assert_string_equal(ledger_received(2), "7");
-    ledger_free();
 }
 
 static void a_name_finds_a_live_member_and_then_the_latest(void **state) {
@@ -179,17 +174,16 @@ static void a_name_finds_a_live_member_and_then_the_latest(void **state) {
     ledger_run(SELKIE_S(2));
     assert_true(selkie_node_find_name(ledger_node(0), "web", &found));
     assert_true(selkie_inet_same_address(&found.address, &ledger.network.members[2].address));
-    ledger_free();
 }
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_member_that_returns_at_another_address_gets_exactly_its_keys),
-        cmocka_unit_test(only_a_candidate_supersedes_another),
-        cmocka_unit_test(the_hash_of_an_id_is_stable_and_an_empty_id_is_none),
-        cmocka_unit_test(the_host_is_notified_when_keys_may_have_moved),
-        cmocka_unit_test(a_message_to_all_can_be_limited),
-        cmocka_unit_test(a_name_finds_a_live_member_and_then_the_latest),
+        LEDGER_TEST(a_member_that_returns_at_another_address_gets_exactly_its_keys),
+        LEDGER_TEST(only_a_candidate_supersedes_another),
+        LEDGER_TEST(the_hash_of_an_id_is_stable_and_an_empty_id_is_none),
+        LEDGER_TEST(the_host_is_notified_when_keys_may_have_moved),
+        LEDGER_TEST(a_message_to_all_can_be_limited),
+        LEDGER_TEST(a_name_finds_a_live_member_and_then_the_latest),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

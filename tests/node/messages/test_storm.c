@@ -2,7 +2,7 @@
  * once and in order at each receiver. The program sends again what is lost because a process has ended.
  *
  * test_storm [--seed N] [--loss PERCENT] */
-#include "common/network.h"
+#include "node/fixture.h"
 
 #include "node/core/state.h"
 #include "node/messages/outbox.h"
@@ -15,7 +15,6 @@
 
 enum { MEMBERS = 20, MESSAGES = 10000, SIZE = 10000, CRASHES = 5, PAUSES = 6, RESTARTS = 7 };
 
-static struct network network;
 static const unsigned char key[SELKIE_KEY_SIZE] = {1, 2, 3};
 
 static struct tracked {
@@ -161,12 +160,11 @@ static void all_messages_arrive_once_and_in_order(void **state) {
     }
     printf("seed %llu, %u %% loss: sent in %.2f s, %u sent again by the program, %u that the next owner got, too\n",
            (unsigned long long)seed, loss_percent, (double)(sent_at - begin) / 1e6, losses, repeats);
-    network_free(&network);
 }
 
 int main(int argc, char **argv) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(all_messages_arrive_once_and_in_order),
+        NETWORK_TEST(all_messages_arrive_once_and_in_order),
     };
     for (int i = 1; i + 1 < argc; i += 2) {
         if (strcmp(argv[i], "--seed") == 0) {

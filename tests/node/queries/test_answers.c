@@ -1,11 +1,10 @@
 /* Answers to queries: they travel like messages, whole up to 64 KiB, and also to programs that take no messages. */
-#include "common/network.h"
+#include "node/fixture.h"
 
 #include "node/core/state.h"
 #include "node/earlier.h"
 #include "node/incast.h"
 #include "node/messages/outbox.h"
-#include "node/newcomer.h"
 #include "node/queries/answers.h"
 #include "node/transport/envelope.h"
 
@@ -15,7 +14,6 @@
 
 enum { MEMBERS_MOST = 101, MOST = SELKIE_NODE_MESSAGE_MAX };
 
-static struct network network;
 static const unsigned char key[SELKIE_KEY_SIZE] = {1, 2, 3};
 
 /* ---- Answers that identify their sender ---- */
@@ -24,14 +22,6 @@ static size_t size_of_answer;
 static unsigned replies[MEMBERS_MOST][SELKIE_REPLY_END + 1], whole, cut, ended;
 static uint64_t ended_at;
 static char bytes[MOST + 10];
-
-static unsigned number_of(const struct selkie_inet *address) {
-    unsigned i = 0;
-    while (!selkie_inet_same_address(&network.members[i].address, address)) {
-        i++;
-    }
-    return i;
-}
 
 static const char *make(unsigned member, size_t size) {
     for (size_t i = 0; i < size; i++) {
@@ -52,7 +42,7 @@ static void count(struct member *member, const struct selkie_node_reply *reply) 
         ended_at = network.now;
         return;
     }
-    unsigned from = number_of(&reply->member);
+    unsigned from = member_number(&reply->member);
     replies[from][reply->kind]++;
     if (reply->kind == SELKIE_REPLY_ANSWER) {
         whole += !reply->is_truncated;
@@ -109,7 +99,6 @@ static void answers_of_all_sizes_arrive_whole(void **state) {
     run_until_ended(SELKIE_S(1));
     assert_int_equal(cut, 3);
     assert_int_equal(network.members[1].node->stats.messages_sent, 0); /* answers do not count as messages */
-    network_free(&network);
 }
 
 static void refuse_to_cut(struct member *member, const struct selkie_node_incoming_query *question) {
@@ -125,7 +114,6 @@ static void an_answer_that_is_too_long_is_refused(void **state) {
     ask(0, 2000, 0);
     run_until_ended(SELKIE_S(1));
     assert_int_equal(whole, 2);
-    network_free(&network);
 }
 
 static void long_answers_arrive_despite_loss(void **state) {
@@ -137,7 +125,6 @@ static void long_answers_arrive_despite_loss(void **state) {
         run_until_ended(SELKIE_S(60));
         assert_int_equal(whole, 20);
     }
-    network_free(&network);
 }
 
 /* ---- Members that fail and return ---- */
@@ -158,7 +145,6 @@ static void a_member_that_restarts_while_it_answers_is_silent(void **state) {
     run_until_ended(SELKIE_S(1));
     assert_int_equal(whole, 5);
     assert_int_equal(network.members[0].node->messages.intakes[CHANNEL_ANSWERS].bytes, 0);
-    network_free(&network);
 }
 
 static void an_asker_that_was_considered_failed_gets_its_answers(void **state) {
@@ -171,7 +157,6 @@ static void an_asker_that_was_considered_failed_gets_its_answers(void **state) {
     assert_int_equal(network_status(&network, 1, 0), SELKIE_MEMBER_FAILED);
     run_until_ended(SELKIE_S(60));
     assert_int_equal(whole, 5);
-    network_free(&network);
 }
 
 /* ---- Bounds ---- */
@@ -198,7 +183,6 @@ static void many_long_answers_take_bounded_memory(void **state) {
     }
     network_run(&network, SELKIE_S(1));
     assert_int_equal(network.members[1].node->queries.incoming_count, 0); /* it does not keep its answer */
-    network_free(&network);
 }
 
 static bool drop_large(struct network *on, struct datagram *datagram) {
@@ -223,12 +207,6 @@ static void all_askers_share_the_memory_for_answers(void **state) {
     network_run(&network, SELKIE_S(20));
     assert_int_equal(whole, 8 * 8);
     assert_int_equal(network.members[0].node->messages.answer_bytes, 0);
-    network_free(&network);
-}
-
-static void keep(struct member *member, const struct selkie_node_message *message) {
-    (void)member;
-    (void)message;
 }
 
 /* The program sends a query before it handles the next message. */
@@ -236,7 +214,7 @@ static void keep(struct member *member, const struct selkie_node_message *messag
 static void answers_do_not_wait_for_messages(void **state) {
     (void)state;
     begin(2, 7);
-    network.on_message = keep;
+    network.on_message = ignore_message;
     network.confirms_messages = true;
     network.options.max_incoming_bytes = 128 << 10;
     network_start_all(&network, "10.0.0.1");
@@ -250,7 +228,6 @@ static void answers_do_not_wait_for_messages(void **state) {
     ask(0, MOST, 0);
     run_until_ended(SELKIE_S(1));
     assert_int_equal(whole, 2);
-    network_free(&network);
 }
 
 /* More queries than a node keeps open. */
@@ -263,7 +240,6 @@ static void acknowledged_answers_free_their_slots(void **state) {
         assert_int_equal(whole, 3);
     }
     assert_int_equal(network.members[1].node->stats.queries_ignored, 0);
-    network_free(&network);
 }
 
 /* ---- New members ---- */
@@ -407,20 +383,20 @@ static void queries_that_time_out_together_share_a_batch(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(answers_of_all_sizes_arrive_whole),
-        cmocka_unit_test(an_answer_that_is_too_long_is_refused),
-        cmocka_unit_test(long_answers_arrive_despite_loss),
-        cmocka_unit_test(a_member_that_restarts_while_it_answers_is_silent),
-        cmocka_unit_test(an_asker_that_was_considered_failed_gets_its_answers),
-        cmocka_unit_test(many_long_answers_take_bounded_memory),
-        cmocka_unit_test(all_askers_share_the_memory_for_answers),
-        cmocka_unit_test(answers_do_not_wait_for_messages),
-        cmocka_unit_test(acknowledged_answers_free_their_slots),
-        cmocka_unit_test(a_new_member_gets_long_answers_once_its_data_has_arrived),
-        cmocka_unit_test(many_answers_do_not_overflow_a_small_socket_buffer),
-        cmocka_unit_test(an_answer_waits_only_if_many_members_answer),
-        cmocka_unit_test(silent_members_are_reported_in_batches),
-        cmocka_unit_test(queries_that_time_out_together_share_a_batch),
+        NETWORK_TEST(answers_of_all_sizes_arrive_whole),
+        NETWORK_TEST(an_answer_that_is_too_long_is_refused),
+        NETWORK_TEST(long_answers_arrive_despite_loss),
+        NETWORK_TEST(a_member_that_restarts_while_it_answers_is_silent),
+        NETWORK_TEST(an_asker_that_was_considered_failed_gets_its_answers),
+        NETWORK_TEST(many_long_answers_take_bounded_memory),
+        NETWORK_TEST(all_askers_share_the_memory_for_answers),
+        NETWORK_TEST(answers_do_not_wait_for_messages),
+        NETWORK_TEST(acknowledged_answers_free_their_slots),
+        NETWORK_TEST(a_new_member_gets_long_answers_once_its_data_has_arrived),
+        NETWORK_TEST(many_answers_do_not_overflow_a_small_socket_buffer),
+        NETWORK_TEST(an_answer_waits_only_if_many_members_answer),
+        NETWORK_TEST(silent_members_are_reported_in_batches),
+        NETWORK_TEST(queries_that_time_out_together_share_a_batch),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

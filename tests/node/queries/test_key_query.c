@@ -1,5 +1,5 @@
 /* The key query: a change reaches all nodes and their hosts, and the answer lists absentees. */
-#include "common/network.h"
+#include "node/fixture.h"
 
 #include "node/core/state.h"
 #include "node/earlier.h"
@@ -13,7 +13,6 @@
 
 enum { MEMBERS_MOST = 40 };
 
-static struct network network;
 static unsigned char keys[2][SELKIE_KEY_SIZE];
 static char fingerprints[2][SELKIE_FINGERPRINT_SIZE];
 
@@ -46,17 +45,13 @@ static const char *store(void *ctx, const struct selkie_node_key_change *change)
 
 /* ---- Members ---- */
 
-static selkie_node *node(unsigned member) {
-    return network.members[member].node;
-}
-
 static void start(unsigned member) {
     static char name[20];
     snprintf(name, sizeof name, "node%u", member);
     network.options.name = name;
     network_date(&network, member);
     network_start(&network, member, "10.0.0.1,10.0.0.2");
-    node(member)->host.store_keys = store;
+    node_of(member)->host.store_keys = store;
 }
 
 static void must_not_be_asked(struct member *member, const struct selkie_node_incoming_query *question) {
@@ -84,7 +79,7 @@ static void begin(unsigned count, uint64_t seed) {
 }
 
 static void leave(unsigned member) {
-    assert_int_equal(selkie_node_leave(node(member), SELKIE_S(5)), 0);
+    assert_int_equal(selkie_node_leave(node_of(member), SELKIE_S(5)), 0);
     network_run(&network, SELKIE_S(6));
     network_crash(&network, member);
 }
@@ -108,7 +103,7 @@ static void ask(unsigned member, const char *payload) {
     uint64_t number;
     memset(answers, 0, sizeof answers);
     network.on_reply = note;
-    assert_int_equal(selkie_node_send_query(node(member), &query, &number), 0);
+    assert_int_equal(selkie_node_send_query(node_of(member), &query, &number), 0);
     network_run(&network, SELKIE_S(2));
 }
 
@@ -168,7 +163,6 @@ static void a_change_reaches_all_nodes_and_their_hosts(void **state) {
     char line[200];
     snprintf(line, sizeof line, "installed the key %s, which node2 10.0.0.3:7946 asked for", fingerprints[1]);
     assert_int_equal(network_logged(&network, 0, line), 1);
-    network_free(&network);
 }
 
 /* Rules: P31.14 */
@@ -176,14 +170,13 @@ static void a_node_keeps_its_keys_if_they_are_not_stored(void **state) {
     (void)state;
     begin(3, 2);
     refusal = "/etc/\"key\": disk full\n";
-    node(0)->host.store_keys = NULL;
+    node_of(0)->host.store_keys = NULL;
     install(2, 1);
     must_answer(0, "{\"error\":\"it cannot store keys, and would be locked out after a restart\"}");
     must_answer(1, "{\"error\":\"/etc/\\\"key\\\": disk full?\"}");
     must_answer(2, "{\"keys\":[\"%s\",\"%s\"]}", fingerprints[0], fingerprints[1]);
-    assert_int_equal(node(0)->keys.count, 1);
-    assert_int_equal(node(1)->keys.count, 1);
-    network_free(&network);
+    assert_int_equal(node_of(0)->keys.count, 1);
+    assert_int_equal(node_of(1)->keys.count, 1);
 }
 
 static const char *end_node(void *ctx, const struct selkie_node_key_change *change) {
@@ -197,11 +190,10 @@ static const char *end_node(void *ctx, const struct selkie_node_key_change *chan
 static void a_host_may_free_its_node_when_it_gets_keys(void **state) {
     (void)state;
     begin(2, 4);
-    node(0)->host.store_keys = end_node;
+    node_of(0)->host.store_keys = end_node;
     install(1, 1);
-    assert_null(node(0));
+    assert_null(node_of(0));
     must_answer(1, "{\"keys\":[\"%s\",\"%s\"]}", fingerprints[0], fingerprints[1]);
-    network_free(&network);
 }
 
 static void invalid_requests_get_an_error(void **state) {
@@ -215,10 +207,9 @@ static void invalid_requests_get_an_error(void **state) {
     must_answer(0, "{\"error\":\"this is not a key\"}");
     ask(0, "{\"do\":\"dance\"}");
     must_answer(0, "{\"error\":\"its version of selkie does not know this request\"}");
-    node(0)->keys.count = 0;
+    node_of(0)->keys.count = 0;
     ask(0, "{\"do\":\"list\"}");
     must_answer(0, "{\"error\":\"it runs without a key: start it with --key\"}");
-    network_free(&network);
 }
 
 static void requests_are_flat_objects_of_strings(void **state) {
@@ -254,8 +245,7 @@ static void reserved_names_are_not_for_programs(void **state) {
     const struct selkie_node_query query = {.struct_size = sizeof query, .name = "selkie:other"};
     uint64_t number;
     begin(2, 4);
-    assert_int_equal(selkie_node_send_query(node(0), &query, &number), SELKIE_NODE_E_INVALID);
-    network_free(&network);
+    assert_int_equal(selkie_node_send_query(node_of(0), &query, &number), SELKIE_NODE_E_INVALID);
 }
 
 /* ---- Absentees ---- */
@@ -309,7 +299,6 @@ static void absentees_are_listed_with_their_keys(void **state) {
     ask(0, "{\"do\":\"list\"}");
     must_name_nobody(0);
     must_name_nobody(1);
-    network_free(&network);
 }
 
 static void a_member_that_was_forced_to_leave_is_no_absentee(void **state) {
@@ -317,13 +306,12 @@ static void a_member_that_was_forced_to_leave_is_no_absentee(void **state) {
     begin(4, 6);
     network_crash(&network, 3);
     network_run(&network, SELKIE_S(60));
-    assert_int_equal(selkie_node_force_leave(node(1), &network.members[3].address), 0);
+    assert_int_equal(selkie_node_force_leave(node_of(1), &network.members[3].address), 0);
     network_run(&network, SELKIE_S(5));
     ask(0, "{\"do\":\"list\"}");
     for (unsigned i = 0; i < 3; i++) {
         must_name_nobody(i);
     }
-    network_free(&network);
 }
 
 /* It moved: the address differs, and the name is the same. */
@@ -341,7 +329,6 @@ static void a_member_that_returned_at_another_address_is_no_absentee(void **stat
     ask(0, "{\"do\":\"list\"}");
     must_name(0, 3, "0,1");
     assert_non_null(strstr(answers[0], "\"away_count\":1}"));
-    network_free(&network);
 }
 
 static void an_answer_in_a_datagram_lists_the_absentees_that_fit(void **state) {
@@ -355,28 +342,27 @@ static void an_answer_in_a_datagram_lists_the_absentees_that_fit(void **state) {
         must_name(1, i, "0");
     }
     assert_non_null(strstr(answers[1], "],\"away_count\":38}"));
-    earlier_takes_no_long_answers(node(0));
+    earlier_takes_no_long_answers(node_of(0));
     network_run(&network, SELKIE_S(2));
     ask(0, "{\"do\":\"list\"}");
     must_name(1, MEMBERS_MOST - 1, "0");
     must_name(1, MEMBERS_MOST - 2, "0");
     assert_null(strstr(answers[1], "node2\""));
     assert_non_null(strstr(answers[1], "],\"away_count\":38}"));
-    network_free(&network);
 }
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_change_reaches_all_nodes_and_their_hosts),
-        cmocka_unit_test(a_node_keeps_its_keys_if_they_are_not_stored),
-        cmocka_unit_test(a_host_may_free_its_node_when_it_gets_keys),
-        cmocka_unit_test(invalid_requests_get_an_error),
-        cmocka_unit_test(requests_are_flat_objects_of_strings),
-        cmocka_unit_test(reserved_names_are_not_for_programs),
-        cmocka_unit_test(absentees_are_listed_with_their_keys),
-        cmocka_unit_test(a_member_that_was_forced_to_leave_is_no_absentee),
-        cmocka_unit_test(a_member_that_returned_at_another_address_is_no_absentee),
-        cmocka_unit_test(an_answer_in_a_datagram_lists_the_absentees_that_fit),
+        NETWORK_TEST(a_change_reaches_all_nodes_and_their_hosts),
+        NETWORK_TEST(a_node_keeps_its_keys_if_they_are_not_stored),
+        NETWORK_TEST(a_host_may_free_its_node_when_it_gets_keys),
+        NETWORK_TEST(invalid_requests_get_an_error),
+        NETWORK_TEST(requests_are_flat_objects_of_strings),
+        NETWORK_TEST(reserved_names_are_not_for_programs),
+        NETWORK_TEST(absentees_are_listed_with_their_keys),
+        NETWORK_TEST(a_member_that_was_forced_to_leave_is_no_absentee),
+        NETWORK_TEST(a_member_that_returned_at_another_address_is_no_absentee),
+        NETWORK_TEST(an_answer_in_a_datagram_lists_the_absentees_that_fit),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

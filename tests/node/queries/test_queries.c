@@ -1,5 +1,5 @@
 /* Queries: each target answers once, and targets that do not answer are reported. */
-#include "common/network.h"
+#include "node/fixture.h"
 
 #include "node/core/state.h"
 #include "node/earlier.h"
@@ -11,20 +11,10 @@
 
 #include "common/test.h"
 
-static struct network network;
-
 /* ---- Answers ---- */
 
 static unsigned questions, replies[SELKIE_REPLY_END + 1], silent; /* `silent`: the last one, as a number */
 static uint64_t number, ended_at;
-
-static unsigned number_of(const struct selkie_inet *address) {
-    unsigned i = 0;
-    while (!selkie_inet_same_address(&network.members[i].address, address)) {
-        i++;
-    }
-    return i;
-}
 
 /* Odd members say who they are, others have no answer. */
 static void answer(struct member *member, const struct selkie_node_incoming_query *question) {
@@ -46,11 +36,11 @@ static void count(struct member *member, const struct selkie_node_reply *reply) 
     assert_true(reply->query == number);
     replies[reply->kind]++;
     if (reply->kind == SELKIE_REPLY_ANSWER) {
-        int size = snprintf(text, sizeof text, "%u", number_of(&reply->member));
+        int size = snprintf(text, sizeof text, "%u", member_number(&reply->member));
         assert_int_equal(reply->answer_size, size);
         assert_memory_equal(reply->answer, text, reply->answer_size);
     } else if (reply->kind == SELKIE_REPLY_SILENT) {
-        silent = number_of(&reply->member);
+        silent = member_number(&reply->member);
     } else if (reply->kind == SELKIE_REPLY_END) {
         ended_at = network.now;
     }
@@ -125,7 +115,6 @@ static void names_and_tags_select_members(void **state) {
     check(1, 0, 0);
     ask(NULL, "rol\0"); /* nobody */
     check(0, 0, 0);
-    network_free(&network);
 }
 
 /* Rules: P32.28 */
@@ -139,7 +128,6 @@ static void a_member_that_crashed_is_silent(void **state) {
     check(5, 4, 1);
     assert_int_equal(silent, 6);
     assert_in_range(ended_at - begin, SELKIE_S(5), SELKIE_S(5) + 1000);
-    network_free(&network);
 }
 
 static void keep_silent(struct member *member, const struct selkie_node_incoming_query *question) {
@@ -168,7 +156,6 @@ static void open_queries_are_bounded(void **state) {
     assert_int_equal(network.members[0].node->queries.incoming_count, 0);
     assert_int_equal(network.members[0].node->queries.outgoing_count, 0);
     assert_int_equal(selkie_node_send_query(network.members[0].node, &query, &number), 0);
-    network_free(&network);
 }
 
 /* Rules: P32.30 */
@@ -185,7 +172,6 @@ static void an_expired_query_is_not_delivered(void **state) {
     network_start(&network, 3, "10.0.0.1");
     network_run(&network, SELKIE_S(20));
     assert_int_equal(questions, 0);
-    network_free(&network);
 }
 
 /* Rules: P32.30 */
@@ -206,7 +192,6 @@ static void an_invalid_query_is_rejected(void **state) {
     query.payload_size = 1010;
     assert_int_equal(selkie_node_send_query(node, &query, &number), SELKIE_NODE_E_EVENT_TOO_LARGE);
     assert_int_equal(selkie_node_answer(node, 5, "", 0), SELKIE_NODE_E_UNKNOWN_QUERY);
-    network_free(&network);
 }
 
 /* Member 0 has a long answer, member 1 an answer that just fits into a datagram, and member 2 a short answer. Member 3
@@ -227,8 +212,8 @@ static void note_cut(struct member *member, const struct selkie_node_reply *repl
     (void)member;
     if (reply->kind == SELKIE_REPLY_ANSWER) {
         replies[reply->kind]++;
-        assert_int_equal(reply->answer_size, sizes[number_of(&reply->member)]);
-        assert_int_equal(reply->is_truncated, number_of(&reply->member) == 0);
+        assert_int_equal(reply->answer_size, sizes[member_number(&reply->member)]);
+        assert_int_equal(reply->is_truncated, member_number(&reply->member) == 0);
     }
 }
 
@@ -245,7 +230,6 @@ static void an_asker_without_a_channel_learns_that_an_answer_is_truncated(void *
     assert_int_equal(selkie_node_send_query(network.members[3].node, &query, &number), 0);
     network_run(&network, SELKIE_S(2));
     assert_int_equal(replies[SELKIE_REPLY_ANSWER], 4);
-    network_free(&network);
 }
 
 /* ---- Formats ---- */
@@ -322,7 +306,6 @@ static void formats_stay_as_they_are(void **state) {
     const struct event *event = network.members[0].node->events.log.events[0];
     assert_int_equal(event->size, sizeof event_sample - 1);
     assert_memory_equal(event->bytes, event_sample, event->size);
-    network_free(&network);
 }
 
 /* Rules: P32.33 */
@@ -337,7 +320,6 @@ static void a_query_for_nodes_of_a_later_version_does_not_reach_the_host(void **
     network_run(&network, SELKIE_S(2));
     assert_int_equal(network.members[1].node->events.log.count, 1);
     assert_int_equal(questions, 0);
-    network_free(&network);
 }
 
 static bool drop_receipts(struct network *where, struct datagram *datagram) {
@@ -357,7 +339,6 @@ static void a_retransmitted_answer_counts_once(void **state) {
     ask(NULL, NULL);
     network_run(&network, SELKIE_S(6));
     check(1, 2, 1);
-    network_free(&network);
 }
 
 static const char *given; /* NULL: no answer */
@@ -396,22 +377,21 @@ static void short_answers_arrive_as_they_are(void **state) {
         network_run(&network, SELKIE_S(1));
         assert_int_equal(same, 3);
     }
-    network_free(&network);
 }
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(all_members_answer_once),
-        cmocka_unit_test(short_answers_arrive_as_they_are),
-        cmocka_unit_test(names_and_tags_select_members),
-        cmocka_unit_test(a_member_that_crashed_is_silent),
-        cmocka_unit_test(open_queries_are_bounded),
-        cmocka_unit_test(an_expired_query_is_not_delivered),
-        cmocka_unit_test(an_invalid_query_is_rejected),
-        cmocka_unit_test(an_asker_without_a_channel_learns_that_an_answer_is_truncated),
-        cmocka_unit_test(formats_stay_as_they_are),
-        cmocka_unit_test(a_retransmitted_answer_counts_once),
-        cmocka_unit_test(a_query_for_nodes_of_a_later_version_does_not_reach_the_host),
+        NETWORK_TEST(all_members_answer_once),
+        NETWORK_TEST(short_answers_arrive_as_they_are),
+        NETWORK_TEST(names_and_tags_select_members),
+        NETWORK_TEST(a_member_that_crashed_is_silent),
+        NETWORK_TEST(open_queries_are_bounded),
+        NETWORK_TEST(an_expired_query_is_not_delivered),
+        NETWORK_TEST(an_invalid_query_is_rejected),
+        NETWORK_TEST(an_asker_without_a_channel_learns_that_an_answer_is_truncated),
+        NETWORK_TEST(formats_stay_as_they_are),
+        NETWORK_TEST(a_retransmitted_answer_counts_once),
+        NETWORK_TEST(a_query_for_nodes_of_a_later_version_does_not_reach_the_host),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,5 @@
 /* The reachability query: members report which other members they cannot reach. */
-#include "common/network.h"
+#include "node/fixture.h"
 
 #include "node/core/state.h"
 
@@ -10,7 +10,6 @@
 
 enum { MEMBERS = 5 };
 
-static struct network network;
 static char answers[MEMBERS][200];
 static unsigned answer_count;
 static bool is_over;
@@ -73,7 +72,6 @@ static void both_ends_report_which_direction_is_cut(void **state) {
         assert_null(network.members[i].node->queries.reach);
         assert_int_equal(network.members[i].answers, 0); /* the query is not delivered to the program */
     }
-    network_free(&network);
 }
 
 static void a_failed_member_is_pinged_and_a_left_member_is_not(void **state) {
@@ -88,7 +86,6 @@ static void a_failed_member_is_pinged_and_a_left_member_is_not(void **state) {
     for (unsigned i = 0; i < 3; i++) {
         assert_string_equal(answers[i], "silent: 10.0.0.5:7946");
     }
-    network_free(&network);
 }
 
 static void a_node_that_is_freed_during_the_test_leaks_nothing(void **state) {
@@ -100,14 +97,13 @@ static void a_node_that_is_freed_during_the_test_leaks_nothing(void **state) {
     assert_int_equal(selkie_node_send_query(network.members[0].node, &query, &number), 0);
     network_run(&network, SELKIE_MS(200));
     assert_non_null(network.members[0].node->queries.reach);
-    network_free(&network);
 }
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(both_ends_report_which_direction_is_cut),
-        cmocka_unit_test(a_failed_member_is_pinged_and_a_left_member_is_not),
-        cmocka_unit_test(a_node_that_is_freed_during_the_test_leaks_nothing),
+        NETWORK_TEST(both_ends_report_which_direction_is_cut),
+        NETWORK_TEST(a_failed_member_is_pinged_and_a_left_member_is_not),
+        NETWORK_TEST(a_node_that_is_freed_during_the_test_leaks_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -59,7 +59,6 @@ static void a_request_goes_to_the_next_owner_when_the_first_fails(void **state) 
     expect_response(1, 2, 1);
     assert_in_range(exchange.processes[2].received[1].timeout_us, SELKIE_S(45), SELKIE_S(58));
     assert_int_equal(exchange.requests[2].error, SELKIE_NODE_E_MEMBER_DOWN);
-    ledger_free();
 }
 
 /* Rules: P38.5 */
@@ -70,7 +69,6 @@ static void a_restarted_owner_gets_the_request_again(void **state) {
     exchange_restart(1);
     ledger_run(SELKIE_S(3));
     expect_response(1, 1, 1);
-    ledger_free();
 }
 
 /* Rules: P38.5 */
@@ -86,7 +84,6 @@ static void a_request_that_crashes_its_handlers_is_given_up(void **state) {
     }
     assert_int_equal(exchange.requests[1].error, SELKIE_NODE_E_DELIVERY_LIMIT);
     assert_int_equal(exchange.processes[3].count, 0);
-    ledger_free();
 }
 
 /* Rules: P38.5 */
@@ -102,7 +99,6 @@ static void an_owner_that_returns_does_not_get_the_request_twice(void **state) {
     network_crash(&ledger.network, 2);
     ledger_run(SELKIE_S(15));
     assert_int_equal(exchange.requests[1].error, SELKIE_NODE_E_MEMBER_DOWN);
-    ledger_free();
 }
 
 /* Rules: P38.5 */
@@ -118,7 +114,6 @@ static void an_owner_that_moves_does_not_get_the_request_twice(void **state) {
     ledger_run(SELKIE_S(15));
     assert_int_equal(exchange.processes[1].count, 1);
     assert_true(exchange.requests[1].error < 0);
-    ledger_free();
 }
 
 /* Rules: P38.3 */
@@ -134,7 +129,6 @@ static void the_first_response_of_any_owner_counts(void **state) {
     assert_int_equal(exchange_respond(2, 1, 0, "second"), 0);
     ledger_run(SELKIE_S(1));
     expect_response(1, 1, 0);
-    ledger_free();
 }
 
 /* ---- Joining and leaving ---- */
@@ -152,7 +146,6 @@ static void requests_wait_for_the_join_even_if_the_node_leaves(void **state) {
     expect_response(2, 2, 0);
     assert_true(ledger.network.members[0].left);
     assert_int_equal(selkie_node_undelivered(ledger_node(0)), 0);
-    ledger_free();
 }
 
 /* Member 0 owns no keys, and its only seed is down for longer than the join timeout. */
@@ -183,7 +176,6 @@ static void requests_wait_for_a_late_seed_until_their_deadline(void **state) {
     ledger_run(SELKIE_S(30));
     assert_int_equal(exchange_ask_owner(key, 0), SELKIE_NODE_E_NO_OWNER);
     assert_int_equal(exchange_ask(1, "", 0, 0), SELKIE_NODE_E_UNKNOWN_MEMBER);
-    ledger_free();
 }
 
 /* Rules: P38.4 */
@@ -196,7 +188,6 @@ static void a_request_that_waits_for_a_late_seed_does_not_delay_the_leave(void *
     ledger_run(SELKIE_S(1));
     assert_int_equal(exchange.requests[1].error, SELKIE_NODE_E_NO_OWNER);
     assert_true(ledger.network.members[0].left);
-    ledger_free();
 }
 
 /* Rules: P37.6, P38.10 */
@@ -217,7 +208,6 @@ static void a_leaving_owner_gives_up_its_keys_and_finishes_its_requests(void **s
     expect_response(1, 1, 0);
     assert_true(ledger.network.members[1].left);
     assert_int_equal(selkie_node_undelivered(ledger_node(1)), 0);
-    ledger_free();
 }
 
 /* Rules: P38.10 */
@@ -248,7 +238,6 @@ static void open_requests_end_before_the_node_has_left(void **state) {
     ledger_run(SELKIE_S(1));
     assert_int_equal(exchange.requests[1].error, SELKIE_NODE_E_LEAVING);
     assert_int_equal(selkie_node_undelivered(ledger_node(0)), 1);
-    ledger_free();
 }
 
 /* ---- Programs that have stopped reading ---- */
@@ -313,26 +302,25 @@ static void what_a_member_has_passed_on_does_not_return_to_it_under_a_new_identi
     ledger_run(SELKIE_S(15));
     assert_string_equal(ledger_received(0), "1");
     assert_int_equal(ledger.lost_count, 1);
-    ledger_free();
 }
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_request_goes_to_the_next_owner_when_the_first_fails),
-        cmocka_unit_test(a_restarted_owner_gets_the_request_again),
-        cmocka_unit_test(a_request_that_crashes_its_handlers_is_given_up),
-        cmocka_unit_test(an_owner_that_returns_does_not_get_the_request_twice),
-        cmocka_unit_test(an_owner_that_moves_does_not_get_the_request_twice),
-        cmocka_unit_test(the_first_response_of_any_owner_counts),
-        cmocka_unit_test(requests_wait_for_the_join_even_if_the_node_leaves),
-        cmocka_unit_test(requests_wait_for_a_late_seed_until_their_deadline),
-        cmocka_unit_test(a_request_that_waits_for_a_late_seed_does_not_delay_the_leave),
-        cmocka_unit_test(a_leaving_owner_gives_up_its_keys_and_finishes_its_requests),
-        cmocka_unit_test(a_program_that_stops_passes_unread_requests_on),
-        cmocka_unit_test(open_requests_end_before_the_node_has_left),
-        cmocka_unit_test(the_next_owner_takes_over_from_a_stalled_member),
-        cmocka_unit_test(a_stalled_member_keeps_the_keys_that_nobody_else_can_own),
-        cmocka_unit_test(what_a_member_has_passed_on_does_not_return_to_it_under_a_new_identity),
+        LEDGER_TEST(a_request_goes_to_the_next_owner_when_the_first_fails),
+        LEDGER_TEST(a_restarted_owner_gets_the_request_again),
+        LEDGER_TEST(a_request_that_crashes_its_handlers_is_given_up),
+        LEDGER_TEST(an_owner_that_returns_does_not_get_the_request_twice),
+        LEDGER_TEST(an_owner_that_moves_does_not_get_the_request_twice),
+        LEDGER_TEST(the_first_response_of_any_owner_counts),
+        LEDGER_TEST(requests_wait_for_the_join_even_if_the_node_leaves),
+        LEDGER_TEST(requests_wait_for_a_late_seed_until_their_deadline),
+        LEDGER_TEST(a_request_that_waits_for_a_late_seed_does_not_delay_the_leave),
+        LEDGER_TEST(a_leaving_owner_gives_up_its_keys_and_finishes_its_requests),
+        LEDGER_TEST(a_program_that_stops_passes_unread_requests_on),
+        LEDGER_TEST(open_requests_end_before_the_node_has_left),
+        LEDGER_TEST(the_next_owner_takes_over_from_a_stalled_member),
+        LEDGER_TEST(a_stalled_member_keeps_the_keys_that_nobody_else_can_own),
+        LEDGER_TEST(what_a_member_has_passed_on_does_not_return_to_it_under_a_new_identity),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

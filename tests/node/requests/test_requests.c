@@ -2,7 +2,7 @@
 #include "node/core/state.h"
 #include "node/earlier.h"
 #include "node/exchange.h"
-#include "node/newcomer.h"
+#include "node/fixture.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -61,7 +61,6 @@ static void a_member_responds_at_once_or_later_in_any_order(void **state) {
     assert_int_equal(ledger_stats(0).requests_failed, 1);
     assert_int_equal(ledger_stats(0).messages_sent, 0);
     assert_int_equal(ledger_stats(1).requests_received, 2);
-    ledger_free();
 }
 
 /* Rules: P38.1 */
@@ -81,11 +80,6 @@ static void the_receiver_gets_the_key(void **state) {
     assert_int_equal(request->key_size, sizeof key);
     assert_memory_equal(request->key, &key, sizeof key);
     assert_string_equal(exchange.processes[0].received[2].key, "");
-    ledger_free();
-}
-
-static void ignore_message(struct member *member, const struct selkie_node_message *message) {
-    (void)member, (void)message;
 }
 
 /* Rules: P38.2 */
@@ -109,7 +103,6 @@ static void an_open_request_holds_up_no_message_and_no_message_a_response(void *
     }
     respond(1, 1, 0, "through");
     expect(1, 0, "through");
-    ledger_free();
 }
 
 static void many_requests_are_open_at_once_on_a_lossy_network(void **state) {
@@ -133,7 +126,6 @@ static void many_requests_are_open_at_once_on_a_lossy_network(void **state) {
         snprintf(text, sizeof text, "%u", (unsigned)number);
         expect(number, number % 3 == 0 ? SELKIE_NODE_E_DEADLINE : 0, number % 3 == 0 ? "" : text);
     }
-    ledger_free();
 }
 
 /* ---- Only the process that asked ---- */
@@ -188,7 +180,6 @@ static void a_request_ends_when_the_requester_moves(void **state) {
     ask(1, "", 0);
     ledger_move(0, "10.0.0.99:7946");
     expect(1, SELKIE_NODE_E_RESET, "");
-    ledger_free();
 }
 
 /* ---- Deadlines and cancellation ---- */
@@ -208,7 +199,6 @@ static void a_request_ends_at_its_deadline_and_a_late_response_is_dropped(void *
     assert_int_equal(exchange.processes[1].cancelled, 1);
     assert_string_equal(exchange.processes[1].received[2].payload, "still valid");
     respond(1, 2, 0, "never sent");
-    ledger_free();
 }
 
 /* Rules: P38.8 */
@@ -227,7 +217,6 @@ static void a_cancelled_request_ends_at_once_and_its_receiver_is_told(void **sta
         assert_int_equal(exchange.processes[to].cancelled, 1);
         respond(to, to + 1, 0, "");
     }
-    ledger_free();
 }
 
 static void cancel_itself_and_free_the_node(const struct selkie_node_response *response) {
@@ -265,7 +254,6 @@ static void a_member_without_a_handler_or_of_an_earlier_version_fails_clearly(vo
     assert_int_equal(exchange_ask(2, "", 0, 0), SELKIE_NODE_E_NO_REQUESTS);
     assert_int_equal(exchange_ask_owner(ledger_key("2"), 0), SELKIE_NODE_E_NO_REQUESTS);
     assert_int_equal(exchange_ask(3, "", 0, 0), SELKIE_NODE_E_UNKNOWN_MEMBER);
-    ledger_free();
 }
 
 /* Rules: P38.4 */
@@ -283,7 +271,6 @@ static void a_request_waits_until_the_version_of_its_receiver_is_known(void **st
     ledger_run(SELKIE_S(20));
     expect(1, SELKIE_NODE_E_NO_REQUESTS, "");
     assert_int_equal(exchange.processes[1].count, 0);
-    ledger_free();
 }
 
 static void a_program_that_takes_only_requests_rejects_messages(void **state) {
@@ -297,7 +284,6 @@ static void a_program_that_takes_only_requests_rejects_messages(void **state) {
     ledger_run(SELKIE_S(1));
     assert_string_equal(ledger_lost(SELKIE_NODE_E_REJECTED), "1");
     expect(1, 0, "echo");
-    ledger_free();
 }
 
 /* ---- Limits ---- */
@@ -328,7 +314,6 @@ static void invalid_arguments_have_no_effect(void **state) {
     ledger_init(1); /* without host.response */
     ledger_start();
     assert_int_equal(exchange_ask(0, "", 0, 0), SELKIE_NODE_E_INVALID);
-    ledger_free();
 }
 
 /* Rules: P38.9 */
@@ -348,7 +333,6 @@ static void unanswered_requests_fill_the_receivers_buffer_and_then_the_requester
         respond(1, number, 0, "done");
         expect(number, 0, "done");
     }
-    ledger_free();
 }
 
 /* Rules: P38.9 */
@@ -369,27 +353,26 @@ static void a_response_that_does_not_fit_becomes_an_error(void **state) {
     ledger_run(SELKIE_S(1));
     expect(2, 0, "");
     expect(3, SELKIE_NODE_E_BUSY, "");
-    ledger_free();
 }
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_member_responds_at_once_or_later_in_any_order),
-        cmocka_unit_test(the_receiver_gets_the_key),
-        cmocka_unit_test(an_open_request_holds_up_no_message_and_no_message_a_response),
-        cmocka_unit_test(many_requests_are_open_at_once_on_a_lossy_network),
-        cmocka_unit_test(a_restarted_requester_does_not_get_its_predecessors_response),
-        cmocka_unit_test(a_response_waits_while_the_requester_is_wrongly_considered_failed),
-        cmocka_unit_test(a_request_ends_when_the_requester_moves),
-        cmocka_unit_test(a_request_ends_at_its_deadline_and_a_late_response_is_dropped),
-        cmocka_unit_test(a_cancelled_request_ends_at_once_and_its_receiver_is_told),
-        cmocka_unit_test(the_callback_may_free_the_node),
-        cmocka_unit_test(a_member_without_a_handler_or_of_an_earlier_version_fails_clearly),
-        cmocka_unit_test(a_request_waits_until_the_version_of_its_receiver_is_known),
-        cmocka_unit_test(a_program_that_takes_only_requests_rejects_messages),
-        cmocka_unit_test(invalid_arguments_have_no_effect),
-        cmocka_unit_test(unanswered_requests_fill_the_receivers_buffer_and_then_the_requesters),
-        cmocka_unit_test(a_response_that_does_not_fit_becomes_an_error),
+        LEDGER_TEST(a_member_responds_at_once_or_later_in_any_order),
+        LEDGER_TEST(the_receiver_gets_the_key),
+        LEDGER_TEST(an_open_request_holds_up_no_message_and_no_message_a_response),
+        LEDGER_TEST(many_requests_are_open_at_once_on_a_lossy_network),
+        LEDGER_TEST(a_restarted_requester_does_not_get_its_predecessors_response),
+        LEDGER_TEST(a_response_waits_while_the_requester_is_wrongly_considered_failed),
+        LEDGER_TEST(a_request_ends_when_the_requester_moves),
+        LEDGER_TEST(a_request_ends_at_its_deadline_and_a_late_response_is_dropped),
+        LEDGER_TEST(a_cancelled_request_ends_at_once_and_its_receiver_is_told),
+        LEDGER_TEST(the_callback_may_free_the_node),
+        LEDGER_TEST(a_member_without_a_handler_or_of_an_earlier_version_fails_clearly),
+        LEDGER_TEST(a_request_waits_until_the_version_of_its_receiver_is_known),
+        LEDGER_TEST(a_program_that_takes_only_requests_rejects_messages),
+        LEDGER_TEST(invalid_arguments_have_no_effect),
+        LEDGER_TEST(unanswered_requests_fill_the_receivers_buffer_and_then_the_requesters),
+        LEDGER_TEST(a_response_that_does_not_fit_becomes_an_error),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

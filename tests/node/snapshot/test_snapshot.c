@@ -1,5 +1,5 @@
 /* The snapshot: the state that survives a restart. */
-#include "common/network.h"
+#include "node/fixture.h"
 
 #include "node/core/state.h"
 #include "node/earlier.h"
@@ -10,12 +10,8 @@
 
 #include "common/test.h"
 
-static struct network network;
-
 static void form(unsigned count, uint64_t seed) {
-    network_init(&network, count, seed);
-    network_start_all(&network, "10.0.0.1");
-    assert_true(network_until_agreed(&network, SELKIE_S(5)) <= SELKIE_S(5));
+    form_cluster(count, seed);
     network_run(&network, SELKIE_S(30));
 }
 
@@ -38,7 +34,6 @@ static void a_restart_finds_the_cluster_again(void **state) {
     network_run(&network, SELKIE_S(60));
     assert_int_equal(network.members[0].changes[SELKIE_NODE_FAILED], 0);
     assert_int_equal(network.members[0].changes[SELKIE_NODE_RESTARTED], 1);
-    network_free(&network);
 }
 
 /* A member crashes, and starts again at another address, where no member contacts it. */
@@ -61,7 +56,6 @@ static void a_crash_soon_after_joining_does_not_lose_the_cluster(void **state) {
     move(3, 4);
     move(4, 5);
     assert_true(network_until_agreed(&network, SELKIE_S(20)) <= SELKIE_S(20));
-    network_free(&network);
 }
 
 /* The node is partitioned until it considers all others failed, and then restarts. */
@@ -79,7 +73,6 @@ static void a_partition_does_not_lose_the_cluster(void **state) {
     network.partition = 0;
     move(3, 4);
     assert_true(network_until_agreed(&network, SELKIE_S(5)) <= SELKIE_S(5));
-    network_free(&network);
 }
 
 /* The others remember a higher generation than the one that it starts with. */
@@ -94,7 +87,6 @@ static void a_node_whose_clock_was_set_back_rejoins_without_a_snapshot(void **st
     assert_true(generation(3) < before);
     assert_true(network_until_agreed(&network, SELKIE_S(2)) <= SELKIE_S(2));
     assert_true(generation(3) > before);
-    network_free(&network);
 }
 
 /* After a power failure no member runs, and no seed is known. */
@@ -107,7 +99,6 @@ static void a_cluster_restarts_without_seeds(void **state) {
     network_run(&network, SELKIE_S(60));
     network_start_all(&network, "");
     assert_true(network_until_agreed(&network, SELKIE_S(2)) <= SELKIE_S(2));
-    network_free(&network);
 }
 
 static void a_restart_long_after_all_others_changed_address_makes_no_member_fail(void **state) {
@@ -119,7 +110,6 @@ static void a_restart_long_after_all_others_changed_address_makes_no_member_fail
     network_start(&network, 2, "");
     assert_true(network_until_agreed(&network, SELKIE_S(5)) <= SELKIE_S(5));
     assert_int_equal(network_status(&network, 2, 1), -1);
-    network_free(&network);
 }
 
 /* Rules: P33.4 */
@@ -134,7 +124,6 @@ static void the_generation_is_stored_before_it_is_used_again(void **state) {
         last = generation(0);
         network_crash(&network, 0);
     }
-    network_free(&network);
 }
 
 /* Other members gossip that its previous identity is down, and the engine keeps that entry. */
@@ -154,7 +143,6 @@ static void a_restarted_node_lists_itself_once(void **state) {
         assert_int_equal(member.status, SELKIE_MEMBER_ALIVE);
     }
     assert_false(selkie_node_next(network.members[0].node, &cursor, &member));
-    network_free(&network);
 }
 
 /* ---- Members of the previous run ---- */
@@ -220,7 +208,6 @@ static void a_restarted_node_remembers_members_with_name_and_status(void **state
     network_run(&network, SELKIE_MS(23 * HOUR_MS));
     restart_first();
     assert_null(find_remembered(0, 1));
-    network_free(&network);
 }
 
 static void tags_that_changed_later_are_remembered(void **state) {
@@ -235,7 +222,6 @@ static void tags_that_changed_later_are_remembered(void **state) {
     const struct remembered *found = find_remembered(0, 1);
     assert_non_null(found);
     assert_string_equal(tags_read(found->data, found->data_size).tags, "role=db");
-    network_free(&network);
 }
 
 static void force_to_leave(bool is_deaf) {
@@ -279,7 +265,6 @@ static void storing_is_rate_limited(void **state) {
         network_run(&network, SELKIE_MS(500));
     }
     assert_in_range(network.members[0].stored - stored, 0, 7);
-    network_free(&network);
 }
 
 /* Rules: P33.2 */
@@ -304,7 +289,6 @@ static void a_damaged_snapshot_is_ignored(void **state) {
         assert_int_equal(generation(0), 1000);
         assert_int_equal(network_logged(&network, 0, "the snapshot is damaged"), i == size ? 0 : 1);
     }
-    network_free(&network);
 }
 
 /* Rules: P33.3 */
@@ -322,7 +306,6 @@ static void a_section_of_an_unknown_kind_is_skipped(void **state) {
     crypto_generichash(member->snapshot + summed, CHECKSUM, member->snapshot, summed, NULL, 0);
     network_start(&network, 0, "");
     assert_int_equal(member->node->snapshot.count, 2);
-    network_free(&network);
 }
 
 /* Version 0.1 stored no times and no names. */
@@ -344,7 +327,6 @@ static void snapshots_of_version_0_1_are_read(void **state) {
     assert_int_equal(member->node->snapshot.count, 1);
     assert_true(generation(0) > UINT64_C(1700000000000));
     assert_int_equal(network_logged(&network, 0, "the snapshot is damaged"), 0);
-    network_free(&network);
 }
 
 /* Rules: P33.1 */
@@ -366,27 +348,26 @@ static void the_snapshot_format_is_stable(void **state) {
     struct member *member = &network.members[0];
     assert_int_equal(member->snapshot_size, sizeof sample);
     assert_memory_equal(member->snapshot, sample, sizeof sample);
-    network_free(&network);
 }
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_restart_finds_the_cluster_again),
-        cmocka_unit_test(a_crash_soon_after_joining_does_not_lose_the_cluster),
-        cmocka_unit_test(a_partition_does_not_lose_the_cluster),
-        cmocka_unit_test(a_node_whose_clock_was_set_back_rejoins_without_a_snapshot),
-        cmocka_unit_test(a_cluster_restarts_without_seeds),
-        cmocka_unit_test(a_restart_long_after_all_others_changed_address_makes_no_member_fail),
-        cmocka_unit_test(the_generation_is_stored_before_it_is_used_again),
-        cmocka_unit_test(a_restarted_node_lists_itself_once),
-        cmocka_unit_test(storing_is_rate_limited),
-        cmocka_unit_test(a_damaged_snapshot_is_ignored),
-        cmocka_unit_test(a_restarted_node_remembers_members_with_name_and_status),
-        cmocka_unit_test(tags_that_changed_later_are_remembered),
-        cmocka_unit_test(a_member_that_was_forced_to_leave_is_not_remembered),
-        cmocka_unit_test(snapshots_of_version_0_1_are_read),
-        cmocka_unit_test(the_snapshot_format_is_stable),
-        cmocka_unit_test(a_section_of_an_unknown_kind_is_skipped),
+        NETWORK_TEST(a_restart_finds_the_cluster_again),
+        NETWORK_TEST(a_crash_soon_after_joining_does_not_lose_the_cluster),
+        NETWORK_TEST(a_partition_does_not_lose_the_cluster),
+        NETWORK_TEST(a_node_whose_clock_was_set_back_rejoins_without_a_snapshot),
+        NETWORK_TEST(a_cluster_restarts_without_seeds),
+        NETWORK_TEST(a_restart_long_after_all_others_changed_address_makes_no_member_fail),
+        NETWORK_TEST(the_generation_is_stored_before_it_is_used_again),
+        NETWORK_TEST(a_restarted_node_lists_itself_once),
+        NETWORK_TEST(storing_is_rate_limited),
+        NETWORK_TEST(a_damaged_snapshot_is_ignored),
+        NETWORK_TEST(a_restarted_node_remembers_members_with_name_and_status),
+        NETWORK_TEST(tags_that_changed_later_are_remembered),
+        NETWORK_TEST(a_member_that_was_forced_to_leave_is_not_remembered),
+        NETWORK_TEST(snapshots_of_version_0_1_are_read),
+        NETWORK_TEST(the_snapshot_format_is_stable),
+        NETWORK_TEST(a_section_of_an_unknown_kind_is_skipped),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,5 @@
 /* Nodes with different values of max_datagram_size in one cluster. The network checks the size of every datagram. */
-#include "common/network.h"
+#include "node/fixture.h"
 
 #include "node/earlier.h"
 
@@ -8,8 +8,6 @@
 #include "common/test.h"
 
 enum { MEMBERS = 6, EVENTS = 500, DEAF = MEMBERS - 1 };
-
-static struct network network;
 
 static void form(bool is_encrypted) {
     static const uint32_t limits[] = {1400, 500, 0};
@@ -59,7 +57,6 @@ static void a_member_receives_larger_datagrams_than_it_sends(void **state) {
     assert_int_equal(selkie_node_send_event(network.members[0].node, "e", payload, sizeof payload), 0);
     network_run(&network, SELKIE_S(5));
     assert_int_equal(network.members[1].events, 1);
-    network_free(&network);
 }
 
 static size_t whole_size; /* of the longest answer that a member with small datagrams may give */
@@ -118,9 +115,9 @@ static void an_answer_is_as_long_as_a_datagram_allows(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_member_with_small_datagrams_asks_for_many_events),
-        cmocka_unit_test(an_answer_is_as_long_as_a_datagram_allows),
-        cmocka_unit_test(a_member_receives_larger_datagrams_than_it_sends),
+        NETWORK_TEST(a_member_with_small_datagrams_asks_for_many_events),
+        NETWORK_TEST(an_answer_is_as_long_as_a_datagram_allows),
+        NETWORK_TEST(a_member_receives_larger_datagrams_than_it_sends),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

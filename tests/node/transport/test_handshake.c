@@ -1,6 +1,6 @@
 /* The handshake and replay protection, step by step: the test plays a peer that has the key, and looks at each datagram
  * with which the node responds. A payload counts if the node answers it: Who draws Me, and Ask draws Known. */
-#include "common/network.h"
+#include "node/fixture.h"
 
 #include "node/core/codec.h"
 #include "node/core/state.h"
@@ -14,7 +14,6 @@ enum { CHALLENGE = 1, ANSWER = 2, COUNTERS_SEEN = 8 }; /* flags of a handshake p
 enum { NOTHING = -1, FIRST_COUNTER = 100 };
 
 static const unsigned char key[SELKIE_KEY_SIZE] = {1}, who[34] = {PAYLOAD_WHO}, ask[26] = {PAYLOAD_ASK};
-static struct network network;
 static selkie_node *node;
 
 struct remote {

@@ -1,7 +1,7 @@
 /* A machine that is restored from a snapshot never encrypts two different datagrams under one nonce. fork takes the
  * snapshot while the node sends a datagram. The copy then has other random numbers, another time and other messages. */
 #define _DEFAULT_SOURCE
-#include "common/network.h"
+#include "node/fixture.h"
 
 #include "node/keys/keys.h"
 
@@ -20,7 +20,6 @@ struct history {
 };
 
 static const unsigned char key[SELKIE_KEY_SIZE] = {1};
-static struct network network;
 static struct history *histories; /* shared with the copies: the original's, and one for each snapshot */
 static unsigned self;             /* the index of this process in `histories` */
 
@@ -47,10 +46,6 @@ static bool log_datagram(struct network *unused, struct datagram *datagram) {
         }
     }
     return true;
-}
-
-static void ignore_message(struct member *member, const struct selkie_node_message *message) {
-    (void)member, (void)message;
 }
 
 /* Messages come in pairs without time between them, so a nonce that depends on the clock would repeat. */

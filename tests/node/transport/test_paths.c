@@ -1,6 +1,6 @@
 /* Datagrams whose source address is not the sender's advertised one: behind NAT, and on multihomed machines. The
  * handshake verifies source addresses, and all traffic must still arrive. */
-#include "common/network.h"
+#include "node/fixture.h"
 
 #include "node/core/state.h"
 
@@ -10,7 +10,6 @@
 
 enum { MEMBERS = 5, ELSEWHERE = 2 };
 
-static struct network network;
 static const unsigned char key[SELKIE_KEY_SIZE] = {1};
 
 /* ---- The network ---- */
@@ -112,20 +111,18 @@ static void a_member_behind_nat_takes_part_when_its_mapping_changes(void **state
     must_work();
     port = 5000;
     must_work();
-    network_free(&network);
 }
 
 static void members_that_send_from_a_second_address_take_part(void **state) {
     (void)state;
     begin(true);
     must_work();
-    network_free(&network);
 }
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_member_behind_nat_takes_part_when_its_mapping_changes),
-        cmocka_unit_test(members_that_send_from_a_second_address_take_part),
+        NETWORK_TEST(a_member_behind_nat_takes_part_when_its_mapping_changes),
+        NETWORK_TEST(members_that_send_from_a_second_address_take_part),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,9 +1,7 @@
 /* selkie_node_ping. */
-#include "common/network.h"
+#include "node/fixture.h"
 
 #include "common/test.h"
-
-static struct network network;
 
 static int ping(unsigned member, unsigned other) {
     return selkie_node_ping(network.members[member].node, &network.members[other].address);
@@ -41,7 +39,6 @@ static void a_member_that_does_not_run_does_not_answer(void **state) {
     network_run(&network, SELKIE_S(5));
     assert_int_equal(network.members[0].answers, 0);
     assert_int_equal(selkie_node_ping(network.members[0].node, &nowhere), SELKIE_NODE_E_INVALID);
-    network_free(&network);
 }
 
 static bool make_token_up(struct network *where, struct datagram *datagram) {
@@ -62,14 +59,13 @@ static void an_answer_without_a_request_is_ignored(void **state) {
     assert_int_equal(ping(0, 1), 0);
     network_run(&network, SELKIE_S(5));
     assert_int_equal(network.members[0].answers, 0);
-    network_free(&network);
 }
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_ping_measures_the_round_trip_time),
-        cmocka_unit_test(a_member_that_does_not_run_does_not_answer),
-        cmocka_unit_test(an_answer_without_a_request_is_ignored),
+        NETWORK_TEST(a_ping_measures_the_round_trip_time),
+        NETWORK_TEST(a_member_that_does_not_run_does_not_answer),
+        NETWORK_TEST(an_answer_without_a_request_is_ignored),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

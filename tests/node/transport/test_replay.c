@@ -1,6 +1,6 @@
 /* Replays: every datagram of a cluster is copied to all members, before and after the original arrives. The cluster
  * must behave as it does without the copies. */
-#include "common/network.h"
+#include "node/fixture.h"
 
 #include "node/core/state.h"
 
@@ -10,7 +10,6 @@
 
 enum { MEMBERS = 6, LATE = 5, LEAVER = 4, COPIES_MOST = 1000000, ANSWER = 900 };
 
-static struct network network;
 static unsigned char keys[2][SELKIE_KEY_SIZE] = {{1}, {2}};
 
 /* ---- Who copies ---- */
@@ -96,16 +95,12 @@ static void count_reply(struct member *member, const struct selkie_node_reply *r
     silences += reply->kind == SELKIE_REPLY_SILENT;
 }
 
-static selkie_node *node(unsigned member) {
-    return network.members[member].node;
-}
-
 /* What the engines sent and received, also those that do not run any more. */
 static struct selkie_stats sum;
 
 static void add_stats(unsigned member) {
     struct selkie_stats stats;
-    selkie_get_stats(selkie_node_engine(node(member)), &stats);
+    selkie_get_stats(selkie_node_engine(node_of(member)), &stats);
 #define SELKIE_X(name, text) sum.name += stats.name;
     SELKIE_COUNTERS_OF_MESSAGES(SELKIE_X)
 #undef SELKIE_X
@@ -140,7 +135,7 @@ static unsigned send_events(void) {
     static const unsigned char payload[800];
     enum { EVENTS = 20 };
     for (unsigned i = 0; i < EVENTS; i++) {
-        assert_int_equal(selkie_node_send_event(node(i % LATE), "deploy", payload, sizeof payload), 0);
+        assert_int_equal(selkie_node_send_event(node_of(i % LATE), "deploy", payload, sizeof payload), 0);
         network_run(&network, SELKIE_MS(100));
     }
     network_run(&network, SELKIE_S(3));
@@ -151,7 +146,7 @@ static void ask(unsigned asked) {
     const struct selkie_node_query query = {.struct_size = sizeof query, .name = "uptime"};
     uint64_t number;
     answers = silences = 0;
-    assert_int_equal(selkie_node_send_query(node(1), &query, &number), 0);
+    assert_int_equal(selkie_node_send_query(node_of(1), &query, &number), 0);
     network_run(&network, SELKIE_S(7));
     assert_int_equal(answers, asked);
     assert_int_equal(silences, 0);
@@ -162,14 +157,14 @@ static void change_key(void) {
                                                                           selkie_node_remove_key};
     for (unsigned step = 0; step < 3; step++) {
         for (unsigned i = 0; i < MEMBERS; i++) {
-            assert_int_equal(steps[step](node(i), keys[step < 2 ? 1 : 0]), 0);
+            assert_int_equal(steps[step](node_of(i), keys[step < 2 ? 1 : 0]), 0);
             network_run(&network, SELKIE_MS(300));
         }
     }
 }
 
 static void leave_and_return(void) {
-    assert_int_equal(selkie_node_leave(node(LEAVER), SELKIE_S(5)), 0);
+    assert_int_equal(selkie_node_leave(node_of(LEAVER), SELKIE_S(5)), 0);
     network_run(&network, SELKIE_S(2));
     assert_true(network.members[LEAVER].heard);
     add_stats(LEAVER);
@@ -184,7 +179,7 @@ static void live(void) {
     struct selkie_node_member seen;
     form();
     unsigned events = send_events();
-    assert_int_equal(selkie_node_set_tag(node(2), "role", "web"), 0);
+    assert_int_equal(selkie_node_set_tag(node_of(2), "role", "web"), 0);
     ask(LATE);
     network.options.replay_events = true;
     network_start(&network, LATE, "10.0.0.1"); /* it asks others for all events */
@@ -192,7 +187,7 @@ static void live(void) {
     network.options.replay_events = false;
     for (unsigned i = 0; i < MEMBERS; i++) {
         assert_int_equal(network.members[i].events, events);
-        assert_true(selkie_node_find(node(i), &network.members[2].address, &seen));
+        assert_true(selkie_node_find(node_of(i), &network.members[2].address, &seen));
         assert_string_equal(selkie_node_tag(&seen, "role"), "web");
     }
     change_key();
@@ -238,7 +233,6 @@ static void replays_from_other_addresses_are_not_amplified(void **state) {
         }
     }
     print_message("copies of %u bytes drew %u\n", (unsigned)all_in, (unsigned)all_out);
-    network_free(&network);
 }
 
 /* Rules: P31.23, P31.28 */
@@ -252,8 +246,8 @@ static void replays_with_the_addresses_of_members_change_nothing(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(replays_from_other_addresses_are_not_amplified),
-        cmocka_unit_test(replays_with_the_addresses_of_members_change_nothing),
+        NETWORK_TEST(replays_from_other_addresses_are_not_amplified),
+        NETWORK_TEST(replays_with_the_addresses_of_members_change_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,13 +1,11 @@
 /* The replay window of a session, and the table of sessions. */
-#include "common/network.h"
+#include "node/fixture.h"
 
 #include "node/core/state.h"
 
 #include <string.h>
 
 #include "common/test.h"
-
-static struct network network;
 
 static selkie_node *begin(void) {
     network_init(&network, 1, 1);
@@ -34,7 +32,6 @@ static void each_counter_is_accepted_once(void **state) {
     assert_true(session_accept(session, UINT64_MAX));
     assert_false(session_accept(session, UINT64_MAX));
     assert_true(session_accept(session, UINT64_MAX - 1));
-    network_free(&network);
 }
 
 /* Compares with a model that remembers every counter. */
@@ -62,7 +59,6 @@ static void the_window_forgets_nothing(void **state) {
         came[counter] = true;
         highest = counter > highest ? counter : highest;
     }
-    network_free(&network);
 }
 
 /* Ids that collide in the table. */
@@ -92,7 +88,6 @@ static void sessions_are_found_until_they_are_evicted(void **state) {
     while (sessions_evict(node, 1)) {
     }
     assert_non_null(sessions_find(&node->sessions, id(400)));
-    network_free(&network);
 }
 
 /* Rules: P31.21 */
@@ -119,15 +114,14 @@ static void an_address_has_one_session(void **state) {
     assert_int_equal(selkie_inet_port(&placed[SESSIONS - 2]->address), 0);
     while (sessions_evict(node, 0)) {
     }
-    network_free(&network);
 }
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_counter_is_accepted_once),
-        cmocka_unit_test(the_window_forgets_nothing),
-        cmocka_unit_test(sessions_are_found_until_they_are_evicted),
-        cmocka_unit_test(an_address_has_one_session),
+        NETWORK_TEST(each_counter_is_accepted_once),
+        NETWORK_TEST(the_window_forgets_nothing),
+        NETWORK_TEST(sessions_are_found_until_they_are_evicted),
+        NETWORK_TEST(an_address_has_one_session),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
