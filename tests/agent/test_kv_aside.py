@@ -1,5 +1,5 @@
 """An agent whose store file has another cluster name or key keeps it aside. The file neither harms the cluster nor is
-lost."""
+lost. tests/uv/test_kv_files.c has more situations."""
 
 import signal
 import unittest
@@ -37,28 +37,6 @@ class FileAside(unittest.TestCase):
             agent.signal(signal.SIGTERM)
             self.assertEqual(agent.exit_code(), 0)
 
-    def test_a_staging_machine_does_not_change_production(self):
-        one, two = self.start_pair(self.new_key)
-        put(one, "db/host", "production", wait=True)
-        put(one, "flags/checkout", "on", wait=True)
-        for name, flags in (("other-key", (self.old_key,)), ("other-name", (self.new_key, "--cluster", "staging"))):
-            with self.subTest(name):
-                staging = self.start(name, *flags)
-                put(staging, "db/host", "staging")
-                put(staging, "flags/skip-payment", "on")
-                _kv.post(staging, "delete", key="flags/checkout")
-                self.stop(staging)
-                content = (self.folder / f"{name}.kv").read_bytes()
-
-                moved = self.start(name, self.new_key, join=one)
-                _kv.until_synced(moved)
-                put(moved, "barrier", ephemeral=True, wait=True)
-                _kv.post(moved, "delete", key="barrier", ephemeral=True, wait=True)
-                for agent in (one, two, moved):
-                    self.assertEqual(values(agent), {"db/host": "production", "flags/checkout": "on"})
-                self.assertEqual((self.folder / f"{name}.kv.aside").read_bytes(), content)
-                self.assertIn(f"{name}.kv.aside", moved.text())
-
     def test_a_machine_that_missed_a_key_rotation_catches_up(self):
         keyring = self.folder / "one.key"
         keyring.write_text(self.old_key.read_text())
@@ -83,14 +61,11 @@ class FileAside(unittest.TestCase):
         until(lambda: status(one)["file_aside_members"] == 0, one)
         self.assertEqual([path.name for path in self.folder.glob("*.aside*")], ["two.kv.aside"])
 
-    def replace_key_while_all_are_off(self):
+    def test_a_cluster_whose_key_was_replaced_while_it_was_off_waits_for_a_merge(self):
         one, two = self.start_pair(self.old_key)
         put(one, "ban/1", "ssh", wait=True)
         self.stop(one, two)
         self.stop(self.start("one", self.new_key))  # the state has to survive a restart
-
-    def test_a_cluster_whose_key_was_replaced_while_it_was_off_waits_for_a_merge(self):
-        self.replace_key_while_all_are_off()
         handler = _kv.Handler(self.folder, "runs")
         one = self.start("one", self.new_key)
         new = self.start("new", self.new_key, "--on", f"kv={handler.program}", join=one)
@@ -112,19 +87,6 @@ class FileAside(unittest.TestCase):
         for agent in (one, two, new):
             self.assertEqual(values(agent), {"ban/1": "ssh"})
             self.assertNotIn("aside", agent.run("info")[1])
-
-    def test_an_agent_that_gets_its_old_key_back_merges_the_file_by_itself(self):
-        self.replace_key_while_all_are_off()
-        one = self.start("one", self.old_key)
-        self.assertEqual(values(one), {"ban/1": "ssh"})
-        self.assertFalse(status(one)["file_aside"])
-
-    def test_a_cluster_starts_empty_once_the_files_are_removed(self):
-        self.replace_key_while_all_are_off()
-        (self.folder / "one.kv.aside").unlink()
-        (self.folder / "two.kv").unlink()
-        one, _ = self.start_pair(self.new_key)
-        self.assertEqual(values(one), {})
 
 
 if __name__ == "__main__":

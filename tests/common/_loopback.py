@@ -5,6 +5,7 @@ its own, where no other one binds a port."""
 
 import itertools
 import os
+import socket
 
 HOST = "127.{}.{}.{}".format(64 | os.getpid() >> 16 & 63, os.getpid() >> 8 & 255, os.getpid() & 255)
 PORTS = itertools.count(20000)  # below those that the system gives to programs that ask for any
@@ -16,3 +17,12 @@ def free_port():
 
 def free_address():
     return f"{HOST}:{free_port()}"
+
+
+def udp_socket(address=None):
+    """A socket at this address or a free one, and its address as text."""
+    host, port = (address or free_address()).split(":")
+    udp = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
+    udp.bind((host, int(port)))
+    udp.settimeout(60)
+    return udp, "%s:%d" % udp.getsockname()

@@ -2,25 +2,14 @@
 
 import os
 import pathlib
-import socket
 import subprocess
 import tempfile
 import unittest
 
-from _loopback import free_address
+from _loopback import free_address, udp_socket
 
 PROGRAM = os.path.join(os.environ["SELKIE_BUILD_DIR"], "examples", "authenticated")
 SECONDS = 60
-
-
-def udp_socket():
-    """A socket on loopback, and its address as text."""
-    address = free_address()
-    host, port = address.split(":")
-    udp = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
-    udp.bind((host, int(port)))
-    udp.settimeout(SECONDS)
-    return udp, address
 
 
 @unittest.skipUnless(os.path.exists(PROGRAM), "built without libsodium")

@@ -82,16 +82,6 @@ static void packets_go_both_ways_over_ipv4(void **state) {
     close(b_fd);
 }
 
-static void packets_go_both_ways_over_ipv6(void **state) {
-    (void)state;
-    struct selkie_inet a = parsed("[::1]:0"), b = a;
-    int a_fd = opened(&a), b_fd = opened(&b);
-    assert_delivers(a_fd, &a, b_fd, &b);
-    assert_delivers(b_fd, &b, a_fd, &a);
-    close(a_fd);
-    close(b_fd);
-}
-
 static void a_dual_stack_socket_speaks_with_both(void **state) {
     (void)state;
     struct selkie_inet dual = parsed("[::]:0"), v4 = parsed("127.0.0.1:0"), v6 = parsed("[::1]:0");
@@ -147,7 +137,6 @@ int main(void) {
         cmocka_unit_test(a_port_in_use_is_refused),
         cmocka_unit_test(the_socket_does_not_block_and_is_not_inherited),
         cmocka_unit_test(packets_go_both_ways_over_ipv4),
-        cmocka_unit_test(packets_go_both_ways_over_ipv6),
         cmocka_unit_test(a_dual_stack_socket_speaks_with_both),
         cmocka_unit_test(an_ipv4_socket_does_not_send_to_ipv6),
         cmocka_unit_test(a_socket_without_a_packet_receives_nothing),

@@ -4,28 +4,17 @@ wrong."""
 import os
 import shutil
 import signal
-import socket
 import subprocess
 import time
 import unittest
 
 import _terminal
-from _loopback import free_address
+from _loopback import free_address, udp_socket
 
 ROOT = os.environ["SELKIE_SOURCE_DIR"]
 SOURCE = os.path.join(ROOT, "examples", "poll40.c")
 PROGRAM = os.path.join(os.environ["SELKIE_BUILD_DIR"], "examples", "poll40")
 SECONDS = 60  # far more than anything here takes
-
-
-def udp_socket():
-    """A socket, and its address as text."""
-    address = free_address()
-    host, port = address.split(":")
-    udp = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
-    udp.bind((host, int(port)))
-    udp.settimeout(SECONDS)
-    return udp, address
 
 
 class Poll40(unittest.TestCase):

@@ -8,7 +8,7 @@ import tempfile
 import time
 import unittest
 
-from _loopback import free_address
+from _loopback import free_address, udp_socket
 from _udp_agents import Agents, program_in
 
 PROGRAM = program_in(os.environ["SELKIE_BUILD_DIR"])
@@ -22,14 +22,6 @@ def has_ipv6():
         return True
     except OSError:
         return False
-
-
-def udp_socket(address=None):
-    """A socket on loopback, and its address as text."""
-    udp = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
-    udp.bind(place_of(address or free_address()))
-    udp.settimeout(SECONDS)
-    return udp, "%s:%d" % udp.getsockname()
 
 
 def place_of(address):
@@ -132,19 +124,13 @@ class Joining(AgentTest):
         self.until_met(again, joiner)
         self.until(lambda: joiner.connection == "active")
 
-    def test_members_meet_who_were_only_told_of_others(self):
-        first = self.start("first")
-        second = self.start("second", "127.0.0.1:0", "--join", first.address)
-        self.until_met(first, second)
-        third = self.start("third", "127.0.0.1:0", "--join", second.address)
-        self.until_met(first, second, third)
-
     @unittest.skipUnless(has_ipv6(), "no IPv6 here")
     def test_members_meet_over_ipv6(self):
-        first = self.start("first", "[::1]:0")
-        second = self.start("second", "[::1]:0", "--join", first.address)
-        self.until_met(first, second)
-        self.assertTrue(first.address.startswith("[::1]:"))
+        for codec in ("packed", "postcard"):
+            first = self.start("first", "[::1]:0", "--codec", codec)
+            second = self.start("second", "[::1]:0", "--codec", codec, "--join", first.address)
+            self.until_met(first, second)
+            self.assertTrue(first.address.startswith("[::1]:"))
 
     @unittest.skipUnless(has_ipv6(), "no IPv6 here")
     def test_a_dual_stack_member_meets_one_of_ipv4(self):
@@ -226,12 +212,6 @@ class Codecs(AgentTest):
         quiet = self.start("quiet", "127.0.0.1:0", "--quiet", "--join", first.address)
         self.until(lambda: len(quiet.hellos) >= 2)
         self.assertEqual(first.hellos, [])
-
-    @unittest.skipUnless(has_ipv6(), "no IPv6 here")
-    def test_they_meet_over_ipv6_too(self):
-        first = self.start("first", "[::1]:0", "--codec", "postcard")
-        second = self.start("second", "[::1]:0", "--codec", "postcard", "--join", first.address)
-        self.until_met(first, second)
 
     def test_one_with_another_codec_is_not_understood_and_harms_nobody(self):
         first = self.start("first", "127.0.0.1:0", "--codec", "bincode2")
@@ -342,6 +322,7 @@ class Strangers(AgentTest):
             stranger.sendto(packet, place_of(address))
             self.barrier(target)
             self.assertIsNone(target.state_of(sender))
+            self.until(lambda: any("it announces another address than it came from" in line for line in target.lines))
         itself, _ = udp_socket(sender.address)
         with itself:
             itself.sendto(packet, place_of(address))
@@ -374,14 +355,6 @@ class Strangers(AgentTest):
         self.assertLessEqual(len(told()), time.monotonic() - begin + 1)
         for line in told():
             self.assertRegex(line, " the last from %s: packet (does not decode|of a format version)" % address)
-
-    def test_an_announce_from_elsewhere_is_told_of(self):
-        packet, _, address = self.captured_announce()
-        target = self.start("target", address)
-        stranger, _ = udp_socket()
-        with stranger:
-            stranger.sendto(packet, place_of(address))
-            self.until(lambda: any("it announces another address than it came from" in line for line in target.lines))
 
     def test_packets_of_any_kind_do_no_harm(self):
         target = self.start("target")

@@ -50,6 +50,14 @@ void await_change(selkie_thread *thread, enum selkie_node_change change) {
     }
 }
 
+void await_log(selkie_thread *thread, const char *text) {
+    for (bool is_found = false; !is_found;) {
+        struct selkie_thread_notification *notification = await(thread, SELKIE_THREAD_NOTIFY_LOG);
+        is_found = strstr(notification->text, text) != NULL;
+        selkie_thread_notification_free(notification);
+    }
+}
+
 struct pair start_pair(void) {
     char seed[SELKIE_INET_TEXT_SIZE];
     struct pair pair = {.first = start(NULL)};

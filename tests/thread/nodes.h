@@ -27,6 +27,8 @@ struct selkie_thread_notification *await(selkie_thread *thread, enum selkie_thre
 
 void await_change(selkie_thread *thread, enum selkie_node_change change);
 
+void await_log(selkie_thread *thread, const char *text);
+
 struct pair start_pair(void);
 
 void stop_pair(struct pair pair);

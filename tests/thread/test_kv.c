@@ -190,14 +190,6 @@ static void assert_stored(const char *key, const char *value) {
     stop(thread);
 }
 
-static void await_log(selkie_thread *thread, const char *text) {
-    for (bool is_found = false; !is_found;) {
-        struct selkie_thread_notification *notification = await(thread, SELKIE_THREAD_NOTIFY_LOG);
-        is_found = strstr(notification->text, text) != NULL;
-        selkie_thread_notification_free(notification);
-    }
-}
-
 static void await_healing(selkie_thread *thread) {
     for (uint64_t begin = selkie_clock_us(); selkie_thread_kv_wait(thread, DEADLINE) != 0; poll(NULL, 0, 20)) {
         assert_true(selkie_clock_us() - begin < DEADLINE);

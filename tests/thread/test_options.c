@@ -1,13 +1,11 @@
 /* The options of selkie_thread_new, and its error messages. */
 #define _POSIX_C_SOURCE 200809L
-#include "selkie/thread.h"
+#include "nodes.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-
-#include "common/test.h"
 
 #define KEY "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef\n"
 
@@ -20,19 +18,6 @@ static void write_file(const char *text) {
     assert_int_equal(fclose(file), 0);
 }
 
-static struct selkie_thread_options good(void) {
-    return (struct selkie_thread_options){.struct_size = sizeof(struct selkie_thread_options), .bind = "127.0.0.1:0"};
-}
-
-static void assert_starts(const struct selkie_thread_options *options) {
-    char errmsg[SELKIE_ERRMSG_SIZE] = "";
-    selkie_thread *thread;
-    int error = selkie_thread_new(&thread, options, errmsg);
-    assert_string_equal(errmsg, "");
-    assert_int_equal(error, 0);
-    selkie_thread_stop(thread, SELKIE_S(10));
-}
-
 static void assert_complains(const struct selkie_thread_options *options, const char *text) {
     char errmsg[SELKIE_ERRMSG_SIZE];
     selkie_thread *thread;
@@ -43,21 +28,21 @@ static void assert_complains(const struct selkie_thread_options *options, const 
 
 static void errors_name_the_option(void **state) {
     struct selkie_node_options node = {.struct_size = sizeof node, .failed_after_us = 1};
-    struct selkie_thread_options options = good();
+    struct selkie_thread_options options = options_with(NULL);
     (void)state;
     options.bind = "nowhere";
     assert_complains(&options, "bind: \"nowhere\" is not an address: expected one such as 10.0.0.5, 10.0.0.5:7946 or "
                                "[2001:db8::5]:7946");
-    options = good();
+    options = options_with(NULL);
     options.seeds = "host1:port";
     assert_complains(&options, "seeds: \"host1:port\": a seed is not host, host:port, ADDRESS:PORT, [IPv6]:PORT or "
                                "srv:NAME");
-    options = good();
+    options = options_with(NULL);
     options.tags = "role=cache\0port\0";
     assert_complains(&options, "tags: \"port\": expected key=value, in UTF-8 without control characters");
     options.tags = "a=\n\0";
     assert_complains(&options, "tags: \"a=\n\": expected key=value, in UTF-8 without control characters");
-    options = good();
+    options = options_with(NULL);
     options.node = &node;
     assert_complains(&options, "failed_after_us: expected probe_period_us (1 s by default) to an hour, or 0");
     node.struct_size = 0;
@@ -69,7 +54,7 @@ static void errors_name_the_option(void **state) {
 static void errors_in_key_files_name_the_line(void **state) {
     unsigned char key[SELKIE_KEY_SIZE] = {1};
     struct selkie_node_options node = {.struct_size = sizeof node, .keys = key, .key_count = 1};
-    struct selkie_thread_options options = good();
+    struct selkie_thread_options options = options_with(NULL);
     char text[SELKIE_ERRMSG_SIZE];
     (void)state;
     options.key_file = path;
@@ -99,46 +84,35 @@ static void assert_fails(const struct selkie_thread_options *options, int error)
 
 static void starting_returns_an_error_code(void **state) {
     char taken[SELKIE_INET_TEXT_SIZE];
-    selkie_thread *thread;
     (void)state;
-    assert_int_equal(selkie_thread_new(&thread, OPTIONS(.bind = "127.0.0.1:0"), NULL), 0);
-    const struct selkie_members *members = selkie_thread_members(thread);
-    selkie_inet_format(&members->list[0].address, taken);
-    selkie_members_free(members);
-    assert_fails(OPTIONS(.bind = taken), SELKIE_NODE_E_ADDRESS_IN_USE);
+    selkie_thread *thread = start(NULL);
+    assert_fails(OPTIONS(.bind = address_of(thread, taken)), SELKIE_NODE_E_ADDRESS_IN_USE);
     assert_fails(OPTIONS(.bind = "0.0.0.0:0"), SELKIE_NODE_E_INSECURE);
     assert_fails(OPTIONS(.bind = "nowhere"), SELKIE_NODE_E_INVALID);
     assert_fails(OPTIONS(.bind = "127.0.0.1:0", .key_file = folder), SELKIE_NODE_E_BAD_KEY_FILE);
     assert_fails(OPTIONS(.bind = "127.0.0.1:0", .snapshot_path = folder), SELKIE_NODE_E_SYSTEM);
     assert_fails(OPTIONS(.bind = "127.0.0.1:0", .seeds = "a:b"), SELKIE_NODE_E_BAD_SEED);
     assert_fails(OPTIONS(.bind = "127.0.0.1:0", .tag_list = {"a=b", [15] = "c"}), SELKIE_NODE_E_INVALID);
-    selkie_thread_stop(thread, SELKIE_S(10));
+    selkie_thread_stop(thread, ENOUGH);
 }
 
 static void nodes_with_the_same_key_file_meet(void **state) {
     char seed[SELKIE_INET_TEXT_SIZE];
-    struct selkie_thread_options options = good();
+    struct selkie_thread_options options = options_with(NULL);
     (void)state;
     write_file(KEY);
     options.key_file = path;
-    selkie_thread *first;
-    assert_int_equal(selkie_thread_new(&first, &options, NULL), 0);
-    const struct selkie_members *members = selkie_thread_members(first);
-    options.seeds = selkie_inet_format(&members->list[0].address, seed);
-    selkie_members_free(members);
-    selkie_thread *second;
-    assert_int_equal(selkie_thread_new(&second, &options, NULL), 0);
-    for (size_t count = 0; count < 2; count = members->count, selkie_members_free(members)) {
-        members = selkie_thread_members(second);
-    }
-    selkie_thread_stop(second, SELKIE_S(10));
-    selkie_thread_stop(first, SELKIE_S(10));
+    selkie_thread *first = start_with(&options);
+    options.seeds = address_of(first, seed);
+    selkie_thread *second = start_with(&options);
+    await_change(second, SELKIE_NODE_JOINED);
+    selkie_thread_stop(second, ENOUGH);
+    selkie_thread_stop(first, ENOUGH);
 }
 
 static void nothing_is_required(void **state) {
-    struct selkie_thread_options options = good();
     (void)state;
-    assert_starts(&options);
+    selkie_thread_stop(start(NULL), ENOUGH);
     selkie_thread_stop(NULL, 0);
     selkie_thread_notification_free(NULL);
     selkie_members_free(NULL);

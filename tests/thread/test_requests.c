@@ -325,14 +325,6 @@ static void stopping_tells_that_a_message_was_not_delivered(void **state) {
 
 /* ---- Stalled programs ---- */
 
-static void await_log(selkie_thread *thread, const char *text) {
-    for (bool is_over = false; !is_over;) {
-        struct selkie_thread_notification *notification = await(thread, SELKIE_THREAD_NOTIFY_LOG);
-        is_over = strstr(notification->text, text) != NULL;
-        selkie_thread_notification_free(notification);
-    }
-}
-
 static bool is_stalled(selkie_thread *thread) {
     ticket_lock_acquire(&thread->lock);
     bool result = thread->stall.state == READER_STALLED;

@@ -205,23 +205,6 @@ static void freeing_a_notification_confirms_its_message(void **state) {
     stop_pair(pair);
 }
 
-/* The second node stops before its program reads the message. */
-static void unhandled_messages_are_reported_as_lost(void **state) {
-    struct pair pair = start_pair();
-    const struct selkie_node_message message = message_with("put", "x");
-    struct selkie_inet second = inet_of(pair.second);
-    (void)state;
-    send_to(pair.first, pair.second, &message);
-    selkie_thread_stop(pair.second, ENOUGH);
-    struct selkie_thread_notification *notification = await(pair.first, SELKIE_THREAD_NOTIFY_LOST);
-    assert_string_equal(notification->message->name, "put");
-    assert_string_equal(notification->message->payload, "x");
-    assert_true(selkie_inet_same_address(notification->receiver, &second));
-    assert_int_equal(notification->error, SELKIE_NODE_E_MEMBER_DOWN);
-    selkie_thread_notification_free(notification);
-    selkie_thread_stop(pair.first, ENOUGH);
-}
-
 static void each_key_belongs_to_one_node(void **state) {
     struct pair pair = start_pair();
     struct selkie_inet owners[3];
@@ -382,7 +365,8 @@ static void await_received(selkie_thread *thread, int count) {
 static void a_burst_of_lost_messages_is_reported_in_full(void **state) {
     enum { COUNT = 200 };
     struct pair pair = start_pair();
-    const struct selkie_node_message message = message_with("", "never handled");
+    const struct selkie_node_message message = message_with("put", "never handled");
+    const struct selkie_inet second = inet_of(pair.second);
     (void)state;
     for (unsigned i = 0; i < COUNT; i++) {
         send_to(pair.first, pair.second, &message);
@@ -392,7 +376,12 @@ static void a_burst_of_lost_messages_is_reported_in_full(void **state) {
     pthread_mutex_unlock(&pair.first->queue.lock);
     selkie_thread_stop(pair.second, ENOUGH);
     for (unsigned i = 0; i < COUNT; i++) {
-        selkie_thread_notification_free(await(pair.first, SELKIE_THREAD_NOTIFY_LOST));
+        struct selkie_thread_notification *notification = await(pair.first, SELKIE_THREAD_NOTIFY_LOST);
+        assert_string_equal(notification->message->name, "put");
+        assert_string_equal(notification->message->payload, "never handled");
+        assert_true(selkie_inet_same_address(notification->receiver, &second));
+        assert_int_equal(notification->error, SELKIE_NODE_E_MEMBER_DOWN);
+        selkie_thread_notification_free(notification);
     }
     selkie_thread_stop(pair.first, ENOUGH);
 }
@@ -622,7 +611,6 @@ int main(void) {
         cmocka_unit_test(events_reach_all),
         cmocka_unit_test(queries_are_answered_or_end_soon),
         cmocka_unit_test(freeing_a_notification_confirms_its_message),
-        cmocka_unit_test(unhandled_messages_are_reported_as_lost),
         cmocka_unit_test(each_key_belongs_to_one_node),
         cmocka_unit_test(both_nodes_learn_the_leader),
         cmocka_unit_test(a_node_stops_after_its_messages_arrived),

@@ -18,7 +18,6 @@
 
 #define DEADLINE SELKIE_S(90)
 #define DAY_US SELKIE_S(86400)
-#define FORMING_US SELKIE_S(3) /* twice the time after which the oldest member of a new cluster becomes synced */
 
 /* Runs the loop until the condition is true. */
 #define UNTIL(condition)                                                                                               \
@@ -322,25 +321,6 @@ static void a_member_that_missed_a_key_rotation_catches_up(void **state) {
     assert_copy("kv.aside", &old_file);
 }
 
-static void a_cluster_whose_key_was_replaced_offline_waits_for_a_merge(void **state) {
-    (void)state;
-    START(first, .keys = "n"); /* the oldest member, which would otherwise begin an empty store */
-    start_with_file_aside(second, "kv", first);
-    start_with_file_aside(third, "kv3", first);
-    UNTIL(status_of(first).file_aside_members == 2);
-    const uint64_t end = selkie_clock_us() + FORMING_US;
-    UNTIL(selkie_clock_us() > end);
-    for (unsigned i = 0; i < MEMBERS; i++) {
-        assert_false(status_of(&members[i]).is_synced);
-    }
-    assert_int_equal(selkie_uv_kv_merge(&second->handle, "kv.aside"), 0);
-    for (unsigned i = 0; i < MEMBERS; i++) {
-        UNTIL(status_of(&members[i]).is_synced);
-        assert_string_equal(value_of(&members[i], "flag"), "old");
-        assert_false(status_of(&members[i]).is_file_aside);
-    }
-}
-
 static void the_file_stays_aside_over_restarts_until_all_copies_are_removed(void **state) {
     (void)state;
     const char *const copies[] = {"kv.aside", "kv.aside2"};
@@ -479,7 +459,6 @@ int main(void) {
         TEST(only_a_file_older_than_30_days_is_kept_as_stale),
         TEST(a_file_of_another_cluster_does_not_reach_this_cluster),
         TEST(a_member_that_missed_a_key_rotation_catches_up),
-        TEST(a_cluster_whose_key_was_replaced_offline_waits_for_a_merge),
         TEST(the_file_stays_aside_over_restarts_until_all_copies_are_removed),
         TEST(the_old_key_as_the_second_key_for_one_restart_keeps_the_file),
         TEST(a_file_that_is_aside_is_merged_when_its_key_is_back),
