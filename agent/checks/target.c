@@ -58,7 +58,7 @@ static bool read_host_port(struct target *target, const char *text, size_t lengt
         good = address_text_read_port(port, &target->port, error);
         host[port - host - 1] = '\0';
     } else if (default_port == 0) {
-        good = error_set(error, "\"%s\" has no port: tcp:PORT or tcp:HOST:PORT is expected", host);
+        good = error_set(error, "\"%s\" has no port: tcp:HOST:PORT is expected", host);
     }
     good = good && (host[0] == '\0' || read_host(host, target->host, error));
     free(host);
@@ -126,7 +126,7 @@ static bool read_tcp(struct target *target, const char *authority, struct error 
         return false;
     }
     if (memchr(authority, '@', length) != NULL) {
-        return error_set(error, "a TCP check takes no user name: tcp:PORT or tcp:HOST:PORT is expected");
+        return error_set(error, "a TCP check takes no user name: tcp:HOST:PORT is expected");
     }
     target->is_port_only = length > 0 && strspn(authority, DIGITS) == length;
     if (!target->is_port_only) {
@@ -184,7 +184,7 @@ static const char *skip_prefix(const char *text, const char *beginning) {
 static bool read_kind(struct target *target, const char *text, struct error *error) {
     const char *rest;
     if (text[strspn(text, " ")] == '\0') {
-        return error_set(error, "a program, tcp:PORT or http://HOST:PORT/PATH is expected");
+        return error_set(error, "a program, tcp:HOST:PORT or http://HOST:PORT/PATH is expected");
     }
     if (skip_prefix(text, "https://") != NULL) {
         return error_set(error, "HTTP checks do not support TLS: use a program, such as curl -fsS %.*s",
@@ -198,9 +198,8 @@ static bool read_kind(struct target *target, const char *text, struct error *err
     }
     if ((rest = skip_prefix(text, "tcp://")) != NULL || (rest = skip_prefix(text, "tcp:")) != NULL) {
         /* `tcp:$PORT` with an empty variable must not check another port. */
-        return strcspn(rest, BLANKS) > 0
-                   ? read_tcp(target, rest, error)
-                   : error_set(error, "\"\" has no port: tcp, tcp:PORT or tcp:HOST:PORT is expected");
+        return strcspn(rest, BLANKS) > 0 ? read_tcp(target, rest, error)
+                                         : error_set(error, "\"\" has no port: tcp:HOST:PORT is expected");
     }
     if ((rest = skip_prefix(text, "tcp")) != NULL && strcspn(rest, BLANKS) == 0) {
         return read_tcp(target, rest, error);

@@ -140,7 +140,7 @@ static void explain(const json_t *election, struct error *error) {
         error_set(error,
                   "there is no leader: no voter is a live candidate; `selkie leader --all` on a voter shows its state");
     } else if (candidates == 0) {
-        error_set(error, "there is no leader, and no candidate is alive: start agents with --lead, or list named "
+        error_set(error, "there is no leader, and no candidate is alive: start agents with --election, or list the "
                          "elections with --all");
     } else if (candidates < quorum) {
         error_set(error, "there is no leader: %" PRIu64 " %s alive, and the quorum is %" PRIu64, candidates, are,
