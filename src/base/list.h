@@ -6,6 +6,7 @@
 #include <stdbool.h>
 
 #include "base/container.h"
+#include "base/panic.h"
 
 struct list_link {
     struct list_link *next, *previous;
@@ -83,6 +84,7 @@ static inline void list_append(struct list *list, struct list_link *link) {
 }
 
 static inline void list_remove(struct list *list, struct list_link *link) {
+    SELKIE_ASSERT(list_contains(list, link)); /* otherwise the whole list would be lost */
     list_connect(list, link->previous, link->next);
     link->next = NULL;
     link->previous = NULL;
