@@ -259,7 +259,7 @@ static void evict(uint64_t seed) {
 static void print_adapted(const selkie *engine) {
     struct selkie_config config;
     selkie_get_config(engine, &config);
-    printf("%u active: notification goes out %u times, a suspect has %u ms\n", (unsigned)selkie_active_count(engine),
+    printf("%u active: an update goes out %u times, a suspect has %u ms\n", (unsigned)selkie_active_count(engine),
            (unsigned)config.max_transmissions, ms(config.suspect_to_down_after_us));
 }
 
