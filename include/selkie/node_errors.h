@@ -28,7 +28,7 @@ extern "C" {
     X(EVENT_TOO_LARGE, -13, "an event takes more than 1,024 bytes with its name, or an answer more than 64 KiB")       \
     X(BUSY, -14, "too many events or messages are waiting: try again in a moment")                                     \
     X(UNKNOWN_QUERY, -15, "this query has timed out, or was already answered")                                         \
-    X(UNKNOWN_SERVICE, -16, "this node has no service with this name")                                                 \
+    X(UNKNOWN_SERVICE, -16, "this node has no such service or instance: pass the address as it was set")               \
     X(FORKED, -17, "another process started this node: after fork, start another one in the child")                    \
     X(MESSAGE_TOO_LARGE, -18, "name and payload of a message take more than 64 KiB together")                          \
     X(NO_MESSAGES, -19, "this member takes no messages")                                                               \

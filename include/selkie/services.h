@@ -70,7 +70,7 @@ SELKIE_API bool selkie_node_instance_has_tag(const struct selkie_node_instance *
 /* Returns the reason for a member's maintenance, which may be "", or NULL if it is not in maintenance. */
 SELKIE_API const char *selkie_node_maintenance(const struct selkie_node_member *member);
 
-/* Returns the size of member->services in bytes, for programs that copy members. */
+/* Returns how many bytes a member's instances take. To copy a member, use selkie_node_copy_member. */
 SELKIE_API size_t selkie_node_services_size(const struct selkie_node_member *member);
 
 /* ---- Of this node ------------------------------------------------------------------------------------------------ */

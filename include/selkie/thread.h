@@ -236,8 +236,8 @@ SELKIE_API void selkie_thread_cancel(selkie_thread *thread, uint64_t id);
 
 /* Like the two calls above, but they block until the request has ended, and return its error. *response is set to the
  * request's SELKIE_THREAD_NOTIFY_RESPONSE, which does not pass through the queue, or to NULL if the call itself failed.
- * Free it with selkie_thread_notification_free, also after an error. If this node may get the request, another thread
- * has to respond. */
+ * Free it with selkie_thread_notification_free, also after an error. `response` may be NULL. If this node may get the
+ * request, another thread has to respond. */
 SELKIE_API int selkie_thread_request_sync(selkie_thread *thread, const struct selkie_inet *to,
                                           const struct selkie_node_message *request, uint64_t timeout_us,
                                           struct selkie_thread_notification **response) SELKIE_CHECK;

@@ -203,7 +203,9 @@ static int request_async(selkie_thread *thread, const struct request *request, u
 
 static int request_sync(selkie_thread *thread, const struct request *request,
                         struct selkie_thread_notification **response) {
-    *response = NULL;
+    if (response != NULL) {
+        *response = NULL;
+    }
     selkie_node *node = thread_call_begin(thread);
     if (node == NULL) {
         return SELKIE_NODE_E_FORKED;
@@ -212,7 +214,11 @@ static int request_sync(selkie_thread *thread, const struct request *request,
     waiter_add(&thread->requesters, &waiter);
     int error = start_request(node, request, &waiter.id);
     error = waiter_block(thread, &thread->requesters, &waiter, error);
-    *response = waiter.notification;
+    if (response != NULL) {
+        *response = waiter.notification;
+    } else {
+        selkie_thread_notification_free(waiter.notification);
+    }
     return error;
 }
 

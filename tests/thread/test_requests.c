@@ -131,6 +131,7 @@ static void a_blocking_request_returns_its_error(void **state) {
                      SELKIE_NODE_E_REJECTED);
     assert_string_equal(notification->response->payload, "why");
     selkie_thread_notification_free(notification);
+    assert_int_equal(selkie_thread_request_sync(pair.first, &to, &request, DEADLINE, NULL), SELKIE_NODE_E_REJECTED);
     assert_true(list_is_empty(&pair.first->requesters));
     assert_int_equal(selkie_thread_interrupt(pair.second), 0);
     pthread_join(server, NULL);

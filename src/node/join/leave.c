@@ -199,6 +199,9 @@ void leave_free(selkie_node *node) {
 
 int leave_force(selkie_node *node, const struct selkie_inet *address) {
     struct selkie_member member;
+    if (address == NULL) {
+        return SELKIE_NODE_E_INVALID;
+    }
     if (node_is_leaving(node)) {
         return SELKIE_NODE_E_LEAVING;
     }

@@ -389,7 +389,8 @@ int own_services_set_instance(selkie_node *node, const struct selkie_node_instan
     static const unsigned health_flags[] = {
         [SELKIE_HEALTH_FAILING] = SERVICE_FAILING, [SELKIE_HEALTH_UNCHECKED] = SERVICE_FAILING | SERVICE_UNCHECKED};
     struct selkie_node_instance given;
-    if (!versioned_take(&given, sizeof given, instance, sizeof given) || !is_valid_instance(&given)) {
+    if (instance == NULL || !versioned_take(&given, sizeof given, instance, sizeof given) ||
+        !is_valid_instance(&given)) {
         return SELKIE_NODE_E_INVALID;
     }
     const char *list = own_record(node).services;

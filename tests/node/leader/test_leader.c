@@ -314,6 +314,7 @@ static void a_quorum_that_is_no_majority_is_reported(void **state) {
     assert_int_equal(warnings_within(SELKIE_S(60)), 4);
     assert_int_equal(selkie_node_leader_candidates(election_node(0)), 3);
     assert_int_equal(selkie_node_leader_voters(election_node(0)), 4);
+    assert_int_equal(selkie_node_force_leave(election_node(1), NULL), SELKIE_NODE_E_INVALID);
     assert_int_equal(selkie_node_force_leave(election_node(1), &cluster.members[3].address), 0);
     network_run(&cluster, SELKIE_S(1));
     assert_int_equal(selkie_node_leader_voters(election_node(0)), 3);

@@ -275,6 +275,7 @@ static void invalid_instances_are_refused(void **state) {
     for (size_t i = 0; i < sizeof others / sizeof *others; i++) {
         assert_int_equal(selkie_node_set_instance(node_of(0), &others[i]), SELKIE_NODE_E_INVALID);
     }
+    assert_int_equal(selkie_node_set_instance(node_of(0), NULL), SELKIE_NODE_E_INVALID);
     assert_string_equal(seen_by(0, 0), "");
 }
 
