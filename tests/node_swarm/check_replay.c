@@ -23,9 +23,9 @@ static struct recording *draw_slot(struct world *world) {
     if (!world->plan->is_encrypted || world->phase != PHASE_FAULTS) {
         return NULL;
     }
-    const size_t group_size = 4;
-    size_t group = (size_t)__builtin_ctzll(draw_number(draw) | bit(COUNT_OF(world->recordings.items) / group_size - 1));
-    struct recording *slot = &world->recordings.items[group * group_size + draw_below(draw, group_size)];
+    enum { GROUP_SIZE = 4 };
+    size_t group = (size_t)__builtin_ctzll(draw_number(draw) | bit(COUNT_OF(world->recordings.items) / GROUP_SIZE - 1));
+    struct recording *slot = &world->recordings.items[group * GROUP_SIZE + draw_below(draw, GROUP_SIZE)];
     return draw_chance(draw, 30) ? slot : NULL;
 }
 
