@@ -5,7 +5,7 @@ from __future__ import annotations
 import contextlib
 import inspect
 from collections.abc import Awaitable, Callable, Iterable, Mapping
-from typing import Any, Literal, Optional, TypeVar, Union
+from typing import Any, Literal, Optional, TypeVar, Union, overload
 
 from selkie._convert import (
     Content,
@@ -33,7 +33,7 @@ from selkie._native import ffi, lib
 from selkie._notifications import Event, Message, Notification, IncomingQuery, Request
 from selkie._options import PLAINTEXT, PROFILES, Keys, Options, Seeds, Struct, c_keys, c_kv, c_seeds, choose
 from selkie._pending import Call
-from selkie._services import Instance, c_instance_address, c_instance_filter, c_instance_tags
+from selkie._services import Instance, c_instance_address, c_instance_filter, c_instance_tags, c_label, c_reason
 from selkie._session import Session
 from selkie._values import Address, Election, Member, Receiver, c_address
 
@@ -127,6 +127,7 @@ class BaseCluster(DeprecatedCalls):
         kv: bool = False,
         kv_file: Path = None,
         kv_size: Optional[int] = None,
+        clear: Literal["refuse", "accept", "send"] = "refuse",  # deprecated
     ) -> None:
         """Checks the options, but does not start the member. Durations are in seconds.
 
@@ -304,10 +305,11 @@ class BaseCluster(DeprecatedCalls):
         is_strict: bool = False,
     ) -> None:
         """Adds an instance of a service to this member, or updates the instance with the same host and port. `host` is
-        an IP address, by default that of this member. Other members find it in Member.instances."""
-        address = c_instance_address(host, port)
+        an IP address, by default that of this member. Other members find it in Member.instances. The service and
+        each tag are DNS labels."""
+        address = c_instance_address(host, c_number("port", port, 1, 65535))
         fields = {
-            "service": c_text("the service", service),
+            "service": c_label("the service", service),
             "address": address[0],
             "health": lib.SELKIE_HEALTH_PASSING if c_flag("is_passing", is_passing) else lib.SELKIE_HEALTH_FAILING,
             "tags": c_instance_tags(tags),
@@ -330,8 +332,9 @@ class BaseCluster(DeprecatedCalls):
         self._handle.run(lib.selkie_thread_drain_instance, *arguments)
 
     def set_maintenance(self, reason: Optional[str]) -> None:
-        """Begins maintenance, in which all instances of this member are draining, or ends it if `reason` is None."""
-        self._handle.run(lib.selkie_thread_set_maintenance, c_text("the reason", reason))
+        """Begins maintenance, in which all instances of this member are draining, or ends it if `reason` is None. The
+        reason takes up to 100 bytes."""
+        self._handle.run(lib.selkie_thread_set_maintenance, c_reason(reason))
 
     # ---- Members ----
 
@@ -368,19 +371,20 @@ class BaseCluster(DeprecatedCalls):
     # ---- Events and queries ----
 
     def send_event(self, name: str, payload: Content = b"") -> None:
-        """Broadcasts an event with a payload of up to 1,024 bytes to all members, including this one."""
+        """Broadcasts an event to all members, including this one. Name and payload take up to 1,024 bytes together."""
         self._handle.run(lib.selkie_thread_send_event, *c_message(name, payload, 0)[:3])
 
     def answer(self, query: int, answer: Content) -> None:
-        """Answers a query. Pass the `query` field of the selkie.IncomingQuery."""
+        """Answers a query with up to 64 KiB. Pass the `query` field of the selkie.IncomingQuery."""
         content = c_bytes("an answer", answer)
         self._handle.run(lib.selkie_thread_answer, query, content, len(content))
 
     # ---- Messages ----
 
     def send(self, to: Receiver, name: str, payload: Content = b"", number: int = 0) -> None:
-        """Sends a message of up to 64 KiB to a member. Messages are delivered in order and at most once. A message that
-        is not acknowledged is reported as selkie.Lost. `name` and `number` are application-defined.
+        """Sends a message to a member. Name and payload take up to 64 KiB together. Messages are delivered in order and
+        at most once. A message that is not acknowledged is reported as selkie.Lost. `name` and `number` are
+        application-defined.
 
         It goes to whichever process has the address now, even if that process has restarted. So do not use it to reply
         to a message: use a request."""
@@ -401,7 +405,14 @@ class BaseCluster(DeprecatedCalls):
     # ---- Owners ----
 
     @accepts_older_keyword("most", "count")
-    def owners(self, key: Content, count: int = 1, *, among: Optional[str] = None) -> list[Address]:
+    def owners(
+        self,
+        key: Content,
+        count: int = 1,
+        *,
+        among: Optional[str] = None,
+        most: int = 1,  # deprecated
+    ) -> list[Address]:
         """Returns up to `count` members, at most 16: the key's owner, followed by its successors in failover order.
         `among` selects the eligible members: "service=web", a tag such as "role=cache", or None for all. Use the same
         value on every member."""
@@ -466,6 +477,14 @@ class BaseCluster(DeprecatedCalls):
         """Asks the leader to hand over to a candidate, or to the best one. selkie.ElectionChange tells the outcome."""
         successor = ffi.NULL if to is None else c_address(to)
         self._handle.run(lib.selkie_thread_transfer_leader, c_text("the election", name), successor)
+
+    @overload
+    def raise_term(self, term: int, *, election: str) -> None:
+        ...
+
+    @overload
+    def raise_term(self, term: int) -> None:  # deprecated
+        ...
 
     def raise_term(self, term: int, *, election: str = "") -> None:
         """Makes all future terms of `election` higher than `term`. A leader whose term is not higher steps down. It is

@@ -27,7 +27,10 @@ LeaderTask = TypeVar("LeaderTask", bound=Callable[[int], Awaitable[None]])
 class Cluster(BaseCluster):
     """A cluster member for asyncio. It joins on entering `async with`, and leaves on exit. Handlers get its
     notifications, and so does each `async for`. Any thread may call the methods that do not wait; use the others on the
-    event loop that started the member. They raise selkie.Error on failure."""
+    event loop that started the member.
+
+    A failed call raises selkie.Error. A wrong argument can also raise TypeError or ValueError. RuntimeError means that
+    the member is not running, is already running, or runs on another event loop."""
 
     # ---- Life cycle ----
 
@@ -98,9 +101,9 @@ class Cluster(BaseCluster):
     async def request(
         self, to: Receiver, name: str, payload: Content = b"", number: int = 0, *, timeout: float = 5
     ) -> bytes:
-        """Sends a request of up to 64 KiB to a member, and returns the response. Raises selkie.Rejected if the handler
-        failed, and after the timeout a selkie.Error with the code DEADLINE, which is also a TimeoutError. Cancelling
-        this cancels the handler."""
+        """Sends a request to a member, and returns the response. Name and payload take up to 64 KiB together. Raises
+        selkie.Rejected if the handler failed, and after the timeout a selkie.Error with the code DEADLINE, which is
+        also a TimeoutError. Cancelling this cancels the handler."""
         return await self._on_this_loop().dispatcher.pending.request(member_request(to, name, payload, number, timeout))
 
     async def request_owner(
@@ -114,7 +117,7 @@ class Cluster(BaseCluster):
         timeout: float = 5,
     ) -> bytes:
         """Like request, to the owner of a key. If the owner leaves or fails first, the next owner gets the request.
-        `among` selects the eligible members, as in `owners`."""
+        `among` selects the eligible members, as in `owners`. The key counts towards the 64 KiB."""
         call = owner_request(key, among, name, payload, number, timeout)
         return await self._on_this_loop().dispatcher.pending.request(call)
 
@@ -128,7 +131,8 @@ class Cluster(BaseCluster):
         timeout: float = 5,
     ) -> AsyncIterator[Reply]:
         """Sends a query, and yields one reply per queried member. `names` and `tags` filter the members: a member must
-        have one of the names and all of the tags ("role=web", "role" for any value, or a dict)."""
+        have one of the names and all of the tags ("role=web", "role" for any value, or a dict). Name, payload
+        and filters take up to 1,000 bytes together."""
 
         async def steps() -> AsyncGenerator[Reply | Pause, None]:
             call = query_call(name, payload, names, tags, timeout)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import dataclasses
 import functools
+import inspect
 import sys
 from collections.abc import Callable
 from typing import Any, Optional, TypeVar, cast
@@ -35,6 +36,8 @@ sys.modules["selkie._news"] = sys.modules["selkie"]  # pickled notifications of 
 
 
 def accepts_older_keyword(older: str, current: str) -> Callable[[Function], Function]:
+    """The function declares `older` only for type checkers: it gets the value as `current`, and help() omits it."""
+
     def decorate(function: Function) -> Function:
         @functools.wraps(function)
         def call(*arguments: Any, **keywords: Any) -> Any:
@@ -44,6 +47,9 @@ def accepts_older_keyword(older: str, current: str) -> Callable[[Function], Func
                 keywords[current] = keywords.pop(older)
             return function(*arguments, **keywords)
 
+        signature = inspect.signature(function)
+        shown = [parameter for parameter in signature.parameters.values() if parameter.name != older]
+        setattr(call, "__signature__", signature.replace(parameters=shown))
         return cast(Function, call)
 
     return decorate

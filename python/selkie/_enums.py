@@ -93,7 +93,7 @@ class ErrorCode(TextEnum):
     KEY_IN_USE = "KEY_IN_USE"  #: the member encrypts with this key: use another first
     TOO_LARGE = "TOO_LARGE"  #: name, tags and services take more than 1,000 bytes together
     UNKNOWN_MEMBER = "UNKNOWN_MEMBER"  #: no other member has this address
-    EVENT_TOO_LARGE = "EVENT_TOO_LARGE"  #: an event exceeds 1,024 bytes with its name, or an answer 64 KiB
+    EVENT_TOO_LARGE = "EVENT_TOO_LARGE"  #: an event with its name, a query or an answer exceeds its size limit
     BUSY = "BUSY"  #: too many events or messages are waiting: try again in a moment
     UNKNOWN_QUERY = "UNKNOWN_QUERY"  #: this query has timed out, or was already answered
     UNKNOWN_SERVICE = "UNKNOWN_SERVICE"  #: this member has no service with this name

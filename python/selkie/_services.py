@@ -3,12 +3,18 @@
 from __future__ import annotations
 
 import dataclasses
+import re
 from collections.abc import Iterable
 from typing import Any, Optional, Union
 
 from selkie._convert import c_number, c_text, text_of
-from selkie._enums import ServiceState
+from selkie._enums import ErrorCode, ServiceState
+from selkie._errors import Error
 from selkie._native import ffi, lib
+
+# The node checks the same rules, but its error code cannot say which argument broke them.
+DNS_LABEL = re.compile(r"(?!-)[A-Za-z0-9-]{1,63}(?<!-)")
+NOT_TEXT = re.compile(r"[\x00-\x1f\x7f-\x9f\ud800-\udfff]")  # control characters, and what UTF-8 cannot encode
 
 
 @dataclasses.dataclass(frozen=True)
@@ -68,4 +74,28 @@ def c_instance_filter(host: Optional[str], port: Optional[int]) -> Any:
 
 
 def c_instance_tags(tags: Union[str, Iterable[str]]) -> Any:
-    return c_text("tags", tags if isinstance(tags, str) else ",".join(tags))
+    text = tags if isinstance(tags, str) else ",".join(tags)
+    if text:
+        for tag in text.split(","):
+            c_label("a tag", tag)
+    return c_text("tags", text)
+
+
+def c_label(what: str, label: str) -> Any:
+    encoded = c_text(what, label)
+    if label is None or not DNS_LABEL.fullmatch(label):
+        expected = "a DNS label: 1 to 63 letters, digits and hyphens, with no hyphen at either end"
+        raise Error(f"{what} is {label!r}: expected {expected}", code=ErrorCode.INVALID)
+    return encoded
+
+
+def c_reason(reason: Optional[str]) -> Any:
+    encoded = c_text("the reason", reason)
+    if reason is None:
+        return encoded
+    if len(encoded) > lib.SELKIE_NODE_REASON_MAX:
+        message = f"the reason has {len(encoded)} bytes: expected at most {lib.SELKIE_NODE_REASON_MAX}"
+        raise Error(message, code=ErrorCode.INVALID)
+    if NOT_TEXT.search(reason):
+        raise Error(f"the reason is {reason!r}: expected text without control characters", code=ErrorCode.INVALID)
+    return encoded

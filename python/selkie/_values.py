@@ -145,14 +145,35 @@ class Election:
         )
 
 
-@dataclasses.dataclass(frozen=True)
+@dataclasses.dataclass(frozen=True, init=False, repr=False)
 class Reply:
     """One member's result for a query."""
 
     member: Address  #: the address of the queried member
     answer: Optional[bytes]  #: None if the member gave no answer
     is_silent: bool  #: the member did not respond before the timeout
-    is_cut: bool  # deprecated. It stays the field, because programs construct replies with it
+    is_cut: bool  # deprecated. It stays the field, because programs depend on dataclasses.fields
+
+    def __init__(
+        self,
+        member: Address,
+        answer: Optional[bytes],
+        is_silent: bool,
+        is_truncated: Optional[bool] = None,
+        *,
+        is_cut: bool = False,  # deprecated
+    ) -> None:
+        if is_truncated is None:  # otherwise it wins, because dataclasses.replace passes both
+            is_truncated = is_cut  # deprecated
+        object.__setattr__(self, "member", member)
+        object.__setattr__(self, "answer", answer)
+        object.__setattr__(self, "is_silent", is_silent)
+        object.__setattr__(self, "is_cut", is_truncated)  # deprecated
+
+    def __repr__(self) -> str:
+        names = "member", "answer", "is_silent", "is_truncated"
+        fields = ", ".join(f"{name}={getattr(self, name)!r}" for name in names)
+        return f"{type(self).__qualname__}({fields})"
 
     @property
     def is_truncated(self) -> bool:
@@ -166,5 +187,5 @@ class Reply:
             member=Address._from_native(reply.member),
             answer=bytes_of(reply.answer, reply.answer_size) if has_answer else None,
             is_silent=reply.kind == lib.SELKIE_REPLY_SILENT,
-            is_cut=reply.is_truncated,  # deprecated
+            is_truncated=reply.is_truncated,
         )

@@ -1,5 +1,7 @@
 """The older forms, as far as the frozen programs of tests/api do not cover them. Nothing else may use them."""
 
+import dataclasses
+import inspect
 import pathlib
 import pickle
 import re
@@ -39,6 +41,16 @@ class OlderForms(Case):
 
     def test_a_reply_has_both_names(self):
         self.assertEqual([selkie.Reply(None, b"", False, is_cut=flag).is_truncated for flag in (0, 1)], [0, 1])
+        reply = selkie.Reply(None, b"", False, is_truncated=True)
+        self.assertEqual(repr(reply), "Reply(member=None, answer=b'', is_silent=False, is_truncated=True)")
+        self.assertEqual(reply, selkie.Reply(None, b"", False, True))
+        self.assertTrue(dataclasses.replace(reply, answer=b"a").is_cut)
+        for name in ("is_cut", "is_truncated"):
+            self.assertFalse(dataclasses.replace(reply, **{name: False}).is_truncated)
+
+    def test_help_omits_older_arguments(self):
+        self.assertNotIn("clear", inspect.signature(selkie.Cluster).parameters)
+        self.assertEqual(list(inspect.signature(self.make().owners).parameters), ["key", "count", "among"])
 
     async def test_an_argument_has_both_names_but_is_passed_once(self):
         first, _ = await self.start_two()

@@ -202,9 +202,16 @@ class Services(Case):
         cluster = await self.start()
         self.assertRaisesRegex(ValueError, "expected an IP address", cluster.set_instance, "web", 80, host="web1")
         self.assertRaisesRegex(ValueError, "needs a port", cluster.remove_instance, "web", host="10.0.0.5")
-        for name in ("no label", None):
-            with self.fails("INVALID"):
+        self.assertRaisesRegex(ValueError, "port is 0: expected 1 to 65535", cluster.set_instance, "web", 0)
+        for name in ("w_b", "", "-web", "web-", "w" * 64, None):
+            with self.fails("INVALID") as caught:
                 cluster.set_instance(name, 80)
+            self.assertIn(f"the service is {name!r}: expected a DNS label", str(caught.exception))
+        self.assertRaisesRegex(selkie.Error, "a tag is 'v.2'", cluster.set_instance, "web", 80, tags=["a", "v.2"])
+        for reason, text in (("é" * 50 + "x", "has 101 bytes: expected at most 100"), ("a\nb", "control characters")):
+            self.assertRaisesRegex(selkie.Error, text, cluster.set_maintenance, reason)
+        cluster.set_instance("W-" + "0" * 61, 1)
+        cluster.set_maintenance("é" * 50)
         for call, name in itertools.product((cluster.drain_instance, cluster.remove_instance), ("web", None)):
             self.assertRaises(selkie.Error, call, name)
 
