@@ -32,6 +32,12 @@ SECTION = re.compile(r'<h(\d)[^>]*id="(.*?)">(.*?)</h\d>(.*?)(?=<h\d|\Z)', re.S)
 DIRECTORIES = {"include/selkie": "reference/c/index", "examples": "examples", "examples/python": "examples"}
 
 
+def link_to_page(match: re.Match[str]) -> str:
+    """Turns the path of a page, in a manual page, into a link with its title."""
+    title = (ROOT / f"{match[1]}.md").read_text().partition("\n")[0].removeprefix("# ")
+    return f'<a href="../../{match[1]}.html">{html.escape(title)}</a>'
+
+
 def add_commands(reference: Reference, build: pathlib.Path) -> None:
     """A page for each manual page, and for the topics of `selkie help` that list settings."""
     pages = []
@@ -42,6 +48,8 @@ def add_commands(reference: Reference, build: pathlib.Path) -> None:
         fragment = re.sub(r'<table class="(head|foot)">.*?</table>|</?section[^>]*>', "", fragment, flags=re.S)
         fragment = re.sub(r'<a class="Xr" href="(?!selkie)[^"]*">(.*?)</a>', r"\1", fragment)
         fragment = fragment.replace('<div class="manual-text">', "").rpartition("</div>")[0]
+        if path.stem != "selkie":  # which explains the paths themselves
+            fragment = re.sub(r'<span class="Pa">([\w/-]+)\.md</span>', link_to_page, fragment)
         command, page = path.stem.replace("-", " ", 1), f"reference/commands/{path.stem}"
         text = heading(command)
         for level, anchor, title, body in SECTION.findall(fragment):

@@ -80,6 +80,18 @@ def expand_lists(text: str) -> str:
     return re.sub(r"^#define SELKIE_(X|ONE_MORE)\(.*\n", "", text, flags=re.M)
 
 
+def name_chapters(text: str, header: str, texts: dict[str, str]) -> str:
+    """Replaces the numbers of chapters by their titles, because a page does not show all chapters of a header."""
+
+    def replace(match: re.Match[str]) -> str:
+        titles = dict(re.findall(r"/\* -+ (\d+) (\w+)", texts[match[1] or header]))
+        return re.sub(r"\d+", lambda number: f'"{titles[number[0]]}"', match[0])
+
+    text = re.sub(r"\bchapters? \d+(?: and \d+)?(?: of (?:selkie/)?(\w+)\.h)?", replace, text)
+    text = re.sub(r"^ \* Chapters: .*?( \*/)?$", lambda match: match[1] or " *", text, flags=re.M)
+    return re.sub(r"(/\* -+ )\d+ ", r"\1", text)
+
+
 def comment_text(comment: str) -> str:
     return re.sub(r"\n *\* ?", "\n", comment[2:-2]).strip()
 
@@ -155,17 +167,28 @@ def item_of(source: str, note: str, header: str) -> Item:
 class Headers:
     def __init__(self, directory: pathlib.Path) -> None:
         paths = [path for path in sorted(directory.glob("*.h")) if path.stem not in SUPERSEDED]
-        self.texts = {path.stem: expand_lists("".join(active_lines(path.read_text()))) for path in paths}
+        texts = {path.stem: expand_lists("".join(active_lines(path.read_text()))) for path in paths}
+        self.texts = {header: name_chapters(text, header, texts) for header, text in texts.items()}
         self.all = "".join(self.texts.values())
+        self.superseded = "".join((directory / f"{header}.h").read_text() for header in SUPERSEDED)
 
     def is_listed(self, item: Item, header: str) -> bool:
         """Several headers may declare an opaque type. It belongs to the header of its constructor."""
         if item.kind != "opaque type":
             return not item.name.endswith("_") and item.name not in ATTRIBUTES
-        if f"struct {item.name} {{" in self.all:
+        if f"struct {item.name} {{" in self.all + self.superseded:
             return False
         constructor = f" {item.name}_new("
         return constructor in self.texts[header] or constructor not in self.all
+
+    def node_function(self, item: Item) -> str:
+        """The function that a function of selkie/thread.h wraps: it has the same name and result. "" if none does."""
+        if item.kind != "function" or not item.name.startswith("selkie_thread_"):
+            return ""
+        name = item.name.replace("selkie_thread_", "selkie_node_")
+        result = item.signature.partition(item.name)[0]
+        is_declared = re.search(rf"SELKIE_API {re.escape(result)}{name}_?\(", self.all)
+        return name if is_declared else ""
 
     def entries(self, header: str) -> Iterator[Entry]:
         text = self.texts[header]
@@ -173,9 +196,9 @@ class Headers:
             items = [item_of(source, note, text) for source, note in declarations]
             items = [item for item in items if self.is_listed(item, header)]
             for item in items:
-                twin = item.name.replace("selkie_thread_", "selkie_node_")
-                if item.kind == "function" and twin != item.name and f"{twin}(" in self.all and twin not in comment:
-                    item.note = item.note or f"See {twin}."
+                wrapped = self.node_function(item)
+                if wrapped and wrapped not in comment:
+                    item.note = item.note or f"See {wrapped}."
                 if item.kind == "opaque type" and not comment:
                     item.note = item.note or "An opaque handle."
             if items or not declarations:

@@ -125,6 +125,8 @@ def link_names(app: Any, document: Any, page: str) -> None:
         for match in NAME.finditer(content):
             if match[0] != "selkie" and (target := find_target(match[0], page, is_code)):
                 label = nodes.Text(match[0]) if is_code else nodes.literal("", match[0])
+                if page.startswith("reference/") and match[0].endswith(".md"):
+                    label = nodes.Text(app.env.titles[target[1]].astext())
                 parts += [nodes.Text(content[end : match.start()]), link(label, target, page)]
                 end = match.end()
         if parts:

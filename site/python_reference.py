@@ -4,6 +4,7 @@ It reads the sources without importing them, because that would need the compile
 from __future__ import annotations
 
 import ast
+import copy
 import pathlib
 import re
 from collections.abc import Iterator
@@ -19,11 +20,20 @@ PAGES = {
     "errors": ("Exceptions", "Error|ErrorCode"),
     "values": ("Values and types", ".*"),
 }
-INTERNAL = {"of"}  # converts a C struct
+
+
+def current_arguments(function: ast.FunctionDef | ast.AsyncFunctionDef) -> ast.arguments:
+    decorators = " ".join(map(ast.unparse, function.decorator_list))
+    older = re.findall(r"accepts_older_keyword\('(\w+)'", decorators)
+    arguments = copy.copy(function.args)
+    kept = [index for index, argument in enumerate(arguments.kwonlyargs) if argument.arg not in older]
+    arguments.kwonlyargs = [arguments.kwonlyargs[index] for index in kept]
+    arguments.kw_defaults = [arguments.kw_defaults[index] for index in kept]
+    return arguments
 
 
 def signature_of(function: ast.FunctionDef | ast.AsyncFunctionDef, name: str) -> str:
-    parameters = re.sub(r"^(self|cls)\b(, )?", "", ast.unparse(function.args)).replace("=", " = ")
+    parameters = re.sub(r"^(self|cls)\b(, )?", "", ast.unparse(current_arguments(function))).replace("=", " = ")
     result = ast.unparse(function.returns) if function.returns else ""
     if any(ast.unparse(decorator).endswith("property") for decorator in function.decorator_list):
         return f"property {name}: {result}"
@@ -77,19 +87,26 @@ class Package:
                     kind = "enumerator" if field.isupper() else "attribute"
                     yield section, Entry(note, [Item(kind, f"selkie.{name}.{field}", signature)])
 
+    def public_bases(self, name: str) -> Iterator[str]:
+        """The base classes, with each private one replaced by its own base classes."""
+        for base in map(ast.unparse, self.lineage(name)[-1].bases):
+            if base in self.public or base not in self.definitions:
+                yield base
+            else:
+                yield from self.public_bases(base)
+
     def class_entry(self, name: str) -> Entry:
-        *ancestors, node = self.lineage(name)
-        bases = [ast.unparse(base) for owner in (*ancestors, node) for base in owner.bases]
-        bases = [base for base in bases if base in self.public or base not in self.definitions]
+        node = self.lineage(name)[-1]
+        bases = list(self.public_bases(name))
         item = Item("class", f"selkie.{name}", f"class selkie.{name}" + f"({', '.join(bases)})" * bool(bases))
         sections: dict[str, dict[str, Entry]] = {"": {}}
         for section, entry in self.members(name):
             member = entry.items[0].name.rpartition(".")[2]
             is_special = member.startswith("__") and bool(entry.text)
-            is_public = is_special or not (member.startswith("_") or member in INTERNAL)
+            is_public = is_special or not member.startswith("_")
             if is_public and f"{name.removeprefix('Blocking')}.{member}" not in self.deprecated:
                 first = sections.setdefault(section, {}).setdefault(member, entry)
-                first.text = first.text or entry.text  # of the method that it overrides
+                first.text = first.text or entry.text  # of the method that it overrides or overloads
         for section, entries in sections.items():
             item.members += [Entry(f"---- {section} ----")] * bool(section) + list(entries.values())
         return Entry(ast.get_docstring(node) or "", [item])

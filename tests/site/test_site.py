@@ -1,5 +1,6 @@
 """The documentation site builds, and its build fails for each kind of mistake."""
 
+import html
 import pathlib
 import re
 import shutil
@@ -10,6 +11,15 @@ import unittest
 import _selkie
 
 HEADERS = [path for path in _selkie.SOURCE.glob("include/selkie/*.h") if not re.match("deprecated|leader", path.name)]
+
+# The text of the reference.
+ABSENT = [
+    r"selkie_uv_complaint|selkie_node_leader\b|(?i:deprecated_\w+)|\b(?:most|clear|is_cut):",
+    r"See selkie_node_next\b",
+    r"docs/[\w-]+\.md",
+    r"[Cc]hapters?:? \d|\d Members",
+]
+PRESENT = ["See selkie_node_join.", "class selkie.Rejected(Error)", "raise_term(term: int, *, election: str) -> None"]
 
 # A file, what is appended to it, and the error that the build must report.
 MISTAKES = [
@@ -47,7 +57,12 @@ class Site(unittest.TestCase):
         functions = set(re.findall(r'visibility\("default"\)\)\)[^;(]*\b(selkie_\w+?)_?\(', declared))
         self.assertGreater(len(functions), 200)
         self.assertEqual(functions - entries, {"selkie_init"})  # its macro is SELKIE_INIT
-        self.assertNotIn("selkie_uv_complaint", pages)
+        pages += "".join(path.read_text() for path in self.folder.glob("html/reference/python/*.html"))
+        text = html.unescape(re.sub("<.*?>", "", pages))
+        for pattern in ABSENT:
+            self.assertEqual(re.findall(pattern, text), [])
+        for phrase in PRESENT:
+            self.assertTrue(phrase in text, phrase)
 
     def test_each_mistake_fails_the_build(self):
         source = self.folder / "selkie"
