@@ -321,14 +321,14 @@ class BaseCluster(DeprecatedCalls):
 
     def remove_instance(self, service: str, port: Optional[int] = None, *, host: Optional[str] = None) -> None:
         """Removes an instance, or without a port all instances of the service. `host` is as it was set."""
-        arguments = c_text("the service", service), c_instance_filter(host, port)
+        arguments = c_label("the service", service), c_instance_filter(host, port)
         self._handle.run(lib.selkie_thread_remove_instance, *arguments)
 
     def drain_instance(
         self, service: str, port: Optional[int] = None, *, host: Optional[str] = None, is_draining: bool = True
     ) -> None:
         """Takes instances out of rotation, or puts them back. They are selected as for remove_instance."""
-        arguments = c_text("the service", service), c_instance_filter(host, port), c_flag("is_draining", is_draining)
+        arguments = c_label("the service", service), c_instance_filter(host, port), c_flag("is_draining", is_draining)
         self._handle.run(lib.selkie_thread_drain_instance, *arguments)
 
     def set_maintenance(self, reason: Optional[str]) -> None:
