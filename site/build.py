@@ -34,7 +34,7 @@ DIRECTORIES = {"include/selkie": "reference/c/index", "examples": "examples", "e
 
 def link_to_page(match: re.Match[str]) -> str:
     """Turns the path of a page, in a manual page, into a link with its title."""
-    title = (ROOT / f"{match[1]}.md").read_text().partition("\n")[0].removeprefix("# ")
+    title = (ROOT / f"{match[1]}.md").read_text().partition("\n")[0].removeprefix("# ").replace("`", "")
     return f'<a href="../../{match[1]}.html">{html.escape(title)}</a>'
 
 

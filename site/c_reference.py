@@ -182,12 +182,14 @@ class Headers:
         return constructor in self.texts[header] or constructor not in self.all
 
     def node_function(self, item: Item) -> str:
-        """The function that a function of selkie/thread.h wraps: it has the same name and result. "" if none does."""
+        """The function that a function of selkie/thread.h wraps, or "". They have the same name, and the same result
+        unless the wrapper returns an error code."""
         if item.kind != "function" or not item.name.startswith("selkie_thread_"):
             return ""
         name = item.name.replace("selkie_thread_", "selkie_node_")
         result = item.signature.partition(item.name)[0]
-        is_declared = re.search(rf"SELKIE_API {re.escape(result)}{name}_?\(", self.all)
+        pattern = "[^;(]*" if result == "int " else re.escape(result)
+        is_declared = re.search(rf"SELKIE_API {pattern}{name}_?\(", self.all)
         return name if is_declared else ""
 
     def entries(self, header: str) -> Iterator[Entry]:

@@ -14,12 +14,12 @@ HEADERS = [path for path in _selkie.SOURCE.glob("include/selkie/*.h") if not re.
 
 # The text of the reference.
 ABSENT = [
-    r"selkie_uv_complaint|selkie_node_leader\b|(?i:deprecated_\w+)|\b(?:most|clear|is_cut):",
+    r"selkie_uv_complaint|selkie_node_leader\b|(?i:deprecated_\w+)|, (?:most|clear):|is_cut",
     r"See selkie_node_next\b",
     r"docs/[\w-]+\.md",
     r"[Cc]hapters?:? \d|\d Members",
 ]
-PRESENT = ["See selkie_node_join.", "class selkie.Rejected(Error)", "raise_term(term: int, *, election: str) -> None"]
+PRESENT = ["See selkie_node_kv_get.", "class selkie.Rejected(Error)", "raise_term(term: int, *, election: str) -> None"]
 
 # A file, what is appended to it, and the error that the build must report.
 MISTAKES = [
