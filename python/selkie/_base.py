@@ -16,6 +16,7 @@ from selkie._convert import (
     c_flag,
     c_number,
     c_path,
+    c_required_text,
     c_tags,
     c_text,
     c_texts,
@@ -291,7 +292,7 @@ class BaseCluster(DeprecatedCalls):
     def set_tag(self, key: str, value: Union[str, int, None]) -> None:
         """Sets a tag of this member, or removes the tag if `value` is None."""
         text = None if value is None else tag_value(key, value)
-        self._handle.run(lib.selkie_thread_set_tag, c_text("the key", key), c_text("the value", text))
+        self._handle.run(lib.selkie_thread_set_tag, c_required_text("the key", key), c_text("the value", text))
 
     def set_instance(
         self,
@@ -372,7 +373,8 @@ class BaseCluster(DeprecatedCalls):
 
     def send_event(self, name: str, payload: Content = b"") -> None:
         """Broadcasts an event to all members, including this one. Name and payload take up to 1,024 bytes together."""
-        self._handle.run(lib.selkie_thread_send_event, *c_message(name, payload, 0)[:3])
+        content = c_bytes("the payload", payload)
+        self._handle.run(lib.selkie_thread_send_event, c_required_text("the name", name), content, len(content))
 
     def answer(self, query: int, answer: Content) -> None:
         """Answers a query with up to 64 KiB. Pass the `query` field of the selkie.IncomingQuery."""

@@ -38,6 +38,13 @@ def c_text(what: str, text: Optional[str]) -> Any:
     return text.encode(errors="surrogateescape")
 
 
+def c_required_text(what: str, text: str) -> Any:
+    """For C functions that do not accept NULL."""
+    if text is None:
+        raise wrong_type(what, text, "a str")
+    return c_text(what, text)
+
+
 def c_path(what: str, path: Path) -> Any:
     if path is not None and not isinstance(path, (str, os.PathLike)):
         raise wrong_type(what, path, "a path")

@@ -9,7 +9,7 @@ import sys
 from collections.abc import Callable
 from typing import Any, Optional, TypeVar, cast
 
-from selkie._convert import c_flag, c_number, c_text, text_of
+from selkie._convert import c_flag, c_number, c_required_text, text_of
 from selkie._handle import Handle
 from selkie._native import ffi, lib
 from selkie._notifications import IncomingQuery, Notification
@@ -77,8 +77,8 @@ class DeprecatedCalls:
 
     def set_service(self, name: str, port: int, is_passing: bool = True) -> None:
         """Deprecated: use set_instance. Replaces all instances of a service by one."""
-        arguments = c_text("the name", name), c_number("port", port, maximum=65535), c_flag("is_passing", is_passing)
-        self._handle.run(lib.selkie_thread_set_service, *arguments)
+        arguments = c_number("port", port, maximum=65535), c_flag("is_passing", is_passing)
+        self._handle.run(lib.selkie_thread_set_service, c_required_text("the name", name), *arguments)
 
     def set_can_lead(self, can_lead: bool = True, quorum: int = 0) -> None:
         """Deprecated: use while_leading or join_election. Joins or leaves the unnamed election."""

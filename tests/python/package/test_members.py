@@ -198,6 +198,12 @@ class Services(Case):
         second.remove_instance("web")
         await expect({})
 
+    async def test_none_is_not_a_name(self):
+        cluster = await self.start()
+        self.assertRaisesRegex(TypeError, "must be a str", cluster.set_tag, None, "a")
+        self.assertRaisesRegex(TypeError, "must be a str", cluster.send_event, None)
+        self.assertRaisesRegex(TypeError, "must be a str", cluster.set_service, None, 80)  # deprecated
+
     async def test_wrong_instances_are_refused(self):
         cluster = await self.start()
         self.assertRaisesRegex(ValueError, "expected an IP address", cluster.set_instance, "web", 80, host="web1")
