@@ -96,7 +96,7 @@ class ErrorCode(TextEnum):
     EVENT_TOO_LARGE = "EVENT_TOO_LARGE"  #: an event with its name, a query or an answer exceeds its size limit
     BUSY = "BUSY"  #: too many events or messages are waiting: try again in a moment
     UNKNOWN_QUERY = "UNKNOWN_QUERY"  #: this query has timed out, or was already answered
-    UNKNOWN_SERVICE = "UNKNOWN_SERVICE"  #: this member has no service with this name
+    UNKNOWN_SERVICE = "UNKNOWN_SERVICE"  #: this member has no such service or instance: pass `host` as it was set
     FORKED = "FORKED"  #: another process started this member: after fork, start another one in the child
     MESSAGE_TOO_LARGE = "MESSAGE_TOO_LARGE"  #: name and payload of a message exceed 64 KiB together
     NO_MESSAGES = "NO_MESSAGES"  #: the receiver accepts no messages: it is an agent, for example

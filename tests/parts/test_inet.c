@@ -1,7 +1,8 @@
 /* The identity selkie_inet: fields, renewal, socket addresses, text. */
 
-#include <arpa/inet.h>
 #include "common/test.h"
+
+#include <arpa/inet.h>
 #include <netinet/in.h>
 #include <stdio.h>
 #include <string.h>

@@ -126,10 +126,11 @@ void stores_init(unsigned count, uint64_t limit) {
 }
 
 int stores_free(void **state) {
+    const unsigned count = stores.network.count; /* network_free resets it */
     size_t leaked = 0;
     (void)state;
     network_free(&stores.network);
-    for (unsigned i = 0; i < stores.network.count; i++) {
+    for (unsigned i = 0; i < count; i++) {
         free(stores.hosts[i].file.bytes);
         free(stores.hosts[i].temporary.bytes);
         leaked += stores.hosts[i].memory.blocks;
