@@ -136,8 +136,8 @@ class Haproxy(unittest.TestCase):
         web = site.webs[0]
         canary = f"{web.host}:8081"
         self.servers.start(web.namespace, web.host, 8081)
-        canary = _manual.file("docs/discovery.md", "/etc/selkie/conf.d/canary.conf")
-        web.config.write_text(web.config.read_text() + canary)
+        canary_settings = _manual.file("docs/discovery.md", "/etc/selkie/conf.d/canary.conf")
+        web.config.write_text(web.config.read_text() + canary_settings)
         self.assertEqual(web.run("reload")[0], 0)
         site.until_haproxy_uses(site.instances | {canary})
         with site.load(100) as load:
