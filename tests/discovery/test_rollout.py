@@ -4,6 +4,7 @@ import unittest
 
 import _debian
 import _machine
+import _manual
 import _recipes
 
 BACK_ENDS = range(2, 12)  # members: their addresses end so
@@ -21,7 +22,7 @@ class Rollout(unittest.TestCase):
         self.machine.connect(max(BACK_ENDS))
         self.machine.succeed(f"systemctl start {' '.join(f'web@10.0.0.{number}' for number in BACK_ENDS)}")
         self.machine.members("start", *BACK_ENDS)
-        self.machine.use("/etc/haproxy/haproxy.cfg", "haproxy")
+        self.machine.use(_manual.file("docs/discovery.md", "/etc/haproxy/haproxy.cfg"), "haproxy")
 
     def test_no_request_fails(self):
         self.machine.until_haproxy_uses(BACK_ENDS)
