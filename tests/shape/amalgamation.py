@@ -91,6 +91,8 @@ def hosted(folder, compiler, c_compiler, language, options):
 def the_tests_of_parts(folder, compiler, c_compiler):
     tests = _tree.SOURCE / "tests/parts"
     shared = [path for path in tests.glob("*.c") if not path.name.startswith("test_")]
+    shared.append(_tree.SOURCE / "tests/common/memory.c")
+    wrap = "-Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc"  # for memory.c
     for test in sorted(tests.glob("test_*.c")):
         objects = [folder / f"{source.stem}.o" for source in (test, *shared)]
         for source, made in zip((test, *shared), objects):
@@ -106,7 +108,7 @@ def the_tests_of_parts(folder, compiler, c_compiler):
                 "-o",
                 made,
             )
-        must(compiler, *objects, folder / "selkie.o", "-lcmocka", "-o", folder / "test")
+        must(compiler, *objects, folder / "selkie.o", "-lcmocka", wrap, "-o", folder / "test")
         must(folder / "test")
 
 
@@ -115,6 +117,8 @@ compiled = 0
 with tempfile.TemporaryDirectory() as name:
     folder = _tree.pathlib.Path(name)
     must(_tree.SOURCE / "scripts/amalgamate", folder)
+    if not re.match(r"/\* selkie \d+\.\d+\.\d+,", (folder / "selkie.h").read_text()):
+        complaints.append("selkie.h does not begin with the version")
     (folder / "main.c").write_text(_consumer.AMALGAMATED + PANIC)
     readme = (_tree.SOURCE / "examples/poll40.c").read_text()
     (folder / "poll40.c").write_text(re.sub(r'"selkie/\w+\.h"', '"selkie.h"', readme))
