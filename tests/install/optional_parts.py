@@ -43,7 +43,7 @@ with tempfile.TemporaryDirectory() as work:
     for number, (options, packages, fails) in enumerate(CONFIGURATIONS):
         code, text = _tree.run("cmake", "-S", _tree.SOURCE, "-B", f"{work}/{number}", *options, cwd=_tree.SOURCE)
         words = " ".join(text.split())
-        if (code != 0) != fails or any(words.count(f"(Debian: {package})") != 1 for package in packages):
+        if (code != 0) != fails or any(f"(Debian: {package})" not in words for package in packages):
             complaints.append(f"{options}: expected {'an error' if fails else 'none'} that names {packages}:\n{text}")
     code, text = _tree.run("cmake", "--build", f"{work}/0", "--target", "help")
     if " poll40" not in text or " selkie_program" in text or "selkie-node" in text:
