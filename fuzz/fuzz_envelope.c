@@ -5,6 +5,7 @@
 
 #include "fuzz/input.h"
 #include "fuzz/wire.h"
+#include "node/core/state.h"
 
 enum { STEPS_MOST = 100, EVENTS_MAX = 32 };
 
@@ -104,6 +105,8 @@ static void step(struct input *input) {
         send_event(&world.wire.hosts[more % WIRE_NODES]);
     } else if (what == 11) {
         wire_run(&world.wire, SELKIE_MS(200));
+    } else if (what == 15 && more < WIRE_NODES) {
+        sent_new_session(world.wire.hosts[more].node, 0); /* as a machine does that was restored from a VM snapshot */
     } else {
         wire_wait(&world.wire, SELKIE_MS(1) << more);
     }

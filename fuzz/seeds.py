@@ -646,6 +646,9 @@ def envelope() -> Seeds:
     yield "repeated-and-damaged", b"\0" + b"".join(bytes([8, number, 0, 0, number, 3]) for number in range(20)) + run
     invented = bytes([9, 2, 5]) + b"junk." + bytes([9, 2, 60, 1, 7]) + bytes(58) + b"\x09\2\7\xff-clear"
     yield "invented", b"\0" + invented + run
+    withheld, new_session = event + wait + drop * 6, bytes([15])
+    late = b"".join(bytes([6, number, 3]) for number in range(50))
+    yield "withheld-from-two-sessions", b"\0" + withheld + new_session + withheld + run * 8 + late
     yield "cut-off", b"\1" + (bytes([255]) + drop * 8) * 4 + event + passed * 20
 
 
