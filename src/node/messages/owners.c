@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/fnv.h"
+#include "base/inline.h"
 #include "base/minmax.h"
 #include "base/panic.h"
 #include "base/siphash.h"
@@ -53,7 +54,7 @@ static uint64_t score_finish(struct sip *s) {
 
 /* The score is the highest of one hash per unit of weight. So changing a member's weight moves no key between other
  * members. */
-static uint64_t score_of_size(const struct score_key *key, const struct score_input *input, size_t size) {
+static INLINE uint64_t score_of_size(const struct score_key *key, const struct score_input *input, size_t size) {
     const uint64_t *word = input->words, *unit_word = word + size / 8;
     bool skips_zero = word < unit_word && *word == 0;
     struct sip shared = skips_zero ? key->after_zero : key->start;
@@ -73,7 +74,7 @@ static uint64_t score_of_size(const struct score_key *key, const struct score_in
     return highest;
 }
 
-/* The compiler unrolls the loops for the constant size of an address. */
+/* With score_of_size inlined, the compiler unrolls its loops for the constant size of an address. */
 static uint64_t score_of(const struct score_key *key, const struct score_input *input) {
     return input->size == SELKIE_INET_ADDR_SIZE ? score_of_size(key, input, SELKIE_INET_ADDR_SIZE)
                                                 : score_of_size(key, input, input->size);
