@@ -74,8 +74,8 @@ static INLINE uint64_t score_of_size(const struct score_key *key, const struct s
     return highest;
 }
 
-/* With score_of_size inlined, the compiler unrolls its loops for the constant size of an address. */
-static uint64_t score_of(const struct score_key *key, const struct score_input *input) {
+/* Both are inlined, so the compiler unrolls the loops for the constant size of an address. */
+static INLINE uint64_t score_of(const struct score_key *key, const struct score_input *input) {
     return input->size == SELKIE_INET_ADDR_SIZE ? score_of_size(key, input, SELKIE_INET_ADDR_SIZE)
                                                 : score_of_size(key, input, input->size);
 }
