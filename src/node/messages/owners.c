@@ -36,14 +36,14 @@ static size_t score_word_count(const struct score_input *input) {
     return (input->size + 1u) / 8 + 1;
 }
 
-static void score_absorb(struct sip *s, uint64_t word) {
+static INLINE void score_absorb(struct sip *s, uint64_t word) {
     s->d ^= word;
     sip_round(s);
     sip_round(s);
     s->a ^= word;
 }
 
-static uint64_t score_finish(struct sip *s) {
+static INLINE uint64_t score_finish(struct sip *s) {
     s->c ^= 0xff;
     sip_round(s);
     sip_round(s);
@@ -74,7 +74,7 @@ static INLINE uint64_t score_of_size(const struct score_key *key, const struct s
     return highest;
 }
 
-/* Both are inlined, so the compiler unrolls the loops for the constant size of an address. */
+/* All of this is inlined, so the compiler unrolls the loops for the constant size of an address. */
 static INLINE uint64_t score_of(const struct score_key *key, const struct score_input *input) {
     return input->size == SELKIE_INET_ADDR_SIZE ? score_of_size(key, input, SELKIE_INET_ADDR_SIZE)
                                                 : score_of_size(key, input, input->size);
