@@ -7,14 +7,14 @@
 #include "fuzz/wire.h"
 #include "node/core/state.h"
 
-enum { STEPS_MOST = 100, EVENTS_MAX = 32 };
+enum { STEPS_MOST = 100, SENT_EVENTS_MAX = 32 };
 
 static const unsigned char keys[2 * SELKIE_KEY_SIZE] = {1, 2, 3, [SELKIE_KEY_SIZE] = 4, 5, 6};
 
 static struct {
     struct wire wire;
-    unsigned events;                        /* that were sent; the name of each is its number */
-    unsigned heard[WIRE_NODES][EVENTS_MAX]; /* how often */
+    unsigned events;                             /* that were sent; the name of each is its number */
+    unsigned heard[WIRE_NODES][SENT_EVENTS_MAX]; /* how often */
 } world;
 
 /* ---- What must hold ---- */
@@ -74,7 +74,7 @@ static void invent(struct input *input) {
 
 static void send_event(struct host *host) {
     const char name[2] = {(char)('A' + world.events), '\0'};
-    if (world.events < EVENTS_MAX) {
+    if (world.events < SENT_EVENTS_MAX) {
         world.events++;
         if (selkie_node_send_event(host->node, name, keys, world.events - 1) != 0) {
             world.events--;
