@@ -60,6 +60,7 @@ def is_notification(name):
 def python_names(cluster, kv):
     arguments = methods_of("BaseCluster")["__init__"].args
     names = {f"{argument.arg}=" for argument in arguments.args[1:] + arguments.kwonlyargs}
+    names.remove("clear=")  # the deprecated name of plaintext=
     names |= {name for name in methods_of("BaseCluster", cluster) if not name.startswith("_")}
     names |= {f"kv_{name}" for name in methods_of("BaseKv", kv) if not name.startswith("_")}
     return names | {f"on.{name}" for name in CLASSES if is_notification(name) and name != "Incoming"}
