@@ -42,6 +42,8 @@ set(simulations
     node/join/test_outage node/join/test_seeds node/join/test_start node/keys/test_keys node/members/test_changes
     node/messages/test_messages node/messages/test_storm node/queries/test_key_query node/snapshot/test_snapshot
     node/queries/test_answers node/queries/test_queries node/test_memory node/transport/test_replay
+    node/events/test_log node/join/test_absent node/join/test_life_cycle node/kv/test_waits node/leader/test_leader
+    node/members/test_duplicate_names
     node_swarm/first_seeds node_swarm/regression_seeds node_swarm/same_seed_same_trace node_swarm/store_seeds
     parts/test_schedule sim/test_chance swarm/first_seeds)
 foreach(test IN LISTS simulations)
